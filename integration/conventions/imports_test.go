@@ -1,7 +1,7 @@
-// Package house checks the project's own rules: which packages may import which, what
+// Package conventions checks the project's own rules: which packages may import which, what
 // pure packages may use, that every package has a comment about what it owns, and that
 // the module files are tidy. It imports no other package except generated messages.
-package house
+package conventions
 
 import (
 	"go/ast"
@@ -27,7 +27,7 @@ var (
 
 // mayImport lists, for each folder, the folders that its packages may import.
 var mayImport = []struct {
-	room    string
+	folder  string
 	allowed []string
 }{
 	{"proto", []string{"proto"}},
@@ -116,7 +116,7 @@ func sources(t *testing.T) []source {
 	return out
 }
 
-func within(dir, room string) bool { return dir == room || strings.HasPrefix(dir, room+"/") }
+func within(dir, folder string) bool { return dir == folder || strings.HasPrefix(dir, folder+"/") }
 
 func TestImportsRunDownwards(t *testing.T) {
 	for _, s := range sources(t) {
@@ -126,13 +126,13 @@ func TestImportsRunDownwards(t *testing.T) {
 		var allowed []string
 		found := false
 		for _, r := range mayImport {
-			if within(s.dir, r.room) {
+			if within(s.dir, r.folder) {
 				allowed, found = r.allowed, true
 				break
 			}
 		}
 		if !found {
-			t.Errorf("%s/%s lies in no room of the house", s.dir, s.name)
+			t.Errorf("%s/%s is in no folder that mayImport lists", s.dir, s.name)
 			continue
 		}
 		for _, imp := range s.file.Imports {
@@ -232,7 +232,7 @@ func TestEveryPackageSaysWhatItOwns(t *testing.T) {
 		if strings.HasSuffix(s.name, ".pb.go") {
 			continue
 		}
-		onlyTests := strings.HasSuffix(s.name, "_test.go") && s.dir != "integration/house"
+		onlyTests := strings.HasSuffix(s.name, "_test.go") && s.dir != "integration/conventions"
 		if !onlyTests {
 			dirs[s.dir] = true
 		}
@@ -247,7 +247,7 @@ func TestEveryPackageSaysWhatItOwns(t *testing.T) {
 	}
 }
 
-func TestOnlyTheRoomsOfTheHouseHoldCode(t *testing.T) {
+func TestCodeIsOnlyInTheKnownTopLevelFolders(t *testing.T) {
 	out, err := exec.Command("git", "-C", root, "ls-files").Output()
 	if err != nil {
 		t.Skip("not a git checkout")
@@ -262,7 +262,7 @@ func TestOnlyTheRoomsOfTheHouseHoldCode(t *testing.T) {
 			ok = ok || top == d
 		}
 		if !ok {
-			t.Errorf("%s: %s is no room of the house", f, top)
+			t.Errorf("%s: %s is not a known top-level folder", f, top)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package spine
+package endtoend
 
 import (
 	"encoding/json"
