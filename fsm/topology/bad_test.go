@@ -104,10 +104,10 @@ var ruleID = regexp.MustCompile(`^[TN][0-9]{3}$`)
 
 func isRule(text string) bool { return ruleID.MatchString(text) }
 
-// documentedRules reads the ids from the tables of the topology reference.
+// documentedRules reads the ids from the tables of docs/file-rules.md.
 func documentedRules(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile(reference)
+	text, err := os.ReadFile("../../docs/file-rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}
