@@ -12,8 +12,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mostBackoffs limits the backoffs in a record. A node cannot have more services.
-const mostBackoffs = 64
+// maxBackoffs limits the backoffs in a record. A node cannot have more services.
+const maxBackoffs = 64
 
 // failure returns why a service that a move ends did not work on its node. It returns
 // nil if the service worked, or may still be starting.
@@ -21,8 +21,7 @@ func failure(n *v1.Node, a *v1.Assignment, at At) *v1.Reason {
 	if !serves(a) || n.GetState() == v1.NodeState_NODE_STATE_DOWN || record.Ready(n, a.GetService()) {
 		return nil
 	}
-	fails := record.Fails(record.Report(n, a.GetService()))
-	if !fails && record.MayStillStart(n, a, at.Topology.GetPolicy(), at.Now) {
+	if r := record.Report(n, a.GetService()); !record.Fails(r) && record.MayStillStart(n, a, r, at.Topology.GetPolicy(), at.Now) {
 		return nil
 	}
 	return record.Failing(n, a)
@@ -40,7 +39,7 @@ func withFailure(backoffs []*v1.Backoff, next *v1.Backoff) []*v1.Backoff {
 			next.Failures++
 		}
 	}
-	if len(out) >= mostBackoffs {
+	if len(out) >= maxBackoffs {
 		oldest := slices.IndexFunc(out, func(t *v1.Backoff) bool {
 			return !slices.ContainsFunc(out, func(o *v1.Backoff) bool {
 				return o.GetLastFailureTime().AsTime().Before(t.GetLastFailureTime().AsTime())

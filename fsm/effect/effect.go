@@ -72,8 +72,7 @@ func Moves(n *v1.Node, moves []*v1.Move, at At) (*v1.Node, []Moved) {
 	}
 	slices.SortFunc(after.Assignments, func(a, b *v1.Assignment) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	after.Generation++
-	after.Reports = MarkStarting(after.GetReports(), func(s string) bool { return started[s] }, at.Now)
-	after.Reports = MarkStarting(after.GetReports(), func(s string) bool { return restarted[s] }, at.Now)
+	after.Reports = MarkStarting(after.GetReports(), func(s string) bool { return started[s] || restarted[s] }, at.Now)
 	for _, a := range after.GetAssignments() {
 		if restarted[a.GetService()] && serves(a) {
 			edit(after, a.GetService(), func(a *v1.Assignment) { a.RestartTime = timestamppb.New(at.Now) })
@@ -81,8 +80,6 @@ func Moves(n *v1.Node, moves []*v1.Move, at At) (*v1.Node, []Moved) {
 	}
 	return after, done
 }
-
-func serves(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
 
 // Assignment returns the assignment after a move. It returns have itself if nothing
 // changes, and nil if the assignment ends.
@@ -128,16 +125,4 @@ func Assignment(n *v1.Node, have *v1.Assignment, m *v1.Move, at At) *v1.Assignme
 		return nil
 	}
 	return next
-}
-
-// edit replaces an assignment in a new record that is not published yet.
-func edit(n *v1.Node, service string, change func(a *v1.Assignment)) {
-	n.Assignments = slices.Clone(n.GetAssignments())
-	for i, a := range n.GetAssignments() {
-		if a.GetService() == service {
-			a = record.CopyAssignment(a)
-			change(a)
-			n.Assignments[i] = a
-		}
-	}
 }

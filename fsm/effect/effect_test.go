@@ -165,7 +165,7 @@ func TestWhatChangesNothingGivesTheSameRecord(t *testing.T) {
 
 func TestFailuresAreSortedAndBounded(t *testing.T) {
 	var backoffs []*v1.Backoff
-	for i := range 3 * mostBackoffs {
+	for i := range 3 * maxBackoffs {
 		backoffs = withFailure(backoffs, &v1.Backoff{Service: string(rune('a'+i%26)) + string(rune('a'+i/26)), LastFailureTime: timestamppb.New(noon.Add(time.Duration(i)))})
 	}
 	for i := 1; i < len(backoffs); i++ {
@@ -173,7 +173,7 @@ func TestFailuresAreSortedAndBounded(t *testing.T) {
 			t.Fatal("they are not sorted")
 		}
 	}
-	if len(backoffs) != mostBackoffs {
+	if len(backoffs) != maxBackoffs {
 		t.Errorf("%d are kept", len(backoffs))
 	}
 }

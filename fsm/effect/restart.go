@@ -13,61 +13,54 @@ import (
 // restarts nothing. A START of a service that is already wanted serving only changes its
 // pool, and restarts nothing either.
 func Restarts(n *v1.Node, service string, action v1.Action) []string {
-	return exchanged(n, service, action, false)
+	if siblings, ready := interrupted(n, service, action); !ready {
+		return siblings
+	}
+	return nil
 }
 
 // Reconnects lists the other services on a node whose sessions end because of a command
 // for one service, while a second process of their daemon takes over. Their clients
 // reconnect. The services stay ready and count for floors.
 func Reconnects(n *v1.Node, service string, action v1.Action) []string {
-	return exchanged(n, service, action, true)
+	if siblings, ready := interrupted(n, service, action); ready {
+		return siblings
+	}
+	return nil
 }
 
 // SessionsEndedBy lists the other services whose sessions end because of a command for one
 // service: those of Restarts and of Reconnects.
 func SessionsEndedBy(n *v1.Node, service string, action v1.Action) []string {
-	return append(Restarts(n, service, action), Reconnects(n, service, action)...)
+	siblings, _ := interrupted(n, service, action)
+	return siblings
 }
 
-func exchanged(n *v1.Node, service string, action v1.Action, ready bool) []string {
-	daemon, stays := record.ReplacedDaemon(record.Claim(n, service))
-	if daemon == "" || stays != ready {
-		return nil
+// interrupted lists the other services of the daemon, if a command replaces its process.
+// ready reports whether they stay ready meanwhile.
+func interrupted(n *v1.Node, service string, action v1.Action) (siblings []string, ready bool) {
+	daemon, ready := record.ReplacedDaemon(record.Claim(n, service))
+	if daemon == "" {
+		return nil, false
 	}
-	a := record.Assignment(n, service)
+	a, replaced := record.Assignment(n, service), false
 	switch action {
 	case v1.Action_ACTION_START:
-		if a.GetWanted() == v1.Wanted_WANTED_SERVING || a != nil && runs(n, service) {
-			return nil
-		}
+		replaced = a == nil || a.GetWanted() != v1.Wanted_WANTED_SERVING && !record.Runs(n, service)
 	case v1.Action_ACTION_STOP:
-		if a == nil {
-			return nil
-		}
+		replaced = a != nil
 	case v1.Action_ACTION_UNDRAIN:
-		if a == nil || runs(n, service) {
-			return nil
-		}
-	default:
-		return nil
+		replaced = a != nil && !record.Runs(n, service)
 	}
-	var mates []string
+	if !replaced {
+		return nil, false
+	}
 	for _, other := range n.GetAssignments() {
 		if same, _ := record.ReplacedDaemon(record.Claim(n, other.GetService())); other.GetService() != service && same == daemon {
-			mates = append(mates, other.GetService())
+			siblings = append(siblings, other.GetService())
 		}
 	}
-	return mates
-}
-
-// runs reports whether a service on a node still runs, so that a drain can be undone
-// without a start.
-func runs(n *v1.Node, service string) bool {
-	switch record.Report(n, service).GetState() {
-	case v1.ServiceState_SERVICE_STATE_SERVING, v1.ServiceState_SERVICE_STATE_DRAINING, v1.ServiceState_SERVICE_STATE_DRAINED:
-		return true
-	}
-	return false
+	return siblings, ready
 }
 
 // Losses lists the services that are ready on a node and will not be after a command:
@@ -78,9 +71,9 @@ func Losses(n *v1.Node, service string, action v1.Action) []string {
 	if (action == v1.Action_ACTION_DRAIN || action == v1.Action_ACTION_STOP) && record.Ready(n, service) {
 		lost = append(lost, service)
 	}
-	for _, mate := range Restarts(n, service, action) {
-		if record.Ready(n, mate) {
-			lost = append(lost, mate)
+	for _, sibling := range Restarts(n, service, action) {
+		if record.Ready(n, sibling) {
+			lost = append(lost, sibling)
 		}
 	}
 	return lost

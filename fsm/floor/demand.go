@@ -132,7 +132,7 @@ func PartFloors(top *v1.Topology, slots map[string]map[string]string, nodes []*v
 			default:
 				for _, n := range nodes {
 					_, there := location.Label(n, per)
-					if _, seated := slots[n.GetId()][s.GetName()]; !seated || !there || !location.Matches(n, f.GetWhere()) {
+					if _, hasSlot := slots[n.GetId()][s.GetName()]; !hasSlot || !there || !location.Matches(n, f.GetWhere()) {
 						continue
 					}
 					where := maps.Clone(f.GetWhere())

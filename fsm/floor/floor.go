@@ -8,139 +8,46 @@
 package floor
 
 import (
-	"roster/fsm/record"
+	"slices"
+
+	"roster/fsm/effect"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// Key returns the map key for the floor of a service, in maps of floors and of ready
-// counts. part is the result of PartName; empty means all nodes.
-func Key(service, part string) string {
-	if part == "" {
-		return service
-	}
-	return service + "@" + part
+// Refusal is a move that a floor does not allow, with the reason.
+type Refusal struct {
+	Node    string
+	Service string
+	Reason  *v1.Reason
 }
 
-// KeyOf returns the map key of a floor.
-func KeyOf(f *storev1.FloorInForce) string {
-	return Key(f.GetService(), PartName(f.GetWhere()))
-}
-
-// PartsOf returns the floors that cover only a part of the nodes.
-func PartsOf(floors map[string]*storev1.FloorInForce) []*storev1.FloorInForce {
-	var parts []*storev1.FloorInForce
-	for _, f := range floors {
-		if len(f.GetWhere()) > 0 {
-			parts = append(parts, f)
-		}
-	}
-	return parts
-}
-
-// WithParts returns the floors in force after the floors over parts are replaced by
-// these, and the ready counts. Floors over all nodes do not change. Apply does this
-// before it checks a wave.
-func WithParts(floors map[string]*storev1.FloorInForce, parts []*storev1.FloorInForce, nodes []*v1.Node) (map[string]*storev1.FloorInForce, map[string]uint32) {
-	next, had := make(map[string]*storev1.FloorInForce, len(floors)+len(parts)), false
-	for key, f := range floors {
-		if len(f.GetWhere()) == 0 {
-			next[key] = f
+// Refuse returns the moves that would take a service below min(floor in force, ready
+// before). It checks the moves together, in order, and leaves out those that it refuses.
+// ready has the ready counts of all floors. Apply enforces this rule for every caller. Refuse
+// ignores moves that name an unknown node.
+func Refuse(ready map[string]uint32, node func(id string) *v1.Node, floors map[string]*storev1.FloorInForce, moves []*v1.Move) []Refusal {
+	type instance struct{ node, service string }
+	l, parts, taken := NewLedger(ready, floors), PartsAmong(floors), map[instance]bool{}
+	var refused []Refusal
+	for _, m := range moves {
+		n := node(m.GetNode())
+		if n == nil {
 			continue
 		}
-		had = true
-	}
-	if !had && len(parts) == 0 {
-		return floors, Count(nodes, floors)
-	}
-	for _, p := range parts {
-		key := KeyOf(p)
-		next[key] = advanced(floors[key], p, 0)
-	}
-	ready := Count(nodes, next)
-	for _, p := range parts {
-		key := KeyOf(p)
-		next[key] = advanced(floors[key], p, ready[key])
-	}
-	return next, ready
-}
-
-// advanced returns a floor in force after its target or the number of ready nodes
-// changed. before is nil for a new floor.
-func advanced(before, target *storev1.FloorInForce, ready uint32) *storev1.FloorInForce {
-	floor := min(before.GetFloor(), target.GetTarget())
-	if ready >= target.GetTarget() {
-		floor = target.GetTarget()
-	}
-	if before != nil && before.GetFloor() == floor && before.GetTarget() == target.GetTarget() {
-		return before
-	}
-	return &storev1.FloorInForce{Service: target.GetService(), Floor: floor, Target: target.GetTarget(), Where: target.GetWhere()}
-}
-
-// Advance returns the floors in force after a change of the topology, of the floors over
-// parts, or of the ready counts. top is nil if there is no topology.
-//
-// A higher floor comes into force when enough nodes are ready for the first time. Until
-// then, the lower of the old and the new floor applies. A floor that the topology no
-// longer defines is removed. Advance does not change its arguments, and returns floors
-// itself if nothing changed. All maps are by Key.
-//
-// A part without an entry in ready has no ready nodes. So a caller that adds parts must
-// call Count with the result, and then Advance again.
-func Advance(floors map[string]*storev1.FloorInForce, top *v1.Topology, parts []*storev1.FloorInForce, ready map[string]uint32) map[string]*storev1.FloorInForce {
-	targets := floorTargets(top)
-	changed := false
-	next := make(map[string]*storev1.FloorInForce, len(targets)+len(parts))
-	advance := func(key string, target *storev1.FloorInForce) {
-		next[key] = advanced(floors[key], target, ready[key])
-		changed = changed || next[key] != floors[key]
-	}
-	for service, target := range targets {
-		advance(service, &storev1.FloorInForce{Service: service, Target: target})
-	}
-	for _, p := range parts {
-		if _, named := targets[p.GetService()]; named {
-			advance(KeyOf(p), p)
+		lost := slices.DeleteFunc(effect.Losses(n, m.GetService(), m.GetAction()), func(service string) bool { return taken[instance{n.GetId(), service}] })
+		var keys []string
+		for _, service := range lost {
+			keys = append(keys, parts.Keys(n, service)...)
+		}
+		if blocked, ok := l.Allows(keys); !ok {
+			refused = append(refused, Refusal{m.GetNode(), m.GetService(), l.Explain(m, blocked)})
+			continue
+		}
+		l.Take(keys)
+		for _, service := range lost {
+			taken[instance{n.GetId(), service}] = true
 		}
 	}
-	if !changed && len(next) == len(floors) {
-		return floors
-	}
-	return next
-}
-
-// floorTargets returns the floor over all nodes that a topology defines for each service
-// in a pool.
-func floorTargets(top *v1.Topology) map[string]uint32 {
-	targets := map[string]uint32{}
-	for _, p := range top.GetPools() {
-		for _, service := range p.GetServices() {
-			targets[service] = 1
-		}
-	}
-	for _, s := range top.GetServices() {
-		if _, named := targets[s.GetName()]; named && s.Floor != nil {
-			targets[s.GetName()] = s.GetFloor()
-		}
-	}
-	return targets
-}
-
-// Count returns the number of ready nodes for each service and for each part that a
-// floor covers, by Key. Keys without ready nodes are left out.
-func Count(nodes []*v1.Node, floors map[string]*storev1.FloorInForce) map[string]uint32 {
-	counts, parts := map[string]uint32{}, PartsAmong(floors)
-	for _, n := range nodes {
-		for _, a := range n.GetAssignments() {
-			if !record.Ready(n, a.GetService()) {
-				continue
-			}
-			counts[a.GetService()]++
-			for _, key := range parts.Of(n, a.GetService()) {
-				counts[key]++
-			}
-		}
-	}
-	return counts
+	return refused
 }

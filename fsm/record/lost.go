@@ -151,10 +151,10 @@ func relapsedUntil(n *v1.Node, a *v1.Assignment, policy *v1.Policy) time.Time {
 
 // MayStillStart reports whether a service that should serve on a live node may still become
 // ready in time. For a first start, the time counts from when the agent reported that it
-// began. For a service that was ready before, see relapsedUntil.
-func MayStillStart(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) bool {
+// began. For a service that was ready before, see relapsedUntil. r is its last report.
+func MayStillStart(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1.Policy, now time.Time) bool {
 	since := a.GetChangeTime().AsTime()
-	if r := Report(n, a.GetService()); r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING {
+	if r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING {
 		if a.GetUnreadyTime() != nil {
 			return now.Before(relapsedUntil(n, a, policy))
 		}

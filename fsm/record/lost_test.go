@@ -117,7 +117,7 @@ func TestWhatWasReadyIsAwaitedUntilItIsLost(t *testing.T) {
 			}
 			n.Assignments = []*v1.Assignment{a}
 			n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STARTING, ChangeTime: timestamppb.New(now)}}
-			if MayStillStart(n, a, policy, now) == Lost(n, "imap", policy, now) {
+			if MayStillStart(n, a, Report(n, "imap"), policy, now) == Lost(n, "imap", policy, now) {
 				t.Fatalf("%s after it was ready, restarted %s ago: lost is %v, and so is awaited", after, restarted, Lost(n, "imap", policy, now))
 			}
 		}

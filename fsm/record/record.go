@@ -34,6 +34,16 @@ func Serves(r *v1.ServiceReport) bool {
 	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && !r.GetCheckFailed()
 }
 
+// Runs reports whether a service on a node still runs, so that a drain can be undone
+// without a start.
+func Runs(n *v1.Node, service string) bool {
+	switch Report(n, service).GetState() {
+	case v1.ServiceState_SERVICE_STATE_SERVING, v1.ServiceState_SERVICE_STATE_DRAINING, v1.ServiceState_SERVICE_STATE_DRAINED:
+		return true
+	}
+	return false
+}
+
 // Assignment returns a node's assignment of a service, or nil.
 func Assignment(n *v1.Node, service string) *v1.Assignment {
 	for _, a := range n.GetAssignments() {

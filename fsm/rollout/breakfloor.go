@@ -3,7 +3,6 @@ package rollout
 import (
 	"slices"
 
-	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -15,15 +14,26 @@ import (
 //
 // breakFloor returns nil if no such change exists. It also returns nil while other
 // moves are in progress or will soon be possible, because a better change may follow.
-func (w *wave) breakFloor() *v1.Reason {
-	if w.passes || !w.quiet() {
+func (b *builder) breakFloor() *v1.Reason {
+	if b.temporary || !b.quiet() {
 		return nil
 	}
-	slices.SortStableFunc(w.blocked, func(x, y change) int { return slices.Compare(w.harm(x), w.harm(y)) })
-	for _, c := range w.blocked {
-		if why := w.breakFor(c); why != nil {
-			return why
+	slices.SortStableFunc(b.blocked, func(x, y change) int { return slices.Compare(b.harm(x), b.harm(y)) })
+	for _, c := range b.blocked {
+		broken := b.onlyFloorBlocks(c)
+		if broken != nil {
+			b.addBelowFloor(c, broken)
 		}
+		if len(b.moves) == 0 {
+			continue
+		}
+		// Other services can start or stop in the same restart without further harm.
+		for _, other := range b.blocked {
+			if other.task.host == c.task.host && other.task.daemon == c.task.daemon && len(b.stillReady(other.losses)) == 0 {
+				b.addBelowFloor(other, broken)
+			}
+		}
+		return broken
 	}
 	return nil
 }
@@ -32,7 +42,7 @@ func (w *wave) breakFloor() *v1.Reason {
 // progress.
 func (w *wave) quiet() bool {
 	for _, h := range w.hosts {
-		if record.Live(h.Node) && !h.heard || slices.ContainsFunc(h.tasks, func(t *task) bool { return t.phase == starting || t.phase == draining }) {
+		if h.live && !h.heard || slices.ContainsFunc(h.tasks, func(t *task) bool { return t.phase == starting || t.phase == draining }) {
 			return false
 		}
 	}
@@ -44,10 +54,10 @@ func (w *wave) quiet() bool {
 // that stop being ready on the node.
 func (w *wave) harm(c change) []int {
 	gone, broken, missing := 0, 0, 0
-	for _, service := range c.lost {
-		for _, key := range w.ledger.Parts.Keys(c.task.host.Node, service) {
+	for _, t := range c.lost {
+		for _, key := range t.floors {
 			left := w.ledger.Left[key] - min(1, w.ledger.Left[key])
-			if key == service && left == 0 {
+			if key == t.service && left == 0 {
 				gone++
 			}
 			if floor := w.ledger.Floor(key); left < floor {
@@ -59,62 +69,30 @@ func (w *wave) harm(c change) []int {
 	return []int{gone, broken, missing, len(c.lost)}
 }
 
-// breakFor makes one change, if nothing holds it back, and returns a reason that names
-// the floor that it breaks.
-func (w *wave) breakFor(c change) *v1.Reason {
-	for _, service := range c.lost {
-		if w.ledger.UnmetFloor(c.task.host.Node, service) != "" {
-			return nil
-		}
+// onlyFloorBlocks returns a reason that names the floor that a change would break. It returns
+// nil if another condition refuses the change too, or if a floor is already broken.
+func (b *builder) onlyFloorBlocks(c change) (broken *v1.Reason) {
+	if slices.ContainsFunc(c.lost, func(t *task) bool { return t.belowFloor }) {
+		return nil
 	}
-	var broken *v1.Reason
-	for _, refuses := range conditions {
-		r := refuses(w, c)
-		switch {
-		case r == nil:
-		case r.why.GetCode() != reasons.FloorBlocksMove:
-			return nil
-		default:
+	for _, condition := range b.conditions {
+		if r := condition.check(c); r != nil {
+			if r.why.GetCode() != reasons.FloorBlocksMove {
+				return nil
+			}
 			broken = r.why
-		}
-	}
-	if broken == nil {
-		return nil
-	}
-	w.restart(c, broken)
-	if len(w.moves) == 0 {
-		return nil
-	}
-	// Other services can start or stop in the same restart without further harm.
-	for _, other := range w.blocked {
-		first := other.task
-		if other.task.host == c.task.host && first.daemon == c.task.daemon && len(w.ledger.Losses(c.task.host.Node, first.service, other.action)) == 0 {
-			w.restart(other, broken)
 		}
 	}
 	return broken
 }
 
-// restart makes the moves of a change that breaks a floor, except repairs.
-func (w *wave) restart(c change, why *v1.Reason) {
+// addBelowFloor adds the moves of a change that breaks a floor, unless it is a repair.
+func (b *builder) addBelowFloor(c change, broken *v1.Reason) {
 	for _, t := range append([]*task{c.task}, c.with...) {
-		if w.taken(t) || w.of(t).held {
-			continue
-		}
-		m := w.move(t, c.action)
-		m.Reason = reasons.With(reasons.New(reasons.MoveBreaksFloor), m.GetReason(), why)
-		if m.GetCause() != v1.Cause_CAUSE_REPAIR {
-			w.addUnlessHeld(t, m)
+		if b.undecided(t) && c.cause != v1.Cause_CAUSE_REPAIR {
+			m := b.newMove(t, c)
+			m.Reason = reasons.With(reasons.New(reasons.MoveBreaksFloor), m.GetReason(), broken)
+			b.addUnlessHeld(m)
 		}
 	}
-}
-
-// belowFloor refuses a change that would take a service below its floor in force,
-// together with the moves that the wave has already.
-func belowFloor(w *wave, c change) *refusal {
-	blocked, ok := w.ledger.Allows(c.task.host.Node, c.lost)
-	if ok {
-		return nil
-	}
-	return &refusal{why: w.ledger.Explain(&v1.Move{Service: c.task.service, Node: c.task.host.GetId(), Action: c.action}, blocked)}
 }

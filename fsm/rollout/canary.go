@@ -1,62 +1,116 @@
 package rollout
 
 import (
-	"maps"
 	"slices"
+	"time"
 
-	"roster/fsm/placement"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/record"
 	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// canaryFirst holds back rebalancing on most nodes until a few have proved healthy. In
-// each pool, only as many nodes may change as the policy says.
+// defaultBake is how long a canary must stay healthy if the policy does not set a
+// time.
+const defaultBake = 10 * time.Minute
+
+// JudgeCanary decides whether the canary has passed or failed. It returns nil if
+// nothing changed, or if the rollout is paused.
 //
-// A service that only leaves a node tells little about the new topology. It may
-// leave a canary node. It may leave another node only while the canary has fewer
-// nodes than the policy says.
-func canaryFirst(w *wave, t *task, m *v1.Move) *refusal {
-	c, node := w.canary, m.GetNode()
-	switch {
-	case c == nil, m.GetCause() == v1.Cause_CAUSE_REPAIR,
-		t.wantedHere() && (c.changed[t.pool][node] || len(c.changed[t.pool]) < c.most),
-		!t.wantedHere() && (c.nodes[node] || len(c.nodes) < c.most):
+// To pass, the canary nodes must stay healthy for the bake time in the policy.
+// This time begins when no more moves are possible on them. The caller sets the
+// revision and the order in the result.
+func JudgeCanary(v View) *storev1.SettleCanary {
+	c := v.Restraints.Canary
+	if c == nil || c.GetFailure() != nil || v.Restraints.Pause != nil || v.Target == nil {
 		return nil
 	}
-	return &refusal{why: reasons.New(reasons.CanaryFirst, "nodes", reasons.List(slices.SortedFunc(maps.Keys(c.nodes), placement.Compare))), passes: true}
-}
-
-// canary has the nodes that change first.
-type canary struct {
-	most    int // in each pool
-	nodes   map[string]bool
-	changed poolNodes // nodes that changed for a pool under this topology
-}
-
-func (f *facts) newCanary() *canary {
-	if f.Restraints.Canary == nil {
+	w := build(newFacts(v))
+	if why := w.canaryFails(); why != nil {
+		return &storev1.SettleCanary{Failure: why}
+	}
+	since := c.GetHealthyTime()
+	switch healthy := w.canaryHealthy(since != nil); {
+	case !healthy && since == nil:
+		return nil
+	case !healthy:
+		return &storev1.SettleCanary{}
+	case len(c.GetNodes()) == 0:
+		// The rollout changes no node that could serve as a canary.
+		return &storev1.SettleCanary{HealthyTime: since, Passed: true}
+	case since == nil:
+		return &storev1.SettleCanary{HealthyTime: timestamppb.New(v.Now)}
+	case v.Now.Before(since.AsTime().Add(bake(v.Topology.GetPolicy()))):
 		return nil
 	}
-	c := &canary{most: int(f.policy.GetRollout().GetCanary()), nodes: map[string]bool{}, changed: poolNodes{}}
-	for _, node := range f.Restraints.Canary.GetNodes() {
-		c.nodes[node] = true
+	return &storev1.SettleCanary{HealthyTime: since, Passed: true}
+}
+
+func bake(policy *v1.Policy) time.Duration {
+	if d := policy.GetRollout().GetBake(); d != nil {
+		return d.AsDuration()
 	}
-	for _, t := range f.tasks() {
-		a := t.assignment
-		if c.nodes[t.host.GetId()] && t.wantedHere() && a.GetPool() == t.pool && a.GetRevision() == f.Revision {
-			c.changed.add(t.pool, t.host.GetId())
+	return defaultBake
+}
+
+// canaryFails returns why the canary has failed, or nil. It ignores nodes that
+// the operator drains.
+func (w *wave) canaryFails() *v1.Reason {
+	for _, h := range w.hosts {
+		if !w.isCanary(h.GetId()) || h.operatorDrains {
+			continue
+		}
+		if h.GetState() == v1.NodeState_NODE_STATE_DOWN {
+			return reasons.New(reasons.NodeDown, "node", h.GetId())
+		}
+		for _, t := range h.tasks {
+			if !t.serves() || t.phase == ready {
+				continue
+			}
+			if t.phase == stuck && !record.Fails(t.report) || record.Lost(h.Node, t.service, w.policy, w.Now) {
+				return record.Failing(h.Node, t.assignment)
+			}
 		}
 	}
-	return c
+	return nil
 }
 
-// join adds a node that changes to the canary.
-func (c *canary) join(t *task) {
-	if c == nil {
-		return
+// canaryHealthy reports whether the canary nodes are up, serve everything that
+// they should, and need no more moves. was says whether the canary was healthy
+// before. If it was, moves in progress on other nodes do not matter.
+func (w *wave) canaryHealthy(was bool) bool {
+	for _, m := range w.moves {
+		if m.GetCause() != v1.Cause_CAUSE_REPAIR {
+			return false
+		}
 	}
-	c.nodes[t.host.GetId()] = true
-	if t.wantedHere() {
-		c.changed.add(t.pool, t.host.GetId())
+	empty := len(w.Restraints.Canary.GetNodes()) == 0
+	for _, h := range w.held {
+		// The move will follow when its restraint ends.
+		if h.temporary && h.Why.GetCode() != reasons.CanaryFirst && (empty || w.isCanary(h.Move.GetNode())) {
+			return false
+		}
 	}
+	for _, h := range w.hosts {
+		inCanary := w.isCanary(h.GetId())
+		if empty && h.live && !h.heard {
+			return false
+		}
+		if inCanary && (h.GetState() != v1.NodeState_NODE_STATE_UP || !h.heard) {
+			return false
+		}
+		for _, t := range h.tasks {
+			moves := t.phase == starting || t.phase == draining
+			if inCanary && (moves || t.serves() && t.phase != ready) || !was && moves && !w.repairs(t) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (w *wave) isCanary(node string) bool {
+	return slices.Contains(w.Restraints.Canary.GetNodes(), node)
 }

@@ -17,24 +17,17 @@ func (w *wave) cause(t *task, action v1.Action) v1.Cause {
 		case w.Restraints.Open:
 			// The rollout is paused or still tries its canary. A start is a repair only if
 			// it takes over a lost slot or its floor lacks nodes.
-			repair = l.vacant || w.underFloor(t)
+			repair = l.vacant || w.floorNeeds(t)
 		default:
-			repair = l.vacant || w.short(t)
+			repair = l.vacant || t.belowFloor
 		}
 	case v1.Action_ACTION_CHANGE_POOL:
-		repair = t.wantedHere() && !t.standIn && l.vacant || !t.wantedHere() && t.host.GetSettings().GetDrain() == nil
+		repair = t.wantedHere() && !t.standIn && l.vacant || !t.wantedHere() && !t.host.operatorDrains
 	}
 	if repair {
 		return v1.Cause_CAUSE_REPAIR
 	}
 	return v1.Cause_CAUSE_REBALANCE
-}
-
-// forOperatorsDrain reports whether an operator's drain of a node causes the move. Such
-// a move needs no further approval.
-func (w *wave) forOperatorsDrain(t *task, m *v1.Move) bool {
-	return m.GetCause() == v1.Cause_CAUSE_REBALANCE &&
-		(t.host.GetSettings().GetDrain() != nil || t.wantedHere() && w.lost[poolService{m.GetPool(), m.GetService()}].drained)
 }
 
 // ordered reports whether a rollout that the operator ordered is changing all

@@ -261,8 +261,8 @@ func (c *cluster) drainOf(n *v1.Node) time.Duration {
 func (c *cluster) begin(n *v1.Node, m *v1.Move) {
 	c.repairs[instance{n.Id, m.Service}] = m.Cause == v1.Cause_CAUSE_REPAIR
 	for _, a := range n.Assignments {
-		mate := record.RestartDaemon(record.Claim(n, m.Service)) != "" && record.RestartDaemon(record.Claim(n, a.Service)) == record.RestartDaemon(record.Claim(n, m.Service))
-		if mate && a.Service != m.Service && reported(n, a.Service) == v1.ServiceState_SERVICE_STATE_SERVING {
+		sibling := record.RestartDaemon(record.Claim(n, m.Service)) != "" && record.RestartDaemon(record.Claim(n, a.Service)) == record.RestartDaemon(record.Claim(n, m.Service))
+		if sibling && a.Service != m.Service && reported(n, a.Service) == v1.ServiceState_SERVICE_STATE_SERVING {
 			c.repairs[instance{n.Id, a.Service}] = m.Cause == v1.Cause_CAUSE_REPAIR
 		}
 	}

@@ -344,14 +344,14 @@ func TestAServiceThatCrashesAndIsStartedAgainAndAgainIsNotWaitedFor(t *testing.T
 		if late {
 			want = stuck
 		}
-		if got := phaseOf(n, record.Assignment(n, "imap"), c.top.Policy, c.now); got != want || record.Lost(n, "imap", c.top.Policy, c.now) != late {
+		if got := phaseOf(n, record.Assignment(n, "imap"), record.Report(n, "imap"), c.top.Policy, c.now); got != want || record.Lost(n, "imap", c.top.Policy, c.now) != late {
 			t.Fatalf("%s after the crash its phase is %d, want %d", c.now.Sub(crashed), got, want)
 		}
 		c.now = c.now.Add(time.Second)
 	}
 	mustSay(t, c.aim(lent, "start imap node-3"), "SERVICE_NOT_READY node=node-1 service=imap since=2030-")
 	record.Assignment(n, "imap").RestartTime = stamp(c.now)
-	if got := phaseOf(n, record.Assignment(n, "imap"), c.top.Policy, c.now.Add(StartDeadline-1)); got != starting {
+	if got := phaseOf(n, record.Assignment(n, "imap"), record.Report(n, "imap"), c.top.Policy, c.now.Add(StartDeadline-1)); got != starting {
 		t.Error("what Roster restarts is not waited for")
 	}
 }

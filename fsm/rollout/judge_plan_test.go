@@ -100,7 +100,7 @@ func (c *cluster) mustBeAsPlanned(plan *v1.Plan, view View, waves [][]*v1.Move) 
 
 // judgeBelowFloor checks a wave that breaks a floor. The operator must have
 // accepted that. The wave must change one node and contain no repair. No other
-// move may be in progress or possible.
+// moveOf may be in progress or possible.
 func (c *cluster) judgeBelowFloor(v View, step Step, broken int) {
 	c.t.Helper()
 	if !v.Restraints.AllowBelowFloor {

@@ -2,6 +2,9 @@ package rollout
 
 import "roster/fsm/record"
 
+// poolService identifies a service of a pool.
+type poolService struct{ pool, service string }
+
 // loss says how a pool lost nodes for one service, according to the node records. A
 // move that makes up for a loss is a repair. All other moves are rebalancing.
 type loss struct {
@@ -17,9 +20,9 @@ type loss struct {
 // losses finds the losses of every pool from the slots in the node records.
 func (f *facts) losses() map[poolService]loss {
 	lost := map[poolService]loss{}
-	for _, t := range f.tasks() {
+	for _, t := range f.tasks {
 		pool := t.assignment.GetPool()
-		drained := t.host.GetSettings().GetDrain() != nil
+		drained := t.host.operatorDrains
 		if pool == "" || t.assignment.GetStandIn() || !drained && !f.fails(t) {
 			continue
 		}

@@ -44,18 +44,18 @@ const (
 	nodeDown
 )
 
-func phaseOf(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) phase {
+// phaseOf returns the phase of an assignment. r is the last report about its service.
+func phaseOf(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1.Policy, now time.Time) phase {
 	switch {
 	case a == nil:
 		return absent
 	case !record.Live(n):
 		return nodeDown
 	case a.GetWanted() == v1.Wanted_WANTED_DRAINING:
-		return drainPhase(n, a, now)
-	case record.Serving(n, a.GetService()):
+		return drainPhase(n, a, r, now)
+	case record.Serves(r):
 		return ready
-	}
-	if record.MayStillStart(n, a, policy, now) {
+	case record.MayStillStart(n, a, r, policy, now):
 		return starting
 	}
 	return stuck
@@ -63,8 +63,7 @@ func phaseOf(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) pha
 
 // drainPhase returns how far a drain has come. The agent reports when nothing is
 // left to drain. At the time limit, the agent itself ends the remaining sessions.
-func drainPhase(n *v1.Node, a *v1.Assignment, now time.Time) phase {
-	r := record.Report(n, a.GetService())
+func drainPhase(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, now time.Time) phase {
 	known := n.GetReportedGeneration() >= n.GetGeneration()
 	open := r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING || r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING || r == nil && !known
 	switch {

@@ -36,28 +36,25 @@ func Forward(v View) (*v1.Plan, View) {
 		return p, v
 	}
 	sim := newSimulation(v)
-	sim.lowest(p.LowestReady)
+	sim.updateLowest(p.LowestReady)
 	for {
 		sim.retarget()
 		step := Next(sim.view)
 		var wave *v1.Wave
 		if len(step.Moves) > 0 {
-			wave = sim.announce(p, step)
-			sim.lowest(p.LowestReady)
+			wave = sim.addWave(p, step)
+			sim.updateLowest(p.LowestReady)
 		}
 		settled := sim.settle()
-		sim.lowest(p.LowestReady)
+		sim.updateLowest(p.LowestReady)
 		if wave != nil {
 			sim.addSettledCounts(wave)
 			continue
 		}
-		if settled || sim.endCanary() {
+		if settled || sim.endCanary() || sim.retarget() {
 			continue
 		}
-		if sim.retarget() {
-			continue
-		}
-		ending(p, sim.view.Target)
+		addTarget(p, sim.view.Target)
 		if !step.Done {
 			for _, reason := range step.Waiting {
 				p.Shortages = append(p.Shortages, &v1.Shortage{Reason: reason})
@@ -67,9 +64,9 @@ func Forward(v View) (*v1.Plan, View) {
 	}
 }
 
-// ending adds the slots, stand-ins and shortages that remain when the plan is
+// addTarget adds the slots, stand-ins and shortages that remain when the plan is
 // done.
-func ending(p *v1.Plan, target *placement.Target) {
+func addTarget(p *v1.Plan, target *placement.Target) {
 	for _, s := range target.Slots {
 		p.Slots = append(p.Slots, proto.CloneOf(s))
 	}
@@ -81,10 +78,10 @@ func ending(p *v1.Plan, target *placement.Target) {
 	}
 }
 
-// announce carries out a wave in the simulation and adds it to the plan, with the
+// addWave carries out a wave in the simulation and adds it to the plan, with the
 // ready nodes that it leaves. A plan that waits for approval does not list moves
 // that an operator's drain causes, because they need no approval.
-func (s *simulation) announce(p *v1.Plan, step Step) *v1.Wave {
+func (s *simulation) addWave(p *v1.Plan, step Step) *v1.Wave {
 	listed := step.Moves
 	if s.view.only != v1.Cause_CAUSE_UNSPECIFIED {
 		listed = slices.DeleteFunc(slices.Clone(listed), func(m *v1.Move) bool { return step.drains[m] })
@@ -133,27 +130,22 @@ func (s *simulation) addSettledCounts(w *v1.Wave) {
 // are ready somewhere before or after the wave.
 func (s *simulation) counted(before map[string]uint32) []string {
 	keys := slices.Collect(maps.Keys(s.view.Floors))
-	for _, ready := range []map[string]uint32{before, s.ready} {
-		for key := range ready {
-			if s.view.Floors[key] == nil {
-				keys = append(keys, key)
-			}
-		}
-	}
+	keys = slices.AppendSeq(keys, maps.Keys(before))
+	keys = slices.AppendSeq(keys, maps.Keys(s.ready))
 	slices.Sort(keys)
 	return slices.Compact(keys)
 }
 
-// lowest updates the lowest number of ready nodes so far, by service.
-func (s *simulation) lowest(so map[string]uint32) {
+// updateLowest updates the lowest number of ready nodes so far, by service.
+func (s *simulation) updateLowest(lowest map[string]uint32) {
 	keep := func(service string) {
-		n, known := so[service]
+		n, known := lowest[service]
 		if !known {
 			n = s.ready[service]
 		}
-		so[service] = min(n, s.ready[service])
+		lowest[service] = min(n, s.ready[service])
 	}
-	for service := range so {
+	for service := range lowest {
 		keep(service)
 	}
 	for _, service := range topology.Placed(s.view.Topology) {

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 
 	v1 "roster/proto/roster/v1"
 )
@@ -16,15 +17,12 @@ import (
 // Propose returns nil if nothing is to be done, or if the policy needs no
 // approval.
 func Propose(v View, cause v1.Cause) *v1.ProposedPlan {
-	who := v.Topology.GetPolicy().GetRebalance()
-	if cause == v1.Cause_CAUSE_REPAIR {
-		who = v.Topology.GetPolicy().GetRepair()
-	}
+	_, automation := automationOf(v.Topology.GetPolicy(), cause)
 	proposed := &v1.ProposedPlan{Cause: cause, State: v1.PlanState_PLAN_STATE_PENDING}
 	switch {
-	case who == v1.Automation_AUTOMATION_OFF:
+	case automation == v1.Automation_AUTOMATION_OFF:
 		proposed.State = v1.PlanState_PLAN_STATE_OFF
-	case who != v1.Automation_AUTOMATION_APPROVE:
+	case automation != v1.Automation_AUTOMATION_APPROVE:
 		return nil
 	}
 	if cause != v1.Cause_CAUSE_REPAIR && v.Restraints.Open {
@@ -40,14 +38,14 @@ func Propose(v View, cause v1.Cause) *v1.ProposedPlan {
 	}
 	moves := PlanMoves(proposed.Plan)
 	proposed.Id = planID(moves)
-	v.Restraints.judge(proposed, moves)
+	v.Restraints.addDecision(proposed, moves)
 	return proposed
 }
 
-// judge adds the operator's decision to a proposal. An approved plan is
+// addDecision adds the operator's decision to a proposal. An approved plan is
 // recognized by its moves, because completed moves disappear from it. A rejected
 // plan is recognized by its id.
-func (r Restraints) judge(p *v1.ProposedPlan, moves []*v1.Move) {
+func (r Restraints) addDecision(p *v1.ProposedPlan, moves []*v1.Move) {
 	for _, a := range r.Approvals {
 		if a.GetCause() != p.GetCause() {
 			continue
@@ -76,9 +74,6 @@ func planID(moves []*v1.Move) string {
 		lines = append(lines, fmt.Sprintf("%q %q %d %q %t\n", m.GetNode(), m.GetService(), m.GetAction(), m.GetPool(), m.GetStandIn()))
 	}
 	slices.Sort(lines)
-	h := sha256.New()
-	for _, line := range lines {
-		h.Write([]byte(line))
-	}
-	return hex.EncodeToString(h.Sum(nil)[:8])
+	sum := sha256.Sum256([]byte(strings.Join(lines, "")))
+	return hex.EncodeToString(sum[:8])
 }

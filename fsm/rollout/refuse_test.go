@@ -24,7 +24,7 @@ func (c *cluster) sets() map[string]string {
 	return sets
 }
 
-func move(action v1.Action, service, node string) *v1.Move {
+func moveOf(action v1.Action, service, node string) *v1.Move {
 	return &v1.Move{Action: action, Service: service, Node: node, Pool: "imap"}
 }
 
@@ -73,7 +73,7 @@ func TestReadyIsWantedServingReportedServingAndLive(t *testing.T) {
 
 func TestMovesThatAreSafeAloneAreRefusedTogether(t *testing.T) {
 	c := running(t, nodesOf(3), topologyOf(count("imap", 3, "imap")))
-	moves := []*v1.Move{move(v1.Action_ACTION_DRAIN, "imap", "node-1"), move(v1.Action_ACTION_DRAIN, "imap", "node-2"), move(v1.Action_ACTION_DRAIN, "imap", "node-3")}
+	moves := []*v1.Move{moveOf(v1.Action_ACTION_DRAIN, "imap", "node-1"), moveOf(v1.Action_ACTION_DRAIN, "imap", "node-2"), moveOf(v1.Action_ACTION_DRAIN, "imap", "node-3")}
 	for least, want := range map[uint32]string{0: "", 1: "node-3", 2: "node-2 node-3", 3: "node-1 node-2 node-3"} {
 		if got := refusedNodes(refuse(c.nodes, floorOf("imap", least), moves)); got != want {
 			t.Errorf("with a floor of %d, %q are refused, want %q", least, got, want)
@@ -83,7 +83,7 @@ func TestMovesThatAreSafeAloneAreRefusedTogether(t *testing.T) {
 
 func TestUnderTheFloorNothingReadyIsTaken(t *testing.T) {
 	c := running(t, nodesOf(2), topologyOf(count("imap", 2, "imap")))
-	refused := refuse(c.nodes, floorOf("imap", 5), []*v1.Move{move(v1.Action_ACTION_DRAIN, "imap", "node-1"), move(v1.Action_ACTION_STOP, "imap", "node-2")})
+	refused := refuse(c.nodes, floorOf("imap", 5), []*v1.Move{moveOf(v1.Action_ACTION_DRAIN, "imap", "node-1"), moveOf(v1.Action_ACTION_STOP, "imap", "node-2")})
 	if got, want := refusedNodes(refused), "node-1 node-2"; got != want {
 		t.Errorf("%q are refused, want %q", got, want)
 	}
@@ -95,10 +95,10 @@ func TestUnderTheFloorNothingReadyIsTaken(t *testing.T) {
 func TestWhatIsNotReadyMayAlwaysEnd(t *testing.T) {
 	c := running(t, nodesOf(2), topologyOf(count("imap", 2, "imap")))
 	c.node("node-1").State = v1.NodeState_NODE_STATE_DOWN
-	if refused := refuse(c.nodes, floorOf("imap", 1), []*v1.Move{move(v1.Action_ACTION_DRAIN, "imap", "node-1")}); len(refused) > 0 {
+	if refused := refuse(c.nodes, floorOf("imap", 1), []*v1.Move{moveOf(v1.Action_ACTION_DRAIN, "imap", "node-1")}); len(refused) > 0 {
 		t.Errorf("%v", refused)
 	}
-	if refused := refuse(c.nodes, floorOf("imap", 1), []*v1.Move{move(v1.Action_ACTION_DRAIN, "imap", "nobody")}); len(refused) > 0 {
+	if refused := refuse(c.nodes, floorOf("imap", 1), []*v1.Move{moveOf(v1.Action_ACTION_DRAIN, "imap", "nobody")}); len(refused) > 0 {
 		t.Errorf("%v", refused)
 	}
 }
@@ -110,14 +110,14 @@ func TestARestartTakesTheWholeGroup(t *testing.T) {
 		move  *v1.Move
 		want  string
 	}{
-		{"start in the group", grouped(nodesOf(1)), move(v1.Action_ACTION_START, "jmap", "node-1"),
+		{"start in the group", grouped(nodesOf(1)), moveOf(v1.Action_ACTION_START, "jmap", "node-1"),
 			"FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 ready=1 restarts=imap service=jmap"},
-		{"start outside the group", grouped(nodesOf(1), "imap", "webdav"), move(v1.Action_ACTION_START, "jmap", "node-1"), ""},
-		{"start alone in its group", grouped(nodesOf(1), "jmap"), move(v1.Action_ACTION_START, "jmap", "node-1"), ""},
-		{"change of pool", grouped(nodesOf(1)), move(v1.Action_ACTION_START, "imap", "node-1"), ""},
-		{"stop in the group", grouped(nodesOf(1)), move(v1.Action_ACTION_STOP, "webdav", "node-1"),
+		{"start outside the group", grouped(nodesOf(1), "imap", "webdav"), moveOf(v1.Action_ACTION_START, "jmap", "node-1"), ""},
+		{"start alone in its group", grouped(nodesOf(1), "jmap"), moveOf(v1.Action_ACTION_START, "jmap", "node-1"), ""},
+		{"change of pool", grouped(nodesOf(1)), moveOf(v1.Action_ACTION_START, "imap", "node-1"), ""},
+		{"stop in the group", grouped(nodesOf(1)), moveOf(v1.Action_ACTION_STOP, "webdav", "node-1"),
 			"FLOOR_BLOCKS_MOVE action=stop floor=1 node=node-1 ready=1 restarts=imap service=webdav"},
-		{"drain in the group", grouped(nodesOf(1)), move(v1.Action_ACTION_DRAIN, "webdav", "node-1"), ""},
+		{"drain in the group", grouped(nodesOf(1)), moveOf(v1.Action_ACTION_DRAIN, "webdav", "node-1"), ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := running(t, tc.nodes, topologyOf(count("imap", 1, "imap", "webdav")))
@@ -137,11 +137,11 @@ func TestARestartTakesTheWholeGroup(t *testing.T) {
 
 func TestOneRestartIsCountedOnce(t *testing.T) {
 	c := running(t, grouped(nodesOf(2)), topologyOf(count("imap", 2, "imap")))
-	both := []*v1.Move{move(v1.Action_ACTION_START, "jmap", "node-1"), move(v1.Action_ACTION_START, "webdav", "node-1")}
+	both := []*v1.Move{moveOf(v1.Action_ACTION_START, "jmap", "node-1"), moveOf(v1.Action_ACTION_START, "webdav", "node-1")}
 	if refused := refuse(c.nodes, floorOf("imap", 1), both); len(refused) > 0 {
 		t.Errorf("%v", refused)
 	}
-	if got, want := refusedNodes(refuse(c.nodes, floorOf("imap", 1), append(both, move(v1.Action_ACTION_START, "jmap", "node-2")))), "node-2"; got != want {
+	if got, want := refusedNodes(refuse(c.nodes, floorOf("imap", 1), append(both, moveOf(v1.Action_ACTION_START, "jmap", "node-2")))), "node-2"; got != want {
 		t.Errorf("%q are refused, want %q", got, want)
 	}
 }

@@ -186,8 +186,8 @@ func TestReasonsComeInTheirOrder(t *testing.T) {
 	r := Restraints{Freezes: []*v1.Freeze{freezeOf("all", noon.Add(time.Hour))}, SafeMode: safeMode(false)}
 	ask := func(want string) {
 		t.Helper()
-		w := newWave(newFacts(View{Now: noon, Topology: top, Target: targetOf("mail: node-1"), Nodes: []*v1.Node{n}, Restraints: r}))
-		made, why := w.addUnlessHeld(w.hosts[0].tasks[0], m), ""
+		w := newBuilder(newFacts(View{Now: noon, Topology: top, Target: targetOf("mail: node-1"), Nodes: []*v1.Node{n}, Restraints: r}))
+		made, why := w.addUnlessHeld(move{Move: m, action: &action{kind: m.Action}, task: w.hosts[0].tasks[0]}) == added, ""
 		if !made {
 			why = reasons.Key(w.held[0].Why)
 		}

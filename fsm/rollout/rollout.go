@@ -6,25 +6,18 @@
 // which a service must stay ready. No wave takes a service below its floor,
 // unless the operator accepts that.
 //
-// Begin reading with [Next], which decides one wave from a [View]. Functions call only
-// functions in the same file or in later ones, in this order:
-//   - rollout: Next. waiting: what the rollout waits for.
-//   - actions: the changes that a wave tries. breakfloor: changes that a floor blocks.
-//   - condition: the lists of conditions and restraints, and what a refusal means.
-//   - wave: the wave that is being built. Nothing else changes meanwhile. move: a move
-//     with its reason.
-//   - facts: what is known about the cluster.
-//   - lastwave, notheard, opensessions, recentreturn, replacement, sparenode, maxmoving, and
-//     belowFloor in breakfloor: conditions for a safe change.
-//   - frozen, safemode, canary, approval: restraints, which hold back safe moves.
-//   - cause, loss, progress, task, phase: what the others share.
+// Begin reading with [Next], which decides one wave from a [View] in three stages:
+//  1. facts.go reads the view once. Each service on each node becomes a task, with the
+//     action that it needs next (next.go). Facts do not change after this stage.
+//  2. build.go tries these actions in the order of their priority. A change joins the
+//     wave (wave.go) if every condition (condition_*.go) finds it safe, and no restraint
+//     (restraint_*.go) holds it back.
+//  3. waiting.go lists what the rollout waits for.
 //
-// To add a condition or a restraint, write its function into a file of its own, and add
-// the function to its list in condition.go.
+// rules.go lists the conditions and restraints, and says how to add one.
 //
 // [Plan] runs Next on a simulated cluster until nothing more can be done.
-// [JudgeCanary] decides whether a canary has passed. [Guard] decides when safe mode
-// begins and ends.
+// [JudgeCanary] decides whether a canary has passed.
 //
 // The package must not know how a target was found, how a command reaches Raft,
 // or what time it is: the time is an argument. It keeps no state and never
@@ -104,6 +97,8 @@ type Restraints struct {
 type Held struct {
 	Move *v1.Move
 	Why  *v1.Reason
+
+	temporary bool // see refusal
 }
 
 // Step is the next wave, with the reasons for everything that has to wait.
@@ -139,32 +134,12 @@ func Next(v View) Step {
 	if v.Target == nil {
 		return Step{Done: true}
 	}
-	w := build(v)
+	f := newFacts(v)
+	w := build(f)
 	step := Step{
-		Moves: w.moves, Held: w.held, Waiting: w.waiting(), BelowFloor: w.brokenFloor != nil, Parts: w.parts,
+		Moves: w.moves, Held: w.held, Waiting: w.waiting(), BelowFloor: w.brokenFloor != nil, Parts: f.parts,
 		why: w.brokenFloor, drains: w.drains,
 	}
 	step.Done = len(step.Moves) == 0 && len(step.Waiting) == 0
 	return step
-}
-
-// build makes all changes that are safe now. Those that come first have the first
-// choice, for example of the nodes that floors can spare.
-func build(v View) *wave {
-	w := newWave(newFacts(v))
-	w.changePools()
-	w.undrain()
-	w.start(v1.Cause_CAUSE_REPAIR)
-	w.last = w.unfinished() // from here on, changes wait for the last wave
-	w.stop()
-	w.drainBeforeStarts()
-	w.start(v1.Cause_CAUSE_REBALANCE)
-	w.drain(true)
-	if len(w.moves) == 0 {
-		w.drain(false)
-	}
-	if len(w.moves) == 0 && v.Restraints.AllowBelowFloor {
-		w.brokenFloor = w.breakFloor()
-	}
-	return w
 }

@@ -3,48 +3,30 @@ package rollout
 import (
 	"iter"
 
-	"roster/fsm/eligible"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
-
-// host is a node and its tasks.
-type host struct {
-	*v1.Node
-	heard bool // within two heartbeats
-	// eligible.Yes, or why no service may start on the node.
-	startsBlocked eligible.Code
-	tasks         []*task // sorted by service
-}
 
 // task is a service on a node. It is assigned there now, or the target wants it
 // there, or both.
 type task struct {
 	host       *host
-	index      int // in wave.progress
 	service    string
-	assignment *v1.Assignment // nil if the service is not assigned
-	pool       string         // pool that wants the service here; empty if none does
-	standIn    bool           // it is wanted as a stand-in, without a slot
-	daemon     string         // daemon that restarts when the service starts or stops; empty if none
-	overlaps   bool           // the daemon's other services stay ready during the restart
+	assignment *v1.Assignment    // nil if the service is not assigned
+	report     *v1.ServiceReport // nil if the agent has not reported the service
+	pool       string            // pool that wants the service here; empty if none does
+	reason     *v1.Reason        // why the target wants it here
+	daemon     string            // daemon that restarts when the service starts or stops; empty if none
+	floors     []string          // keys of the floors for which it counts when it is ready
+	next       *action           // nil if it needs no action now
+	index      int32             // in facts.tasks
 	phase      phase
+	standIn    bool // it is wanted as a stand-in, without a slot
+	overlaps   bool // the daemon's other services stay ready during the restart
+	belowFloor bool // one of its floors has too few ready nodes
 }
 
-// tasks returns all tasks, and numbers them.
-func (f *facts) tasks() iter.Seq2[int, *task] {
-	return func(yield func(int, *task) bool) {
-		i := 0
-		for _, h := range f.hosts {
-			for _, t := range h.tasks {
-				if !yield(i, t) {
-					return
-				}
-				i++
-			}
-		}
-	}
-}
+// needs reports whether the next action of the task is of this kind.
+func (t *task) needs(kind v1.Action) bool { return t.next != nil && t.next.kind == kind }
 
 // wantedHere reports whether the target wants the service on this node.
 func (t *task) wantedHere() bool { return t.pool != "" }
@@ -81,9 +63,4 @@ func (t *task) restarts() iter.Seq[*task] {
 			t.sameDaemon()(yield)
 		}
 	}
-}
-
-// is returns a reason that names the service and its node.
-func (t *task) is(code string, args ...string) *v1.Reason {
-	return reasons.New(code, append([]string{"service", t.service, "node", t.host.GetId()}, args...)...)
 }

@@ -4,104 +4,99 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// wave is the wave that is being built. It has the moves so far, and what they leave
-// for the next ones. Nothing else changes while a wave is built.
+// wave has the moves so far, and what they leave for the next ones.
 type wave struct {
 	*facts
 	moves    []*v1.Move
-	progress []progress        // by task.index
 	drains   map[*v1.Move]bool // see Step
+	progress []progress        // by task.index
+	ledger   *floor.Ledger     // nodes that stay ready
+	starting map[string]uint32 // nodes where a service is starting, by floor.Key
 	// The floor that the moves break; nil if they keep all floors.
 	brokenFloor *v1.Reason
 
-	ledger *floor.Ledger // nodes that stay ready
-	// By service, the keys of the floors that count a node where it must still restart.
-	restartsAhead func(service string) map[string]bool
-	// Nodes where a service is starting, by floor.Key.
-	starting  map[string]uint32
-	last      unfinished // what the last wave left to do
-	pools     map[string]*movingNodes
-	canary    *canary   // nil if no node has to go first
-	repairing poolNodes // nodes with a repair in progress
-
 	// What the wave leaves out, and why.
-	refusals []*v1.Reason
-	held     []Held
-	// Changes that only a floor prevents.
-	blocked []change
-	// A condition that ends without operator action holds back a change.
-	passes bool
-	// Nodes where this is a restraint other than the canary.
-	restrained map[string]bool
+	refusals, summaries []*v1.Reason
+	held                []Held
+}
+
+// progress is what the wave does with a task.
+type progress struct {
+	action      v1.Action // of its move; unspecified if it has none
+	lost        bool      // it was ready, and a move drains, stops or restarts it
+	interrupted bool      // the move of another service replaces the process of its daemon
+	startsLater bool      // its start waits for a drain, so that the daemon restarts only once
+	held        bool      // its next move is held back
 }
 
 func newWave(f *facts) *wave {
-	floors, counts := floor.WithParts(f.Floors, f.parts, f.Nodes)
 	w := &wave{
-		facts: f, drains: map[*v1.Move]bool{}, ledger: floor.NewLedger(counts, floors), starting: map[string]uint32{},
-		repairing: poolNodes{}, pools: map[string]*movingNodes{}, restrained: map[string]bool{},
+		facts: f, drains: map[*v1.Move]bool{}, progress: make([]progress, len(f.tasks)),
+		ledger: floor.NewLedger(f.ready, f.floors), starting: map[string]uint32{},
 	}
-	tasks := 0
-	for _, t := range f.tasks() {
-		tasks++
-		if t.phase == ready && !t.host.heard {
+	for _, t := range f.tasks {
+		switch {
+		case t.phase == starting:
+			w.countStart(t)
+		case t.phase == ready && !t.host.heard:
 			// No other node may stop serving because this one counts as ready.
-			w.ledger.Discount(t.host.Node, t.service)
+			w.ledger.Take(t.floors)
 		}
-		if t.phase == starting {
-			w.expect(t)
-		}
-		if w.repairs(t) {
-			w.repairing.add(t.assignment.GetPool(), t.host.GetId())
-		}
-		w.count(t)
 	}
-	w.progress = make([]progress, tasks)
-	w.restartsAhead, w.canary = once(w.findRestartsAhead), f.newCanary()
 	return w
 }
 
-// add adds a move to the wave.
-func (w *wave) add(t *task, m *v1.Move) {
-	lost := w.ledger.Losses(t.host.Node, t.service, m.GetAction())
-	w.ledger.Take(t.host.Node, lost)
-	for mate := range t.restarts() {
-		if slices.Contains(lost, mate.service) {
-			w.of(mate).restarted = true
+// addMove adds a move to the wave.
+func (w *wave) addMove(m move) {
+	w.moves = append(w.moves, m.Move)
+	w.of(m.task).action, w.of(m.task).held = m.kind, false
+	if m.forDrain {
+		w.drains[m.Move] = true
+	}
+	if m.kind == v1.Action_ACTION_START || m.kind == v1.Action_ACTION_UNDRAIN {
+		w.countStart(m.task)
+	}
+	for _, t := range w.stillReady(m.losses) {
+		w.of(t).lost = true
+		w.ledger.Take(t.floors)
+	}
+	if m.endsSessions {
+		for sibling := range m.task.sameDaemon() {
+			w.of(sibling).interrupted = true
 		}
 	}
-	w.of(t).action, w.of(t).held = m.GetAction(), false
-	if m.GetAction() == v1.Action_ACTION_START || m.GetAction() == v1.Action_ACTION_UNDRAIN {
-		w.expect(t)
-	}
-	if m.GetCause() == v1.Cause_CAUSE_REPAIR {
-		w.repairing.add(m.GetPool(), m.GetNode())
-	} else {
-		w.canary.join(t)
-	}
-	if w.forOperatorsDrain(t, m) {
-		w.drains[m] = true
-	}
-	w.moves = append(w.moves, m)
 }
 
-// explain adds a reason why the wave leaves out a change.
-func (w *wave) explain(why *v1.Reason) {
-	if why != nil && len(w.refusals) <= mostReasons && !slices.Contains(reasons.Keys(w.refusals), reasons.Key(why)) {
-		w.refusals = append(w.refusals, why)
+// countStart counts a service that will become ready.
+func (w *wave) countStart(t *task) {
+	for _, key := range t.floors {
+		w.starting[key]++
 	}
 }
 
-// poolNodes has sets of nodes by pool.
-type poolNodes map[string]map[string]bool
-
-func (p poolNodes) add(pool, node string) {
-	if p[pool] == nil {
-		p[pool] = map[string]bool{}
+// stillReady leaves out the tasks that a move has already drained, stopped or restarted.
+func (w *wave) stillReady(tasks []*task) []*task {
+	lost := func(t *task) bool { return w.of(t).lost }
+	if !slices.ContainsFunc(tasks, lost) {
+		return tasks
 	}
-	p[pool][node] = true
+	return slices.DeleteFunc(slices.Clone(tasks), lost)
 }
+
+// floorNeeds reports whether a floor of the task would have too few ready nodes even after
+// all starts so far.
+func (w *wave) floorNeeds(t *task) bool {
+	return slices.ContainsFunc(t.floors, func(key string) bool { return w.ready[key]+w.starting[key] < w.floors[key].GetFloor() })
+}
+
+// undecided reports whether the wave has no move for the task, and holds none back.
+func (w *wave) undecided(t *task) bool { return !w.hasMove(t) && !w.of(t).held }
+
+// hasMove reports whether the wave has a move for the task.
+func (w *wave) hasMove(t *task) bool { return w.of(t).action != v1.Action_ACTION_UNSPECIFIED }
+
+// of returns what the wave does with a task.
+func (w *wave) of(t *task) *progress { return &w.progress[t.index] }

@@ -87,7 +87,7 @@ func moving(looking rollout.View) bool {
 			case record.Ready(n, a.GetService()):
 			case !record.Lost(n, a.GetService(), policy, now):
 				return true
-			case wanted[n.GetId()][a.GetService()] == "" && standIns[n.GetId()][a.GetService()] == "" && record.MayStillStart(n, a, policy, now):
+			case wanted[n.GetId()][a.GetService()] == "" && standIns[n.GetId()][a.GetService()] == "" && record.MayStillStart(n, a, record.Report(n, a.GetService()), policy, now):
 				return true
 			}
 		}

@@ -64,7 +64,7 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []failed) 
 				continue
 			}
 			r := record.Report(n, a.GetService())
-			if record.Fails(r) || !record.MayStillStart(n, a, policy, now) {
+			if record.Fails(r) || !record.MayStillStart(n, a, r, policy, now) {
 				out = append(out, failed{a.GetService(), n.GetId(), r})
 			}
 		}

@@ -40,9 +40,9 @@ func newSimulation(v View) *simulation {
 	return s
 }
 
-// mostTargets limits how often a plan computes the target again. Each floor comes
+// maxTargets limits how often a plan computes the target again. Each floor comes
 // into force only once, so few rounds are normal.
-const mostTargets = 64
+const maxTargets = 64
 
 func (s *simulation) inForce() map[string]uint32 {
 	floors := map[string]uint32{}
@@ -58,7 +58,7 @@ func (s *simulation) inForce() map[string]uint32 {
 // whether it did.
 func (s *simulation) retarget() bool {
 	now := s.inForce()
-	if s.view.Retarget == nil || s.rounds >= mostTargets || maps.Equal(now, s.placed) {
+	if s.view.Retarget == nil || s.rounds >= maxTargets || maps.Equal(now, s.placed) {
 		return false
 	}
 	s.placed, s.rounds = now, s.rounds+1
@@ -120,7 +120,7 @@ func (s *simulation) settle() bool {
 		after := n
 		for _, a := range n.GetAssignments() {
 			state := v1.ServiceState_SERVICE_STATE_SERVING
-			switch phaseOf(n, a, s.view.Topology.GetPolicy(), s.view.Now) {
+			switch phaseOf(n, a, record.Report(n, a.GetService()), s.view.Topology.GetPolicy(), s.view.Now) {
 			case starting:
 			case draining, queued:
 				state = v1.ServiceState_SERVICE_STATE_DRAINED
@@ -146,10 +146,19 @@ func (s *simulation) endCanary() bool {
 	if s.view.Restraints.Canary == nil || s.view.Restraints.Pause != nil {
 		return false
 	}
-	w := build(s.view)
-	if w.canaryFails() != nil || !w.canaryIsWell(false) {
+	w := build(newFacts(s.view))
+	if w.canaryFails() != nil || !w.canaryHealthy(false) {
 		return false
 	}
 	s.view.Restraints.Canary = nil
 	return true
+}
+
+// parts returns the floors over parts of the nodes, such as one zone, that the
+// target asks for.
+func (v View) parts() []*storev1.FloorInForce {
+	if !slices.ContainsFunc(v.Topology.GetServices(), func(s *v1.Service) bool { return len(s.GetFloors()) > 0 }) {
+		return nil
+	}
+	return floor.PartFloors(v.Topology, v.Target.Wanted(v.Topology), v.Nodes)
 }

@@ -1,20 +1,38 @@
 package rollout
 
 import (
+	"maps"
 	"slices"
 
+	"roster/fsm/placement"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 // maxMoving refuses a start or a drain if too many nodes of a pool move already. The
 // policy max_moving sets the limit. Repairs have none. A stop needs no room: the drain
 // before it has counted its restart, and a stuck service does not count.
-func maxMoving(w *wave, c change) *refusal {
-	if c.action != v1.Action_ACTION_START && c.action != v1.Action_ACTION_DRAIN {
+func maxMoving(w *wave) rule[change] {
+	m := &movingPools{wave: w, sizes: poolSizes(w.facts), pools: map[string]*movingNodes{}}
+	for _, t := range w.tasks {
+		m.count(t)
+	}
+	return rule[change]{check: m.check, observe: m.observe, summarize: m.summarize}
+}
+
+// movingPools counts the nodes that move in each pool.
+type movingPools struct {
+	*wave
+	sizes map[string]int
+	pools map[string]*movingNodes
+}
+
+func (m *movingPools) check(c change) *refusal {
+	if c.kind != v1.Action_ACTION_START && c.kind != v1.Action_ACTION_DRAIN {
 		return nil
 	}
-	for _, name := range w.countedPools(c) {
-		if p := w.pool(name); !p.hasRoom(c.task.host.GetId(), c.action) {
+	for _, name := range m.countedPools(c) {
+		if p := m.pool(name); !p.hasRoom(c.task.host.GetId(), c.kind) {
 			p.full = true
 			return waits
 		}
@@ -22,24 +40,48 @@ func maxMoving(w *wave, c change) *refusal {
 	return nil
 }
 
+func (m *movingPools) observe(c change, o outcome) {
+	switch stop := c.kind == v1.Action_ACTION_STOP; {
+	case stop && o == blockedByFloor:
+		m.countBlocked(c.task)
+	case stop && o != refused:
+		// Other moves do not wait for this stop, even if a restraint holds it back.
+		m.leave(c.task)
+	case o == added:
+		for _, name := range m.countedPools(c) {
+			m.pool(name).set(c.task.host.GetId(), moves)
+		}
+	}
+}
+
+// summarize names the pools in which a change waits for room.
+func (m *movingPools) summarize() (full []*v1.Reason) {
+	for _, name := range slices.SortedFunc(maps.Keys(m.pools), placement.Compare) {
+		if p := m.pools[name]; p.full {
+			full = append(full, reasons.New(reasons.PoolMovesFewNodes, "pool", name, "limit", reasons.Number(p.limit)))
+		}
+	}
+	return full
+}
+
 // countedPools lists the pools that a change counts for.
-func (w *wave) countedPools(c change) []string {
+func (m *movingPools) countedPools(c change) []string {
 	switch {
-	case c.action == v1.Action_ACTION_DRAIN:
+	case c.kind == v1.Action_ACTION_DRAIN:
 		return c.task.restartedPools()
-	case c.action == v1.Action_ACTION_UNDRAIN:
+	case c.kind == v1.Action_ACTION_UNDRAIN:
 		return []string{c.task.pool}
-	case c.action != v1.Action_ACTION_START || c.cause == v1.Cause_CAUSE_REPAIR:
+	case c.kind != v1.Action_ACTION_START || c.cause == v1.Cause_CAUSE_REPAIR:
 		return nil
 	}
 	var pools []string
 	for _, t := range c.task.host.tasks {
-		if slices.Contains(c.lost, t.service) {
+		if slices.Contains(c.lost, t) {
 			pools = append(pools, t.pools()...)
 		}
 	}
 	for _, t := range append([]*task{c.task}, c.with...) {
-		if !w.pool(t.pool).unbound {
+		if !m.pool(t.pool).unlimited {
 			pools = append(pools, t.pool)
 		}
 	}
@@ -53,9 +95,9 @@ func (t *task) restartedPools() []string {
 	if t.phase == starting {
 		return pools
 	}
-	for mate := range t.restarts() {
-		if mate.wantedHere() || mate.serves() {
-			pools = append(pools, mate.pools()...)
+	for sibling := range t.restarts() {
+		if sibling.wantedHere() || sibling.serves() {
+			pools = append(pools, sibling.pools()...)
 		}
 	}
 	return pools
@@ -83,15 +125,15 @@ func (t *task) pools() []string {
 // beginning, so that the stop never has to wait for room.
 //
 // A wave first counts what moves already (count), then each change that it adds
-// (countMoving). The stop of a service ends its move (leave).
+// (observe). The stop of a service ends its move (leave).
 type movingNodes struct {
 	nodes   map[string]movement
 	blocked int // nodes whose stop is blocked
 	limit   int
 	// No service of the pool is ready anywhere. The first placement has no limit,
 	// because it cannot interrupt anything.
-	unbound bool
-	full    bool // a change waits for room
+	unlimited bool
+	full      bool // a change waits for room
 }
 
 // movement says why a node counts.
@@ -145,24 +187,24 @@ func (p *movingNodes) hasRoom(node string, action v1.Action) bool {
 }
 
 // pool returns the moving nodes of a pool.
-func (w *wave) pool(name string) *movingNodes {
-	p := w.pools[name]
+func (m *movingPools) pool(name string) *movingNodes {
+	p := m.pools[name]
 	if p == nil {
-		percent := int(w.policy.GetMaxMoving().GetValue())
-		p = &movingNodes{nodes: map[string]movement{}, limit: max(1, (w.sizes[name]*percent+99)/100)}
-		for _, pool := range w.Topology.GetPools() {
+		percent := int(m.policy.GetMaxMoving().GetValue())
+		p = &movingNodes{nodes: map[string]movement{}, limit: max(1, (m.sizes[name]*percent+99)/100)}
+		for _, pool := range m.Topology.GetPools() {
 			if pool.GetName() == name {
-				p.unbound = !slices.ContainsFunc(pool.GetServices(), func(service string) bool { return w.ledger.Before[service] > 0 })
+				p.unlimited = !slices.ContainsFunc(pool.GetServices(), func(service string) bool { return m.ready[service] > 0 })
 			}
 		}
-		w.pools[name] = p
+		m.pools[name] = p
 	}
 	return p
 }
 
 // poolSizes returns how many nodes each pool has in the records or in the target,
 // whichever is more.
-func (f *facts) poolSizes() map[string]int {
+func poolSizes(f *facts) map[string]int {
 	sizes, slots := map[string]int{}, map[string]int{}
 	var pools []string
 	for _, h := range f.hosts {
@@ -185,18 +227,18 @@ func (f *facts) poolSizes() map[string]int {
 
 // count counts a node as moving because of one of its services. A change that timed out
 // does not count, so that it cannot block others.
-func (w *wave) count(t *task) {
+func (m *movingPools) count(t *task) {
 	changes := t.phase == starting || t.phase == draining || t.phase == drained && t.host.heard
-	if !changes || w.repairs(t) {
+	if !changes || m.repairs(t) {
 		return
 	}
 	repaired := false
-	for mate := range t.restarts() {
-		repaired = repaired || w.repairs(mate)
+	for sibling := range t.restarts() {
+		repaired = repaired || m.repairs(sibling)
 	}
 	node := t.host.GetId()
 	for _, name := range t.restartedPools() {
-		switch p := w.pool(name); {
+		switch p := m.pool(name); {
 		case !repaired:
 			p.set(node, moves)
 		case p.nodes[node] == notMoving:
@@ -205,48 +247,32 @@ func (w *wave) count(t *task) {
 	}
 }
 
-// countMoving counts a change that is safe. added is false if restraints hold it back.
-func (w *wave) countMoving(c change, added bool) {
-	switch {
-	case c.action == v1.Action_ACTION_STOP:
-		// Other moves do not wait for this stop, even if a restraint holds it back.
-		w.leave(c.task)
-	case added:
-		for _, name := range w.countedPools(c) {
-			w.pool(name).set(c.task.host.GetId(), moves)
-		}
-	}
-}
-
 // leave stops counting a node for a service that no longer moves. The node still
 // counts if another service on it drains, or restarts because of the stop.
-func (w *wave) leave(t *task) {
+func (m *movingPools) leave(t *task) {
 	node := t.host.GetId()
 	for _, name := range t.restartedPools() {
-		w.pool(name).set(node, notMoving)
+		m.pool(name).set(node, notMoving)
 	}
 	for _, other := range t.host.tasks {
 		switch {
-		case other == t || w.of(other).action == v1.Action_ACTION_STOP:
-		case w.of(other).restarted:
+		case other == t || m.of(other).action == v1.Action_ACTION_STOP:
+		case m.of(other).lost:
 			for _, name := range other.pools() {
-				w.pool(name).set(node, moves)
+				m.pool(name).set(node, moves)
 			}
 		default:
-			w.count(other)
+			m.count(other)
 		}
 	}
 }
 
 // countBlocked records that a floor blocks the stop of a service. It leaves out pools in
 // which the node also moves for another reason.
-func (w *wave) countBlocked(c change) {
-	if c.action != v1.Action_ACTION_STOP {
-		return
-	}
-	t, busy := c.task, map[string]bool{}
+func (m *movingPools) countBlocked(t *task) {
+	busy := map[string]bool{}
 	for _, other := range t.host.tasks {
-		if other != t && (other.phase == starting || w.of(other).action == v1.Action_ACTION_UNDRAIN) {
+		if other != t && (other.phase == starting || m.of(other).action == v1.Action_ACTION_UNDRAIN) {
 			busy[other.pool] = true
 			for _, name := range other.pools() {
 				busy[name] = true
@@ -255,7 +281,7 @@ func (w *wave) countBlocked(c change) {
 	}
 	for _, name := range t.restartedPools() {
 		if !busy[name] {
-			w.pool(name).set(t.host.GetId(), stopBlocked)
+			m.pool(name).set(t.host.GetId(), stopBlocked)
 		}
 	}
 }

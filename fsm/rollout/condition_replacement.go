@@ -7,12 +7,15 @@ import (
 
 // noReplacement refuses to drain a ready service until as many nodes are ready as the
 // target has nodes for it that can be ready.
-func noReplacement(w *wave, c change) *refusal {
-	service := c.task.service
-	if c.action != v1.Action_ACTION_DRAIN || len(c.lost) == 0 || w.ledger.Left[service] > min(w.expected(service), w.ledger.Before[service]) {
-		return nil
-	}
-	return waits
+func noReplacement(w *wave) rule[change] {
+	expected := once(w.countExpected)
+	return rule[change]{check: func(c change) *refusal {
+		service := c.task.service
+		if c.kind != v1.Action_ACTION_DRAIN || len(c.lost) == 0 || w.ledger.Left[service] > min(expected(service), w.ready[service]) {
+			return nil
+		}
+		return waits
+	}}
 }
 
 // countExpected returns the number of nodes that should have a service and that are ready,

@@ -5,29 +5,31 @@ import v1 "roster/proto/roster/v1"
 // noSpareNode refuses a drain that leaves only as many ready nodes as the floor
 // requires, while the service must still restart on some of them. With one spare node,
 // they can restart one by one.
-func noSpareNode(w *wave, c change) *refusal {
-	if c.action != v1.Action_ACTION_DRAIN || !c.keepSpare || len(c.lost) == 0 {
-		return nil
-	}
-	service := c.task.service
-	for _, key := range w.ledger.Parts.Keys(c.task.host.Node, service) {
-		if w.restartsAhead(service)[key] && w.ledger.Left[key] < w.ledger.Floors[key].GetFloor()+2 {
-			return waits
+func noSpareNode(w *wave) rule[change] {
+	restartsAhead := once(w.findRestartsAhead)
+	return rule[change]{check: func(c change) *refusal {
+		if c.kind != v1.Action_ACTION_DRAIN || c.useSpare || len(c.lost) == 0 {
+			return nil
 		}
-	}
-	return nil
+		for _, key := range c.task.floors {
+			if restartsAhead(c.task.service)[key] && w.ledger.Left[key] < w.floors[key].GetFloor()+2 {
+				return waits
+			}
+		}
+		return nil
+	}}
 }
 
 // findRestartsAhead returns the keys of the floors that count a node where a service
 // must still restart. The service stays on that node, but another service of its daemon
 // starts or stops there.
-func (w *wave) findRestartsAhead(service string) map[string]bool {
+func (f *facts) findRestartsAhead(service string) map[string]bool {
 	floors := map[string]bool{}
-	for _, t := range w.wanted[service] {
+	for _, t := range f.wanted[service] {
 		if t.phase == nodeDown || t.phase == stuck || !t.restartsLater() {
 			continue
 		}
-		for _, key := range w.ledger.Parts.Keys(t.host.Node, service) {
+		for _, key := range t.floors {
 			floors[key] = true
 		}
 	}
@@ -35,8 +37,8 @@ func (w *wave) findRestartsAhead(service string) map[string]bool {
 }
 
 func (t *task) restartsLater() bool {
-	for mate := range t.restarts() {
-		if mate.wantedHere() && mate.phase == absent || !mate.wantedHere() && mate.assignment != nil {
+	for sibling := range t.restarts() {
+		if sibling.wantedHere() && sibling.phase == absent || !sibling.wantedHere() && sibling.assignment != nil {
 			return true
 		}
 	}

@@ -13,27 +13,30 @@ import (
 // ready for return_after on the nodes of the pool.
 //
 // The rule ignores what the operator orders.
-func recentReturn(w *wave, c change) *refusal {
-	t := c.task
-	standIn := t.assignment.GetStandIn()
-	if c.action != v1.Action_ACTION_DRAIN || t.phase != ready || t.host.GetSettings().GetDrain() != nil || !standIn && w.Restraints.Open {
-		return nil
-	}
-	var why *v1.Reason
-	switch other := w.unstable(poolService{t.assignment.GetPool(), t.service}); {
-	case w.cameBack(t.host):
-		why = placement.CameBack(t.host.Node, w.policy)
-	case other == nil:
-		return nil
-	case w.cameBack(other.host):
-		why = placement.CameBack(other.host.Node, w.policy)
-	case standIn:
-		until, _ := record.ReadyRecently(other.host.Node, other.service, w.policy, w.Now)
-		why = other.is(reasons.ServiceReadyRecently, "until", reasons.Time(until))
-	default:
-		return nil
-	}
-	return &refusal{passes: true, why: reasons.With(reasons.New(reasons.ServiceStays, "service", t.service, "node", t.host.GetId()), why)}
+func recentReturn(w *wave) rule[change] {
+	unstable := once(w.findUnstable)
+	return rule[change]{check: func(c change) *refusal {
+		t := c.task
+		standIn := t.assignment.GetStandIn()
+		if c.kind != v1.Action_ACTION_DRAIN || t.phase != ready || t.host.operatorDrains || !standIn && w.Restraints.Open {
+			return nil
+		}
+		var why *v1.Reason
+		switch other := unstable(poolService{t.assignment.GetPool(), t.service}); {
+		case w.cameBack(t.host):
+			why = placement.CameBack(t.host.Node, w.policy)
+		case other == nil:
+			return nil
+		case w.cameBack(other.host):
+			why = placement.CameBack(other.host.Node, w.policy)
+		case standIn:
+			until, _ := record.ReadyRecently(other.host.Node, other.service, w.policy, w.Now)
+			why = other.is(reasons.ServiceReadyRecently, "until", reasons.Time(until))
+		default:
+			return nil
+		}
+		return &refusal{temporary: true, why: reasons.With(reasons.New(reasons.ServiceStays, "service", t.service, "node", t.host.GetId()), why)}
+	}}
 }
 
 // findUnstable returns a service of a pool whose node came back too recently, or else
@@ -56,5 +59,5 @@ func (f *facts) findUnstable(of poolService) *task {
 
 // cameBack reports whether a node was down recently and may soon fail again.
 func (f *facts) cameBack(h *host) bool {
-	return record.Live(h.Node) && !record.StableAfterReturn(h.Node, f.policy, f.Now)
+	return h.live && !record.StableAfterReturn(h.Node, f.policy, f.Now)
 }

@@ -2,19 +2,27 @@ package rollout
 
 import v1 "roster/proto/roster/v1"
 
-// lastWave refuses changes that wait until the last wave is finished. Starts of a
-// service below its floor do not wait. Nor do stand-ins for a node that the operator
-// drains.
-func lastWave(w *wave, c change) *refusal {
-	t := c.task
-	if !w.last.delays(t) {
+// lastWave refuses changes until the last wave is finished. Cancelled drains, repairs,
+// stand-ins, and starts of a service below its floor do not wait.
+func lastWave(w *wave) rule[change] {
+	var last *unfinished
+	return rule[change]{check: func(c change) *refusal {
+		t := c.task
+		if c.kind == v1.Action_ACTION_UNDRAIN || c.kind == v1.Action_ACTION_START && (c.cause == v1.Cause_CAUSE_REPAIR || t.standIn || t.belowFloor) {
+			return nil
+		}
+		if last == nil { // build tries undrains first, so the wave has all of them now
+			last = new(findUnfinished(w))
+		}
+		if last.delays(t) {
+			return waitsForLastWave
+		}
 		return nil
-	}
-	if c.action == v1.Action_ACTION_START && (t.standIn || w.short(t)) {
-		return nil
-	}
-	return waits
+	}}
 }
+
+// waitsForLastWave is the refusal of lastWave.
+var waitsForLastWave = &refusal{}
 
 // unfinished is what the last wave has not finished yet.
 type unfinished struct {
@@ -31,19 +39,19 @@ func (u unfinished) delays(t *task) bool {
 	return u.everything || u.ties != nil && u.busy[u.ties.root(tie{service: t.service})]
 }
 
-// unfinished returns what the last wave has not finished yet. A drain delays all
+// findUnfinished returns what the last wave has not finished yet. A drain delays all
 // changes for StartDeadline. After that, it delays only the services that are tied to
 // it.
 //
-// Drains that this wave calls off, that an older topology began, or that empty a node
+// Drains that this wave cancels, that an older topology began, or that empty a node
 // for the operator delay nothing. The last two may take long.
-func (w *wave) unfinished() unfinished {
+func findUnfinished(w *wave) unfinished {
 	var long []*task
-	for _, t := range w.tasks() {
+	for _, t := range w.tasks {
 		switch {
 		case t.phase == starting:
 			return unfinished{everything: true}
-		case t.phase != draining || w.taken(t) || t.assignment.GetRevision() != w.Revision || t.host.GetSettings().GetDrain() != nil:
+		case t.phase != draining || w.hasMove(t) || t.assignment.GetRevision() != w.Revision || t.host.operatorDrains:
 		case w.Now.Before(t.assignment.GetChangeTime().AsTime().Add(StartDeadline)):
 			return unfinished{everything: true}
 		default:
@@ -53,7 +61,7 @@ func (w *wave) unfinished() unfinished {
 	if len(long) == 0 {
 		return unfinished{}
 	}
-	u := unfinished{ties: w.newTies(), busy: map[tie]bool{}}
+	u := unfinished{ties: newTies(w.tasks), busy: map[tie]bool{}}
 	for _, t := range long {
 		u.busy[u.ties.root(tie{service: t.service})] = true
 	}
@@ -71,9 +79,9 @@ type ties struct {
 // tie is a service or a pool.
 type tie struct{ service, pool string }
 
-func (f *facts) newTies() *ties {
+func newTies(tasks []*task) *ties {
 	all := &ties{parent: map[tie]tie{}}
-	for _, t := range f.tasks() {
+	for _, t := range tasks {
 		own := tie{service: t.service}
 		if t.wantedHere() {
 			all.join(own, tie{pool: t.pool})
@@ -81,8 +89,8 @@ func (f *facts) newTies() *ties {
 		if pool := t.assignment.GetPool(); pool != "" {
 			all.join(own, tie{pool: pool})
 		}
-		for mate := range t.sameDaemon() {
-			all.join(own, tie{service: mate.service})
+		for sibling := range t.sameDaemon() {
+			all.join(own, tie{service: sibling.service})
 			break // the others are tied to this one, too
 		}
 	}

@@ -34,12 +34,12 @@ var (
 func (s *simulation) addSteps(m *v1.Move) {
 	n := s.node(m.GetNode())
 	var restarts []*v1.Reason
-	if mates := effect.Restarts(n, m.GetService(), m.GetAction()); len(mates) > 0 {
-		restarts = []*v1.Reason{reasons.New(reasons.StepRestarts, "services", reasons.List(mates))}
+	if siblings := effect.Restarts(n, m.GetService(), m.GetAction()); len(siblings) > 0 {
+		restarts = []*v1.Reason{reasons.New(reasons.StepRestarts, "services", reasons.List(siblings))}
 	}
-	if mates := effect.Reconnects(n, m.GetService(), m.GetAction()); len(mates) > 0 {
-		sessions, _ := sessionsOf(n, mates)
-		restarts = []*v1.Reason{reasons.New(reasons.StepReconnects, "services", reasons.List(mates), "sessions", reasons.NumberOrEmpty(sessions))}
+	if siblings := effect.Reconnects(n, m.GetService(), m.GetAction()); len(siblings) > 0 {
+		sessions, _ := sessionsOf(n, siblings)
+		restarts = []*v1.Reason{reasons.New(reasons.StepReconnects, "services", reasons.List(siblings), "sessions", reasons.NumberOrEmpty(sessions))}
 	}
 	switch m.GetAction() {
 	case v1.Action_ACTION_START:

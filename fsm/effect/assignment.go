@@ -1,0 +1,23 @@
+package effect
+
+import (
+	"slices"
+
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
+
+// serves reports whether an assignment wants its service to serve.
+func serves(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
+
+// edit replaces an assignment in a new record that is not published yet.
+func edit(n *v1.Node, service string, change func(a *v1.Assignment)) {
+	n.Assignments = slices.Clone(n.GetAssignments())
+	for i, a := range n.GetAssignments() {
+		if a.GetService() == service {
+			a = record.CopyAssignment(a)
+			change(a)
+			n.Assignments[i] = a
+		}
+	}
+}

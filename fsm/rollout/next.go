@@ -1,0 +1,90 @@
+package rollout
+
+import (
+	"slices"
+
+	"roster/fsm/effect"
+	"roster/fsm/eligible"
+	v1 "roster/proto/roster/v1"
+)
+
+// action is what brings a task closer to the target, with its effect on the node.
+type action struct {
+	kind v1.Action
+	// It replaces the process of a daemon, which ends the sessions of other services.
+	endsSessions bool
+	// Tasks that are ready and will not be after the action.
+	losses []*task
+}
+
+// nextAction returns the action that a task needs next, or nil. The action need not be
+// safe now.
+func (f *facts) nextAction(t *task) *action {
+	kind := f.neededKind(t)
+	if kind == v1.Action_ACTION_UNSPECIFIED {
+		return nil
+	}
+	lost := effect.Losses(t.host.Node, t.service, kind)
+	if kind == v1.Action_ACTION_STOP && t.phase == stuck && len(lost) > 0 {
+		// A stop that restarts ready services counts for max_moving from its drain on.
+		return drainStuck
+	}
+	a := &action{kind: kind, endsSessions: t.daemon != "" && len(effect.SessionsEndedBy(t.host.Node, t.service, kind)) > 0}
+	for _, service := range lost {
+		a.losses = append(a.losses, t.host.tasks[slices.IndexFunc(t.host.tasks, func(t *task) bool { return t.service == service })])
+	}
+	return a
+}
+
+// drainStuck is the drain of a service that is not ready. It affects no other service.
+var drainStuck = &action{kind: v1.Action_ACTION_DRAIN}
+
+// neededKind compares a task with the target.
+func (f *facts) neededKind(t *task) v1.Action {
+	switch wanted := t.wantedHere(); {
+	case t.phase == absent:
+		if wanted && t.host.startsBlocked == eligible.Yes {
+			return v1.Action_ACTION_START
+		}
+	case t.phase == nodeDown:
+		if !wanted && t.serves() && f.slotTaken(t) {
+			return v1.Action_ACTION_CHANGE_POOL
+		}
+	case wanted && !t.serves():
+		return v1.Action_ACTION_UNDRAIN
+	case wanted && !t.matchesTarget():
+		return v1.Action_ACTION_CHANGE_POOL
+	case wanted:
+	case t.phase == drained, t.phase == stuck && t.report.GetQueuedMessages() == 0:
+		return v1.Action_ACTION_STOP
+	case t.serves():
+		return v1.Action_ACTION_DRAIN
+	}
+	return v1.Action_ACTION_UNSPECIFIED
+}
+
+// slotTaken reports whether other nodes now hold the slot of a node that is down.
+// The record of that node must then say so before the node comes back. The slot
+// counts as lost until its new holder has started.
+func (f *facts) slotTaken(t *task) bool {
+	pool := t.assignment.GetPool()
+	if pool == "" || t.assignment.GetStandIn() {
+		return false
+	}
+	holders := 0
+	for _, other := range f.wanted[t.service] {
+		if !other.hasSlotIn(pool) {
+			continue
+		}
+		if other.assignment == nil || !other.matchesTarget() || other.phase == starting {
+			return false
+		}
+		holders++
+	}
+	for _, size := range f.Target.Sizes {
+		if size.Pool == pool {
+			return holders > 0 && holders >= int(size.Wanted)
+		}
+	}
+	return false
+}

@@ -1,0 +1,68 @@
+package rollout
+
+import (
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// otherCause leaves out moves that a proposed plan for one cause does not list. It never
+// leaves out what an operator's drain of a node needs.
+func otherCause(w *wave, m move) *refusal {
+	if w.only == v1.Cause_CAUSE_UNSPECIFIED || m.GetCause() == w.only || m.forDrain {
+		return nil
+	}
+	return waits
+}
+
+// notApproved holds back moves that need the operator's approval by policy. What the
+// operator ordered or approved needs none. A rollout that the operator ordered does not
+// approve repairs.
+func notApproved(w *wave) rule[move] {
+	approved := approvedMoves(w.Restraints.Approvals...)
+	return rule[move]{check: func(m move) *refusal {
+		policy, automation := automationOf(w.policy, m.GetCause())
+		off := automation == v1.Automation_AUTOMATION_OFF
+		switch {
+		case !off && automation != v1.Automation_AUTOMATION_APPROVE,
+			w.only != v1.Cause_CAUSE_UNSPECIFIED, // the plan that the operator is asked to approve
+			w.Restraints.Open && m.GetCause() != v1.Cause_CAUSE_REPAIR,
+			approved[keyOf(m.Move)], m.forDrain:
+			return nil
+		case off:
+			return &refusal{why: reasons.New(reasons.PolicyOff, "policy", policy)}
+		}
+		return &refusal{why: reasons.New(reasons.PolicyNeedsApproval, "policy", policy)}
+	}}
+}
+
+// automationOf returns the key and the value of the policy for moves with a cause.
+func automationOf(policy *v1.Policy, cause v1.Cause) (string, v1.Automation) {
+	if cause == v1.Cause_CAUSE_REPAIR {
+		return "repair", policy.GetRepair()
+	}
+	return "rebalance", policy.GetRebalance()
+}
+
+// moveKey identifies a move in the id of a plan and in an approval.
+type moveKey struct {
+	node, service, pool string
+	action              v1.Action
+	standIn             bool
+}
+
+func keyOf(m *v1.Move) moveKey {
+	return moveKey{m.GetNode(), m.GetService(), m.GetPool(), m.GetAction(), m.GetStandIn()}
+}
+
+// approvedMoves returns the moves that the operator approved.
+func approvedMoves(approvals ...*v1.Approval) map[moveKey]bool {
+	approved := map[moveKey]bool{}
+	for _, a := range approvals {
+		for _, m := range a.GetMoves() {
+			if !a.GetRejected() {
+				approved[keyOf(m)] = true
+			}
+		}
+	}
+	return approved
+}

@@ -1,0 +1,19 @@
+package rollout
+
+import "roster/fsm/freeze"
+
+// frozen holds back moves in the scope of a freeze.
+func frozen(w *wave, m move) *refusal {
+	if f := freeze.Covering(w.Restraints.Freezes, m.task.host.Node, m.Move, w.Now); f != nil {
+		return &refusal{why: freeze.Reason(f), temporary: true}
+	}
+	return nil
+}
+
+// forbiddenByNode holds back moves that the host or its agent does not allow.
+func forbiddenByNode(_ *wave, m move) *refusal {
+	if why := freeze.ForbiddenByNode(m.task.host.Node, m.Move); why != nil {
+		return &refusal{why: why}
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+package rollout
+
+import v1 "roster/proto/roster/v1"
+
+// conditions decide whether a change is safe. Only the first refusal counts: operators
+// read its reason. So a condition that usually ends by itself comes after belowFloor.
+//
+// To add a condition, write it into a file of its own, and name it here. See
+// condition_notheard.go for one without state, and restraint_safemode.go for a rule that
+// counts. A new reason needs its code and its text in proto/reasons/rollout.go.
+//
+// No time passes while Plan simulates a rollout. So a plan ends at a condition that waits
+// for a time, and lists it. The stories of fsm/whatif show what a new condition does to
+// plans: run the tests there, too.
+var conditions = []func(*wave) rule[change]{
+	lastWave,
+	stateless(notHeard),
+	stateless(openSessions),
+	recentReturn,
+	stateless(belowFloor),
+	noReplacement,
+	noSpareNode,
+	maxMoving,
+}
+
+// restraints hold back the moves of safe changes. Such moves are listed as held. Only the
+// first refusal counts here too.
+var restraints = []func(*wave) rule[move]{
+	stateless(otherCause),
+	stateless(frozen),
+	stateless(forbiddenByNode),
+	inSafeMode,
+	stateless(paused),
+	canaryFirst,
+	notApproved,
+}
+
+// rule is a condition or a restraint. It is created for each wave, before the wave has
+// moves, and keeps its own counts. It reads the wave and never changes it. Each function
+// may be nil.
+type rule[T any] struct {
+	// check returns nil to allow a change or a move. It can run several times for the
+	// same one, and for thousands in a wave. So it should not loop over all tasks.
+	check func(T) *refusal
+	// observe learns the outcome, after all rules were asked.
+	observe func(T, outcome)
+	// summarize returns reasons about the whole wave. They are listed last.
+	summarize func() []*v1.Reason
+}
+
+// refusal says why a rule does not allow a change or a move now.
+type refusal struct {
+	// nil if the rollout already reports what the change waits for.
+	why *v1.Reason
+	// The refusal ends without operator action. The wave does not try the task again,
+	// and it breaks no floor, because a better order of moves may become possible.
+	temporary bool
+}
+
+// waits refuses a change without a reason of its own.
+var waits = &refusal{}
+
+// outcome is what happened to a change or a move.
+type outcome uint8
+
+const (
+	refused        outcome = iota // by a condition other than belowFloor
+	blockedByFloor                // by belowFloor
+	heldBack                      // by a restraint
+	added
+)
+
+// stateless makes a rule from a check that remembers nothing.
+func stateless[T any](check func(*wave, T) *refusal) func(*wave) rule[T] {
+	return func(w *wave) rule[T] {
+		return rule[T]{check: func(x T) *refusal { return check(w, x) }}
+	}
+}
+
+// rules is a list of rules for one wave.
+type rules[T any] []rule[T]
+
+// newRules creates the rules for a wave. It leaves out those that check nothing.
+func newRules[T any](w *wave, list []func(*wave) rule[T]) rules[T] {
+	all := make(rules[T], 0, len(list))
+	for _, create := range list {
+		if r := create(w); r.check != nil {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// firstRefusal returns nil if all rules allow x.
+func (all rules[T]) firstRefusal(x T) *refusal {
+	for _, r := range all {
+		if no := r.check(x); no != nil {
+			return no
+		}
+	}
+	return nil
+}
+
+func (all rules[T]) notify(x T, o outcome) {
+	for _, r := range all {
+		if r.observe != nil {
+			r.observe(x, o)
+		}
+	}
+}
+
+func (all rules[T]) summaries() (list []*v1.Reason) {
+	for _, r := range all {
+		if r.summarize != nil {
+			list = append(list, r.summarize()...)
+		}
+	}
+	return list
+}
