@@ -16,13 +16,13 @@ import (
 // time.
 const defaultBake = 10 * time.Minute
 
-// JudgeCanary decides whether the canary has passed or failed. It returns nil if
+// EvaluateCanary decides whether the canary has passed or failed. It returns nil if
 // nothing changed, or if the rollout is paused.
 //
 // To pass, the canary nodes must stay healthy for the bake time in the policy.
 // This time begins when no more moves are possible on them. The caller sets the
 // revision and the order in the result.
-func JudgeCanary(v View) *storev1.SettleCanary {
+func EvaluateCanary(v View) *storev1.SettleCanary {
 	c := v.Restraints.Canary
 	if c == nil || c.GetFailure() != nil || v.Restraints.Pause != nil || v.Target == nil {
 		return nil

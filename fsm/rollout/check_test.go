@@ -1,11 +1,11 @@
 package rollout
 
 import (
-	"slices"
 	"testing"
 	"time"
 
 	"roster/fsm/record"
+	"roster/fsm/safemode"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -30,9 +30,8 @@ func loseDatabase(t *testing.T, guarded bool) []*v1.Move {
 			record.Assignment(n, "imap").UnreadyTime = stamp(c.now)
 		}
 		c.takeStock()
-		view := hear(c.nodes)
-		view.Now, view.SafeMode, view.Policy.ReplaceAfter = c.now, c.restraints.SafeMode, c.top.Policy.ReplaceAfter
-		if change := Guard(view); guarded && change != nil {
+		view := safemode.View{Nodes: c.nodes, Silent: func(string) bool { return false }, Now: c.now, SafeMode: c.restraints.SafeMode, Policy: c.top.Policy}
+		if change := safemode.Decide(view); guarded && change != nil {
 			c.restraints.SafeMode = change.SafeMode
 		}
 		c.step()
@@ -53,19 +52,4 @@ func TestADatabaseThatFailsNodeByNodeMovesOnlyWhatAFloorLacks(t *testing.T) {
 	if got := loseDatabase(t, false); len(got) <= 2 {
 		t.Errorf("without safe mode no more than %q is done", write(got))
 	}
-}
-
-func TestSafeModeNamesTheNodesWhoseChecksFailApartFromTheSilent(t *testing.T) {
-	nodes := tenNodes()
-	for _, n := range nodes[:3] {
-		n.Assignments = []*v1.Assignment{{Service: "imap", Wanted: v1.Wanted_WANTED_SERVING, ChangeTime: stamp(noon)}}
-		n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, CheckFailed: true}}
-	}
-	mustBegin(t, hear(nodes), false) // exactly 30 % is not above the limit
-	mode := Guard(hear(nodes, "node-1", "node-7")).GetSafeMode()
-	if !slices.Equal(mode.GetFailingNodes(), []string{"node-2", "node-3"}) || !slices.Equal(mode.GetSilentNodes(), []string{"node-1", "node-7"}) {
-		t.Errorf("%v", mode)
-	}
-	nodes[1].Reports[0].CheckFailed, nodes[2].Reports[0].CheckFailed = false, false
-	mustEnd(t, held(hear(nodes)), "FEW_NODES_SILENT")
 }

@@ -17,7 +17,7 @@
 // rules.go lists the conditions and restraints, and says how to add one.
 //
 // [Plan] runs Next on a simulated cluster until nothing more can be done.
-// [JudgeCanary] decides whether a canary has passed.
+// [EvaluateCanary] decides whether a canary has passed.
 //
 // The package must not know how a target was found, how a command reaches Raft,
 // or what time it is: the time is an argument. It keeps no state and never

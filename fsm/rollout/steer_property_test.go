@@ -44,7 +44,7 @@ func TestACanaryMovesNoMoreNodesOfAPoolThanThePolicySaysBeforeItHasPassed(t *tes
 				}
 			}
 			settled := c.settle(func() bool { return true })
-			verdict := JudgeCanary(c.view())
+			verdict := EvaluateCanary(c.view())
 			switch {
 			case verdict == nil:
 			case verdict.Failure != nil:

@@ -81,7 +81,7 @@ func TestACanaryGoesFirstIsWatchedAndThenTheRestFollows(t *testing.T) {
 	c.restraints.Canary = &v1.Canary{}
 	judged := func(wellSince, passed bool) {
 		t.Helper()
-		verdict := JudgeCanary(c.view())
+		verdict := EvaluateCanary(c.view())
 		if (verdict.GetHealthyTime() != nil) != wellSince || verdict.GetPassed() != passed || verdict.GetFailure() != nil {
 			t.Fatalf("judged %v, waiting for %v", verdict, c.step().Waiting)
 		}
@@ -114,7 +114,7 @@ func TestACanaryThatIsNotWellAnyMoreIsWatchedAnew(t *testing.T) {
 	c.now = c.now.Add(9 * time.Minute)
 	c.report(c.node("node-3"), "imap", v1.ServiceState_SERVICE_STATE_FAILING)
 	c.takeStock()
-	if verdict := JudgeCanary(c.view()); verdict == nil || verdict.HealthyTime != nil || verdict.Passed || verdict.Failure != nil {
+	if verdict := EvaluateCanary(c.view()); verdict == nil || verdict.HealthyTime != nil || verdict.Passed || verdict.Failure != nil {
 		t.Errorf("judged %v", verdict)
 	}
 }
@@ -142,7 +142,7 @@ func TestACanaryFailsByItsOwnNodesAlone(t *testing.T) {
 			c.restraints.Canary = &v1.Canary{}
 			c.expect("start imap node-3")
 			x.do(c)
-			if got := reasons.Key(JudgeCanary(c.view()).GetFailure()); got != x.want {
+			if got := reasons.Key(EvaluateCanary(c.view()).GetFailure()); got != x.want {
 				t.Errorf("it fails by %q, want %q", got, x.want)
 			}
 		})
@@ -158,14 +158,14 @@ func (c *cluster) failing(id string) {
 func TestACanaryThatMovesNothingHasPassedUnlessSomethingIsInItsWay(t *testing.T) {
 	c := running(t, nodesOf(2), topologyOf(only(count("mail", 1, "imap"), "node-1")))
 	c.restraints = Restraints{Open: true, Canary: &v1.Canary{}}
-	if verdict := JudgeCanary(c.view()); !verdict.GetPassed() {
+	if verdict := EvaluateCanary(c.view()); !verdict.GetPassed() {
 		t.Errorf("judged %v", verdict)
 	}
 	top := topologyOf(only(count("mail", 1, "imap"), "node-2"))
 	top.Policy.Rollout = &v1.RolloutPolicy{Canary: 1}
 	c.adopt(top)
 	c.restraints.Freezes = []*v1.Freeze{freezeOf("all", c.now.Add(time.Hour))}
-	if verdict := JudgeCanary(c.view()); verdict != nil {
+	if verdict := EvaluateCanary(c.view()); verdict != nil {
 		t.Errorf("judged %v while all is frozen", verdict)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/fsm/safemode"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -61,7 +62,7 @@ func (c *Cluster) judged() *Cluster {
 			down[n.GetId()] = true
 		}
 	}
-	change := rollout.Guard(rollout.GuardView{
+	change := safemode.Decide(safemode.View{
 		Nodes: c.Nodes, Silent: func(node string) bool { return down[node] },
 		SafeMode: c.Restraints.SafeMode, Override: c.Override, Policy: c.Topology.GetPolicy(), Now: c.Now,
 	})

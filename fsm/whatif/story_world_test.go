@@ -11,6 +11,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/rollout"
+	"roster/fsm/safemode"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -114,7 +115,7 @@ func (w *world) restraints() rollout.Restraints {
 // judgeCanary updates the canary, and reports whether the rollout can now
 // continue or was paused.
 func (w *world) judgeCanary(v rollout.View) bool {
-	said := rollout.JudgeCanary(v)
+	said := rollout.EvaluateCanary(v)
 	switch {
 	case said == nil:
 		return false
@@ -231,7 +232,7 @@ func (w *world) join(moves []*v1.Move) {
 }
 
 func (w *world) guard() {
-	change := rollout.Guard(rollout.GuardView{
+	change := safemode.Decide(safemode.View{
 		Nodes: w.nodes, Silent: func(id string) bool { return w.dark[id] }, SafeMode: w.safeMode, Policy: w.top.GetPolicy(), Now: w.now,
 	})
 	if change != nil {

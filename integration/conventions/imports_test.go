@@ -42,7 +42,8 @@ var mayImport = []struct {
 	{"fsm/freeze", append(rules, "fsm/effect", "fsm/eligible", "fsm/freeze")},
 	{"fsm/placement", append(shared, "fsm/placement")},
 	{"fsm/rollout", append(shared, "fsm/placement", "fsm/rollout")},
-	{"fsm/whatif", append(shared, "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/whatif")},
+	{"fsm/safemode", append(shared, "fsm/placement")},
+	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/whatif")},
 	{"fsm/planner", []string{"proto", "fsm"}},
 	{"fsm", append(shared, "fsm/canonical")},
 	{"client", []string{"proto", "client"}},
@@ -59,7 +60,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/whatif"}
+var pure = []string{"fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

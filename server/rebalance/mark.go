@@ -5,13 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"roster/fsm"
+	"roster/fsm/freeze"
+	"roster/fsm/safemode"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm"
-	"roster/fsm/freeze"
-	"roster/fsm/rollout"
 	"roster/server/session"
 )
 
@@ -51,7 +50,7 @@ func (l *Loop) judge(state *fsm.State, silent map[string]bool, changes []*storev
 	for _, c := range changes {
 		states[c.GetId()] = c.GetState()
 	}
-	return rollout.Guard(rollout.GuardView{
+	return safemode.Decide(safemode.View{
 		Nodes:  hosts(state.Nodes()),
 		Silent: func(node string) bool { return silent[node] },
 		Down: func(node string) bool {

@@ -128,7 +128,7 @@ func (l *Loop) canary(ctx context.Context, state *fsm.State, looking rollout.Vie
 	if !order.GetOpen() || order.GetCanary() == nil || order.GetPause() != nil || l.canaries.held(time.Now()) {
 		return false
 	}
-	verdict := rollout.JudgeCanary(looking)
+	verdict := rollout.EvaluateCanary(looking)
 	if verdict == nil {
 		return false
 	}

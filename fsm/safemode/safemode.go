@@ -1,4 +1,9 @@
-package rollout
+// Package safemode decides when safe mode begins and ends. Safe mode begins when many
+// nodes go silent at once, which may be a network fault.
+//
+// The package must not know which moves safe mode holds back; package rollout does. It is
+// pure: the time is an argument. Begin reading at [Decide].
+package safemode
 
 import (
 	"slices"
@@ -17,15 +22,15 @@ import (
 )
 
 const (
-	// fewestSilent is the lowest number of lost nodes that can begin safe mode.
+	// minLost is the lowest number of lost nodes that can begin safe mode.
 	// Fewer are normal machine failures.
-	fewestSilent = 3
-	// mostNamed limits how many nodes the safe mode record names.
-	mostNamed = 100
+	minLost = 3
+	// maxNamed limits how many nodes the safe mode record names.
+	maxNamed = 100
 )
 
-// GuardView holds the input from which Guard decides.
-type GuardView struct {
+// View holds the input of Decide.
+type View struct {
 	// All registered nodes, including those whose agents only observe.
 	Nodes []*v1.Node
 	// Silent reports whether a node has been silent for two heartbeats. A broken
@@ -45,7 +50,7 @@ type GuardView struct {
 	Now time.Time
 }
 
-// Guard returns the change to safe mode, or nil if nothing changes. The leader
+// Decide returns the change to safe mode, or nil if nothing changes. The leader
 // calls it in the pass that marks nodes down, and writes both results in one
 // command.
 //
@@ -58,17 +63,17 @@ type GuardView struct {
 //
 // Nodes that have been lost for replace_after do not count, because other nodes
 // already have their slots.
-func Guard(v GuardView) *storev1.SafeModeChange {
+func Decide(v View) *storev1.SafeModeChange {
 	v.Policy = topology.Effective(&v1.Topology{Policy: v.Policy}).GetPolicy()
 	v.Nodes = v.recent()
-	s := v.listen()
+	s := v.findSilence()
 	if v.SafeMode == nil {
 		if !s.suspicious(v) || overridden(v) || !v.anyDown(s) {
 			return nil
 		}
 		return &storev1.SafeModeChange{SafeMode: s.safeMode(timestamppb.New(v.Now), false)}
 	}
-	if why := s.over(v); why != nil {
+	if why := s.endReason(v); why != nil {
 		return &storev1.SafeModeChange{Reason: why}
 	}
 	mode := s.safeMode(v.SafeMode.GetStartTime(), v.SafeMode.GetSlow() || !v.Now.Before(v.SafeMode.GetStartTime().AsTime().Add(v.Policy.GetSafeModeMax().AsDuration())))
@@ -81,41 +86,41 @@ func Guard(v GuardView) *storev1.SafeModeChange {
 // recent leaves out nodes that have been down, or have failed a check, for
 // replace_after. It measures this time at the start of safe mode, or now if safe
 // mode is off.
-func (v GuardView) recent() []*v1.Node {
-	judged := v.Now
+func (v View) recent() []*v1.Node {
+	at := v.Now
 	if v.SafeMode != nil {
-		judged = v.SafeMode.GetStartTime().AsTime()
+		at = v.SafeMode.GetStartTime().AsTime()
 	}
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n *v1.Node) bool {
 		if v.Silent(n.GetId()) {
 			return n.GetState() == v1.NodeState_NODE_STATE_DOWN && n.GetStateChangeTime() != nil &&
-				!judged.Before(n.GetStateChangeTime().AsTime().Add(v.replaceAfter()))
+				!at.Before(n.GetStateChangeTime().AsTime().Add(v.replaceAfter()))
 		}
 		since, fails := record.ChecksFailSince(n)
-		return fails && !judged.Before(since.Add(v.replaceAfter()))
+		return fails && !at.Before(since.Add(v.replaceAfter()))
 	})
 }
 
 // lost reports whether a node is silent, or a check fails on it.
-func (v GuardView) lost(n *v1.Node) bool {
+func (v View) lost(n *v1.Node) bool {
 	_, fails := record.ChecksFailSince(n)
 	return fails || v.Silent(n.GetId())
 }
 
 // silence lists the silent nodes and the nodes that fail a check.
 type silence struct {
-	silent  []string // sorted
-	failing []string // heard, but a check fails there; sorted
-	of      int
-	place   string // set if the lost nodes are exactly one zone or region: `zone=a1`
+	silent     []string // sorted
+	failing    []string // heard, but a check fails there; sorted
+	registered int
+	place      string // set if the lost nodes are exactly one zone or region: `zone=a1`
 }
 
 // lost returns the number of nodes that are silent or fail a check.
 func (s silence) lost() int { return len(s.silent) + len(s.failing) }
 
-func (v GuardView) listen() silence {
+func (v View) findSilence() silence {
 	// If other nodes are still heard, one zone or region may have failed.
-	s := silence{of: len(v.Nodes), place: location.Exactly(v.Nodes, v.lost)}
+	s := silence{registered: len(v.Nodes), place: location.Exactly(v.Nodes, v.lost)}
 	for _, n := range v.Nodes {
 		switch {
 		case v.Silent(n.GetId()):
@@ -131,19 +136,19 @@ func (v GuardView) listen() silence {
 
 // suspicious reports whether so many are lost that a common cause is likely: the
 // network, or a shared database.
-func (s silence) suspicious(v GuardView) bool {
-	return s.lost() >= fewestSilent && s.lost()*100 > v.safeModeAbove()*s.of && s.place == ""
+func (s silence) suspicious(v View) bool {
+	return s.lost() >= minLost && s.lost()*100 > v.safeModeAbove()*s.registered && s.place == ""
 }
 
-// over returns why safe mode ends, or nil if it continues.
-func (s silence) over(v GuardView) *v1.Reason {
+// endReason returns why safe mode ends, or nil if it continues.
+func (s silence) endReason(v View) *v1.Reason {
 	switch {
 	case overridden(v):
 		return reasons.With(reasons.New(reasons.OperatorOverrode), v.Override.GetReason())
 	case s.lost() == 0:
 		return reasons.New(reasons.AllNodesHeard)
-	case s.lost()*200 < v.safeModeAbove()*s.of:
-		return reasons.New(reasons.FewNodesSilent, "silent", reasons.Number(s.lost()), "registered", reasons.Number(s.of), "percent", reasons.Number(v.safeModeAbove()))
+	case s.lost()*200 < v.safeModeAbove()*s.registered:
+		return reasons.New(reasons.FewNodesSilent, "silent", reasons.Number(s.lost()), "registered", reasons.Number(s.registered), "percent", reasons.Number(v.safeModeAbove()))
 	case s.place != "":
 		return reasons.New(reasons.OnePlaceSilent, "silent", reasons.Number(s.lost()), "place", s.place)
 	}
@@ -151,28 +156,28 @@ func (s silence) over(v GuardView) *v1.Reason {
 }
 
 func (s silence) safeMode(since *timestamppb.Timestamp, slow bool) *v1.SafeMode {
-	why := reasons.New(reasons.ManyNodesSilent, "silent", reasons.Number(len(s.silent)), "registered", reasons.Number(s.of))
+	why := reasons.New(reasons.ManyNodesSilent, "silent", reasons.Number(len(s.silent)), "registered", reasons.Number(s.registered))
 	if len(s.failing) > 0 {
-		why = reasons.New(reasons.ManyChecksFail, "failing", reasons.Number(len(s.failing)), "registered", reasons.Number(s.of), "silent", reasons.NumberOrEmpty(len(s.silent)))
+		why = reasons.New(reasons.ManyChecksFail, "failing", reasons.Number(len(s.failing)), "registered", reasons.Number(s.registered), "silent", reasons.NumberOrEmpty(len(s.silent)))
 	}
 	return &v1.SafeMode{
-		StartTime: since, Slow: slow, Reason: why, RegisteredNodeCount: uint32(s.of),
-		SilentNodes: s.silent[:min(len(s.silent), mostNamed)], SilentNodeCount: uint32(len(s.silent)),
-		FailingNodes: s.failing[:min(len(s.failing), mostNamed)], FailingNodeCount: uint32(len(s.failing)),
+		StartTime: since, Slow: slow, Reason: why, RegisteredNodeCount: uint32(s.registered),
+		SilentNodes: s.silent[:min(len(s.silent), maxNamed)], SilentNodeCount: uint32(len(s.silent)),
+		FailingNodes: s.failing[:min(len(s.failing), maxNamed)], FailingNodeCount: uint32(len(s.failing)),
 	}
 }
 
 // anyDown reports whether a silent node is down or a check fails. Before that,
 // Roster replaces no node, so safe mode is not needed yet.
-func (v GuardView) anyDown(s silence) bool {
+func (v View) anyDown(s silence) bool {
 	return v.Down == nil || len(s.failing) > 0 || slices.ContainsFunc(s.silent, v.Down)
 }
 
 // overridden reports whether an operator prevents safe mode.
-func overridden(v GuardView) bool {
+func overridden(v View) bool {
 	return v.Override != nil && v.Now.Before(v.Override.GetExpireTime().AsTime())
 }
 
-func (v GuardView) safeModeAbove() int { return int(v.Policy.GetSafeModeAbove().GetValue()) }
+func (v View) safeModeAbove() int { return int(v.Policy.GetSafeModeAbove().GetValue()) }
 
-func (v GuardView) replaceAfter() time.Duration { return v.Policy.GetReplaceAfter().AsDuration() }
+func (v View) replaceAfter() time.Duration { return v.Policy.GetReplaceAfter().AsDuration() }
