@@ -95,8 +95,6 @@ func (s Status) String() string {
 // State is a status with its reason.
 type State struct {
 	Status Status
-	// Since is when the status last changed.
-	Since time.Time
 	// Err is the error of the last check. It is nil if the check passed, or if
 	// none has ended.
 	Err error
@@ -105,7 +103,7 @@ type State struct {
 // Check checks one daemon regularly.
 type Check struct {
 	cfg    Config
-	places []place
+	places []*v1.Endpoint
 
 	mu    sync.Mutex
 	state State
@@ -219,9 +217,6 @@ func (c *Check) conclude(err error) time.Duration {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.state.Status != status || c.state.Since.IsZero() {
-		c.state.Since = time.Now()
-	}
-	c.state.Status, c.state.Err = status, err
+	c.state = State{status, err}
 	return pause
 }

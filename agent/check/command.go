@@ -25,9 +25,7 @@ func command(ctx context.Context, argv []string) error {
 		return nil
 	}
 	output = bytes.TrimSpace(output)
-	if len(output) > mostOutput {
-		output = output[len(output)-mostOutput:]
-	}
+	output = output[max(0, len(output)-mostOutput):]
 	err = fmt.Errorf("%s: %w: %q", argv[0], err, output)
 	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == 1 {
 		return fmt.Errorf("%w: %w", ErrFails, err)

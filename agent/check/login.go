@@ -1,12 +1,14 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -17,30 +19,20 @@ import (
 
 // logins are the services where users can log in. Those with the clearest error
 // messages come first.
-var logins = []struct {
-	service string
-	login   func(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, password string) error
-}{
-	{"imap", imap}, {"pop3", pop3}, {"jmap", jmap}, {"webdav", webdav}, {"submission", submission},
-}
+var logins = []string{"imap", "pop3", "jmap", "webdav", "submission"}
 
-// place is an endpoint where users can log in.
-type place struct {
-	endpoint *v1.Endpoint
-	login    func(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, password string) error
-}
-
-func places(services []*v1.ServiceClaim) []place {
-	var all []place
-	for _, l := range logins {
+// places returns the endpoints where users can log in.
+func places(services []*v1.ServiceClaim) []*v1.Endpoint {
+	var all []*v1.Endpoint
+	for _, name := range logins {
 		for _, s := range services {
-			if s.GetName() != l.service {
+			if s.GetName() != name {
 				continue
 			}
 			for _, e := range s.GetEndpoints() {
 				e = proto.CloneOf(e)
-				e.Service = l.service
-				all = append(all, place{e, l.login})
+				e.Service = name
+				all = append(all, e)
 			}
 		}
 	}
@@ -55,8 +47,8 @@ var errUnreachable = errors.New("no session for the check")
 // the others.
 func (c *Check) login(ctx context.Context, password string) error {
 	var err error
-	for _, at := range c.places {
-		err = at.login(ctx, c.cfg.Prober, at.endpoint, c.cfg.User, password)
+	for _, e := range c.places {
+		err = loginAt(ctx, c.cfg.Prober, e, c.cfg.User, password)
 		if !errors.Is(err, errUnreachable) || ctx.Err() != nil {
 			break
 		}
@@ -64,61 +56,54 @@ func (c *Check) login(ctx context.Context, password string) error {
 	return err
 }
 
-// open opens a session, and uses TLS if the server offers it.
-func open(ctx context.Context, p *probe.Prober, e *v1.Endpoint) (*probe.Session, error) {
+// loginAt logs in at one endpoint. It uses TLS if the server offers it.
+func loginAt(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, password string) error {
+	switch e.GetService() {
+	case "jmap": // read the session object
+		return web(ctx, p, e, http.MethodGet, "/.well-known/jmap", user, password)
+	case "webdav": // read the properties of a collection
+		return web(ctx, p, e, "PROPFIND", "/.well-known/caldav", user, password)
+	}
 	s, err := p.Open(ctx, e)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errUnreachable, err)
-	}
-	if _, err := s.StartTLS(); err != nil {
-		s.Close()
-		return nil, fmt.Errorf("%w: %w", errUnreachable, err)
-	}
-	return s, nil
-}
-
-func imap(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, password string) error {
-	s, err := open(ctx, p, e)
-	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errUnreachable, err)
 	}
 	defer s.Close()
+	if _, err := s.StartTLS(); err != nil {
+		return fmt.Errorf("%w: %w", errUnreachable, err)
+	}
+	return mailLogins[e.GetService()](s, user, password)
+}
+
+var mailLogins = map[string]func(s *probe.Session, user, password string) error{"imap": imap, "pop3": pop3, "submission": submission}
+
+func imap(s *probe.Session, user, password string) error {
 	if disabled, err := s.Offers("LOGINDISABLED"); err != nil || disabled {
 		return fmt.Errorf("%w: the server allows no login there (%w)", errUnreachable, err)
 	}
 	if _, err := s.Ask("LOGIN " + quoted(user) + " " + quoted(password)); err != nil {
 		return judge(err, ErrLogin)
 	}
-	_, err = s.Ask("STATUS INBOX (MESSAGES)")
+	_, err := s.Ask("STATUS INBOX (MESSAGES)")
 	return judge(err, nil)
 }
 
-func pop3(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, password string) error {
-	s, err := open(ctx, p, e)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
+func pop3(s *probe.Session, user, password string) error {
 	if _, err := s.Ask("USER " + user); err != nil {
 		return judge(err, ErrLogin)
 	}
 	if _, err := s.Ask("PASS " + password); err != nil {
 		return judge(err, ErrLogin)
 	}
-	_, err = s.Ask("STAT")
+	_, err := s.Ask("STAT")
 	return judge(err, nil)
 }
 
-func submission(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, password string) error {
-	s, err := open(ctx, p, e)
-	if err != nil {
-		return err
-	}
-	defer s.Close()
+func submission(s *probe.Session, user, password string) error {
 	if offered, err := s.Offers("AUTH "); err != nil || !offered {
 		return fmt.Errorf("%w: the server offers no login there (%w)", errUnreachable, err)
 	}
-	_, err = s.Ask("AUTH PLAIN " + base64.StdEncoding.EncodeToString([]byte("\x00"+user+"\x00"+password)))
+	_, err := s.Ask("AUTH PLAIN " + base64.StdEncoding.EncodeToString([]byte("\x00"+user+"\x00"+password)))
 	return judge(err, ErrLogin)
 }
 
@@ -146,39 +131,22 @@ func judge(err, refused error) error {
 		return err
 	}
 	said := strings.ToUpper(answer.Answer)
-	for _, word := range failing {
-		if strings.Contains(said, word) {
-			return fmt.Errorf("%w: %w", ErrFails, err)
-		}
-	}
-	for _, word := range passing {
-		if strings.Contains(said, word) {
-			return err
-		}
-	}
-	if strings.HasPrefix(said, "4") { // temporary failure in SMTP
+	has := func(code string) bool { return strings.Contains(said, code) }
+	switch {
+	case slices.ContainsFunc(failing, has):
 		return fmt.Errorf("%w: %w", ErrFails, err)
-	}
-	if refused != nil {
+	case slices.ContainsFunc(passing, has):
+		return err
+	case strings.HasPrefix(said, "4"): // temporary failure in SMTP
+		return fmt.Errorf("%w: %w", ErrFails, err)
+	case refused != nil:
 		return fmt.Errorf("%w: %w", refused, err)
 	}
 	return err
 }
 
-// jmap reads the session object after a login.
-func jmap(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, password string) error {
-	return web(ctx, p, e, http.MethodGet, "/.well-known/jmap", user, password)
-}
-
-// webdav reads the properties of a collection after a login.
-func webdav(ctx context.Context, p *probe.Prober, e *v1.Endpoint, user, password string) error {
-	return web(ctx, p, e, "PROPFIND", "/.well-known/caldav", user, password)
-}
-
 func web(ctx context.Context, p *probe.Prober, e *v1.Endpoint, method, path, user, password string) error {
-	if e.GetPath() != "" {
-		path = e.GetPath()
-	}
+	path = cmp.Or(e.GetPath(), path)
 	req := http.Request{Header: http.Header{"Depth": {"0"}}}
 	req.SetBasicAuth(user, password)
 	answer, err := p.Request(ctx, e, method, path, req.Header)

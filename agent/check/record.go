@@ -60,7 +60,7 @@ func (c *Check) recallRefusal() {
 		return
 	}
 	c.refused, c.resting, c.rest = password, was.Until, was.Rest
-	c.state = State{Status: Misconfigured, Since: time.Now(), Err: ErrLogin}
+	c.state = State{Status: Misconfigured, Err: ErrLogin}
 }
 
 func (c *Check) remember() error {

@@ -2,11 +2,13 @@ package probe
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 
@@ -29,10 +31,7 @@ type Answer struct {
 
 // jmap expects the session object, or a request for a login (RFC 8620 §2).
 func (p *Prober) jmap(ctx context.Context, e *v1.Endpoint) error {
-	path := "/.well-known/jmap"
-	if e.GetPath() != "" {
-		path = e.GetPath()
-	}
+	path := cmp.Or(e.GetPath(), "/.well-known/jmap")
 	answer, err := p.Request(ctx, e, http.MethodGet, path, nil)
 	if err != nil {
 		return err
@@ -85,9 +84,7 @@ func (p *Prober) Request(ctx context.Context, e *v1.Endpoint, method, path strin
 			break
 		}
 		req := &http.Request{Method: method, URL: next, Host: next.Host, Header: http.Header{"User-Agent": {"roster-probe"}}, Close: true}
-		for name, values := range header {
-			req.Header[name] = values
-		}
+		maps.Copy(req.Header, header)
 		var answer *Answer
 		if answer, err = p.request(ctx, e, req); err != nil {
 			break

@@ -2,6 +2,7 @@ package probe
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -49,11 +50,7 @@ func (s *Session) welcome() error {
 		return err
 	}
 	said := s.greeting[len(s.greeting)-1]
-	good := false
-	for _, g := range s.protocol.greeting {
-		good = good || strings.HasPrefix(said, g)
-	}
-	if !good {
+	if !slices.ContainsFunc(s.protocol.greeting, func(prefix string) bool { return strings.HasPrefix(said, prefix) }) {
 		return unexpected(said)
 	}
 	return nil

@@ -15,6 +15,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 	"sync"
 	"time"
 
+	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -61,21 +63,11 @@ type TLSError struct{ Configured, Right v1.Tls }
 
 func (e *TLSError) Error() string {
 	return fmt.Sprintf("the endpoint says tls: %s, which the port does not speak; fix: write tls: %s for it in the agent's config",
-		word(e.Configured), word(e.Right))
+		enum.Word(cmp.Or(e.Configured, v1.Tls_TLS_NONE)), enum.Word(e.Right))
 }
 
 // Is makes errors.Is true for ErrSetting and ErrUnknown.
 func (e *TLSError) Is(target error) bool { return target == ErrSetting || target == ErrUnknown }
-
-func word(t v1.Tls) string {
-	switch t {
-	case v1.Tls_TLS_STARTTLS:
-		return "starttls"
-	case v1.Tls_TLS_IMPLICIT:
-		return "implicit"
-	}
-	return "none"
-}
 
 const (
 	// Timeout is the longest duration of a check.

@@ -70,26 +70,17 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 // clients use, and rarely the address that the agent uses.
 func (s *Session) secure() error {
 	t := tls.Client(s.raw, &tls.Config{
-		ServerName:         serverName(s.endpoint.GetHost()),
-		InsecureSkipVerify: true, //nolint:gosec // see above
+		ServerName:         s.endpoint.GetHost(), // crypto/tls sends no SNI for an address
+		InsecureSkipVerify: true,                 //nolint:gosec // see above
 	})
 	if err := t.Handshake(); err != nil {
 		if timeout(err) || closed(err) {
 			return err
 		}
-		return fmt.Errorf("TLS handshake: %w", fmt.Errorf("%w (%w)", ErrAnswer, err))
+		return fmt.Errorf("TLS handshake: %w (%w)", ErrAnswer, err)
 	}
 	s.conn, s.in = t, bufio.NewReaderSize(t, longestLine)
 	return nil
-}
-
-// serverName returns the host for SNI. SNI allows only names, so it returns ""
-// for an address.
-func serverName(host string) string {
-	if net.ParseIP(host) != nil {
-		return ""
-	}
-	return host
 }
 
 // Encrypted reports whether TLS is on.
