@@ -11,6 +11,7 @@ package daemon
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -156,6 +157,25 @@ type Spec struct {
 	// Services are the services that the daemon can serve, with their
 	// endpoints.
 	Services []*v1.ServiceClaim
+}
+
+// Names returns the names of the services, in the order of the config.
+func (s Spec) Names() []string {
+	names := make([]string, len(s.Services))
+	for i, one := range s.Services {
+		names[i] = one.GetName()
+	}
+	return names
+}
+
+// CheckSet returns an error if a set names a service that the daemon does not have.
+func (s Spec) CheckSet(want Set) error {
+	for name := range want {
+		if !slices.Contains(s.Names(), name) {
+			return fmt.Errorf("daemon %s has no service %s", s.Name, name)
+		}
+	}
+	return nil
 }
 
 // Endpoints returns the endpoints of some services. Nil means all services.

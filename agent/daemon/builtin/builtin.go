@@ -21,6 +21,7 @@ import (
 
 // Driver runs one daemon. All methods are safe for concurrent use.
 type Driver struct {
+	spec     daemon.Spec
 	mu       sync.Mutex
 	services map[string]*service
 	mode     v1.ChangeMode
@@ -45,7 +46,7 @@ var (
 
 // New returns a driver that runs nothing yet.
 func New(spec daemon.Spec) (*Driver, error) {
-	d := &Driver{services: make(map[string]*service)}
+	d := &Driver{spec: spec, services: make(map[string]*service)}
 	var faults []error
 	for _, claim := range spec.Services {
 		for _, e := range claim.GetEndpoints() {
@@ -59,6 +60,13 @@ func New(spec daemon.Spec) (*Driver, error) {
 	return d, errors.Join(faults...)
 }
 
+// SetStartDelay delays the opening of ports after each start of the daemon.
+func (d *Driver) SetStartDelay(delay time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.startDelay = delay
+}
+
 // Set opens and closes listeners.
 func (d *Driver) Set(_ context.Context, want daemon.Set) error {
 	d.mu.Lock()
@@ -66,10 +74,8 @@ func (d *Driver) Set(_ context.Context, want daemon.Set) error {
 	if d.closed {
 		return daemon.ErrClosed
 	}
-	for name := range want {
-		if d.services[name] == nil {
-			return fmt.Errorf("builtin: the daemon has no service %s", name)
-		}
+	if err := d.spec.CheckSet(want); err != nil {
+		return err
 	}
 	if !want.Runs() {
 		d.stop("")

@@ -44,7 +44,10 @@ func TestEveryKnownServiceAnswersItsProbe(t *testing.T) {
 			}
 			must(t, d.Set(t.Context(), daemon.Set{name: daemon.Open}))
 			must(t, probe.Check(t.Context(), e))
-			d.Mute(name, true)
+			must(t, d.Close())
+			silent, err := net.Listen("tcp", net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort()))))
+			must(t, err)
+			defer silent.Close()
 			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 			defer cancel()
 			if err := probe.Check(ctx, e); name != "something-else" && !errors.Is(err, probe.ErrTimeout) {

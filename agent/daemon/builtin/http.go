@@ -1,7 +1,6 @@
 package builtin
 
 import (
-	"bufio"
 	"io"
 	"net/http"
 	"strings"
@@ -10,13 +9,13 @@ import (
 
 // http answers requests one after the other. While the service drains, it
 // closes the connection after the next answer.
-func (ses *session) http(in *bufio.Reader, answer func(*http.Request) *http.Response) {
+func (ses *session) http(answer func(*http.Request) *http.Response) {
 	for !ses.draining.Load() {
 		_ = ses.conn.SetReadDeadline(time.Now().Add(idle))
 		if ses.draining.Load() {
 			return
 		}
-		req, err := http.ReadRequest(in)
+		req, err := http.ReadRequest(ses.in)
 		if err != nil {
 			return
 		}

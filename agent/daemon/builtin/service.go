@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"strconv"
@@ -26,7 +25,6 @@ type service struct {
 	// opening is the timer of a delayed start, or nil.
 	opening  *time.Timer
 	sessions map[*session]struct{}
-	mute     bool
 }
 
 // listen opens all endpoints, or none if one fails.
@@ -59,7 +57,7 @@ func (s *service) accept(l net.Listener) {
 			_ = conn.Close()
 			return
 		}
-		ses := &session{service: s, conn: conn, mute: s.mute}
+		ses := &session{service: s, conn: conn, in: bufio.NewReaderSize(conn, longestLine)}
 		s.sessions[ses] = struct{}{}
 		s.d.running.Go(ses.run)
 		s.d.mu.Unlock()
@@ -150,48 +148,34 @@ func (ses *session) run() {
 		delete(s.sessions, ses)
 		s.d.mu.Unlock()
 	}()
-	in := bufio.NewReaderSize(ses.conn, longestLine)
-	if ses.mute {
-		_, _ = io.Copy(io.Discard, in)
-		return
-	}
 	switch ses.service.name {
 	case "imap":
-		ses.imap(in)
+		ses.imap()
 	case "jmap":
-		ses.http(in, jmap)
+		ses.http(jmap)
 	case "webdav":
-		ses.http(in, webdav)
+		ses.http(webdav)
 	case "smtp-inbound", "smtp-outbound", "submission":
-		ses.smtp(in, "EHLO")
+		ses.smtp("EHLO")
 	case "lmtp":
-		ses.smtp(in, "LHLO")
+		ses.smtp("LHLO")
 	case "pop3":
-		ses.lines(in, "+OK Roster's builtin server\r\n", "QUIT", "+OK bye\r\n", "-ERR not built\r\n")
+		ses.lines("+OK Roster's builtin server\r\n", "QUIT", "+OK bye\r\n", "-ERR not built\r\n")
 	case "managesieve":
-		ses.lines(in, "\"IMPLEMENTATION\" \"Roster builtin\"\r\nOK\r\n", "LOGOUT", "OK\r\n", "NO\r\n")
+		ses.lines("\"IMPLEMENTATION\" \"Roster builtin\"\r\nOK\r\n", "LOGOUT", "OK\r\n", "NO\r\n")
 	default:
-		ses.lines(in, ses.service.name+" Roster's builtin server\r\n", "QUIT", "", "")
+		ses.lines(ses.service.name+" Roster's builtin server\r\n", "QUIT", "", "")
 	}
 }
 
 // lines sends a greeting, and answers every command with other until the client
 // sends the last command.
-func (ses *session) lines(in *bufio.Reader, greeting, last, bye, other string) {
-	if !ses.say("%s", greeting) {
-		return
-	}
-	for {
-		line, ok := ses.line(in)
-		if !ok {
-			return
-		}
+func (ses *session) lines(greeting, last, bye, other string) {
+	for line := range ses.commands(greeting) {
 		if strings.EqualFold(line, last) {
 			ses.say("%s", bye)
 			return
 		}
-		if !ses.say("%s", other) {
-			return
-		}
+		ses.say("%s", other)
 	}
 }

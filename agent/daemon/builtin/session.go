@@ -3,6 +3,7 @@ package builtin
 import (
 	"bufio"
 	"fmt"
+	"iter"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -22,7 +23,7 @@ const (
 type session struct {
 	service  *service
 	conn     net.Conn
-	mute     bool
+	in       *bufio.Reader
 	draining atomic.Bool
 }
 
@@ -35,19 +36,25 @@ func (ses *session) drain() {
 	}
 }
 
-func (ses *session) say(format string, args ...any) bool {
+// say writes to the client. If that fails, it closes the connection, which ends the session.
+func (ses *session) say(format string, args ...any) {
 	_ = ses.conn.SetWriteDeadline(time.Now().Add(time.Minute))
-	_, err := fmt.Fprintf(ses.conn, format, args...)
-	return err == nil
+	if _, err := fmt.Fprintf(ses.conn, format, args...); err != nil {
+		_ = ses.conn.Close()
+	}
 }
 
-// line returns one line without its line end. It returns false if the
-// connection ended or the line is too long.
-func (ses *session) line(in *bufio.Reader) (string, bool) {
-	_ = ses.conn.SetReadDeadline(time.Now().Add(idle))
-	raw, err := in.ReadSlice('\n')
-	if err != nil {
-		return "", false
+// commands sends a prompt, and then yields the client's lines without their line ends.
+// It stops when the connection ends or a line is too long.
+func (ses *session) commands(prompt string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		ses.say("%s", prompt)
+		for {
+			_ = ses.conn.SetReadDeadline(time.Now().Add(idle))
+			raw, err := ses.in.ReadSlice('\n')
+			if err != nil || !yield(strings.TrimRight(string(raw), "\r\n")) {
+				return
+			}
+		}
 	}
-	return strings.TrimRight(string(raw), "\r\n"), true
 }

@@ -13,21 +13,21 @@ import (
 
 const recordFile = "daemon.json"
 
-// ReadRecord reads the record that WriteRecord wrote into v, and reports
-// whether there was one.
-func (r Runner) ReadRecord(v any) (bool, error) {
+// ReadRecord reads the record that WriteRecord wrote into v. It leaves v
+// unchanged if there is no record.
+func (r Runner) ReadRecord(v any) error {
 	path := filepath.Join(r.Spec.Dir, recordFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
+		return nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("read the daemon's record: %w", err)
+		return fmt.Errorf("read the daemon's record: %w", err)
 	}
 	if err := json.Unmarshal(text, v); err != nil {
-		return false, fmt.Errorf("the daemon's record %s is damaged (%w): remove the file; a daemon that runs is then taken over anew", path, err)
+		return fmt.Errorf("the daemon's record %s is damaged (%w): remove the file; a daemon that runs is then taken over anew", path, err)
 	}
-	return true, nil
+	return nil
 }
 
 // WriteRecord replaces the daemon's record on disk. Nil removes the record.

@@ -89,9 +89,7 @@ func absentStops(t *trial) {
 	t.set(t.all(daemon.Closed))
 	t.set(t.all(daemon.Absent))
 	session.dies()
-	for _, s := range t.spec.Services {
-		t.refuses(s)
-	}
+	t.refuses(t.spec.Services...)
 	if o := t.observe(); o.Running || o.Adoptable || o.Crashed || o.Unfinished || o.Detail != "" {
 		t.Fatalf("observed %+v of a daemon that was stopped", o)
 	}
@@ -143,7 +141,11 @@ func endIsTold(t *trial) {
 	default:
 	}
 	t.set(t.all(daemon.Absent))
-	t.within(ended)
+	select {
+	case <-ended:
+	case <-time.After(patience):
+		t.Fatal("it does not end")
+	}
 	// Otherwise a caller that waits in a loop would use the whole CPU.
 	if w.Ended() != nil {
 		t.Fatal("a daemon that has ended has an end to wait for")
@@ -151,15 +153,6 @@ func endIsTold(t *trial) {
 	t.start()
 	if again := w.Ended(); again == nil || again == ended {
 		t.Fatal("a daemon that was started again has no end of its own to wait for")
-	}
-}
-
-func (t *trial) within(done <-chan struct{}) {
-	t.Helper()
-	select {
-	case <-done:
-	case <-time.After(patience):
-		t.Fatal("it does not end")
 	}
 }
 
@@ -258,9 +251,7 @@ func (t *trial) byHand() (daemon.Observation, *session) {
 		t.Skip("this driver takes nothing over")
 	}
 	t.ByHand(t.T)
-	for _, s := range t.spec.Services {
-		t.answers(s)
-	}
+	t.answers(t.spec.Services...)
 	session := t.dial(t.spec.Services[0], 0)
 	t.counts(t.spec.Services[0], 1)
 	o := t.observe()
@@ -284,9 +275,7 @@ func takesOver(t *trial) {
 	session.lives()
 	t.set(t.all(daemon.Absent))
 	session.dies()
-	for _, s := range t.spec.Services {
-		t.refuses(s)
-	}
+	t.refuses(t.spec.Services...)
 	if o := t.observe(); o.Running || o.Adoptable {
 		t.Fatalf("observed %+v of a daemon that was stopped", o)
 	}

@@ -1,11 +1,14 @@
 package conformance
 
 import (
+	"context"
 	"errors"
+	"sync"
 	"syscall"
 	"time"
 
 	"roster/agent/daemon"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -37,27 +40,22 @@ func oneChanges(t *trial) {
 // clients connects to a service repeatedly. stop fails the test if a connection
 // was refused, unless the change mode is restart.
 func (t *trial) clients(s *v1.ServiceClaim) (stop func()) {
-	quit, done := make(chan struct{}), make(chan struct{})
+	ctx, cancel := context.WithCancel(t.Context())
+	var client sync.WaitGroup
 	refused := 0
-	go func() {
-		defer close(done)
-		for {
+	client.Go(func() {
+		for again := true; again; again = pause.For(ctx, time.Millisecond) {
 			conn, err := t.connect(s.GetEndpoints()[0])
 			if err == nil {
 				_ = conn.Close()
 			} else if errors.Is(err, syscall.ECONNREFUSED) {
 				refused++
 			}
-			select {
-			case <-quit:
-				return
-			case <-time.After(time.Millisecond):
-			}
 		}
-	}()
+	})
 	return func() {
-		close(quit)
-		<-done
+		cancel()
+		client.Wait()
 		if refused > 0 && t.Mode != v1.ChangeMode_CHANGE_MODE_RESTART {
 			t.Errorf("%d connections to %s were refused", refused, s.GetName())
 		}

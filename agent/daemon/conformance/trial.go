@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -61,9 +62,7 @@ func (t *trial) start() daemon.Observation {
 // serves waits until all services answer and the driver reports them as Open.
 func (t *trial) serves() daemon.Observation {
 	t.Helper()
-	for _, s := range t.spec.Services {
-		t.answers(s)
-	}
+	t.answers(t.spec.Services...)
 	var o daemon.Observation
 	t.eventually("all services are open", func() error {
 		o = t.observe()
@@ -100,11 +99,11 @@ func (t *trial) connect(e *v1.Endpoint) (net.Conn, error) {
 	return dial(ctx, "tcp", address(e))
 }
 
-// answers waits until a service sends a greeting on all of its endpoints.
-func (t *trial) answers(s *v1.ServiceClaim) {
+// answers waits until each service sends a greeting on all of its endpoints.
+func (t *trial) answers(services ...*v1.ServiceClaim) {
 	t.Helper()
-	for _, e := range s.GetEndpoints() {
-		t.eventually(s.GetName()+" answers", func() error {
+	for _, e := range (daemon.Spec{Services: services}).Endpoints(nil) {
+		t.eventually(e.GetService()+" answers", func() error {
 			conn, err := t.connect(e)
 			if err != nil {
 				return err
@@ -117,11 +116,11 @@ func (t *trial) answers(s *v1.ServiceClaim) {
 	}
 }
 
-// refuses waits until a service refuses connections on all of its endpoints.
-func (t *trial) refuses(s *v1.ServiceClaim) {
+// refuses waits until each service refuses connections on all of its endpoints.
+func (t *trial) refuses(services ...*v1.ServiceClaim) {
 	t.Helper()
-	for _, e := range s.GetEndpoints() {
-		t.eventually(s.GetName()+" refuses connections", func() error {
+	for _, e := range (daemon.Spec{Services: services}).Endpoints(nil) {
+		t.eventually(e.GetService()+" refuses connections", func() error {
 			conn, err := t.connect(e)
 			if err == nil {
 				_ = conn.Close()
@@ -139,18 +138,14 @@ func (t *trial) refuses(s *v1.ServiceClaim) {
 func (t *trial) counts(s *v1.ServiceClaim, want uint32) {
 	t.Helper()
 	t.eventually(fmt.Sprintf("%d sessions of %s", want, s.GetName()), func() error {
-		if got := t.observe().Services[s.GetName()].Sessions; got == nil || *got != want {
-			return fmt.Errorf("counted %v", show(got))
+		switch got := t.observe().Services[s.GetName()].Sessions; {
+		case got == nil:
+			return errors.New("counted nothing")
+		case *got != want:
+			return fmt.Errorf("counted %d", *got)
 		}
 		return nil
 	})
-}
-
-func show(n *uint32) any {
-	if n == nil {
-		return "nothing"
-	}
-	return *n
 }
 
 // alone waits until the daemon has exactly one process tree.
@@ -168,12 +163,9 @@ func (t *trial) alone() {
 		if err != nil {
 			return err
 		}
-		family := make(map[procfs.ID]bool)
-		for _, id := range serving.Family() {
-			family[id] = true
-		}
+		family := serving.Family()
 		for _, id := range procfs.All() {
-			if !family[id] && id.Environment("ROSTER_DAEMON") == t.spec.Owner+"/"+t.spec.Name {
+			if !slices.Contains(family, id) && id.Environment("ROSTER_DAEMON") == t.spec.Owner+"/"+t.spec.Name {
 				return fmt.Errorf("process %d runs beside %d", id.PID, pid)
 			}
 		}

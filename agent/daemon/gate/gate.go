@@ -14,7 +14,6 @@ package gate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -51,11 +50,12 @@ type driver struct {
 
 // Set changes all rules in one transaction, before it starts the daemon.
 func (d *driver) Set(ctx context.Context, want daemon.Set) error {
-	at := resolve(d.spec.Services)
-	all, err := d.inside(want, at)
-	if err != nil {
+	if err := d.spec.CheckSet(want); err != nil {
 		return err
 	}
+	at := resolve(d.spec.Services)
+	closed := at.below(daemon.Open, want)
+	all := d.inside(want, closed)
 	if !want.Runs() {
 		// After the daemon has stopped, its ports are opened, because another
 		// program may use them later. They stay closed if the daemon may start
@@ -64,12 +64,12 @@ func (d *driver) Set(ctx context.Context, want daemon.Set) error {
 			return err
 		}
 		if _, returns := d.inner.(daemon.SelfStarter); returns {
-			return d.table.set(ctx, d.spec.Name, at.of(at.below(daemon.Open, want)...))
+			return d.table.set(ctx, d.spec.Name, at.of(closed...))
 		}
 		return d.table.set(ctx, d.spec.Name, nil)
 	}
 	// A full disk must not stop the daemon's services. The worker calls Set again.
-	notSaved := d.table.set(ctx, d.spec.Name, at.of(at.below(daemon.Open, want)...))
+	notSaved := d.table.set(ctx, d.spec.Name, at.of(closed...))
 	if notSaved != nil && !errors.Is(notSaved, errNotSaved) {
 		return notSaved
 	}
@@ -85,21 +85,16 @@ func (d *driver) Set(ctx context.Context, want daemon.Set) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if _, err = sockets.Destroy(at.ended(d.reached, want), math.MaxInt); err == nil {
+	_, err := sockets.Destroy(at.ended(d.reached, want), math.MaxInt)
+	if err == nil {
 		d.reached = want
 	}
 	return errors.Join(err, notSaved)
 }
 
-// inside returns the set for the inner driver.
-func (d *driver) inside(want daemon.Set, at places) (daemon.Set, error) {
+// inside returns the set for the inner driver. closed are the endpoints that the table closes.
+func (d *driver) inside(want daemon.Set, closed []*v1.Endpoint) daemon.Set {
 	all := maps.Clone(want)
-	for name := range want {
-		if !slices.ContainsFunc(d.spec.Services, func(s *v1.ServiceClaim) bool { return s.GetName() == name }) {
-			return nil, fmt.Errorf("daemon %s has no service %s", d.spec.Name, name)
-		}
-	}
-	closed := at.below(daemon.Open, want)
 	for _, s := range d.spec.Services {
 		left := d.closesAlone(s) && !slices.ContainsFunc(s.GetEndpoints(), func(e *v1.Endpoint) bool { return slices.Contains(closed, e) })
 		if want.Runs() && len(s.GetEndpoints()) > 0 && !left {
@@ -107,7 +102,7 @@ func (d *driver) inside(want daemon.Set, at places) (daemon.Set, error) {
 		}
 	}
 	d.keepPartial(want, all)
-	return all, nil
+	return all
 }
 
 // keepPartial does not ask the inner driver for services that its process lacks
@@ -161,13 +156,14 @@ func (d *driver) Observe(ctx context.Context) (daemon.Observation, error) {
 			continue
 		}
 		places := at.of(s.GetEndpoints()...)
+		anyOpen := slices.ContainsFunc(places, func(p place) bool { return !closed.covers(p) })
 		switch {
-		case d.closesAlone(s) && slices.ContainsFunc(places, func(p place) bool { return !closed.covers(p) }):
+		case d.closesAlone(s) && anyOpen:
 			// The table does not close the port. If the daemon refused the
 			// service, the inner driver would have reported it.
 		case want != nil && !slices.ContainsFunc(places, func(p place) bool { return closed.covers(p) != slices.Contains(wanted, p) }):
 			now.Mode = want[s.GetName()]
-		case !slices.ContainsFunc(places, func(p place) bool { return !closed.covers(p) }):
+		case !anyOpen:
 			now.Mode = daemon.Closed
 		case slices.ContainsFunc(places, closed.covers):
 			seen.Unfinished = true // an earlier config or an operator closed one of its ports

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -151,14 +152,9 @@ func (e *element) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	var ip netip.Addr
-	if err := json.Unmarshal(pair.Concat[0], &ip); err != nil {
-		return err
-	}
-	if err := json.Unmarshal(pair.Concat[1], &port); err != nil {
-		return err
-	}
+	err := errors.Join(json.Unmarshal(pair.Concat[0], &ip), json.Unmarshal(pair.Concat[1], &port))
 	e.place = netip.AddrPortFrom(ip, port)
-	return nil
+	return err
 }
 
 // Works returns nil if this package can refuse connections on this host, or

@@ -1,7 +1,6 @@
 package process
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -114,8 +113,8 @@ func readPID(path string) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the pid file: %w", err)
 	}
-	line, _, _ := bytes.Cut(text, []byte("\n"))
-	pid, err := strconv.Atoi(strings.TrimSpace(string(line)))
+	line, _, _ := strings.Cut(string(text), "\n")
+	pid, err := strconv.Atoi(strings.TrimSpace(line))
 	if err != nil || pid <= 1 {
 		return 0, fmt.Errorf("pid file %s does not begin with a pid: correct `adopt.pid_file` in this agent's config", path)
 	}

@@ -12,6 +12,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -55,7 +56,7 @@ func New(spec daemon.Spec, c Command) (*Driver, error) {
 // over.
 func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	o, err := d.Driver.Observe(ctx)
-	if i, ok := d.Serving(); ok && o.Running && o.Detail == "" && !slices.Equal(i.Argv, d.runner.command.Argv) {
+	if i := d.Serving(); i != nil && o.Running && o.Detail == "" && !slices.Equal(i.Argv, d.runner.command.Argv) {
 		o.Detail = "it runs with the command of an earlier config until it is started again"
 	}
 	return o, err
@@ -63,7 +64,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 
 // Ended returns a channel that is closed when the current process ends.
 func (d *Driver) Ended() <-chan struct{} {
-	if i, ok := d.Serving(); ok && i.Alive() {
+	if i := d.Serving(); i != nil && i.Alive() {
 		return d.runner.watch(i.ID).done
 	}
 	return nil
@@ -108,13 +109,10 @@ func (r *runner) watch(id procfs.ID) *ending {
 		e = &ending{done: make(chan struct{})}
 		r.ends[id] = e
 		r.watchers.Go(func() {
-			if id.Wait(r.life) != nil {
-				return
+			if id.Wait(r.life) == nil {
+				e.how = id.Reap()
+				close(e.done)
 			}
-			if e.how = id.Reap(); e.how == "" {
-				e.how = "it ended"
-			}
-			close(e.done)
 		})
 	}
 	return e
@@ -131,7 +129,7 @@ func (r *runner) Why(ctx context.Context, i Instance) string {
 	e := r.watch(i.ID)
 	select {
 	case <-e.done:
-		how = e.how
+		how = cmp.Or(e.how, how)
 	case <-r.life.Done():
 	case <-ctx.Done():
 	}

@@ -64,11 +64,6 @@ func (r *runner) launch(argv, env []string, i Instance, save func(Instance) erro
 	if err != nil {
 		return err
 	}
-	none, err := os.Open(os.DevNull)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = none.Close() }()
 	wait, word, err := os.Pipe()
 	if err != nil {
 		return err
@@ -76,19 +71,19 @@ func (r *runner) launch(argv, env []string, i Instance, save func(Instance) erro
 	// If "go" was not written, closing the pipe ends the new process.
 	defer func() { _ = wait.Close(); _ = word.Close() }()
 
-	child, err := os.StartProcess("/bin/sh", append([]string{"sh", "-c", startScript, "sh"}, argv...), &os.ProcAttr{
-		Dir:   r.commands.Spec.Dir,
-		Env:   r.commands.Environment(env...),
-		Files: []*os.File{none, out, out, wait},
+	cmd := &exec.Cmd{
+		Path: "/bin/sh", Args: append([]string{"sh", "-c", startScript, "sh"}, argv...),
+		Dir: r.commands.Spec.Dir, Env: r.commands.Environment(env...),
+		Stdout: out, Stderr: out, ExtraFiles: []*os.File{wait},
 		// With its own session, the process does not get signals to the agent's
 		// process group.
-		Sys: &syscall.SysProcAttr{Setsid: true},
-	})
-	if err != nil {
+		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
+	}
+	if err := cmd.Start(); err != nil {
 		return err
 	}
-	pid := child.Pid
-	_ = child.Release() // watch reads its exit status
+	pid := cmd.Process.Pid
+	_ = cmd.Process.Release() // watch reads its exit status
 	if i.ID, err = procfs.Find(pid); err != nil {
 		return fmt.Errorf("start time of the new process: %w", err)
 	}

@@ -7,7 +7,6 @@ package procfs
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -112,7 +111,7 @@ func (id ID) Parent() (ID, error) {
 // Environment returns a variable from the process's initial environment. It
 // returns "" if the variable was not set, or if this process may not read it.
 func (id ID) Environment(key string) string {
-	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(id.PID), "environ"))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", id.PID))
 	if err != nil {
 		return ""
 	}
@@ -144,7 +143,7 @@ func (s stat) ended() bool {
 }
 
 func readStat(pid int) (stat, error) {
-	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return stat{}, err
 	}
@@ -160,18 +159,9 @@ func parseStat(pid int, text string) (stat, error) {
 		return stat{}, fmt.Errorf("stat of process %d has %d fields", pid, len(fields))
 	}
 	s := stat{pid: pid, state: fields[0][0]}
-	var err error
-	if s.parent, err = strconv.Atoi(fields[parent-state]); err != nil {
-		return stat{}, fmt.Errorf("parent of process %d: %w", pid, err)
-	}
-	if s.session, err = strconv.Atoi(fields[session-state]); err != nil {
-		return stat{}, fmt.Errorf("session of process %d: %w", pid, err)
-	}
-	if s.threads, err = strconv.Atoi(fields[threads-state]); err != nil {
-		return stat{}, fmt.Errorf("threads of process %d: %w", pid, err)
-	}
-	if s.start, err = strconv.ParseUint(fields[start-state], 10, 64); err != nil {
-		return stat{}, fmt.Errorf("start time of process %d: %w", pid, err)
+	numbers := strings.Join([]string{fields[parent-state], fields[session-state], fields[threads-state], fields[start-state]}, " ")
+	if _, err := fmt.Sscan(numbers, &s.parent, &s.session, &s.threads, &s.start); err != nil {
+		return stat{}, fmt.Errorf("stat of process %d: %w", pid, err)
 	}
 	return s, nil
 }

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -22,7 +21,7 @@ func (id ID) Runs(argv []string) error {
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join("/proc", strconv.Itoa(id.PID))
+	dir := fmt.Sprintf("/proc/%d", id.PID)
 	is, err := os.Readlink(filepath.Join(dir, "exe"))
 	if err != nil {
 		return fmt.Errorf("what it runs cannot be seen (%w): run the agent as its user or as root", err)
@@ -80,7 +79,7 @@ func sameFile(x, y string) bool {
 // Program returns the path of the process's executable, even if the file was
 // replaced since. It returns "" if this process may not read it.
 func (id ID) Program() string {
-	path, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(id.PID), "exe"))
+	path, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", id.PID))
 	if err != nil {
 		return ""
 	}

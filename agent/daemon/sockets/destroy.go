@@ -1,7 +1,6 @@
 package sockets
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 
@@ -23,30 +22,20 @@ func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
 		return 0, err
 	}
 	defer func() { _ = conn.Close() }()
-	owned := newPlaces(endpoints)
-	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
-		all, err := conn.Execute(request(unix.SOCK_DIAG_BY_FAMILY, netlink.Dump, Established, family, nil))
-		if err != nil {
-			return ended, fmt.Errorf("listing connections: %w", err)
+	all, err := ask(Established)
+	if err != nil {
+		return 0, fmt.Errorf("listing connections: %w", err)
+	}
+	for _, s := range Among(all, endpoints) {
+		if ended >= most {
+			break
 		}
-		for _, row := range all {
-			if ended >= most {
-				return ended, nil
-			}
-			if len(row.Data) < 4+idSize {
-				continue
-			}
-			id := row.Data[4 : 4+idSize]
-			if !owned.has(source(family, id), uint32(binary.BigEndian.Uint16(id))) {
-				continue
-			}
-			found, err := destroy(conn, family, id)
-			if err != nil {
-				return ended, err
-			}
-			if found {
-				ended++
-			}
+		found, err := destroy(conn, s.family, s.id[:])
+		if err != nil {
+			return ended, err
+		}
+		if found {
+			ended++
 		}
 	}
 	return ended, nil

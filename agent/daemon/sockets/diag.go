@@ -34,7 +34,7 @@ func ask(state State) ([]Socket, error) {
 				continue
 			}
 			id, inode := row.Data[4:4+idSize], binary.NativeEndian.Uint32(row.Data[rowSize-4:])
-			found = append(found, Socket{source(family, id), uint32(binary.BigEndian.Uint16(id)), strconv.FormatUint(uint64(inode), 10)})
+			found = append(found, Socket{source(family, id), uint32(binary.BigEndian.Uint16(id)), strconv.FormatUint(uint64(inode), 10), family, [idSize]byte(id)})
 		}
 	}
 	return found, nil

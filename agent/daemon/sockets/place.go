@@ -43,41 +43,24 @@ func Addresses(host string) []netip.Addr {
 	return here
 }
 
-// places tells which sockets belong to some endpoints. It resolves each host
-// once, and only if a socket has the endpoint's port.
-type places struct {
-	endpoints []*v1.Endpoint
-	addresses map[string][]netip.Addr
-}
-
-func newPlaces(endpoints []*v1.Endpoint) places {
-	return places{endpoints: endpoints, addresses: make(map[string][]netip.Addr)}
-}
-
-func (p places) has(ip netip.Addr, port uint32) bool {
-	return slices.ContainsFunc(p.endpoints, func(e *v1.Endpoint) bool {
-		if e.GetPort() != port || ip.IsUnspecified() {
-			return e.GetPort() == port
-		}
-		addresses, known := p.addresses[e.GetHost()]
-		if !known {
-			addresses = Addresses(e.GetHost())
-			p.addresses[e.GetHost()] = addresses
-		}
-		if len(addresses) == 0 {
-			return !ip.IsLoopback()
-		}
-		return slices.Contains(addresses, ip)
-	})
-}
-
 // Among returns the sockets that are at one of the endpoints. With it, one list
 // from the kernel can serve several calls; the list is long on a busy host.
 func Among(all []Socket, endpoints []*v1.Endpoint) []Socket {
+	// Each host is resolved once, and only if a socket has the endpoint's port.
+	resolved := make(map[string][]netip.Addr)
+	atHost := func(ip netip.Addr, host string) bool {
+		addresses, known := resolved[host]
+		if !known {
+			addresses = Addresses(host)
+			resolved[host] = addresses
+		}
+		return slices.Contains(addresses, ip) || len(addresses) == 0 && !ip.IsLoopback()
+	}
 	var found []Socket
-	owned := newPlaces(endpoints)
 	for _, s := range all {
-		if owned.has(s.IP, s.Port) {
+		if slices.ContainsFunc(endpoints, func(e *v1.Endpoint) bool {
+			return e.GetPort() == s.Port && (s.IP.IsUnspecified() || atHost(s.IP, e.GetHost()))
+		}) {
 			found = append(found, s)
 		}
 	}

@@ -1,13 +1,10 @@
 package sockets
 
 import (
-	"bufio"
-	"encoding/hex"
 	"fmt"
 	"net/netip"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -15,23 +12,14 @@ import (
 func read(state State) ([]Socket, error) {
 	var found []Socket
 	for _, path := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		f, err := os.Open(path) //nolint:gosec // one of these two
-		if err != nil {
-			if os.IsNotExist(err) {
-				continue // the kernel has no IPv6
-			}
+		text, err := os.ReadFile(path)         //nolint:gosec // one of these two
+		if err != nil && !os.IsNotExist(err) { // a kernel without IPv6 has no tcp6
 			return nil, err
 		}
-		lines := bufio.NewScanner(f)
-		for lines.Scan() {
-			if s, ok := parse(lines.Text(), state); ok {
+		for line := range strings.Lines(string(text)) {
+			if s, ok := parse(line, state); ok {
 				found = append(found, s)
 			}
-		}
-		err = lines.Err()
-		_ = f.Close()
-		if err != nil {
-			return nil, err
 		}
 	}
 	return found, nil
@@ -42,16 +30,9 @@ func parse(line string, state State) (Socket, bool) {
 	if len(fields) < 10 || fields[3] != fmt.Sprintf("%02X", byte(state)) {
 		return Socket{}, false
 	}
-	host, port, ok := strings.Cut(fields[1], ":")
-	if !ok {
-		return Socket{}, false
-	}
-	n, err := strconv.ParseUint(port, 16, 16)
-	if err != nil {
-		return Socket{}, false
-	}
-	raw, err := hex.DecodeString(host)
-	if err != nil || len(raw)%4 != 0 {
+	var raw []byte
+	var port uint16
+	if _, err := fmt.Sscanf(fields[1], "%X:%X", &raw, &port); err != nil || len(raw)%4 != 0 {
 		return Socket{}, false
 	}
 	// The kernel prints each 32-bit word in the machine's byte order. All
@@ -60,5 +41,5 @@ func parse(line string, state State) (Socket, bool) {
 		slices.Reverse(word)
 	}
 	ip, ok := netip.AddrFromSlice(raw)
-	return Socket{IP: ip.Unmap(), Port: uint32(n), Inode: fields[9]}, ok
+	return Socket{IP: ip.Unmap(), Port: uint32(port), Inode: fields[9]}, ok
 }

@@ -5,6 +5,7 @@
 package sockets
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -30,6 +31,9 @@ type Socket struct {
 	IP    netip.Addr
 	Port  uint32
 	Inode string
+	// family and id identify the socket in requests to sock_diag.
+	family byte
+	id     [idSize]byte
 }
 
 // Address returns the local address as host:port.
@@ -52,7 +56,7 @@ func At(state State, endpoints []*v1.Endpoint) ([]Socket, error) {
 // Held reports whether a process has one of the sockets open. It returns false
 // if this process may not read that one's descriptors.
 func Held(pid int, all []Socket) bool {
-	dir := filepath.Join("/proc", strconv.Itoa(pid), "fd")
+	dir := fmt.Sprintf("/proc/%d/fd", pid)
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return false

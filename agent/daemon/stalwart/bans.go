@@ -10,14 +10,6 @@ import (
 	"strings"
 )
 
-// bans has the calls about banned addresses, which differ between Stalwart's
-// versions.
-type bans interface {
-	allowed(context.Context, api) (allowed, blocked []netip.Prefix, err error)
-	// exempt returns the calls that protect addresses from bans.
-	exempt([]netip.Addr) []request
-}
-
 // request is one call of the management API.
 type request struct {
 	method, path string

@@ -1,6 +1,7 @@
 package stalwart
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -48,6 +49,18 @@ var threads = settings{
 	"queue.virtual.remote.threads-per-node": "50",
 	"queue.virtual.dsn.threads-per-node":    "5",
 	"queue.virtual.report.threads-per-node": "5",
+}
+
+// threads returns the settings that switch outbound SMTP on or off.
+func (s settings) threads(on bool) settings {
+	values := make(settings)
+	for key, usual := range threads {
+		values[key] = "0"
+		if on {
+			values[key] = cmp.Or(s[key], usual)
+		}
+	}
+	return values
 }
 
 // listeners returns the listeners in the file.
@@ -120,14 +133,8 @@ func (s settings) forRoster(services []*v1.ServiceClaim, open []string, sends bo
 		local = append(local, "http.allowed-endpoint.*")
 	}
 	if serves(services, outbound) {
-		for key, value := range threads {
-			if !sends {
-				s[key] = "0"
-			} else if s[key] == "" {
-				s[key] = value
-			}
-			local = append(local, key)
-		}
+		maps.Copy(s, s.threads(sends))
+		local = slices.AppendSeq(local, maps.Keys(threads))
 	}
 	slices.Sort(local)
 	s.set("config.local-keys", slices.Compact(local))

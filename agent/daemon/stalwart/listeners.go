@@ -96,48 +96,36 @@ func missing(all []listener, services []*v1.ServiceClaim, anyAddress bool) ([]li
 // closed returns the listeners whose services are all closed. It ignores
 // listeners without a service of Roster's.
 func closed(all []listener, services []*v1.ServiceClaim, open []string) []listener {
-	var found []listener
-	for _, l := range all {
-		serves, opened := false, false
-		for _, s := range services {
-			if slices.ContainsFunc(s.GetEndpoints(), l.covers) {
-				serves = true
-				opened = opened || slices.Contains(open, s.GetName())
-			}
-		}
-		if serves && !opened {
-			found = append(found, l)
-		}
-	}
-	return found
+	return slices.DeleteFunc(slices.Clone(all), func(l listener) bool {
+		here, opened := l.services(services, open)
+		return len(here) == 0 || len(opened) > 0
+	})
 }
 
-func names(services []*v1.ServiceClaim) []string {
-	var all []string
-	for _, s := range services {
-		all = append(all, s.GetName())
+// services returns the services that use the listener, and those of them that are open.
+func (l listener) services(all []*v1.ServiceClaim, open []string) (here, opened []string) {
+	for _, s := range all {
+		if slices.ContainsFunc(s.GetEndpoints(), l.covers) {
+			here = append(here, s.GetName())
+			if slices.Contains(open, s.GetName()) {
+				opened = append(opened, s.GetName())
+			}
+		}
 	}
-	return all
+	return here, opened
 }
 
 // rules returns rules that separate JMAP and WebDAV. A listener of only one
 // service refuses the other's path. A shared listener refuses the services that
 // are not open.
 func rules(all []listener, services []*v1.ServiceClaim, open []string) []rule {
+	web := slices.DeleteFunc(slices.Clone(services), func(s *v1.ServiceClaim) bool { return paths[s.GetName()] == "" })
 	var found []rule
 	for _, l := range all {
-		var here, opened []string
-		for _, s := range services {
-			if paths[s.GetName()] != "" && slices.ContainsFunc(s.GetEndpoints(), l.covers) {
-				here = append(here, s.GetName())
-				if slices.Contains(open, s.GetName()) {
-					opened = append(opened, s.GetName())
-				}
-			}
-		}
-		for _, s := range services {
+		here, opened := l.services(web, open)
+		for _, s := range web {
 			switch name := s.GetName(); {
-			case paths[name] == "" || len(opened) == 0 || len(here) == 1 && here[0] == name:
+			case len(opened) == 0 || len(here) == 1 && here[0] == name:
 			case slices.Contains(opened, name):
 				found = append(found, rule{l.name, paths[name], "200"})
 			default:

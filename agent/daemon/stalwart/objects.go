@@ -32,16 +32,16 @@ func (o object) fault() string {
 	return text
 }
 
+func jmapRequest(calls ...[]any) object {
+	return object{"using": []string{"urn:ietf:params:jmap:core", "urn:stalwart:jmap"}, "methodCalls": calls}
+}
+
 // objects calls one JMAP method and decodes its answer.
 func (a api) objects(ctx context.Context, method string, arguments, answer any) error {
 	var got struct {
 		Responses [][]json.RawMessage `json:"methodResponses"`
 	}
-	err := a.call(ctx, http.MethodPost, "/jmap/", object{
-		"using":       []string{"urn:ietf:params:jmap:core", "urn:stalwart:jmap"},
-		"methodCalls": []any{[]any{method, arguments, "0"}},
-	}, &got)
-	if err != nil {
+	if err := a.call(ctx, http.MethodPost, "/jmap/", jmapRequest([]any{method, arguments, "0"}), &got); err != nil {
 		return err
 	}
 	if len(got.Responses) == 0 || len(got.Responses[0]) < 2 {
@@ -54,26 +54,23 @@ func (a api) objects(ctx context.Context, method string, arguments, answer any) 
 	return json.Unmarshal(content, answer)
 }
 
-// list returns all objects of a kind, such as x:NetworkListener.
-func (a api) list(ctx context.Context, kind string) ([]object, error) {
+// list returns objects of a kind, such as x:NetworkListener. Without ids, it returns all.
+func (a api) list(ctx context.Context, kind string, ids ...string) ([]object, error) {
 	var answer struct {
 		List []object `json:"list"`
 	}
-	err := a.objects(ctx, kind+"/get", object{"ids": nil}, &answer)
+	err := a.objects(ctx, kind+"/get", object{"ids": ids}, &answer)
 	return answer.List, err
 }
 
 // only returns the single object of a kind, such as x:Http. A list of all objects does
 // not contain it.
 func (a api) only(ctx context.Context, kind string) (object, error) {
-	var answer struct {
-		List []object `json:"list"`
-	}
-	err := a.objects(ctx, kind+"/get", object{"ids": []string{"singleton"}}, &answer)
-	if err != nil || len(answer.List) == 0 {
+	found, err := a.list(ctx, kind, "singleton")
+	if err != nil || len(found) == 0 {
 		return nil, err
 	}
-	return answer.List[0], nil
+	return found[0], nil
 }
 
 // create creates an object and returns its id.

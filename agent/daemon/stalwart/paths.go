@@ -60,7 +60,7 @@ func (v v015) pathRules() (settings, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := source.forRoster(v.spec.Services, v.opened(names(v.spec.Services)), true)
+	s, err := source.forRoster(v.spec.Services, v.opened(v.spec.Names()), true)
 	maps.DeleteFunc(s, func(key, _ string) bool { return !strings.HasPrefix(key, pathRules) })
 	return s, err
 }
@@ -148,7 +148,7 @@ func (v v016) refused(ctx context.Context, a api) ([]string, error) {
 // nodes write at the same time, one of them loses its rules. It notices that
 // later and writes them again.
 func (v v016) switchPaths(ctx context.Context, a api) error {
-	open := v.opened(names(v.spec.Services))
+	open := v.opened(v.spec.Names())
 	host, err := v.hostname()
 	if err != nil {
 		return err

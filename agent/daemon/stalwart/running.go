@@ -146,7 +146,8 @@ func (d *Driver) settle(ctx context.Context, i process.Instance) error {
 		}
 	}
 	for tries := 0; ; tries++ {
-		busy, err := busyConnections(id, endpoints)
+		open, err := sockets.At(sockets.Established, endpoints)
+		busy := len(open) > 0 && sockets.Held(id.PID, open)
 		figures, err2 := a.gauges(within)
 		if errors.Join(err, err2) == nil && !busy && figures[deliveries] == 0 || !id.Alive() {
 			return nil
@@ -155,11 +156,6 @@ func (d *Driver) settle(ctx context.Context, i process.Instance) error {
 			return ctx.Err()
 		}
 	}
-}
-
-func busyConnections(id procfs.ID, endpoints []*v1.Endpoint) (bool, error) {
-	open, err := sockets.At(sockets.Established, endpoints)
-	return len(open) > 0 && sockets.Held(id.PID, open), err
 }
 
 // fullName returns an error for a host name that other servers refuse in EHLO.

@@ -12,7 +12,12 @@ import (
 )
 
 func get015[T any](ctx context.Context, a api, method, path string, body any) (data T, err error) {
-	var answer envelope[T]
+	// Some errors have HTTP status 200.
+	var answer struct {
+		Data    T      `json:"data"`
+		Error   string `json:"error"`
+		Details string `json:"details"`
+	}
 	if err := a.call(ctx, method, "/api/"+path, body, &answer); err != nil {
 		return data, err
 	}

@@ -29,6 +29,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"os"
 	"os/user"
 	"slices"
@@ -38,13 +39,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	filev1 "roster/proto/roster/file/v1"
-
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
 	"roster/agent/daemon/procfs"
+	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -59,9 +59,8 @@ const runner = "stalwart"
 // Driver runs one Stalwart.
 type Driver struct {
 	config *filev1.StalwartConfig
-	// restart is true if the old process must end before a new one starts, even if both
-	// could run at the same time.
-	restart  bool
+	// overlap is true if a new process can take over from the old one without an interruption.
+	overlap  bool
 	spec     daemon.Spec
 	process  *process.Driver
 	version  version
@@ -113,7 +112,10 @@ type version interface {
 	queued(context.Context, api) (uint32, error)
 	// check returns an error if the process cannot read its store.
 	check(context.Context, api) error
-	bans
+	// allowed returns the networks that Stalwart never bans, and those that it has banned.
+	allowed(context.Context, api) (allowed, blocked []netip.Prefix, err error)
+	// exempt returns the calls that protect addresses from bans.
+	exempt([]netip.Addr) []request
 }
 
 var (
@@ -128,10 +130,11 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c = proto.CloneOf(c)
 	c.Program = cmp.Or(c.GetProgram(), "stalwart")
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
-	d := &Driver{config: c, restart: restart, spec: spec, login: &login{user: c.GetAdmin(), passwordFile: c.GetPasswordFile()}, uid: os.Getuid(), gid: os.Getgid()}
+	d := &Driver{config: c, spec: spec, login: &login{user: c.GetAdmin(), passwordFile: c.GetPasswordFile()}, uid: os.Getuid(), gid: os.Getgid()}
 	d.sends.Store(true)
 	facts, err := Look(c.GetConfig())
 	d.facts, d.version = facts, v015{d}
+	d.overlap = facts.SharedStore && !restart
 	d.onePort = onePort(spec.Services) && !facts.ownPaths
 	if facts.is016 {
 		d.version = v016{d}
@@ -153,7 +156,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	all.Services = append(slices.Clone(spec.Services), &v1.ServiceClaim{Name: runner})
 	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return s.GetName() == outbound })
 	d.process, err = process.New(all, process.Command{
-		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.CanOverlap(), Arguments: d.arguments, Settle: d.settle,
+		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.overlap, Arguments: d.arguments, Settle: d.settle,
 	})
 	return d, err
 }
@@ -181,10 +184,6 @@ func (d *Driver) findUser() error {
 	return errors.Join(err, err2)
 }
 
-// CanOverlap reports whether a new process can take over from the old one
-// without an interruption.
-func (d *Driver) CanOverlap() bool { return d.facts.SharedStore && !d.restart }
-
 // Set changes the services of Stalwart.
 func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	manages := serves(d.spec.Services, outbound)
@@ -206,7 +205,7 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 		return err
 	}
 	if slices.Contains(slices.Collect(maps.Values(want)), daemon.Open) && d.isBlocked(ctx) {
-		if !d.CanOverlap() {
+		if !d.overlap {
 			return fmt.Errorf("daemon %s: Stalwart takes no mail any more: restart it", d.spec.Name)
 		}
 		return d.Replace(ctx)

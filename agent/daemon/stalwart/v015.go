@@ -42,7 +42,7 @@ func (v v015) arguments(ctx context.Context, i process.Instance) (argv, env []st
 		return nil, nil, fmt.Errorf("process %d does not share its ports, so no other can take its place without a gap: set server.socket.reuse-port = true in %s and restart Stalwart once, or write `change_mode: restart` for this daemon in this agent's config",
 			other.PID, v.config.GetConfig())
 	}
-	all, err := source.forRoster(v.spec.Services, names(v.spec.Services), true)
+	all, err := source.forRoster(v.spec.Services, v.spec.Names(), true)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -57,14 +57,6 @@ func (v v015) arguments(ctx context.Context, i process.Instance) (argv, env []st
 		node += mostNodes + 1
 	}
 	return []string{"--config", v.file()}, []string{nodeVariable + "=" + strconv.Itoa(node)}, nil
-}
-
-// envelope is the outer object of each answer. Some errors have HTTP status
-// 200.
-type envelope[T any] struct {
-	Data    T      `json:"data"`
-	Error   string `json:"error"`
-	Details string `json:"details"`
 }
 
 // queue is the state of outbound SMTP in one process.
@@ -115,13 +107,7 @@ func (v v015) switchOutbound(ctx context.Context, a api, on bool) error {
 		return err
 	}
 	values := [][2]string{{changingKey, "true"}}
-	for key, value := range threads {
-		switch {
-		case !on:
-			value = "0"
-		case source[key] != "":
-			value = source[key]
-		}
+	for key, value := range source.threads(on) {
 		values = append(values, [2]string{key, value})
 	}
 	if err := a.insert(ctx, "", values); err != nil {

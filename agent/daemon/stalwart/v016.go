@@ -248,7 +248,7 @@ func (v v016) blocked(ctx context.Context, a api) (is bool, detail string, err e
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.asked != p.ID || !v.Driver.blocked && time.Since(v.askedAt) > askAgainWhetherBlocked {
-		_, err := a.create(ctx, "x:Action", object{"@type": "ReloadSettings"})
+		err := a.applySettings(ctx)
 		if ctx.Err() != nil {
 			return false, "", ctx.Err()
 		}
@@ -303,13 +303,10 @@ func (v v016) exempt(addresses []netip.Addr) []request {
 	for i, ip := range addresses {
 		create[strconv.Itoa(i)] = object{"address": ip.String()}
 	}
-	return []request{{http.MethodPost, "/jmap/", object{
-		"using": []string{"urn:ietf:params:jmap:core", "urn:stalwart:jmap"},
-		"methodCalls": []any{
-			[]any{"x:AllowedIp/set", object{"create": create}, "0"},
-			[]any{"x:Action/set", object{"create": object{"r": object{"@type": "ReloadSettings"}}}, "1"},
-		},
-	}}}
+	return []request{{http.MethodPost, "/jmap/", jmapRequest(
+		[]any{"x:AllowedIp/set", object{"create": create}, "0"},
+		[]any{"x:Action/set", object{"create": object{"r": object{"@type": "ReloadSettings"}}}, "1"},
+	)}}
 }
 
 // keepApart makes each port serve only JMAP or only WebDAV. The rules apply to
@@ -318,7 +315,7 @@ func (v v016) keepApart(ctx context.Context, a api, all []listener) error {
 	if v.onePort {
 		return v.switchPaths(ctx, a)
 	}
-	wanted := rules(all, v.spec.Services, names(v.spec.Services))
+	wanted := rules(all, v.spec.Services, v.spec.Names())
 	now, err := a.only(ctx, "x:Http")
 	if err != nil || len(wanted) == 0 || len(now.inner("allowedEndpoints").inner("match")) > 0 {
 		return err

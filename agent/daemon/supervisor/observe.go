@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"roster/agent/daemon"
-	v1 "roster/proto/roster/v1"
 )
 
 // Observe returns the state of the daemon that runs, or that could be taken
@@ -25,7 +24,7 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 	for _, s := range d.control.Spec.Services {
 		o.Services[s.GetName()] = daemon.Service{}
 	}
-	if d.closed.Err() != nil {
+	if d.closed.Load() {
 		return o, daemon.ErrClosed
 	}
 	if d.damaged != nil {
@@ -94,8 +93,8 @@ func (d *Driver) fits(i Instance, want daemon.Set) bool {
 		return true
 	}
 	// The instance may also serve services that have left the config. They are ignored.
-	return !slices.ContainsFunc(d.control.Spec.Services, func(s *v1.ServiceClaim) bool {
-		mode, served := want[s.GetName()], slices.Contains(i.Services, s.GetName())
+	return !slices.ContainsFunc(d.control.Spec.Names(), func(name string) bool {
+		mode, served := want[name], slices.Contains(i.Services, name)
 		return mode == daemon.Open && !served || mode == daemon.Absent && served
 	})
 }

@@ -27,13 +27,9 @@ func heldBy(i Instance, open []sockets.Socket) []sockets.Socket {
 		return open
 	}
 	family := i.Family()
-	var held []sockets.Socket
-	for _, s := range open {
-		if slices.ContainsFunc(family, func(id procfs.ID) bool { return sockets.Held(id.PID, []sockets.Socket{s}) }) {
-			held = append(held, s)
-		}
-	}
-	return held
+	return slices.DeleteFunc(slices.Clone(open), func(s sockets.Socket) bool {
+		return !slices.ContainsFunc(family, func(id procfs.ID) bool { return sockets.Held(id.PID, []sockets.Socket{s}) })
+	})
 }
 
 // covers reports whether the sockets listen on all ports of the endpoints.

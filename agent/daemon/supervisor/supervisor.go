@@ -17,7 +17,9 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"roster/agent/daemon"
@@ -74,8 +76,7 @@ type Driver struct {
 	// damaged is the error of reading the record. If it is set, nothing is
 	// changed.
 	damaged error
-	closed  context.Context
-	close   context.CancelFunc
+	closed  atomic.Bool
 
 	mu     sync.Mutex
 	record record
@@ -94,8 +95,7 @@ func New(c Config, r Runner) (*Driver, error) {
 		return nil, fmt.Errorf("daemon %s: %w", c.Control.Spec.Name, err)
 	}
 	d := &Driver{runner: r, config: c, control: c.Control, turn: make(chan struct{}, 1)}
-	d.closed, d.close = context.WithCancel(context.Background())
-	_, d.damaged = d.control.ReadRecord(&d.record)
+	d.damaged = d.control.ReadRecord(&d.record)
 	return d, nil
 }
 
@@ -131,7 +131,7 @@ func (d *Driver) change(ctx context.Context, do func() error) error {
 		err = context.Cause(ctx)
 	case d.turn <- struct{}{}:
 		defer func() { <-d.turn }()
-		if d.closed.Err() != nil {
+		if d.closed.Load() {
 			err = daemon.ErrClosed
 		}
 		if err == nil {
@@ -145,10 +145,10 @@ func (d *Driver) change(ctx context.Context, do func() error) error {
 }
 
 func (d *Driver) set(ctx context.Context, want daemon.Set) error {
-	open, err := d.open(want)
-	if err != nil {
+	if err := d.control.Spec.CheckSet(want); err != nil {
 		return err
 	}
+	open := slices.DeleteFunc(d.control.Spec.Names(), func(name string) bool { return want[name] != daemon.Open })
 	if !want.Runs() {
 		return d.stop(ctx)
 	}
@@ -175,24 +175,6 @@ func (d *Driver) set(ctx context.Context, want daemon.Set) error {
 		err = d.put(r)
 	}
 	return err
-}
-
-// open returns the services that should accept new sessions, in the order of
-// the config.
-func (d *Driver) open(want daemon.Set) ([]string, error) {
-	open, known := []string{}, 0
-	for _, s := range d.control.Spec.Services {
-		if mode, ok := want[s.GetName()]; ok {
-			known++
-			if mode == daemon.Open {
-				open = append(open, s.GetName())
-			}
-		}
-	}
-	if known < len(want) {
-		return nil, fmt.Errorf("set %v names a service that this daemon does not have", want)
-	}
-	return open, nil
 }
 
 // takeOver finds an instance that this driver did not start, and writes it to
@@ -222,16 +204,12 @@ func (d *Driver) EndSessions(ctx context.Context, service string, most int) erro
 	return nil
 }
 
-// Serving returns the instance that serves, or that served last.
-func (d *Driver) Serving() (Instance, bool) {
-	if i := d.current().Serving; i != nil {
-		return *i, true
-	}
-	return Instance{}, false
-}
+// Serving returns the instance that serves or served last, or nil. The caller must not
+// change it.
+func (d *Driver) Serving() *Instance { return d.current().Serving }
 
 // Close releases the driver's resources. The daemon keeps running.
 func (d *Driver) Close() error {
-	d.close()
+	d.closed.Store(true)
 	return nil
 }
