@@ -24,13 +24,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/client"
-	"roster/client/identity"
 	"roster/proto/enum"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -47,6 +45,8 @@ type Agent struct {
 	log         *slog.Logger
 	credentials credentials.TransportCredentials
 
+	// instance is the random id of the data folder.
+	instance string
 	// process is a random id of this process. A copied data folder has the same instance
 	// id, but never the same process id.
 	process string
@@ -58,10 +58,8 @@ type Agent struct {
 	held          *heldSet
 	reports       *reports
 	inbox         inbox
-	sessionErrors sessionErrors
 	freezing      sync.Mutex
 	membership    *membership
-	folder        *folder
 
 	// renewal is nil if the certificate does not renew itself. renewals counts.
 	renewal  *client.Renewal
@@ -77,12 +75,11 @@ func New(cfg Config) (*Agent, error) {
 	cfg.FreezeFile = cmp.Or(cfg.FreezeFile, filepath.Join(cfg.Dir, freezeFile))
 	cfg.ProbeInterval = cmp.Or(cfg.ProbeInterval, DefaultProbeInterval)
 	a := &Agent{
-		cfg:         cfg,
-		log:         cfg.Logger.With("node", cfg.Node),
-		credentials: insecure.NewCredentials(),
-		inbox:       make(inbox, 1),
-		process:     randomID(),
-		observer:    runsAsObserver(),
+		cfg:      cfg,
+		log:      cfg.Logger.With("node", cfg.Node),
+		inbox:    make(inbox, 1),
+		process:  randomID(),
+		observer: runsAsObserver(),
 
 		claimsChanged: make(chan struct{}, 1),
 	}
@@ -94,7 +91,6 @@ func New(cfg Config) (*Agent, error) {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
 	a.modes, a.claims = modes, cfg.claims(modes)
-	a.sessionErrors.a = a
 	a.reports = newReports(a.claims.GetServices())
 	a.held = newHeldSet(a.claims.GetServices(), a.observes())
 	a.membership = &membership{
@@ -102,19 +98,8 @@ func New(cfg Config) (*Agent, error) {
 		loopbackOnly: cfg.TLS.IsZero(),
 		path:         filepath.Join(cfg.Dir, cacheFile),
 	}
-	if !cfg.TLS.IsZero() {
-		who, err := cfg.TLS.Identity()
-		if err != nil {
-			return nil, fmt.Errorf("agent: %w", err)
-		}
-		if who.Role != identity.Agent || who.Name != cfg.Node {
-			return nil, fmt.Errorf("agent: certificate %s is for %s, this is the agent of node %s: issue one with role agent and that name", cfg.TLS.Cert, who.URI(), cfg.Node)
-		}
-		tlsConfig, err := a.clientTLS()
-		if err != nil {
-			return nil, fmt.Errorf("agent: %w", err)
-		}
-		a.credentials = credentials.NewTLS(tlsConfig)
+	if a.credentials, err = a.newCredentials(); err != nil {
+		return nil, fmt.Errorf("agent: %w", err)
 	}
 	a.renewal = a.newRenewal()
 	return a, nil
@@ -129,10 +114,12 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 			err = errors.Join(err, w.driver.Close())
 		}
 	}()
-	if a.folder, err = openFolder(a.cfg.Dir); err != nil {
+	lock, instance, err := openFolder(a.cfg.Dir)
+	if err != nil {
 		return fmt.Errorf("agent: %w", err)
 	}
-	defer a.folder.close()
+	defer lock.Close()
+	a.instance = instance
 	for _, path := range a.cfg.readableSecrets() {
 		a.log.Warn("every user of this host may read a secret", "file", path, "fix", "chmod o-r "+path)
 	}
@@ -160,11 +147,9 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		wait.Go(func() { a.renewal.Run(ctx) })
 	}
 	wait.Go(func() {
-		look := time.NewTimer(lookFirst)
-		defer look.Stop()
 		select {
 		case <-a.reports.seen:
-		case <-look.C:
+		case <-time.After(lookFirst):
 		case <-ctx.Done():
 		}
 		a.keepSession(ctx)
@@ -221,19 +206,20 @@ func (a *Agent) openGate(ctx context.Context) (*gate.Table, error) {
 	return table, nil
 }
 
-// claimsOf returns the claims of a daemon's services.
-func (a *Agent) claimsOf(daemon string) []*v1.ServiceClaim {
-	return slices.DeleteFunc(slices.Clone(a.claims.GetServices()), func(c *v1.ServiceClaim) bool { return c.GetDaemon() != daemon })
+// specOf returns the spec for a daemon's driver. The daemon's folder is below dir.
+func (a *Agent) specOf(d *filev1.DaemonConfig, dir, owner string) daemon.Spec {
+	name := nameOf(d)
+	services := slices.DeleteFunc(slices.Clone(a.claims.GetServices()), func(c *v1.ServiceClaim) bool { return c.GetDaemon() != name })
+	return daemon.Spec{Name: name, Node: a.cfg.Node, Dir: filepath.Join(dir, name), Owner: owner, Services: services}
 }
 
 // newWorker opens the driver of a daemon and gives the daemon its own folder.
 func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, error) {
-	spec := daemon.Spec{Name: nameOf(d), Node: a.cfg.Node, Dir: a.folder.file(filepath.Join("daemons", nameOf(d))), Owner: a.folder.instance}
+	spec := a.specOf(d, filepath.Join(a.cfg.Dir, "daemons"), a.instance)
 	if err := os.MkdirAll(spec.Dir, 0o755); err != nil { //nolint:gosec // daemons under other users work below it
 		return nil, err
 	}
 	w := &worker{a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode}
-	spec.Services = a.claimsOf(spec.Name)
 	for _, c := range spec.Services {
 		w.services = append(w.services, &service{claim: c, name: c.GetName()})
 	}
@@ -243,9 +229,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, e
 		a.log.Error("the record of drains cannot be read: their time begins again", "daemon", w.name, "error", err)
 	}
 	if w.driver == nil {
-		d = proto.CloneOf(d)
-		d.ChangeMode = w.mode
-		if w.driver, err = driverKinds[d.GetDriver()].open(d, spec); err != nil {
+		if w.driver, err = openDriver(d, spec, w.mode); err != nil {
 			return nil, err
 		}
 	}

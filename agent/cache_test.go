@@ -71,10 +71,10 @@ func TestADamagedInstanceIDIsNotReplacedSilently(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "instance"), []byte("abc\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openFolder(dir); err == nil {
+	if _, _, err := openFolder(dir); err == nil {
 		t.Fatal("opened")
 	}
-	if _, err := openFolder(dir); errors.Is(err, ErrFolderInUse) {
+	if _, _, err := openFolder(dir); errors.Is(err, ErrFolderInUse) {
 		t.Fatal("the lock was kept")
 	}
 }

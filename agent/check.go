@@ -4,6 +4,8 @@ import (
 	"context"
 	"path/filepath"
 	"slices"
+	"strings"
+	"sync"
 
 	"roster/agent/check"
 	filev1 "roster/proto/roster/file/v1"
@@ -26,26 +28,18 @@ func newCheck(d *filev1.DaemonConfig, dir string, services []*v1.ServiceClaim, o
 	}, services)
 }
 
-// keepChecking runs the check while at least one service is serving. The
-// returned function stops the check.
-func (w *worker) keepChecking(ctx context.Context, end context.CancelFunc) context.CancelFunc {
-	serves := slices.ContainsFunc(w.services, func(s *service) bool {
-		return w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_SERVING
-	})
+// runCheck starts or stops the daemon's check, if it has one.
+func (w *worker) runCheck(ctx context.Context, on bool) {
 	switch {
-	case w.check == nil || serves == (end != nil):
-		return end
-	case !serves:
-		end()
-		return nil
+	case on && w.check != nil && w.stopCheck == nil:
+		ctx, cancel := context.WithCancel(ctx)
+		var running sync.WaitGroup
+		running.Go(func() { _ = w.check.Run(ctx) }) // it returns only the error of ctx
+		w.stopCheck = func() { cancel(); running.Wait() }
+	case !on && w.stopCheck != nil:
+		w.stopCheck()
+		w.stopCheck = nil
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = w.check.Run(ctx) // it returns only the error of ctx
-	}()
-	return func() { cancel(); <-done }
 }
 
 // checked adds the result of the check to the report of a service that is
@@ -63,15 +57,6 @@ func (w *worker) checked(r *v1.ServiceReport) {
 
 // sentences joins texts with "; ". It skips empty and repeated ones.
 func sentences(all ...string) string {
-	text := ""
-	for _, one := range all {
-		switch {
-		case one == "" || one == text:
-		case text == "":
-			text = one
-		default:
-			text += "; " + one
-		}
-	}
-	return text
+	all = slices.DeleteFunc(all, func(text string) bool { return text == "" })
+	return strings.Join(slices.Compact(all), "; ")
 }

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -12,13 +13,8 @@ import (
 // claims returns the description of the node that the agent sends to members.
 // modes has the change mode of each daemon.
 func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
-	claims := &v1.NodeClaims{}
-	if c.Claims != nil {
-		claims = proto.CloneOf(c.Claims)
-	}
-	if claims.GetMode() == v1.AgentMode_AGENT_MODE_UNSPECIFIED {
-		claims.Mode = v1.AgentMode_AGENT_MODE_ACT
-	}
+	claims := cmp.Or(proto.CloneOf(c.Claims), &v1.NodeClaims{})
+	claims.Mode = cmp.Or(claims.GetMode(), v1.AgentMode_AGENT_MODE_ACT)
 	claims.Services = nil
 	for _, d := range c.Daemons {
 		var alwaysOn []string
@@ -37,13 +33,10 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 				claim.Storage = d.GetStorage()
 			}
 			for _, e := range s.GetEndpoints() {
-				endpoint := &v1.Endpoint{
-					Service: s.GetName(), Node: c.Node, Host: e.GetHost(), Port: e.GetPort(), Tls: e.GetTls(), Path: e.GetPath(), ProxyProtocol: e.GetProxyProtocol(),
-				}
-				if endpoint.GetTls() == v1.Tls_TLS_UNSPECIFIED {
-					endpoint.Tls = v1.Tls_TLS_NONE
-				}
-				claim.Endpoints = append(claim.Endpoints, endpoint)
+				claim.Endpoints = append(claim.Endpoints, &v1.Endpoint{
+					Service: s.GetName(), Node: c.Node, Host: e.GetHost(), Port: e.GetPort(), Path: e.GetPath(),
+					Tls: cmp.Or(e.GetTls(), v1.Tls_TLS_NONE), ProxyProtocol: e.GetProxyProtocol(),
+				})
 			}
 			claims.Services = append(claims.Services, claim)
 		}

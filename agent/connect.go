@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -38,6 +39,7 @@ var errNoCandidate = errors.New("no member's address is known that may be dialle
 // session the agent continues to apply the set that it has.
 func (a *Agent) keepSession(ctx context.Context) {
 	var next *session
+	failureLog := sessionErrors{logger: a.log}
 	lost, failures := "", 0
 	for ctx.Err() == nil {
 		s := next
@@ -46,16 +48,17 @@ func (a *Agent) keepSession(ctx context.Context) {
 			var err error
 			if s, err = a.connect(ctx, lost); err != nil {
 				failures++
-				a.sessionErrors.log(err)
+				failureLog.log(err)
 				pause.For(ctx, pause.Jitter(retryPause(err, failures)))
 				continue
 			}
 		}
-		a.sessionErrors.over(s.address)
+		failureLog.last = ""
+		a.log.Info("session", "member", s.address)
 		began := time.Now()
 		var err error
 		if next, err = s.run(ctx); err != nil && ctx.Err() == nil {
-			a.sessionErrors.log(err)
+			failureLog.log(err)
 			lost = s.address
 			if failures++; time.Since(began) >= lasting {
 				failures = 0
@@ -132,9 +135,9 @@ func refused(err error) bool {
 // sessionErrors logs why the agent has no session: at the first error, when the
 // error changes, and once per quietFor.
 type sessionErrors struct {
-	a    *Agent
-	last string
-	at   time.Time
+	logger *slog.Logger
+	last   string
+	at     time.Time
 }
 
 func (t *sessionErrors) log(err error) {
@@ -143,10 +146,5 @@ func (t *sessionErrors) log(err error) {
 		return
 	}
 	t.last, t.at = text, time.Now()
-	t.a.log.Warn("no session with any member; what is held is served on", "error", err)
-}
-
-func (t *sessionErrors) over(address string) {
-	t.last = ""
-	t.a.log.Info("session", "member", address)
+	t.logger.Warn("no session with any member; what is held is served on", "error", err)
 }

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"roster/agent/daemon"
@@ -56,6 +57,13 @@ var driverKinds = map[string]driverKind{
 	DriverBuiltin: {
 		open: func(_ *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) { return builtin.New(spec) },
 	},
+}
+
+// openDriver opens the driver of a daemon that uses the given change mode.
+func openDriver(d *filev1.DaemonConfig, spec daemon.Spec, mode v1.ChangeMode) (daemon.Driver, error) {
+	d = proto.CloneOf(d)
+	d.ChangeMode = mode
+	return driverKinds[d.GetDriver()].open(d, spec)
 }
 
 func processOf(d *filev1.DaemonConfig) process.Command {

@@ -17,41 +17,29 @@ import (
 // ErrFolderInUse means that another agent uses the same data folder.
 var ErrFolderInUse = errors.New("data folder is in use by another agent")
 
-// folder is the agent's data folder, locked for this process.
-type folder struct {
-	path     string
-	instance string
-	lock     *os.File
-}
-
-// openFolder creates the folder if necessary, locks it, and reads or creates
-// the instance id.
-func openFolder(path string) (*folder, error) {
+// openFolder creates the agent's data folder if necessary, and returns its instance id.
+// The folder is locked until the caller closes lock.
+func openFolder(path string) (lock *os.File, instance string, err error) {
 	if err := os.MkdirAll(path, 0o755); err != nil { //nolint:gosec // daemons under other users work below it
-		return nil, fmt.Errorf("open data folder: %w", err)
+		return nil, "", fmt.Errorf("open data folder: %w", err)
 	}
-	lock, err := os.OpenFile(filepath.Join(path, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	lock, err = os.OpenFile(filepath.Join(path, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("open data folder: %w", err)
+		return nil, "", fmt.Errorf("open data folder: %w", err)
 	}
 	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		_ = lock.Close()
 		if errors.Is(err, unix.EWOULDBLOCK) {
-			return nil, fmt.Errorf("open data folder %s: %w: stop that one, or give this one a folder of its own", path, ErrFolderInUse)
+			return nil, "", fmt.Errorf("open data folder %s: %w: stop that one, or give this one a folder of its own", path, ErrFolderInUse)
 		}
-		return nil, fmt.Errorf("lock data folder %s: %w", path, err)
+		return nil, "", fmt.Errorf("lock data folder %s: %w", path, err)
 	}
-	f := &folder{path: path, lock: lock}
-	if f.instance, err = instanceID(filepath.Join(path, "instance")); err != nil {
-		f.close()
-		return nil, err
+	if instance, err = instanceID(filepath.Join(path, "instance")); err != nil {
+		_ = lock.Close()
+		return nil, "", err
 	}
-	return f, nil
+	return lock, instance, nil
 }
-
-func (f *folder) file(name string) string { return filepath.Join(f.path, name) }
-
-func (f *folder) close() { _ = f.lock.Close() }
 
 // instanceID returns the random id of a data folder. It is created once, so
 // that two folders never have the same id.

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"roster/proto/pause"
 )
 
 const (
@@ -49,15 +51,8 @@ func (a *Agent) lookAtFreeze() {
 
 // watchFreeze calls lookAtFreeze regularly until ctx ends.
 func (a *Agent) watchFreeze(ctx context.Context) {
-	tick := time.NewTicker(freezeEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			a.lookAtFreeze()
-		}
+	for pause.For(ctx, freezeEvery) {
+		a.lookAtFreeze()
 	}
 }
 

@@ -235,7 +235,7 @@ func TestAFreezeLastsNoLongerThanTheMemberSaid(t *testing.T) {
 	held := withEnds(frozenFor(set(1), time.Hour, false, "imap"), now)
 	for later, want := range map[time.Duration]time.Duration{0: time.Hour, 40 * time.Minute: 20 * time.Minute, -10 * time.Hour: time.Hour, 2 * time.Hour: -time.Hour} {
 		read := now.Add(later)
-		if got := restraintsOf(held, false, "", read).freezes[0].until.Sub(read); got != want {
+		if got := restraintsOf(held, read).freezes[0].until.Sub(read); got != want {
 			t.Errorf("read %s later it lasts %s, want %s", later, got, want)
 		}
 	}

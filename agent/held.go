@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -59,35 +60,37 @@ func (t task) asks(u task) bool { return t.known == u.known && maps.Equal(t.serv
 // heldSet holds the newest set and the task of each daemon. An older set
 // replaces it only if that set explicitly supersedes it.
 type heldSet struct {
-	mu    sync.Mutex
-	set   *v1.AssignmentSet // nil if there is none
-	tasks map[string]*heldTask
-	// observes is the mode of the config. It applies until there is a set.
-	observes   bool
+	mu         sync.Mutex
+	set        *v1.AssignmentSet // nil if there is none
+	tasks      map[string]*heldTask
 	restraints changeLimits
 	serial     uint64
 }
 
+// heldTask is the current task of one daemon.
 type heldTask struct {
 	task
 	claims []*v1.ServiceClaim
-	// changed is closed when the task asks for something else.
-	changed chan struct{}
+	// mode is how the daemon makes its next change.
+	mode v1.ChangeMode
+	// current ends when another task replaces this one.
+	current   context.Context
+	supersede context.CancelFunc
 }
 
+// newHeldSet returns a heldSet without a set. observes is the mode of the config. It
+// applies until there is a set.
 func newHeldSet(claims []*v1.ServiceClaim, observes bool) *heldSet {
-	h := &heldSet{tasks: make(map[string]*heldTask), observes: observes, restraints: changeLimits{observe: observes}, serial: 1}
+	h := &heldSet{tasks: make(map[string]*heldTask), restraints: changeLimits{observe: observes}}
 	for _, c := range claims {
 		t := h.tasks[c.GetDaemon()]
 		if t == nil {
-			t = &heldTask{changed: make(chan struct{})}
+			t = &heldTask{mode: c.GetChangeMode(), supersede: func() {}}
 			h.tasks[c.GetDaemon()] = t
 		}
 		t.claims = append(t.claims, c)
 	}
-	for _, t := range h.tasks {
-		t.task = task{services: requestsOf(nil, t.claims, h.restraints), serial: h.serial}
-	}
+	h.updateTasks()
 	return h
 }
 
@@ -102,10 +105,6 @@ func (h *heldSet) version() version {
 func (h *heldSet) validate(set *v1.AssignmentSet) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.judgeLocked(set)
-}
-
-func (h *heldSet) judgeLocked(set *v1.AssignmentSet) error {
 	if len(set.GetAssignments()) == 0 && !set.GetEmpty() {
 		return errNotMeant
 	}
@@ -120,41 +119,39 @@ func (h *heldSet) judgeLocked(set *v1.AssignmentSet) error {
 	return fmt.Errorf("%w: %s, held is %s", errOlder, versionOf(set), versionOf(h.set))
 }
 
-// take replaces the held set. It checks the set again, because another one may
-// have arrived since judge was called.
-func (h *heldSet) take(set *v1.AssignmentSet, r changeLimits) error {
+// take replaces the held set with one that validate has accepted.
+func (h *heldSet) take(set *v1.AssignmentSet, r changeLimits) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if err := h.judgeLocked(set); err != nil {
-		return err
-	}
 	r.host = h.restraints.host
 	h.set, h.restraints = proto.CloneOf(set), r
-	for _, t := range h.tasks {
-		h.put(t, task{known: true, services: requestsOf(set, t.claims, r), version: versionOf(set)})
-	}
-	return nil
+	h.updateTasks()
 }
 
-// put replaces a task and notifies its worker. It does nothing if both tasks
-// ask for the same.
-func (h *heldSet) put(t *heldTask, next task) {
-	if next.asks(t.task) {
-		return
-	}
+// updateTasks derives the tasks from the set and the limits. It interrupts each worker
+// whose task has changed.
+func (h *heldSet) updateTasks() {
 	h.serial++
-	next.serial = h.serial
-	t.task = next
-	close(t.changed)
-	t.changed = make(chan struct{})
+	for _, t := range h.tasks {
+		next := task{known: h.set != nil, services: t.requests(h.set, h.restraints), version: versionOf(h.set), serial: h.serial}
+		if !next.asks(t.task) {
+			t.supersede()
+			t.task = next
+			t.current, t.supersede = context.WithCancel(context.Background())
+		}
+	}
 }
 
-// requestsOf returns the requests of a set for the services of a daemon. The
+// requests returns the requests of a set for the services of a daemon. The
 // set may be nil.
-func requestsOf(set *v1.AssignmentSet, claims []*v1.ServiceClaim, r changeLimits) map[string]request {
+func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]request {
 	asked := make(map[string]request)
-	for _, c := range claims {
-		asked[c.GetName()] = request{blocked: r.of(c, claims)}
+	for _, c := range t.claims {
+		affected := []*v1.ServiceClaim{c}
+		if exchanges(t.mode) {
+			affected = t.claims // a freeze of one service applies to the whole process
+		}
+		asked[c.GetName()] = request{blocked: r.of(affected)}
 	}
 	for _, a := range set.GetAssignments() {
 		next, ok := asked[a.GetService()]
@@ -191,16 +188,7 @@ func (h *heldSet) restrain(host string, now time.Time) (over []frozen, news bool
 		return ended
 	})
 	if news || len(over) > 0 {
-		for _, t := range h.tasks {
-			next := t.task
-			next.services = maps.Clone(next.services)
-			for _, c := range t.claims {
-				asked := next.services[c.GetName()]
-				asked.blocked = r.of(c, t.claims)
-				next.services[c.GetName()] = asked
-			}
-			h.put(t, next)
-		}
+		h.updateTasks()
 	}
 	return over, news
 }
@@ -212,20 +200,12 @@ func (h *heldSet) acts() bool {
 	return !h.restraints.observe
 }
 
-// host returns the reason in the host's freeze file, or "" if there is no file.
-func (h *heldSet) host() string {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.restraints.host
-}
-
-// of returns the task of a daemon, and a channel that is closed when the task
-// changes.
-func (h *heldSet) of(daemon string) (task, <-chan struct{}) {
+// of returns the task of a daemon, and a context that ends when the task changes.
+func (h *heldSet) of(daemon string) (task, context.Context) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.tasks[daemon]
-	return t.task, t.changed
+	return t.task, t.current
 }
 
 // isCurrent reports whether a task is still current. It is called immediately
@@ -242,15 +222,16 @@ func (h *heldSet) isCurrent(daemon string, was task) bool {
 func (h *heldSet) restarts(set *v1.AssignmentSet, r changeLimits) (services []string, serial uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	r.host = h.restraints.host
 	for _, t := range h.tasks {
 		changes, forbidden := h.set == nil, false
-		next := requestsOf(set, t.claims, r)
+		next := t.requests(set, r)
 		for _, c := range t.claims {
 			name, asked := c.GetName(), next[c.GetName()]
 			changes = changes || (asked.wanted == 0) != (t.services[name].wanted == 0)
 			forbidden = forbidden || asked.blocked != restraint{} || c.GetNeverStop() && t.services[name].wanted == v1.Wanted_WANTED_SERVING
 		}
-		if changes && !forbidden && t.claims[0].GetChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART {
+		if changes && !forbidden && t.mode == v1.ChangeMode_CHANGE_MODE_RESTART {
 			services = slices.AppendSeq(services, maps.Keys(next))
 		}
 	}
@@ -260,7 +241,7 @@ func (h *heldSet) restarts(set *v1.AssignmentSet, r changeLimits) (services []st
 func (h *heldSet) mode(daemon string) v1.ChangeMode {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.tasks[daemon].claims[0].GetChangeMode()
+	return h.tasks[daemon].mode
 }
 
 // changesBy stores how a daemon changes, and reports whether that is new.
@@ -268,15 +249,7 @@ func (h *heldSet) changesBy(daemon string, mode v1.ChangeMode) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.tasks[daemon]
-	if t.claims[0].GetChangeMode() == mode {
-		return false
-	}
-	// Other goroutines may still read the old claims.
-	claims := make([]*v1.ServiceClaim, len(t.claims))
-	for i, c := range t.claims {
-		claims[i] = proto.CloneOf(c)
-		claims[i].ChangeMode = mode
-	}
-	t.claims = claims
-	return true
+	changed := t.mode != mode
+	t.mode = mode
+	return changed
 }

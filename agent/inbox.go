@@ -34,13 +34,12 @@ const saveEvery = 5 * time.Second
 
 // takeSets handles new sets until ctx ends.
 func (a *Agent) takeSets(ctx context.Context) {
-	again := time.NewTicker(saveEvery)
-	defer again.Stop()
+	again := time.Tick(saveEvery)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-again.C:
+		case <-again:
 			if a.membership.saveAgain() {
 				a.log.Info("the set is kept for a restart again", "file", a.membership.path)
 			}
@@ -69,8 +68,9 @@ func (a *Agent) take(set *v1.AssignmentSet, keep bool) error {
 			a.log.Error("the set is acted on, but not kept for a restart yet; the write is tried again", "error", err)
 		}
 	}
-	r := restraintsOf(set, a.held.observes, a.held.host(), now)
+	r := restraintsOf(set, now)
 	restarts, serial := a.held.restarts(set, r)
 	a.reports.begin(set, restarts, serial)
-	return a.held.take(set, r)
+	a.held.take(set, r)
+	return nil
 }

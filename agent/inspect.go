@@ -7,10 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"strconv"
-
-	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
@@ -39,7 +36,7 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	found := &filev1.AgentCheck{Node: cfg.Node}
 	lacksRights := !a.observes() && (a.observer || unitRunsAsObserver(ctx))
 	for _, d := range cfg.Daemons {
-		one, err := a.inspect(ctx, d, filepath.Join(dir, nameOf(d)))
+		one, err := a.inspect(ctx, d, a.specOf(d, dir, "check"))
 		if err != nil {
 			return nil, err
 		}
@@ -51,13 +48,10 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	return found, nil
 }
 
-func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, dir string) (*filev1.DaemonCheck, error) {
+func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon.Spec) (*filev1.DaemonCheck, error) {
 	mode := a.modes[nameOf(d)]
 	c := &filev1.DaemonCheck{Name: nameOf(d), Config: d, ChangeMode: mode.ChangeMode, ChangeModeReason: mode.why}
-	spec := daemon.Spec{Name: nameOf(d), Dir: dir, Owner: "check", Services: a.claimsOf(nameOf(d))}
-	d = proto.CloneOf(d)
-	d.ChangeMode = mode.ChangeMode
-	driver, err := driverKinds[d.GetDriver()].open(d, spec)
+	driver, err := openDriver(d, spec, mode.ChangeMode)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -24,19 +25,10 @@ func checkOwnConfig(path string) error {
 	if err != nil {
 		return err
 	}
-	for _, file := range []string{path, target} {
-		for at := file; ; at = filepath.Dir(at) {
-			if err := checkOwner(at); err != nil {
-				return err
-			}
-			if at == filepath.Dir(at) {
-				break
-			}
-		}
-	}
-	return nil
+	return cmp.Or(checkOwner(path), checkOwner(target))
 }
 
+// checkOwner checks the owner and the mode of a file, and of all folders above it.
 func checkOwner(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -49,6 +41,9 @@ func checkOwner(path string) error {
 	// In a folder with the sticky bit, such as /tmp, users cannot replace files of others.
 	if info.Mode()&0o022 != 0 && info.Mode()&fs.ModeSticky == 0 {
 		return fmt.Errorf("%w: %s has mode %v\n  fix: chmod go-w %s", ErrWritable, path, info.Mode(), path)
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return checkOwner(parent)
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package agent
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os/exec"
@@ -16,16 +15,20 @@ import (
 
 // missingPrograms finds commands whose program cannot be run. Otherwise the
 // operator would notice only when, for example, a drain needs the command. look
-// finds programs like exec.LookPath; tests use their own.
+// finds programs like exec.LookPath.
 func (c Config) missingPrograms(look func(string) (string, error)) (f strictyaml.Findings) {
 	for i, d := range c.Daemons {
 		at := strictyaml.Path{"daemons"}.Item(i)
 		check := func(argv []string, keys ...string) {
-			if len(argv) == 0 || argv[0] == "" {
-				return // optional, or reported elsewhere
-			}
-			if message, fix := programFault(argv[0], look); message != "" {
-				f.Add("", append(append(at[:len(at):len(at)], keys...), "0"), message, fix)
+			path := slices.Concat(at, keys, strictyaml.Path{"0"})
+			switch {
+			case len(argv) == 0 || argv[0] == "": // optional, or reported elsewhere
+			case strings.Contains(argv[0], "/") && !filepath.IsAbs(argv[0]):
+				f.Add("", path, argv[0]+" is a relative path, and commands run in a folder of the agent's", "write its whole path, or its name alone to have it found in PATH")
+			default:
+				if _, err := look(argv[0]); err != nil {
+					f.Add("", path, argv[0]+" cannot be run: "+whyNot(err), "correct the path, or install the program on this host")
+				}
 			}
 		}
 		all := commands(d)
@@ -38,16 +41,6 @@ func (c Config) missingPrograms(look func(string) (string, error)) (f strictyaml
 		check(d.GetCheck().GetCommand(), "check", "command")
 	}
 	return f
-}
-
-func programFault(name string, look func(string) (string, error)) (message, fix string) {
-	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
-		return fmt.Sprintf("%s is a relative path, and commands run in a folder of the agent's", name), "write its whole path, or its name alone to have it found in PATH"
-	}
-	if _, err := look(name); err != nil {
-		return fmt.Sprintf("%s cannot be run: %s", name, whyNot(err)), "correct the path, or install the program on this host"
-	}
-	return "", ""
 }
 
 // whyNot returns why a program cannot be run, without the program's name.

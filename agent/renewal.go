@@ -2,13 +2,37 @@ package agent
 
 import (
 	"context"
+	"fmt"
+
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"roster/client"
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"
 )
 
-// newRenewal returns what renews the agent's certificate. It returns nil if the
+// newCredentials returns the credentials for sessions. It refuses a certificate that
+// belongs to another node or role.
+func (a *Agent) newCredentials() (credentials.TransportCredentials, error) {
+	if a.cfg.TLS.IsZero() {
+		return insecure.NewCredentials(), nil
+	}
+	who, err := a.cfg.TLS.Identity()
+	if err != nil {
+		return nil, err
+	}
+	if who.Role != identity.Agent || who.Name != a.cfg.Node {
+		return nil, fmt.Errorf("certificate %s is for %s, this is the agent of node %s: issue one with role agent and that name", a.cfg.TLS.Cert, who.URI(), a.cfg.Node)
+	}
+	config, err := a.clientTLS()
+	if err != nil {
+		return nil, err
+	}
+	return credentials.NewTLS(config), nil
+}
+
+// newRenewal returns the renewal of the agent's certificate. It returns nil if the
 // certificate comes from an external authority.
 func (a *Agent) newRenewal() *client.Renewal {
 	if a.cfg.TLS != identity.In(a.cfg.Dir) {

@@ -1,10 +1,9 @@
 package agent
 
 import (
+	"maps"
 	"slices"
-	"strings"
 	"sync"
-	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -38,8 +37,8 @@ type reports struct {
 // only replaced.
 type serviceReport struct {
 	*v1.ServiceReport
-	claim *v1.ServiceClaim // nil if a set names the service but the config does not have it
-	seen  bool
+	configured bool // false if a set names the service but the config does not have it
+	seen       bool
 	// stale is the serial of the newest task before a restart. A probe from
 	// that time does not prove that the service answers now.
 	stale uint64
@@ -56,7 +55,7 @@ func newReports(claims []*v1.ServiceClaim) *reports {
 		close(r.seen)
 	}
 	for _, c := range claims {
-		r.services[c.GetName()] = &serviceReport{ServiceReport: &v1.ServiceReport{Service: c.GetName()}, claim: c}
+		r.services[c.GetName()] = &serviceReport{ServiceReport: &v1.ServiceReport{Service: c.GetName()}, configured: true}
 	}
 	return r
 }
@@ -74,11 +73,7 @@ func (r *reports) tell() {
 func (r *reports) begin(set *v1.AssignmentSet, restarts []string, serial uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for name, s := range r.services {
-		if s.claim == nil {
-			delete(r.services, name)
-		}
-	}
+	maps.DeleteFunc(r.services, func(_ string, s *serviceReport) bool { return !s.configured })
 	for _, name := range restarts {
 		s := r.services[name]
 		s.stale = serial
@@ -153,7 +148,7 @@ func (r *reports) put(t task, next *v1.ServiceReport) {
 // set replaces the report. ChangeTime stays the same while the state does.
 func (s *serviceReport) set(next *v1.ServiceReport) {
 	if next.ChangeTime = s.GetChangeTime(); next.ChangeTime == nil || s.GetState() != next.GetState() {
-		next.ChangeTime = timestamppb.New(time.Now())
+		next.ChangeTime = timestamppb.Now()
 	}
 	s.ServiceReport = next
 }
@@ -173,11 +168,8 @@ func (r *reports) peek() *v1.Heartbeat {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h := &v1.Heartbeat{Epoch: r.version.epoch, Generation: r.version.generation, HostFreeze: r.hostFreeze, Ahead: r.ahead, Reports: make([]*v1.ServiceReport, 0, len(r.services))}
-	for _, s := range r.services {
-		h.Reports = append(h.Reports, s.ServiceReport)
+	for _, name := range slices.Sorted(maps.Keys(r.services)) {
+		h.Reports = append(h.Reports, r.services[name].ServiceReport)
 	}
-	slices.SortFunc(h.Reports, func(x, y *v1.ServiceReport) int {
-		return strings.Compare(x.GetService(), y.GetService())
-	})
 	return h
 }

@@ -120,28 +120,20 @@ func TestATaskThatWasTakenBackIsNeverCarriedOut(t *testing.T) {
 
 func TestATaskStandsOnlyWhileNoNewerSetAsksForSomethingElse(t *testing.T) {
 	h := newHeldSet([]*v1.ServiceClaim{{Name: "imap", Daemon: "mail"}}, false)
-	if err := h.take(set(7, "imap", serving), changeLimits{}); err != nil {
-		t.Fatal(err)
-	}
-	task, changed := h.of("mail")
+	h.take(set(7, "imap", serving), changeLimits{})
+	task, current := h.of("mail")
 	if !h.isCurrent("mail", task) {
 		t.Fatal("it does not stand")
 	}
-	if err := h.take(set(8, "imap", serving), changeLimits{}); err != nil {
-		t.Fatal(err)
-	}
+	h.take(set(8, "imap", serving), changeLimits{})
 	if !h.isCurrent("mail", task) {
 		t.Fatal("a newer set asks for the same, and it does not stand any more")
 	}
-	if err := h.take(set(9), changeLimits{}); err != nil {
-		t.Fatal(err)
-	}
+	h.take(set(9), changeLimits{})
 	if h.isCurrent("mail", task) {
 		t.Fatal("it stands against a newer set")
 	}
-	select {
-	case <-changed:
-	default:
+	if current.Err() == nil {
 		t.Fatal("the change was not told")
 	}
 }
@@ -152,7 +144,6 @@ func TestAtTheMomentOfActingTheTaskIsComparedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.folder = &folder{path: r.cfg.Dir}
 	w, err := a.newWorker(r.cfg.Daemons[0], nil)
 	if err != nil {
 		t.Fatal(err)

@@ -43,13 +43,9 @@ type frozen struct {
 	until time.Time
 }
 
-// restraintsOf returns the restraints of a set, which may be nil. observes is
-// the mode of the config; it applies if there is no set.
-func restraintsOf(set *v1.AssignmentSet, observes bool, host string, now time.Time) changeLimits {
-	r := changeLimits{observe: observes, host: host}
-	if set != nil {
-		r.observe = set.GetObserve()
-	}
+// restraintsOf returns the limits that a set contains.
+func restraintsOf(set *v1.AssignmentSet, now time.Time) changeLimits {
+	r := changeLimits{observe: set.GetObserve()}
 	for _, f := range set.GetFreezes() {
 		lasts := f.GetRemainingDuration().AsDuration()
 		if f.GetExpireTime() != nil {
@@ -72,25 +68,17 @@ func withEnds(set *v1.AssignmentSet, now time.Time) *v1.AssignmentSet {
 	return set
 }
 
-// of returns the restraint of one service of a daemon. The host's freeze file
-// and a freeze with no_restart are for manual work on the host, so not even a
-// crashed daemon is started. If a change of one service affects the daemon's
-// other services, a freeze of one of them applies to all.
-func (r changeLimits) of(claim *v1.ServiceClaim, daemon []*v1.ServiceClaim) restraint {
+// of returns the restraint on a change that affects some services. The host's freeze file
+// and a freeze with no_restart are for manual work on the host, so not even a crashed
+// daemon is started.
+func (r changeLimits) of(affected []*v1.ServiceClaim) restraint {
 	is := restraint{observe: r.observe}
 	if r.host != "" {
 		is.why = "this host is frozen: " + r.host
 		return is
 	}
-	names := []string{claim.GetName()}
-	if exchanges(claim.GetChangeMode()) {
-		names = nil
-		for _, c := range daemon {
-			names = append(names, c.GetName())
-		}
-	}
 	for _, f := range r.freezes {
-		frozen := slices.ContainsFunc(names, func(name string) bool { return slices.Contains(f.GetServices(), name) })
+		frozen := slices.ContainsFunc(affected, func(c *v1.ServiceClaim) bool { return slices.Contains(f.GetServices(), c.GetName()) })
 		if frozen && (is.why == "" || is.restarts && f.GetNoRestart()) {
 			is.why, is.restarts = f.GetScope()+" is frozen: "+f.GetReason(), !f.GetNoRestart()
 		}

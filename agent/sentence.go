@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"errors"
 
 	"roster/client"
@@ -16,12 +15,6 @@ type memberError struct {
 
 func (e *memberError) Error() string { return e.about + ": " + sentence(e.err) }
 func (e *memberError) Unwrap() error { return e.err }
-
-// misdialled finds out whether the connection failed because of the wrong port
-// or wrong TLS settings.
-func (a *Agent) misdialled(ctx context.Context, address string, err error) error {
-	return client.Misdialled(ctx, address, !a.cfg.TLS.IsZero(), err, a.cfg.Dial)
-}
 
 // sentence returns client.Sentence, or the fix for the agent's config if that
 // is the cause.

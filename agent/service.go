@@ -175,16 +175,15 @@ func (w *worker) ask(ctx context.Context, s *service, seen daemon.Observation) e
 	if runs := seen.Running || seen.Adoptable; len(s.claim.GetEndpoints()) == 0 && (!runs || seen.Services[s.name].Mode == daemon.Absent) {
 		return errNotServed
 	}
-	one := func(e *v1.Endpoint) error {
-		ctx, cancel := context.WithTimeout(ctx, probe.Timeout)
-		defer cancel()
-		if w.a.cfg.Probe != nil {
-			return w.a.cfg.Probe(ctx, e)
-		}
-		return w.prober.Check(ctx, e)
+	check := w.a.cfg.Probe
+	if check == nil {
+		check = w.prober.Check
 	}
 	for _, e := range s.claim.GetEndpoints() {
-		if err := one(e); err != nil {
+		ctx, cancel := context.WithTimeout(ctx, probe.Timeout)
+		err := check(ctx, e)
+		cancel()
+		if err != nil {
 			return err
 		}
 	}

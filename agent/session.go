@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -16,6 +15,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"roster/client"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -59,46 +59,45 @@ type session struct {
 	acked chan *v1.HeartbeatAck
 }
 
-// open connects to a member, sends Hello and waits for the Welcome.
-func (a *Agent) open(ctx context.Context, address string) (_ *session, err error) {
+// open opens a session with a member.
+func (a *Agent) open(ctx context.Context, address string) (*session, error) {
 	renewals := a.renewals.Load() // before the handshake
 	conn, err := grpc.NewClient("passthrough:///"+address, a.dialOptions()...)
 	if err != nil {
 		return nil, fmt.Errorf("dial member %s: %w", address, err)
 	}
-	outer := ctx
-	ctx, cancel := context.WithCancel(ctx)
+	streamCtx, cancel := context.WithCancel(ctx)
 	s := &session{a: a, address: address, conn: conn, cancel: cancel, renewals: renewals, acked: make(chan *v1.HeartbeatAck, 1)}
-	defer func() {
-		if err != nil {
-			s.close()
-			err = &memberError{"member " + address, a.misdialled(outer, address, err)}
-		}
-	}()
-	var late atomic.Bool
-	timer := time.AfterFunc(openWithin, func() { late.Store(true); cancel() })
-	defer func() {
-		if !timer.Stop() && late.Load() && err != nil {
-			what := "cannot connect within %s: a firewall may block this port, or the member's host is down"
-			if conn.GetState() == connectivity.Ready {
-				what = "connected, but no answer within %s: the member may be overloaded"
-			}
-			err = status.Errorf(codes.Unavailable, what, openWithin)
-		}
-	}()
+	timer := time.AfterFunc(openWithin, cancel)
+	err = s.handshake(streamCtx)
+	timedOut := !timer.Stop()
+	switch {
+	case err == nil:
+		return s, nil
+	case timedOut && conn.GetState() == connectivity.Ready:
+		err = status.Errorf(codes.Unavailable, "connected, but no answer within %s: the member may be overloaded", openWithin)
+	case timedOut:
+		err = status.Errorf(codes.Unavailable, "cannot connect within %s: a firewall may block this port, or the member's host is down", openWithin)
+	}
+	s.close()
+	return nil, &memberError{"member " + address, client.Misdialled(ctx, address, !a.cfg.TLS.IsZero(), err, a.cfg.Dial)}
+}
 
+// handshake opens the stream, sends Hello and waits for the Welcome.
+func (s *session) handshake(ctx context.Context) (err error) {
+	a := s.a
 	cluster := a.membership.clusterID()
 	if cluster != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, "roster-cluster-id", cluster)
 	}
-	if s.stream, err = v1.NewAgentServiceClient(conn).Session(ctx); err != nil {
-		return nil, err
+	if s.stream, err = v1.NewAgentServiceClient(s.conn).Session(ctx); err != nil {
+		return err
 	}
 	held := a.held.version()
 	hello := &v1.Hello{
 		ClusterId:  cluster,
 		Node:       a.cfg.Node,
-		Instance:   a.folder.instance,
+		Instance:   a.instance,
 		Claims:     a.claimsNow(),
 		Epoch:      held.epoch,
 		Generation: held.generation,
@@ -110,15 +109,15 @@ func (a *Agent) open(ctx context.Context, address string) (_ *session, err error
 	_ = s.stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Hello{Hello: hello}})
 	first, err := s.stream.Recv()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	welcome := first.GetWelcome()
 	if welcome == nil {
-		return nil, status.Error(codes.Internal, "it did not begin with a welcome")
+		return status.Error(codes.Internal, "it did not begin with a welcome")
 	}
 	if err := a.membership.welcome(welcome); err != nil {
 		if errors.Is(err, errOtherCluster) {
-			return nil, err
+			return err
 		}
 		a.log.Error("what the member said could not be kept", "error", err)
 	}
@@ -126,14 +125,8 @@ func (a *Agent) open(ctx context.Context, address string) (_ *session, err error
 		a.log.Warn("this agent is ahead of the cluster: it keeps serving what it holds",
 			"held_epoch", held.epoch, "cluster_epoch", welcome.GetEpoch())
 	}
-	s.heartbeat = a.cfg.Heartbeat
-	if s.heartbeat <= 0 {
-		s.heartbeat = welcome.GetHeartbeatInterval().AsDuration()
-	}
-	if s.heartbeat <= 0 {
-		s.heartbeat = defaultHeartbeat
-	}
-	return s, nil
+	s.heartbeat = cmp.Or(max(a.cfg.Heartbeat, 0), max(welcome.GetHeartbeatInterval().AsDuration(), 0), defaultHeartbeat)
+	return nil
 }
 
 func (a *Agent) dialOptions() []grpc.DialOption {
@@ -178,7 +171,7 @@ func (s *session) run(ctx context.Context) (*session, error) {
 	group.Go(func() error { return s.beat(groupCtx) })
 	group.Go(func() (err error) {
 		// The new session must outlive this one, so it gets the outer ctx.
-		next, err = s.watch(groupCtx, func() *session { return s.scout(ctx) }, func() (*session, error) { return s.a.open(ctx, s.address) })
+		next, err = s.watch(groupCtx, ctx)
 		return err
 	})
 	if err := group.Wait(); next == nil {
@@ -190,18 +183,27 @@ func (s *session) run(ctx context.Context) (*session, error) {
 // errMoved means that a new session replaces this one.
 var errMoved = errors.New("moved to another member")
 
-// receive reads sets and acknowledgements. It never waits for their readers.
+// receive reads sets and acknowledgements until the stream fails.
 func (s *session) receive() error {
 	for {
-		r, err := s.stream.Recv()
-		if err != nil {
+		if _, err := s.nextAck(); err != nil {
 			return err
 		}
-		switch {
+	}
+}
+
+// nextAck reads the stream up to the next acknowledgement. It passes all messages on,
+// and never waits for their readers.
+func (s *session) nextAck() (*v1.HeartbeatAck, error) {
+	for {
+		switch r, err := s.stream.Recv(); {
+		case err != nil:
+			return nil, err
 		case r.GetSet() != nil:
 			s.a.inbox.put(r.GetSet())
 		case r.GetAck() != nil:
 			s.keepAck(r.GetAck())
+			return r.GetAck(), nil
 		}
 	}
 }
@@ -230,21 +232,15 @@ func (s *session) send() {
 
 // beat sends heartbeats at their interval, and at once when a report changed.
 func (s *session) beat(ctx context.Context) error {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
+	for s.send(); pause.For(ctx, heartbeatGap); s.send() {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-timer.C:
+		case <-time.After(s.heartbeat):
 		case <-s.a.reports.changed:
 		}
-		s.send()
-		if !pause.For(ctx, heartbeatGap) {
-			return ctx.Err()
-		}
-		timer.Reset(s.heartbeat)
 	}
+	return ctx.Err()
 }
 
 // patience is how long heartbeats may stay without an acknowledgement. It is
@@ -255,19 +251,15 @@ func (s *session) patience() time.Duration { return max(s.heartbeat*5/2, time.Se
 // watch ends the session if acknowledgements stop, and looks for another member if this
 // one knows no leader. It also starts a new session if the claims change or the
 // certificate was renewed, since both count from the start of a session.
-func (s *session) watch(ctx context.Context, scout func() *session, again func() (*session, error)) (*session, error) {
+func (s *session) watch(ctx, outer context.Context) (*session, error) {
 	silence := time.NewTimer(s.patience())
-	defer silence.Stop()
-	lost := time.NewTimer(leaderless)
-	lost.Stop()
-	defer lost.Stop()
-	hasLeader := true
+	var lost <-chan time.Time // nil while the member knows a leader
 	for {
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-s.a.claimsChanged:
-			next, err := again()
+			next, err := s.a.open(outer, s.address)
 			return next, cmp.Or(err, errMoved)
 		case <-silence.C:
 			return nil, fmt.Errorf("%w for %s", errSilent, s.patience())
@@ -279,27 +271,24 @@ func (s *session) watch(ctx context.Context, scout func() *session, again func()
 			if s.a.renewal != nil {
 				s.a.renewal.Trust(ack.GetTrust())
 				if s.renewals != s.a.renewals.Load() {
-					next, err := again()
+					next, err := s.a.open(outer, s.address)
 					return next, cmp.Or(err, errMoved)
 				}
 			}
-			if had := hasLeader; had != ack.GetHasLeader() {
-				hasLeader = ack.GetHasLeader()
-				if hasLeader {
-					lost.Stop()
-				} else {
-					lost.Reset(leaderless)
-				}
+			if ack.GetHasLeader() {
+				lost = nil
+			} else if lost == nil {
+				lost = time.After(leaderless)
 			}
-		case <-lost.C:
+		case <-lost:
 			// Try each other member once. The current session stays open until
 			// a better one is found.
-			if next := scout(); next != nil {
+			if next := s.scout(outer); next != nil {
 				s.a.log.Info("moved to a member that knows a leader", "from", s.address, "to", next.address)
 				return next, errMoved
 			}
 			silence.Reset(s.patience())
-			lost.Reset(pause.Jitter(leaderless))
+			lost = time.After(pause.Jitter(leaderless))
 		}
 	}
 }
@@ -329,17 +318,6 @@ func (s *session) knowsLeader() bool {
 	timer := time.AfterFunc(openWithin, s.cancel)
 	defer timer.Stop()
 	s.send()
-	for {
-		r, err := s.stream.Recv()
-		if err != nil {
-			return false
-		}
-		if set := r.GetSet(); set != nil {
-			s.a.inbox.put(set)
-		}
-		if ack := r.GetAck(); ack != nil {
-			s.keepAck(ack)
-			return ack.GetHasLeader()
-		}
-	}
+	ack, err := s.nextAck()
+	return err == nil && ack.GetHasLeader()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"roster/agent/check"
@@ -30,6 +31,8 @@ type worker struct {
 	drains   drains
 	prober   probe.Prober
 	check    *check.Check // nil if there is none
+	// stopCheck ends the check and waits for it. It is nil while the check does not run.
+	stopCheck func()
 
 	// task is the task of the last step.
 	task task
@@ -54,27 +57,26 @@ type processID struct {
 
 // run calls step repeatedly until ctx ends.
 func (w *worker) run(ctx context.Context) {
-	var endCheck context.CancelFunc
-	defer func() {
-		if endCheck != nil {
-			endCheck()
-		}
-	}()
+	defer w.runCheck(ctx, false)
 	for ctx.Err() == nil {
-		t, changed := w.a.held.of(w.name)
-		stepCtx, cancel := until(ctx, changed)
+		t, current := w.a.held.of(w.name)
+		stepCtx, cancel := context.WithCancelCause(ctx)
+		stop := context.AfterFunc(current, func() { cancel(errSuperseded) })
 		pause := w.step(stepCtx, t)
-		cancel()
-		endCheck = w.keepChecking(ctx, endCheck)
-		timer := time.NewTimer(max(pause, shortestPause))
+		stop()
+		cancel(nil)
+		w.runCheck(ctx, slices.ContainsFunc(w.services, w.isServing))
 		select {
 		case <-ctx.Done():
-		case <-changed:
+		case <-current.Done():
 		case <-w.ended():
-		case <-timer.C:
+		case <-time.After(max(pause, shortestPause)):
 		}
-		timer.Stop()
 	}
+}
+
+func (w *worker) isServing(s *service) bool {
+	return w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_SERVING
 }
 
 // ended returns a channel that is closed when the current process ends. It
@@ -84,21 +86,6 @@ func (w *worker) ended() <-chan struct{} {
 		return watcher.Ended()
 	}
 	return nil
-}
-
-// until returns a context that ends with ctx or when changed is closed.
-func until(ctx context.Context, changed <-chan struct{}) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		select {
-		case <-changed:
-			cancel(errSuperseded)
-		case <-ctx.Done():
-		}
-	}()
-	return ctx, func() { cancel(context.Canceled); <-done }
 }
 
 // step observes the daemon, changes it if necessary, and returns the pause
