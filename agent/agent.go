@@ -4,10 +4,14 @@
 // folder and the drivers. It must not know how members decide, and never
 // imports server or fsm.
 //
-// Begin reading at Agent.Run. It starts one worker per daemon, one goroutine
-// for the sessions and one that accepts new sets, and waits for all of them.
-// They share reports, heldSet and membership (the state on disk), each with its
-// own lock.
+// Begin reading at Agent.Run. It starts all goroutines and waits for them. They share
+// heldSet, reports and membership, each with its own lock. The files form four groups:
+//
+//   - config*.go read and validate the config, and derive the node's claims from it.
+//   - session*.go connect to a member, receive sets and send heartbeats.
+//   - set*.go accept a set, store it and derive a task for each daemon. Only
+//     set_version.go knows how epochs and generations are ordered.
+//   - worker*.go bring one daemon to the state that its task asks for.
 package agent
 
 import (
@@ -24,7 +28,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc/credentials"
-	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
@@ -156,34 +159,6 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	})
 	wait.Wait()
 	return nil
-}
-
-// recall loads the state that an earlier agent process stored.
-func (a *Agent) recall() {
-	path := a.membership.path
-	m, err := readMemory(path)
-	if err != nil {
-		// Without a set the agent changes nothing until a member sends one.
-		a.log.Error("the cached set cannot be used; nothing is started or stopped until a member answers", "file", path, "error", err)
-		if errors.Is(err, errCache) {
-			_ = os.Rename(path, path+".damaged")
-		}
-		return
-	}
-	a.membership.memory = m
-	if m.set == nil {
-		return
-	}
-	set := m.set
-	if a.observes() && m.claimed.GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE {
-		// The set was stored by an agent that acted. This agent only observes
-		// until a member tells it to act.
-		set = proto.CloneOf(set)
-		set.Observe = true
-	}
-	if err := a.take(set, false); err != nil {
-		a.log.Error("the cached set is not acted on", "file", path, "error", err)
-	}
 }
 
 // openGate returns the gate's table for the daemons that use the gate. It opens

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"roster/agent/daemon/systemd"
+	v1 "roster/proto/roster/v1"
 )
 
 // observer is the user of the packaged agent until an operator lets the agent act. It has
@@ -37,4 +38,10 @@ func (a *Agent) withoutRights() string {
 		return mayOnlyObserve
 	}
 	return ""
+}
+
+// observes reports whether the config says mode observe. A member's set may
+// override that.
+func (a *Agent) observes() bool {
+	return a.claims.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE
 }

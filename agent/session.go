@@ -9,13 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/keepalive"
-	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 
-	"roster/client"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -57,101 +51,6 @@ type session struct {
 	sequence uint64
 	// acked has the newest acknowledgement that watch has not read yet.
 	acked chan *v1.HeartbeatAck
-}
-
-// open opens a session with a member.
-func (a *Agent) open(ctx context.Context, address string) (*session, error) {
-	renewals := a.renewals.Load() // before the handshake
-	conn, err := grpc.NewClient("passthrough:///"+address, a.dialOptions()...)
-	if err != nil {
-		return nil, fmt.Errorf("dial member %s: %w", address, err)
-	}
-	streamCtx, cancel := context.WithCancel(ctx)
-	s := &session{a: a, address: address, conn: conn, cancel: cancel, renewals: renewals, acked: make(chan *v1.HeartbeatAck, 1)}
-	timer := time.AfterFunc(openWithin, cancel)
-	err = s.handshake(streamCtx)
-	timedOut := !timer.Stop()
-	switch {
-	case err == nil:
-		return s, nil
-	case timedOut && conn.GetState() == connectivity.Ready:
-		err = status.Errorf(codes.Unavailable, "connected, but no answer within %s: the member may be overloaded", openWithin)
-	case timedOut:
-		err = status.Errorf(codes.Unavailable, "cannot connect within %s: a firewall may block this port, or the member's host is down", openWithin)
-	}
-	s.close()
-	return nil, &memberError{"member " + address, client.Misdialled(ctx, address, !a.cfg.TLS.IsZero(), err, a.cfg.Dial)}
-}
-
-// handshake opens the stream, sends Hello and waits for the Welcome.
-func (s *session) handshake(ctx context.Context) (err error) {
-	a := s.a
-	cluster := a.membership.clusterID()
-	if cluster != "" {
-		ctx = metadata.AppendToOutgoingContext(ctx, "roster-cluster-id", cluster)
-	}
-	if s.stream, err = v1.NewAgentServiceClient(s.conn).Session(ctx); err != nil {
-		return err
-	}
-	held := a.held.version()
-	hello := &v1.Hello{
-		ClusterId:  cluster,
-		Node:       a.cfg.Node,
-		Instance:   a.instance,
-		Claims:     a.claimsNow(),
-		Epoch:      held.epoch,
-		Generation: held.generation,
-		Version:    a.cfg.Version,
-		Process:    a.process,
-		Trust:      a.trust(),
-	}
-	// A failed Send returns only io.EOF. Recv returns the reason.
-	_ = s.stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Hello{Hello: hello}})
-	first, err := s.stream.Recv()
-	if err != nil {
-		return err
-	}
-	welcome := first.GetWelcome()
-	if welcome == nil {
-		return status.Error(codes.Internal, "it did not begin with a welcome")
-	}
-	if err := a.membership.welcome(welcome); err != nil {
-		if errors.Is(err, errOtherCluster) {
-			return err
-		}
-		a.log.Error("what the member said could not be kept", "error", err)
-	}
-	if s.behind = held.after(lastOf(welcome.GetEpoch())); s.behind {
-		a.log.Warn("this agent is ahead of the cluster: it keeps serving what it holds",
-			"held_epoch", held.epoch, "cluster_epoch", welcome.GetEpoch())
-	}
-	s.heartbeat = cmp.Or(max(a.cfg.Heartbeat, 0), max(welcome.GetHeartbeatInterval().AsDuration(), 0), defaultHeartbeat)
-	return nil
-}
-
-func (a *Agent) dialOptions() []grpc.DialOption {
-	const window, buffer = 64 << 10, 4 << 10
-	options := []grpc.DialOption{
-		grpc.WithTransportCredentials(a.credentials),
-		// Static windows turn off bandwidth estimation, which costs a ping per
-		// data frame.
-		grpc.WithStaticStreamWindowSize(window),
-		grpc.WithStaticConnWindowSize(window),
-		grpc.WithReadBufferSize(buffer),
-		grpc.WithWriteBufferSize(buffer),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
-		grpc.WithIdleTimeout(0),
-		grpc.WithDisableServiceConfig(),
-	}
-	if a.cfg.Dial != nil {
-		options = append(options, grpc.WithContextDialer(a.cfg.Dial))
-	}
-	return options
-}
-
-func (s *session) close() {
-	s.cancel()
-	_ = s.conn.Close()
 }
 
 // run keeps the session until it ends. If the member knows no leader for a

@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -137,45 +136,4 @@ func (d *Driver) runs() bool {
 		}
 	}
 	return false
-}
-
-// run speaks the service's protocol until one side ends it.
-func (ses *session) run() {
-	defer func() {
-		_ = ses.conn.Close()
-		s := ses.service
-		s.d.mu.Lock()
-		delete(s.sessions, ses)
-		s.d.mu.Unlock()
-	}()
-	switch ses.service.name {
-	case "imap":
-		ses.imap()
-	case "jmap":
-		ses.http(jmap)
-	case "webdav":
-		ses.http(webdav)
-	case "smtp-inbound", "smtp-outbound", "submission":
-		ses.smtp("EHLO")
-	case "lmtp":
-		ses.smtp("LHLO")
-	case "pop3":
-		ses.lines("+OK Roster's builtin server\r\n", "QUIT", "+OK bye\r\n", "-ERR not built\r\n")
-	case "managesieve":
-		ses.lines("\"IMPLEMENTATION\" \"Roster builtin\"\r\nOK\r\n", "LOGOUT", "OK\r\n", "NO\r\n")
-	default:
-		ses.lines(ses.service.name+" Roster's builtin server\r\n", "QUIT", "", "")
-	}
-}
-
-// lines sends a greeting, and answers every command with other until the client
-// sends the last command.
-func (ses *session) lines(greeting, last, bye, other string) {
-	for line := range ses.commands(greeting) {
-		if strings.EqualFold(line, last) {
-			ses.say("%s", bye)
-			return
-		}
-		ses.say("%s", other)
-	}
 }

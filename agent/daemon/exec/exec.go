@@ -13,16 +13,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
-	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/supervisor"
+	"roster/proto/pause"
 )
 
 // Driver runs one daemon.
@@ -73,60 +70,100 @@ type runner struct {
 	seen memory
 }
 
-// memory is the knowledge from earlier results of the status script.
-type memory struct {
-	// program is the path of the daemon's executable. It is empty if the script
-	// printed no pid.
-	program string
-	// stopped is the name of an instance that certainly does not run: the
-	// script reported that twice, or after a stop.
-	stopped string
-	// gone is the start time of the instance that ended last.
-	gone time.Time
-	// ignoredStatusReason says why the result of `status` is ignored, for operators.
-	ignoredStatusReason string
-}
+const (
+	// believeAfter is the pause after which the status script must report "not
+	// running" a second time.
+	believeAfter = time.Second
+	// settleWithin is how long the status script may still report the old state
+	// after a start or stop.
+	settleWithin = 5 * time.Second
+)
 
-func (r *runner) recall() memory {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.seen
-}
+// errRuns means that the daemon was running after all. The next Set takes it
+// over.
+var errRuns = errors.New("`status` said that the daemon does not run, and now says that it does: nothing was started")
 
-func (r *runner) learn(change func(*memory)) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	change(&r.seen)
-}
-
-// notRunning is the exit status of a status script for "not running" (LSB).
-const notRunning = 3
-
-// status runs the status script for an instance.
-func (r *runner) status(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
-	said, err := r.commands.Output(ctx, r.scripts.Status, "ROSTER_INSTANCE="+i.Name)
-	var exit *exec.ExitError
-	switch {
-	case err == nil:
-	case errors.As(err, &exit) && exit.ExitCode() == notRunning:
-		return i, false, nil
-	default:
-		return i, false, fmt.Errorf("whether it runs is not known (status must exit with 0 or %d): %w", notRunning, err)
+// Start runs the start script. It saves the record first, so that the next
+// agent knows about the daemon if this one dies.
+func (r *runner) Start(ctx context.Context, i supervisor.Instance, save func(supervisor.Instance) error) error {
+	if _, runs, err := r.askTwice(ctx, i); err != nil {
+		return err
+	} else if runs {
+		return errRuns
 	}
-	line, _, _ := strings.Cut(said, "\n")
-	if pid, err := strconv.Atoi(strings.TrimSpace(line)); err == nil && pid > 1 {
-		if id, err := procfs.Find(pid); err == nil {
-			i.ID, i.Started = id, id.Began()
+	if err := r.commands.RotateLog(); err != nil {
+		return err
+	}
+	i.Started = time.Now().UTC()
+	if err := save(i); err != nil {
+		return err
+	}
+	r.learn(func(m *memory) { m.stopped = "" })
+	if err := r.change(ctx, r.scripts.Start, cmp.Or(r.scripts.GetStartWithin().AsDuration(), DefaultStartWithin), i); err != nil {
+		return err
+	}
+	return r.settled(ctx, i, true, r.scripts.Start[0])
+}
+
+// End runs the stop script.
+func (r *runner) End(ctx context.Context, i supervisor.Instance) error {
+	if _, runs, err := r.Look(ctx, i); err != nil || !runs {
+		return err
+	}
+	if err := r.change(ctx, r.scripts.Stop, cmp.Or(r.scripts.GetStopWithin().AsDuration(), DefaultStopWithin), i); err != nil {
+		return err
+	}
+	if err := r.settled(ctx, i, false, r.scripts.Stop[0]); err != nil {
+		return err
+	}
+	r.learn(func(m *memory) { m.stopped, m.ignoredStatusReason = i.Name, "" })
+	return nil
+}
+
+// settled waits until the status script reports the wanted state.
+func (r *runner) settled(ctx context.Context, i supervisor.Instance, want bool, script string) error {
+	for deadline := time.Now().Add(settleWithin); ; {
+		_, runs, err := r.status(ctx, i)
+		if err == nil && runs == want {
+			return nil
+		}
+		if err == nil && want {
+			err = errors.New("`status` says that the daemon does not run")
+		} else if err == nil {
+			err = errors.New("`status` says that the daemon still runs")
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("script %s ended, but %w; see %s", script, err, r.commands.LogPath())
+		}
+		if !pause.For(ctx, 50*time.Millisecond) {
+			return context.Cause(ctx)
 		}
 	}
-	r.learn(func(m *memory) {
-		m.ignoredStatusReason = ""
-		if m.stopped == i.Name {
-			m.stopped = ""
-		}
-		if program := i.Program(); program != "" {
-			m.program = program
-		}
-	})
-	return i, true, nil
 }
+
+// change runs a script that starts or stops the daemon. The script continues if
+// ctx ends, because a half-finished start is harder to repair than a complete
+// one. The next change waits for it.
+func (r *runner) change(ctx context.Context, argv []string, within time.Duration, i supervisor.Instance) error {
+	select {
+	case r.busy <- struct{}{}:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	done := make(chan error, 1)
+	go func() {
+		defer func() { <-r.busy }()
+		commands := r.commands
+		commands.Within = within
+		done <- commands.Run(context.WithoutCancel(ctx), argv, "ROSTER_INSTANCE="+i.Name, command.ServicesVariable(i.Services))
+	}()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// EndLeftovers does nothing, because the stop script must end all processes.
+func (r *runner) EndLeftovers(context.Context, supervisor.Instance) {}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os/exec"
 	"slices"
 	"strings"
 	"text/template"
@@ -165,4 +166,22 @@ func Works(ctx context.Context) error {
 		return fmt.Errorf("%w; fix: run the agent as root or with CAP_NET_ADMIN, on Linux 5.9 or later, or write `change_mode: overlap`", err)
 	}
 	return sockets.CanDestroy()
+}
+
+func nft(ctx context.Context, input []byte, arguments ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, "nft", arguments...)
+	cmd.Stdin = bytes.NewReader(input)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	switch {
+	case err == nil:
+		return out, nil
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case errors.Is(err, exec.ErrNotFound):
+		return nil, errors.New("nft is not installed; fix: install the package nftables")
+	}
+	first, _, _ := strings.Cut(stderr.String(), "\n")
+	return nil, fmt.Errorf("nft %s: %w: %s", strings.Join(arguments, " "), err, first)
 }

@@ -12,7 +12,6 @@
 package process
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -93,49 +92,7 @@ type runner struct {
 	ends map[procfs.ID]*ending
 }
 
-// ending says how a process ended. how is valid after done is closed.
-type ending struct {
-	done chan struct{}
-	how  string
-}
-
-// watch waits in the background until a process ends, and reads its exit
-// status.
-func (r *runner) watch(id procfs.ID) *ending {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	e := r.ends[id]
-	if e == nil {
-		e = &ending{done: make(chan struct{})}
-		r.ends[id] = e
-		r.watchers.Go(func() {
-			if id.Wait(r.life) == nil {
-				e.how = id.Reap()
-				close(e.done)
-			}
-		})
-	}
-	return e
-}
-
 // Look reports whether the process runs.
 func (r *runner) Look(_ context.Context, i Instance) (Instance, bool, error) {
 	return i, i.Alive(), nil
-}
-
-// Why returns a sentence that says how a process ended.
-func (r *runner) Why(ctx context.Context, i Instance) string {
-	how := "it ended"
-	e := r.watch(i.ID)
-	select {
-	case <-e.done:
-		how = cmp.Or(e.how, how)
-	case <-r.life.Done():
-	case <-ctx.Done():
-	}
-	where := "Roster had not started it, so look in the daemon's own log"
-	if !i.Adopted {
-		where = r.commands.LastWords(i.LogAt)
-	}
-	return fmt.Sprintf("process %d is gone: %s; %s", i.PID, how, where)
 }

@@ -13,6 +13,9 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
 )
 
 const (
@@ -145,4 +148,28 @@ func readPassword(path string) (string, error) {
 		return "", fmt.Errorf("read `stalwart.password_file`: %w", err)
 	}
 	return strings.TrimRight(string(text), "\r\n"), nil
+}
+
+// gauges reads the metrics of one process. It returns nil if they are not
+// enabled.
+func (a api) gauges(ctx context.Context) (map[string]float64, error) {
+	text, err := a.raw(ctx, http.MethodGet, "/metrics/prometheus", nil)
+	if status := statusError(0); errors.As(err, &status) && status == http.StatusNotFound {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	values := make(map[string]float64)
+	for name, family := range families {
+		for _, m := range family.GetMetric() {
+			values[name] += m.GetGauge().GetValue()
+		}
+	}
+	return values, nil
 }

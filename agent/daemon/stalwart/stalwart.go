@@ -29,12 +29,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
 	"os"
 	"os/user"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -86,36 +84,6 @@ type Driver struct {
 	blocked bool
 	// taken is another node's claim to this node's id, or nil.
 	taken *nodeTaken
-}
-
-// version has the operations that differ between 0.15 and 0.16.
-type version interface {
-	// arguments returns the arguments and the environment for a new process.
-	arguments(context.Context, process.Instance) (argv, env []string, err error)
-	// switchOutbound starts or stops the delivery of queued mail to other
-	// servers.
-	switchOutbound(context.Context, api, bool) error
-	// sending reports whether the process delivers queued mail.
-	sending(context.Context, api) (bool, error)
-	// switchPaths makes the process serve the wanted ones of JMAP and WebDAV on
-	// their shared port. refused returns the services that it currently refuses
-	// there.
-	switchPaths(context.Context, api) error
-	refused(context.Context, api) ([]string, error)
-	// blocked reports whether the process no longer accepts mail. detail
-	// explains that, or warns that it will happen soon.
-	blocked(context.Context, api) (is bool, detail string, err error)
-	// claimNode claims the node id in the config for this node. It returns
-	// nodeTaken if another node has it.
-	claimNode(context.Context, api) error
-	// queued returns the number of messages in the store's queue.
-	queued(context.Context, api) (uint32, error)
-	// check returns an error if the process cannot read its store.
-	check(context.Context, api) error
-	// allowed returns the networks that Stalwart never bans, and those that it has banned.
-	allowed(context.Context, api) (allowed, blocked []netip.Prefix, err error)
-	// exempt returns the calls that protect addresses from bans.
-	exempt([]netip.Addr) []request
 }
 
 var (
@@ -261,110 +229,6 @@ func (d *Driver) Replace(ctx context.Context) error {
 	}
 	return d.adjust(ctx)
 }
-
-// Observe returns the state of Stalwart and its services.
-func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
-	o, err := d.process.Observe(ctx)
-	if err != nil {
-		return o, err
-	}
-	delete(o.Services, runner)
-	if serves(d.spec.Services, outbound) {
-		o.Services[outbound] = daemon.Service{}
-	}
-	if o.Queued = nil; d.facts.SharedStore {
-		o.Queued = new(uint32) // all messages are in the shared store, and other nodes can deliver them
-	}
-	if o.PID == 0 {
-		return o, nil
-	}
-	a := d.api(runningAs(o.PID))
-	figures, err := a.gauges(ctx)
-	for name, gauge := range gauges {
-		s, served := o.Services[name]
-		if n, counted := figures[gauge]; served && counted {
-			s.Sessions = count(n)
-			o.Services[name] = s
-		}
-	}
-	err = errors.Join(err, d.observePaths(ctx, a, o), d.observeOutbound(ctx, a, o, figures), d.observeBlocked(ctx, a, &o))
-	if !d.facts.SharedStore {
-		n, err2 := d.version.queued(ctx, a)
-		if err = errors.Join(err, err2); err2 == nil {
-			o.Queued = &n
-		}
-	}
-	if err != nil && o.Detail == "" {
-		o.Detail = strings.ReplaceAll(err.Error(), "\n", "; ")
-	}
-	return o, nil
-}
-
-// observePaths finds out whether the process refuses JMAP or WebDAV on their shared port.
-func (d *Driver) observePaths(ctx context.Context, a api, o daemon.Observation) error {
-	if !d.onePort {
-		return nil
-	}
-	refused, err := d.version.refused(ctx, a)
-	for _, name := range refused {
-		if o.Services[name].Mode == daemon.Open {
-			mode, _ := d.mode(name, false)
-			o.Services[name] = daemon.Service{Mode: mode, Sessions: new(uint32)} // HTTP requests are short
-		}
-	}
-	return err
-}
-
-// observeOutbound finds out whether the process sends mail to other servers.
-func (d *Driver) observeOutbound(ctx context.Context, a api, o daemon.Observation, figures map[string]float64) error {
-	if !serves(d.spec.Services, outbound) {
-		return nil
-	}
-	on, err := d.version.sending(ctx, a)
-	if err != nil {
-		on = d.sends.Load() // an unreachable store must not start or stop anything
-	}
-	mode, wanted := d.mode(outbound, on)
-	s := daemon.Service{Mode: mode}
-	if n, ok := figures[deliveries]; ok {
-		s.Sessions = count(n)
-	} else if !wanted {
-		s.Sessions = new(uint32) // current deliveries continue, and a drain need not wait for them
-	}
-	o.Services[outbound] = s
-	return err
-}
-
-// observeBlocked finds out whether the process no longer accepts mail.
-func (d *Driver) observeBlocked(ctx context.Context, a api, o *daemon.Observation) error {
-	blocked, detail, err := d.version.blocked(ctx, a)
-	if blocked {
-		// IMAP still answers, but does not get notifications from other nodes.
-		for name, s := range o.Services {
-			s.Mode = min(s.Mode, daemon.Closed)
-			o.Services[name] = s
-		}
-	}
-	o.Detail = cmp.Or(o.Detail, detail)
-	return err
-}
-
-// mode returns the mode of a service that is switched inside the process. If
-// the service is off, the mode is Closed or Absent, as in the wanted set.
-func (d *Driver) mode(service string, on bool) (is daemon.Mode, wanted bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	want, known := d.want[service]
-	switch {
-	case on:
-		return daemon.Open, !known || want == daemon.Open
-	case want == daemon.Open:
-		return daemon.Closed, true
-	}
-	return want, false
-}
-
-func count(n float64) *uint32 { return new(uint32(max(n, 0))) }
 
 // Ended returns a channel that is closed when the current process ends.
 func (d *Driver) Ended() <-chan struct{} { return d.process.Ended() }

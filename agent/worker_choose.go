@@ -80,17 +80,6 @@ func (w *worker) chooseOne(t task, s *service, seen daemon.Observation, now time
 	return choice{mode: daemon.Absent}
 }
 
-// takesOver reports whether the task allows the agent to take over a daemon
-// that is already running.
-func (t task) takesOver() bool {
-	for _, asked := range t.services {
-		if asked.wanted != v1.Wanted_WANTED_UNSPECIFIED && !asked.blocked.forbids(asked.wanted) {
-			return true
-		}
-	}
-	return false
-}
-
 // frozenReason explains which part of a request is not done because the service is
 // frozen. It returns "" if nothing is left to do.
 func frozenReason(asked request, is daemon.Mode) string {
@@ -191,4 +180,14 @@ func changesProcess(have, want daemon.Set) bool {
 		}
 	}
 	return false
+}
+
+// changesBy returns how the next change is made. A process that started before
+// the gate was used, or before a service was added to the config, is replaced
+// once.
+func (w *worker) changesBy(seen daemon.Observation) v1.ChangeMode {
+	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE && seen.Partial {
+		return v1.ChangeMode_CHANGE_MODE_RESTART
+	}
+	return w.mode
 }

@@ -25,38 +25,6 @@ var (
 	errNotMeant = errors.New("an empty list that does not say that it is meant")
 )
 
-// task is the part of the held set that concerns one daemon.
-type task struct {
-	// known is false while the agent has no set. Then it changes nothing, and
-	// does not stop services either.
-	known    bool
-	services map[string]request
-	// version is the one of the first set with this task. It is only displayed.
-	version version
-	// serial increases with each task that asks for something else.
-	serial uint64
-}
-
-// request is the part of the held set that concerns one service.
-type request struct {
-	// wanted is unspecified if the set does not name the service.
-	wanted v1.Wanted
-	// since identifies a drain. It is the leader's time and is never compared
-	// with this host's clock.
-	since time.Time
-	// delay is how long a draining service still accepts new sessions. timeout
-	// is how long the remaining sessions may take after that.
-	delay, timeout time.Duration
-	// retry is when an operator last asked for an immediate retry, by the
-	// leader's clock.
-	retry time.Time
-	// blocked is the reason why the agent may not change the service.
-	blocked restraint
-}
-
-// asks reports whether both tasks ask for the same.
-func (t task) asks(u task) bool { return t.known == u.known && maps.Equal(t.services, u.services) }
-
 // heldSet holds the newest set and the task of each daemon. An older set
 // replaces it only if that set explicitly supersedes it.
 type heldSet struct {
@@ -65,17 +33,6 @@ type heldSet struct {
 	tasks      map[string]*heldTask
 	restraints changeLimits
 	serial     uint64
-}
-
-// heldTask is the current task of one daemon.
-type heldTask struct {
-	task
-	claims []*v1.ServiceClaim
-	// mode is how the daemon makes its next change.
-	mode v1.ChangeMode
-	// current ends when another task replaces this one.
-	current   context.Context
-	supersede context.CancelFunc
 }
 
 // newHeldSet returns a heldSet without a set. observes is the mode of the config. It
@@ -140,35 +97,6 @@ func (h *heldSet) updateTasks() {
 			t.current, t.supersede = context.WithCancel(context.Background())
 		}
 	}
-}
-
-// requests returns the requests of a set for the services of a daemon. The
-// set may be nil.
-func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]request {
-	asked := make(map[string]request)
-	for _, c := range t.claims {
-		affected := []*v1.ServiceClaim{c}
-		if exchanges(t.mode) {
-			affected = t.claims // a freeze of one service applies to the whole process
-		}
-		asked[c.GetName()] = request{blocked: r.of(affected)}
-	}
-	for _, a := range set.GetAssignments() {
-		next, ok := asked[a.GetService()]
-		if !ok {
-			continue
-		}
-		if next.wanted = a.GetWanted(); next.wanted == v1.Wanted_WANTED_DRAINING {
-			// These fields matter only for a draining service. For a serving
-			// one, a change of them must not look like a new task.
-			next.since, next.delay, next.timeout = a.GetChangeTime().AsTime(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration()
-		}
-		if a.GetRetryTime() != nil {
-			next.retry = a.GetRetryTime().AsTime()
-		}
-		asked[a.GetService()] = next
-	}
-	return asked
 }
 
 // restrain stores the reason in the host's freeze file ("" if there is no file)

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 
 	"google.golang.org/grpc/credentials"
@@ -65,4 +66,13 @@ func (a *Agent) trust() uint32 {
 		return 0
 	}
 	return a.cfg.TLS.TrustHash()
+}
+
+// clientTLS returns the configuration of all connections to members.
+func (a *Agent) clientTLS() (*tls.Config, error) {
+	config, err := identity.ClientTLS(a.cfg.TLS, "")
+	if err != nil {
+		return nil, err
+	}
+	return identity.RefuseRevoked(config, a.membership.revokedAt), nil
 }

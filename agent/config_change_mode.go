@@ -3,9 +3,10 @@ package agent
 import (
 	"context"
 	"fmt"
+	"os/exec"
+	"strings"
 	"time"
 
-	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/proto/loopback"
 	filev1 "roster/proto/roster/file/v1"
@@ -89,24 +90,21 @@ func gateWorks() error {
 	return gate.Works(ctx)
 }
 
-// fixed reports whether a daemon always serves all its services while it runs.
-// That is so if the gate controls its ports and its unit or preset is not made
-// for Roster.
-func fixed(d *filev1.DaemonConfig, mode v1.ChangeMode) bool {
-	return mode == v1.ChangeMode_CHANGE_MODE_GATE && (d.GetDriver() == DriverSystemd || d.GetPreset() != "")
-}
-
-// exchanges reports whether a change of one service replaces the daemon's process.
-func exchanges(mode v1.ChangeMode) bool {
-	return mode == v1.ChangeMode_CHANGE_MODE_OVERLAP || mode == v1.ChangeMode_CHANGE_MODE_RESTART
-}
-
-// changesBy returns how the next change is made. A process that started before
-// the gate was used, or before a service was added to the config, is replaced
-// once.
-func (w *worker) changesBy(seen daemon.Observation) v1.ChangeMode {
-	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE && seen.Partial {
-		return v1.ChangeMode_CHANGE_MODE_RESTART
+// sparesSessions returns an error if a change of the services would end the
+// sessions of Dovecot. When Dovecot reloads, it ends all sessions unless its
+// shutdown_clients is `no`. Only an `apply` command reloads it.
+func (c Config) sparesSessions(modes map[string]changeMode) error {
+	for _, d := range c.Daemons {
+		if d.GetPreset() != "dovecot" || modes[nameOf(d)].ChangeMode != v1.ChangeMode_CHANGE_MODE_LIVE {
+			continue
+		}
+		said, err := exec.Command("doveconf", "-h", "shutdown_clients").Output()
+		if err != nil {
+			return fmt.Errorf("daemon %s: whether a reload ends its sessions is not known: doveconf: %w", nameOf(d), err)
+		}
+		if strings.TrimSpace(string(said)) != "no" {
+			return fmt.Errorf("daemon %s: `apply` reloads Dovecot, which then ends all sessions; fix: remove `apply`, so that the gate is used, or set `shutdown_clients = no` in Dovecot's config", nameOf(d))
+		}
 	}
-	return w.mode
+	return nil
 }

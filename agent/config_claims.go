@@ -58,34 +58,3 @@ func queues(service string) bool {
 func keepsMailboxes(d *filev1.DaemonConfig) bool {
 	return slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return !queues(s.GetName()) })
 }
-
-// observes reports whether the config says mode observe. A member's set may
-// override that.
-func (a *Agent) observes() bool {
-	return a.claims.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE
-}
-
-// claimMode tells the members how a daemon changes from now on. This needs a new
-// session. The members use it to plan, and to limit how many nodes restart at once.
-func (a *Agent) claimMode(daemon string, mode v1.ChangeMode) {
-	if !a.held.changesBy(daemon, mode) {
-		return
-	}
-	select {
-	case a.claimsChanged <- struct{}{}:
-	default:
-	}
-}
-
-// claimsNow returns the claims with the current change modes.
-func (a *Agent) claimsNow() *v1.NodeClaims {
-	select {
-	case <-a.claimsChanged:
-	default:
-	}
-	claims := proto.CloneOf(a.claims)
-	for _, c := range claims.GetServices() {
-		c.ChangeMode = a.held.mode(c.GetDaemon())
-	}
-	return claims
-}

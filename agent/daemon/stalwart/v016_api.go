@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 )
 
@@ -111,17 +110,3 @@ func (a api) applySettings(ctx context.Context) error {
 	}
 	return err
 }
-
-// hostname returns the full name of this host.
-func (v v016) hostname() (host string, err error) {
-	if host = v.config.GetHostname(); host == "" {
-		if host, err = os.Hostname(); err != nil {
-			return "", err
-		}
-	}
-	return host, fullName(host, "`stalwart.hostname` in this agent's config")
-}
-
-// second returns the host name of instance b. Stalwart assigns node ids by host
-// name, so both instances need different ones.
-func second(host string) string { return "b." + host }

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"path/filepath"
 	"slices"
 )
 
@@ -62,12 +61,3 @@ func (a api) reload(ctx context.Context) error {
 	}
 	return nil
 }
-
-// source returns the operator's config.
-func (v v015) source() (settings, error) {
-	source, err := readSettings(v.config.GetConfig())
-	source.expand(v.config.GetEnv())
-	return source, err
-}
-
-func (v v015) file() string { return filepath.Join(v.spec.Dir, "stalwart.toml") }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -165,3 +166,17 @@ func fullName(name, where string) error {
 	}
 	return fmt.Errorf("%s is %q: write the full domain name of this host there, such as mail-1.example.org; other servers refuse mail from any other name", where, name)
 }
+
+// hostname returns the full name of this host.
+func (v v016) hostname() (host string, err error) {
+	if host = v.config.GetHostname(); host == "" {
+		if host, err = os.Hostname(); err != nil {
+			return "", err
+		}
+	}
+	return host, fullName(host, "`stalwart.hostname` in this agent's config")
+}
+
+// second returns the host name of instance b. Stalwart assigns node ids by host
+// name, so both instances need different ones.
+func second(host string) string { return "b." + host }

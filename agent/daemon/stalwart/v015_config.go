@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -203,3 +204,12 @@ func readSettings(path string) (settings, error) {
 	}
 	return s, nil
 }
+
+// source returns the operator's config.
+func (v v015) source() (settings, error) {
+	source, err := readSettings(v.config.GetConfig())
+	source.expand(v.config.GetEnv())
+	return source, err
+}
+
+func (v v015) file() string { return filepath.Join(v.spec.Dir, "stalwart.toml") }

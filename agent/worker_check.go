@@ -2,12 +2,16 @@ package agent
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
 	"roster/agent/check"
+	"roster/agent/daemon"
+	"roster/agent/daemon/stalwart"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -59,4 +63,22 @@ func (w *worker) checked(r *v1.ServiceReport) {
 func sentences(all ...string) string {
 	all = slices.DeleteFunc(all, func(text string) bool { return text == "" })
 	return strings.Join(slices.Compact(all), "; ")
+}
+
+// checkOf returns the check that a driver provides, or nil if it has none.
+func checkOf(d daemon.Driver) func(context.Context) error {
+	s, is := d.(*stalwart.Driver)
+	if !is {
+		return nil
+	}
+	return func(ctx context.Context) error {
+		err := s.Check(ctx)
+		switch {
+		case errors.Is(err, stalwart.ErrStore):
+			return fmt.Errorf("%w: %w", check.ErrFails, err)
+		case errors.Is(err, stalwart.ErrRefused):
+			return fmt.Errorf("%w: %w", check.ErrLogin, err)
+		}
+		return err
+	}
 }

@@ -85,3 +85,8 @@ func (r changeLimits) of(affected []*v1.ServiceClaim) restraint {
 	}
 	return is
 }
+
+// exchanges reports whether a change of one service replaces the daemon's process.
+func exchanges(mode v1.ChangeMode) bool {
+	return mode == v1.ChangeMode_CHANGE_MODE_OVERLAP || mode == v1.ChangeMode_CHANGE_MODE_RESTART
+}

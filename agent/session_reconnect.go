@@ -2,18 +2,11 @@ package agent
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
-	"log/slog"
 	"slices"
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
-	"roster/client"
-	"roster/client/identity"
 	"roster/proto/pause"
 )
 
@@ -105,46 +98,4 @@ func (a *Agent) connect(ctx context.Context, lost string) (*session, error) {
 	// although the order of the members is random.
 	slices.SortFunc(errs, func(x, y error) int { return strings.Compare(x.Error(), y.Error()) })
 	return nil, errors.Join(errs...)
-}
-
-// clientTLS returns the configuration of all connections to members.
-func (a *Agent) clientTLS() (*tls.Config, error) {
-	config, err := identity.ClientTLS(a.cfg.TLS, "")
-	if err != nil {
-		return nil, err
-	}
-	return identity.RefuseRevoked(config, a.membership.revokedAt), nil
-}
-
-// refused reports whether a member answered and refused the session.
-func refused(err error) bool {
-	if many, ok := err.(interface{ Unwrap() []error }); ok {
-		return slices.ContainsFunc(many.Unwrap(), refused)
-	}
-	var dial *client.DialError
-	if errors.Is(err, errOtherCluster) || errors.As(err, &dial) {
-		return true
-	}
-	switch status.Code(err) {
-	case codes.AlreadyExists, codes.FailedPrecondition, codes.PermissionDenied, codes.Unauthenticated, codes.InvalidArgument:
-		return true
-	}
-	return false
-}
-
-// sessionErrors logs why the agent has no session: at the first error, when the
-// error changes, and once per quietFor.
-type sessionErrors struct {
-	logger *slog.Logger
-	last   string
-	at     time.Time
-}
-
-func (t *sessionErrors) log(err error) {
-	text := err.Error()
-	if text == t.last && time.Since(t.at) < quietFor {
-		return
-	}
-	t.last, t.at = text, time.Now()
-	t.logger.Warn("no session with any member; what is held is served on", "error", err)
 }

@@ -3,7 +3,10 @@ package agent
 import (
 	"context"
 	"errors"
+	"os"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	v1 "roster/proto/roster/v1"
 )
@@ -73,4 +76,32 @@ func (a *Agent) take(set *v1.AssignmentSet, keep bool) error {
 	a.reports.begin(set, restarts, serial)
 	a.held.take(set, r)
 	return nil
+}
+
+// recall loads the state that an earlier agent process stored.
+func (a *Agent) recall() {
+	path := a.membership.path
+	m, err := readMemory(path)
+	if err != nil {
+		// Without a set the agent changes nothing until a member sends one.
+		a.log.Error("the cached set cannot be used; nothing is started or stopped until a member answers", "file", path, "error", err)
+		if errors.Is(err, errCache) {
+			_ = os.Rename(path, path+".damaged")
+		}
+		return
+	}
+	a.membership.memory = m
+	if m.set == nil {
+		return
+	}
+	set := m.set
+	if a.observes() && m.claimed.GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE {
+		// The set was stored by an agent that acted. This agent only observes
+		// until a member tells it to act.
+		set = proto.CloneOf(set)
+		set.Observe = true
+	}
+	if err := a.take(set, false); err != nil {
+		a.log.Error("the cached set is not acted on", "file", path, "error", err)
+	}
 }

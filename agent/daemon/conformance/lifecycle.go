@@ -1,7 +1,6 @@
 package conformance
 
 import (
-	"context"
 	"errors"
 	"net"
 	"syscall"
@@ -183,102 +182,6 @@ func closedRefuses(t *trial) {
 		t.Fatalf("observe after close: %v", err)
 	}
 	t.must("close again", t.driver.Close())
-}
-
-// reopen closes the driver and opens a new one with the same folder.
-func (t *trial) reopen() {
-	t.Helper()
-	t.must("close", t.driver.Close())
-	t.driver = t.Open(t.T)
-}
-
-func goesOn(t *trial) {
-	before := t.start()
-	session := t.dial(t.spec.Services[0], 0)
-	t.reopen()
-	if !t.Outlives {
-		t.refuses(t.spec.Services[0])
-		session.dies()
-		return
-	}
-	session.lives()
-	t.unchanged(before)
-	t.set(t.all(daemon.Open))
-	t.unchanged(before)
-	session.lives()
-	t.set(t.all(daemon.Absent))
-	session.dies()
-}
-
-// interrupted stops Set after different times and replaces the driver. It
-// checks that the next Set repairs what was left.
-func interrupted(t *trial) {
-	other := t.all(daemon.Open)
-	if len(other) > 1 {
-		other[t.spec.Services[0].GetName()] = daemon.Absent
-	} else {
-		other = t.all(daemon.Absent)
-	}
-	for i, after := range []time.Duration{0, 1, 4, 10, 20, 40, 80, 160} {
-		want := []daemon.Set{t.all(daemon.Open), other}[i%2]
-		ctx, cancel := context.WithTimeout(t.Context(), after*time.Millisecond)
-		_ = t.driver.Set(ctx, want) // it may have finished in time
-		cancel()
-		t.reopen()
-		if i%3 == 0 {
-			t.start()
-			t.alone()
-		}
-	}
-	t.start()
-	t.alone()
-}
-
-func foreignIsLeftAlone(t *trial) {
-	before, session := t.byHand()
-	t.set(t.all(daemon.Absent))
-	t.reopen()
-	session.lives()
-	if o := t.observe(); o.Running || !o.Adoptable || o.PID != before.PID {
-		t.Fatalf("observed %+v, before it was %+v", o, before)
-	}
-}
-
-// byHand starts the daemon without the driver and opens a session.
-func (t *trial) byHand() (daemon.Observation, *session) {
-	t.Helper()
-	if t.ByHand == nil {
-		t.Skip("this driver takes nothing over")
-	}
-	t.ByHand(t.T)
-	t.answers(t.spec.Services...)
-	session := t.dial(t.spec.Services[0], 0)
-	t.counts(t.spec.Services[0], 1)
-	o := t.observe()
-	if o.Running || !o.Adoptable {
-		t.Fatalf("observed %+v of a daemon that was started by hand", o)
-	}
-	return o, session
-}
-
-func takesOver(t *trial) {
-	before, session := t.byHand()
-	t.set(t.all(daemon.Open))
-	if o := t.serves(); o.PID != before.PID {
-		t.Fatalf("observed %+v of a daemon that was taken over, before it was %+v", o, before)
-	}
-	t.reopen()
-	t.set(t.all(daemon.Open))
-	if o := t.serves(); o.PID != before.PID {
-		t.Fatalf("the next driver observed %+v, before it was %+v", o, before)
-	}
-	session.lives()
-	t.set(t.all(daemon.Absent))
-	session.dies()
-	t.refuses(t.spec.Services...)
-	if o := t.observe(); o.Running || o.Adoptable {
-		t.Fatalf("observed %+v of a daemon that was stopped", o)
-	}
 }
 
 // live reports whether one service can change without an effect on the others.

@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"fmt"
+
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -8,6 +10,7 @@ import (
 	"roster/agent/daemon/builtin"
 	"roster/agent/daemon/exec"
 	"roster/agent/daemon/process"
+	"roster/agent/daemon/stalwart"
 	"roster/agent/daemon/systemd"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -114,4 +117,41 @@ func commands(d *filev1.DaemonConfig) map[string][]string {
 // without a gate.
 func changesLive(d *filev1.DaemonConfig) bool {
 	return d.GetDriver() == DriverBuiltin || len(commands(d)["apply"]) > 0
+}
+
+// fixed reports whether a daemon always serves all its services while it runs.
+// That is so if the gate controls its ports and its unit or preset is not made
+// for Roster.
+func fixed(d *filev1.DaemonConfig, mode v1.ChangeMode) bool {
+	return mode == v1.ChangeMode_CHANGE_MODE_GATE && (d.GetDriver() == DriverSystemd || d.GetPreset() != "")
+}
+
+var stalwartKind = driverKind{
+	open: func(d *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) {
+		return stalwart.New(spec, d.GetStalwart(), d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART)
+	},
+	check: func(d *filev1.DaemonConfig) (f strictyaml.Findings) {
+		s := d.GetStalwart()
+		for _, key := range []struct{ name, value, fix string }{
+			{"config", s.GetConfig(), "name Stalwart's config file"},
+			{"admin", s.GetAdmin(), "name an administrator of Stalwart's"},
+			{"password_file", s.GetPasswordFile(), "name a file with the administrator's password"},
+		} {
+			if key.value == "" {
+				f.Add("", strictyaml.Path{key.name}, fmt.Sprintf("daemon %s has no `%s`", nameOf(d), key.name), key.fix)
+			}
+		}
+		return f
+	},
+	need: "`config`, `admin` and `password_file`",
+	overlaps: func(d *filev1.DaemonConfig) bool {
+		facts, err := stalwart.Look(d.GetStalwart().GetConfig())
+		return err == nil && facts.SharedStore
+	},
+	alwaysOn: func(d *filev1.DaemonConfig) []string {
+		if facts, err := stalwart.Look(d.GetStalwart().GetConfig()); err != nil || !facts.AlwaysSends {
+			return nil // the driver reports mistakes in the file
+		}
+		return []string{"smtp-outbound"}
+	},
 }

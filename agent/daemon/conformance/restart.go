@@ -1,0 +1,172 @@
+package conformance
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"time"
+
+	"roster/agent/daemon"
+)
+
+func goesOn(t *trial) {
+	before := t.start()
+	session := t.dial(t.spec.Services[0], 0)
+	t.reopen()
+	if !t.Outlives {
+		t.refuses(t.spec.Services[0])
+		session.dies()
+		return
+	}
+	session.lives()
+	t.unchanged(before)
+	t.set(t.all(daemon.Open))
+	t.unchanged(before)
+	session.lives()
+	t.set(t.all(daemon.Absent))
+	session.dies()
+}
+
+// interrupted stops Set after different times and replaces the driver. It
+// checks that the next Set repairs what was left.
+func interrupted(t *trial) {
+	other := t.all(daemon.Open)
+	if len(other) > 1 {
+		other[t.spec.Services[0].GetName()] = daemon.Absent
+	} else {
+		other = t.all(daemon.Absent)
+	}
+	for i, after := range []time.Duration{0, 1, 4, 10, 20, 40, 80, 160} {
+		want := []daemon.Set{t.all(daemon.Open), other}[i%2]
+		ctx, cancel := context.WithTimeout(t.Context(), after*time.Millisecond)
+		_ = t.driver.Set(ctx, want) // it may have finished in time
+		cancel()
+		t.reopen()
+		if i%3 == 0 {
+			t.start()
+			t.alone()
+		}
+	}
+	t.start()
+	t.alone()
+}
+
+func foreignIsLeftAlone(t *trial) {
+	before, session := t.byHand()
+	t.set(t.all(daemon.Absent))
+	t.reopen()
+	session.lives()
+	if o := t.observe(); o.Running || !o.Adoptable || o.PID != before.PID {
+		t.Fatalf("observed %+v, before it was %+v", o, before)
+	}
+}
+
+func takesOver(t *trial) {
+	before, session := t.byHand()
+	t.set(t.all(daemon.Open))
+	if o := t.serves(); o.PID != before.PID {
+		t.Fatalf("observed %+v of a daemon that was taken over, before it was %+v", o, before)
+	}
+	t.reopen()
+	t.set(t.all(daemon.Open))
+	if o := t.serves(); o.PID != before.PID {
+		t.Fatalf("the next driver observed %+v, before it was %+v", o, before)
+	}
+	session.lives()
+	t.set(t.all(daemon.Absent))
+	session.dies()
+	t.refuses(t.spec.Services...)
+	if o := t.observe(); o.Running || o.Adoptable {
+		t.Fatalf("observed %+v of a daemon that was stopped", o)
+	}
+}
+
+// byHand starts the daemon without the driver and opens a session.
+func (t *trial) byHand() (daemon.Observation, *session) {
+	t.Helper()
+	if t.ByHand == nil {
+		t.Skip("this driver takes nothing over")
+	}
+	t.ByHand(t.T)
+	t.answers(t.spec.Services...)
+	session := t.dial(t.spec.Services[0], 0)
+	t.counts(t.spec.Services[0], 1)
+	o := t.observe()
+	if o.Running || !o.Adoptable {
+		t.Fatalf("observed %+v of a daemon that was started by hand", o)
+	}
+	return o, session
+}
+
+// reopen closes the driver and opens a new one with the same folder.
+func (t *trial) reopen() {
+	t.Helper()
+	t.must("close", t.driver.Close())
+	t.driver = t.Open(t.T)
+}
+
+// agentKilled kills agents while they change the daemon, and checks that the
+// next agent repairs what they left.
+func agentKilled(t *trial) {
+	if t.Variant == "" {
+		t.Skip("this driver does not open in a process of its own")
+	}
+	spec, err := json.Marshal(t.spec)
+	t.must("write the spec", err)
+	self, err := os.Executable()
+	t.must("find the test binary", err)
+	for i := range 10 {
+		t.must("close", t.driver.Close())
+		agent := exec.Command(self)
+		agent.Env = append(os.Environ(), agentSpec+"="+string(spec), agentVariant+"="+t.Variant)
+		agent.Stdout = os.Stdout
+		t.must("start an agent", agent.Start())
+		<-time.After(time.Duration(i*i*5) * time.Millisecond) // kill it at different moments
+		t.must("kill the agent", agent.Process.Kill())
+		if err := agent.Wait(); agent.ProcessState.Exited() {
+			t.Fatalf("the agent ended by itself: %v", err)
+		}
+		t.driver = t.Open(t.T)
+		if err := t.driver.Set(t.Context(), t.all(daemon.Open)); err != nil {
+			t.Log(err) // the kill may also have ended a starting process; t.start tries again
+		}
+		t.start()
+		t.alone()
+	}
+}
+
+// Environment variables of the agent process that a test kills.
+const agentSpec, agentVariant = "TEST_AGENT_SPEC", "TEST_AGENT_VARIANT"
+
+// Agent turns this process into an agent that changes a daemon's services in an
+// endless loop, if the environment asks for it. Call it first in TestMain. open
+// returns the driver for a Subject with that Variant.
+func Agent(open func(spec daemon.Spec, variant string) (daemon.Driver, error)) {
+	text := os.Getenv(agentSpec)
+	if text == "" {
+		return
+	}
+	var spec daemon.Spec
+	err := json.Unmarshal([]byte(text), &spec)
+	if err != nil {
+		panic(err)
+	}
+	d, err := open(spec, os.Getenv(agentVariant))
+	if err != nil {
+		panic(err)
+	}
+	for i := 0; ; i++ {
+		set := make(daemon.Set)
+		for j, s := range spec.Services {
+			if i%2 == 0 || j > 0 {
+				set[s.GetName()] = daemon.Open
+			}
+		}
+		if err := d.Set(context.Background(), set); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"time"
+
+	"roster/agent/daemon/procfs"
+	"roster/agent/daemon/sockets"
+	"roster/agent/daemon/supervisor"
+	"roster/proto/pause"
+)
+
+// Look reports whether an instance runs. If a script is changing the daemon,
+// Look waits for it.
+func (r *runner) Look(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
+	select {
+	case r.busy <- struct{}{}:
+		<-r.busy
+	case <-ctx.Done():
+		return i, false, context.Cause(ctx)
+	}
+	if gone := r.recall().gone; !gone.IsZero() && gone.Equal(i.Started) {
+		return i, false, nil // the process that runs now was not started by this driver
+	}
+	now, runs, err := r.askTwice(ctx, i)
+	if err != nil || runs {
+		return now, runs, err
+	}
+	// The script's "not running" is ignored while the daemon's program listens
+	// on its ports.
+	id, err := r.listener()
+	r.learn(func(m *memory) {
+		if id.PID != 0 {
+			m.ignoredStatusReason = fmt.Sprintf("`status` says that it does not run, but its program still listens, as process %d", id.PID)
+		} else if err == nil {
+			m.gone = i.Started
+		}
+	})
+	return i, id.PID != 0, err
+}
+
+// askTwice runs the status script. If it reports "not running", askTwice runs
+// it again after a pause, because that may happen during a reload or while a
+// new process replaces the old one.
+func (r *runner) askTwice(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
+	now, runs, err := r.status(ctx, i)
+	if err != nil || runs || r.recall().stopped == i.Name {
+		return now, runs, err
+	}
+	if !pause.For(ctx, believeAfter) {
+		return i, false, context.Cause(ctx)
+	}
+	now, runs, err = r.status(ctx, i)
+	if err == nil && !runs {
+		r.learn(func(m *memory) { m.stopped = i.Name })
+	}
+	return now, runs, err
+}
+
+// listener finds a process that runs the daemon's program and listens on the
+// daemon's ports.
+func (r *runner) listener() (procfs.ID, error) {
+	program := r.recall().program
+	if program == "" {
+		return procfs.ID{}, nil
+	}
+	open, err := sockets.At(sockets.Listening, r.commands.Spec.Endpoints(nil))
+	if err != nil || len(open) == 0 {
+		return procfs.ID{}, err
+	}
+	for _, id := range procfs.All() {
+		if id.PID != os.Getpid() && id.Program() == program && sockets.Held(id.PID, open) {
+			return id, nil
+		}
+	}
+	return procfs.ID{}, nil
+}
+
+// Find looks for a running instance that this driver did not start.
+func (r *runner) Find(ctx context.Context, _ *supervisor.Instance) (*supervisor.Instance, error) {
+	names := []string{"a"}
+	if r.scripts.Overlap {
+		names = append(names, "b")
+	}
+	for _, name := range names {
+		i, runs, err := r.status(ctx, supervisor.Instance{Name: name})
+		if err != nil || runs {
+			return &i, err
+		}
+	}
+	return nil, nil
+}
+
+// Why returns a sentence that says where the operator finds the reason.
+func (r *runner) Why(context.Context, supervisor.Instance) string {
+	return "`status` says that the daemon does not run; see the daemon's own log, or " + r.commands.LogPath()
+}
+
+// notRunning is the exit status of a status script for "not running" (LSB).
+const notRunning = 3
+
+// status runs the status script for an instance.
+func (r *runner) status(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
+	said, err := r.commands.Output(ctx, r.scripts.Status, "ROSTER_INSTANCE="+i.Name)
+	var exit *exec.ExitError
+	switch {
+	case err == nil:
+	case errors.As(err, &exit) && exit.ExitCode() == notRunning:
+		return i, false, nil
+	default:
+		return i, false, fmt.Errorf("whether it runs is not known (status must exit with 0 or %d): %w", notRunning, err)
+	}
+	line, _, _ := strings.Cut(said, "\n")
+	if pid, err := strconv.Atoi(strings.TrimSpace(line)); err == nil && pid > 1 {
+		if id, err := procfs.Find(pid); err == nil {
+			i.ID, i.Started = id, id.Began()
+		}
+	}
+	r.learn(func(m *memory) {
+		m.ignoredStatusReason = ""
+		if m.stopped == i.Name {
+			m.stopped = ""
+		}
+		if program := i.Program(); program != "" {
+			m.program = program
+		}
+	})
+	return i, true, nil
+}
+
+// memory is the knowledge from earlier results of the status script.
+type memory struct {
+	// program is the path of the daemon's executable. It is empty if the script
+	// printed no pid.
+	program string
+	// stopped is the name of an instance that certainly does not run: the
+	// script reported that twice, or after a stop.
+	stopped string
+	// gone is the start time of the instance that ended last.
+	gone time.Time
+	// ignoredStatusReason says why the result of `status` is ignored, for operators.
+	ignoredStatusReason string
+}
+
+func (r *runner) recall() memory {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.seen
+}
+
+func (r *runner) learn(change func(*memory)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.seen)
+}

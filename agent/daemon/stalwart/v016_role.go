@@ -1,0 +1,152 @@
+package stalwart
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"roster/agent/daemon/process"
+	"roster/proto/pause"
+)
+
+// sharedRole calls role again if it fails, because nodes that start at the same
+// time create the same objects. Stalwart refuses a second object with the same
+// name, or says that the name is not available. The next attempt finds the
+// objects of the other node.
+func (v v016) sharedRole(ctx context.Context, a api, i process.Instance) (name string, err error) {
+	for tries := range 10 {
+		if name, err = v.role(ctx, a, i); err == nil || !pause.For(ctx, pause.Doubled(20*time.Millisecond, time.Second, tries)) {
+			break
+		}
+	}
+	return name, err
+}
+
+// role creates the role of a process and the listeners that it refers to, and
+// returns the role's name.
+func (v v016) role(ctx context.Context, a api, i process.Instance) (string, error) {
+	all, err := a.listeners(ctx)
+	if err != nil {
+		return "", err
+	}
+	more, err := missing(all, v.spec.Services, true)
+	if err != nil {
+		return "", err
+	}
+	for _, name := range []string{"a", "b"} {
+		l := listener{name: "roster-management-" + name, protocol: "http", bind: []string{"127.0.0.1:" + strconv.Itoa(v.port(name))}}
+		at := slices.IndexFunc(all, func(o listener) bool { return o.name == l.name })
+		if at < 0 {
+			more = append(more, l)
+		} else if !slices.Equal(all[at].bind, l.bind) {
+			return "", fmt.Errorf("Stalwart's listener %s is at %s: write the same `stalwart.management_port` in the config of every agent", l.name, all[at].bind)
+		}
+	}
+	for _, l := range more {
+		bind := make(object)
+		for _, address := range l.bind {
+			bind[address] = true
+		}
+		l.id, err = a.create(ctx, "x:NetworkListener", object{"name": l.name, "protocol": l.protocol, "bind": bind, "useTls": true, "tlsImplicit": l.implicitTLS})
+		if err != nil {
+			return "", err
+		}
+		all = append(all, l)
+	}
+	if err := v.keepApart(ctx, a, all); err != nil {
+		return "", err
+	}
+
+	ids := make(object)
+	for _, l := range all {
+		if strings.HasPrefix(l.name, "roster-management-") && l.name != "roster-management-"+i.Name {
+			ids[l.id] = true
+		}
+	}
+	for _, l := range closed(all, v.spec.Services, i.Services) {
+		ids[l.id] = true
+	}
+	name := "roster-" + i.Name
+	for _, s := range v.spec.Services {
+		if len(s.GetEndpoints()) > 0 && !slices.Contains(i.Services, s.GetName()) {
+			name += "-without-" + s.GetName()
+		}
+	}
+	want := object{"name": name, "tasks": map[string]any{"@type": "EnableAll"},
+		"listeners": map[string]any{"@type": "DisableSome", "listenerIds": map[string]any(ids)}}
+	role, err := a.role(ctx, name)
+	if err == nil && role == nil {
+		if _, err = a.create(ctx, "x:ClusterRole", want); err == nil {
+			role, err = a.role(ctx, name)
+		}
+	}
+	if err != nil {
+		return "", err
+	}
+	if role == nil || !role.sendsMail() || !reflect.DeepEqual(role.inner("listeners").inner("listenerIds"), ids) {
+		return "", fmt.Errorf("Stalwart's role %s is not as this node needs it: give the services of all nodes the same ports, or remove the role, and it is made anew", name)
+	}
+	return name, nil
+}
+
+// keepApart makes each port serve only JMAP or only WebDAV. The rules apply to
+// the whole cluster. It does nothing if the operator has own rules.
+func (v v016) keepApart(ctx context.Context, a api, all []listener) error {
+	if v.onePort {
+		return v.switchPaths(ctx, a)
+	}
+	wanted := rules(all, v.spec.Services, v.spec.Names())
+	now, err := a.only(ctx, "x:Http")
+	if err != nil || len(wanted) == 0 || len(now.inner("allowedEndpoints").inner("match")) > 0 {
+		return err
+	}
+	match := make(object)
+	for i, r := range wanted {
+		match[strconv.Itoa(i)] = object{"if": fmt.Sprintf("listener == '%s' && starts_with(path, '%s')", r.listener, r.path), "then": r.status}
+	}
+	if err := a.update(ctx, "x:Http", object{"allowedEndpoints": object{"match": match, "else": "200"}}); err != nil {
+		return err
+	}
+	// An error can be ignored, because each process reads the settings when it
+	// starts.
+	_ = a.applySettings(ctx)
+	return nil
+}
+
+func (a api) listeners(ctx context.Context) ([]listener, error) {
+	objects, err := a.list(ctx, "x:NetworkListener")
+	var found []listener
+	for _, o := range objects {
+		found = append(found, listener{id: o.text("id"), name: o.text("name"), protocol: o.text("protocol"),
+			implicitTLS: o.has("tlsImplicit"), bind: slices.Sorted(maps.Keys(o.inner("bind")))})
+	}
+	return found, err
+}
+
+func (a api) role(ctx context.Context, name string) (object, error) {
+	roles, err := a.list(ctx, "x:ClusterRole")
+	if at := slices.IndexFunc(roles, func(o object) bool { return o.text("name") == name }); at >= 0 {
+		return roles[at], err
+	}
+	return nil, err
+}
+
+// sendsMail reports whether a role has the task outboundMta.
+func (o object) sendsMail() bool {
+	tasks := o.inner("tasks")
+	named := tasks.inner("taskTypes").has(outboundTask)
+	switch tasks.text("@type") {
+	case "EnableAll":
+		return true
+	case "EnableSome":
+		return named
+	case "DisableSome":
+		return !named
+	}
+	return false
+}

@@ -1,0 +1,78 @@
+package stalwart
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/netip"
+	"os"
+	"strings"
+
+	"roster/agent/daemon/process"
+)
+
+// Facts are the properties of Stalwart's config that decide how it can run.
+type Facts struct {
+	// AlwaysSends is true if outbound SMTP runs whenever Stalwart runs. That is
+	// so for 0.16: there, outbound SMTP can only be stopped on all nodes, and a
+	// process that never sends stops accepting mail after 1,024 messages. It is
+	// also so if no other node can read the queue.
+	AlwaysSends bool
+	// SharedStore is true if several processes can use the store at the same
+	// time.
+	SharedStore bool
+
+	is016 bool
+	// ownPaths is true if the operator has own rules for the paths of HTTP
+	// requests.
+	ownPaths bool
+}
+
+// Look reads the operator's config. The format shows the version: JSON is 0.16.
+func Look(path string) (Facts, error) {
+	text, err := os.ReadFile(path) //nolint:gosec // from this host's own config
+	if err != nil {
+		return Facts{}, fmt.Errorf("read Stalwart's config: %w: correct `stalwart.config` in this agent's config", err)
+	}
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		local := bytes.Contains(text, []byte(`"RocksDb"`)) || bytes.Contains(text, []byte(`"Sqlite"`))
+		return Facts{AlwaysSends: true, SharedStore: !local, is016: true}, nil
+	}
+	s, err := parseSettings(text)
+	if err != nil {
+		return Facts{}, fmt.Errorf("read Stalwart's config %s: %w", path, err)
+	}
+	kind := strings.ToLower(s["store."+s["storage.data"]+".type"])
+	local := kind == "rocksdb" || kind == "sqlite"
+	return Facts{AlwaysSends: local, SharedStore: !local, ownPaths: s.has("http.allowed-endpoint")}, nil
+}
+
+// version has the operations that differ between 0.15 and 0.16.
+type version interface {
+	// arguments returns the arguments and the environment for a new process.
+	arguments(context.Context, process.Instance) (argv, env []string, err error)
+	// switchOutbound starts or stops the delivery of queued mail to other
+	// servers.
+	switchOutbound(context.Context, api, bool) error
+	// sending reports whether the process delivers queued mail.
+	sending(context.Context, api) (bool, error)
+	// switchPaths makes the process serve the wanted ones of JMAP and WebDAV on
+	// their shared port. refused returns the services that it currently refuses
+	// there.
+	switchPaths(context.Context, api) error
+	refused(context.Context, api) ([]string, error)
+	// blocked reports whether the process no longer accepts mail. detail
+	// explains that, or warns that it will happen soon.
+	blocked(context.Context, api) (is bool, detail string, err error)
+	// claimNode claims the node id in the config for this node. It returns
+	// nodeTaken if another node has it.
+	claimNode(context.Context, api) error
+	// queued returns the number of messages in the store's queue.
+	queued(context.Context, api) (uint32, error)
+	// check returns an error if the process cannot read its store.
+	check(context.Context, api) error
+	// allowed returns the networks that Stalwart never bans, and those that it has banned.
+	allowed(context.Context, api) (allowed, blocked []netip.Prefix, err error)
+	// exempt returns the calls that protect addresses from bans.
+	exempt([]netip.Addr) []request
+}
