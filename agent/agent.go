@@ -37,10 +37,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// lookFirst limits how long the first session waits for the first probes. A
+// firstProbeWait limits how long the first session waits for the first probes. A
 // restarted agent should report running services as serving in its first
 // heartbeat.
-const lookFirst = 3 * time.Second
+const firstProbeWait = 3 * time.Second
 
 // Agent applies the assignment set of one node.
 type Agent struct {
@@ -64,7 +64,8 @@ type Agent struct {
 	freezing      sync.Mutex
 	membership    *membership
 
-	// renewal is nil if the certificate does not renew itself. renewals counts.
+	// renewal is nil if the certificate does not renew itself. renewals counts the
+	// new certificates.
 	renewal  *client.Renewal
 	renewals atomic.Uint64
 }
@@ -88,7 +89,7 @@ func New(cfg Config) (*Agent, error) {
 	}
 	modes, err := cfg.changeModes(gateWorks)
 	if err == nil {
-		err = cfg.sparesSessions(modes)
+		err = cfg.checkDovecotReload(modes)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
@@ -126,8 +127,8 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	for _, path := range a.cfg.readableSecrets() {
 		a.log.Warn("every user of this host may read a secret", "file", path, "fix", "chmod o-r "+path)
 	}
-	a.lookAtFreeze()
-	a.recall()
+	a.refreshFreeze()
+	a.loadCache()
 	table, err := a.openGate(ctx)
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)
@@ -144,7 +145,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	for _, w := range workers {
 		wait.Go(func() { w.run(ctx) })
 	}
-	wait.Go(func() { a.takeSets(ctx) })
+	wait.Go(func() { a.acceptSets(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })
 	if a.renewal != nil {
 		wait.Go(func() { a.renewal.Run(ctx) })
@@ -152,7 +153,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	wait.Go(func() {
 		select {
 		case <-a.reports.seen:
-		case <-time.After(lookFirst):
+		case <-time.After(firstProbeWait):
 		case <-ctx.Done():
 		}
 		a.keepSession(ctx)

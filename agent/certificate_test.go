@@ -88,16 +88,16 @@ func TestMembersAreReachedByTLSAndOnlyTheClustersOwn(t *testing.T) {
 	ours, theirs := authority(t), authority(t)
 	m, address := listenTLS(t, issuedBy(t, ours, "member", "m1"))
 	impostor, other := listenTLS(t, issuedBy(t, theirs, "member", "m1"))
-	r := newRig(t, "imap")
+	r := newFixture(t, "imap")
 	r.cfg.Dial, r.cfg.Members, r.cfg.TLS = nil, []string{address, other}, issuedBy(t, ours, "agent", "node-1")
-	m.tell(set(7, "imap", serving))
-	impostor.tell(set(99))
+	m.sendSet(set(7, "imap", serving))
+	impostor.sendSet(set(99))
 	r.start()
 	wait(t, "imap serves", func() bool {
 		h := m.last()
 		return len(h.GetReports()) == 1 && h.GetReports()[0].GetState() == isServing
 	})
-	if len(impostor.greeted()) != 0 {
+	if len(impostor.receivedHellos()) != 0 {
 		t.Fatal("said hello to a member of another authority")
 	}
 	_, err := r.agent.open(context.Background(), other)
@@ -110,7 +110,7 @@ func TestARevokedMemberIsRefusedAlsoAfterARestart(t *testing.T) {
 	ours := authority(t)
 	m, address := listenTLS(t, issuedBy(t, ours, "member", "m1"))
 	_, stolen := listenTLS(t, issuedBy(t, ours, "member", "m2"))
-	r := newRig(t, "imap")
+	r := newFixture(t, "imap")
 	r.cfg.Dial, r.cfg.Members, r.cfg.TLS = nil, []string{address}, issuedBy(t, ours, "agent", "node-1")
 	r.start()
 	wait(t, "a session", func() bool { return m.count() > 0 })
@@ -134,7 +134,7 @@ func TestARevokedMemberIsRefusedAlsoAfterARestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again.recall()
+	again.loadCache()
 	if again.membership.revokedAt("member/m2").IsZero() {
 		t.Error("a restarted agent has forgotten it")
 	}
@@ -144,7 +144,7 @@ func TestTheBuiltinDriverServesOnRealSockets(t *testing.T) {
 	ours := authority(t)
 	m, address := listenTLS(t, issuedBy(t, ours, "member", "m1"))
 	services := []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
-	cfg := newRig(t).cfg
+	cfg := newFixture(t).cfg
 	cfg.Dial, cfg.Probe, cfg.Drivers = nil, nil, nil
 	cfg.Members, cfg.TLS = []string{address}, issuedBy(t, ours, "agent", "node-1")
 	d := &filev1.DaemonConfig{Name: "mail", Driver: DriverBuiltin}
@@ -184,10 +184,10 @@ func TestTheBuiltinDriverServesOnRealSockets(t *testing.T) {
 			return h.GetGeneration() == generation && len(h.GetReports()) == len(services)
 		}
 	}
-	m.tell(set(7, wants...))
+	m.sendSet(set(7, wants...))
 	wait(t, "everything serves", all(isServing, 7))
-	m.tell(set(8))
+	m.sendSet(set(8))
 	wait(t, "nothing runs", all(isStopped, 8))
-	m.tell(set(9, wants...))
+	m.sendSet(set(9, wants...))
 	wait(t, "everything serves again", all(isServing, 9))
 }

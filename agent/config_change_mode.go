@@ -13,10 +13,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// lookAtGate limits the test whether this host can refuse connections. It is
+// gateTestTimeout limits the test whether this host can refuse connections. It is
 // long because a slow test on a busy host must not change the mode: that would
 // restart the daemons.
-const lookAtGate = time.Minute
+const gateTestTimeout = time.Minute
 
 // changeMode says how a daemon starts or stops serving one of its services, and
 // why it does so in that way.
@@ -85,24 +85,24 @@ func onLoopback(d *filev1.DaemonConfig) bool {
 
 // gateWorks returns an error if this host's kernel cannot refuse connections.
 func gateWorks() error {
-	ctx, cancel := context.WithTimeout(context.Background(), lookAtGate)
+	ctx, cancel := context.WithTimeout(context.Background(), gateTestTimeout)
 	defer cancel()
 	return gate.Works(ctx)
 }
 
-// sparesSessions returns an error if a change of the services would end the
+// checkDovecotReload returns an error if a change of the services would end the
 // sessions of Dovecot. When Dovecot reloads, it ends all sessions unless its
 // shutdown_clients is `no`. Only an `apply` command reloads it.
-func (c Config) sparesSessions(modes map[string]changeMode) error {
+func (c Config) checkDovecotReload(modes map[string]changeMode) error {
 	for _, d := range c.Daemons {
 		if d.GetPreset() != "dovecot" || modes[nameOf(d)].ChangeMode != v1.ChangeMode_CHANGE_MODE_LIVE {
 			continue
 		}
-		said, err := exec.Command("doveconf", "-h", "shutdown_clients").Output()
+		output, err := exec.Command("doveconf", "-h", "shutdown_clients").Output()
 		if err != nil {
 			return fmt.Errorf("daemon %s: whether a reload ends its sessions is not known: doveconf: %w", nameOf(d), err)
 		}
-		if strings.TrimSpace(string(said)) != "no" {
+		if strings.TrimSpace(string(output)) != "no" {
 			return fmt.Errorf("daemon %s: `apply` reloads Dovecot, which then ends all sessions; fix: remove `apply`, so that the gate is used, or set `shutdown_clients = no` in Dovecot's config", nameOf(d))
 		}
 	}

@@ -36,26 +36,26 @@ func TestTheGateIsUsedWhereItCanRefuseClients(t *testing.T) {
 
 // Members use the claims to plan a start. If the process must be replaced for it, the
 // start counts as a restart.
-func TestMembersAreToldWhenADaemonChangesInAnotherWay(t *testing.T) {
+func TestANewChangeModeIsSentToTheMembers(t *testing.T) {
 	const gate, restart = v1.ChangeMode_CHANGE_MODE_GATE, v1.ChangeMode_CHANGE_MODE_RESTART
 	w := &worker{mode: gate}
-	if partial, whole := w.changesBy(daemon.Observation{Partial: true}), w.changesBy(daemon.Observation{}); partial != restart || whole != gate {
+	if partial, whole := w.nextChangeMode(daemon.Observation{Partial: true}), w.nextChangeMode(daemon.Observation{}); partial != restart || whole != gate {
 		t.Errorf("a partial process changes by %s, a whole one by %s", partial, whole)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		told := func() v1.ChangeMode {
-			hellos := m.greeted()
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		claimedMode := func() v1.ChangeMode {
+			hellos := m.receivedHellos()
 			return hellos[len(hellos)-1].GetClaims().GetServices()[0].GetChangeMode()
 		}
 		r.agent.claimMode("imap", restart)
-		r.settle("a restart is claimed", func() bool { return told() == restart })
-		r.settle("the next look takes it back", func() bool { return told() == v1.ChangeMode_CHANGE_MODE_LIVE })
-		if n := len(m.greeted()); n != 3 {
+		r.waitFor("a restart is claimed", func() bool { return claimedMode() == restart })
+		r.waitFor("the next look takes it back", func() bool { return claimedMode() == v1.ChangeMode_CHANGE_MODE_LIVE })
+		if n := len(m.receivedHellos()); n != 3 {
 			t.Errorf("%d sessions, want 3", n)
 		}
 	})

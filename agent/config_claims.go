@@ -25,9 +25,9 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 			claim := &v1.ServiceClaim{
 				Name: s.GetName(), Daemon: nameOf(d), Driver: d.GetDriver(), ChangeMode: modes[nameOf(d)].ChangeMode,
 				NeverStop:  slices.Contains(c.NeverStop, s.GetName()),
-				LocalQueue: queues(s.GetName()) && !shared(d.GetStorage()),
+				LocalQueue: queues(s.GetName()) && !isSharedStorage(d.GetStorage()),
 				// The gate cannot stop a service that has no port.
-				AlwaysOn: slices.Contains(alwaysOn, s.GetName()) || len(s.GetEndpoints()) == 0 && fixed(d, modes[nameOf(d)].ChangeMode),
+				AlwaysOn: slices.Contains(alwaysOn, s.GetName()) || len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[nameOf(d)].ChangeMode),
 			}
 			if keepsMailboxes(d) {
 				claim.Storage = d.GetStorage()
@@ -47,7 +47,7 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 // localStorage means that only this node can read the mailboxes.
 const localStorage = "local"
 
-func shared(storage string) bool { return storage != "" && storage != localStorage }
+func isSharedStorage(storage string) bool { return storage != "" && storage != localStorage }
 
 // queues reports whether a service accepts mail that its daemon delivers later.
 func queues(service string) bool {

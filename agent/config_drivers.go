@@ -70,11 +70,11 @@ func openDriver(d *filev1.DaemonConfig, spec daemon.Spec, mode v1.ChangeMode) (d
 }
 
 func processOf(d *filev1.DaemonConfig) process.Command {
-	return process.Command{ProcessConfig: d.GetProcess(), Overlap: d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_OVERLAP, Fixed: fixed(d, d.GetChangeMode())}
+	return process.Command{ProcessConfig: d.GetProcess(), Overlap: d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_OVERLAP, Fixed: hasFixedServices(d, d.GetChangeMode())}
 }
 
 func unitsOf(d *filev1.DaemonConfig) systemd.Units {
-	return systemd.Units{SystemdConfig: d.GetSystemd(), Fixed: fixed(d, d.GetChangeMode())}
+	return systemd.Units{SystemdConfig: d.GetSystemd(), Fixed: hasFixedServices(d, d.GetChangeMode())}
 }
 
 func scriptsOf(d *filev1.DaemonConfig) exec.Scripts {
@@ -119,10 +119,10 @@ func changesLive(d *filev1.DaemonConfig) bool {
 	return d.GetDriver() == DriverBuiltin || len(commands(d)["apply"]) > 0
 }
 
-// fixed reports whether a daemon always serves all its services while it runs.
+// hasFixedServices reports whether a daemon always serves all its services while it runs.
 // That is so if the gate controls its ports and its unit or preset is not made
 // for Roster.
-func fixed(d *filev1.DaemonConfig, mode v1.ChangeMode) bool {
+func hasFixedServices(d *filev1.DaemonConfig, mode v1.ChangeMode) bool {
 	return mode == v1.ChangeMode_CHANGE_MODE_GATE && (d.GetDriver() == DriverSystemd || d.GetPreset() != "")
 }
 

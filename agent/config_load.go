@@ -105,14 +105,15 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 	return cfg
 }
 
-// fillFromJoin sets what `roster agent join` has stored, where the config says nothing.
+// fillFromJoin adds the certificate and the members that `roster agent join` stored,
+// unless the config has its own.
 func (c *Config) fillFromJoin() {
 	own := identity.In(c.Dir)
 	if !c.TLS.IsZero() || c.Dir == "" || !own.Exist() {
 		return
 	}
 	c.TLS = own
-	if m, err := readMemory(filepath.Join(c.Dir, cacheFile)); err == nil && len(c.Members) == 0 {
+	if m, err := readCache(filepath.Join(c.Dir, cacheFile)); err == nil && len(c.Members) == 0 {
 		c.Members = m.welcome.GetMembers()
 	}
 }

@@ -104,7 +104,7 @@ daemons:
     process: {argv: [/usr/sbin/dovecot, -F]}
 `
 
-func TestEveryFaultIsToldWithItsPlaceAndItsFix(t *testing.T) {
+func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {
 	for _, c := range []struct {
 		name, from, to string
 		line, column   int
@@ -198,7 +198,7 @@ func TestEveryFaultIsToldWithItsPlaceAndItsFix(t *testing.T) {
 	}
 }
 
-func TestAllFaultsAreToldAtOnce(t *testing.T) {
+func TestAllConfigErrorsAreReportedAtOnce(t *testing.T) {
 	_, err := parseConfig("agent.yaml", []byte("members: [10.0.0.1]\ndaemons:\n  - services: [{name: smtp}]\n"), nil)
 	var fs strictyaml.Errors
 	if !errors.As(err, &fs) || len(fs) < 5 {
@@ -208,7 +208,7 @@ func TestAllFaultsAreToldAtOnce(t *testing.T) {
 
 // All mistakes are reported at once, without those that only result from
 // another one.
-func TestFaultsOfFormAreAllToldAtOnceWithoutWhatFollowsFromThem(t *testing.T) {
+func TestSchemaErrorsAreReportedWithoutFollowUpErrors(t *testing.T) {
 	_, err := parseConfig("agent.yaml", []byte(`node: mail-1
 dirr: data
 mebmers: [127.0.0.1:7401]
@@ -243,7 +243,7 @@ daemons:
 	}
 }
 
-func TestAProgramThatIsNotThereIsToldWithItsPlace(t *testing.T) {
+func TestAMissingProgramIsReportedWithItsPosition(t *testing.T) {
 	dir := t.TempDir()
 	notes := filepath.Join(dir, "notes.txt")
 	if err := os.WriteFile(notes, []byte("no program"), 0o600); err != nil {

@@ -46,7 +46,7 @@ func (c Config) findings() strictyaml.Findings {
 		}
 	}
 	f.members()
-	f.place()
+	f.location()
 	f.daemons()
 	return f.Findings
 }
@@ -75,8 +75,8 @@ func (c *checker) members() {
 	}
 }
 
-// place checks the region, zone and labels, which a pool's `where` can select.
-func (c *checker) place() {
+// location checks the region, zone and labels, which a pool's `where` can select.
+func (c *checker) location() {
 	root := strictyaml.Path{}
 	for _, one := range []struct{ key, value string }{{"region", c.Claims.GetRegion()}, {"zone", c.Claims.GetZone()}} {
 		if one.value != "" {
@@ -187,7 +187,7 @@ func (c *checker) driver(d *filev1.DaemonConfig, at strictyaml.Path) {
 // queue requires a command that counts queued mail. Without it, Roster could
 // stop a daemon that still has mail to deliver.
 func (c *checker) queue(d *filev1.DaemonConfig, at strictyaml.Path) {
-	if command, has := commands(d)["queue"]; !has || len(command) > 0 || shared(d.GetStorage()) {
+	if command, has := commands(d)["queue"]; !has || len(command) > 0 || isSharedStorage(d.GetStorage()) {
 		return
 	}
 	for _, s := range d.GetServices() {

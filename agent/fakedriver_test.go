@@ -11,8 +11,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// fake simulates the daemons of a host.
-type fake struct {
+// fakeDriver simulates the daemons of a host.
+type fakeDriver struct {
 	mu       sync.Mutex
 	services map[string]*fakeService
 	calls    []string
@@ -43,15 +43,15 @@ type fakeService struct {
 	ended               chan struct{}
 }
 
-func newFake(services ...string) *fake {
-	f := &fake{services: make(map[string]*fakeService)}
+func newFakeDriver(services ...string) *fakeDriver {
+	f := &fakeDriver{services: make(map[string]*fakeService)}
 	for _, s := range services {
 		f.services[s] = &fakeService{}
 	}
 	return f
 }
 
-func (f *fake) do(ctx context.Context, verb, service string, change func(*fakeService) error) error {
+func (f *fakeDriver) do(ctx context.Context, verb, service string, change func(*fakeService) error) error {
 	if f.before != nil {
 		if err := f.before(ctx, verb, service); err != nil {
 			return err
@@ -65,7 +65,7 @@ func (f *fake) do(ctx context.Context, verb, service string, change func(*fakeSe
 
 // fakeDaemon is the driver of some of the services.
 type fakeDaemon struct {
-	*fake
+	*fakeDriver
 	names []string
 }
 
@@ -74,7 +74,7 @@ type fakeDaemon struct {
 func (d fakeDaemon) Set(ctx context.Context, want daemon.Set) error {
 	for _, name := range d.names {
 		verb, change := "", func(*fakeService) {}
-		switch s := d.look(name); {
+		switch s := d.state(name); {
 		case s.adoptable:
 			verb, change = "adopt", func(s *fakeService) { s.adoptable, s.running, s.ended = false, true, make(chan struct{}) }
 		case want[name] != daemon.Absent && !s.running:
@@ -111,7 +111,7 @@ func (d fakeDaemon) Set(ctx context.Context, want daemon.Set) error {
 func (d fakeDaemon) Observe(context.Context) (daemon.Observation, error) {
 	o := daemon.Observation{Services: make(map[string]daemon.Service), Queued: new(uint32)}
 	for _, name := range d.names {
-		s := d.look(name)
+		s := d.state(name)
 		o.Running, o.Adoptable = o.Running || s.running, o.Adoptable || s.adoptable
 		o.Crashed, o.Unfinished = o.Crashed || s.crashed, o.Unfinished || s.unfinished
 		*o.Queued += s.queued
@@ -140,7 +140,7 @@ func (d fakeDaemon) EndSessions(_ context.Context, service string, most int) err
 // Ended returns a channel that is closed when one of the running services ends.
 func (d fakeDaemon) Ended() <-chan struct{} {
 	for _, name := range d.names {
-		if s := d.look(name); s.running {
+		if s := d.state(name); s.running {
 			return s.ended
 		}
 	}
@@ -149,36 +149,36 @@ func (d fakeDaemon) Ended() <-chan struct{} {
 
 func (d fakeDaemon) Close() error { return nil }
 
-func (f *fake) look(service string) fakeService {
+func (f *fakeDriver) state(service string) fakeService {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return *f.services[service]
 }
 
-func (f *fake) change(service string, do func(*fakeService)) {
+func (f *fakeDriver) change(service string, do func(*fakeService)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	do(f.services[service])
 }
 
 // crash simulates the crash of a service.
-func (f *fake) crash(service string) {
+func (f *fakeDriver) crash(service string) {
 	f.change(service, func(s *fakeService) { s.running, s.crashed = false, true; close(s.ended) })
 }
 
-func (f *fake) said() string {
+func (f *fakeDriver) callLog() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return strings.Join(f.calls, ", ")
 }
 
 // probe succeeds if the service runs, or if a foreign one does.
-func (f *fake) probe(_ context.Context, e *v1.Endpoint) error {
+func (f *fakeDriver) probe(_ context.Context, e *v1.Endpoint) error {
 	// In virtual time, a loop without a pause would never end.
 	if f.probes.Add(1) > 100_000 {
 		panic("a service is probed without end")
 	}
-	s := f.look(e.GetService())
+	s := f.state(e.GetService())
 	if s.running && s.closes {
 		return probe.ErrClosed
 	}

@@ -153,8 +153,8 @@ func (m *member) Session(stream grpc.BidiStreamingServer[v1.SessionRequest, v1.S
 
 func (m *member) with(do func()) { m.mu.Lock(); defer m.mu.Unlock(); do() }
 
-// tell sends a set to every session.
-func (m *member) tell(set *v1.AssignmentSet) {
+// sendSet sends a set to every session.
+func (m *member) sendSet(set *v1.AssignmentSet) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.set = set
@@ -172,15 +172,15 @@ func (m *member) last() *v1.Heartbeat {
 	return m.heartbeats[len(m.heartbeats)-1]
 }
 
-// beats returns the heartbeats from index i on.
-func (m *member) beats(i int) []*v1.Heartbeat {
+// heartbeatsFrom returns the heartbeats from index i on.
+func (m *member) heartbeatsFrom(i int) []*v1.Heartbeat {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.heartbeats[i:])
 }
 
-// greeted returns the Hellos that the member received.
-func (m *member) greeted() []*v1.Hello {
+// receivedHellos returns the Hellos that the member received.
+func (m *member) receivedHellos() []*v1.Hello {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.hellos)
@@ -202,21 +202,21 @@ func set(g uint64, wants ...any) *v1.AssignmentSet {
 	return s
 }
 
-// rig is an agent under test with a simulated network and driver.
-type rig struct {
+// fixture is an agent under test with a simulated network and driver.
+type fixture struct {
 	t      *testing.T
 	net    *network
-	driver *fake
+	driver *fakeDriver
 	cfg    Config
 	agent  *Agent
 	cancel context.CancelFunc
 	done   chan error
 }
 
-// newRig returns a rig whose config names three members. None of them is
+// newFixture returns a fixture whose config names three members. None of them is
 // listening yet.
-func newRig(t *testing.T, services ...string) *rig {
-	r := &rig{t: t, net: &network{}, driver: newFake(services...)}
+func newFixture(t *testing.T, services ...string) *fixture {
+	r := &fixture{t: t, net: &network{}, driver: newFakeDriver(services...)}
 	r.cfg = Config{
 		Node: "node-1", Dir: t.TempDir(), Members: []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"},
 		Claims: &v1.NodeClaims{Region: "a", Zone: "a1"}, Logger: slog.New(slog.DiscardHandler),
@@ -229,7 +229,7 @@ func newRig(t *testing.T, services ...string) *rig {
 }
 
 // daemon adds a daemon with some services to the node.
-func (r *rig) daemon(name string, mode v1.ChangeMode, services ...string) *filev1.DaemonConfig {
+func (r *fixture) daemon(name string, mode v1.ChangeMode, services ...string) *filev1.DaemonConfig {
 	d := &filev1.DaemonConfig{Name: name, ChangeMode: mode}
 	for _, s := range services {
 		port := uint32(1000 + len(r.driver.services) + len(r.cfg.Daemons)*10 + len(d.Services))
@@ -241,10 +241,10 @@ func (r *rig) daemon(name string, mode v1.ChangeMode, services ...string) *filev
 }
 
 // start runs an agent until stop is called or the test ends.
-func (r *rig) start() { r.t.Helper(); r.begin(func(*Agent) {}) }
+func (r *fixture) start() { r.t.Helper(); r.begin(func(*Agent) {}) }
 
 // begin does the same. The function changes the agent before it runs.
-func (r *rig) begin(change func(*Agent)) {
+func (r *fixture) begin(change func(*Agent)) {
 	r.t.Helper()
 	a, err := New(r.cfg)
 	if err != nil {
@@ -257,7 +257,7 @@ func (r *rig) begin(change func(*Agent)) {
 	r.t.Cleanup(r.stop)
 }
 
-func (r *rig) stop() {
+func (r *fixture) stop() {
 	if r.cancel == nil {
 		return
 	}
@@ -269,7 +269,7 @@ func (r *rig) stop() {
 }
 
 // report returns the agent's report of a service.
-func (r *rig) report(service string) *v1.ServiceReport {
+func (r *fixture) report(service string) *v1.ServiceReport {
 	for _, have := range r.agent.Reports() {
 		if have.GetService() == service {
 			return have
@@ -278,8 +278,8 @@ func (r *rig) report(service string) *v1.ServiceReport {
 	return nil
 }
 
-// settle waits, in virtual time, until a condition holds.
-func (r *rig) settle(what string, holds func() bool) {
+// waitFor waits, in virtual time, until a condition holds.
+func (r *fixture) waitFor(what string, holds func() bool) {
 	r.t.Helper()
 	for range 60_000 {
 		synctest.Wait()
@@ -292,17 +292,17 @@ func (r *rig) settle(what string, holds func() bool) {
 	for _, have := range r.agent.Reports() {
 		lines = append(lines, fmt.Sprintf("%s %s %q", have.GetService(), have.GetState(), have.GetDetail()))
 	}
-	r.t.Fatalf("not within ten minutes: %s\n%s\ncalls: %s", what, strings.Join(lines, "\n"), r.driver.said())
+	r.t.Fatalf("not within ten minutes: %s\n%s\ncalls: %s", what, strings.Join(lines, "\n"), r.driver.callLog())
 }
 
-// reads returns a function that reports whether a service is reported in a
+// hasState returns a function that reports whether a service is reported in a
 // state.
-func (r *rig) reads(service string, state v1.ServiceState) func() bool {
+func (r *fixture) hasState(service string, state v1.ServiceState) func() bool {
 	return func() bool { return r.report(service).GetState() == state }
 }
 
-// while waits for a duration of virtual time.
-func while(d time.Duration) { time.Sleep(d); synctest.Wait() }
+// advance waits for a duration of virtual time.
+func advance(d time.Duration) { time.Sleep(d); synctest.Wait() }
 
 func same(x, y proto.Message) bool { return proto.Equal(x, y) }
 

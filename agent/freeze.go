@@ -23,25 +23,25 @@ const (
 	// freezeEvery is how often the agent checks the freeze file and the ends of
 	// freezes. It also checks them before each change.
 	freezeEvery = 500 * time.Millisecond
-	// longestFreeze limits how many bytes of the file are read.
-	longestFreeze = 200
+	// maxFreezeReason limits how many bytes of the file are read.
+	maxFreezeReason = 200
 )
 
-// lookAtFreeze updates which services are frozen, by the host's freeze file, by
+// refreshFreeze updates which services are frozen, by the host's freeze file, by
 // freezes in the set that have not ended, and because the agent lacks the rights
 // to act. Only one call runs at a time, so that an older result never replaces a
 // newer one.
-func (a *Agent) lookAtFreeze() {
+func (a *Agent) refreshFreeze() {
 	a.freezing.Lock()
 	defer a.freezing.Unlock()
 	why := cmp.Or(readFreeze(a.cfg.FreezeFile), a.withoutRights())
-	a.reports.freeze(why)
-	over, news := a.held.restrain(why, time.Now())
+	a.reports.setHostFreeze(why)
+	over, changed := a.held.updateFreezes(why, time.Now())
 	for _, f := range over {
 		a.log.Info("freeze has ended", "scope", f.GetScope(), "services", f.GetServices())
 	}
 	switch {
-	case !news:
+	case !changed:
 	case why == "":
 		a.log.Info("this host is not frozen any more: the agent acts again")
 	default:
@@ -49,10 +49,10 @@ func (a *Agent) lookAtFreeze() {
 	}
 }
 
-// watchFreeze calls lookAtFreeze regularly until ctx ends.
+// watchFreeze calls refreshFreeze regularly until ctx ends.
 func (a *Agent) watchFreeze(ctx context.Context) {
 	for pause.For(ctx, freezeEvery) {
-		a.lookAtFreeze()
+		a.refreshFreeze()
 	}
 }
 
@@ -78,7 +78,7 @@ func readFreeze(path string) string {
 		return unnamed
 	}
 	defer func() { _ = f.Close() }()
-	text, _ := io.ReadAll(io.LimitReader(f, longestFreeze))
+	text, _ := io.ReadAll(io.LimitReader(f, maxFreezeReason))
 	line, _, _ := strings.Cut(string(text), "\n")
 	// The reason is sent as protobuf text. Invalid UTF-8 would end the session.
 	if line = strings.TrimSpace(strings.ToValidUTF8(line, "")); line == "" {

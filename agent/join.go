@@ -15,7 +15,7 @@ import (
 // Place is a node's id and the data folder of its agent.
 type Place struct{ Node, Dir string }
 
-// ReadPlace reads them from a config file. The rest of the file may be incomplete.
+// ReadPlace reads the id and the folder from a config file. The rest of the file may be incomplete.
 func ReadPlace(path string) (Place, error) {
 	src, err := readConfig(path)
 	if err != nil {
@@ -39,8 +39,8 @@ func (p Place) Store(joined *client.Joined) error {
 		return fmt.Errorf("make data folder: %w", err)
 	}
 	path := filepath.Join(p.Dir, cacheFile)
-	m, err := readMemory(path)
-	if err != nil && !errors.Is(err, errCache) {
+	m, err := readCache(path)
+	if err != nil && !errors.Is(err, errCacheDamaged) {
 		return err
 	}
 	if id := m.welcome.GetClusterId(); id != "" && id != joined.GetClusterId() {
@@ -50,7 +50,7 @@ func (p Place) Store(joined *client.Joined) error {
 	if err := joined.Store(p.Dir); err != nil {
 		return err
 	}
-	if err := writeMemory(path, m); err != nil {
+	if err := writeCache(path, m); err != nil {
 		return err
 	}
 	return identity.KeepOwner(p.Dir, path)

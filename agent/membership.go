@@ -29,9 +29,9 @@ type membership struct {
 	loopbackOnly bool
 	path         string
 
-	mu     sync.Mutex
-	memory memory
-	// unsaved means that a write failed, so the file is older than memory.
+	mu    sync.Mutex
+	cache cache
+	// unsaved means that a write failed, so the file is older than the cache.
 	unsaved bool
 }
 
@@ -39,14 +39,14 @@ type membership struct {
 func (m *membership) clusterID() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.memory.welcome.GetClusterId()
+	return m.cache.welcome.GetClusterId()
 }
 
 // candidates returns the addresses of all known members, in random order.
 func (m *membership) candidates() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	all := slices.Concat(m.memory.welcome.GetMembers(), m.configured)
+	all := slices.Concat(m.cache.welcome.GetMembers(), m.configured)
 	slices.Sort(all)
 	all = slices.Compact(all)
 	if m.loopbackOnly {
@@ -64,15 +64,15 @@ func (m *membership) welcome(w *v1.Welcome) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	mine := m.memory.welcome
+	mine := m.cache.welcome
 	if mine != nil && mine.GetClusterId() != w.GetClusterId() {
 		return fmt.Errorf("%w: this agent belongs to %s (%s), the member to %s (%s); what runs is left as it is. "+
 			"Correct `members`, or move this agent by giving it a new data folder",
 			errOtherCluster, mine.GetCluster(), mine.GetClusterId(), w.GetCluster(), w.GetClusterId())
 	}
-	return m.keep(func(next *memory) {
+	return m.modify(func(next *cache) {
 		next.welcome = proto.CloneOf(w)
-		next.welcome.RevokedMembers = untilNow(next.welcome.GetRevokedMembers())
+		next.welcome.RevokedMembers = clampToNow(next.welcome.GetRevokedMembers())
 	})
 }
 
@@ -80,19 +80,19 @@ func (m *membership) welcome(w *v1.Welcome) error {
 func (m *membership) update(ack *v1.HeartbeatAck) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.memory.welcome == nil || len(ack.GetMembers()) == 0 {
+	if m.cache.welcome == nil || len(ack.GetMembers()) == 0 {
 		return nil
 	}
-	return m.keep(func(next *memory) {
+	return m.modify(func(next *cache) {
 		next.welcome = proto.CloneOf(next.welcome)
-		next.welcome.Members, next.welcome.RevokedMembers = ack.GetMembers(), untilNow(ack.GetRevokedMembers())
+		next.welcome.Members, next.welcome.RevokedMembers = ack.GetMembers(), clampToNow(ack.GetRevokedMembers())
 	})
 }
 
-// untilNow changes revocations in the future to the present. A thief with the key of one
+// clampToNow changes revocations in the future to the present. A thief with the key of one
 // member could otherwise make this agent refuse all others forever. This way, it accepts
 // them again when they have new certificates.
-func untilNow(revoked []*v1.Revocation) []*v1.Revocation {
+func clampToNow(revoked []*v1.Revocation) []*v1.Revocation {
 	now := timestamppb.Now()
 	for _, r := range revoked {
 		if r.GetRevokeTime().AsTime().After(now.AsTime()) {
@@ -107,7 +107,7 @@ func untilNow(revoked []*v1.Revocation) []*v1.Revocation {
 func (m *membership) revokedAt(party string) time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, r := range m.memory.welcome.GetRevokedMembers() {
+	for _, r := range m.cache.welcome.GetRevokedMembers() {
 		if r.GetParty() == party {
 			return r.GetRevokeTime().AsTime()
 		}
@@ -115,27 +115,27 @@ func (m *membership) revokedAt(party string) time.Time {
 	return time.Time{}
 }
 
-// hold stores a set, and the mode that this agent claimed when it received the
+// storeSet stores a set, and the mode that this agent claimed when it received the
 // set.
-func (m *membership) hold(set *v1.AssignmentSet, mode v1.AgentMode) error {
+func (m *membership) storeSet(set *v1.AssignmentSet, mode v1.AgentMode) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.keep(func(next *memory) { next.set, next.claimed = set, &v1.NodeClaims{Mode: mode} })
+	return m.modify(func(next *cache) { next.set, next.claimed = set, &v1.NodeClaims{Mode: mode} })
 }
 
-// keep changes the memory and, if that made a difference, writes the file. The
-// memory is correct even if the write fails.
-func (m *membership) keep(change func(*memory)) error {
-	was := m.memory
-	change(&m.memory)
-	if !m.unsaved && proto.Equal(was.welcome, m.memory.welcome) && proto.Equal(was.set, m.memory.set) && was.claimed.GetMode() == m.memory.claimed.GetMode() {
+// modify changes the cache and, if that made a difference, writes the file. The
+// cache is correct even if the write fails.
+func (m *membership) modify(change func(*cache)) error {
+	was := m.cache
+	change(&m.cache)
+	if !m.unsaved && proto.Equal(was.welcome, m.cache.welcome) && proto.Equal(was.set, m.cache.set) && was.claimed.GetMode() == m.cache.claimed.GetMode() {
 		return nil
 	}
 	return m.save()
 }
 
 func (m *membership) save() error {
-	err := writeMemory(m.path, m.memory)
+	err := writeCache(m.path, m.cache)
 	m.unsaved = err != nil
 	return err
 }

@@ -26,7 +26,7 @@ func observed(g uint64, wants ...any) *v1.AssignmentSet {
 // service.
 func neverBut(t *testing.T, m *member, i int, service string, state v1.ServiceState) {
 	t.Helper()
-	for _, h := range m.beats(i) {
+	for _, h := range m.heartbeatsFrom(i) {
 		for _, r := range h.GetReports() {
 			if r.GetService() == service && r.GetState() != state {
 				t.Fatalf("a heartbeat said %v", r)
@@ -37,20 +37,20 @@ func neverBut(t *testing.T, m *member, i int, service string, state v1.ServiceSt
 
 func TestAnAgentThatObservesReportsWhatAnswersAndTouchesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap", "webdav")
+		r := newFixture(t, "imap", "jmap", "webdav")
 		r.cfg.Claims.Mode = observes
 		r.driver.change("imap", func(s *fakeService) { s.adoptable, s.sessions = true, 3 })
 		r.driver.change("webdav", func(s *fakeService) { s.foreign = true })
 		m := r.net.member(t, "127.0.0.1:1")
 		r.start()
-		r.settle("what answers serves, what does not is stopped", func() bool {
-			return r.reads("imap", isServing)() && r.reads("webdav", isServing)() && r.reads("jmap", isStopped)()
+		r.waitFor("what answers serves, what does not is stopped", func() bool {
+			return r.hasState("imap", isServing)() && r.hasState("webdav", isServing)() && r.hasState("jmap", isStopped)()
 		})
 		if got := r.report("imap"); got.GetPid() != 4711 || got.GetSessions() != 3 {
 			t.Fatalf("imap: %v", got)
 		}
-		r.settle("a heartbeat", func() bool { return m.count() > 0 })
-		if hello := m.greeted()[0]; hello.GetClaims().GetMode() != observes {
+		r.waitFor("a heartbeat", func() bool { return m.count() > 0 })
+		if hello := m.receivedHellos()[0]; hello.GetClaims().GetMode() != observes {
 			t.Fatalf("hello: %v", hello)
 		}
 		// The agent changes nothing, whatever the set asks for, while the set
@@ -58,55 +58,55 @@ func TestAnAgentThatObservesReportsWhatAnswersAndTouchesNothing(t *testing.T) {
 		for g, s := range []*v1.AssignmentSet{
 			observed(1, "imap", serving, "webdav", serving), observed(2, "imap", draining, "jmap", serving), observed(3),
 		} {
-			m.tell(s)
-			r.settle("it is held", func() bool { _, held := r.agent.Held(); return held == uint64(g+1) })
-			while(time.Minute)
+			m.sendSet(s)
+			r.waitFor("it is held", func() bool { _, held := r.agent.Held(); return held == uint64(g+1) })
+			advance(time.Minute)
 		}
 		neverBut(t, m, 0, "imap", isServing)
 		r.driver.change("webdav", func(s *fakeService) { s.foreign = false })
 		r.driver.change("jmap", func(s *fakeService) { s.foreign = true })
-		r.settle("what ends is stopped, what begins serves", func() bool {
-			return r.reads("webdav", isStopped)() && r.reads("jmap", isServing)()
+		r.waitFor("what ends is stopped, what begins serves", func() bool {
+			return r.hasState("webdav", isStopped)() && r.hasState("jmap", isServing)()
 		})
-		if got := r.driver.said(); got != "" {
+		if got := r.driver.callLog(); got != "" {
 			t.Fatalf("an agent that observes did: %s", got)
 		}
 	})
 }
 
-func TestOneLostProbeIsNoEndForAnAgentThatObserves(t *testing.T) {
+func TestAnObservingAgentIgnoresOneFailedProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		r.cfg.Claims.Mode = observes
 		r.driver.change("imap", func(s *fakeService) { s.foreign = true })
 		m := r.net.member(t, "127.0.0.1:1")
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		before := r.driver.probes.Load()
 		r.driver.change("imap", func(s *fakeService) { s.mute = true })
-		r.settle("a probe", func() bool { return r.driver.probes.Load() > before })
+		r.waitFor("a probe", func() bool { return r.driver.probes.Load() > before })
 		r.driver.change("imap", func(s *fakeService) { s.mute = false })
-		while(time.Minute)
+		advance(time.Minute)
 		neverBut(t, m, 1, "imap", isServing)
 	})
 }
 
 func TestAnAgentThatIsActivatedTakesOverWhatRunsWithoutARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		r.cfg.Claims.Mode = observes
 		r.driver.change("imap", func(s *fakeService) { s.adoptable, s.sessions = true, 1 })
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(observed(7, "imap", serving))
+		m.sendSet(observed(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		r.settle("heartbeats", func() bool { return m.count() > 3 })
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r.waitFor("heartbeats", func() bool { return m.count() > 3 })
 		from := m.count()
-		m.tell(set(8, "imap", serving))
-		r.settle("imap is taken over", func() bool { return r.driver.look("imap").running })
-		while(time.Minute)
+		m.sendSet(set(8, "imap", serving))
+		r.waitFor("imap is taken over", func() bool { return r.driver.state("imap").running })
+		advance(time.Minute)
 		neverBut(t, m, from, "imap", isServing)
-		if got := r.driver.said(); got != "adopt imap" {
+		if got := r.driver.callLog(); got != "adopt imap" {
 			t.Fatalf("calls: %s", got)
 		}
 		// From now on the agent acts, even after a restart without members.
@@ -114,42 +114,42 @@ func TestAnAgentThatIsActivatedTakesOverWhatRunsWithoutARestart(t *testing.T) {
 		r.stop()
 		r.driver.crash("imap")
 		r.start()
-		r.settle("imap is started anew", func() bool { return r.driver.look("imap").starts == 1 && r.reads("imap", isServing)() })
+		r.waitFor("imap is started anew", func() bool { return r.driver.state("imap").starts == 1 && r.hasState("imap", isServing)() })
 		// The agent observes again.
 		back := r.net.member(t, "127.0.0.1:2")
-		back.tell(observed(9, "imap", serving))
-		r.settle("generation 9 is held", func() bool { _, g := r.agent.Held(); return g == 9 })
+		back.sendSet(observed(9, "imap", serving))
+		r.waitFor("generation 9 is held", func() bool { _, g := r.agent.Held(); return g == 9 })
 		r.driver.crash("imap")
-		while(10 * time.Minute)
+		advance(10 * time.Minute)
 		if got := r.report("imap"); got.GetState() != isStopped {
 			t.Fatalf("imap: %v", got)
 		}
-		if got := r.driver.look("imap"); got.running || got.starts != 1 {
-			t.Fatalf("it acts while it only observes: %s", r.driver.said())
+		if got := r.driver.state("imap"); got.running || got.starts != 1 {
+			t.Fatalf("it acts while it only observes: %s", r.driver.callLog())
 		}
 		// This set differs from the last one only in its observe flag.
-		back.tell(set(9, "imap", serving))
-		r.settle("imap is started", func() bool { return r.driver.look("imap").starts == 2 })
+		back.sendSet(set(9, "imap", serving))
+		r.waitFor("imap is started", func() bool { return r.driver.state("imap").starts == 2 })
 	})
 }
 
 func TestWhatIsTakenOverIsDrainedAndStoppedLikeWhatRosterStarted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		r.cfg.Claims.Mode = observes
 		r.driver.change("imap", func(s *fakeService) { s.adoptable = true })
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(observed(7, "imap", serving))
+		m.sendSet(observed(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		// Only the newest set counts. The agent never acted on a request to
 		// serve imap.
-		m.tell(set(9, "imap", draining))
-		r.settle("imap is drained", r.reads("imap", isDrained))
-		m.tell(set(10))
-		r.settle("imap is stopped", r.reads("imap", isStopped))
-		while(time.Minute)
-		if got := r.driver.said(); got != "adopt imap, close imap, stop imap" {
+		m.sendSet(set(9, "imap", draining))
+		r.waitFor("imap is drained", r.hasState("imap", isDrained))
+		m.sendSet(set(10))
+		r.waitFor("imap is stopped", r.hasState("imap", isStopped))
+		advance(time.Minute)
+		if got := r.driver.callLog(); got != "adopt imap, close imap, stop imap" {
 			t.Fatalf("calls: %s", got)
 		}
 	})
@@ -157,121 +157,121 @@ func TestWhatIsTakenOverIsDrainedAndStoppedLikeWhatRosterStarted(t *testing.T) {
 
 func TestADaemonThatNobodyAsksForIsNotTakenOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		r.driver.change("imap", func(s *fakeService) { s.adoptable = true })
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "jmap", serving))
+		m.sendSet(set(7, "jmap", serving))
 		r.start()
-		r.settle("both answer", func() bool { return r.reads("imap", isServing)() && r.reads("jmap", isServing)() })
-		while(time.Hour)
-		if got := r.driver.said(); got != "start jmap" || !r.driver.look("imap").adoptable {
+		r.waitFor("both answer", func() bool { return r.hasState("imap", isServing)() && r.hasState("jmap", isServing)() })
+		advance(time.Hour)
+		if got := r.driver.callLog(); got != "start jmap" || !r.driver.state("imap").adoptable {
 			t.Fatalf("calls: %s", got)
 		}
 	})
 }
 
-func TestWhatCannotBeTakenOverServesOnAndIsNeitherCutNorStarted(t *testing.T) {
+func TestAnUnadoptableDaemonIsNeitherStoppedNorStarted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		r.cfg.Claims.Mode = observes
 		r.driver.change("imap", func(s *fakeService) { s.foreign = true })
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		m.tell(set(8, "imap", draining))
-		while(time.Minute)
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		m.sendSet(set(8, "imap", draining))
+		advance(time.Minute)
 		if got := r.report("imap"); got.GetState() != isServing || !strings.Contains(got.GetDetail(), "cannot take it over") {
 			t.Fatalf("imap: %v", got)
 		}
-		m.tell(set(9))
-		while(time.Minute)
-		if got := r.driver.said(); got != "" {
+		m.sendSet(set(9))
+		advance(time.Minute)
+		if got := r.driver.callLog(); got != "" {
 			t.Fatalf("calls: %s", got)
 		}
 		// After the foreign service is gone, Roster starts its own.
 		r.driver.change("imap", func(s *fakeService) { s.foreign = false })
-		m.tell(set(10, "imap", serving))
-		r.settle("imap is started", func() bool { return r.driver.look("imap").starts == 1 })
+		m.sendSet(set(10, "imap", serving))
+		r.waitFor("imap is started", func() bool { return r.driver.state("imap").starts == 1 })
 	})
 }
 
 // If the operator sets the agent to observe, a stored set from before must not
 // cause changes.
-func TestAnAgentThatIsSetToObserveDoesNotActOnWhatItWasToldBefore(t *testing.T) {
+func TestAnAgentSwitchedToObserveDoesNotApplyItsCachedSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		m.stop()
 		r.stop()
 		r.driver.crash("imap")
 		r.cfg.Claims.Mode = observes
 		for range 2 { // the first call may not change the input of the second
 			r.start()
-			while(10 * time.Minute)
-			if r.driver.look("imap").running {
-				t.Fatalf("it was started: %s", r.driver.said())
+			advance(10 * time.Minute)
+			if r.driver.state("imap").running {
+				t.Fatalf("it was started: %s", r.driver.callLog())
 			}
 			r.stop()
 		}
 		r.start()
 		back := r.net.member(t, "127.0.0.1:2")
-		back.tell(set(7, "imap", serving))
-		r.settle("a member says that it may act", r.reads("imap", isServing))
+		back.sendSet(set(7, "imap", serving))
+		r.waitFor("a member says that it may act", r.hasState("imap", isServing))
 		r.stop()
 		back.stop()
 		r.driver.crash("imap")
 		r.start()
-		r.settle("which it remembers", r.reads("imap", isServing))
+		r.waitFor("which it remembers", r.hasState("imap", isServing))
 	})
 }
 
-func TestWhatASetSaysOfObservingHoldsAlsoForAnAgentThatWouldAct(t *testing.T) {
+func TestObserveModeInASetOverridesTheConfig(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(observed(7, "imap", serving))
+		m.sendSet(observed(7, "imap", serving))
 		r.start()
-		r.settle("the set is held", func() bool { _, g := r.agent.Held(); return g == 7 })
-		while(time.Minute)
-		if got := r.driver.said(); got != "" {
+		r.waitFor("the set is held", func() bool { _, g := r.agent.Held(); return g == 7 })
+		advance(time.Minute)
+		if got := r.driver.callLog(); got != "" {
 			t.Fatalf("calls: %s", got)
 		}
-		r.settle("a hello", func() bool { return len(m.greeted()) > 0 })
-		if mode := m.greeted()[0].GetClaims().GetMode(); mode != acts {
+		r.waitFor("a hello", func() bool { return len(m.receivedHellos()) > 0 })
+		if mode := m.receivedHellos()[0].GetClaims().GetMode(); mode != acts {
 			t.Fatalf("it claims %s", mode)
 		}
 	})
 }
 
-func TestObservingRestartsNoGroup(t *testing.T) {
+func TestObservingRestartsNoDaemon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := grouped(t, "imap", "jmap")
+		r := newRestartFixture(t, "imap", "jmap")
 		r.cfg.Claims.Mode = observes
 		r.driver.change("imap", func(s *fakeService) { s.foreign = true })
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(observed(7, "imap", serving))
+		m.sendSet(observed(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		r.settle("heartbeats", func() bool { return m.count() > 2 })
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		r.waitFor("heartbeats", func() bool { return m.count() > 2 })
 		from := m.count()
-		m.tell(observed(8, "imap", serving, "jmap", serving))
-		while(time.Minute)
+		m.sendSet(observed(8, "imap", serving, "jmap", serving))
+		advance(time.Minute)
 		neverBut(t, m, from, "imap", isServing)
 	})
 }
 
 func TestTheModeIsKeptInTheCache(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "set")
-	m := remembered()
+	m := sampleCache()
 	m.claimed = &v1.NodeClaims{Mode: observes}
-	if err := writeMemory(path, m); err != nil {
+	if err := writeCache(path, m); err != nil {
 		t.Fatal(err)
 	}
-	got, err := readMemory(path)
+	got, err := readCache(path)
 	if err != nil || got.claimed.GetMode() != observes {
 		t.Fatalf("%v, %v", got.claimed, err)
 	}

@@ -11,8 +11,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mostDetail is how many bytes of a daemon's own text a heartbeat may contain.
-const mostDetail = 1000
+// maxDetail is how many bytes of a daemon's own text a heartbeat may contain.
+const maxDetail = 1000
 
 // reports has the content of the next heartbeat: a report per service, and the
 // newest set that the agent has begun to apply. Both are read under one lock,
@@ -60,7 +60,7 @@ func newReports(claims []*v1.ServiceClaim) *reports {
 	return r
 }
 
-func (r *reports) tell() {
+func (r *reports) notify() {
 	select {
 	case r.changed <- struct{}{}:
 	default:
@@ -92,26 +92,26 @@ func (r *reports) begin(set *v1.AssignmentSet, restarts []string, serial uint64)
 		}
 	}
 	r.version = versionOf(set)
-	r.tell()
+	r.notify()
 }
 
-// freeze reports why the host is frozen, or "" if it is not.
-func (r *reports) freeze(why string) {
+// setHostFreeze records why the host is frozen, or "" if it is not.
+func (r *reports) setHostFreeze(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.hostFreeze != why {
 		r.hostFreeze = why
-		r.tell()
+		r.notify()
 	}
 }
 
-// isAhead reports whether the held set is newer than what members send.
-func (r *reports) isAhead(is bool) {
+// setAhead records whether the held set is newer than what members send.
+func (r *reports) setAhead(is bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.ahead != is {
 		r.ahead = is
-		r.tell()
+		r.notify()
 	}
 }
 
@@ -138,10 +138,10 @@ func (r *reports) put(t task, next *v1.ServiceReport) {
 		}
 	}
 	was := s.ServiceReport
-	next.Detail = readable.Line(next.GetDetail(), mostDetail)
+	next.Detail = readable.Line(next.GetDetail(), maxDetail)
 	s.set(next)
 	if was.GetState() != next.GetState() || was.GetPid() != next.GetPid() || was.GetDetail() != next.GetDetail() || was.GetCheckFailed() != next.GetCheckFailed() {
-		r.tell()
+		r.notify()
 	}
 }
 

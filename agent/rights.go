@@ -23,7 +23,7 @@ func runsAsObserver() bool {
 	return err == nil && u.Username == observer
 }
 
-// unitRunsAsObserver reports the same of the agent that systemd starts on this host.
+// unitRunsAsObserver reports whether systemd starts the agent as the observer user.
 func unitRunsAsObserver(ctx context.Context) bool {
 	if !systemd.Booted() {
 		return false

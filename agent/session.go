@@ -15,23 +15,23 @@ import (
 )
 
 const (
-	// openWithin limits the time for connecting to a member until its Welcome
+	// openTimeout limits the time for connecting to a member until its Welcome
 	// arrives.
-	openWithin = 2 * time.Second
+	openTimeout = 2 * time.Second
 	// defaultHeartbeat is used if neither the member nor the config sets an
 	// interval.
 	defaultHeartbeat = 2 * time.Second
 	// heartbeatGap is the shortest time between heartbeats. It combines reports
 	// that change at almost the same time.
 	heartbeatGap = 20 * time.Millisecond
-	// leaderless is how long a member may know no leader before the agent tries
+	// noLeaderTimeout is how long a member may know no leader before the agent tries
 	// other members.
-	leaderless = 2 * time.Second
+	noLeaderTimeout = 2 * time.Second
 )
 
-// errSilent means that the member does not answer, although its TCP connection
+// errNoAck means that the member does not answer, although its TCP connection
 // may still work.
-var errSilent = errors.New("the member does not acknowledge heartbeats")
+var errNoAck = errors.New("the member does not acknowledge heartbeats")
 
 // session is one gRPC stream to one member. After any error it is closed and a
 // new one is opened.
@@ -58,7 +58,7 @@ type session struct {
 func (s *session) run(ctx context.Context) (*session, error) {
 	defer s.close()
 	if s.behind {
-		s.a.reports.isAhead(true)
+		s.a.reports.setAhead(true)
 	}
 	var next *session
 	group, groupCtx := errgroup.WithContext(ctx)
@@ -67,7 +67,7 @@ func (s *session) run(ctx context.Context) (*session, error) {
 	stop := context.AfterFunc(groupCtx, s.cancel)
 	defer stop()
 	group.Go(s.receive)
-	group.Go(func() error { return s.beat(groupCtx) })
+	group.Go(func() error { return s.sendHeartbeats(groupCtx) })
 	group.Go(func() (err error) {
 		// The new session must outlive this one, so it gets the outer ctx.
 		next, err = s.watch(groupCtx, ctx)
@@ -129,8 +129,8 @@ func (s *session) send() {
 	_ = s.stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Heartbeat{Heartbeat: h}})
 }
 
-// beat sends heartbeats at their interval, and at once when a report changed.
-func (s *session) beat(ctx context.Context) error {
+// sendHeartbeats sends heartbeats at their interval, and at once when a report changed.
+func (s *session) sendHeartbeats(ctx context.Context) error {
 	for s.send(); pause.For(ctx, heartbeatGap); s.send() {
 		select {
 		case <-ctx.Done():
@@ -142,16 +142,16 @@ func (s *session) beat(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// patience is how long heartbeats may stay without an acknowledgement. It is
+// ackTimeout is how long heartbeats may stay without an acknowledgement. It is
 // short, so that the agent can reach another member before the node counts as
 // down.
-func (s *session) patience() time.Duration { return max(s.heartbeat*5/2, time.Second) }
+func (s *session) ackTimeout() time.Duration { return max(s.heartbeat*5/2, time.Second) }
 
 // watch ends the session if acknowledgements stop, and looks for another member if this
 // one knows no leader. It also starts a new session if the claims change or the
 // certificate was renewed, since both count from the start of a session.
 func (s *session) watch(ctx, outer context.Context) (*session, error) {
-	silence := time.NewTimer(s.patience())
+	silence := time.NewTimer(s.ackTimeout())
 	var lost <-chan time.Time // nil while the member knows a leader
 	for {
 		select {
@@ -161,9 +161,9 @@ func (s *session) watch(ctx, outer context.Context) (*session, error) {
 			next, err := s.a.open(outer, s.address)
 			return next, cmp.Or(err, errMoved)
 		case <-silence.C:
-			return nil, fmt.Errorf("%w for %s", errSilent, s.patience())
+			return nil, fmt.Errorf("%w for %s", errNoAck, s.ackTimeout())
 		case ack := <-s.acked:
-			silence.Reset(s.patience())
+			silence.Reset(s.ackTimeout())
 			if err := s.a.membership.update(ack); err != nil {
 				s.a.log.Error("the list of members could not be kept", "error", err)
 			}
@@ -177,24 +177,24 @@ func (s *session) watch(ctx, outer context.Context) (*session, error) {
 			if ack.GetHasLeader() {
 				lost = nil
 			} else if lost == nil {
-				lost = time.After(leaderless)
+				lost = time.After(noLeaderTimeout)
 			}
 		case <-lost:
 			// Try each other member once. The current session stays open until
 			// a better one is found.
-			if next := s.scout(outer); next != nil {
+			if next := s.findMemberWithLeader(outer); next != nil {
 				s.a.log.Info("moved to a member that knows a leader", "from", s.address, "to", next.address)
 				return next, errMoved
 			}
-			silence.Reset(s.patience())
-			lost = time.After(pause.Jitter(leaderless))
+			silence.Reset(s.ackTimeout())
+			lost = time.After(pause.Jitter(noLeaderTimeout))
 		}
 	}
 }
 
-// scout returns a session to another member that knows a leader, or nil if
+// findMemberWithLeader returns a session to another member that knows a leader, or nil if
 // there is none.
-func (s *session) scout(ctx context.Context) *session {
+func (s *session) findMemberWithLeader(ctx context.Context) *session {
 	for _, address := range s.a.membership.candidates() {
 		if address == s.address || ctx.Err() != nil {
 			continue
@@ -214,7 +214,7 @@ func (s *session) scout(ctx context.Context) *session {
 // knowsLeader sends the first heartbeat and reports whether its acknowledgement
 // names a leader.
 func (s *session) knowsLeader() bool {
-	timer := time.AfterFunc(openWithin, s.cancel)
+	timer := time.AfterFunc(openTimeout, s.cancel)
 	defer timer.Stop()
 	s.send()
 	ack, err := s.nextAck()

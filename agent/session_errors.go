@@ -19,12 +19,12 @@ type memberError struct {
 	err   error
 }
 
-func (e *memberError) Error() string { return e.about + ": " + sentence(e.err) }
+func (e *memberError) Error() string { return e.about + ": " + describeError(e.err) }
 func (e *memberError) Unwrap() error { return e.err }
 
-// sentence returns client.Sentence, or the fix for the agent's config if that
+// describeError returns client.Sentence, or the fix for the agent's config if that
 // is the cause.
-func sentence(err error) string {
+func describeError(err error) string {
 	switch {
 	case errors.Is(err, client.ErrAsksForCertificate):
 		return "the member asks for certificates: add `tls:` with ca, cert and key to the agent's config"
@@ -53,7 +53,7 @@ func refused(err error) bool {
 }
 
 // sessionErrors logs why the agent has no session: at the first error, when the
-// error changes, and once per quietFor.
+// error changes, and once per repeatLogAfter.
 type sessionErrors struct {
 	logger *slog.Logger
 	last   string
@@ -62,7 +62,7 @@ type sessionErrors struct {
 
 func (t *sessionErrors) log(err error) {
 	text := err.Error()
-	if text == t.last && time.Since(t.at) < quietFor {
+	if text == t.last && time.Since(t.at) < repeatLogAfter {
 		return
 	}
 	t.last, t.at = text, time.Now()

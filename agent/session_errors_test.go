@@ -25,7 +25,7 @@ type text struct {
 }
 
 func (l *text) Write(p []byte) (int, error) { l.mu.Lock(); defer l.mu.Unlock(); return l.all.Write(p) }
-func (l *text) said() string                { l.mu.Lock(); defer l.mu.Unlock(); return l.all.String() }
+func (l *text) contents() string            { l.mu.Lock(); defer l.mu.Unlock(); return l.all.String() }
 
 func TestAMemberDialledInTheWrongWayIsLoggedWithTheFixForTheConfig(t *testing.T) {
 	ours := authority(t)
@@ -62,7 +62,7 @@ func TestAMemberDialledInTheWrongWayIsLoggedWithTheFixForTheConfig(t *testing.T)
 		{"TLS to a raft port", raft.Addr().String(), "that is a member's raft port: use its API address", true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := newRig(t, "imap")
+			r := newFixture(t, "imap")
 			log := &text{}
 			r.cfg.Dial, r.cfg.Members = nil, []string{tt.address}
 			r.cfg.Logger = slog.New(slog.NewTextHandler(log, nil))
@@ -70,9 +70,9 @@ func TestAMemberDialledInTheWrongWayIsLoggedWithTheFixForTheConfig(t *testing.T)
 				r.cfg.TLS = issuedBy(t, ours, "agent", "node-1")
 			}
 			r.start()
-			wait(t, "it is told", func() bool { return strings.Contains(log.said(), "member "+tt.address+": "+tt.want) })
-			if strings.Contains(log.said(), "rpc error") {
-				t.Fatal(log.said())
+			wait(t, "it is told", func() bool { return strings.Contains(log.contents(), "member "+tt.address+": "+tt.want) })
+			if strings.Contains(log.contents(), "rpc error") {
+				t.Fatal(log.contents())
 			}
 		})
 	}
@@ -88,16 +88,16 @@ func listenPlain(t *testing.T) (*member, string) {
 	return memberOn(t, l), l.Addr().String()
 }
 
-func TestTheLogHasTheMembersWordsAlone(t *testing.T) {
+func TestTheLogHasTheMembersMessageWithoutGRPCText(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		log := &text{}
 		r.cfg.Logger = slog.New(slog.NewTextHandler(log, nil))
 		r.net.member(t, "127.0.0.1:1").refuse = status.Error(codes.AlreadyExists, "node-1 is in use")
 		r.start()
-		r.settle("it is told", func() bool { return strings.Contains(log.said(), "member 127.0.0.1:1: node-1 is in use") })
-		if said := log.said(); strings.Contains(said, "rpc error") || strings.Contains(said, "desc =") {
-			t.Fatal(said)
+		r.waitFor("it is told", func() bool { return strings.Contains(log.contents(), "member 127.0.0.1:1: node-1 is in use") })
+		if output := log.contents(); strings.Contains(output, "rpc error") || strings.Contains(output, "desc =") {
+			t.Fatal(output)
 		}
 		err := &memberError{"member a", status.Error(codes.AlreadyExists, "in use")}
 		if status.Code(err) != codes.AlreadyExists || !refused(errors.Join(err)) {

@@ -28,16 +28,16 @@ func (a *Agent) open(ctx context.Context, address string) (*session, error) {
 	}
 	streamCtx, cancel := context.WithCancel(ctx)
 	s := &session{a: a, address: address, conn: conn, cancel: cancel, renewals: renewals, acked: make(chan *v1.HeartbeatAck, 1)}
-	timer := time.AfterFunc(openWithin, cancel)
+	timer := time.AfterFunc(openTimeout, cancel)
 	err = s.handshake(streamCtx)
 	timedOut := !timer.Stop()
 	switch {
 	case err == nil:
 		return s, nil
 	case timedOut && conn.GetState() == connectivity.Ready:
-		err = status.Errorf(codes.Unavailable, "connected, but no answer within %s: the member may be overloaded", openWithin)
+		err = status.Errorf(codes.Unavailable, "connected, but no answer within %s: the member may be overloaded", openTimeout)
 	case timedOut:
-		err = status.Errorf(codes.Unavailable, "cannot connect within %s: a firewall may block this port, or the member's host is down", openWithin)
+		err = status.Errorf(codes.Unavailable, "cannot connect within %s: a firewall may block this port, or the member's host is down", openTimeout)
 	}
 	s.close()
 	return nil, &memberError{"member " + address, client.Misdialled(ctx, address, !a.cfg.TLS.IsZero(), err, a.cfg.Dial)}
@@ -117,7 +117,7 @@ func (s *session) close() {
 // claimMode tells the members how a daemon changes from now on. This needs a new
 // session. The members use it to plan, and to limit how many nodes restart at once.
 func (a *Agent) claimMode(daemon string, mode v1.ChangeMode) {
-	if !a.held.changesBy(daemon, mode) {
+	if !a.held.setMode(daemon, mode) {
 		return
 	}
 	select {

@@ -18,11 +18,11 @@ const (
 	// refusedRetry is the longest pause if members answered but refused the
 	// session.
 	refusedRetry = 5 * time.Second
-	// lasting is the age after which a lost session no longer counts as a
+	// stableSessionAge is the age after which a lost session no longer counts as a
 	// failure to connect.
-	lasting = 5 * time.Second
-	// quietFor is how long the same error is not logged again.
-	quietFor = time.Minute
+	stableSessionAge = 5 * time.Second
+	// repeatLogAfter is how long the same error is not logged again.
+	repeatLogAfter = time.Minute
 )
 
 // errNoCandidate is returned if the agent knows no member address.
@@ -53,7 +53,7 @@ func (a *Agent) keepSession(ctx context.Context) {
 		if next, err = s.run(ctx); err != nil && ctx.Err() == nil {
 			failureLog.log(err)
 			lost = s.address
-			if failures++; time.Since(began) >= lasting {
+			if failures++; time.Since(began) >= stableSessionAge {
 				failures = 0
 			}
 			// Many agents may have lost the same member. The random pause

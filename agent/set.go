@@ -20,25 +20,25 @@ var (
 	errOlder = errors.New("older than the set that is held")
 	// errHeld means that the agent already has this set.
 	errHeld = errors.New("held already")
-	// errNotMeant means that the set has no assignments but is not marked as
+	// errUnmarkedEmpty means that the set has no assignments but is not marked as
 	// empty. Such a set may be a mistake.
-	errNotMeant = errors.New("an empty list that does not say that it is meant")
+	errUnmarkedEmpty = errors.New("an empty list that does not say that it is meant")
 )
 
 // heldSet holds the newest set and the task of each daemon. An older set
 // replaces it only if that set explicitly supersedes it.
 type heldSet struct {
-	mu         sync.Mutex
-	set        *v1.AssignmentSet // nil if there is none
-	tasks      map[string]*heldTask
-	restraints changeLimits
-	serial     uint64
+	mu     sync.Mutex
+	set    *v1.AssignmentSet // nil if there is none
+	tasks  map[string]*heldTask
+	limits changeLimits
+	serial uint64
 }
 
 // newHeldSet returns a heldSet without a set. observes is the mode of the config. It
 // applies until there is a set.
 func newHeldSet(claims []*v1.ServiceClaim, observes bool) *heldSet {
-	h := &heldSet{tasks: make(map[string]*heldTask), restraints: changeLimits{observe: observes}}
+	h := &heldSet{tasks: make(map[string]*heldTask), limits: changeLimits{observe: observes}}
 	for _, c := range claims {
 		t := h.tasks[c.GetDaemon()]
 		if t == nil {
@@ -63,7 +63,7 @@ func (h *heldSet) validate(set *v1.AssignmentSet) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(set.GetAssignments()) == 0 && !set.GetEmpty() {
-		return errNotMeant
+		return errUnmarkedEmpty
 	}
 	switch same := versionOf(set) == versionOf(h.set); {
 	case h.set == nil || replaces(set, h.set):
@@ -76,12 +76,12 @@ func (h *heldSet) validate(set *v1.AssignmentSet) error {
 	return fmt.Errorf("%w: %s, held is %s", errOlder, versionOf(set), versionOf(h.set))
 }
 
-// take replaces the held set with one that validate has accepted.
-func (h *heldSet) take(set *v1.AssignmentSet, r changeLimits) {
+// replace replaces the held set with one that validate has accepted.
+func (h *heldSet) replace(set *v1.AssignmentSet, r changeLimits) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	r.host = h.restraints.host
-	h.set, h.restraints = proto.CloneOf(set), r
+	r.host = h.limits.host
+	h.set, h.limits = proto.CloneOf(set), r
 	h.updateTasks()
 }
 
@@ -90,8 +90,8 @@ func (h *heldSet) take(set *v1.AssignmentSet, r changeLimits) {
 func (h *heldSet) updateTasks() {
 	h.serial++
 	for _, t := range h.tasks {
-		next := task{known: h.set != nil, services: t.requests(h.set, h.restraints), version: versionOf(h.set), serial: h.serial}
-		if !next.asks(t.task) {
+		next := task{known: h.set != nil, services: t.requests(h.set, h.limits), version: versionOf(h.set), serial: h.serial}
+		if !next.equal(t.task) {
 			t.supersede()
 			t.task = next
 			t.current, t.supersede = context.WithCancel(context.Background())
@@ -99,37 +99,37 @@ func (h *heldSet) updateTasks() {
 	}
 }
 
-// restrain stores the reason in the host's freeze file ("" if there is no file)
+// updateFreezes stores the reason in the host's freeze file ("" if there is no file)
 // and removes freezes that have ended. It returns the ended freezes, and
 // whether the reason changed.
-func (h *heldSet) restrain(host string, now time.Time) (over []frozen, news bool) {
+func (h *heldSet) updateFreezes(host string, now time.Time) (over []freeze, changed bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	r := &h.restraints
-	news = r.host != host
+	r := &h.limits
+	changed = r.host != host
 	r.host = host
-	r.freezes = slices.DeleteFunc(slices.Clone(r.freezes), func(f frozen) bool {
+	r.freezes = slices.DeleteFunc(slices.Clone(r.freezes), func(f freeze) bool {
 		ended := !now.Before(f.until)
 		if ended {
 			over = append(over, f)
 		}
 		return ended
 	})
-	if news || len(over) > 0 {
+	if changed || len(over) > 0 {
 		h.updateTasks()
 	}
-	return over, news
+	return over, changed
 }
 
 // acts reports whether the agent is to start and stop services, rather than only observe.
 func (h *heldSet) acts() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return !h.restraints.observe
+	return !h.limits.observe
 }
 
-// of returns the task of a daemon, and a context that ends when the task changes.
-func (h *heldSet) of(daemon string) (task, context.Context) {
+// taskOf returns the task of a daemon, and a context that ends when the task changes.
+func (h *heldSet) taskOf(daemon string) (task, context.Context) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.tasks[daemon]
@@ -150,7 +150,7 @@ func (h *heldSet) isCurrent(daemon string, was task) bool {
 func (h *heldSet) restarts(set *v1.AssignmentSet, r changeLimits) (services []string, serial uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	r.host = h.restraints.host
+	r.host = h.limits.host
 	for _, t := range h.tasks {
 		changes, forbidden := h.set == nil, false
 		next := t.requests(set, r)
@@ -172,8 +172,8 @@ func (h *heldSet) mode(daemon string) v1.ChangeMode {
 	return h.tasks[daemon].mode
 }
 
-// changesBy stores how a daemon changes, and reports whether that is new.
-func (h *heldSet) changesBy(daemon string, mode v1.ChangeMode) bool {
+// setMode stores how a daemon changes, and reports whether that is new.
+func (h *heldSet) setMode(daemon string, mode v1.ChangeMode) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.tasks[daemon]

@@ -11,7 +11,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// inbox passes sets from a session to takeSets. It holds one set: a newer set replaces
+// inbox passes sets from a session to acceptSets. It holds one set: a newer set replaces
 // one that was not read yet.
 type inbox chan *v1.AssignmentSet
 
@@ -35,8 +35,8 @@ func (b inbox) put(set *v1.AssignmentSet) {
 // saveEvery is the pause before a failed write to the data folder is repeated.
 const saveEvery = 5 * time.Second
 
-// takeSets handles new sets until ctx ends.
-func (a *Agent) takeSets(ctx context.Context) {
+// acceptSets handles new sets until ctx ends.
+func (a *Agent) acceptSets(ctx context.Context) {
 	again := time.Tick(saveEvery)
 	for {
 		select {
@@ -47,8 +47,8 @@ func (a *Agent) takeSets(ctx context.Context) {
 				a.log.Info("the set is kept for a restart again", "file", a.membership.path)
 			}
 		case set := <-a.inbox:
-			err := a.take(set, true)
-			a.reports.isAhead(errors.Is(err, errOlder))
+			err := a.accept(set, true)
+			a.reports.setAhead(errors.Is(err, errOlder))
 			if err != nil && !errors.Is(err, errHeld) {
 				a.log.Warn("a set is not acted on", "set", versionOf(set), "error", err)
 			}
@@ -56,41 +56,41 @@ func (a *Agent) takeSets(ctx context.Context) {
 	}
 }
 
-// take accepts a newer set. It writes the set to disk before acting on it, so
+// accept accepts a newer set. It writes the set to disk before acting on it, so
 // that a restart never uses an older one. It updates the reports before any
-// worker sees the set. Only one goroutine calls take.
-func (a *Agent) take(set *v1.AssignmentSet, keep bool) error {
+// worker sees the set. Only one goroutine calls accept.
+func (a *Agent) accept(set *v1.AssignmentSet, keep bool) error {
 	if err := a.held.validate(set); err != nil {
 		return err
 	}
 	now := time.Now()
 	if keep {
-		set = withEnds(set, now)
-		if err := a.membership.hold(set, a.claims.GetMode()); err != nil {
+		set = withExpireTimes(set, now)
+		if err := a.membership.storeSet(set, a.claims.GetMode()); err != nil {
 			// The agent must follow its members even if the disk is full.
 			a.log.Error("the set is acted on, but not kept for a restart yet; the write is tried again", "error", err)
 		}
 	}
-	r := restraintsOf(set, now)
+	r := limitsOf(set, now)
 	restarts, serial := a.held.restarts(set, r)
 	a.reports.begin(set, restarts, serial)
-	a.held.take(set, r)
+	a.held.replace(set, r)
 	return nil
 }
 
-// recall loads the state that an earlier agent process stored.
-func (a *Agent) recall() {
+// loadCache loads the state that an earlier agent process stored.
+func (a *Agent) loadCache() {
 	path := a.membership.path
-	m, err := readMemory(path)
+	m, err := readCache(path)
 	if err != nil {
 		// Without a set the agent changes nothing until a member sends one.
 		a.log.Error("the cached set cannot be used; nothing is started or stopped until a member answers", "file", path, "error", err)
-		if errors.Is(err, errCache) {
+		if errors.Is(err, errCacheDamaged) {
 			_ = os.Rename(path, path+".damaged")
 		}
 		return
 	}
-	a.membership.memory = m
+	a.membership.cache = m
 	if m.set == nil {
 		return
 	}
@@ -101,7 +101,7 @@ func (a *Agent) recall() {
 		set = proto.CloneOf(set)
 		set.Observe = true
 	}
-	if err := a.take(set, false); err != nil {
+	if err := a.accept(set, false); err != nil {
 		a.log.Error("the cached set is not acted on", "file", path, "error", err)
 	}
 }

@@ -21,16 +21,16 @@ import (
 // claims that the agent had sent when it received the set.
 const cacheFile = "set"
 
-// largestCache is the largest file that is read.
-const largestCache = 16 << 20
+// maxCacheSize is the largest file that is read.
+const maxCacheSize = 16 << 20
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// errCache means that the file is damaged.
-var errCache = errors.New("the cached set is damaged")
+// errCacheDamaged means that the file is damaged.
+var errCacheDamaged = errors.New("the cached set is damaged")
 
-// memory is the state that an agent stores on disk: its cluster and its set.
-type memory struct {
+// cache is the state that an agent stores on disk: its cluster and its set.
+type cache struct {
 	// welcome has the cluster's id, name and members. It is nil if the agent
 	// was never in a cluster.
 	welcome *v1.Welcome
@@ -40,7 +40,7 @@ type memory struct {
 	claimed *v1.NodeClaims
 }
 
-func encodeMemory(m memory) ([]byte, error) {
+func encodeCache(m cache) ([]byte, error) {
 	var body bytes.Buffer
 	for _, part := range []proto.Message{m.welcome, m.set, m.claimed} {
 		text, err := protojson.Marshal(part)
@@ -54,28 +54,28 @@ func encodeMemory(m memory) ([]byte, error) {
 	return append([]byte(head), body.Bytes()...), nil
 }
 
-func decodeMemory(text []byte) (memory, error) {
+func decodeCache(text []byte) (cache, error) {
 	head, body, ok := bytes.Cut(text, []byte("\n"))
 	if !ok {
-		return memory{}, fmt.Errorf("%w: it has no second line", errCache)
+		return cache{}, fmt.Errorf("%w: it has no second line", errCacheDamaged)
 	}
 	var version int
 	var welcomed, held bool
 	var sum uint32
 	if _, err := fmt.Sscanf(string(head), "roster agent %d %t %t %x", &version, &welcomed, &held, &sum); err != nil || version != 1 {
-		return memory{}, fmt.Errorf("%w: its first line is not one of this version (%w)", errCache, err)
+		return cache{}, fmt.Errorf("%w: its first line is not one of this version (%w)", errCacheDamaged, err)
 	}
 	if got := crc32.Checksum(body, castagnoli); got != sum {
-		return memory{}, fmt.Errorf("%w: checksum is %08x, written was %08x", errCache, got, sum)
+		return cache{}, fmt.Errorf("%w: checksum is %08x, written was %08x", errCacheDamaged, got, sum)
 	}
 	lines := bytes.Split(body, []byte("\n"))
 	if len(lines) < 3 {
-		return memory{}, fmt.Errorf("%w: a line is missing", errCache)
+		return cache{}, fmt.Errorf("%w: a line is missing", errCacheDamaged)
 	}
-	m := memory{&v1.Welcome{}, &v1.AssignmentSet{}, &v1.NodeClaims{}}
+	m := cache{&v1.Welcome{}, &v1.AssignmentSet{}, &v1.NodeClaims{}}
 	for i, part := range []proto.Message{m.welcome, m.set, m.claimed} {
 		if err := protojson.Unmarshal(lines[i], part); err != nil {
-			return memory{}, fmt.Errorf("%w: %w", errCache, err)
+			return cache{}, fmt.Errorf("%w: %w", errCacheDamaged, err)
 		}
 	}
 	if !welcomed {
@@ -84,33 +84,33 @@ func decodeMemory(text []byte) (memory, error) {
 	if !held {
 		m.set, m.claimed = nil, nil
 	} else if len(m.set.GetAssignments()) == 0 && !m.set.GetEmpty() {
-		return memory{}, fmt.Errorf("%w: %w", errCache, errNotMeant)
+		return cache{}, fmt.Errorf("%w: %w", errCacheDamaged, errUnmarkedEmpty)
 	}
 	return m, nil
 }
 
-// readMemory returns an empty memory and no error if the file does not exist.
-func readMemory(path string) (memory, error) {
+// readCache returns an empty cache and no error if the file does not exist.
+func readCache(path string) (cache, error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return memory{}, nil
+		return cache{}, nil
 	}
 	if err != nil {
-		return memory{}, fmt.Errorf("read the cached set: %w", err)
+		return cache{}, fmt.Errorf("read the cached set: %w", err)
 	}
-	if info.Size() > largestCache {
-		return memory{}, fmt.Errorf("%w: it has %d bytes", errCache, info.Size())
+	if info.Size() > maxCacheSize {
+		return cache{}, fmt.Errorf("%w: it has %d bytes", errCacheDamaged, info.Size())
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return memory{}, fmt.Errorf("read the cached set: %w", err)
+		return cache{}, fmt.Errorf("read the cached set: %w", err)
 	}
-	return decodeMemory(text)
+	return decodeCache(text)
 }
 
-// writeMemory replaces the file atomically.
-func writeMemory(path string, m memory) error {
-	text, err := encodeMemory(m)
+// writeCache replaces the file atomically.
+func writeCache(path string, m cache) error {
+	text, err := encodeCache(m)
 	if err != nil {
 		return fmt.Errorf("write the cached set: %w", err)
 	}

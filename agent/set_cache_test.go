@@ -9,26 +9,26 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func remembered() memory {
-	return memory{
+func sampleCache() cache {
+	return cache{
 		welcome: &v1.Welcome{ClusterId: clusterA, Cluster: "test", Epoch: 3, Members: []string{"127.0.0.1:1", "127.0.0.1:2"}},
 		set:     set(7, "imap", serving, "jmap", draining),
 	}
 }
 
-func TestWhatIsRememberedIsReadBack(t *testing.T) {
-	for name, m := range map[string]memory{
+func TestTheCacheIsReadBack(t *testing.T) {
+	for name, m := range map[string]cache{
 		"nothing":    {},
-		"a cluster":  {welcome: remembered().welcome},
-		"everything": remembered(),
-		"no service": {welcome: remembered().welcome, set: set(9)},
+		"a cluster":  {welcome: sampleCache().welcome},
+		"everything": sampleCache(),
+		"no service": {welcome: sampleCache().welcome, set: set(9)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "set")
-			if err := writeMemory(path, m); err != nil {
+			if err := writeCache(path, m); err != nil {
 				t.Fatal(err)
 			}
-			got, err := readMemory(path)
+			got, err := readCache(path)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -43,24 +43,24 @@ func TestWhatIsRememberedIsReadBack(t *testing.T) {
 }
 
 func TestEveryFlippedByteAndEveryTornFileIsNoticed(t *testing.T) {
-	text, err := encodeMemory(remembered())
+	text, err := encodeCache(sampleCache())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range text {
 		flipped := append([]byte(nil), text...)
 		flipped[i] ^= 1
-		if m, err := decodeMemory(flipped); err == nil && !(same(m.set, remembered().set) && same(m.welcome, remembered().welcome)) {
+		if m, err := decodeCache(flipped); err == nil && !(same(m.set, sampleCache().set) && same(m.welcome, sampleCache().welcome)) {
 			t.Fatalf("byte %d flipped: read as %v %v", i, m.welcome, m.set)
 		}
-		if _, err := decodeMemory(text[:i]); err == nil {
+		if _, err := decodeCache(text[:i]); err == nil {
 			t.Fatalf("torn after %d bytes: read without an error", i)
 		}
 	}
 }
 
-func TestNoFileIsNoMemory(t *testing.T) {
-	m, err := readMemory(filepath.Join(t.TempDir(), "set"))
+func TestAMissingFileIsAnEmptyCache(t *testing.T) {
+	m, err := readCache(filepath.Join(t.TempDir(), "set"))
 	if err != nil || m.welcome != nil || m.set != nil {
 		t.Fatalf("%v %v", m, err)
 	}
@@ -79,11 +79,11 @@ func TestADamagedInstanceIDIsNotReplacedSilently(t *testing.T) {
 	}
 }
 
-// FuzzMemory checks that no file content makes the reader panic, and that it
+// FuzzCache checks that no file content makes the reader panic, and that it
 // never returns an empty set that is not marked as empty.
-func FuzzMemory(f *testing.F) {
-	for _, m := range []memory{{}, {welcome: remembered().welcome}, remembered(), {set: set(1)}} {
-		text, err := encodeMemory(m)
+func FuzzCache(f *testing.F) {
+	for _, m := range []cache{{}, {welcome: sampleCache().welcome}, sampleCache(), {set: set(1)}} {
+		text, err := encodeCache(m)
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -92,9 +92,9 @@ func FuzzMemory(f *testing.F) {
 	}
 	f.Add([]byte("roster agent 1 true true 00000000\n\n\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		m, err := decodeMemory(text)
+		m, err := decodeCache(text)
 		if err != nil {
-			if !errors.Is(err, errCache) {
+			if !errors.Is(err, errCacheDamaged) {
 				t.Fatalf("error without its kind: %v", err)
 			}
 			return
@@ -102,11 +102,11 @@ func FuzzMemory(f *testing.F) {
 		if m.set != nil && len(m.set.GetAssignments()) == 0 && !m.set.GetEmpty() {
 			t.Fatal("an empty set that is no order was read as one")
 		}
-		again, err := encodeMemory(m)
+		again, err := encodeCache(m)
 		if err != nil {
 			t.Fatal(err)
 		}
-		back, err := decodeMemory(again)
+		back, err := decodeCache(again)
 		if err != nil || !same(back.set, m.set) || !same(back.welcome, m.welcome) {
 			t.Fatalf("not the same after writing: %v", err)
 		}

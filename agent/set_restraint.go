@@ -34,17 +34,17 @@ type changeLimits struct {
 	observe bool
 	// host is the reason in the host's freeze file, or "" if there is no file.
 	host    string
-	freezes []frozen
+	freezes []freeze
 }
 
-// frozen is a freeze of some services until a time on this host's clock.
-type frozen struct {
+// freeze covers some services until a time on this host's clock.
+type freeze struct {
 	*v1.FrozenServices
 	until time.Time
 }
 
-// restraintsOf returns the limits that a set contains.
-func restraintsOf(set *v1.AssignmentSet, now time.Time) changeLimits {
+// limitsOf returns the limits that a set contains.
+func limitsOf(set *v1.AssignmentSet, now time.Time) changeLimits {
 	r := changeLimits{observe: set.GetObserve()}
 	for _, f := range set.GetFreezes() {
 		lasts := f.GetRemainingDuration().AsDuration()
@@ -52,15 +52,15 @@ func restraintsOf(set *v1.AssignmentSet, now time.Time) changeLimits {
 			// If the clock was set back since, the freeze lasts no longer than the member said.
 			lasts = min(lasts, f.GetExpireTime().AsTime().Sub(now))
 		}
-		r.freezes = append(r.freezes, frozen{f, now.Add(lasts)})
+		r.freezes = append(r.freezes, freeze{f, now.Add(lasts)})
 	}
 	return r
 }
 
-// withEnds adds the end time of each freeze, by this host's clock, to a set
+// withExpireTimes adds the end time of each freeze, by this host's clock, to a set
 // from a member. A restarted agent may read the stored set after a freeze has
 // ended.
-func withEnds(set *v1.AssignmentSet, now time.Time) *v1.AssignmentSet {
+func withExpireTimes(set *v1.AssignmentSet, now time.Time) *v1.AssignmentSet {
 	set = proto.CloneOf(set)
 	for _, f := range set.GetFreezes() {
 		f.ExpireTime = timestamppb.New(now.Add(f.GetRemainingDuration().AsDuration()))
@@ -86,7 +86,7 @@ func (r changeLimits) of(affected []*v1.ServiceClaim) restraint {
 	return is
 }
 
-// exchanges reports whether a change of one service replaces the daemon's process.
-func exchanges(mode v1.ChangeMode) bool {
+// replacesProcess reports whether a change of one service replaces the daemon's process.
+func replacesProcess(mode v1.ChangeMode) bool {
 	return mode == v1.ChangeMode_CHANGE_MODE_OVERLAP || mode == v1.ChangeMode_CHANGE_MODE_RESTART
 }

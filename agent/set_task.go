@@ -14,7 +14,7 @@ type task struct {
 	// does not stop services either.
 	known    bool
 	services map[string]request
-	// version is the one of the first set with this task. It is only displayed.
+	// version names the first set that had this task. It is only logged.
 	version version
 	// serial increases with each task that asks for something else.
 	serial uint64
@@ -37,8 +37,8 @@ type request struct {
 	blocked restraint
 }
 
-// asks reports whether both tasks ask for the same.
-func (t task) asks(u task) bool { return t.known == u.known && maps.Equal(t.services, u.services) }
+// equal reports whether both tasks ask for the same.
+func (t task) equal(u task) bool { return t.known == u.known && maps.Equal(t.services, u.services) }
 
 // heldTask is the current task of one daemon.
 type heldTask struct {
@@ -57,7 +57,7 @@ func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]re
 	asked := make(map[string]request)
 	for _, c := range t.claims {
 		affected := []*v1.ServiceClaim{c}
-		if exchanges(t.mode) {
+		if replacesProcess(t.mode) {
 			affected = t.claims // a freeze of one service applies to the whole process
 		}
 		asked[c.GetName()] = request{blocked: r.of(affected)}

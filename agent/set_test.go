@@ -24,27 +24,27 @@ const (
 	isDrained  = v1.ServiceState_SERVICE_STATE_DRAINED
 )
 
-func TestASetIsMadeTrueAndReported(t *testing.T) {
+func TestASetIsAppliedAndReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", func() bool {
+		r.waitFor("imap serves", func() bool {
 			h := m.last()
 			return h.GetGeneration() == 7 && len(h.GetReports()) == 2 &&
 				h.GetReports()[0].GetState() == isServing && h.GetReports()[1].GetState() == isStopped
 		})
-		m.tell(set(8, "imap", draining, "jmap", serving))
-		r.settle("imap is drained, jmap serves", func() bool {
-			return r.reads("imap", isDrained)() && r.reads("jmap", isServing)()
+		m.sendSet(set(8, "imap", draining, "jmap", serving))
+		r.waitFor("imap is drained, jmap serves", func() bool {
+			return r.hasState("imap", isDrained)() && r.hasState("jmap", isServing)()
 		})
-		m.tell(set(9, "jmap", serving))
-		r.settle("imap is stopped", r.reads("imap", isStopped))
-		if r.driver.look("imap").running {
+		m.sendSet(set(9, "jmap", serving))
+		r.waitFor("imap is stopped", r.hasState("imap", isStopped))
+		if r.driver.state("imap").running {
 			t.Fatal("imap runs on")
 		}
-		if got := r.driver.said(); got != "start imap, close imap, start jmap, stop imap" &&
+		if got := r.driver.callLog(); got != "start imap, close imap, start jmap, stop imap" &&
 			got != "start imap, start jmap, close imap, stop imap" {
 			t.Fatalf("calls: %s", got)
 		}
@@ -59,14 +59,14 @@ func TestAnOlderSetIsNeverActedOn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t, "imap", "jmap")
+				r := newFixture(t, "imap", "jmap")
 				m := r.net.member(t, "127.0.0.1:1")
-				m.tell(set(7, "imap", serving))
+				m.sendSet(set(7, "imap", serving))
 				r.start()
-				r.settle("imap serves", r.reads("imap", isServing))
-				m.tell(older)
-				while(time.Minute)
-				if got := r.driver.said(); got != "start imap" {
+				r.waitFor("imap serves", r.hasState("imap", isServing))
+				m.sendSet(older)
+				advance(time.Minute)
+				if got := r.driver.callLog(); got != "start imap" {
 					t.Fatalf("calls: %s", got)
 				}
 				if epoch, generation := r.agent.Held(); epoch != 1 || generation != 7 {
@@ -79,50 +79,50 @@ func TestAnOlderSetIsNeverActedOn(t *testing.T) {
 
 func TestANewerEpochWinsOverAHigherGeneration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(700, "imap", serving))
+		m.sendSet(set(700, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		next := set(2, "jmap", serving)
 		next.Epoch = 2
-		m.tell(next)
-		r.settle("jmap serves", r.reads("jmap", isServing))
-		r.settle("imap is stopped", r.reads("imap", isStopped))
+		m.sendSet(next)
+		r.waitFor("jmap serves", r.hasState("jmap", isServing))
+		r.waitFor("imap is stopped", r.hasState("imap", isStopped))
 	})
 }
 
-func TestAnEmptyListIsNoOrderUnlessItSaysSo(t *testing.T) {
+func TestAnEmptySetIsIgnoredUnlessMarkedEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		m.tell(&v1.AssignmentSet{Epoch: 1, Generation: 8})
-		while(time.Minute)
-		if !r.driver.look("imap").running {
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		m.sendSet(&v1.AssignmentSet{Epoch: 1, Generation: 8})
+		advance(time.Minute)
+		if !r.driver.state("imap").running {
 			t.Fatal("an empty list stopped imap")
 		}
 		if _, generation := r.agent.Held(); generation != 7 {
 			t.Fatalf("holds generation %d", generation)
 		}
-		m.tell(set(9))
-		r.settle("imap is stopped", func() bool { return !r.driver.look("imap").running })
+		m.sendSet(set(9))
+		r.waitFor("imap is stopped", func() bool { return !r.driver.state("imap").running })
 	})
 }
 
 func TestWithoutASetNothingIsTouched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		// imap still runs from an earlier agent process whose cached set was
 		// lost.
 		r.driver.change("imap", func(s *fakeService) { s.running, s.ended = true, make(chan struct{}) })
 		r.net.member(t, "127.0.0.1:1")
 		r.start()
-		r.settle("imap is reported", r.reads("imap", isServing))
-		while(time.Hour)
-		if got := r.driver.said(); got != "" {
+		r.waitFor("imap is reported", r.hasState("imap", isServing))
+		advance(time.Hour)
+		if got := r.driver.callLog(); got != "" {
 			t.Fatalf("calls: %s", got)
 		}
 	})
@@ -130,25 +130,25 @@ func TestWithoutASetNothingIsTouched(t *testing.T) {
 
 func TestWhatRosterDidNotStartIsReportedAndNeverStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		r.driver.change("imap", func(s *fakeService) { s.foreign = true })
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "jmap", serving))
+		m.sendSet(set(7, "jmap", serving))
 		r.start()
-		r.settle("jmap serves", r.reads("jmap", isServing))
-		r.settle("imap is reported", r.reads("imap", isServing))
+		r.waitFor("jmap serves", r.hasState("jmap", isServing))
+		r.waitFor("imap is reported", r.hasState("imap", isServing))
 		if detail := r.report("imap").GetDetail(); !strings.Contains(detail, "did not start") {
 			t.Fatalf("detail: %s", detail)
 		}
-		m.tell(set(8))
-		r.settle("jmap is stopped", r.reads("jmap", isStopped))
-		while(time.Minute)
-		if got := r.driver.said(); got != "start jmap, stop jmap" {
+		m.sendSet(set(8))
+		r.waitFor("jmap is stopped", r.hasState("jmap", isStopped))
+		advance(time.Minute)
+		if got := r.driver.callLog(); got != "start jmap, stop jmap" {
 			t.Fatalf("calls: %s", got)
 		}
 		// If the agent is asked to serve imap, it reports why it cannot.
-		m.tell(set(9, "imap", serving))
-		r.settle("imap fails", r.reads("imap", isFailing))
+		m.sendSet(set(9, "imap", serving))
+		r.waitFor("imap fails", r.hasState("imap", isFailing))
 		if detail := r.report("imap").GetDetail(); !strings.Contains(detail, daemon.ErrPortTaken.Error()) {
 			t.Fatalf("detail: %s", detail)
 		}
@@ -157,22 +157,22 @@ func TestWhatRosterDidNotStartIsReportedAndNeverStopped(t *testing.T) {
 
 func TestWithoutMembersTheHeldSetIsServedAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		m.stop()
-		while(time.Hour)
-		if got := r.driver.said(); got != "start imap" {
+		advance(time.Hour)
+		if got := r.driver.callLog(); got != "start imap" {
 			t.Fatalf("calls without members: %s", got)
 		}
 		r.stop()
 		r.driver.crash("imap") // the host was restarted
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		if r.driver.look("jmap").starts != 0 || r.driver.look("imap").starts != 2 {
-			t.Fatalf("calls: %s", r.driver.said())
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		if r.driver.state("jmap").starts != 0 || r.driver.state("imap").starts != 2 {
+			t.Fatalf("calls: %s", r.driver.callLog())
 		}
 		if epoch, generation := r.agent.Held(); epoch != 1 || generation != 7 {
 			t.Fatalf("holds epoch %d generation %d", epoch, generation)
@@ -182,25 +182,25 @@ func TestWithoutMembersTheHeldSetIsServedAfterARestart(t *testing.T) {
 
 func TestTheReturnOfTheMembersChangesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		m.stop()
-		while(time.Hour)
+		advance(time.Hour)
 		back := r.net.member(t, "127.0.0.1:2")
-		back.tell(set(7, "imap", serving))
-		r.settle("heartbeats", func() bool { return back.count() > 3 })
-		if got := r.driver.said(); got != "start imap" {
+		back.sendSet(set(7, "imap", serving))
+		r.waitFor("heartbeats", func() bool { return back.count() > 3 })
+		if got := r.driver.callLog(); got != "start imap" {
 			t.Fatalf("calls: %s", got)
 		}
-		for _, h := range back.beats(0) {
+		for _, h := range back.heartbeatsFrom(0) {
 			if h.GetReports()[0].GetState() != isServing || h.GetGeneration() != 7 {
 				t.Fatalf("a heartbeat said %v", h)
 			}
 		}
-		if hello := back.greeted()[0]; hello.GetClusterId() != clusterA || hello.GetGeneration() != 7 || hello.GetEpoch() != 1 {
+		if hello := back.receivedHellos()[0]; hello.GetClusterId() != clusterA || hello.GetGeneration() != 7 || hello.GetEpoch() != 1 {
 			t.Fatalf("hello: %v", hello)
 		}
 	})
@@ -208,31 +208,31 @@ func TestTheReturnOfTheMembersChangesNothing(t *testing.T) {
 
 func TestARestartedAgentSaysAtOnceThatItServes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		r.stop()
 		before := m.count()
 		r.start() // the process continued to run
-		r.settle("heartbeats", func() bool { return m.count() > before })
-		if first := m.beats(before)[0]; first.GetReports()[0].GetState() != isServing || first.GetGeneration() != 7 {
+		r.waitFor("heartbeats", func() bool { return m.count() > before })
+		if first := m.heartbeatsFrom(before)[0]; first.GetReports()[0].GetState() != isServing || first.GetGeneration() != 7 {
 			t.Fatalf("the first heartbeat said %v", first)
 		}
-		if got := r.driver.said(); got != "start imap" {
+		if got := r.driver.callLog(); got != "start imap" {
 			t.Fatalf("calls: %s", got)
 		}
 	})
 }
 
-func TestADamagedCacheTouchesNothingUntilAMemberSpeaks(t *testing.T) {
+func TestADamagedCacheChangesNothingUntilASetArrives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		m.stop()
 		r.stop()
 		path := filepath.Join(r.cfg.Dir, cacheFile)
@@ -245,34 +245,34 @@ func TestADamagedCacheTouchesNothingUntilAMemberSpeaks(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.start()
-		while(time.Minute)
-		if got := r.driver.said(); got != "start imap" {
+		advance(time.Minute)
+		if got := r.driver.callLog(); got != "start imap" {
 			t.Fatalf("calls: %s", got)
 		}
 		back := r.net.member(t, "127.0.0.1:3")
-		back.tell(set(7, "imap", serving))
-		r.settle("the set is held again", func() bool { _, g := r.agent.Held(); return g == 7 })
+		back.sendSet(set(7, "imap", serving))
+		r.waitFor("the set is held again", func() bool { _, g := r.agent.Held(); return g == 7 })
 	})
 }
 
 func TestASetIsOnDiskBeforeItIsActedOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
 		var kept []uint64
 		r.driver.before = func(context.Context, string, string) error {
-			memory, err := readMemory(filepath.Join(r.cfg.Dir, cacheFile))
+			cache, err := readCache(filepath.Join(r.cfg.Dir, cacheFile))
 			if err != nil {
 				return err
 			}
-			kept = append(kept, memory.set.GetGeneration())
+			kept = append(kept, cache.set.GetGeneration())
 			return nil
 		}
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		m.tell(set(8))
-		r.settle("imap is stopped", r.reads("imap", isStopped))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		m.sendSet(set(8))
+		r.waitFor("imap is stopped", r.hasState("imap", isStopped))
 		if len(kept) != 2 || kept[0] != 7 || kept[1] != 8 {
 			t.Fatalf("on disk when the driver was called: generations %v", kept)
 		}
@@ -281,23 +281,23 @@ func TestASetIsOnDiskBeforeItIsActedOn(t *testing.T) {
 
 func TestASlowDrainDelaysNoOtherService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 3 })
-		m.tell(set(8, "imap", draining, "jmap", serving))
-		r.settle("jmap serves", r.reads("jmap", isServing))
-		if !r.reads("imap", isDraining)() {
+		m.sendSet(set(8, "imap", draining, "jmap", serving))
+		r.waitFor("jmap serves", r.hasState("jmap", isServing))
+		if !r.hasState("imap", isDraining)() {
 			t.Fatalf("imap: %v", r.report("imap"))
 		}
-		while(10 * time.Second)
+		advance(10 * time.Second)
 		if got := r.report("imap"); got.GetState() != isDraining || got.GetSessions() != 3 {
 			t.Fatalf("imap: %v", got)
 		}
 		began := time.Now()
-		r.settle("the drain's bound passes", r.reads("imap", isDrained))
+		r.waitFor("the drain's bound passes", r.hasState("imap", isDrained))
 		if time.Since(began) > time.Minute {
 			t.Fatalf("the bound of a minute took %s", time.Since(began))
 		}
@@ -306,37 +306,37 @@ func TestASlowDrainDelaysNoOtherService(t *testing.T) {
 
 func TestADrainThatIsTakenBackEndsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 1 })
-		m.tell(set(8, "imap", draining))
-		r.settle("imap drains", r.reads("imap", isDraining))
-		m.tell(set(9, "imap", serving))
-		r.settle("imap serves", r.reads("imap", isServing))
-		if got := r.driver.look("imap"); got.starts != 1 || got.draining {
-			t.Fatalf("%+v, calls: %s", got, r.driver.said())
+		m.sendSet(set(8, "imap", draining))
+		r.waitFor("imap drains", r.hasState("imap", isDraining))
+		m.sendSet(set(9, "imap", serving))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		if got := r.driver.state("imap"); got.starts != 1 || got.draining {
+			t.Fatalf("%+v, calls: %s", got, r.driver.callLog())
 		}
 	})
 }
 
 func TestADrainGoesOnWhereAnEarlierAgentLeftIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 1 })
-		m.tell(set(8, "imap", draining))
-		r.settle("imap drains", r.reads("imap", isDraining))
-		while(40 * time.Second)
+		m.sendSet(set(8, "imap", draining))
+		r.waitFor("imap drains", r.hasState("imap", isDraining))
+		advance(40 * time.Second)
 		r.stop()
 		r.start()
 		began := time.Now()
-		r.settle("imap is drained", r.reads("imap", isDrained))
+		r.waitFor("imap is drained", r.hasState("imap", isDrained))
 		if took := time.Since(began); took > 25*time.Second {
 			t.Fatalf("of a drain of a minute 20s were left, it took %s more", took)
 		}
@@ -345,23 +345,23 @@ func TestADrainGoesOnWhereAnEarlierAgentLeftIt(t *testing.T) {
 
 func TestAnotherPoolTouchesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		next := set(8, "imap", serving)
 		next.Assignments[0].Pool = "other"
 		next.Assignments[0].DrainTimeout = durationpb.New(time.Hour)
 		before := m.count()
-		m.tell(next)
-		r.settle("generation 8 is reported", func() bool { return m.last().GetGeneration() == 8 })
-		for _, h := range m.beats(before) {
+		m.sendSet(next)
+		r.waitFor("generation 8 is reported", func() bool { return m.last().GetGeneration() == 8 })
+		for _, h := range m.heartbeatsFrom(before) {
 			if h.GetReports()[0].GetState() != isServing {
 				t.Fatalf("a heartbeat said %v", h)
 			}
 		}
-		if got := r.driver.said(); got != "start imap" {
+		if got := r.driver.callLog(); got != "start imap" {
 			t.Fatalf("calls: %s", got)
 		}
 	})

@@ -20,64 +20,64 @@ func of(epoch, generation, overEpoch, overGeneration uint64, wants ...any) *v1.A
 	return s
 }
 
-func TestAnAgentThatIsAheadServesOnAndSaysSo(t *testing.T) {
+func TestAnAgentThatIsAheadKeepsServingAndReportsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(90, "imap", serving))
+		m.sendSet(set(90, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		if m.last().GetAhead() {
 			t.Fatal("it says that it is ahead")
 		}
-		m.tell(set(50, "jmap", serving))
-		r.settle("it says that it is ahead", func() bool { return m.last().GetAhead() })
-		while(time.Minute)
+		m.sendSet(set(50, "jmap", serving))
+		r.waitFor("it says that it is ahead", func() bool { return m.last().GetAhead() })
+		advance(time.Minute)
 		if h := m.last(); !h.GetAhead() || h.GetGeneration() != 90 {
 			t.Fatalf("heartbeat: %v", h)
 		}
 		r.stop()
 		r.start()
-		r.settle("it says so after a restart", func() bool { return m.last().GetAhead() })
-		if got := r.driver.said(); got != "start imap" {
+		r.waitFor("it says so after a restart", func() bool { return m.last().GetAhead() })
+		if got := r.driver.callLog(); got != "start imap" {
 			t.Fatalf("calls: %s", got)
 		}
 		// A set that supersedes the held one is accepted although it is older.
-		m.tell(of(1, 51, 1, 90, "jmap", serving))
-		r.settle("jmap serves", func() bool { return r.reads("jmap", isServing)() && r.reads("imap", isStopped)() })
-		r.settle("it says that it is not ahead any more", func() bool { return !m.last().GetAhead() })
+		m.sendSet(of(1, 51, 1, 90, "jmap", serving))
+		r.waitFor("jmap serves", func() bool { return r.hasState("jmap", isServing)() && r.hasState("imap", isStopped)() })
+		r.waitFor("it says that it is not ahead any more", func() bool { return !m.last().GetAhead() })
 		if _, g := r.agent.Held(); g != 51 {
 			t.Fatalf("holds generation %d", g)
 		}
 		// A superseded set is never accepted again, not even after a restart.
-		did := r.driver.said()
+		did := r.driver.callLog()
 		r.stop()
 		r.start()
 		for _, g := range []uint64{90, 51, 50, 89, 7} {
-			m.tell(set(g, "imap", serving))
-			while(10 * time.Second)
+			m.sendSet(set(g, "imap", serving))
+			advance(10 * time.Second)
 		}
-		if got := r.driver.said(); got != did {
+		if got := r.driver.callLog(); got != did {
 			t.Fatalf("it went back: %s", got)
 		}
-		m.tell(of(1, 52, 1, 90, "imap", serving))
-		r.settle("imap serves", r.reads("imap", isServing))
+		m.sendSet(of(1, 52, 1, 90, "imap", serving))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 	})
 }
 
 func TestAnAgentOfALaterEpochIsAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "jmap")
+		r := newFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(of(9, 3, 0, 0, "imap", serving))
+		m.sendSet(of(9, 3, 0, 0, "imap", serving))
 		m.with(func() { m.epoch = 9 })
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		m.stop()
 		old := r.net.member(t, "127.0.0.1:2") // restored from a backup; it sends no set
-		r.settle("it says that it is ahead", func() bool { return old.last().GetAhead() })
-		old.tell(of(1, 4, 9, 3, "jmap", serving))
-		r.settle("it follows again", func() bool { return !old.last().GetAhead() && r.reads("jmap", isServing)() })
+		r.waitFor("it says that it is ahead", func() bool { return old.last().GetAhead() })
+		old.sendSet(of(1, 4, 9, 3, "jmap", serving))
+		r.waitFor("it follows again", func() bool { return !old.last().GetAhead() && r.hasState("jmap", isServing)() })
 	})
 }
 
@@ -107,22 +107,22 @@ func TestOnlyASetThatReallySupersedesIsTakenThoughItIsOlder(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := replaces(c.set, c.held); got != c.taken {
-				t.Fatalf("%s over %s: %t", described(c.set), described(c.held), got)
+				t.Fatalf("%s over %s: %t", describeSet(c.set), describeSet(c.held), got)
 			}
 		})
 	}
 }
 
-func described(s *v1.AssignmentSet) string {
+func describeSet(s *v1.AssignmentSet) string {
 	return fmt.Sprintf("%d/%d (supersedes %d/%d)", s.GetEpoch(), s.GetGeneration(), s.GetSupersedes().GetEpoch(), s.GetSupersedes().GetGeneration())
 }
 
-func TestTheMailboxDropsNoSetThatSupersedes(t *testing.T) {
+func TestTheInboxKeepsASupersedingSet(t *testing.T) {
 	b := make(inbox, 1)
 	b.put(of(2, 7, 0, 0))
 	b.put(of(1, 8, 2, 7))
 	b.put(of(2, 5, 0, 0))
 	if got := <-b; got.GetGeneration() != 8 {
-		t.Fatalf("it kept %s", described(got))
+		t.Fatalf("it kept %s", describeSet(got))
 	}
 }

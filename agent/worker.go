@@ -59,7 +59,7 @@ type processID struct {
 func (w *worker) run(ctx context.Context) {
 	defer w.runCheck(ctx, false)
 	for ctx.Err() == nil {
-		t, current := w.a.held.of(w.name)
+		t, current := w.a.held.taskOf(w.name)
 		stepCtx, cancel := context.WithCancelCause(ctx)
 		stop := context.AfterFunc(current, func() { cancel(errSuperseded) })
 		pause := w.step(stepCtx, t)
@@ -91,18 +91,18 @@ func (w *worker) ended() <-chan struct{} {
 // step observes the daemon, changes it if necessary, and returns the pause
 // until the next step.
 func (w *worker) step(ctx context.Context, t task) time.Duration {
-	if !t.asks(w.task) {
+	if !t.equal(w.task) {
 		w.retry.reset()
 	}
 	w.task = t
 	seen, err := w.driver.Observe(ctx)
 	if err != nil {
-		seen = w.unknown(err)
-		return w.look(ctx, t, seen, asIs(seen, ""))
+		seen = w.assumeUnchanged(err)
+		return w.reportServices(ctx, t, seen, asIs(seen, ""))
 	}
-	w.notice(seen)
+	w.trackProcess(seen)
 	if seen.Running || seen.Adoptable {
-		w.a.claimMode(w.name, w.changesBy(seen))
+		w.a.claimMode(w.name, w.nextChangeMode(seen))
 	}
 	if !seen.Running {
 		w.queued = nil // a single count is enough, since a stopped daemon moves no messages
@@ -118,15 +118,15 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		w.change(ctx, t, seen, want)
 		return 0
 	default:
-		return min(w.retry.pause(), w.look(ctx, t, seen, all))
+		return min(w.retry.pause(), w.reportServices(ctx, t, seen, all))
 	}
 	w.endSessions(ctx, t, seen, all)
-	return w.look(ctx, t, seen, all)
+	return w.reportServices(ctx, t, seen, all)
 }
 
-// unknown returns an observation for a daemon that could not be observed. It
+// assumeUnchanged returns an observation for a daemon that could not be observed. It
 // assumes that nothing has changed.
-func (w *worker) unknown(err error) daemon.Observation {
+func (w *worker) assumeUnchanged(err error) daemon.Observation {
 	seen := daemon.Observation{Running: true, PID: w.process.pid, Detail: err.Error(), Services: make(map[string]daemon.Service)}
 	for _, s := range w.services {
 		seen.Services[s.name] = daemon.Service{Mode: daemon.Open}
@@ -137,30 +137,30 @@ func (w *worker) unknown(err error) daemon.Observation {
 	return seen
 }
 
-// notice compares the process with the one of the last step.
-func (w *worker) notice(seen daemon.Observation) {
+// trackProcess compares the process with the one of the last step.
+func (w *worker) trackProcess(seen daemon.Observation) {
 	switch {
 	case !seen.Running && !seen.Adoptable:
 		if w.process != (processID{}) && w.wanted.Runs() {
 			w.a.log.Warn("daemon ended by itself", "daemon", w.name, "pid", w.process.pid, "detail", seen.Detail)
 		}
 		if w.process != (processID{}) {
-			w.begin()
+			w.resetProbes()
 		}
 		w.process = processID{}
 	case w.process.pid != seen.PID || !w.process.started.Equal(seen.Started) || w.process.since.IsZero():
 		w.process = processID{seen.PID, seen.Started, time.Now()}
-		w.begin()
+		w.resetProbes()
 	case w.retry.stable():
 		w.retry.reset()
 	}
 }
 
-// begin discards the probe results of an earlier process.
-func (w *worker) begin() {
+// resetProbes discards the probe results of an earlier process.
+func (w *worker) resetProbes() {
 	w.prober.Forget()
 	for _, s := range w.services {
-		s.begins()
+		s.resetProbes()
 	}
 }
 
@@ -197,7 +197,7 @@ func (w *worker) unfinished(seen daemon.Observation, all choices) bool {
 
 // change asks the driver for the wanted set, unless the task has changed.
 func (w *worker) change(ctx context.Context, t task, seen daemon.Observation, want daemon.Set) {
-	w.a.lookAtFreeze()
+	w.a.refreshFreeze()
 	if !w.a.held.isCurrent(w.name, t) {
 		return
 	}
@@ -228,14 +228,14 @@ func (w *worker) change(ctx context.Context, t task, seen daemon.Observation, wa
 // announce reports the services that a change will start, stop or restart. It
 // is called before the change.
 func (w *worker) announce(t task, seen daemon.Observation, want daemon.Set) {
-	restarts := seen.Running && w.changesBy(seen) == v1.ChangeMode_CHANGE_MODE_RESTART && changesProcess(modes(seen), want)
+	restarts := seen.Running && w.nextChangeMode(seen) == v1.ChangeMode_CHANGE_MODE_RESTART && changesProcess(modes(seen), want)
 	for _, s := range w.services {
 		is := seen.Services[s.name].Mode
 		next := &v1.ServiceReport{Detail: seen.Detail}
 		s.count(next, seen)
 		switch {
 		case want[s.name] == daemon.Open && (is != daemon.Open || restarts):
-			s.begins()
+			s.resetProbes()
 			next.State = v1.ServiceState_SERVICE_STATE_STARTING
 		case want[s.name] == daemon.Absent && is != daemon.Absent:
 			next.State, next.Detail = v1.ServiceState_SERVICE_STATE_DRAINING, "it is being stopped"

@@ -46,21 +46,21 @@ func (w *worker) runCheck(ctx context.Context, on bool) {
 	}
 }
 
-// checked adds the result of the check to the report of a service that is
+// addCheckResult adds the result of the check to the report of a service that is
 // serving.
-func (w *worker) checked(r *v1.ServiceReport) {
+func (w *worker) addCheckResult(r *v1.ServiceReport) {
 	if w.check == nil || r.GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
 		return
 	}
 	state := w.check.State()
 	r.CheckFailed = state.Status == check.Fails
 	if state.Err != nil {
-		r.Detail = sentences(r.GetDetail(), "check: "+state.Err.Error())
+		r.Detail = joinDetails(r.GetDetail(), "check: "+state.Err.Error())
 	}
 }
 
-// sentences joins texts with "; ". It skips empty and repeated ones.
-func sentences(all ...string) string {
+// joinDetails joins texts with "; ". It skips empty and repeated ones.
+func joinDetails(all ...string) string {
 	all = slices.DeleteFunc(all, func(text string) bool { return text == "" })
 	return strings.Join(slices.Compact(all), "; ")
 }

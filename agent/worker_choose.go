@@ -10,9 +10,9 @@ import (
 
 // Details that are reported for services that the agent does not change.
 const (
-	foreign      = "it answers, but Roster did not start it: it is left alone"
-	neverStopped = "never_stop of this host's config keeps it: it is neither drained nor stopped"
-	notTaken     = "it serves, but Roster did not start it and cannot take it over, so it can be neither drained nor stopped: give `adopt` in this agent's config"
+	detailUnmanaged    = "it answers, but Roster did not start it: it is left alone"
+	detailNeverStop    = "never_stop of this host's config keeps it: it is neither drained nor stopped"
+	detailNotAdoptable = "it serves, but Roster did not start it and cannot take it over, so it can be neither drained nor stopped: give `adopt` in this agent's config"
 )
 
 // choice is the mode that one service should have now.
@@ -45,7 +45,7 @@ func (w *worker) choose(t task, seen daemon.Observation, now time.Time) choices 
 		all[s.name] = w.chooseOne(t, s, seen, now)
 	}
 	if w.servesUnmanaged(seen) {
-		return asIs(seen, notTaken)
+		return asIs(seen, detailNotAdoptable)
 	}
 	w.keepQueue(all, seen)
 	w.keepProcess(t, all, seen)
@@ -67,13 +67,13 @@ func (w *worker) chooseOne(t task, s *service, seen daemon.Observation, now time
 	case !t.known || asked.blocked.forbids(asked.wanted):
 		return choice{mode: is.Mode, kept: true, why: frozenReason(asked, is.Mode)}
 	case seen.Adoptable && !t.takesOver():
-		return choice{mode: is.Mode, kept: true, why: foreign}
+		return choice{mode: is.Mode, kept: true, why: detailUnmanaged}
 	case seen.Adoptable && is.Mode != daemon.Absent:
 		return choice{mode: is.Mode} // the daemon is taken over without a change
 	case asked.wanted == v1.Wanted_WANTED_SERVING:
 		return choice{mode: daemon.Open}
 	case s.claim.GetNeverStop() && is.Mode == daemon.Open:
-		return choice{mode: is.Mode, kept: true, why: neverStopped}
+		return choice{mode: is.Mode, kept: true, why: detailNeverStop}
 	case asked.wanted == v1.Wanted_WANTED_DRAINING && is.Mode != daemon.Absent:
 		return w.drain(s, asked, is, now)
 	}
@@ -143,7 +143,7 @@ func (w *worker) keepQueue(all choices, seen daemon.Observation) {
 // keepProcess prevents a change that needs a new process while one of the
 // services is frozen or must never stop.
 func (w *worker) keepProcess(t task, all choices, seen daemon.Observation) {
-	if !exchanges(w.changesBy(seen)) || !seen.Running || !changesProcess(modes(seen), all.set()) {
+	if !replacesProcess(w.nextChangeMode(seen)) || !seen.Running || !changesProcess(modes(seen), all.set()) {
 		return
 	}
 	why := ""
@@ -182,10 +182,10 @@ func changesProcess(have, want daemon.Set) bool {
 	return false
 }
 
-// changesBy returns how the next change is made. A process that started before
+// nextChangeMode returns how the next change is made. A process that started before
 // the gate was used, or before a service was added to the config, is replaced
 // once.
-func (w *worker) changesBy(seen daemon.Observation) v1.ChangeMode {
+func (w *worker) nextChangeMode(seen daemon.Observation) v1.ChangeMode {
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE && seen.Partial {
 		return v1.ChangeMode_CHANGE_MODE_RESTART
 	}

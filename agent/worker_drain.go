@@ -31,29 +31,29 @@ const (
 // drains records when the drains of a daemon's services began, by this host's
 // clock. It is stored on disk, so that a restarted agent continues them.
 type drains struct {
-	path  string
-	begun map[string]begun
+	path   string
+	starts map[string]drainStart
 	// unsaved means that the last write failed. The next step tries again.
 	unsaved bool
 }
 
-type begun struct {
+type drainStart struct {
 	// Since is the leader's time. It identifies the drain.
 	Since time.Time
 	Began time.Time
 }
 
 func readDrains(path string) (drains, error) {
-	d := drains{path: path, begun: make(map[string]begun)}
+	d := drains{path: path, starts: make(map[string]drainStart)}
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return d, nil
 	}
 	if err == nil {
-		err = json.Unmarshal(text, &d.begun)
+		err = json.Unmarshal(text, &d.starts)
 	}
 	if err != nil {
-		d.begun = make(map[string]begun)
+		d.starts = make(map[string]drainStart)
 	}
 	return d, err
 }
@@ -64,21 +64,21 @@ func (w *worker) recordDrains(t task, seen daemon.Observation) {
 	if !t.known {
 		return
 	}
-	next := maps.Clone(w.drains.begun)
+	next := maps.Clone(w.drains.starts)
 	for name, asked := range t.services {
 		switch was, ok := next[name]; {
 		case asked.wanted != v1.Wanted_WANTED_DRAINING:
 			delete(next, name)
 		case ok && was.Since.Equal(asked.since), !seen.Running, asked.blocked.forbids(asked.wanted):
 		default:
-			next[name] = begun{asked.since, time.Now()}
+			next[name] = drainStart{asked.since, time.Now()}
 			w.a.log.Info("service drains", "service", name, "delay", asked.delay, "timeout", asked.timeout)
 		}
 	}
-	if maps.Equal(next, w.drains.begun) && !w.drains.unsaved {
+	if maps.Equal(next, w.drains.starts) && !w.drains.unsaved {
 		return
 	}
-	w.drains.begun = next
+	w.drains.starts = next
 	text, err := json.Marshal(next)
 	if err == nil {
 		err = renameio.WriteFile(w.drains.path, text, 0o600)
@@ -103,7 +103,7 @@ func (w *worker) confirmedQueueLength(queued *uint32) *uint32 {
 
 // drain returns the next step for a service that is draining.
 func (w *worker) drain(s *service, asked request, is daemon.Service, now time.Time) choice {
-	began, ok := w.drains.begun[s.name]
+	began, ok := w.drains.starts[s.name]
 	if !ok {
 		return choice{mode: is.Mode, drains: true} // the daemon will be taken over first
 	}
@@ -126,12 +126,12 @@ func (w *worker) endSessions(ctx context.Context, t task, seen daemon.Observatio
 		if c.kept || !c.drains || left == nil || *left == 0 || asked.wanted != v1.Wanted_WANTED_DRAINING || w.sharesPort(s, all) {
 			continue
 		}
-		remains := time.Until(w.drains.begun[s.name].Began.Add(asked.delay + asked.timeout))
+		remains := time.Until(w.drains.starts[s.name].Began.Add(asked.delay + asked.timeout))
 		if remains > min(asked.timeout/10, endWithin) {
 			continue
 		}
 		rounds := int(max(remains, 0)/countEvery) + 1
-		if err := w.end(ctx, s, (int(*left)+rounds-1)/rounds); err != nil && ctx.Err() == nil {
+		if err := w.closeSessions(ctx, s, (int(*left)+rounds-1)/rounds); err != nil && ctx.Err() == nil {
 			w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
 		}
 	}
@@ -153,9 +153,9 @@ func (w *worker) sharesPort(s *service, all choices) bool {
 	return false
 }
 
-// end ends at most that many sessions. If the driver can, it says goodbye in
+// closeSessions ends at most that many sessions. If the driver can, it says goodbye in
 // the protocol; otherwise the connections are closed.
-func (w *worker) end(ctx context.Context, s *service, most int) error {
+func (w *worker) closeSessions(ctx context.Context, s *service, most int) error {
 	if ender, ok := w.driver.(daemon.SessionEnder); ok {
 		if err := ender.EndSessions(ctx, s.name, most); !errors.Is(err, errors.ErrUnsupported) {
 			return err

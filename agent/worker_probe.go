@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// startWithin is how long a service may start before it counts as failing.
-	startWithin = 60 * time.Second
+	// startTimeout is how long a service may start before it counts as failing.
+	startTimeout = 60 * time.Second
 	// quickProbe and slowProbe bound the pause between probes while a service starts.
 	quickProbe = 50 * time.Millisecond
 	slowProbe  = time.Second
@@ -41,8 +41,8 @@ type service struct {
 	failures int
 }
 
-// begins resets the probe state, because the service starts now.
-func (s *service) begins() { s.since, s.next, s.failures = time.Now(), time.Time{}, 0 }
+// resetProbes resets the probe state, because the service starts now.
+func (s *service) resetProbes() { s.since, s.next, s.failures = time.Now(), time.Time{}, 0 }
 
 // unproven reports whether a service may be broken because its port closes connections
 // without an answer. That is so if it has not answered since it started or failed. A
@@ -61,20 +61,20 @@ func (s *service) count(report *v1.ServiceReport, seen daemon.Observation) {
 	}
 }
 
-// look probes each service, reports its state, and returns the pause until the
-// next look. It changes nothing.
-func (w *worker) look(ctx context.Context, t task, seen daemon.Observation, all choices) time.Duration {
+// reportServices probes each service, reports its state, and returns the pause until the
+// next call. It changes nothing.
+func (w *worker) reportServices(ctx context.Context, t task, seen daemon.Observation, all choices) time.Duration {
 	pauses := make([]time.Duration, len(w.services))
 	var wait sync.WaitGroup
 	for i, s := range w.services {
 		wait.Go(func() {
-			report, pause := w.lookAt(ctx, t, s, seen, all[s.name])
+			report, pause := w.nextReport(ctx, t, s, seen, all[s.name])
 			if pauses[i] = pause; report == nil || ctx.Err() != nil {
 				return
 			}
 			s.count(report, seen)
-			report.Detail = sentences(seen.Detail, report.GetDetail())
-			w.checked(report)
+			report.Detail = joinDetails(seen.Detail, report.GetDetail())
+			w.addCheckResult(report)
 			if was := w.a.reports.state(s.name); was != report.GetState() {
 				w.a.log.Info("service", "service", s.name, "state", enum.Word(report.GetState()), "detail", report.GetDetail())
 			}
@@ -85,9 +85,9 @@ func (w *worker) look(ctx context.Context, t task, seen daemon.Observation, all 
 	return slices.Min(pauses)
 }
 
-// lookAt returns the new report of a service, and the pause until the next
-// look. The report is nil if the last one is still valid.
-func (w *worker) lookAt(ctx context.Context, t task, s *service, seen daemon.Observation, c choice) (*v1.ServiceReport, time.Duration) {
+// nextReport returns the new report of a service, and the pause until the next
+// call. The report is nil if the last one is still valid.
+func (w *worker) nextReport(ctx context.Context, t task, s *service, seen daemon.Observation, c choice) (*v1.ServiceReport, time.Duration) {
 	const failing, draining, drained = v1.ServiceState_SERVICE_STATE_FAILING, v1.ServiceState_SERVICE_STATE_DRAINING, v1.ServiceState_SERVICE_STATE_DRAINED
 	is, observes := seen.Services[s.name].Mode, t.services[s.name].blocked.observe
 	switch pause := w.retry.pause(); {
@@ -128,12 +128,12 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 	}
 	report := func(state v1.ServiceState, pause time.Duration, detail ...string) (*v1.ServiceReport, time.Duration) {
 		s.next = time.Now().Add(pause)
-		return &v1.ServiceReport{State: state, Detail: sentences(detail...)}, pause
+		return &v1.ServiceReport{State: state, Detail: joinDetails(detail...)}, pause
 	}
 	if seen.Adoptable && w.retry.why != "" {
 		c.why = "it could not be taken over: " + w.retry.why
 	}
-	was, err := w.a.reports.state(s.name), w.ask(ctx, s, seen)
+	was, err := w.a.reports.state(s.name), w.probeEndpoints(ctx, s, seen)
 	switch {
 	case ctx.Err() != nil:
 		return nil, 0
@@ -145,7 +145,7 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 	case err == nil:
 		s.failures = 0
 		if !seen.Running && c.why == "" && !observes {
-			c.why = foreign
+			c.why = detailUnmanaged
 		}
 		return report(serving, w.a.cfg.ProbeInterval, c.why)
 	}
@@ -155,23 +155,23 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 		return nil, quickProbe // a single failed probe is not reported
 	case observes:
 		return report(stopped, w.a.cfg.ProbeInterval, err.Error())
-	case !seen.Running && c.why == notTaken:
+	case !seen.Running && c.why == detailNotAdoptable:
 		return report(stopped, slowProbe) // the next step starts it
-	case !seen.Running && c.why == foreign:
+	case !seen.Running && c.why == detailUnmanaged:
 		return report(stopped, w.a.cfg.ProbeInterval)
 	case !seen.Running:
 		return report(stopped, w.a.cfg.ProbeInterval, c.why)
 	case was == serving || was == failing || c.kept:
 		return report(failing, slowProbe, c.why, err.Error())
-	case time.Since(s.since) >= startWithin:
-		return report(failing, slowProbe, fmt.Sprintf("started, but no answer within %s: %v", startWithin, err))
+	case time.Since(s.since) >= startTimeout:
+		return report(failing, slowProbe, fmt.Sprintf("started, but no answer within %s: %v", startTimeout, err))
 	}
 	return report(starting, pause.Doubled(quickProbe, slowProbe, s.failures-1), err.Error())
 }
 
-// ask probes every endpoint, each with its own timeout. All must answer. A
+// probeEndpoints probes every endpoint, each with its own timeout. All must answer. A
 // service without endpoints is serving if its daemon serves it.
-func (w *worker) ask(ctx context.Context, s *service, seen daemon.Observation) error {
+func (w *worker) probeEndpoints(ctx context.Context, s *service, seen daemon.Observation) error {
 	if runs := seen.Running || seen.Adoptable; len(s.claim.GetEndpoints()) == 0 && (!runs || seen.Services[s.name].Mode == daemon.Absent) {
 		return errNotServed
 	}

@@ -9,11 +9,11 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// grouped returns a rig with all services in one daemon. As in a real daemon,
+// newRestartFixture returns a fixture with all services in one daemon. As in a real daemon,
 // each start or stop interrupts all services for a while.
-func grouped(t *testing.T, services ...string) *rig {
-	r := newRig(t)
-	r.driver = newFake(services...)
+func newRestartFixture(t *testing.T, services ...string) *fixture {
+	r := newFixture(t)
+	r.driver = newFakeDriver(services...)
 	r.cfg.Probe = r.driver.probe
 	r.daemon("mail", v1.ChangeMode_CHANGE_MODE_RESTART, services...)
 	r.driver.before = func(_ context.Context, verb, service string) error {
@@ -40,17 +40,17 @@ func TestNoHeartbeatSaysThatAServiceServesUnderASetThatRestartsIt(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r := grouped(t, "imap", "jmap", "webdav")
+				r := newRestartFixture(t, "imap", "jmap", "webdav")
 				m := r.net.member(t, "127.0.0.1:1")
-				m.tell(set(7, "imap", serving, "jmap", serving))
+				m.sendSet(set(7, "imap", serving, "jmap", serving))
 				r.start()
-				r.settle("imap and jmap serve", func() bool { return r.reads("imap", isServing)() && r.reads("jmap", isServing)() })
-				while(time.Minute)
+				r.waitFor("imap and jmap serve", func() bool { return r.hasState("imap", isServing)() && r.hasState("jmap", isServing)() })
+				advance(time.Minute)
 				before := m.count()
-				m.tell(next)
-				r.settle("generation 8 is held", func() bool { return m.last().GetGeneration() == 8 })
+				m.sendSet(next)
+				r.waitFor("generation 8 is held", func() bool { return m.last().GetGeneration() == 8 })
 				first := -1
-				for i, h := range m.beats(before) {
+				for i, h := range m.heartbeatsFrom(before) {
 					if h.GetGeneration() == 8 && first < 0 {
 						first = before + i
 						for _, report := range h.GetReports() {
@@ -60,27 +60,27 @@ func TestNoHeartbeatSaysThatAServiceServesUnderASetThatRestartsIt(t *testing.T) 
 						}
 					}
 				}
-				r.settle("imap serves again", func() bool { return r.reads("imap", isServing)() && m.last().GetGeneration() == 8 })
-				if !r.driver.look("imap").running || r.driver.look("imap").mute {
-					t.Fatal("imap was said to serve while it was deaf")
+				r.waitFor("imap serves again", func() bool { return r.hasState("imap", isServing)() && m.last().GetGeneration() == 8 })
+				if !r.driver.state("imap").running || r.driver.state("imap").mute {
+					t.Fatal("imap was said to serve while it did not answer")
 				}
 			})
 		})
 	}
 }
 
-func TestAMemberOfAGroupServesOnlyOnceItAnswersAfterTheRestart(t *testing.T) {
+func TestARestartedServiceServesOnlyAfterItAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := grouped(t, "imap", "jmap")
+		r := newRestartFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		while(time.Minute)
-		m.tell(set(8, "imap", serving, "jmap", serving))
-		r.settle("imap is restarted", r.reads("imap", isStarting))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		advance(time.Minute)
+		m.sendSet(set(8, "imap", serving, "jmap", serving))
+		r.waitFor("imap is restarted", r.hasState("imap", isStarting))
 		began := time.Now()
-		r.settle("imap serves again", r.reads("imap", isServing))
+		r.waitFor("imap serves again", r.hasState("imap", isServing))
 		if took := time.Since(began); took < 1900*time.Millisecond {
 			t.Fatalf("it was said to serve after %s of a restart of two seconds", took)
 		}
@@ -89,11 +89,11 @@ func TestAMemberOfAGroupServesOnlyOnceItAnswersAfterTheRestart(t *testing.T) {
 
 func TestATaskThatWasTakenBackIsNeverCarriedOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := grouped(t, "imap", "jmap")
+		r := newRestartFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		entered, leave := make(chan struct{}), make(chan struct{})
 		r.driver.before = func(_ context.Context, verb, service string) error {
 			if verb == "start" && service == "jmap" {
@@ -104,32 +104,32 @@ func TestATaskThatWasTakenBackIsNeverCarriedOut(t *testing.T) {
 		}
 		// jmap starts slowly. Meanwhile a new set stops imap, and the next one
 		// keeps it.
-		m.tell(set(8, "imap", serving, "jmap", serving))
+		m.sendSet(set(8, "imap", serving, "jmap", serving))
 		<-entered
-		m.tell(set(9, "jmap", serving))
-		while(10 * time.Second)
-		m.tell(set(10, "imap", serving, "jmap", serving))
-		while(time.Second)
+		m.sendSet(set(9, "jmap", serving))
+		advance(10 * time.Second)
+		m.sendSet(set(10, "imap", serving, "jmap", serving))
+		advance(time.Second)
 		close(leave)
-		r.settle("imap serves", r.reads("imap", isServing))
-		if got := r.driver.look("imap"); !got.running || got.starts != 1 {
-			t.Fatalf("%+v; calls: %s", got, r.driver.said())
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		if got := r.driver.state("imap"); !got.running || got.starts != 1 {
+			t.Fatalf("%+v; calls: %s", got, r.driver.callLog())
 		}
 	})
 }
 
-func TestATaskStandsOnlyWhileNoNewerSetAsksForSomethingElse(t *testing.T) {
+func TestATaskIsCurrentUntilANewerSetChangesIt(t *testing.T) {
 	h := newHeldSet([]*v1.ServiceClaim{{Name: "imap", Daemon: "mail"}}, false)
-	h.take(set(7, "imap", serving), changeLimits{})
-	task, current := h.of("mail")
+	h.replace(set(7, "imap", serving), changeLimits{})
+	task, current := h.taskOf("mail")
 	if !h.isCurrent("mail", task) {
 		t.Fatal("it does not stand")
 	}
-	h.take(set(8, "imap", serving), changeLimits{})
+	h.replace(set(8, "imap", serving), changeLimits{})
 	if !h.isCurrent("mail", task) {
 		t.Fatal("a newer set asks for the same, and it does not stand any more")
 	}
-	h.take(set(9), changeLimits{})
+	h.replace(set(9), changeLimits{})
 	if h.isCurrent("mail", task) {
 		t.Fatal("it stands against a newer set")
 	}
@@ -139,7 +139,7 @@ func TestATaskStandsOnlyWhileNoNewerSetAsksForSomethingElse(t *testing.T) {
 }
 
 func TestAtTheMomentOfActingTheTaskIsComparedAgain(t *testing.T) {
-	r := newRig(t, "imap")
+	r := newFixture(t, "imap")
 	a, err := New(r.cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -148,29 +148,29 @@ func TestAtTheMomentOfActingTheTaskIsComparedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := a.take(set(7, "imap", serving), false); err != nil {
+	if err := a.accept(set(7, "imap", serving), false); err != nil {
 		t.Fatal(err)
 	}
-	task, _ := a.held.of("imap")
-	if err := a.take(set(8), false); err != nil {
+	task, _ := a.held.taskOf("imap")
+	if err := a.accept(set(8), false); err != nil {
 		t.Fatal(err)
 	}
-	if w.step(t.Context(), task); r.driver.said() != "" {
-		t.Fatalf("acted on generation 7 while 8 is held: %s", r.driver.said())
+	if w.step(t.Context(), task); r.driver.callLog() != "" {
+		t.Fatalf("acted on generation 7 while 8 is held: %s", r.driver.callLog())
 	}
 }
 
-func TestADrainInARestartGroupDelaysTheOthersNot(t *testing.T) {
+func TestADrainDoesNotDelayOtherServicesOfARestartingDaemon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := grouped(t, "imap", "jmap")
+		r := newRestartFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 1 })
 		began := time.Now()
-		m.tell(set(8, "imap", draining, "jmap", serving))
-		r.settle("jmap serves", r.reads("jmap", isServing))
+		m.sendSet(set(8, "imap", draining, "jmap", serving))
+		r.waitFor("jmap serves", r.hasState("jmap", isServing))
 		if took := time.Since(began); took > 10*time.Second {
 			t.Fatalf("it took %s", took)
 		}
@@ -178,14 +178,14 @@ func TestADrainInARestartGroupDelaysTheOthersNot(t *testing.T) {
 		r.stop()
 		began = time.Now()
 		r.start()
-		r.settle("jmap serves", r.reads("jmap", isServing))
+		r.waitFor("jmap serves", r.hasState("jmap", isServing))
 		if took := time.Since(began); took > 10*time.Second {
 			t.Fatalf("after a restart it took %s", took)
 		}
 	})
 }
 
-func TestWhatWasFoundOutBeforeARestartProvesNothing(t *testing.T) {
+func TestAProbeFromBeforeARestartIsIgnored(t *testing.T) {
 	r := newReports([]*v1.ServiceClaim{{Name: "imap"}, {Name: "jmap"}})
 	serves := func() *v1.ServiceReport { return &v1.ServiceReport{Service: "imap", State: isServing} }
 	before := task{serial: 4}
@@ -203,14 +203,14 @@ func TestWhatWasFoundOutBeforeARestartProvesNothing(t *testing.T) {
 // reports only when each service has a state.
 func TestASlowStartDoesNotHideTheOtherServices(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap", "pop3", "submission")
+		r := newFixture(t, "imap", "pop3", "submission")
 		r.cfg.Daemons = nil
 		r.daemon("cyrus", v1.ChangeMode_CHANGE_MODE_LIVE, "imap", "pop3")
 		r.daemon("postfix", v1.ChangeMode_CHANGE_MODE_LIVE, "submission")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7, "imap", serving, "submission", serving))
+		m.sendSet(set(7, "imap", serving, "submission", serving))
 		r.start()
-		r.settle("all serve", func() bool { return r.reads("imap", isServing)() && r.reads("submission", isServing)() })
+		r.waitFor("all serve", func() bool { return r.hasState("imap", isServing)() && r.hasState("submission", isServing)() })
 		r.stop()
 		for _, s := range []string{"imap", "submission"} {
 			r.driver.change(s, func(s *fakeService) { s.running = false; close(s.ended) })
@@ -222,7 +222,7 @@ func TestASlowStartDoesNotHideTheOtherServices(t *testing.T) {
 			return nil
 		}
 		r.start()
-		r.settle("submission serves", r.reads("submission", isServing))
+		r.waitFor("submission serves", r.hasState("submission", isServing))
 		for _, report := range r.agent.Reports() {
 			if report.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED {
 				t.Errorf("%s has no state", report.GetService())

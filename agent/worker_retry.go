@@ -53,7 +53,7 @@ func (r *retry) tried(want daemon.Set) {
 // stableAfter.
 func (r *retry) stable() bool { return r.why == "" && time.Since(r.at) >= stableAfter }
 
-// reset resets the backoff.
+// reset allows the next attempt at once.
 func (r *retry) reset() { *r = retry{} }
 
 // backoff grows with the number of attempts. A part of it is random, so that

@@ -29,18 +29,18 @@ func block(t *testing.T, path string) (free func()) {
 
 func TestASetThatCouldNotBeWrittenIsWrittenLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		m.tell(set(7))
+		m.sendSet(set(7))
 		r.start()
-		r.settle("the first set", func() bool { _, generation := r.agent.Held(); return generation == 7 })
+		r.waitFor("the first set", func() bool { _, generation := r.agent.Held(); return generation == 7 })
 		path := filepath.Join(r.cfg.Dir, cacheFile)
 		free := block(t, path)
-		m.tell(set(8, "imap", serving))
-		r.settle("imap serves all the same", r.reads("imap", isServing))
+		m.sendSet(set(8, "imap", serving))
+		r.waitFor("imap serves all the same", r.hasState("imap", isServing))
 		free()
-		while(2 * saveEvery)
-		if kept, err := readMemory(path); err != nil || kept.set.GetGeneration() != 8 {
+		advance(2 * saveEvery)
+		if kept, err := readCache(path); err != nil || kept.set.GetGeneration() != 8 {
 			t.Errorf("on disk: %v, %v", kept.set, err)
 		}
 	})
@@ -48,31 +48,31 @@ func TestASetThatCouldNotBeWrittenIsWrittenLater(t *testing.T) {
 
 func TestTheBeginOfADrainThatCouldNotBeWrittenIsWrittenLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
 		r.driver.change("imap", func(s *fakeService) { s.sessions = 1 })
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
+		r.waitFor("imap serves", r.hasState("imap", isServing))
 		path := filepath.Join(r.cfg.Dir, "daemons", "imap", "drains")
 		free := block(t, path)
-		m.tell(set(8, "imap", draining))
-		r.settle("imap drains", r.reads("imap", isDraining))
+		m.sendSet(set(8, "imap", draining))
+		r.waitFor("imap drains", r.hasState("imap", isDraining))
 		free()
-		while(2 * countEvery)
-		if d, err := readDrains(path); err != nil || len(d.begun) != 1 {
-			t.Errorf("on disk: %v, %v", d.begun, err)
+		advance(2 * countEvery)
+		if d, err := readDrains(path); err != nil || len(d.starts) != 1 {
+			t.Errorf("on disk: %v, %v", d.starts, err)
 		}
 	})
 }
 
-// forgetful makes a change, but fails to write its record a few times.
-type forgetful struct {
+// partialDriver makes a change, but fails to write its record a few times.
+type partialDriver struct {
 	daemon.Driver
 	fails int
 }
 
-func (f *forgetful) Set(ctx context.Context, want daemon.Set) error {
+func (f *partialDriver) Set(ctx context.Context, want daemon.Set) error {
 	if err := f.Driver.Set(ctx, want); err != nil || f.fails == 0 {
 		return err
 	}
@@ -82,14 +82,14 @@ func (f *forgetful) Set(ctx context.Context, want daemon.Set) error {
 
 func TestADriverIsAskedAgainUntilAllOfAChangeIsDone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, "imap")
+		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
-		d := &forgetful{r.cfg.Drivers["imap"], 3}
+		d := &partialDriver{r.cfg.Drivers["imap"], 3}
 		r.cfg.Drivers["imap"] = d
-		m.tell(set(7, "imap", serving))
+		m.sendSet(set(7, "imap", serving))
 		r.start()
-		r.settle("imap serves", r.reads("imap", isServing))
-		while(time.Minute)
+		r.waitFor("imap serves", r.hasState("imap", isServing))
+		advance(time.Minute)
 		r.stop()
 		if d.fails != 0 {
 			t.Errorf("%d more tries would have been needed", d.fails)

@@ -29,14 +29,14 @@ const (
 	// Timeout limits one check. A server that lost its database often needs 15
 	// s to say so.
 	Timeout = 25 * time.Second
-	// FirstRest is the pause after a refused login. It doubles each time, up to
-	// LongestRest. Servers count refused logins for a day, and some count them
+	// FirstBackoff is the pause after a refused login. It doubles each time, up to
+	// MaxBackoff. Servers count refused logins for a day, and some count them
 	// over all nodes.
-	FirstRest = 10 * time.Minute
-	// LongestRest is the longest pause after refused logins.
-	LongestRest = 24 * time.Hour
-	// confirm is the pause before a first failure is checked again.
-	confirm = 5 * time.Second
+	FirstBackoff = 10 * time.Minute
+	// MaxBackoff is the longest pause after refused logins.
+	MaxBackoff = 24 * time.Hour
+	// recheckDelay is the pause before a first failure is checked again.
+	recheckDelay = 5 * time.Second
 )
 
 // Errors that a check may return, wrapped. Any other error means that the
@@ -102,8 +102,8 @@ type State struct {
 
 // Check checks one daemon regularly.
 type Check struct {
-	cfg    Config
-	places []*v1.Endpoint
+	cfg       Config
+	endpoints []*v1.Endpoint
 
 	mu    sync.Mutex
 	state State
@@ -113,20 +113,20 @@ type Check struct {
 	saved    bool // the file says that the check has passed
 	failures int
 	refused  string // the password that was refused
-	resting  time.Time
-	rest     time.Duration
+	retryAt  time.Time
+	backoff  time.Duration
 }
 
 // New returns a check for a daemon with these services.
 func New(cfg Config, services []*v1.ServiceClaim) (*Check, error) {
 	cfg.Interval = cmp.Or(cfg.Interval, DefaultInterval)
 	cfg.Prober = cmp.Or(cfg.Prober, new(probe.Prober))
-	c := &Check{cfg: cfg, places: places(services)}
+	c := &Check{cfg: cfg, endpoints: loginEndpoints(services)}
 	switch {
 	case cfg.Func != nil, len(cfg.Command) > 0 && cfg.User == "" && cfg.PasswordFile == "":
 	case len(cfg.Command) > 0 || cfg.User == "" || cfg.PasswordFile == "":
 		return nil, errors.New("check: needs either command, or user and password_file")
-	case len(c.places) == 0:
+	case len(c.endpoints) == 0:
 		return nil, errors.New("check: no service of this daemon has an endpoint where users log in; fix: write a command instead of user and password_file")
 	}
 	if cfg.Record != "" {
@@ -136,7 +136,7 @@ func New(cfg Config, services []*v1.ServiceClaim) (*Check, error) {
 		}
 		c.passed = string(text) == c.fingerprint()
 		c.saved = c.passed
-		c.recallRefusal()
+		c.loadRefusal()
 	}
 	return c, nil
 }
@@ -160,29 +160,29 @@ func (c *Check) Run(ctx context.Context) error {
 func (c *Check) next(ctx context.Context) time.Duration {
 	password, err := c.password()
 	if err != nil {
-		return c.conclude(err)
+		return c.recordResult(err)
 	}
-	if time.Now().Before(c.resting) && password == c.refused {
+	if time.Now().Before(c.retryAt) && password == c.refused {
 		return c.cfg.Interval
 	}
 	within, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	err = c.ask(within, password)
+	err = c.runOnce(within, password)
 	if ctx.Err() != nil {
 		return 0
 	}
 	if errors.Is(err, ErrLogin) {
 		if password != c.refused {
-			c.rest = 0
+			c.backoff = 0
 		}
-		c.rest = min(max(2*c.rest, FirstRest), LongestRest)
-		c.refused, c.resting = password, time.Now().Add(c.rest)
-		err = errors.Join(err, c.rememberRefusal())
+		c.backoff = min(max(2*c.backoff, FirstBackoff), MaxBackoff)
+		c.refused, c.retryAt = password, time.Now().Add(c.backoff)
+		err = errors.Join(err, c.saveRefusal())
 	}
-	return c.conclude(err)
+	return c.recordResult(err)
 }
 
-func (c *Check) ask(ctx context.Context, password string) error {
+func (c *Check) runOnce(ctx context.Context, password string) error {
 	switch {
 	case c.cfg.Func != nil:
 		return c.cfg.Func(ctx)
@@ -192,18 +192,18 @@ func (c *Check) ask(ctx context.Context, password string) error {
 	return c.login(ctx, password)
 }
 
-// conclude updates the state after a check, and returns the pause before the
+// recordResult updates the state after a check, and returns the pause before the
 // next one.
-func (c *Check) conclude(err error) time.Duration {
+func (c *Check) recordResult(err error) time.Duration {
 	pause, status := c.cfg.Interval, Unknown
 	if !errors.Is(err, ErrFails) {
 		c.failures = 0
 	}
 	switch {
 	case err == nil:
-		status, c.rest, c.passed = Works, 0, true
+		status, c.backoff, c.passed = Works, 0, true
 		if !c.saved {
-			err = c.remember()
+			err = c.savePassed()
 			c.saved = err == nil
 		}
 	case !c.passed, errors.Is(err, ErrLogin):
@@ -211,7 +211,7 @@ func (c *Check) conclude(err error) time.Duration {
 	case errors.Is(err, ErrFails):
 		c.failures++
 		if c.failures == 1 {
-			return min(pause, confirm)
+			return min(pause, recheckDelay)
 		}
 		status = Fails
 	}

@@ -83,7 +83,7 @@ func TestOnlyADaemonThatWorkedBeforeCanFail(t *testing.T) {
 		d.says(check.ErrLogin)
 		expect(t, c, time.Minute, check.Misconfigured)
 		d.says(nil)
-		expect(t, c, check.FirstRest+time.Minute, check.Works)
+		expect(t, c, check.FirstBackoff+time.Minute, check.Works)
 
 		// The agent restarts while the daemon does not work.
 		d.says(check.ErrFails)
@@ -96,7 +96,7 @@ func TestOnlyADaemonThatWorkedBeforeCanFail(t *testing.T) {
 	})
 }
 
-func TestOneFailureProvesLittle(t *testing.T) {
+func TestASingleFailureIsCheckedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked atomic.Int32
 		c := run(t, check.Config{Func: func(context.Context) error {
@@ -165,7 +165,7 @@ func TestAnAgentThatIsStartedAgainAndAgainDoesNotRepeatARefusedLogin(t *testing.
 	})
 }
 
-func TestACommandSaysItWithItsExitStatus(t *testing.T) {
+func TestACommandsExitStatusIsTheResult(t *testing.T) {
 	for script, want := range map[string]check.Status{
 		"exit 0": check.Works, "exit 1": check.Fails, "exit 2": check.Unknown, "kill -9 $$": check.Unknown,
 	} {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// mostOutput is how many bytes of a command's output an error repeats.
-const mostOutput = 200
+// maxOutput is how many bytes of a command's output an error repeats.
+const maxOutput = 200
 
 // command runs the operator's check command. At the timeout it kills the whole
 // process group.
@@ -25,7 +25,7 @@ func command(ctx context.Context, argv []string) error {
 		return nil
 	}
 	output = bytes.TrimSpace(output)
-	output = output[max(0, len(output)-mostOutput):]
+	output = output[max(0, len(output)-maxOutput):]
 	err = fmt.Errorf("%s: %w: %q", argv[0], err, output)
 	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == 1 {
 		return fmt.Errorf("%w: %w", ErrFails, err)

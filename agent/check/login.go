@@ -21,8 +21,8 @@ import (
 // messages come first.
 var logins = []string{"imap", "pop3", "jmap", "webdav", "submission"}
 
-// places returns the endpoints where users can log in.
-func places(services []*v1.ServiceClaim) []*v1.Endpoint {
+// loginEndpoints returns the endpoints where users can log in.
+func loginEndpoints(services []*v1.ServiceClaim) []*v1.Endpoint {
 	var all []*v1.Endpoint
 	for _, name := range logins {
 		for _, s := range services {
@@ -47,7 +47,7 @@ var errUnreachable = errors.New("no session for the check")
 // the others.
 func (c *Check) login(ctx context.Context, password string) error {
 	var err error
-	for _, e := range c.places {
+	for _, e := range c.endpoints {
 		err = loginAt(ctx, c.cfg.Prober, e, c.cfg.User, password)
 		if !errors.Is(err, errUnreachable) || ctx.Err() != nil {
 			break
@@ -82,21 +82,21 @@ func imap(s *probe.Session, user, password string) error {
 		return fmt.Errorf("%w: the server allows no login there (%w)", errUnreachable, err)
 	}
 	if _, err := s.Ask("LOGIN " + quoted(user) + " " + quoted(password)); err != nil {
-		return judge(err, ErrLogin)
+		return classify(err, ErrLogin)
 	}
 	_, err := s.Ask("STATUS INBOX (MESSAGES)")
-	return judge(err, nil)
+	return classify(err, nil)
 }
 
 func pop3(s *probe.Session, user, password string) error {
 	if _, err := s.Ask("USER " + user); err != nil {
-		return judge(err, ErrLogin)
+		return classify(err, ErrLogin)
 	}
 	if _, err := s.Ask("PASS " + password); err != nil {
-		return judge(err, ErrLogin)
+		return classify(err, ErrLogin)
 	}
 	_, err := s.Ask("STAT")
-	return judge(err, nil)
+	return classify(err, nil)
 }
 
 func submission(s *probe.Session, user, password string) error {
@@ -104,7 +104,7 @@ func submission(s *probe.Session, user, password string) error {
 		return fmt.Errorf("%w: the server offers no login there (%w)", errUnreachable, err)
 	}
 	_, err := s.Ask("AUTH PLAIN " + base64.StdEncoding.EncodeToString([]byte("\x00"+user+"\x00"+password)))
-	return judge(err, ErrLogin)
+	return classify(err, ErrLogin)
 }
 
 // quoted returns s as an IMAP string.
@@ -112,17 +112,17 @@ func quoted(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
 }
 
-// failing are the response codes of IMAP (RFC 5530) and POP3 (RFC 3206) for a
+// failureCodes are the response codes of IMAP (RFC 5530) and POP3 (RFC 3206) for a
 // failure of the server.
-var failing = []string{"[UNAVAILABLE]", "[CONTACTADMIN]", "[SERVERBUG]", "[SYS/TEMP]", "[SYS/PERM]"}
+var failureCodes = []string{"[UNAVAILABLE]", "[CONTACTADMIN]", "[SERVERBUG]", "[SYS/TEMP]", "[SYS/PERM]"}
 
-// passing are the response codes for temporary conditions. They prove nothing
+// temporaryCodes are the response codes for temporary conditions. They prove nothing
 // about the login or the server.
-var passing = []string{"[INUSE]", "[LIMIT]", "[IN-USE]", "[LOGIN-DELAY]"}
+var temporaryCodes = []string{"[INUSE]", "[LIMIT]", "[IN-USE]", "[LOGIN-DELAY]"}
 
-// judge returns the error that a failed command stands for. refused is the
+// classify returns the error that a failed command stands for. refused is the
 // error for any refusal without a known response code.
-func judge(err, refused error) error {
+func classify(err, refused error) error {
 	if errors.Is(err, probe.ErrTimeout) {
 		return fmt.Errorf("%w: %w", ErrFails, err)
 	}
@@ -130,14 +130,14 @@ func judge(err, refused error) error {
 	if !errors.As(err, &answer) {
 		return err
 	}
-	said := strings.ToUpper(answer.Answer)
-	has := func(code string) bool { return strings.Contains(said, code) }
+	reply := strings.ToUpper(answer.Answer)
+	has := func(code string) bool { return strings.Contains(reply, code) }
 	switch {
-	case slices.ContainsFunc(failing, has):
+	case slices.ContainsFunc(failureCodes, has):
 		return fmt.Errorf("%w: %w", ErrFails, err)
-	case slices.ContainsFunc(passing, has):
+	case slices.ContainsFunc(temporaryCodes, has):
 		return err
-	case strings.HasPrefix(said, "4"): // temporary failure in SMTP
+	case strings.HasPrefix(reply, "4"): // temporary failure in SMTP
 		return fmt.Errorf("%w: %w", ErrFails, err)
 	case refused != nil:
 		return fmt.Errorf("%w: %w", refused, err)

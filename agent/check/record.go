@@ -23,7 +23,7 @@ type refusal struct {
 }
 
 func (c *Check) refusal() refusal {
-	r := refusal{Config: c.fingerprint(), Until: c.resting, Rest: c.rest}
+	r := refusal{Config: c.fingerprint(), Until: c.retryAt, Rest: c.backoff}
 	if info, err := os.Stat(c.cfg.PasswordFile); err == nil {
 		r.Changed = info.ModTime()
 	}
@@ -32,7 +32,7 @@ func (c *Check) refusal() refusal {
 
 func (c *Check) refusalFile() string { return c.cfg.Record + "-refused" }
 
-func (c *Check) rememberRefusal() error {
+func (c *Check) saveRefusal() error {
 	if c.cfg.Record == "" {
 		return nil
 	}
@@ -46,9 +46,9 @@ func (c *Check) rememberRefusal() error {
 	return nil
 }
 
-// recallRefusal continues the pause of an earlier agent process, if there is a record
+// loadRefusal continues the pause of an earlier agent process, if there is a record
 // of it.
-func (c *Check) recallRefusal() {
+func (c *Check) loadRefusal() {
 	text, err := os.ReadFile(c.refusalFile())
 	var was refusal
 	if err != nil || json.Unmarshal(text, &was) != nil {
@@ -56,14 +56,14 @@ func (c *Check) recallRefusal() {
 	}
 	now := c.refusal()
 	password, err := c.password()
-	if err != nil || was.Config != now.Config || !was.Changed.Equal(now.Changed) || time.Until(was.Until) > LongestRest {
+	if err != nil || was.Config != now.Config || !was.Changed.Equal(now.Changed) || time.Until(was.Until) > MaxBackoff {
 		return
 	}
-	c.refused, c.resting, c.rest = password, was.Until, was.Rest
+	c.refused, c.retryAt, c.backoff = password, was.Until, was.Rest
 	c.state = State{Status: Misconfigured, Err: ErrLogin}
 }
 
-func (c *Check) remember() error {
+func (c *Check) savePassed() error {
 	if c.cfg.Record == "" {
 		return nil
 	}

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// mostRedirects is how many redirects a request follows.
-	mostRedirects = 5
-	// mostBody is how many bytes of a response are read.
-	mostBody = 1 << 20
+	// maxRedirects is how many redirects a request follows.
+	maxRedirects = 5
+	// maxBody is how many bytes of a response are read.
+	maxBody = 1 << 20
 )
 
 // Answer is the response to an HTTP request.
@@ -74,12 +74,12 @@ func (p *Prober) webdav(ctx context.Context, e *v1.Endpoint) error {
 // endpoint itself. A redirect often names the public host, which may be another
 // node or a load balancer. Each request uses a new connection.
 func (p *Prober) Request(ctx context.Context, e *v1.Endpoint, method, path string, header http.Header) (*Answer, error) {
-	if err := p.resting(e); err != nil {
+	if err := p.backoffError(e); err != nil {
 		return nil, err
 	}
 	at := &url.URL{Scheme: "http", Host: address(e)}
 	next, err := at.Parse(path)
-	for range mostRedirects {
+	for range maxRedirects {
 		if err != nil {
 			break
 		}
@@ -110,10 +110,10 @@ func (p *Prober) request(ctx context.Context, e *v1.Endpoint, req *http.Request)
 	implicit := configured == v1.Tls_TLS_IMPLICIT
 	open := p.dial
 	if implicit && known {
-		open = p.again
+		open = p.dialTLS
 	}
 	if err := p.expectsHeader(ctx, e, func(s *Session) error {
-		if _, err := s.first(ctx, closeWait); !timeout(err) {
+		if _, err := s.peek(ctx, closeWait); !isTimeout(err) {
 			return err
 		}
 		_, err := s.exchange(ctx, req)
@@ -126,7 +126,7 @@ func (p *Prober) request(ctx context.Context, e *v1.Endpoint, req *http.Request)
 		return nil, err
 	}
 	if !known {
-		if err := s.waits(ctx); err != nil {
+		if err := s.expectSilence(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -134,7 +134,7 @@ func (p *Prober) request(ctx context.Context, e *v1.Endpoint, req *http.Request)
 	if s.Encrypted() {
 		return answer, err
 	}
-	refused := errors.Is(err, errAlert) || !known && (closed(err) || err == nil && refusesPlain(answer, implicit))
+	refused := errors.Is(err, errAlert) || !known && (isClosed(err) || err == nil && refusesPlain(answer, implicit))
 	if !refused {
 		if err == nil && (implicit || configured == v1.Tls_TLS_STARTTLS) { // HTTP has no STARTTLS
 			err = &TLSError{Configured: configured, Right: v1.Tls_TLS_NONE}
@@ -145,26 +145,26 @@ func (p *Prober) request(ctx context.Context, e *v1.Endpoint, req *http.Request)
 		return nil, err
 	}
 	if !implicit {
-		s.abandon()
+		s.disconnect()
 		return nil, &TLSError{Configured: configured, Right: v1.Tls_TLS_IMPLICIT}
 	}
-	if err := s.waits(ctx); err != nil {
+	if err := s.expectSilence(ctx); err != nil {
 		return nil, err
 	}
 	return s.exchange(ctx, req)
 }
 
-// waits checks that the server waits for a request. A mail server would send a
+// expectSilence checks that the server waits for a request. A mail server would send a
 // greeting, and count an HTTP request as an attack.
-func (s *Session) waits(ctx context.Context) error {
-	_, err := s.first(ctx, closeWait)
-	if timeout(err) && ctx.Err() == nil {
+func (s *Session) expectSilence(ctx context.Context) error {
+	_, err := s.peek(ctx, closeWait)
+	if isTimeout(err) && ctx.Err() == nil {
 		return nil
 	}
 	if err == nil {
 		err = errGreets
 	}
-	s.abandon()
+	s.disconnect()
 	return err
 }
 
@@ -182,7 +182,7 @@ var errAlert = fmt.Errorf("%w: a TLS alert", ErrAnswer)
 
 // exchange sends the request, reads the response and closes the connection.
 func (s *Session) exchange(ctx context.Context, req *http.Request) (*Answer, error) {
-	defer s.abandon()
+	defer s.disconnect()
 	// If the write fails, the server may still have sent a response before it
 	// closed the connection.
 	written := req.Write(s.conn)
@@ -197,13 +197,13 @@ func (s *Session) exchange(ctx context.Context, req *http.Request) (*Answer, err
 	}
 	res, err := http.ReadResponse(s.in, req)
 	if err != nil {
-		if timeout(err) {
+		if isTimeout(err) {
 			return nil, err
 		}
 		return nil, fmt.Errorf("%w: %w", ErrAnswer, err)
 	}
 	defer func() { _ = res.Body.Close() }()
-	content, err := io.ReadAll(io.LimitReader(res.Body, mostBody))
+	content, err := io.ReadAll(io.LimitReader(res.Body, maxBody))
 	if err != nil && ctx.Err() != nil {
 		return nil, err
 	}

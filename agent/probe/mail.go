@@ -27,31 +27,31 @@ type protocol struct {
 }
 
 var (
-	smtp      = protocol{greeting: []string{"220"}, ok: "2", features: "EHLO probe.roster.invalid", starttls: "STARTTLS", goodbye: "QUIT", answer: coded}
+	smtp      = protocol{greeting: []string{"220"}, ok: "2", features: "EHLO probe.roster.invalid", starttls: "STARTTLS", goodbye: "QUIT", answer: readSMTP}
 	protocols = map[string]protocol{
 		// RFC 9051 §7.1
-		"imap":          {greeting: []string{"* OK", "* PREAUTH"}, ok: "OK", features: "CAPABILITY", starttls: "STARTTLS", goodbye: "LOGOUT", tags: true, answer: tagged},
+		"imap":          {greeting: []string{"* OK", "* PREAUTH"}, ok: "OK", features: "CAPABILITY", starttls: "STARTTLS", goodbye: "LOGOUT", tags: true, answer: readIMAP},
 		"smtp-inbound":  smtp,
 		"smtp-outbound": smtp,
 		"submission":    smtp,
 		// RFC 2033
-		"lmtp": {greeting: []string{"220"}, ok: "2", features: "LHLO probe.roster.invalid", starttls: "STARTTLS", goodbye: "QUIT", answer: coded},
+		"lmtp": {greeting: []string{"220"}, ok: "2", features: "LHLO probe.roster.invalid", starttls: "STARTTLS", goodbye: "QUIT", answer: readSMTP},
 		// RFC 1939, RFC 2449, RFC 2595
-		"pop3": {greeting: []string{"+OK"}, ok: "+OK", features: "CAPA", starttls: "STLS", goodbye: "QUIT", answer: signed},
+		"pop3": {greeting: []string{"+OK"}, ok: "+OK", features: "CAPA", starttls: "STLS", goodbye: "QUIT", answer: readPOP3},
 		// RFC 5804
-		"managesieve": {greeting: []string{"OK"}, ok: "OK", starttls: "STARTTLS", goodbye: "LOGOUT", answer: sieved},
+		"managesieve": {greeting: []string{"OK"}, ok: "OK", starttls: "STARTTLS", goodbye: "LOGOUT", answer: readSieve},
 	}
 )
 
-// welcome reads the greeting.
-func (s *Session) welcome() error {
+// readGreeting reads the greeting.
+func (s *Session) readGreeting() error {
 	var err error
 	if s.greeting, err = s.protocol.answer(s, ""); err != nil {
 		return err
 	}
-	said := s.greeting[len(s.greeting)-1]
-	if !slices.ContainsFunc(s.protocol.greeting, func(prefix string) bool { return strings.HasPrefix(said, prefix) }) {
-		return unexpected(said)
+	last := s.greeting[len(s.greeting)-1]
+	if !slices.ContainsFunc(s.protocol.greeting, func(prefix string) bool { return strings.HasPrefix(last, prefix) }) {
+		return unexpected(last)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ func (s *Session) welcome() error {
 // greet reads the greeting, and compares the port's use of TLS with the
 // setting.
 func (s *Session) greet() error {
-	if err := s.welcome(); err != nil {
+	if err := s.readGreeting(); err != nil {
 		return err
 	}
 	configured := s.endpoint.GetTls()
@@ -97,7 +97,7 @@ func (s *Session) StartTLS() (offered bool, err error) {
 	if _, err := s.Ask(s.protocol.starttls); err != nil {
 		return true, err
 	}
-	return true, s.secure()
+	return true, s.handshake()
 }
 
 // Offers reports whether the server currently offers a feature. For SMTP, this
@@ -135,11 +135,11 @@ func (s *Session) Ask(command string) ([]string, error) {
 		line = s.prefix() + command
 	}
 	verb := strings.Fields(command)[0] // the arguments may be secret
-	if err := s.say(line); err != nil {
+	if err := s.writeLine(line); err != nil {
 		return nil, fmt.Errorf("%s: %w", verb, classify(err))
 	}
 	lines, err := s.protocol.answer(s, command)
-	if closed(err) {
+	if isClosed(err) {
 		err = fmt.Errorf("%w: it closed the connection", ErrAnswer)
 	}
 	if err != nil {
@@ -156,10 +156,10 @@ func (s *Session) prefix() string { return fmt.Sprintf("p%d ", s.tag) }
 // lines reads lines until last returns true.
 func (s *Session) lines(last func(line string) bool) ([]string, error) {
 	var lines []string
-	for range mostLines {
+	for range maxLines {
 		line, err := s.line()
 		if err != nil {
-			if len(lines) > 0 && !timeout(err) {
+			if len(lines) > 0 && !isTimeout(err) {
 				return nil, unexpected(lines[len(lines)-1])
 			}
 			return nil, err
@@ -172,8 +172,8 @@ func (s *Session) lines(last func(line string) bool) ([]string, error) {
 	return nil, fmt.Errorf("%w: an answer without end", ErrAnswer)
 }
 
-// tagged reads an answer in IMAP, and removes the tag from its last line.
-func tagged(s *Session, command string) ([]string, error) {
+// readIMAP reads an answer in IMAP, and removes the tag from its last line.
+func readIMAP(s *Session, command string) ([]string, error) {
 	lines, err := s.lines(func(line string) bool { return command == "" || strings.HasPrefix(line, s.prefix()) })
 	if err == nil && command != "" {
 		lines[len(lines)-1] = strings.TrimPrefix(lines[len(lines)-1], s.prefix())
@@ -181,14 +181,14 @@ func tagged(s *Session, command string) ([]string, error) {
 	return lines, err
 }
 
-// coded reads an answer in SMTP.
-func coded(s *Session, _ string) ([]string, error) {
+// readSMTP reads an answer in SMTP.
+func readSMTP(s *Session, _ string) ([]string, error) {
 	return s.lines(func(line string) bool { return len(line) < 4 || line[3] != '-' })
 }
 
-// signed reads an answer in POP3. Of the commands used here, only CAPA has a
+// readPOP3 reads an answer in POP3. Of the commands used here, only CAPA has a
 // longer answer than one line.
-func signed(s *Session, command string) ([]string, error) {
+func readPOP3(s *Session, command string) ([]string, error) {
 	verdict, err := s.lines(func(string) bool { return true })
 	if err != nil || command != "CAPA" || !strings.HasPrefix(verdict[0], "+OK") {
 		return verdict, err
@@ -197,15 +197,15 @@ func signed(s *Session, command string) ([]string, error) {
 	return append(features, verdict...), err
 }
 
-// sieved reads an answer in ManageSieve.
-func sieved(s *Session, _ string) ([]string, error) {
+// readSieve reads an answer in ManageSieve.
+func readSieve(s *Session, _ string) ([]string, error) {
 	return s.lines(func(line string) bool { return !strings.HasPrefix(line, `"`) })
 }
 
 // Close says goodbye, waits a short time for the answer, and closes the
 // connection. The result of the probe is already known, so errors are ignored.
 func (s *Session) Close() {
-	defer s.abandon()
+	defer s.disconnect()
 	if s.protocol.goodbye == "" {
 		return
 	}

@@ -46,7 +46,7 @@ var errLate = fmt.Errorf("%w: the greeting came late", ErrTimeout)
 // service with an unknown name, Open only checks that the port accepts
 // connections.
 func (p *Prober) Open(ctx context.Context, e *v1.Endpoint) (*Session, error) {
-	if err := p.resting(e); err != nil {
+	if err := p.backoffError(e); err != nil {
 		return nil, err
 	}
 	s, err := p.open(ctx, e)
@@ -69,7 +69,7 @@ func (p *Prober) open(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 		if errors.Is(err, ErrUnknown) {
 			s.Close() // the server works, so say goodbye
 		} else {
-			s.abandon()
+			s.disconnect()
 		}
 		return nil, err
 	}
@@ -86,10 +86,10 @@ func (p *Prober) open(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 func (p *Prober) connect(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	implicit := e.GetTls() == v1.Tls_TLS_IMPLICIT
 	if implicit && p.answeredAsConfigured(e) {
-		return p.again(ctx, e)
+		return p.dialTLS(ctx, e)
 	}
 	if err := p.expectsHeader(ctx, e, func(s *Session) error {
-		_, err := s.first(ctx, greetingWait)
+		_, err := s.peek(ctx, greetingWait)
 		return err
 	}); err != nil {
 		return nil, err
@@ -104,32 +104,32 @@ func (p *Prober) connect(ctx context.Context, e *v1.Endpoint) (*Session, error) 
 	} else {
 		wait -= min(wait/2, refusalTime)
 	}
-	first, err := s.first(ctx, wait)
+	first, err := s.peek(ctx, wait)
 	if err == nil && first != alert {
 		return s, nil
 	}
-	defer s.abandon()
-	if err != nil && (!timeout(err) || ctx.Err() != nil) {
+	defer s.disconnect()
+	if err != nil && (!isTimeout(err) || ctx.Err() != nil) {
 		return nil, err
 	}
 	word := s.protocol.goodbye
 	if s.protocol.tags {
 		word = "p0 " + word
 	}
-	if err = s.say(word); err == nil {
-		first, err = s.first(ctx, time.Until(s.deadline))
+	if err = s.writeLine(word); err == nil {
+		first, err = s.peek(ctx, time.Until(s.deadline))
 	}
 	switch {
 	case err == nil && first != alert && implicit:
 		return nil, &TLSError{Configured: e.GetTls(), Right: v1.Tls_TLS_NONE}
 	case err == nil && first != alert:
-		if err := s.welcome(); err != nil {
+		if err := s.readGreeting(); err != nil {
 			return nil, err
 		}
 		return nil, errLate
-	case err == nil, closed(err):
+	case err == nil, isClosed(err):
 		return p.openTLSAfterRefusal(ctx, e)
-	case timeout(err) && e.GetProxyProtocol() <= 0:
+	case isTimeout(err) && e.GetProxyProtocol() <= 0:
 		return nil, fmt.Errorf("%w: it accepts connections and says nothing; fix: read the log of the daemon; if it expects the PROXY protocol, write proxy_protocol: v2 for the endpoint in the agent's config", ErrTimeout)
 	}
 	return nil, err
@@ -151,21 +151,21 @@ func (p *Prober) expectsHeader(ctx context.Context, e *v1.Endpoint, answers func
 	s.deadline = time.Now().Add(min(greetingWait, time.Until(s.deadline)/4))
 	_ = s.raw.SetDeadline(s.deadline)
 	if answers(s) != nil {
-		s.abandon()
+		s.disconnect()
 		return nil
 	}
 	s.Close()
 	return errHeader
 }
 
-// again opens a TLS session with a port that has used TLS before.
-func (p *Prober) again(ctx context.Context, e *v1.Endpoint) (*Session, error) {
+// dialTLS opens a TLS session with a port that has used TLS before.
+func (p *Prober) dialTLS(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	s, err := p.dial(ctx, e)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.secure(); err != nil {
-		s.abandon()
+	if err := s.handshake(); err != nil {
+		s.disconnect()
 		if plain := (tls.RecordHeaderError{}); errors.As(err, &plain) {
 			return nil, &TLSError{Configured: e.GetTls(), Right: v1.Tls_TLS_NONE}
 		}
@@ -182,16 +182,16 @@ func (p *Prober) openTLSAfterRefusal(ctx context.Context, e *v1.Endpoint) (*Sess
 	if err != nil {
 		return nil, err
 	}
-	if _, err = s.first(ctx, closeWait); err == nil {
+	if _, err = s.peek(ctx, closeWait); err == nil {
 		err = fmt.Errorf("%w: it answers now one way, now another", ErrUnknown)
-	} else if timeout(err) && ctx.Err() == nil {
-		if err = s.secure(); err == nil {
+	} else if isTimeout(err) && ctx.Err() == nil {
+		if err = s.handshake(); err == nil {
 			return s, nil
 		}
-		if plain := (tls.RecordHeaderError{}); closed(err) || errors.As(err, &plain) {
+		if plain := (tls.RecordHeaderError{}); isClosed(err) || errors.As(err, &plain) {
 			err = fmt.Errorf("%w (%w)", errNeither, err)
 		}
 	}
-	s.abandon()
+	s.disconnect()
 	return nil, err
 }

@@ -72,14 +72,14 @@ func (e *TLSError) Is(target error) bool { return target == ErrSetting || target
 const (
 	// Timeout is the longest duration of a check.
 	Timeout = 5 * time.Second
-	// FirstRest is how long a Prober repeats the error of a wrong setting
-	// before it connects again. It doubles each time, up to LongestRest.
-	FirstRest = 10 * time.Minute
-	// LongestRest is the longest pause of a Prober.
-	LongestRest = time.Hour
-	// bannableRest replaces FirstRest if the probe may count as an attack. It
+	// FirstBackoff is how long a Prober repeats the error of a wrong setting
+	// before it connects again. It doubles each time, up to MaxBackoff.
+	FirstBackoff = 10 * time.Minute
+	// MaxBackoff is the longest pause of a Prober.
+	MaxBackoff = time.Hour
+	// banRiskBackoff replaces FirstBackoff if the probe may count as an attack. It
 	// doubles up to a day.
-	bannableRest = time.Hour
+	banRiskBackoff = time.Hour
 )
 
 // Prober checks endpoints. It remembers which of them answered as configured,
@@ -88,8 +88,8 @@ type Prober struct {
 	// Dial opens connections. Default: TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	mu     sync.Mutex
-	learnt map[string]endpointRecord
+	mu      sync.Mutex
+	records map[string]endpointRecord
 }
 
 // Check returns nil if the endpoint's service works. It remembers nothing. Use
@@ -124,5 +124,5 @@ func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 func (p *Prober) Forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	clear(p.learnt)
+	clear(p.records)
 }

@@ -115,7 +115,7 @@ func certificate(t *testing.T) tls.Certificate {
 func say(line string) step  { return step{say: line} }
 func hear(line string) step { return step{hear: line} }
 
-func TestAServiceThatGreetsPassesAndHearsAPoliteEnd(t *testing.T) {
+func TestAValidGreetingPassesAndTheProbeLogsOut(t *testing.T) {
 	for name, c := range map[string]struct {
 		service string
 		way     v1.Tls
@@ -157,7 +157,7 @@ func TestAServiceThatGreetsPassesAndHearsAPoliteEnd(t *testing.T) {
 	}
 }
 
-func TestWhateverElseAnswersFails(t *testing.T) {
+func TestAnUnexpectedAnswerFails(t *testing.T) {
 	for name, c := range map[string]struct {
 		service string
 		way     v1.Tls
@@ -185,7 +185,7 @@ func TestWhateverElseAnswersFails(t *testing.T) {
 	}
 }
 
-func TestNothingThatListensIsToldFromNoAnswer(t *testing.T) {
+func TestARefusedConnectionDiffersFromATimeout(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -14,23 +14,23 @@ type endpointRecord struct {
 	// right means that the endpoint has answered as configured. So a later
 	// failure is not caused by the settings.
 	right bool
-	// wrong is the error of a wrong setting, or nil. Checks return it until the
-	// time until.
-	wrong error
-	until time.Time
-	rest  time.Duration
+	// wrong is the error of a wrong setting, or nil. Checks return it without
+	// connecting until the backoff ends.
+	wrong   error
+	until   time.Time
+	backoff time.Duration
 }
 
 func key(e *v1.Endpoint) string {
 	return fmt.Sprint(e.GetService(), " ", address(e), " ", e.GetTls(), " ", e.GetProxyProtocol())
 }
 
-// resting returns the error of a wrong setting if it is too early to connect
+// backoffError returns the error of a wrong setting if it is too early to connect
 // again.
-func (p *Prober) resting(e *v1.Endpoint) error {
+func (p *Prober) backoffError(e *v1.Endpoint) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l := p.learnt[key(e)]; time.Now().Before(l.until) {
+	if l := p.records[key(e)]; time.Now().Before(l.until) {
 		return l.wrong
 	}
 	return nil
@@ -40,7 +40,7 @@ func (p *Prober) resting(e *v1.Endpoint) error {
 func (p *Prober) answeredAsConfigured(e *v1.Endpoint) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.learnt[key(e)].right
+	return p.records[key(e)].right
 }
 
 // answered records that the endpoint has answered as configured.
@@ -62,21 +62,21 @@ func (p *Prober) failed(ctx context.Context, e *v1.Endpoint, err error) error {
 	}
 	err = fmt.Errorf("probe %s at %s: %w", e.GetService(), address(e), err)
 	if errors.Is(err, ErrSetting) {
-		shortest, longest := FirstRest, LongestRest
+		shortest, longest := FirstBackoff, MaxBackoff
 		if errors.Is(err, errNeither) {
-			shortest, longest = bannableRest, 24*time.Hour
+			shortest, longest = banRiskBackoff, 24*time.Hour
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		rest := min(max(2*p.learnt[key(e)].rest, shortest), longest)
-		p.put(e, endpointRecord{wrong: err, until: time.Now().Add(rest), rest: rest})
+		backoff := min(max(2*p.records[key(e)].backoff, shortest), longest)
+		p.put(e, endpointRecord{wrong: err, until: time.Now().Add(backoff), backoff: backoff})
 	}
 	return err
 }
 
 func (p *Prober) put(e *v1.Endpoint, l endpointRecord) {
-	if p.learnt == nil {
-		p.learnt = make(map[string]endpointRecord)
+	if p.records == nil {
+		p.records = make(map[string]endpointRecord)
 	}
-	p.learnt[key(e)] = l
+	p.records[key(e)] = l
 }

@@ -20,10 +20,10 @@ import (
 const (
 	// goodbye is the timeout for ending a session politely.
 	goodbye = time.Second
-	// longestLine limits the length of a server's line.
-	longestLine = 16 << 10
-	// mostLines limits the number of lines in an answer.
-	mostLines = 1000
+	// maxLine limits the length of a server's line.
+	maxLine = 16 << 10
+	// maxLines limits the number of lines in an answer.
+	maxLines = 1000
 )
 
 // Session is a connection to a server that has sent its greeting. It uses TLS
@@ -51,43 +51,43 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, longestLine)}
+	s := &Session{protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, maxLine)}
 	s.deadline, _ = ctx.Deadline()
 	_ = raw.SetDeadline(s.deadline)
 	// When ctx ends, a deadline in the past ends all reads and writes.
 	s.stop = context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
 	if header := proxyHeader(e.GetProxyProtocol(), raw); header != "" {
 		if _, err := io.WriteString(raw, header); err != nil {
-			s.abandon()
+			s.disconnect()
 			return nil, err
 		}
 	}
 	return s, nil
 }
 
-// secure starts TLS. It does not verify certificates. The probe only checks
+// handshake starts TLS. It does not verify certificates. The probe only checks
 // that the port uses its protocol. A mail host's certificate has the name that
 // clients use, and rarely the address that the agent uses.
-func (s *Session) secure() error {
+func (s *Session) handshake() error {
 	t := tls.Client(s.raw, &tls.Config{
 		ServerName:         s.endpoint.GetHost(), // crypto/tls sends no SNI for an address
 		InsecureSkipVerify: true,                 //nolint:gosec // see above
 	})
 	if err := t.Handshake(); err != nil {
-		if timeout(err) || closed(err) {
+		if isTimeout(err) || isClosed(err) {
 			return err
 		}
 		return fmt.Errorf("TLS handshake: %w (%w)", ErrAnswer, err)
 	}
-	s.conn, s.in = t, bufio.NewReaderSize(t, longestLine)
+	s.conn, s.in = t, bufio.NewReaderSize(t, maxLine)
 	return nil
 }
 
 // Encrypted reports whether TLS is on.
 func (s *Session) Encrypted() bool { return s.conn != s.raw }
 
-// first waits for the server's first byte, but not longer than wait.
-func (s *Session) first(ctx context.Context, wait time.Duration) (byte, error) {
+// peek waits for the server's first byte, but not longer than wait.
+func (s *Session) peek(ctx context.Context, wait time.Duration) (byte, error) {
 	_ = s.raw.SetReadDeadline(time.Now().Add(wait))
 	if ctx.Err() != nil { // the new deadline has replaced the one that ended the reads
 		return 0, context.Cause(ctx)
@@ -114,24 +114,24 @@ func (s *Session) line() (string, error) {
 	return strings.TrimRight(string(raw), "\r\n"), nil
 }
 
-func (s *Session) say(line string) error {
+func (s *Session) writeLine(line string) error {
 	_, err := io.WriteString(s.conn, line+"\r\n")
 	return err
 }
 
-func (s *Session) abandon() {
+func (s *Session) disconnect() {
 	s.stop()
 	_ = s.raw.Close() // closing the TLS layer could wait for the server
 }
 
-func timeout(err error) bool {
+func isTimeout(err error) bool {
 	var n net.Error
 	return errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded) ||
 		errors.As(err, &n) && n.Timeout()
 }
 
-// closed reports whether the server closed the connection.
-func closed(err error) bool {
+// isClosed reports whether the server closed the connection.
+func isClosed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.ErrClosedPipe) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNABORTED)
 }
@@ -156,9 +156,9 @@ func classify(err error) error {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("%w (%w)", ErrRefused, err)
-	case timeout(err):
+	case isTimeout(err):
 		return fmt.Errorf("%w (%w)", ErrTimeout, err)
-	case closed(err):
+	case isClosed(err):
 		return fmt.Errorf("%w (%w)", ErrClosed, err)
 	}
 	return err

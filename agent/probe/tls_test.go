@@ -196,7 +196,7 @@ func TestAWrongTLSSettingIsNamedWithoutHarm(t *testing.T) {
 
 // The server stops using TLS. The prober cannot know that before the next
 // handshake.
-func TestAPortThatSpokeTLSBeforeHearsOneWrongHandshake(t *testing.T) {
+func TestAFormerTLSPortGetsOnlyOneWrongHandshake(t *testing.T) {
 	secured := imapServer(t, implicit)
 	plain := imapServer(t, none)
 	now := secured

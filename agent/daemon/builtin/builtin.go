@@ -107,7 +107,7 @@ func (d *Driver) Set(_ context.Context, want daemon.Set) error {
 	}
 	d.started, d.detail = time.Now(), ""
 	for _, s := range d.services {
-		s.cut()
+		s.closeSessions()
 		if d.startDelay > 0 && (!ran || d.mode == v1.ChangeMode_CHANGE_MODE_RESTART) {
 			s.openLater(d.startDelay)
 		}

@@ -38,10 +38,10 @@ func (ses *session) run() {
 func (ses *session) lines(greeting, last, bye, other string) {
 	for line := range ses.commands(greeting) {
 		if strings.EqualFold(line, last) {
-			ses.say("%s", bye)
+			ses.reply("%s", bye)
 			return
 		}
-		ses.say("%s", other)
+		ses.reply("%s", other)
 	}
 }
 
@@ -53,22 +53,22 @@ func (ses *session) imap() {
 	for line := range ses.commands("* OK [CAPABILITY " + capabilities + "] Roster's builtin server\r\n") {
 		tag, rest, _ := strings.Cut(line, " ")
 		if tag == "" {
-			ses.say("* BAD a tag is missing\r\n")
+			ses.reply("* BAD a tag is missing\r\n")
 			continue
 		}
 		word, _, _ := strings.Cut(rest, " ")
 		switch strings.ToUpper(word) {
 		case "CAPABILITY":
-			ses.say("* CAPABILITY %s\r\n%s OK done\r\n", capabilities, tag)
+			ses.reply("* CAPABILITY %s\r\n%s OK done\r\n", capabilities, tag)
 		case "NOOP":
-			ses.say("%s OK done\r\n", tag)
+			ses.reply("%s OK done\r\n", tag)
 		case "LOGIN":
-			ses.say("%s OK [CAPABILITY %s] logged in\r\n", tag, capabilities)
+			ses.reply("%s OK [CAPABILITY %s] logged in\r\n", tag, capabilities)
 		case "LOGOUT":
-			ses.say("* BYE see you\r\n%s OK done\r\n", tag)
+			ses.reply("* BYE see you\r\n%s OK done\r\n", tag)
 			return
 		default:
-			ses.say("%s BAD not built\r\n", tag)
+			ses.reply("%s BAD not built\r\n", tag)
 		}
 	}
 }
@@ -82,44 +82,44 @@ func (ses *session) smtp(hello string) {
 		switch word = strings.ToUpper(word); word {
 		case hello:
 			mail, rcpt = false, false
-			ses.say("250-%s\r\n250 8BITMIME\r\n", hostname)
+			ses.reply("250-%s\r\n250 8BITMIME\r\n", hostname)
 		case "HELO":
 			mail, rcpt = false, false
-			ses.say("250 %s\r\n", hostname)
+			ses.reply("250 %s\r\n", hostname)
 		case "MAIL":
 			if ses.draining.Load() {
-				ses.say("421 4.3.2 %s is draining, try again\r\n", hostname)
+				ses.reply("421 4.3.2 %s is draining, try again\r\n", hostname)
 				return
 			}
 			mail, rcpt = true, false
-			ses.say("250 2.1.0 ok\r\n")
+			ses.reply("250 2.1.0 ok\r\n")
 		case "RCPT":
 			if !mail {
-				ses.say("503 5.5.1 MAIL first\r\n")
+				ses.reply("503 5.5.1 MAIL first\r\n")
 				continue
 			}
 			rcpt = true
-			ses.say("250 2.1.5 ok\r\n")
+			ses.reply("250 2.1.5 ok\r\n")
 		case "DATA":
 			if !rcpt {
-				ses.say("503 5.5.1 RCPT first\r\n")
+				ses.reply("503 5.5.1 RCPT first\r\n")
 				continue
 			}
 			mail, rcpt = false, false
 			if !ses.data() {
 				return
 			}
-			ses.say("250 2.0.0 taken and thrown away\r\n")
+			ses.reply("250 2.0.0 taken and thrown away\r\n")
 		case "RSET":
 			mail, rcpt = false, false
-			ses.say("250 2.0.0 ok\r\n")
+			ses.reply("250 2.0.0 ok\r\n")
 		case "NOOP":
-			ses.say("250 2.0.0 ok\r\n")
+			ses.reply("250 2.0.0 ok\r\n")
 		case "QUIT":
-			ses.say("221 2.0.0 bye\r\n")
+			ses.reply("221 2.0.0 bye\r\n")
 			return
 		default:
-			ses.say("500 5.5.2 not built\r\n")
+			ses.reply("500 5.5.2 not built\r\n")
 		}
 	}
 }

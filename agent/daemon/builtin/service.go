@@ -90,8 +90,8 @@ func (s *service) change(mode daemon.Mode) {
 	s.mode = mode
 }
 
-// cut closes all sessions.
-func (s *service) cut() {
+// closeSessions closes all sessions.
+func (s *service) closeSessions() {
 	for ses := range s.sessions {
 		_ = ses.conn.Close()
 	}

@@ -36,8 +36,8 @@ func (ses *session) drain() {
 	}
 }
 
-// say writes to the client. If that fails, it closes the connection, which ends the session.
-func (ses *session) say(format string, args ...any) {
+// reply writes to the client. If that fails, it closes the connection, which ends the session.
+func (ses *session) reply(format string, args ...any) {
 	_ = ses.conn.SetWriteDeadline(time.Now().Add(time.Minute))
 	if _, err := fmt.Fprintf(ses.conn, format, args...); err != nil {
 		_ = ses.conn.Close()
@@ -48,7 +48,7 @@ func (ses *session) say(format string, args ...any) {
 // It stops when the connection ends or a line is too long.
 func (ses *session) commands(prompt string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		ses.say("%s", prompt)
+		ses.reply("%s", prompt)
 		for {
 			_ = ses.conn.SetReadDeadline(time.Now().Add(idle))
 			raw, err := ses.in.ReadSlice('\n')

@@ -49,11 +49,11 @@ type Runner struct {
 func (r Runner) Output(ctx context.Context, argv []string, env ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.Within, DefaultWithin))
 	defer cancel()
-	var said head
+	var output limitedBuffer
 	cmd := r.command(ctx, argv, env)
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout, cmd.Stderr = &output, &output
 	err := cmd.Run()
-	return string(said), r.outcome(ctx, argv, err, said)
+	return string(output), r.outcome(ctx, argv, err, output)
 }
 
 // Run runs a command that changes something. Its output goes to the log.
@@ -74,11 +74,11 @@ func (r Runner) Run(ctx context.Context, argv []string, env ...string) error {
 	cmd := r.command(ctx, argv, env)
 	cmd.Stdout, cmd.Stderr = log, log
 	err = cmd.Run()
-	var said head
+	var output limitedBuffer
 	if err != nil {
-		_, _ = io.Copy(&said, io.NewSectionReader(log, info.Size(), longestOutput))
+		_, _ = io.Copy(&output, io.NewSectionReader(log, info.Size(), longestOutput))
 	}
-	return r.outcome(ctx, argv, err, said)
+	return r.outcome(ctx, argv, err, output)
 }
 
 func (r Runner) command(ctx context.Context, argv, env []string) *exec.Cmd {
@@ -95,14 +95,14 @@ func (r Runner) command(ctx context.Context, argv, env []string) *exec.Cmd {
 
 // outcome returns the error of a command, with the last line of its output, or
 // with the path of the log if there was no output.
-func (r Runner) outcome(ctx context.Context, argv []string, err error, said head) error {
+func (r Runner) outcome(ctx context.Context, argv []string, err error, output limitedBuffer) error {
 	if err == nil || errors.Is(err, exec.ErrWaitDelay) { // it succeeded, but a child still has its output open
 		return nil
 	}
 	if ctx.Err() != nil {
 		err = fmt.Errorf("it was ended, since its time was over (%w)", context.Cause(ctx))
 	}
-	if line := LastLine(said); line != "" {
+	if line := LastLine(output); line != "" {
 		return fmt.Errorf("command %s: %w: %s", argv[0], err, line)
 	}
 	return fmt.Errorf("command %s: %w, and it printed nothing; run it by hand, or see %s", argv[0], err, r.LogPath())
@@ -127,10 +127,10 @@ func (r Runner) Environment(more ...string) []string {
 // accept new sessions.
 func ServicesVariable(open []string) string { return "ROSTER_SERVICES=" + strings.Join(open, " ") }
 
-// head keeps the first longestOutput bytes that are written to it.
-type head []byte
+// limitedBuffer keeps the first longestOutput bytes that are written to it.
+type limitedBuffer []byte
 
-func (h *head) Write(p []byte) (int, error) {
+func (h *limitedBuffer) Write(p []byte) (int, error) {
 	*h = append(*h, p[:min(len(p), longestOutput-len(*h))]...)
 	return len(p), nil
 }

@@ -75,13 +75,13 @@ func (c Control) Queued(ctx context.Context, env ...string) (*uint32, error) {
 }
 
 func (c Control) number(ctx context.Context, argv, env []string) (*uint32, error) {
-	said, err := c.Output(ctx, argv, env...)
+	output, err := c.Output(ctx, argv, env...)
 	if err != nil {
 		return nil, err
 	}
-	n, err := strconv.ParseUint(LastLine([]byte(said)), 10, 32) // warnings may come first
+	n, err := strconv.ParseUint(LastLine([]byte(output)), 10, 32) // warnings may come first
 	if err != nil {
-		return nil, fmt.Errorf("command %s must print a whole number as its last line: it is %q", argv[0], LastLine([]byte(said)))
+		return nil, fmt.Errorf("command %s must print a whole number as its last line: it is %q", argv[0], LastLine([]byte(output)))
 	}
 	return new(uint32(n)), nil
 }

@@ -34,9 +34,9 @@ func (r Runner) RotateLog() error {
 	return os.Rename(r.LogPath(), r.LogPath()+".1")
 }
 
-// LastWords returns a sentence with the path of the log, and with its last line
+// DescribeLog returns a sentence with the path of the log, and with its last line
 // if that line was written after the offset from.
-func (r Runner) LastWords(from int64) string {
+func (r Runner) DescribeLog(from int64) string {
 	where := "its log is " + r.LogPath()
 	f, err := os.OpenFile(r.LogPath(), os.O_RDONLY|unix.O_NOFOLLOW, 0)
 	if err != nil {

@@ -24,7 +24,7 @@ func TestALogThatIsALinkIsNeitherWrittenNorRead(t *testing.T) {
 	if f, err := r.OpenLog(); !errors.Is(err, unix.ELOOP) {
 		t.Errorf("opened %v: %v", f, err)
 	}
-	if words := r.LastWords(0); strings.Contains(words, "hash") {
+	if words := r.DescribeLog(0); strings.Contains(words, "hash") {
 		t.Errorf("it shows the other file: %s", words)
 	}
 }

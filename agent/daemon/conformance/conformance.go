@@ -38,33 +38,33 @@ type Subject struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-type claim struct {
-	name  string
-	prove func(*trial)
+type testCase struct {
+	name string
+	run  func(*fixture)
 }
 
 // forEach has the tests for every daemon. forSeveral has those for a daemon
 // with several services.
 var (
-	forEach = []claim{
+	forEach = []testCase{
 		{"what was never started does not run", neverStarted},
 		{"set starts the daemon", setStarts},
 		{"the same set again changes nothing", setAgain},
 		{"sessions are counted over all ports of a service", countsSessions},
-		{"a closed service spares its sessions", closedSpares},
+		{"a closed service spares its sessions", closedKeepsSessions},
 		{"an absent daemon is stopped and can be started again", absentStops},
 		{"a port that another program has is left alone", portTaken},
 		{"a service that the daemon does not have is refused", unknownService},
-		{"the end of the daemon is told", endIsTold},
+		{"the end of the daemon is told", endIsReported},
 		{"a daemon that was killed is started again", killed},
 		{"a closed driver refuses", closedRefuses},
-		{"a driver over the same folder goes on with what runs", goesOn},
+		{"a driver over the same folder goes on with what runs", survivesReopen},
 		{"a set that is interrupted leaves one daemon and the right set", interrupted},
 		{"an agent that is killed leaves one daemon and the right set", agentKilled},
 		{"what runs already is seen and left alone", foreignIsLeftAlone},
 		{"set takes over what runs already and starts nothing", takesOver},
 	}
-	forSeveral = []claim{
+	forSeveral = []testCase{
 		{"one service changes and the others serve on", oneChanges},
 		{"a daemon begins with a part of its services", startsWithPart},
 	}
@@ -80,11 +80,11 @@ func Run(t *testing.T, factory func(t *testing.T, spec daemon.Spec) Subject) {
 	})
 }
 
-func run(t *testing.T, claims []claim, factory func(*testing.T, daemon.Spec) Subject, services ...string) {
+func run(t *testing.T, claims []testCase, factory func(*testing.T, daemon.Spec) Subject, services ...string) {
 	for _, c := range claims {
 		t.Run(c.name, func(t *testing.T) {
 			spec := Spec(t, services...)
-			tr := &trial{T: t, Subject: factory(t, spec), spec: spec}
+			tr := &fixture{T: t, Subject: factory(t, spec), spec: spec}
 			tr.driver = tr.Open(t)
 			t.Cleanup(func() {
 				if err := tr.driver.Set(context.Background(), daemon.Set{}); err != nil && !errors.Is(err, daemon.ErrClosed) {
@@ -94,7 +94,7 @@ func run(t *testing.T, claims []claim, factory func(*testing.T, daemon.Spec) Sub
 					t.Errorf("close: %v", err)
 				}
 			})
-			c.prove(tr)
+			c.run(tr)
 		})
 	}
 }

@@ -18,28 +18,28 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// trial is one running test.
-type trial struct {
+// fixture is one running test.
+type fixture struct {
 	*testing.T
 	Subject
 	spec   daemon.Spec
 	driver daemon.Driver
 }
 
-func (t *trial) must(what string, err error) {
+func (t *fixture) must(what string, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
 }
 
-func (t *trial) eventually(what string, check func() error) {
+func (t *fixture) eventually(what string, check func() error) {
 	t.Helper()
-	await.Within(t, patience, 5*time.Millisecond, what, check)
+	await.Within(t, waitTimeout, 5*time.Millisecond, what, check)
 }
 
 // all returns a set with the same mode for every service.
-func (t *trial) all(mode daemon.Mode) daemon.Set {
+func (t *fixture) all(mode daemon.Mode) daemon.Set {
 	set := make(daemon.Set)
 	for _, s := range t.spec.Services {
 		set[s.GetName()] = mode
@@ -47,20 +47,20 @@ func (t *trial) all(mode daemon.Mode) daemon.Set {
 	return set
 }
 
-func (t *trial) set(want daemon.Set) {
+func (t *fixture) set(want daemon.Set) {
 	t.Helper()
 	t.must(fmt.Sprintf("set %v", want), t.driver.Set(t.Context(), want))
 }
 
 // start opens all services and waits until they answer.
-func (t *trial) start() daemon.Observation {
+func (t *fixture) start() daemon.Observation {
 	t.Helper()
 	t.set(t.all(daemon.Open))
 	return t.serves()
 }
 
 // serves waits until all services answer and the driver reports them as Open.
-func (t *trial) serves() daemon.Observation {
+func (t *fixture) serves() daemon.Observation {
 	t.Helper()
 	t.answers(t.spec.Services...)
 	var o daemon.Observation
@@ -79,7 +79,7 @@ func (t *trial) serves() daemon.Observation {
 	return o
 }
 
-func (t *trial) observe() daemon.Observation {
+func (t *fixture) observe() daemon.Observation {
 	t.Helper()
 	o, err := t.driver.Observe(t.Context())
 	t.must("observe", err)
@@ -89,18 +89,18 @@ func (t *trial) observe() daemon.Observation {
 	return o
 }
 
-func (t *trial) connect(e *v1.Endpoint) (net.Conn, error) {
+func (t *fixture) connect(e *v1.Endpoint) (net.Conn, error) {
 	dial := t.Dial
 	if dial == nil {
 		dial = (&net.Dialer{}).DialContext
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	return dial(ctx, "tcp", address(e))
 }
 
 // answers waits until each service sends a greeting on all of its endpoints.
-func (t *trial) answers(services ...*v1.ServiceClaim) {
+func (t *fixture) answers(services ...*v1.ServiceClaim) {
 	t.Helper()
 	for _, e := range (daemon.Spec{Services: services}).Endpoints(nil) {
 		t.eventually(e.GetService()+" answers", func() error {
@@ -109,7 +109,7 @@ func (t *trial) answers(services ...*v1.ServiceClaim) {
 				return err
 			}
 			defer func() { _ = conn.Close() }()
-			_ = conn.SetDeadline(time.Now().Add(patience))
+			_ = conn.SetDeadline(time.Now().Add(waitTimeout))
 			_, err = bufio.NewReader(conn).ReadString('\n')
 			return err
 		})
@@ -117,7 +117,7 @@ func (t *trial) answers(services ...*v1.ServiceClaim) {
 }
 
 // refuses waits until each service refuses connections on all of its endpoints.
-func (t *trial) refuses(services ...*v1.ServiceClaim) {
+func (t *fixture) refuses(services ...*v1.ServiceClaim) {
 	t.Helper()
 	for _, e := range (daemon.Spec{Services: services}).Endpoints(nil) {
 		t.eventually(e.GetService()+" refuses connections", func() error {
@@ -135,7 +135,7 @@ func (t *trial) refuses(services ...*v1.ServiceClaim) {
 }
 
 // counts waits until the driver reports that number of sessions of a service.
-func (t *trial) counts(s *v1.ServiceClaim, want uint32) {
+func (t *fixture) counts(s *v1.ServiceClaim, want uint32) {
 	t.Helper()
 	t.eventually(fmt.Sprintf("%d sessions of %s", want, s.GetName()), func() error {
 		switch got := t.observe().Services[s.GetName()].Sessions; {
@@ -148,8 +148,8 @@ func (t *trial) counts(s *v1.ServiceClaim, want uint32) {
 	})
 }
 
-// alone waits until the daemon has exactly one process tree.
-func (t *trial) alone() {
+// expectOneDaemon waits until the daemon has exactly one process tree.
+func (t *fixture) expectOneDaemon() {
 	t.Helper()
 	if !t.Outlives {
 		return
@@ -175,14 +175,14 @@ func (t *trial) alone() {
 
 // session is a client's connection.
 type session struct {
-	t    *trial
+	t    *fixture
 	conn net.Conn
 	in   *bufio.Reader
 	smtp bool
 }
 
 // dial opens a session at an endpoint and reads the greeting.
-func (t *trial) dial(s *v1.ServiceClaim, endpoint int) *session {
+func (t *fixture) dial(s *v1.ServiceClaim, endpoint int) *session {
 	t.Helper()
 	conn, err := t.connect(s.GetEndpoints()[endpoint])
 	t.must("dial", err)
@@ -194,11 +194,11 @@ func (t *trial) dial(s *v1.ServiceClaim, endpoint int) *session {
 }
 
 func (s *session) line() (string, error) {
-	_ = s.conn.SetReadDeadline(time.Now().Add(patience))
+	_ = s.conn.SetReadDeadline(time.Now().Add(waitTimeout))
 	return s.in.ReadString('\n')
 }
 
-func (s *session) say(imap, smtp string) {
+func (s *session) send(imap, smtp string) {
 	s.t.Helper()
 	if !s.smtp {
 		smtp = imap
@@ -207,10 +207,10 @@ func (s *session) say(imap, smtp string) {
 	s.t.must("an open session: write", err)
 }
 
-// lives checks that the server still answers in the session.
-func (s *session) lives() {
+// expectOpen checks that the server still answers in the session.
+func (s *session) expectOpen() {
 	s.t.Helper()
-	s.say("x NOOP", "NOOP")
+	s.send("x NOOP", "NOOP")
 	answer, err := s.line()
 	s.t.must("an open session: read", err)
 	if !strings.HasPrefix(answer, "x OK") && !strings.HasPrefix(answer, "250") {
@@ -218,8 +218,8 @@ func (s *session) lives() {
 	}
 }
 
-// dies waits until the server closes the session.
-func (s *session) dies() {
+// expectClosed waits until the server closes the session.
+func (s *session) expectClosed() {
 	s.t.Helper()
 	for {
 		if _, err := s.line(); err != nil {
@@ -234,7 +234,7 @@ func (s *session) dies() {
 // end says goodbye and closes the session from the client's side.
 func (s *session) end() {
 	s.t.Helper()
-	s.say("x LOGOUT", "QUIT")
-	s.dies()
+	s.send("x LOGOUT", "QUIT")
+	s.expectClosed()
 	_ = s.conn.Close()
 }

@@ -193,5 +193,5 @@ func address(e *v1.Endpoint) string {
 	return net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort())))
 }
 
-// patience is the timeout of every wait in these tests.
-const patience = 30 * time.Second
+// waitTimeout is the timeout of every wait in these tests.
+const waitTimeout = 30 * time.Second

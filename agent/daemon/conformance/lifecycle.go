@@ -10,7 +10,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func neverStarted(t *trial) {
+func neverStarted(t *fixture) {
 	o := t.observe()
 	if o.Running || o.Adoptable || o.PID != 0 {
 		t.Fatalf("observed %+v of a daemon that was never started", o)
@@ -23,28 +23,28 @@ func neverStarted(t *trial) {
 	t.refuses(t.spec.Services[0])
 }
 
-func setStarts(t *trial) {
+func setStarts(t *fixture) {
 	t.start()
-	t.alone()
+	t.expectOneDaemon()
 }
 
-func setAgain(t *trial) {
+func setAgain(t *fixture) {
 	before := t.start()
 	session := t.dial(t.spec.Services[0], 0)
 	t.set(t.all(daemon.Open))
 	t.unchanged(before)
-	session.lives()
+	session.expectOpen()
 }
 
 // unchanged checks that the same process still serves.
-func (t *trial) unchanged(before daemon.Observation) {
+func (t *fixture) unchanged(before daemon.Observation) {
 	t.Helper()
 	if o := t.observe(); !o.Running || o.PID != before.PID || !o.Started.Equal(before.Started) {
 		t.Fatalf("observed %+v, before it was %+v: a second copy or a restart", o, before)
 	}
 }
 
-func countsSessions(t *trial) {
+func countsSessions(t *fixture) {
 	t.start()
 	imap := t.spec.Services[0]
 	t.counts(imap, 0)
@@ -59,7 +59,7 @@ func countsSessions(t *trial) {
 	t.counts(imap, 0)
 }
 
-func closedSpares(t *trial) {
+func closedKeepsSessions(t *fixture) {
 	before := t.start()
 	session := t.dial(t.spec.Services[0], 0)
 	t.set(t.all(daemon.Closed))
@@ -74,20 +74,20 @@ func closedSpares(t *trial) {
 			t.Fatalf("%s is seen as %v", s.GetName(), mode)
 		}
 	}
-	session.lives()
+	session.expectOpen()
 	t.set(t.all(daemon.Open))
 	t.serves()
 	t.unchanged(before)
-	session.lives()
+	session.expectOpen()
 }
 
-func absentStops(t *trial) {
+func absentStops(t *fixture) {
 	t.set(t.all(daemon.Absent))
 	t.start()
 	session := t.dial(t.spec.Services[0], 0)
 	t.set(t.all(daemon.Closed))
 	t.set(t.all(daemon.Absent))
-	session.dies()
+	session.expectClosed()
 	t.refuses(t.spec.Services...)
 	if o := t.observe(); o.Running || o.Adoptable || o.Crashed || o.Unfinished || o.Detail != "" {
 		t.Fatalf("observed %+v of a daemon that was stopped", o)
@@ -96,7 +96,7 @@ func absentStops(t *trial) {
 	t.start()
 }
 
-func portTaken(t *trial) {
+func portTaken(t *fixture) {
 	e := t.spec.Services[0].GetEndpoints()[1]
 	l, err := net.Listen("tcp", address(e))
 	t.must("listen", err)
@@ -115,13 +115,13 @@ func portTaken(t *trial) {
 	t.start()
 }
 
-func unknownService(t *trial) {
+func unknownService(t *fixture) {
 	if err := t.driver.Set(t.Context(), daemon.Set{"gopher": daemon.Open}); err == nil {
 		t.Fatal("set accepted a service that the daemon does not have")
 	}
 }
 
-func endIsTold(t *trial) {
+func endIsReported(t *fixture) {
 	w, ok := t.driver.(daemon.Watcher)
 	if !ok {
 		t.Skip("this driver does not watch")
@@ -142,7 +142,7 @@ func endIsTold(t *trial) {
 	t.set(t.all(daemon.Absent))
 	select {
 	case <-ended:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("it does not end")
 	}
 	// Otherwise a caller that waits in a loop would use the whole CPU.
@@ -155,7 +155,7 @@ func endIsTold(t *trial) {
 	}
 }
 
-func killed(t *trial) {
+func killed(t *fixture) {
 	before := t.start()
 	if !t.Outlives || before.PID == 0 {
 		t.Skip("there is no process to kill")
@@ -170,10 +170,10 @@ func killed(t *trial) {
 	if after := t.start(); after.PID == before.PID {
 		t.Fatalf("observed %+v after it was killed", after)
 	}
-	t.alone()
+	t.expectOneDaemon()
 }
 
-func closedRefuses(t *trial) {
+func closedRefuses(t *fixture) {
 	t.must("close", t.driver.Close())
 	if err := t.driver.Set(t.Context(), t.all(daemon.Open)); !errors.Is(err, daemon.ErrClosed) {
 		t.Fatalf("set after close: %v", err)

@@ -13,7 +13,7 @@ import (
 )
 
 // oneChanges stops one service and starts it again while the other one serves.
-func oneChanges(t *trial) {
+func oneChanges(t *fixture) {
 	imap, smtp := t.spec.Services[0], t.spec.Services[1]
 	before := t.start()
 	session := t.dial(smtp, 0)
@@ -30,16 +30,16 @@ func oneChanges(t *trial) {
 		t.answers(smtp)
 		if t.live() {
 			t.unchanged(before)
-			session.lives()
+			session.expectOpen()
 		}
-		t.alone()
+		t.expectOneDaemon()
 	}
 	t.serves()
 }
 
 // clients connects to a service repeatedly. stop fails the test if a connection
 // was refused, unless the change mode is restart.
-func (t *trial) clients(s *v1.ServiceClaim) (stop func()) {
+func (t *fixture) clients(s *v1.ServiceClaim) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var client sync.WaitGroup
 	refused := 0
@@ -62,7 +62,7 @@ func (t *trial) clients(s *v1.ServiceClaim) (stop func()) {
 	}
 }
 
-func startsWithPart(t *trial) {
+func startsWithPart(t *fixture) {
 	imap, smtp := t.spec.Services[0], t.spec.Services[1]
 	t.set(daemon.Set{smtp.GetName(): daemon.Open})
 	t.answers(smtp)
@@ -72,5 +72,5 @@ func startsWithPart(t *trial) {
 		t.Fatalf("observed %+v of a daemon with one of two services", o)
 	}
 	t.start()
-	t.alone()
+	t.expectOneDaemon()
 }

@@ -11,27 +11,27 @@ import (
 	"roster/agent/daemon"
 )
 
-func goesOn(t *trial) {
+func survivesReopen(t *fixture) {
 	before := t.start()
 	session := t.dial(t.spec.Services[0], 0)
 	t.reopen()
 	if !t.Outlives {
 		t.refuses(t.spec.Services[0])
-		session.dies()
+		session.expectClosed()
 		return
 	}
-	session.lives()
+	session.expectOpen()
 	t.unchanged(before)
 	t.set(t.all(daemon.Open))
 	t.unchanged(before)
-	session.lives()
+	session.expectOpen()
 	t.set(t.all(daemon.Absent))
-	session.dies()
+	session.expectClosed()
 }
 
 // interrupted stops Set after different times and replaces the driver. It
 // checks that the next Set repairs what was left.
-func interrupted(t *trial) {
+func interrupted(t *fixture) {
 	other := t.all(daemon.Open)
 	if len(other) > 1 {
 		other[t.spec.Services[0].GetName()] = daemon.Absent
@@ -46,24 +46,24 @@ func interrupted(t *trial) {
 		t.reopen()
 		if i%3 == 0 {
 			t.start()
-			t.alone()
+			t.expectOneDaemon()
 		}
 	}
 	t.start()
-	t.alone()
+	t.expectOneDaemon()
 }
 
-func foreignIsLeftAlone(t *trial) {
+func foreignIsLeftAlone(t *fixture) {
 	before, session := t.byHand()
 	t.set(t.all(daemon.Absent))
 	t.reopen()
-	session.lives()
+	session.expectOpen()
 	if o := t.observe(); o.Running || !o.Adoptable || o.PID != before.PID {
 		t.Fatalf("observed %+v, before it was %+v", o, before)
 	}
 }
 
-func takesOver(t *trial) {
+func takesOver(t *fixture) {
 	before, session := t.byHand()
 	t.set(t.all(daemon.Open))
 	if o := t.serves(); o.PID != before.PID {
@@ -74,9 +74,9 @@ func takesOver(t *trial) {
 	if o := t.serves(); o.PID != before.PID {
 		t.Fatalf("the next driver observed %+v, before it was %+v", o, before)
 	}
-	session.lives()
+	session.expectOpen()
 	t.set(t.all(daemon.Absent))
-	session.dies()
+	session.expectClosed()
 	t.refuses(t.spec.Services...)
 	if o := t.observe(); o.Running || o.Adoptable {
 		t.Fatalf("observed %+v of a daemon that was stopped", o)
@@ -84,7 +84,7 @@ func takesOver(t *trial) {
 }
 
 // byHand starts the daemon without the driver and opens a session.
-func (t *trial) byHand() (daemon.Observation, *session) {
+func (t *fixture) byHand() (daemon.Observation, *session) {
 	t.Helper()
 	if t.ByHand == nil {
 		t.Skip("this driver takes nothing over")
@@ -101,7 +101,7 @@ func (t *trial) byHand() (daemon.Observation, *session) {
 }
 
 // reopen closes the driver and opens a new one with the same folder.
-func (t *trial) reopen() {
+func (t *fixture) reopen() {
 	t.Helper()
 	t.must("close", t.driver.Close())
 	t.driver = t.Open(t.T)
@@ -109,7 +109,7 @@ func (t *trial) reopen() {
 
 // agentKilled kills agents while they change the daemon, and checks that the
 // next agent repairs what they left.
-func agentKilled(t *trial) {
+func agentKilled(t *fixture) {
 	if t.Variant == "" {
 		t.Skip("this driver does not open in a process of its own")
 	}
@@ -133,7 +133,7 @@ func agentKilled(t *trial) {
 			t.Log(err) // the kill may also have ended a starting process; t.start tries again
 		}
 		t.start()
-		t.alone()
+		t.expectOneDaemon()
 	}
 }
 

@@ -54,7 +54,7 @@ func New(spec daemon.Spec, s Scripts) (*Driver, error) {
 func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	o, err := d.Driver.Observe(ctx)
 	if o.Running && o.Detail == "" {
-		o.Detail = d.runner.recall().ignoredStatusReason
+		o.Detail = d.runner.history().ignoredStatusReason
 	}
 	return o, err
 }
@@ -67,13 +67,13 @@ type runner struct {
 	busy chan struct{}
 
 	mu   sync.Mutex
-	seen memory
+	seen statusHistory
 }
 
 const (
-	// believeAfter is the pause after which the status script must report "not
+	// recheckDelay is the pause after which the status script must report "not
 	// running" a second time.
-	believeAfter = time.Second
+	recheckDelay = time.Second
 	// settleWithin is how long the status script may still report the old state
 	// after a start or stop.
 	settleWithin = 5 * time.Second
@@ -86,7 +86,7 @@ var errRuns = errors.New("`status` said that the daemon does not run, and now sa
 // Start runs the start script. It saves the record first, so that the next
 // agent knows about the daemon if this one dies.
 func (r *runner) Start(ctx context.Context, i supervisor.Instance, save func(supervisor.Instance) error) error {
-	if _, runs, err := r.askTwice(ctx, i); err != nil {
+	if _, runs, err := r.confirmedStatus(ctx, i); err != nil {
 		return err
 	} else if runs {
 		return errRuns
@@ -98,11 +98,11 @@ func (r *runner) Start(ctx context.Context, i supervisor.Instance, save func(sup
 	if err := save(i); err != nil {
 		return err
 	}
-	r.learn(func(m *memory) { m.stopped = "" })
+	r.updateHistory(func(m *statusHistory) { m.stopped = "" })
 	if err := r.change(ctx, r.scripts.Start, cmp.Or(r.scripts.GetStartWithin().AsDuration(), DefaultStartWithin), i); err != nil {
 		return err
 	}
-	return r.settled(ctx, i, true, r.scripts.Start[0])
+	return r.awaitStatus(ctx, i, true, r.scripts.Start[0])
 }
 
 // End runs the stop script.
@@ -113,15 +113,15 @@ func (r *runner) End(ctx context.Context, i supervisor.Instance) error {
 	if err := r.change(ctx, r.scripts.Stop, cmp.Or(r.scripts.GetStopWithin().AsDuration(), DefaultStopWithin), i); err != nil {
 		return err
 	}
-	if err := r.settled(ctx, i, false, r.scripts.Stop[0]); err != nil {
+	if err := r.awaitStatus(ctx, i, false, r.scripts.Stop[0]); err != nil {
 		return err
 	}
-	r.learn(func(m *memory) { m.stopped, m.ignoredStatusReason = i.Name, "" })
+	r.updateHistory(func(m *statusHistory) { m.stopped, m.ignoredStatusReason = i.Name, "" })
 	return nil
 }
 
-// settled waits until the status script reports the wanted state.
-func (r *runner) settled(ctx context.Context, i supervisor.Instance, want bool, script string) error {
+// awaitStatus waits until the status script reports the wanted state.
+func (r *runner) awaitStatus(ctx context.Context, i supervisor.Instance, want bool, script string) error {
 	for deadline := time.Now().Add(settleWithin); ; {
 		_, runs, err := r.status(ctx, i)
 		if err == nil && runs == want {

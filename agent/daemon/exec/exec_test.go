@@ -69,7 +69,7 @@ func TestAStatusThatSaysNoForAMomentRestartsNothing(t *testing.T) {
 	if o := observe(t, d); o.PID != before.PID || o.Detail != "" {
 		t.Fatalf("observed %+v, before it was %+v", o, before)
 	}
-	if got := said(t, spec); got != "start" {
+	if got := output(t, spec); got != "start" {
 		t.Fatalf("the script was run with %s", got)
 	}
 	must(t, d.Set(t.Context(), daemon.Set{}))
@@ -100,7 +100,7 @@ func TestWhereStatusCannotTellNothingIsChanged(t *testing.T) {
 		}
 		must(t, d.Close())
 	}
-	if got := said(t, spec); got != "start" {
+	if got := output(t, spec); got != "start" {
 		t.Fatalf("the script was run with %s", got)
 	}
 	d = open(t, spec, good)

@@ -92,8 +92,8 @@ func byHand(t *testing.T, s exec.Scripts, verb string) {
 	must(t, cmd.Run())
 }
 
-// said returns the commands that the script was called with, except status.
-func said(t *testing.T, spec daemon.Spec) string {
+// output returns the commands that the script was called with, except status.
+func output(t *testing.T, spec daemon.Spec) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(spec.Dir, "said"))
 	if err != nil && !os.IsNotExist(err) {

@@ -25,17 +25,17 @@ func (r *runner) Look(ctx context.Context, i supervisor.Instance) (supervisor.In
 	case <-ctx.Done():
 		return i, false, context.Cause(ctx)
 	}
-	if gone := r.recall().gone; !gone.IsZero() && gone.Equal(i.Started) {
+	if gone := r.history().gone; !gone.IsZero() && gone.Equal(i.Started) {
 		return i, false, nil // the process that runs now was not started by this driver
 	}
-	now, runs, err := r.askTwice(ctx, i)
+	now, runs, err := r.confirmedStatus(ctx, i)
 	if err != nil || runs {
 		return now, runs, err
 	}
 	// The script's "not running" is ignored while the daemon's program listens
 	// on its ports.
 	id, err := r.listener()
-	r.learn(func(m *memory) {
+	r.updateHistory(func(m *statusHistory) {
 		if id.PID != 0 {
 			m.ignoredStatusReason = fmt.Sprintf("`status` says that it does not run, but its program still listens, as process %d", id.PID)
 		} else if err == nil {
@@ -45,20 +45,20 @@ func (r *runner) Look(ctx context.Context, i supervisor.Instance) (supervisor.In
 	return i, id.PID != 0, err
 }
 
-// askTwice runs the status script. If it reports "not running", askTwice runs
+// confirmedStatus runs the status script. If it reports "not running", confirmedStatus runs
 // it again after a pause, because that may happen during a reload or while a
 // new process replaces the old one.
-func (r *runner) askTwice(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
+func (r *runner) confirmedStatus(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
 	now, runs, err := r.status(ctx, i)
-	if err != nil || runs || r.recall().stopped == i.Name {
+	if err != nil || runs || r.history().stopped == i.Name {
 		return now, runs, err
 	}
-	if !pause.For(ctx, believeAfter) {
+	if !pause.For(ctx, recheckDelay) {
 		return i, false, context.Cause(ctx)
 	}
 	now, runs, err = r.status(ctx, i)
 	if err == nil && !runs {
-		r.learn(func(m *memory) { m.stopped = i.Name })
+		r.updateHistory(func(m *statusHistory) { m.stopped = i.Name })
 	}
 	return now, runs, err
 }
@@ -66,7 +66,7 @@ func (r *runner) askTwice(ctx context.Context, i supervisor.Instance) (superviso
 // listener finds a process that runs the daemon's program and listens on the
 // daemon's ports.
 func (r *runner) listener() (procfs.ID, error) {
-	program := r.recall().program
+	program := r.history().program
 	if program == "" {
 		return procfs.ID{}, nil
 	}
@@ -107,7 +107,7 @@ const notRunning = 3
 
 // status runs the status script for an instance.
 func (r *runner) status(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
-	said, err := r.commands.Output(ctx, r.scripts.Status, "ROSTER_INSTANCE="+i.Name)
+	output, err := r.commands.Output(ctx, r.scripts.Status, "ROSTER_INSTANCE="+i.Name)
 	var exit *exec.ExitError
 	switch {
 	case err == nil:
@@ -116,13 +116,13 @@ func (r *runner) status(ctx context.Context, i supervisor.Instance) (supervisor.
 	default:
 		return i, false, fmt.Errorf("whether it runs is not known (status must exit with 0 or %d): %w", notRunning, err)
 	}
-	line, _, _ := strings.Cut(said, "\n")
+	line, _, _ := strings.Cut(output, "\n")
 	if pid, err := strconv.Atoi(strings.TrimSpace(line)); err == nil && pid > 1 {
 		if id, err := procfs.Find(pid); err == nil {
 			i.ID, i.Started = id, id.Began()
 		}
 	}
-	r.learn(func(m *memory) {
+	r.updateHistory(func(m *statusHistory) {
 		m.ignoredStatusReason = ""
 		if m.stopped == i.Name {
 			m.stopped = ""
@@ -134,8 +134,8 @@ func (r *runner) status(ctx context.Context, i supervisor.Instance) (supervisor.
 	return i, true, nil
 }
 
-// memory is the knowledge from earlier results of the status script.
-type memory struct {
+// statusHistory is the knowledge from earlier results of the status script.
+type statusHistory struct {
 	// program is the path of the daemon's executable. It is empty if the script
 	// printed no pid.
 	program string
@@ -148,13 +148,13 @@ type memory struct {
 	ignoredStatusReason string
 }
 
-func (r *runner) recall() memory {
+func (r *runner) history() statusHistory {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.seen
 }
 
-func (r *runner) learn(change func(*memory)) {
+func (r *runner) updateHistory(change func(*statusHistory)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	change(&r.seen)

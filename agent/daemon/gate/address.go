@@ -9,44 +9,44 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// place is a port that the table can close, at one address of this host, or at
-// every address if the address is missing.
-type place = netip.AddrPort
+// address is a port that the table can close, at one IP address of this host.
+// Without an IP address, it means all of them.
+type address = netip.AddrPort
 
-// overlap reports whether two places have a port and an address in common.
-func overlap(a, b place) bool {
+// overlap reports whether two addresses have a port and an IP address in common.
+func overlap(a, b address) bool {
 	return a.Port() == b.Port() && (a.Addr() == b.Addr() || !a.Addr().IsValid() || !b.Addr().IsValid())
 }
 
-// places has the endpoints of a daemon's services and their current addresses
+// addresses has the endpoints of a daemon's services and their current addresses
 // on this host.
-type places struct {
+type addresses struct {
 	services []*v1.ServiceClaim
-	at       map[*v1.Endpoint][]place
+	at       map[*v1.Endpoint][]address
 }
 
-func resolve(services []*v1.ServiceClaim) places {
-	p := places{services: services, at: make(map[*v1.Endpoint][]place)}
-	addresses := make(map[string][]netip.Addr)
+func resolve(services []*v1.ServiceClaim) addresses {
+	p := addresses{services: services, at: make(map[*v1.Endpoint][]address)}
+	ips := make(map[string][]netip.Addr)
 	for _, s := range services {
 		for _, e := range s.GetEndpoints() {
-			if _, known := addresses[e.GetHost()]; !known {
-				addresses[e.GetHost()] = sockets.Addresses(e.GetHost())
+			if _, known := ips[e.GetHost()]; !known {
+				ips[e.GetHost()] = sockets.Addresses(e.GetHost())
 			}
-			for _, ip := range addresses[e.GetHost()] {
+			for _, ip := range ips[e.GetHost()] {
 				p.at[e] = append(p.at[e], netip.AddrPortFrom(ip, uint16(e.GetPort()))) //nolint:gosec // a port
 			}
 			if p.at[e] == nil {
-				p.at[e] = []place{netip.AddrPortFrom(netip.Addr{}, uint16(e.GetPort()))} //nolint:gosec // a port
+				p.at[e] = []address{netip.AddrPortFrom(netip.Addr{}, uint16(e.GetPort()))} //nolint:gosec // a port
 			}
 		}
 	}
 	return p
 }
 
-// of returns the places of endpoints.
-func (p places) of(endpoints ...*v1.Endpoint) []place {
-	var all []place
+// of returns the addresses of endpoints.
+func (p addresses) of(endpoints ...*v1.Endpoint) []address {
+	var all []address
 	for _, e := range endpoints {
 		all = append(all, p.at[e]...)
 	}
@@ -55,9 +55,9 @@ func (p places) of(endpoints ...*v1.Endpoint) []place {
 
 // below returns the endpoints where the modes of all services are lower than
 // limit.
-func (p places) below(limit daemon.Mode, want daemon.Set) []*v1.Endpoint {
+func (p addresses) below(limit daemon.Mode, want daemon.Set) []*v1.Endpoint {
 	var below []*v1.Endpoint
-	var rest []place
+	var rest []address
 	for _, s := range p.services {
 		if want[s.GetName()] < limit {
 			below = append(below, s.GetEndpoints()...)
@@ -66,8 +66,8 @@ func (p places) below(limit daemon.Mode, want daemon.Set) []*v1.Endpoint {
 		}
 	}
 	return slices.DeleteFunc(below, func(e *v1.Endpoint) bool {
-		return slices.ContainsFunc(p.at[e], func(at place) bool {
-			return slices.ContainsFunc(rest, func(r place) bool { return overlap(at, r) })
+		return slices.ContainsFunc(p.at[e], func(at address) bool {
+			return slices.ContainsFunc(rest, func(r address) bool { return overlap(at, r) })
 		})
 	})
 }
@@ -75,7 +75,7 @@ func (p places) below(limit daemon.Mode, want daemon.Set) []*v1.Endpoint {
 // ended returns the endpoints whose last service was stopped by this change.
 // Sessions at other closed endpoints began while the table was missing, and may
 // continue.
-func (p places) ended(before, want daemon.Set) []*v1.Endpoint {
+func (p addresses) ended(before, want daemon.Set) []*v1.Endpoint {
 	now := p.below(daemon.Closed, want)
 	if before == nil {
 		return now

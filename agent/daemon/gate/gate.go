@@ -55,7 +55,7 @@ func (d *driver) Set(ctx context.Context, want daemon.Set) error {
 	}
 	at := resolve(d.spec.Services)
 	closed := at.below(daemon.Open, want)
-	all := d.inside(want, closed)
+	all := d.innerSet(want, closed)
 	if !want.Runs() {
 		// After the daemon has stopped, its ports are opened, because another
 		// program may use them later. They stay closed if the daemon may start
@@ -92,8 +92,8 @@ func (d *driver) Set(ctx context.Context, want daemon.Set) error {
 	return errors.Join(err, notSaved)
 }
 
-// inside returns the set for the inner driver. closed are the endpoints that the table closes.
-func (d *driver) inside(want daemon.Set, closed []*v1.Endpoint) daemon.Set {
+// innerSet returns the set for the inner driver. closed are the endpoints that the table closes.
+func (d *driver) innerSet(want daemon.Set, closed []*v1.Endpoint) daemon.Set {
 	all := maps.Clone(want)
 	for _, s := range d.spec.Services {
 		left := d.closesAlone(s) && !slices.ContainsFunc(s.GetEndpoints(), func(e *v1.Endpoint) bool { return slices.Contains(closed, e) })
@@ -155,17 +155,17 @@ func (d *driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		if now.Mode != daemon.Open || len(s.GetEndpoints()) == 0 {
 			continue
 		}
-		places := at.of(s.GetEndpoints()...)
-		anyOpen := slices.ContainsFunc(places, func(p place) bool { return !closed.covers(p) })
+		own := at.of(s.GetEndpoints()...)
+		anyOpen := slices.ContainsFunc(own, func(p address) bool { return !closed.covers(p) })
 		switch {
 		case d.closesAlone(s) && anyOpen:
 			// The table does not close the port. If the daemon refused the
 			// service, the inner driver would have reported it.
-		case want != nil && !slices.ContainsFunc(places, func(p place) bool { return closed.covers(p) != slices.Contains(wanted, p) }):
+		case want != nil && !slices.ContainsFunc(own, func(p address) bool { return closed.covers(p) != slices.Contains(wanted, p) }):
 			now.Mode = want[s.GetName()]
 		case !anyOpen:
 			now.Mode = daemon.Closed
-		case slices.ContainsFunc(places, closed.covers):
+		case slices.ContainsFunc(own, closed.covers):
 			seen.Unfinished = true // an earlier config or an operator closed one of its ports
 		}
 		seen.Services[s.GetName()] = now

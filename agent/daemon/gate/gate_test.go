@@ -185,8 +185,8 @@ func TestOnlyTheStartOfWhatAProcessLacksReplacesIt(t *testing.T) {
 		{daemon.Set{"imap": daemon.Closed}, daemon.Set{"imap": daemon.Open, "pop3": daemon.Absent}},
 		{daemon.Set{"imap": daemon.Closed, "pop3": daemon.Open}, daemon.Set{"imap": daemon.Open, "pop3": daemon.Open}},
 	} {
-		if got := d.inside(c.want, resolve(d.spec.Services).below(daemon.Open, c.want)); !maps.Equal(got, c.inner) {
-			t.Errorf("%v: the inner driver is asked for %v (%v), want %v", c.want, got, c.inner)
+		if got := d.innerSet(c.want, resolve(d.spec.Services).below(daemon.Open, c.want)); !maps.Equal(got, c.inner) {
+			t.Errorf("%v: the inner driver is asked for %v, want %v", c.want, got, c.inner)
 		}
 	}
 }

@@ -15,11 +15,11 @@ import (
 	"roster/agent/daemon/sockets"
 )
 
-// closures maps each closed place to the daemon that it is closed for.
-type closures map[place]string
+// closedAddresses maps each closed address to the daemon that it is closed for.
+type closedAddresses map[address]string
 
-// covers reports whether connections to a place are refused.
-func (c closures) covers(p place) bool {
+// covers reports whether connections to an address are refused.
+func (c closedAddresses) covers(p address) bool {
 	_, here := c[p]
 	_, everywhere := c[netip.AddrPortFrom(netip.Addr{}, p.Port())]
 	return here || everywhere
@@ -64,7 +64,7 @@ table inet {{.Name}} {
 const ruleCount = 4
 
 // rules returns the nft commands that replace the table in one transaction.
-func (c closures) rules(name string) []byte {
+func (c closedAddresses) rules(name string) []byte {
 	var ports, ipv4, ipv6 []string
 	for p, daemon := range c {
 		switch {
@@ -87,9 +87,9 @@ func (c closures) rules(name string) []byte {
 	return text.Bytes()
 }
 
-// closed reads the closed places from the kernel. It returns nil if the table
+// closed reads the closed addresses from the kernel. It returns nil if the table
 // is missing, or if another program changed it so that it must be replaced.
-func (t *Table) closed(ctx context.Context) (closures, error) {
+func (t *Table) closed(ctx context.Context) (closedAddresses, error) {
 	text, err := nft(ctx, nil, "-j", "list", "table", "inet", t.name)
 	if err != nil {
 		// nft has no exit code for a missing table, so list the tables.
@@ -108,7 +108,7 @@ func (t *Table) closed(ctx context.Context) (closures, error) {
 	if json.Unmarshal(text, &list) != nil {
 		return nil, nil // another program changed the table
 	}
-	closed := make(closures)
+	closed := make(closedAddresses)
 	count := 0
 	for _, object := range list.Nftables {
 		if object.Rule != nil {
@@ -116,7 +116,7 @@ func (t *Table) closed(ctx context.Context) (closures, error) {
 		}
 		if object.Set != nil {
 			for _, e := range object.Set.Elem {
-				closed[e.place] = e.daemon
+				closed[e.address] = e.daemon
 			}
 		}
 	}
@@ -129,8 +129,8 @@ func (t *Table) closed(ctx context.Context) (closures, error) {
 // element is an element of an nftables set in nft's JSON: a port, or an address
 // and a port, with or without a comment.
 type element struct {
-	place  place
-	daemon string
+	address address
+	daemon  string
 }
 
 func (e *element) UnmarshalJSON(text []byte) error {
@@ -145,7 +145,7 @@ func (e *element) UnmarshalJSON(text []byte) error {
 	}
 	var port uint16
 	if json.Unmarshal(text, &port) == nil {
-		e.place = netip.AddrPortFrom(netip.Addr{}, port)
+		e.address = netip.AddrPortFrom(netip.Addr{}, port)
 		return nil
 	}
 	var pair struct{ Concat [2]json.RawMessage }
@@ -154,7 +154,7 @@ func (e *element) UnmarshalJSON(text []byte) error {
 	}
 	var ip netip.Addr
 	err := errors.Join(json.Unmarshal(pair.Concat[0], &ip), json.Unmarshal(pair.Concat[1], &port))
-	e.place = netip.AddrPortFrom(ip, port)
+	e.address = netip.AddrPortFrom(ip, port)
 	return err
 }
 
@@ -162,7 +162,7 @@ func (e *element) UnmarshalJSON(text []byte) error {
 // else the reason with a fix. It changes nothing.
 func Works(ctx context.Context) error {
 	// With --check, the kernel validates the rules but does not apply them.
-	if _, err := nft(ctx, make(closures).rules(usualName+"_check"), "--check", "-f", "-"); err != nil {
+	if _, err := nft(ctx, make(closedAddresses).rules(usualName+"_check"), "--check", "-f", "-"); err != nil {
 		return fmt.Errorf("%w; fix: run the agent as root or with CAP_NET_ADMIN, on Linux 5.9 or later, or write `change_mode: overlap`", err)
 	}
 	return sockets.CanDestroy()

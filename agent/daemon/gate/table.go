@@ -23,7 +23,7 @@ const (
 	usualName = "roster_gate"
 )
 
-// Table is the agent's nftables table. It has the closed places of each daemon.
+// Table is the agent's nftables table. It has the closed addresses of each daemon.
 // The agent also writes it to gate.nft in its data folder, so that it can be
 // loaded at boot before any daemon starts.
 type Table struct {
@@ -36,7 +36,7 @@ type Table struct {
 
 // Open returns the table of the agent with that data folder. daemons are the
 // daemons that use it. Open changes nothing. The next change of the table
-// removes the places of daemons that are not in this list.
+// removes the addresses of daemons that are not in this list.
 func Open(dir string, daemons []string) *Table {
 	return &Table{name: tableName(dir), file: filepath.Join(dir, "gate.nft"), daemons: daemons}
 }
@@ -50,10 +50,10 @@ func tableName(dir string) string {
 	return fmt.Sprintf("%s_%08x", usualName, crc32.ChecksumIEEE([]byte(filepath.Clean(dir))))
 }
 
-// set closes these places for a daemon and opens all its others in one
-// transaction. If the table was deleted, set also restores the closed places of
+// set closes these addresses for a daemon and opens all its others in one
+// transaction. If the table was deleted, set also restores the closed addresses of
 // other daemons.
-func (t *Table) set(ctx context.Context, daemon string, closed []place) error {
+func (t *Table) set(ctx context.Context, daemon string, closed []address) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()
 	have, err := t.closed(ctx)
@@ -67,7 +67,7 @@ func (t *Table) set(ctx context.Context, daemon string, closed []place) error {
 			return err
 		}
 	}
-	want := make(closures)
+	want := make(closedAddresses)
 	for p, owner := range have {
 		if owner != daemon && slices.Contains(t.daemons, owner) {
 			want[p] = owner
@@ -90,7 +90,7 @@ func (t *Table) Forget(ctx context.Context, services []*v1.ServiceClaim) error {
 		return err
 	}
 	want := maps.Clone(have)
-	maps.DeleteFunc(want, func(p place, owner string) bool {
+	maps.DeleteFunc(want, func(p address, owner string) bool {
 		return !slices.ContainsFunc(services, func(s *v1.ServiceClaim) bool {
 			return s.GetDaemon() == owner && slices.ContainsFunc(s.GetEndpoints(), func(e *v1.Endpoint) bool { return e.GetPort() == uint32(p.Port()) })
 		})
@@ -101,8 +101,8 @@ func (t *Table) Forget(ctx context.Context, services []*v1.ServiceClaim) error {
 	return t.replace(ctx, have, want)
 }
 
-// replace writes the closed places to the table and to its file.
-func (t *Table) replace(ctx context.Context, have, want closures) error {
+// replace writes the closed addresses to the table and to its file.
+func (t *Table) replace(ctx context.Context, have, want closedAddresses) error {
 	text := want.rules(t.name)
 	if have == nil || !maps.Equal(have, want) {
 		if _, err := nft(ctx, text, "-f", "-"); err != nil {

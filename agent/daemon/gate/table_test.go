@@ -60,7 +60,7 @@ func TestALostTableIsSeenAndRestored(t *testing.T) {
 	h.accepts(at(143), at(587))
 	h.refuses(at(110), at(25))
 
-	// A new agent still knows the closed places, and removes those of a daemon
+	// A new agent still knows the closed addresses, and removes those of a daemon
 	// that is no longer in its config.
 	dovecot, _ = h.daemon(Open(h.dir, []string{"dovecot"}), "dovecot", service("imap", at(143)), service("pop3", at(110)))
 	h.set(dovecot, daemon.Set{"imap": daemon.Open, "pop3": daemon.Closed})

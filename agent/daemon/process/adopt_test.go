@@ -39,9 +39,9 @@ func TestTwoCopiesOfAProgramAreNotOneDaemon(t *testing.T) {
 func TestADaemonWithoutPortsIsFoundByItsPIDFile(t *testing.T) {
 	sleeper := exec.Command("sleep", "1000")
 	must(t, sleeper.Start())
-	gone := make(chan error, 1)
-	go func() { gone <- sleeper.Wait() }()
-	defer func() { _, _ = sleeper.Process.Kill(), <-gone }()
+	exited := make(chan error, 1)
+	go func() { exited <- sleeper.Wait() }()
+	defer func() { _, _ = sleeper.Process.Kill(), <-exited }()
 
 	spec := conformance.Spec(t, "smtp-outbound")
 	spec.Services[0].Endpoints = nil

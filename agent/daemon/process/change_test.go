@@ -112,7 +112,7 @@ func TestAMessageThatWasAcceptedDuringTheStopIsNotLeftBehind(t *testing.T) {
 	}
 }
 
-func TestAnExchangeThatWasCutOffIsSeenUntilOneProcessIsLeft(t *testing.T) {
+func TestAnInterruptedReplacementIsUnfinishedUntilOneProcessIsLeft(t *testing.T) {
 	spec := conformance.Spec(t, "imap")
 	c := greeter(spec, "overlap", "")
 	ctx, cancel := context.WithCancel(t.Context())
@@ -170,7 +170,7 @@ func TestAProcessIsPartialUntilItHasAllServicesOfTheConfig(t *testing.T) {
 	}
 }
 
-func TestTheOldProcessServesOnWhereTheNewOneEnds(t *testing.T) {
+func TestTheOldProcessKeepsServingIfTheNewOneExits(t *testing.T) {
 	spec := conformance.Spec(t, "imap", "smtp-inbound")
 	d := open(t, spec, greeter(spec, "overlap", ""))
 	must(t, d.Set(t.Context(), daemon.Set{"imap": daemon.Open, "smtp-inbound": daemon.Open}))

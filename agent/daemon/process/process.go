@@ -42,7 +42,7 @@ func New(spec daemon.Spec, c Command) (*Driver, error) {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
 	commands := command.Runner{Spec: spec, Env: c.Env}
-	r := &runner{command: c, commands: commands, ends: make(map[procfs.ID]*ending)}
+	r := &runner{command: c, commands: commands, ends: make(map[procfs.ID]*exitStatus)}
 	r.life, r.close = context.WithCancel(context.Background())
 	s, err := supervisor.New(supervisor.Config{
 		Control: command.Control{Runner: commands, Commands: c},
@@ -89,7 +89,7 @@ type runner struct {
 	watchers sync.WaitGroup
 
 	mu   sync.Mutex
-	ends map[procfs.ID]*ending
+	ends map[procfs.ID]*exitStatus
 }
 
 // Look reports whether the process runs.

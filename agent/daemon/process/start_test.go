@@ -48,9 +48,9 @@ func TestAProcessHasASessionOfItsOwnAndFewVariables(t *testing.T) {
 func TestAProcessThatOnlyHasThePidIsNeitherTakenOverNorSignalled(t *testing.T) {
 	stranger := exec.Command("sleep", "1000")
 	must(t, stranger.Start())
-	gone := make(chan error, 1)
-	go func() { gone <- stranger.Wait() }()
-	defer func() { _, _ = stranger.Process.Kill(), <-gone }()
+	exited := make(chan error, 1)
+	go func() { exited <- stranger.Wait() }()
+	defer func() { _, _ = stranger.Process.Kill(), <-exited }()
 
 	spec := conformance.Spec(t, "imap")
 	c := greeter(spec, "restart", "")
@@ -79,7 +79,7 @@ func TestAProcessThatOnlyHasThePidIsNeitherTakenOverNorSignalled(t *testing.T) {
 	serves(t, d, "imap")
 	wipe(t, d)
 	select {
-	case err := <-gone:
+	case err := <-exited:
 		t.Fatalf("the stranger was ended: %v", err)
 	case <-time.After(50 * time.Millisecond):
 	}
@@ -118,7 +118,7 @@ func TestWithoutARecordNoProcessRuns(t *testing.T) {
 	serves(t, d, "imap")
 }
 
-func TestAProcessThatEndsIsToldWithItsStatusAndLastWords(t *testing.T) {
+func TestAnExitIsReportedWithItsStatusAndLastLogLine(t *testing.T) {
 	spec := conformance.Spec(t, "imap")
 	d := open(t, spec, greeter(spec, "restart", conformance.ExitsAtOnce))
 	must(t, d.Set(t.Context(), daemon.Set{"imap": daemon.Open}))

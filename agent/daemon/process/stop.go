@@ -16,14 +16,14 @@ import (
 )
 
 // End asks a process to end and waits until it and its child processes have
-// ended. It kills those that still run after KillAfter.
+// ended. It kills those that still run after `kill_after`.
 func (r *runner) End(ctx context.Context, i Instance) error {
 	family := i.Family()
-	patience, cancel := context.WithTimeout(ctx, cmp.Or(r.command.GetKillAfter().AsDuration(), DefaultKillAfter))
+	grace, cancel := context.WithTimeout(ctx, cmp.Or(r.command.GetKillAfter().AsDuration(), DefaultKillAfter))
 	defer cancel()
 	// If the stop command failed, waiting for its effect would be useless.
-	if err := r.ask(patience, i); err == nil || errors.Is(err, os.ErrProcessDone) {
-		if gone(patience, i.ID, family) == nil {
+	if err := r.requestStop(grace, i); err == nil || errors.Is(err, os.ErrProcessDone) {
+		if awaitExit(grace, i.ID, family) == nil {
 			return nil
 		}
 	}
@@ -38,14 +38,14 @@ func (r *runner) End(ctx context.Context, i Instance) error {
 	}
 	within, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if err := gone(within, i.ID, family); err != nil {
+	if err := awaitExit(within, i.ID, family); err != nil {
 		return fmt.Errorf("process %d was killed and does not end: %w", i.PID, err)
 	}
 	return nil
 }
 
-// ask runs the stop command, or sends the stop signal.
-func (r *runner) ask(ctx context.Context, i Instance) error {
+// requestStop runs the stop command, or sends the stop signal.
+func (r *runner) requestStop(ctx context.Context, i Instance) error {
 	if !i.Alive() {
 		return os.ErrProcessDone
 	}
@@ -55,9 +55,9 @@ func (r *runner) ask(ctx context.Context, i Instance) error {
 	return i.Signal(r.command.signal())
 }
 
-// gone waits until a process and its child processes have ended, including
+// awaitExit waits until a process and its child processes have ended, including
 // those that were started meanwhile.
-func gone(ctx context.Context, id procfs.ID, family []procfs.ID) error {
+func awaitExit(ctx context.Context, id procfs.ID, family []procfs.ID) error {
 	for len(family) > 0 {
 		for _, one := range family {
 			if err := one.Wait(ctx); err != nil {
@@ -96,25 +96,25 @@ func (r *runner) Why(ctx context.Context, i Instance) string {
 	}
 	where := "Roster had not started it, so look in the daemon's own log"
 	if !i.Adopted {
-		where = r.commands.LastWords(i.LogAt)
+		where = r.commands.DescribeLog(i.LogAt)
 	}
 	return fmt.Sprintf("process %d is gone: %s; %s", i.PID, how, where)
 }
 
-// ending says how a process ended. how is valid after done is closed.
-type ending struct {
+// exitStatus says how a process ended. how is valid after done is closed.
+type exitStatus struct {
 	done chan struct{}
 	how  string
 }
 
 // watch waits in the background until a process ends, and reads its exit
 // status.
-func (r *runner) watch(id procfs.ID) *ending {
+func (r *runner) watch(id procfs.ID) *exitStatus {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	e := r.ends[id]
 	if e == nil {
-		e = &ending{done: make(chan struct{})}
+		e = &exitStatus{done: make(chan struct{})}
 		r.ends[id] = e
 		r.watchers.Go(func() {
 			if id.Wait(r.life) == nil {

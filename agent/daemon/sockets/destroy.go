@@ -22,7 +22,7 @@ func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
 		return 0, err
 	}
 	defer func() { _ = conn.Close() }()
-	all, err := ask(Established)
+	all, err := listFromDiag(Established)
 	if err != nil {
 		return 0, fmt.Errorf("listing connections: %w", err)
 	}

@@ -16,8 +16,8 @@ const (
 	rowSize     = 72
 )
 
-// ask returns all sockets in a state. It uses the kernel's sock_diag.
-func ask(state State) ([]Socket, error) {
+// listFromDiag returns all sockets in a state. It uses the kernel's sock_diag.
+func listFromDiag(state State) ([]Socket, error) {
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
 	if err != nil {
 		return nil, err

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// read returns all sockets in a state. It reads /proc/net/tcp and tcp6.
-func read(state State) ([]Socket, error) {
+// listFromProc returns all sockets in a state. It reads /proc/net/tcp and tcp6.
+func listFromProc(state State) ([]Socket, error) {
 	var found []Socket
 	for _, path := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		text, err := os.ReadFile(path)         //nolint:gosec // one of these two

@@ -44,11 +44,11 @@ func (s Socket) Address() string {
 // At returns the sockets in this network namespace that are in a state and at
 // one of the endpoints.
 func At(state State, endpoints []*v1.Endpoint) ([]Socket, error) {
-	all, err := ask(state)
+	all, err := listFromDiag(state)
 	if err != nil {
 		// A kernel without sock_diag still has the text files in /proc, which
 		// are much slower.
-		all, err = read(state)
+		all, err = listFromProc(state)
 	}
 	return Among(all, endpoints), err
 }

@@ -31,7 +31,7 @@ type Bans struct {
 
 // Bans asks Stalwart and changes nothing.
 func (d *Driver) Bans(ctx context.Context) (Bans, error) {
-	a := d.api(d.running(ctx))
+	a := d.api(d.currentProcess(ctx))
 	allowed, blocked, err := d.version.allowed(ctx, a)
 	if err != nil {
 		return Bans{}, fmt.Errorf("daemon %s: %w", d.spec.Name, err)

@@ -61,9 +61,9 @@ func find(all []listener, service string, e *v1.Endpoint) (*listener, error) {
 	return nil, nil
 }
 
-// missing returns the listeners that must be added for the endpoints. If
+// missingListeners returns the listeners that must be added for the endpoints. If
 // anyAddress is true, they listen at all addresses of a host.
-func missing(all []listener, services []*v1.ServiceClaim, anyAddress bool) ([]listener, error) {
+func missingListeners(all []listener, services []*v1.ServiceClaim, anyAddress bool) ([]listener, error) {
 	all = slices.Clone(all)
 	var made []listener
 	for _, s := range services {
@@ -93,9 +93,9 @@ func missing(all []listener, services []*v1.ServiceClaim, anyAddress bool) ([]li
 	return made, nil
 }
 
-// closed returns the listeners whose services are all closed. It ignores
+// closedListeners returns the listeners whose services are all closed. It ignores
 // listeners without a service of Roster's.
-func closed(all []listener, services []*v1.ServiceClaim, open []string) []listener {
+func closedListeners(all []listener, services []*v1.ServiceClaim, open []string) []listener {
 	return slices.DeleteFunc(slices.Clone(all), func(l listener) bool {
 		here, opened := l.services(services, open)
 		return len(here) == 0 || len(opened) > 0

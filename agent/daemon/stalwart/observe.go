@@ -25,16 +25,16 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	if o.PID == 0 {
 		return o, nil
 	}
-	a := d.api(runningAs(o.PID))
-	figures, err := a.gauges(ctx)
+	a := d.api(findProcess(o.PID))
+	metrics, err := a.gauges(ctx)
 	for name, gauge := range gauges {
 		s, served := o.Services[name]
-		if n, counted := figures[gauge]; served && counted {
+		if n, counted := metrics[gauge]; served && counted {
 			s.Sessions = count(n)
 			o.Services[name] = s
 		}
 	}
-	err = errors.Join(err, d.observePaths(ctx, a, o), d.observeOutbound(ctx, a, o, figures), d.observeBlocked(ctx, a, &o))
+	err = errors.Join(err, d.observePaths(ctx, a, o), d.observeOutbound(ctx, a, o, metrics), d.observeBlocked(ctx, a, &o))
 	if !d.facts.SharedStore {
 		n, err2 := d.version.queued(ctx, a)
 		if err = errors.Join(err, err2); err2 == nil {
@@ -63,7 +63,7 @@ func (d *Driver) observePaths(ctx context.Context, a api, o daemon.Observation) 
 }
 
 // observeOutbound finds out whether the process sends mail to other servers.
-func (d *Driver) observeOutbound(ctx context.Context, a api, o daemon.Observation, figures map[string]float64) error {
+func (d *Driver) observeOutbound(ctx context.Context, a api, o daemon.Observation, metrics map[string]float64) error {
 	if !serves(d.spec.Services, outbound) {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (d *Driver) observeOutbound(ctx context.Context, a api, o daemon.Observatio
 	}
 	mode, wanted := d.mode(outbound, on)
 	s := daemon.Service{Mode: mode}
-	if n, ok := figures[deliveries]; ok {
+	if n, ok := metrics[deliveries]; ok {
 		s.Sessions = count(n)
 	} else if !wanted {
 		s.Sessions = new(uint32) // current deliveries continue, and a drain need not wait for them

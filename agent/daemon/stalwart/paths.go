@@ -34,9 +34,9 @@ func onePort(services []*v1.ServiceClaim) bool {
 // without a new process, while another service stays open on the same port.
 func (d *Driver) ClosesAlone(service string) bool { return d.onePort && paths[service] != "" }
 
-// together opens both JMAP and WebDAV in the process's set if one of them is
+// openSharedPort opens both JMAP and WebDAV in the process's set if one of them is
 // open and they share a port.
-func (d *Driver) together(want daemon.Set) {
+func (d *Driver) openSharedPort(want daemon.Set) {
 	if d.onePort && max(want["jmap"], want["webdav"]) == daemon.Open {
 		want["jmap"], want["webdav"] = daemon.Open, daemon.Open
 	}
@@ -127,8 +127,8 @@ func refusal(host, path string) string {
 }
 
 func (v v016) refused(ctx context.Context, a api) ([]string, error) {
-	host := v.running(ctx).Environment(hostVariable)
-	now, err := a.only(ctx, "x:Http")
+	host := v.currentProcess(ctx).Environment(hostVariable)
+	now, err := a.singleton(ctx, "x:Http")
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +153,7 @@ func (v v016) switchPaths(ctx context.Context, a api) error {
 	if err != nil {
 		return err
 	}
-	now, err := a.only(ctx, "x:Http")
+	now, err := a.singleton(ctx, "x:Http")
 	if err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (v v016) switchPaths(ctx context.Context, a api) error {
 	var ours, others []any
 	mine := make(map[string]bool)
 	for _, service := range slices.Sorted(maps.Keys(paths)) {
-		for _, name := range []string{host, second(host)} {
+		for _, name := range []string{host, secondHostname(host)} {
 			condition := refusal(name, paths[service])
 			if mine[condition] = true; !slices.Contains(open, service) {
 				ours = append(ours, map[string]any{"if": condition, "then": "404"})

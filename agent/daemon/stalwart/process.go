@@ -19,26 +19,26 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// running is the current process. The zero value means that none runs.
-type running struct{ procfs.ID }
+// serverProcess is the current process. The zero value means that none runs.
+type serverProcess struct{ procfs.ID }
 
 // ours reports whether this driver, or an earlier one, started the process.
-func (r running) ours() bool { return r.Environment(portVariable) != "" }
+func (r serverProcess) ours() bool { return r.Environment(portVariable) != "" }
 
-func (d *Driver) running(ctx context.Context) running {
+func (d *Driver) currentProcess(ctx context.Context) serverProcess {
 	o, err := d.process.Observe(ctx)
 	if err != nil {
-		return running{}
+		return serverProcess{}
 	}
-	return runningAs(o.PID)
+	return findProcess(o.PID)
 }
 
-func runningAs(pid int64) running {
+func findProcess(pid int64) serverProcess {
 	id, err := procfs.Find(int(pid))
 	if err != nil {
-		return running{}
+		return serverProcess{}
 	}
-	return running{id}
+	return serverProcess{id}
 }
 
 // port returns the management port of an instance.
@@ -53,7 +53,7 @@ func (d *Driver) port(instance string) int {
 // api returns the client for the management API of a process. If the driver did
 // not start the process, the API is at the ports for JMAP and WebDAV, or at
 // 8080, the default port of a new Stalwart.
-func (d *Driver) api(r running) api {
+func (d *Driver) api(r serverProcess) api {
 	a := api{"http://127.0.0.1:8080", d.login}
 	if port := r.Environment(portVariable); port != "" {
 		a.base = "http://127.0.0.1:" + port
@@ -74,13 +74,13 @@ func (d *Driver) api(r running) api {
 	return a
 }
 
-// answers waits until a new process answers at its management API. It returns
+// awaitAPI waits until a new process answers at its management API. It returns
 // false if the process has ended.
-func (d *Driver) answers(ctx context.Context) bool {
+func (d *Driver) awaitAPI(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for tries := 0; ; tries++ {
-		r := d.running(ctx)
+		r := d.currentProcess(ctx)
 		if r.PID == 0 {
 			return false
 		}
@@ -139,7 +139,7 @@ func (d *Driver) settle(ctx context.Context, i process.Instance) error {
 	if err != nil {
 		return nil // it has ended
 	}
-	a := d.api(running{id})
+	a := d.api(serverProcess{id})
 	var endpoints []*v1.Endpoint
 	for _, s := range d.spec.Services {
 		if p := protocols[s.GetName()]; p == "smtp" || p == "lmtp" || p == "http" {
@@ -149,8 +149,8 @@ func (d *Driver) settle(ctx context.Context, i process.Instance) error {
 	for tries := 0; ; tries++ {
 		open, err := sockets.At(sockets.Established, endpoints)
 		busy := len(open) > 0 && sockets.Held(id.PID, open)
-		figures, err2 := a.gauges(within)
-		if errors.Join(err, err2) == nil && !busy && figures[deliveries] == 0 || !id.Alive() {
+		metrics, err2 := a.gauges(within)
+		if errors.Join(err, err2) == nil && !busy && metrics[deliveries] == 0 || !id.Alive() {
 			return nil
 		}
 		if !pause.For(within, pause.Doubled(50*time.Millisecond, time.Second, tries)) {
@@ -159,8 +159,8 @@ func (d *Driver) settle(ctx context.Context, i process.Instance) error {
 	}
 }
 
-// fullName returns an error for a host name that other servers refuse in EHLO.
-func fullName(name, where string) error {
+// checkFQDN returns an error for a host name that other servers refuse in EHLO.
+func checkFQDN(name, where string) error {
 	if strings.Contains(strings.Trim(name, "."), ".") && net.ParseIP(name) == nil {
 		return nil
 	}
@@ -174,9 +174,9 @@ func (v v016) hostname() (host string, err error) {
 			return "", err
 		}
 	}
-	return host, fullName(host, "`stalwart.hostname` in this agent's config")
+	return host, checkFQDN(host, "`stalwart.hostname` in this agent's config")
 }
 
-// second returns the host name of instance b. Stalwart assigns node ids by host
+// secondHostname returns the host name of instance b. Stalwart assigns node ids by host
 // name, so both instances need different ones.
-func second(host string) string { return "b." + host }
+func secondHostname(host string) string { return "b." + host }

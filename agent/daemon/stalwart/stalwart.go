@@ -77,13 +77,13 @@ type Driver struct {
 
 	mu   sync.Mutex
 	want daemon.Set
-	// asked is the process that was last tested for whether it still accepts
+	// tested is the process that was last tested for whether it still accepts
 	// mail. blocked is the result.
-	asked   procfs.ID
-	askedAt time.Time
-	blocked bool
+	tested   procfs.ID
+	testedAt time.Time
+	blocked  bool
 	// taken is another node's claim to this node's id, or nil.
-	taken *nodeTaken
+	taken *nodeTakenError
 }
 
 var (
@@ -112,7 +112,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 		_, err = readPassword(c.GetPasswordFile())
 	}
 	if err == nil {
-		_, err = missing(nil, spec.Services, false) // finds services that Stalwart does not have
+		_, err = missingListeners(nil, spec.Services, false) // finds services that Stalwart does not have
 	}
 	if err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
@@ -167,7 +167,7 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	if want.Runs() {
 		all[runner] = daemon.Open
 	}
-	d.together(all)
+	d.openSharedPort(all)
 	d.started.Store(false)
 	if err := d.process.Set(ctx, all); err != nil || !want.Runs() {
 		return err
@@ -184,7 +184,7 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 // adjust changes the settings that a running process can change.
 func (d *Driver) adjust(ctx context.Context) error {
 	err := d.claimNode(ctx)
-	if taken := (*nodeTaken)(nil); errors.As(err, &taken) {
+	if taken := (*nodeTakenError)(nil); errors.As(err, &taken) {
 		return fmt.Errorf("daemon %s: %w", d.spec.Name, err)
 	}
 	return errors.Join(err, d.switchOutbound(ctx), d.switchPaths(ctx))
@@ -192,10 +192,10 @@ func (d *Driver) adjust(ctx context.Context) error {
 
 // switchPaths applies the wanted modes of JMAP and WebDAV if they share a port.
 func (d *Driver) switchPaths(ctx context.Context) error {
-	if !d.onePort || d.started.Load() || !d.answers(ctx) {
+	if !d.onePort || d.started.Load() || !d.awaitAPI(ctx) {
 		return nil
 	}
-	if err := d.version.switchPaths(ctx, d.api(d.running(ctx))); err != nil {
+	if err := d.version.switchPaths(ctx, d.api(d.currentProcess(ctx))); err != nil {
 		return fmt.Errorf("daemon %s: keep JMAP and WebDAV apart: %w", d.spec.Name, err)
 	}
 	return nil
@@ -211,10 +211,10 @@ func (d *Driver) switchOutbound(ctx context.Context) error {
 	// its first spam rules, Stalwart may write the defaults over it at each
 	// start, and send mail for a moment. So check it if outbound SMTP should be
 	// off.
-	if d.started.Load() && on || !d.answers(ctx) {
+	if d.started.Load() && on || !d.awaitAPI(ctx) {
 		return nil
 	}
-	if err := d.version.switchOutbound(ctx, d.api(d.running(ctx)), on); err != nil {
+	if err := d.version.switchOutbound(ctx, d.api(d.currentProcess(ctx)), on); err != nil {
 		return fmt.Errorf("daemon %s: switch outbound SMTP: %w", d.spec.Name, err)
 	}
 	return nil
@@ -239,7 +239,7 @@ func (d *Driver) Close() error { return d.process.Close() }
 // Check returns an error if Stalwart cannot read its store. A greeting does not
 // show that. The error is ErrRefused or ErrStore if the cause is certain.
 func (d *Driver) Check(ctx context.Context) error {
-	if err := d.version.check(ctx, d.api(d.running(ctx))); err != nil {
+	if err := d.version.check(ctx, d.api(d.currentProcess(ctx))); err != nil {
 		return fmt.Errorf("daemon %s: %w", d.spec.Name, err)
 	}
 	return nil

@@ -233,7 +233,7 @@ func TestCheckFailsWithoutTheStore(t *testing.T) {
 	})
 }
 
-func TestBansAreForeseen(t *testing.T) {
+func TestAddressesThatCanBeBannedAreReported(t *testing.T) {
 	n := newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0])), "")
 	d := n.driver()
 	n.set(d, daemon.Set{"imap": daemon.Open})

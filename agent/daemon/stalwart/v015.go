@@ -24,14 +24,14 @@ func (v v015) arguments(ctx context.Context, i process.Instance) (argv, env []st
 		return nil, nil, err
 	}
 	node, err := strconv.Atoi(source["cluster.node-id"])
-	if err != nil || node < 1 || node > mostNodes {
+	if err != nil || node < 1 || node > maxNodeID {
 		return nil, nil, fmt.Errorf("cluster.node-id in %s is %q: give each node of the cluster a number of its own from 1 to %d there; two nodes with one number lose each other's messages",
-			v.config.GetConfig(), source["cluster.node-id"], mostNodes)
+			v.config.GetConfig(), source["cluster.node-id"], maxNodeID)
 	}
-	if err := fullName(source["server.hostname"], "server.hostname in "+v.config.GetConfig()); err != nil {
+	if err := checkFQDN(source["server.hostname"], "server.hostname in "+v.config.GetConfig()); err != nil {
 		return nil, nil, err
 	}
-	other := v.running(ctx)
+	other := v.currentProcess(ctx)
 	if other.PID != 0 {
 		_ = v.claimNode(ctx, v.api(other)) // it needs a running process
 	}
@@ -54,7 +54,7 @@ func (v v015) arguments(ctx context.Context, i process.Instance) (argv, env []st
 		return nil, nil, err
 	}
 	if i.Name == "b" {
-		node += mostNodes + 1
+		node += maxNodeID + 1
 	}
 	return []string{"--config", v.file()}, []string{nodeVariable + "=" + strconv.Itoa(node)}, nil
 }
@@ -83,7 +83,7 @@ func (a api) queue(ctx context.Context) (q queue, err error) {
 	delete(now, sourceKey)
 	delete(now, changingKey)
 	q.threads = now
-	q.runs, err = get015[bool](ctx, a, http.MethodGet, "queue/status", nil)
+	q.runs, err = call015[bool](ctx, a, http.MethodGet, "queue/status", nil)
 	return q, err
 }
 
@@ -124,7 +124,7 @@ func (v v015) switchOutbound(ctx context.Context, a api, on bool) error {
 
 func (a api) runQueue(ctx context.Context, on bool) error {
 	verb := map[bool]string{true: "start", false: "stop"}[on]
-	_, err := get015[bool](ctx, a, http.MethodPatch, "queue/status/"+verb, nil)
+	_, err := call015[bool](ctx, a, http.MethodPatch, "queue/status/"+verb, nil)
 	return err
 }
 
@@ -134,7 +134,7 @@ func (v v015) sending(ctx context.Context, a api) (bool, error) {
 }
 
 func (v v015) queued(ctx context.Context, a api) (uint32, error) {
-	data, err := get015[struct {
+	data, err := call015[struct {
 		Total uint32 `json:"total"`
 	}](ctx, a, http.MethodGet, "queue/messages?limit=1", nil)
 	return data.Total, err

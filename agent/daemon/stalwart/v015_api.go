@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-func get015[T any](ctx context.Context, a api, method, path string, body any) (data T, err error) {
+func call015[T any](ctx context.Context, a api, method, path string, body any) (data T, err error) {
 	// Some errors have HTTP status 200.
 	var answer struct {
 		Data    T      `json:"data"`
@@ -27,11 +27,11 @@ func get015[T any](ctx context.Context, a api, method, path string, body any) (d
 }
 
 func (a api) settings(ctx context.Context, query url.Values) (settings, error) {
-	return get015[settings](ctx, a, http.MethodGet, "settings/keys?"+query.Encode(), nil)
+	return call015[settings](ctx, a, http.MethodGet, "settings/keys?"+query.Encode(), nil)
 }
 
 func (a api) insert(ctx context.Context, prefix string, values [][2]string) error {
-	_, err := get015[any](ctx, a, http.MethodPost, "settings", []any{insertion(prefix, values)})
+	_, err := call015[any](ctx, a, http.MethodPost, "settings", []any{insertion(prefix, values)})
 	return err
 }
 
@@ -46,7 +46,7 @@ func insertion(prefix string, values [][2]string) map[string]any {
 // reload applies the stored settings. If one of them has an error, Stalwart
 // applies none.
 func (a api) reload(ctx context.Context) error {
-	data, err := get015[struct {
+	data, err := call015[struct {
 		Errors map[string]any `json:"errors"`
 	}](ctx, a, http.MethodGet, "reload", nil)
 	if err != nil {

@@ -29,9 +29,9 @@ const (
 	// changingKey is "true" while changed thread settings have not taken effect
 	// yet.
 	changingKey = "roster.changing"
-	// mostNodes is the largest node id that an operator may use. Stalwart
+	// maxNodeID is the largest node id that an operator may use. Stalwart
 	// allows 512 ids, and the second process of node N uses N+256.
-	mostNodes = 255
+	maxNodeID = 255
 )
 
 // defaultLocalKeys are the keys that 0.15 reads from the file instead of the
@@ -101,7 +101,7 @@ func (s settings) forRoster(services []*v1.ServiceClaim, open []string, sends bo
 	})
 	s["server.socket.reuse-port"] = "true"
 
-	more, err := missing(s.listeners(), services, false)
+	more, err := missingListeners(s.listeners(), services, false)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func (s settings) forRoster(services []*v1.ServiceClaim, open []string, sends bo
 		s.addListener(l)
 	}
 	apart := rules(s.listeners(), services, open)
-	for _, l := range closed(s.listeners(), services, open) {
+	for _, l := range closedListeners(s.listeners(), services, open) {
 		s.set("server.listener."+l.name, nil)
 	}
 	s.addListener(listener{name: "roster-management", protocol: "http", bind: []string{"127.0.0.1:%{env:" + portVariable + "}%"}})

@@ -17,13 +17,13 @@ import (
 // The earliest claim of a number wins.
 const nodeKeys = "roster-nodes"
 
-// nodeTaken means that another node already has the node id in this node's
+// nodeTakenError means that another node already has the node id in this node's
 // config.
-type nodeTaken struct{ id, by, file string }
+type nodeTakenError struct{ id, by, file string }
 
-func (e *nodeTaken) Error() string {
+func (e *nodeTakenError) Error() string {
 	return fmt.Sprintf("cluster.node-id %s in %s belongs to node %s: write another number from 1 to %d there, since two nodes with one number lose each other's messages",
-		e.id, e.file, e.by, mostNodes)
+		e.id, e.file, e.by, maxNodeID)
 }
 
 // claimNode ends a process that was started with the node id of another node. Two kinds
@@ -33,17 +33,17 @@ func (d *Driver) claimNode(ctx context.Context) error {
 	if !d.facts.SharedStore {
 		return nil
 	}
-	if p := d.running(ctx); !p.ours() {
+	if p := d.currentProcess(ctx); !p.ours() {
 		_ = d.version.claimNode(ctx, d.api(p)) // the process may have no management API
 		return nil
 	}
-	if !d.answers(ctx) {
+	if !d.awaitAPI(ctx) {
 		return nil
 	}
-	p := d.running(ctx)
+	p := d.currentProcess(ctx)
 	err := d.version.claimNode(ctx, d.api(p))
-	if taken := (*nodeTaken)(nil); errors.As(err, &taken) {
-		if id, _ := strconv.Atoi(p.Environment(nodeVariable)); strconv.Itoa(id%(mostNodes+1)) != taken.id {
+	if taken := (*nodeTakenError)(nil); errors.As(err, &taken) {
+		if id, _ := strconv.Atoi(p.Environment(nodeVariable)); strconv.Itoa(id%(maxNodeID+1)) != taken.id {
 			return nil
 		}
 		return errors.Join(err, d.process.Set(ctx, daemon.Set{}))
@@ -51,7 +51,7 @@ func (d *Driver) claimNode(ctx context.Context) error {
 	return err
 }
 
-// claimNode returns nodeTaken if another node claimed the number first.
+// claimNode returns nodeTakenError if another node claimed the number first.
 func (v v015) claimNode(ctx context.Context, a api) error {
 	source, err := v.source()
 	if err != nil {
@@ -60,10 +60,10 @@ func (v v015) claimNode(ctx context.Context, a api) error {
 	id, mine := source["cluster.node-id"], nodeKeys+"."+v.spec.Node
 	all, err := a.settings(ctx, url.Values{"prefixes": {nodeKeys}})
 	claimed := func() bool { return strings.HasPrefix(all[mine], id+" ") }
-	find := func() *nodeTaken {
+	find := func() *nodeTakenError {
 		for key, claim := range all {
 			if key != mine && strings.HasPrefix(claim, id+" ") && (!claimed() || claim+key < all[mine]+mine) {
-				return &nodeTaken{id, strings.TrimPrefix(key, nodeKeys+"."), v.config.GetConfig()}
+				return &nodeTakenError{id, strings.TrimPrefix(key, nodeKeys+"."), v.config.GetConfig()}
 			}
 		}
 		return nil

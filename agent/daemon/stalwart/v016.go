@@ -42,7 +42,7 @@ func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []st
 		return nil, nil, err
 	}
 	if i.Name == "b" {
-		host = second(host)
+		host = secondHostname(host)
 	}
 	password, err := readPassword(v.config.GetPasswordFile())
 	if err != nil {
@@ -54,7 +54,7 @@ func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []st
 		role, err = v.sharedRole(ctx, a, i)
 		return err
 	}
-	if other := v.running(ctx); other.PID != 0 && !v.isBlocked(ctx) {
+	if other := v.currentProcess(ctx); other.PID != 0 && !v.isBlocked(ctx) {
 		err = prepare(v.api(other))
 	} else {
 		err = v.inRecovery(ctx, v.port(i.Name), argv, env, prepare)
@@ -75,8 +75,8 @@ func (v v016) inRecovery(ctx context.Context, managementPort int, argv, env []st
 	cmd.WaitDelay = 10 * time.Second
 	// The process must also end if the agent is killed.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	var said strings.Builder
-	cmd.Stdout, cmd.Stderr = &said, &said
+	var output strings.Builder
+	cmd.Stdout, cmd.Stderr = &output, &output
 	ended := make(chan error, 1)
 	if err := cmd.Start(); err != nil {
 		return err
@@ -86,7 +86,7 @@ func (v v016) inRecovery(ctx context.Context, managementPort int, argv, env []st
 	for tries := 0; v.check(ctx, a) != nil; tries++ {
 		select {
 		case err := <-ended:
-			return fmt.Errorf("Stalwart ended while its listeners were prepared (%w): %s", err, lastLine(said.String()))
+			return fmt.Errorf("Stalwart ended while its listeners were prepared (%w): %s", err, lastLine(output.String()))
 		default:
 		}
 		if !pause.For(ctx, pause.Doubled(20*time.Millisecond, time.Second, tries)) {
@@ -113,15 +113,15 @@ func (v v016) sending(context.Context, api) (bool, error) { return true, nil }
 // claimNode does nothing, because 0.16 assigns the node ids itself.
 func (v v016) claimNode(context.Context, api) error { return nil }
 
-// askAgainWhetherBlocked is the pause between two tests of a process whose role
+// blockedTestInterval is the pause between two tests of a process whose role
 // has no outboundMta. Each test uses up one of its 1,024 messages.
-const askAgainWhetherBlocked = time.Hour
+const blockedTestInterval = time.Hour
 
 // blocked tests processes that this driver did not start. The driver's own
 // processes have a role with outboundMta. The only certain test that sends no
 // mail is a reload of the settings: a blocked process does not answer it.
 func (v v016) blocked(ctx context.Context, a api) (is bool, detail string, err error) {
-	p := v.running(ctx)
+	p := v.currentProcess(ctx)
 	name := p.Environment(roleVariable)
 	if name == "" || p.ours() {
 		return false, "", nil
@@ -132,13 +132,13 @@ func (v v016) blocked(ctx context.Context, a api) (is bool, detail string, err e
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.asked != p.ID || !v.Driver.blocked && time.Since(v.askedAt) > askAgainWhetherBlocked {
+	if v.tested != p.ID || !v.Driver.blocked && time.Since(v.testedAt) > blockedTestInterval {
 		err := a.applySettings(ctx)
 		if ctx.Err() != nil {
 			return false, "", ctx.Err()
 		}
 		timeout, ok := errors.AsType[net.Error](err)
-		v.asked, v.askedAt, v.Driver.blocked = p.ID, time.Now(), ok && timeout.Timeout()
+		v.tested, v.testedAt, v.Driver.blocked = p.ID, time.Now(), ok && timeout.Timeout()
 	}
 	if v.Driver.blocked {
 		return true, fmt.Sprintf("Stalwart takes no mail any more, since its role %s has no task %s: restart it", name, outboundTask), nil
@@ -150,10 +150,10 @@ func (v v016) blocked(ctx context.Context, a api) (is bool, detail string, err e
 // isBlocked reports whether the last test found that the current process no
 // longer accepts mail.
 func (d *Driver) isBlocked(ctx context.Context) bool {
-	p := d.running(ctx)
+	p := d.currentProcess(ctx)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.blocked && d.asked == p.ID
+	return d.blocked && d.tested == p.ID
 }
 
 func (v v016) queued(ctx context.Context, a api) (uint32, error) {

@@ -18,8 +18,8 @@ func (o object) inner(key string) object { inner, _ := o[key].(map[string]any); 
 // has reports whether a JMAP set such as {"a":true} contains a member.
 func (o object) has(member string) bool { on, _ := o[member].(bool); return on }
 
-// fault returns what is wrong according to Stalwart's refusal, and which setting causes
-// it. A reload fails for an error in any setting.
+// fault returns the reason for Stalwart's refusal, and the setting that causes it.
+// A reload fails for an error in any setting.
 func (o object) fault() string {
 	text := o.text("description")
 	if text == "" {
@@ -62,9 +62,9 @@ func (a api) list(ctx context.Context, kind string, ids ...string) ([]object, er
 	return answer.List, err
 }
 
-// only returns the single object of a kind, such as x:Http. A list of all objects does
+// singleton returns the single object of a kind, such as x:Http. A list of all objects does
 // not contain it.
-func (a api) only(ctx context.Context, kind string) (object, error) {
+func (a api) singleton(ctx context.Context, kind string) (object, error) {
 	found, err := a.list(ctx, kind, "singleton")
 	if err != nil || len(found) == 0 {
 		return nil, err

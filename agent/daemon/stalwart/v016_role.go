@@ -34,7 +34,7 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 	if err != nil {
 		return "", err
 	}
-	more, err := missing(all, v.spec.Services, true)
+	more, err := missingListeners(all, v.spec.Services, true)
 	if err != nil {
 		return "", err
 	}
@@ -58,7 +58,7 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 		}
 		all = append(all, l)
 	}
-	if err := v.keepApart(ctx, a, all); err != nil {
+	if err := v.separatePaths(ctx, a, all); err != nil {
 		return "", err
 	}
 
@@ -68,7 +68,7 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 			ids[l.id] = true
 		}
 	}
-	for _, l := range closed(all, v.spec.Services, i.Services) {
+	for _, l := range closedListeners(all, v.spec.Services, i.Services) {
 		ids[l.id] = true
 	}
 	name := "roster-" + i.Name
@@ -94,14 +94,14 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 	return name, nil
 }
 
-// keepApart makes each port serve only JMAP or only WebDAV. The rules apply to
+// separatePaths makes each port serve only JMAP or only WebDAV. The rules apply to
 // the whole cluster. It does nothing if the operator has own rules.
-func (v v016) keepApart(ctx context.Context, a api, all []listener) error {
+func (v v016) separatePaths(ctx context.Context, a api, all []listener) error {
 	if v.onePort {
 		return v.switchPaths(ctx, a)
 	}
 	wanted := rules(all, v.spec.Services, v.spec.Names())
-	now, err := a.only(ctx, "x:Http")
+	now, err := a.singleton(ctx, "x:Http")
 	if err != nil || len(wanted) == 0 || len(now.inner("allowedEndpoints").inner("match")) > 0 {
 		return err
 	}

@@ -113,7 +113,7 @@ func TestARoleSelectsWhatANodeServes(t *testing.T) {
 
 // Without DNS, Stalwart cannot resolve Pyzor's host, and then applies no new
 // settings.
-func TestRulesThatStalwartDoesNotApplyAreNotTakenForTrue(t *testing.T) {
+func TestUnappliedRulesAreNotReportedAsActive(t *testing.T) {
 	port := loopback.Ports(t, 1)[0]
 	n := newNode16(t, specOf(t, claim("jmap", port), claim("webdav", port)), func(s settings) {
 		s.listener("http", port)

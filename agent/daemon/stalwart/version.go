@@ -65,7 +65,7 @@ type version interface {
 	// explains that, or warns that it will happen soon.
 	blocked(context.Context, api) (is bool, detail string, err error)
 	// claimNode claims the node id in the config for this node. It returns
-	// nodeTaken if another node has it.
+	// nodeTakenError if another node has it.
 	claimNode(context.Context, api) error
 	// queued returns the number of messages in the store's queue.
 	queued(context.Context, api) (uint32, error)

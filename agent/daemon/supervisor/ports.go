@@ -53,14 +53,14 @@ func (d *Driver) listensSomewhere(i Instance) (bool, error) {
 }
 
 // portsTaken returns an error if a process listens on a port of the services
-// and does not belong to the instance but.
-func (d *Driver) portsTaken(services []string, but *Instance) error {
+// and does not belong to the instance own, which may be nil.
+func (d *Driver) portsTaken(services []string, own *Instance) error {
 	open, err := d.listening(services)
 	if err != nil {
 		return err
 	}
-	if but != nil {
-		held := heldBy(*but, open)
+	if own != nil {
+		held := heldBy(*own, open)
 		open = slices.DeleteFunc(open, func(s sockets.Socket) bool { return slices.Contains(held, s) })
 	}
 	if len(open) > 0 {

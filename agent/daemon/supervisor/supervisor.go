@@ -192,7 +192,7 @@ func (d *Driver) takeOver(ctx context.Context) (Instance, bool, error) {
 	return *found, true, d.put(r)
 }
 
-// EndSessions runs the configured command for it.
+// EndSessions runs the command `end_sessions`.
 func (d *Driver) EndSessions(ctx context.Context, service string, most int) error {
 	i := d.current().Serving
 	if i == nil {

@@ -22,12 +22,12 @@ type state struct {
 func (s state) stopped() bool { return s.active == "inactive" || s.active == "failed" }
 
 func (r *runner) show(ctx context.Context, unit string) (state, error) {
-	said, err := r.commands.Output(ctx, []string{"systemctl", "show", "--property=LoadState,ActiveState,Result,MainPID,ControlGroup", unit})
+	output, err := r.commands.Output(ctx, []string{"systemctl", "show", "--property=LoadState,ActiveState,Result,MainPID,ControlGroup", unit})
 	if err != nil {
 		return state{}, fmt.Errorf("whether %s runs is not known: %w", unit, err)
 	}
 	values := make(map[string]string)
-	for line := range strings.Lines(said) {
+	for line := range strings.Lines(output) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		values[key] = value
 	}

@@ -137,7 +137,7 @@ func (r *runner) systemctl(ctx context.Context, verb, unit string) error {
 	commands := r.commands
 	commands.Within = changeWithin
 	if err := commands.Run(ctx, []string{"systemctl", verb, unit}); err != nil {
-		return fmt.Errorf("%s %s: %w", verb, unit, errors.Join(err, r.lastWords(ctx, unit)))
+		return fmt.Errorf("%s %s: %w", verb, unit, errors.Join(err, r.lastJournalLine(ctx, unit)))
 	}
 	return nil
 }
@@ -178,17 +178,17 @@ func (r *runner) Why(ctx context.Context, i supervisor.Instance) string {
 	if s, err := r.show(ctx, unit); err == nil && s.result != "" && s.result != "success" {
 		how = "it failed (" + s.result + ")"
 	}
-	if err := r.lastWords(ctx, unit); err != nil {
+	if err := r.lastJournalLine(ctx, unit); err != nil {
 		return fmt.Sprintf("%s does not run: %s; %v", unit, how, err)
 	}
 	return fmt.Sprintf("%s does not run: %s", unit, how)
 }
 
-// lastWords returns the last line that a unit wrote to the journal, as an
+// lastJournalLine returns the last line that a unit wrote to the journal, as an
 // error. It returns nil if there is none.
-func (r *runner) lastWords(ctx context.Context, unit string) error {
-	said, err := r.commands.Output(ctx, []string{"journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=1", "_SYSTEMD_UNIT=" + unit})
-	if line := command.LastLine([]byte(said)); err == nil && line != "" {
+func (r *runner) lastJournalLine(ctx context.Context, unit string) error {
+	output, err := r.commands.Output(ctx, []string{"journalctl", "--quiet", "--no-pager", "--output=cat", "--lines=1", "_SYSTEMD_UNIT=" + unit})
+	if line := command.LastLine([]byte(output)); err == nil && line != "" {
 		return errors.New("its last line in the journal is: " + line)
 	}
 	return nil
