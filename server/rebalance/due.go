@@ -6,9 +6,8 @@ import (
 	"slices"
 	"time"
 
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
 )
 
 // replanInterval is how often placement runs again while some nodes are restless, even if no

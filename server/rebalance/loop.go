@@ -15,12 +15,11 @@ import (
 	"log/slog"
 	"time"
 
+	"roster/fsm"
+	"roster/fsm/placement"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm"
-	"roster/fsm/placement"
 	"roster/server/session"
 )
 

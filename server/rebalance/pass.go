@@ -4,15 +4,13 @@ import (
 	"context"
 	"time"
 
-	"roster/proto/enum"
-
 	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
-	"roster/server/session"
-
+	"roster/proto/enum"
 	"roster/proto/reasons"
+	"roster/server/session"
 )
 
 // pass proposes the next wave, if there is one.
@@ -24,9 +22,7 @@ func (l *Loop) pass(ctx context.Context, view *session.Liveness) {
 		return
 	}
 	looking := planner.Cluster(state, topology, now).Rollout(topology, l.target)
-	looking.Heard = func(node string) bool {
-		return view.HeardRecently(node, state.Node(node).GetInstance(), clock)
-	}
+	looking.Heard = heardNodes(state, view, clock)
 	// A canary passes after a certain time. So check it even if nothing else is left to
 	// do.
 	if l.canary(ctx, state, looking) || l.done || tooEarly(state, l.target, l.cfg.Quiet, now) {
@@ -34,12 +30,15 @@ func (l *Loop) pass(ctx context.Context, view *session.Liveness) {
 	}
 	step := rollout.Next(looking)
 	l.logHeld(step.Held)
+	if l.waitsForUnheard(state, looking, step, clock) {
+		return
+	}
 	if len(step.Moves) == 0 && !partsDiffer(state, step.Parts) {
 		l.done = step.Done
 		l.settle(ctx, state, looking, step, now)
 		return
 	}
-	if l.waitsForUnheard(step, clock) || l.waitsForReturning(state, topology.GetPolicy(), now) {
+	if l.waitsForReturning(state, topology.GetPolicy(), now) {
 		return
 	}
 	done := l.propose(ctx, fsm.Command(wave(state, step)))

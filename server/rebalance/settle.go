@@ -30,7 +30,12 @@ func (l *Loop) settle(ctx context.Context, state *fsm.State, looking rollout.Vie
 	if !open && len(state.Approvals()) == 0 || l.settles.held(time.Now()) || l.settled == state.LoopIndex() {
 		return
 	}
-	if !step.Done && (waits(state, step, now) || moving(looking) || unheard(state.Nodes(), looking.Heard)) {
+	// The rollout ends no service because of a node that it does not hear. A new leader has
+	// heard no nodes yet.
+	unheard := func(n *v1.Node) bool {
+		return n.GetState() != v1.NodeState_NODE_STATE_DOWN && !looking.Heard(n.GetId())
+	}
+	if !step.Done && (waits(state, step, now) || moving(looking) || slices.ContainsFunc(looking.Nodes, unheard)) {
 		return
 	}
 	var void []string
@@ -56,15 +61,6 @@ func waits(state *fsm.State, step rollout.Step, now time.Time) bool {
 		return h.Move.GetCause() != v1.Cause_CAUSE_REPAIR && (state.SafeMode() != nil || slices.ContainsFunc(state.Freezes(), func(f *v1.Freeze) bool {
 			return freeze.InForce(f, now) && freeze.Covers(f.GetScope(), state.Node(h.Move.GetNode()), h.Move)
 		}))
-	})
-}
-
-// unheard reports whether the leader does not hear some node that is not down yet.
-// Until that changes, the rollout ends no services because of that node. A new leader
-// has heard no nodes yet.
-func unheard(nodes []*v1.Node, heard func(node string) bool) bool {
-	return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
-		return n.GetState() != v1.NodeState_NODE_STATE_DOWN && !heard(n.GetId())
 	})
 }
 

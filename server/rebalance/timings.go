@@ -7,9 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm"
+	v1 "roster/proto/roster/v1"
 )
 
 // Timings override the topology's policy where they are not 0. roster dev uses short

@@ -1,21 +1,25 @@
 package rebalance
 
 import (
+	"fmt"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
 	"roster/proto/enum"
 )
 
+// A late node can change a wave even if the wave has no move on it: it may be the
+// replacement for a service that should drain.
 func TestWavesAreTheSameIfReportsAreConfirmedLate(t *testing.T) {
-	waves := func(lags bool) (waves [][]string) {
-		inWorld(t, example(t, "service-specific"), func(w *world) {
-			w.lags = lags
-			w.Apply(example(t, "geographic"))
-			from := len(w.Commands())
+	waves := func(from, to string, lagging ...string) (waves [][]string) {
+		inWorld(t, example(t, from), func(w *world) {
+			w.lagging = lagging
+			w.Apply(example(t, to))
+			before := len(w.Commands())
 			w.run(time.Minute)
-			for _, c := range w.Commands()[from:] {
+			for _, c := range w.Commands()[before:] {
 				var wave []string
 				for _, n := range c.GetMoveAssignments().GetNodes() {
 					for _, m := range n.GetMoves() {
@@ -29,11 +33,31 @@ func TestWavesAreTheSameIfReportsAreConfirmedLate(t *testing.T) {
 		})
 		return waves
 	}
-	want := waves(false)
-	if len(want) < 3 {
-		t.Fatalf("only %d waves: the test shows nothing", len(want))
+	var all []string
+	for i := range 10 {
+		all = append(all, fmt.Sprintf("node-%d", i+1))
 	}
-	if got := waves(true); !reflect.DeepEqual(got, want) {
-		t.Errorf("waves %q, want %q", got, want)
+	for _, change := range [][2]string{{"service-specific", "geographic"}, {"weighted", "service-specific"}, {"geographic", "paired"}} {
+		from, to := change[0], change[1]
+		want := waves(from, to)
+		if len(want) < 3 {
+			t.Fatalf("%s to %s has only %d waves: the test shows nothing", from, to, len(want))
+		}
+		for _, lagging := range append(slices.Collect(slices.Chunk(all, 1)), all) {
+			if got := waves(from, to, lagging...); !reflect.DeepEqual(got, want) {
+				t.Errorf("%s to %s, %v late: waves %q, want %q", from, to, lagging, got, want)
+			}
+		}
 	}
+}
+
+func TestWavesGoOnWithoutANodeThatStaysUnheard(t *testing.T) {
+	inWorld(t, example(t, "service-specific"), func(w *world) {
+		w.unconfirmed = "node-4"
+		w.Apply(example(t, "geographic"))
+		w.must("webdav has moved", time.Minute, func() bool { return slices.Equal(w.serving("webdav"), []string{"node-7", "node-8"}) })
+		if !slices.Contains(w.serving("imap"), "node-2") {
+			t.Errorf("imap left node-2 although its replacement was not heard:\n%s", w.story())
+		}
+	})
 }

@@ -35,8 +35,10 @@ type world struct {
 	// faulted means that a host failed in this step, so fewer hosts may answer.
 	faulted bool
 	seen    int // the number of commands that are already checked
-	// lags means that the leader learns one step late that a report is recorded.
-	lags bool
+	// For these nodes, the leader learns one step late that a report is recorded.
+	lagging []string
+	// For this node, it never learns that.
+	unconfirmed string
 	// ahead is how far the log's time is ahead of this process's clock.
 	ahead   time.Duration
 	history []happened
@@ -181,14 +183,14 @@ func (w *world) live() {
 		}
 		n := w.Machine.State().Node(id)
 		if !h.cut {
-			w.view.Heard("m1", session.Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now()})
+			w.view.Heard("m1", session.Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: id == w.unconfirmed})
 			if h.generation < n.GetGeneration() {
 				h.generation, h.held = n.GetGeneration(), n.GetAssignments()
 			}
 		}
 		h.act()
 		if reports := h.reports(); !h.cut && !fsm.Reported(n, h.generation, reports) {
-			if w.lags {
+			if slices.Contains(w.lagging, id) {
 				w.view.Heard("m1", session.Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: true})
 			}
 			w.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{

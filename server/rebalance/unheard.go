@@ -1,0 +1,48 @@
+package rebalance
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm"
+	"roster/fsm/rollout"
+	v1 "roster/proto/roster/v1"
+	"roster/server/session"
+)
+
+// longestUnheard is how long a wave waits for agents that the leader does not hear.
+const longestUnheard = 2 * session.DefaultHeartbeat
+
+// heardNodes returns a function for rollout.View.Heard. Its answers do not change during a
+// pass, so that all decisions of the pass agree.
+func heardNodes(state *fsm.State, liveness *session.Liveness, clock time.Time) func(node string) bool {
+	unheard := map[string]bool{}
+	for _, n := range state.Nodes() {
+		if !liveness.HeardRecently(n.GetId(), n.GetInstance(), clock) {
+			unheard[n.GetId()] = true
+		}
+	}
+	return func(node string) bool { return !unheard[node] }
+}
+
+// waitsForUnheard reports whether a wave must wait, because it would have other moves if
+// the leader heard all nodes that are up. This often lasts only a moment: an agent has
+// just reported, and its member has not yet told the leader that the report is recorded.
+// Without the wait, the waves would differ from the plan. Repairs do not wait.
+func (l *Loop) waitsForUnheard(state *fsm.State, view rollout.View, step rollout.Step, clock time.Time) bool {
+	heard := view.Heard
+	late := func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_UP && !heard(n.GetId()) }
+	view.Heard = func(node string) bool { return heard(node) || late(state.Node(node)) }
+	repairs := slices.ContainsFunc(step.Moves, func(m *v1.Move) bool { return m.GetCause() == v1.Cause_CAUSE_REPAIR })
+	if repairs || len(step.Moves) == 0 || !slices.ContainsFunc(view.Nodes, late) ||
+		slices.EqualFunc(step.Moves, rollout.Next(view).Moves, func(a, b *v1.Move) bool { return proto.Equal(a, b) }) {
+		l.unheard = time.Time{}
+		return false
+	}
+	if l.unheard.IsZero() {
+		l.unheard = clock
+	}
+	return clock.Sub(l.unheard) < longestUnheard
+}
