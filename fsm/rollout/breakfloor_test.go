@@ -20,7 +20,7 @@ func swapped(t *testing.T) *cluster {
 
 func TestAFloorIsBrokenOnlyIfTheOperatorAcceptsItAndOneNodeAtATime(t *testing.T) {
 	c := swapped(t)
-	mustSay(t, c.expect(""), "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 ready=1 restarts=imap service=jmap")
+	mustWaitFor(t, c.expect(""), "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 ready=1 restarts=imap service=jmap")
 	c.restraints.AllowBelowFloor = true
 	step := c.expect("start jmap node-1")
 	if !step.BelowFloor {
@@ -50,7 +50,7 @@ func TestNoFloorIsBrokenWhileAnythingMayComeFreeByItself(t *testing.T) {
 	for name, do := range map[string]func(c *cluster){
 		"something starts":    func(c *cluster) { c.report(c.node("node-3"), "webdav", v1.ServiceState_SERVICE_STATE_STARTING) },
 		"something drains":    func(c *cluster) { c.mustDrain("node-3", "webdav") },
-		"a node is not heard": func(c *cluster) { c.deaf["node-3"] = true },
+		"a node is not heard": func(c *cluster) { c.unheard["node-3"] = true },
 		"a freeze will end": func(c *cluster) {
 			c.restraints.Freezes = []*v1.Freeze{freezeOf("node:node-3", c.now.Add(time.Hour))}
 			c.surplus()
@@ -65,7 +65,7 @@ func TestNoFloorIsBrokenWhileAnythingMayComeFreeByItself(t *testing.T) {
 			c.adopt(topologyOf(only(count("mail", 1, "imap", "jmap"), "node-1"), three))
 			c.restraints = Restraints{Open: true, AllowBelowFloor: true}
 			do(c)
-			c.calm = false
+			c.noFailures = false
 			if step := Next(c.view()); step.BelowFloor {
 				t.Errorf("%s", write(step.Moves))
 			}
@@ -78,8 +78,8 @@ func TestARepairBreaksNoFloorWhateverIsAccepted(t *testing.T) {
 	c.fail("node-1")
 	c.now = c.now.Add(time.Hour)
 	c.restraints = Restraints{AllowBelowFloor: true}
-	step := c.aim(targetOf("mail: node-1", "web: node-2", "imap for mail: node-2"), "")
-	mustSay(t, step, "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-2 ready=1 restarts=jmap service=imap")
+	step := c.stepToward(targetOf("mail: node-1", "web: node-2", "imap for mail: node-2"), "")
+	mustWaitFor(t, step, "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-2 ready=1 restarts=jmap service=imap")
 }
 
 // mustDrain starts a drain that no wave contained.
@@ -87,7 +87,7 @@ func (c *cluster) mustDrain(id, service string) {
 	a := record.Assignment(c.node(id), service)
 	a.Wanted, a.ChangeTime, a.Revision = v1.Wanted_WANTED_DRAINING, stamp(c.now), c.rev
 	c.report(c.node(id), service, v1.ServiceState_SERVICE_STATE_DRAINING)
-	c.takeStock()
+	c.updateFloors()
 }
 
 // surplus assigns a service to node-3 that the target does not want there.
@@ -95,7 +95,7 @@ func (c *cluster) surplus() {
 	n := c.node("node-3")
 	n.Assignments = append(n.Assignments, &v1.Assignment{Service: "smtp-outbound", Node: n.Id, Wanted: v1.Wanted_WANTED_SERVING, ChangeTime: stamp(c.now)})
 	c.report(n, "smtp-outbound", v1.ServiceState_SERVICE_STATE_SERVING)
-	c.takeStock()
+	c.updateFloors()
 }
 
 func TestWhatIsProposedBreaksNoFloor(t *testing.T) {

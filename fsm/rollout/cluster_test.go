@@ -30,17 +30,17 @@ type instance struct{ node, service string }
 // ready nodes before and after, and compares each wave with the rules in the
 // design.
 type cluster struct {
-	t      failer
-	bound  time.Duration // time limit of drains
-	top    *v1.Topology
-	nodes  []*v1.Node
-	floors map[string]*storev1.FloorInForce
-	now    time.Time
-	rev    uint64
-	deaf   map[string]bool // nodes that are not heard
-	broken map[instance]bool
-	calm   bool // nothing fails, so the checks are stricter
-	waves  [][]*v1.Move
+	t          failer
+	bound      time.Duration // time limit of drains
+	top        *v1.Topology
+	nodes      []*v1.Node
+	floors     map[string]*storev1.FloorInForce
+	now        time.Time
+	rev        uint64
+	unheard    map[string]bool // nodes that are not heard
+	broken     map[instance]bool
+	noFailures bool // nothing fails, so the checks are stricter
+	waves      [][]*v1.Move
 	// Services that were started to make up for a loss.
 	repairs map[instance]bool
 	// Conditions that hold back moves.
@@ -62,7 +62,7 @@ type cluster struct {
 
 func newCluster(t failer, top *v1.Topology, nodes []*v1.Node, floors map[string]*storev1.FloorInForce) *cluster {
 	c := &cluster{
-		t: t, bound: time.Minute, now: noon, deaf: map[string]bool{}, broken: map[instance]bool{}, calm: true,
+		t: t, bound: time.Minute, now: noon, unheard: map[string]bool{}, broken: map[instance]bool{}, noFailures: true,
 		inForce: map[string]uint32{}, floors: floors, repairs: map[instance]bool{},
 	}
 	for service, f := range floors {
@@ -79,10 +79,10 @@ func newCluster(t failer, top *v1.Topology, nodes []*v1.Node, floors map[string]
 func (c *cluster) adopt(top *v1.Topology) {
 	c.top, c.rev = top, c.rev+1
 	c.parts, c.pin = nil, nil
-	c.takeStock()
+	c.updateFloors()
 	for range 2 { // the floors over parts depend on the slots, and the slots on these floors
 		c.parts = floor.PartFloors(top, c.place().Wanted(top), c.nodes)
-		c.takeStock()
+		c.updateFloors()
 	}
 }
 
@@ -118,7 +118,7 @@ func (c *cluster) viewOf(target *placement.Target) View {
 	return View{
 		Restraints: c.restraints,
 		Now:        c.now, Revision: c.rev, Topology: c.top, Target: target, Nodes: c.nodes, Floors: c.floors,
-		Heard: func(id string) bool { return !c.deaf[id] && c.node(id).State != v1.NodeState_NODE_STATE_DOWN },
+		Heard: func(id string) bool { return !c.unheard[id] && c.node(id).State != v1.NodeState_NODE_STATE_DOWN },
 	}
 }
 
@@ -140,26 +140,26 @@ func (c *cluster) step() Step {
 func (c *cluster) stepTo(v View) Step {
 	c.t.Helper()
 	step := Next(v)
-	c.judgeParts(v, step)
+	c.checkParts(v, step)
 	if len(step.Moves) == 0 {
 		return step
 	}
 	if refused := refuse(c.nodes, c.floors, step.Moves); step.BelowFloor {
-		c.judgeBelowFloor(v, step, len(refused))
+		c.checkBelowFloor(v, step, len(refused))
 	} else if len(refused) > 0 {
 		c.t.Fatalf("Apply would refuse %v of %s", refused, write(step.Moves))
 	}
-	c.judgeMoves(v, step.Moves)
-	c.judgeSuccessors(v, step.Moves)
-	c.judgeDrains(step)
-	c.judgeRestraints(v, step)
+	c.checkMoves(v, step.Moves)
+	c.checkSuccessors(v, step.Moves)
+	c.checkDrains(step)
+	c.checkRestraints(v, step)
 	held := map[instance]bool{}
 	for _, n := range c.nodes {
 		for _, a := range n.Assignments {
 			held[instance{n.Id, a.Service}] = true
 		}
 	}
-	before, crowd, sizes := c.readyNow(), c.bespoken(), c.poolSizes(v)
+	before, movingBefore, sizes := c.readyNow(), c.countedAsMoving(), c.poolSizes(v)
 	for len(c.finished) < len(c.committed) {
 		c.finished = append(c.finished, before)
 	}
@@ -181,9 +181,9 @@ func (c *cluster) stepTo(v View) Step {
 				write(step.Moves), service, n, after[service], heard, c.inForce[service], c.story())
 		}
 	}
-	c.judgeCrowd(step, crowd, sizes, held)
+	c.checkMaxMoving(step, movingBefore, sizes, held)
 	c.waves = append(c.waves, step.Moves)
-	c.takeStock()
+	c.updateFloors()
 	return step
 }
 
@@ -307,7 +307,7 @@ func (c *cluster) report(n *v1.Node, service string, state v1.ServiceState) {
 func (c *cluster) settle(pick func() bool) bool {
 	changed := false
 	for _, n := range c.nodes {
-		if n.State == v1.NodeState_NODE_STATE_DOWN || c.deaf[n.Id] {
+		if n.State == v1.NodeState_NODE_STATE_DOWN || c.unheard[n.Id] {
 			continue
 		}
 		for _, a := range n.Assignments {
@@ -330,7 +330,7 @@ func (c *cluster) settle(pick func() bool) bool {
 			changed = true
 		}
 	}
-	c.takeStock()
+	c.updateFloors()
 	return changed
 }
 

@@ -98,7 +98,7 @@ func TestOnlyARepairExchangesADaemonOfWhichAServiceDrains(t *testing.T) {
 
 	c = draining()
 	c.fail("node-3")
-	mustCause(t, c.aim(targetOf("mail: node-2", "web: node-3", "jmap for web: node-1"), "start jmap node-1"), repair)
+	mustCause(t, c.stepToward(targetOf("mail: node-2", "web: node-3", "jmap for web: node-1"), "start jmap node-1"), repair)
 }
 
 func TestAServiceWithQueuedMessagesIsNotStopped(t *testing.T) {
@@ -108,7 +108,7 @@ func TestAServiceWithQueuedMessagesIsNotStopped(t *testing.T) {
 	queue := c.node("node-2").Reports[0]
 	queue.QueuedMessages = proto.Uint32(12)
 	c.now = c.now.Add(c.bound + StopGrace)
-	mustSay(t, c.expect(""), "SERVICE_QUEUED messages=12 node=node-2 service=smtp-outbound")
+	mustWaitFor(t, c.expect(""), "SERVICE_QUEUED messages=12 node=node-2 service=smtp-outbound")
 	// Other moves do not wait for the queued messages.
 	c.adopt(topologyOf(only(count("out", 1, "smtp-outbound"), "node-1"), count("mail", 1, "imap")))
 	c.expect("start imap node-2")
@@ -118,7 +118,7 @@ func TestAServiceWithQueuedMessagesIsNotStopped(t *testing.T) {
 
 func TestAServiceThatFailsWithQueuedMessagesDrainsBeforeItIsStopped(t *testing.T) {
 	c := running(t, nodesOf(2), topologyOf(count("out", 2, "smtp-outbound")))
-	c.calm = false
+	c.noFailures = false
 	n := c.node("node-2")
 	c.report(n, "smtp-outbound", v1.ServiceState_SERVICE_STATE_FAILING)
 	n.Reports[0].QueuedMessages = proto.Uint32(1)

@@ -23,13 +23,13 @@ func TestADrainedNodeEndsOnlyAfterItsReplacementIsReady(t *testing.T) {
 	c.adopt(moving(withFloor(c.top, "imap", 1), 100))
 	c.restraints.Open = true
 	c.drained("node-1", 0)
-	mustCause(t, c.aim(moved, "start imap node-4"), rebalance)
-	c.aim(moved, "")
+	mustCause(t, c.stepToward(moved, "start imap node-4"), rebalance)
+	c.stepToward(moved, "")
 	c.finish()
-	c.aim(moved, "drain imap node-1")
+	c.stepToward(moved, "drain imap node-1")
 	c.finish()
-	c.aim(moved, "stop imap node-1")
-	if step := c.aim(moved, ""); !step.Done {
+	c.stepToward(moved, "stop imap node-1")
+	if step := c.stepToward(moved, ""); !step.Done {
 		t.Errorf("waiting for %v", step.Waiting)
 	}
 }
@@ -38,19 +38,19 @@ func TestAStandInThatMakesUpForADrainAloneIsNoRepair(t *testing.T) {
 	c := pairOf(t)
 	c.restraints.Open = true
 	c.drained("node-1", 0)
-	borrowing := targetOf("mail: node-2 -", "web: node-3", "imap for mail: node-3")
-	mustCause(t, c.aim(borrowing, "start imap node-3"), rebalance)
+	withStandIn := targetOf("mail: node-2 -", "web: node-3", "imap for mail: node-3")
+	mustCause(t, c.stepToward(withStandIn, "start imap node-3"), rebalance)
 	c.finish()
-	c.aim(borrowing, "drain imap node-1")
+	c.stepToward(withStandIn, "drain imap node-1")
 }
 
 func TestADrainThatAFloorBlocksSaysWhich(t *testing.T) {
 	c := pairOf(t)
 	c.drained("node-1", time.Second)
-	c.calm = false
+	c.noFailures = false
 	alone := targetOf("mail: node-2 -", "web: node-3")
 	c.now = c.now.Add(time.Hour) // a deadline does not permit breaking a floor either
-	mustSay(t, c.aim(alone, ""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-1 ready=2 service=imap", "DRAINS_PENDING node=node-1 services=imap")
+	mustWaitFor(t, c.stepToward(alone, ""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-1 ready=2 service=imap", "DRAINS_PENDING node=node-1 services=imap")
 }
 
 func TestADrainThatGoesOnEndsAtADeadlineThatCameLater(t *testing.T) {
@@ -59,7 +59,7 @@ func TestADrainThatGoesOnEndsAtADeadlineThatCameLater(t *testing.T) {
 	c.expect("drain imap node-2")
 	c.drained("node-2", 10*time.Second)
 	c.now = c.now.Add(10*time.Second + StopGrace - 1)
-	mustSay(t, c.expect(""), "SERVICE_DRAINING node=node-2 service=imap until=2030-01-01T12:00:10Z")
+	mustWaitFor(t, c.expect(""), "SERVICE_DRAINING node=node-2 service=imap until=2030-01-01T12:00:10Z")
 	c.now = c.now.Add(1)
 	c.expect("stop imap node-2")
 }
@@ -67,27 +67,27 @@ func TestADrainThatGoesOnEndsAtADeadlineThatCameLater(t *testing.T) {
 func TestADrainThatEmptiesANodeHoldsUpNoWave(t *testing.T) {
 	c := running(t, nodesOf(4), moving(topologyOf(count("mail", 3, "imap")), 100))
 	c.drained("node-1", 0)
-	c.aim(targetOf("mail: node-2 node-3 node-4"), "start imap node-4")
+	c.stepToward(targetOf("mail: node-2 node-3 node-4"), "start imap node-4")
 	c.finish()
-	c.aim(targetOf("mail: node-2 node-3 node-4"), "drain imap node-1")
+	c.stepToward(targetOf("mail: node-2 node-3 node-4"), "drain imap node-1")
 	// This drain takes long. Meanwhile the operator drains another node.
 	c.drained("node-2", 0)
-	c.calm = false
-	c.aim(targetOf("mail: node-3 node-4 -"), "drain imap node-2")
+	c.noFailures = false
+	c.stepToward(targetOf("mail: node-3 node-4 -"), "drain imap node-2")
 }
 
 func TestADrainThatIsCalledOffServesOn(t *testing.T) {
 	c := pairOf(t)
 	c.drained("node-1", 0)
-	c.aim(moved, "start imap node-4")
+	c.stepToward(moved, "start imap node-4")
 	c.finish()
-	c.aim(moved, "drain imap node-1")
+	c.stepToward(moved, "drain imap node-1")
 	c.node("node-1").Settings = &v1.NodeSettings{}
 	// The slot stays on node-4, where it is now. Placement also wants node-1 again.
 	both := targetOf("mail: node-1 node-2 node-4", "web: node-3")
-	c.aim(both, "undrain imap node-1")
+	c.stepToward(both, "undrain imap node-1")
 	c.finish()
-	if step := c.aim(both, ""); !step.Done {
+	if step := c.stepToward(both, ""); !step.Done {
 		t.Errorf("waiting for %v", step.Waiting)
 	}
 }
@@ -95,8 +95,8 @@ func TestADrainThatIsCalledOffServesOn(t *testing.T) {
 func TestNothingIsBegunOnADrainedNode(t *testing.T) {
 	c := pairOf(t)
 	c.drained("node-4", 0)
-	c.calm = false
-	mustSay(t, c.aim(targetOf("mail: node-1 node-2 node-4", "web: node-3"), ""), "STARTS_WAIT_FOR_NODE node=node-4 services=imap (NODE_DRAINED node=node-4)")
+	c.noFailures = false
+	mustWaitFor(t, c.stepToward(targetOf("mail: node-1 node-2 node-4", "web: node-3"), ""), "STARTS_WAIT_FOR_NODE node=node-4 services=imap (NODE_DRAINED node=node-4)")
 }
 
 func TestTheOperatorsOwnDrainNeedsNoApprovalThoughItsOrderIsSettled(t *testing.T) {
@@ -104,11 +104,11 @@ func TestTheOperatorsOwnDrainNeedsNoApprovalThoughItsOrderIsSettled(t *testing.T
 	approve(c.top.Policy)
 	c.drained("node-1", time.Hour)
 	target := targetOf("mail: node-2 node-3")
-	mustCause(t, c.aim(target, "start imap node-3"), rebalance)
+	mustCause(t, c.stepToward(target, "start imap node-3"), rebalance)
 	c.finish()
-	c.aim(target, "drain imap node-1")
+	c.stepToward(target, "drain imap node-1")
 	c.finish()
-	c.aim(target, "stop imap node-1")
+	c.stepToward(target, "stop imap node-1")
 	if p := Propose(c.viewOf(target), rebalance); p != nil {
 		t.Errorf("proposed is %v", p)
 	}
@@ -130,7 +130,7 @@ func TestADrainThatTakesLongHoldsUpOnlyWhatIsTiedToIt(t *testing.T) {
 	c.expect("start imap node-4")
 	c.settle(func() bool { return false })
 	c.report(c.node("node-4"), "imap", v1.ServiceState_SERVICE_STATE_SERVING)
-	c.takeStock()
+	c.updateFloors()
 	c.expect("")
 	c.finish()
 	c.expect("stop smtp-outbound node-1, start smtp-outbound node-5")
@@ -138,10 +138,10 @@ func TestADrainThatTakesLongHoldsUpOnlyWhatIsTiedToIt(t *testing.T) {
 
 // The floor allows only one of two nodes to stop serving imap. That is node-1,
 // which the operator drains, so no other drain can be proposed.
-func TestAProposalReckonsWithADrainThatNeedsNoApproval(t *testing.T) {
+func TestAProposalTakesAccountOfADrainThatNeedsNoApproval(t *testing.T) {
 	c := running(t, nodesOf(3), topologyOf(count("mail", 3, "imap")))
 	approve(withFloor(c.top, "imap", 2).Policy)
-	c.takeStock()
+	c.updateFloors()
 	c.drained("node-1", 0)
 	if p := Propose(c.viewOf(targetOf("mail: node-2")), rebalance); p != nil {
 		t.Errorf("proposed is %v", PlanMoves(p.Plan))

@@ -20,7 +20,7 @@ func anyTarget(t *rapid.T, c *cluster) *placement.Target {
 	wanted := target.Wanted(c.top)
 	loaned := target.StandInServices()
 	for range rapid.IntRange(0, 4).Draw(t, "stand-ins") {
-		n := rapid.SampledFrom(c.nodes).Draw(t, "borrower")
+		n := rapid.SampledFrom(c.nodes).Draw(t, "standInNode")
 		p := rapid.SampledFrom(c.top.Pools).Draw(t, "pool")
 		service := rapid.SampledFrom(p.Services).Draw(t, "stand-in")
 		if wanted[n.Id][service] != "" || loaned[n.Id][service] != "" {
@@ -55,8 +55,8 @@ func anyRestraints(t *rapid.T, c *cluster) Restraints {
 	return r
 }
 
-// happen makes one random event: a failure, a recovery, or an operator's action.
-func (c *cluster) happen(t *rapid.T) {
+// randomEvent makes one random event: a failure, a recovery, or an operator's action.
+func (c *cluster) randomEvent(t *rapid.T) {
 	n := rapid.SampledFrom(c.nodes).Draw(t, "node")
 	switch rapid.IntRange(0, 14).Draw(t, "event") {
 	case 0, 1:
@@ -66,7 +66,7 @@ func (c *cluster) happen(t *rapid.T) {
 			c.comeBack(n.Id)
 		}
 	case 4:
-		c.deaf[n.Id] = !c.deaf[n.Id]
+		c.unheard[n.Id] = !c.unheard[n.Id]
 	case 5:
 		if c.drained(n.Id, time.Duration(rapid.IntRange(0, 100).Draw(t, "deadline"))*time.Second); rapid.Bool().Draw(t, "undrain") {
 			n.Settings = &v1.NodeSettings{}
@@ -90,18 +90,18 @@ func (c *cluster) happen(t *rapid.T) {
 	default:
 		c.settle(func() bool { return rapid.Bool().Draw(t, "finish") })
 	}
-	c.takeStock()
+	c.updateFloors()
 }
 
-// stepTo checks every wave: see judgeMoves, judgeRestraints and the floors there.
+// stepTo checks every wave: see checkMoves, checkRestraints and the floors there.
 func TestNoStepBreaksAFloorAFreezeOrSafeModeWhateverIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := start(t, rapid.SampledFrom([]groups{noGroup, someGroup, oneGroup}).Draw(t, "groups"))
-		c.calm = false
+		c.noFailures = false
 		c.adopt(anyFloors(t, c, anyTopology(t)))
 		c.restraints = anyRestraints(t, c)
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
-			c.happen(t)
+			c.randomEvent(t)
 			step := c.stepTo(c.viewOf(anyTarget(t, c)))
 			if !step.Done && len(step.Moves) == 0 && len(step.Waiting) == 0 {
 				t.Fatalf("nothing is done, without a word")
@@ -135,9 +135,9 @@ func (c *cluster) drainBrings(m *v1.Move, drained map[poolService]bool) bool {
 	return m.Cause == rebalance && (c.node(m.Node).Settings.GetDrain() != nil || begins && drained[poolService{m.Pool, m.Service}])
 }
 
-// judgeUnasked checks that every move is caused by an operator's drain, because
+// checkUnasked checks that every move is caused by an operator's drain, because
 // no plan was approved.
-func (c *cluster) judgeUnasked(step Step, drained map[poolService]bool) []*v1.Move {
+func (c *cluster) checkUnasked(step Step, drained map[poolService]bool) []*v1.Move {
 	c.t.Helper()
 	for _, m := range step.Moves {
 		if !c.drainBrings(m, drained) {
@@ -153,7 +153,7 @@ func (c *cluster) judgeUnasked(step Step, drained map[poolService]bool) []*v1.Mo
 func TestUnderApproveExactlyTheShownMovesAreMade(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := start(t, noGroup)
-		c.calm = false
+		c.noFailures = false
 		top := anyFloors(t, c, anyTopology(t))
 		approve(top.Policy)
 		c.adopt(top)
@@ -167,7 +167,7 @@ func TestUnderApproveExactlyTheShownMovesAreMade(t *testing.T) {
 		}
 		target := anyTarget(t, c)
 		drained := c.slotsOfDrained()
-		for c.settle(func() bool { return true }) || len(c.judgeUnasked(c.stepTo(c.viewOf(target)), drained)) > 0 {
+		for c.settle(func() bool { return true }) || len(c.checkUnasked(c.stepTo(c.viewOf(target)), drained)) > 0 {
 		}
 		shown := map[moveKey]bool{}
 		var approved []*v1.Approval
@@ -212,9 +212,9 @@ func TestUnderApproveExactlyTheShownMovesAreMade(t *testing.T) {
 func TestARepairNeverWaits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := start(t, noGroup)
-		c.calm = false
+		c.noFailures = false
 		for range rapid.IntRange(1, 15).Draw(t, "steps") {
-			c.happen(t)
+			c.randomEvent(t)
 			c.restraints = Restraints{Open: rapid.Bool().Draw(t, "order")}
 			if rapid.Bool().Draw(t, "pause") {
 				c.restraints.Pause = &v1.Pause{}

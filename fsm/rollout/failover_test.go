@@ -36,8 +36,8 @@ func targetOf(lines ...string) *placement.Target {
 	return t
 }
 
-// aim carries out one wave towards a target, and compares the wave with want.
-func (c *cluster) aim(target *placement.Target, want string) Step {
+// stepToward carries out one wave towards a target, and compares the wave with want.
+func (c *cluster) stepToward(target *placement.Target, want string) Step {
 	c.t.Helper()
 	step := c.stepTo(c.viewOf(target))
 	if got := write(step.Moves); got != want {
@@ -58,8 +58,8 @@ func mustCause(t *testing.T, step Step, want v1.Cause) {
 func (c *cluster) fail(id string) {
 	n := c.node(id)
 	n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_DOWN, stamp(c.now)
-	c.calm = false
-	c.takeStock()
+	c.noFailures = false
+	c.updateFloors()
 }
 
 // comeBack marks a node as up again, as Apply does when the node is heard.
@@ -71,7 +71,7 @@ func (c *cluster) comeBack(id string) {
 		n.Flaps = 1
 	}
 	n.State, n.StateChangeTime, n.ReturnTime = v1.NodeState_NODE_STATE_UP, stamp(c.now), stamp(c.now)
-	c.takeStock()
+	c.updateFloors()
 }
 
 const (
@@ -88,15 +88,15 @@ func pairOf(t *testing.T) *cluster {
 }
 
 var (
-	whole = targetOf("mail: node-1 node-2", "web: node-3")
-	lent  = targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3")
-	moved = targetOf("mail: node-2 node-4", "web: node-3")
+	whole       = targetOf("mail: node-1 node-2", "web: node-3")
+	withStandIn = targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3")
+	moved       = targetOf("mail: node-2 node-4", "web: node-3")
 )
 
 func TestAStandInBeginsWithoutASlotAndIsARepair(t *testing.T) {
 	c := pairOf(t)
 	c.fail("node-1")
-	step := c.aim(lent, "start imap node-3")
+	step := c.stepToward(withStandIn, "start imap node-3")
 	mustCause(t, step, repair)
 	if m := step.Moves[0]; !m.StandIn || m.Pool != "mail" || reasons.Text(m.Reason) != "it has room" {
 		t.Errorf("%v", m)
@@ -105,7 +105,7 @@ func TestAStandInBeginsWithoutASlotAndIsARepair(t *testing.T) {
 		t.Errorf("its own slot became %v", a)
 	}
 	c.finish()
-	if step := c.aim(lent, ""); !step.Done {
+	if step := c.stepToward(withStandIn, ""); !step.Done {
 		t.Errorf("waiting for %v", step.Waiting)
 	}
 	if got := c.readyNow()["imap"]; got != 2 {
@@ -116,23 +116,23 @@ func TestAStandInBeginsWithoutASlotAndIsARepair(t *testing.T) {
 func TestAStandInGoesBackOnlyWhenTheTargetLetsGoAndTheNodeThatReturnedHasSettled(t *testing.T) {
 	c := pairOf(t)
 	c.fail("node-1")
-	c.aim(lent, "start imap node-3")
+	c.stepToward(withStandIn, "start imap node-3")
 	c.finish()
 	c.comeBack("node-1")
 	// The target still has the stand-in, so it stays, even after a long time.
 	c.now = c.now.Add(time.Hour)
-	c.aim(lent, "")
+	c.stepToward(withStandIn, "")
 	c.fail("node-1")
 	c.comeBack("node-1")
 	c.comeBack("node-1") // second return within the hour
-	mustSay(t, c.aim(whole, ""), "SERVICE_STAYS node=node-3 service=imap (NODE_CAME_BACK failures=3 node=node-1 until=2030-01-01T13:04:00Z)")
+	mustWaitFor(t, c.stepToward(whole, ""), "SERVICE_STAYS node=node-3 service=imap (NODE_CAME_BACK failures=3 node=node-1 until=2030-01-01T13:04:00Z)")
 	c.now = c.now.Add(4*time.Minute - 1)
-	c.aim(whole, "")
+	c.stepToward(whole, "")
 	c.now = c.now.Add(1)
-	mustCause(t, c.aim(whole, "drain imap node-3"), rebalance)
+	mustCause(t, c.stepToward(whole, "drain imap node-3"), rebalance)
 	c.finish()
-	c.aim(whole, "stop imap node-3")
-	if step := c.aim(whole, ""); !step.Done {
+	c.stepToward(whole, "stop imap node-3")
+	if step := c.stepToward(whole, ""); !step.Done {
 		t.Errorf("waiting for %v", step.Waiting)
 	}
 }
@@ -140,31 +140,31 @@ func TestAStandInGoesBackOnlyWhenTheTargetLetsGoAndTheNodeThatReturnedHasSettled
 func TestAStandInGoesBackOnlyWhenAsManyAreReadyWithoutIt(t *testing.T) {
 	c := pairOf(t)
 	c.fail("node-1")
-	c.aim(lent, "start imap node-3")
+	c.stepToward(withStandIn, "start imap node-3")
 	c.finish()
 	c.comeBack("node-1")
 	c.now = c.now.Add(2 * time.Minute)
 	c.report(c.node("node-1"), "imap", v1.ServiceState_SERVICE_STATE_FAILING)
-	c.takeStock()
-	mustSay(t, c.aim(whole, ""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-3 ready=2 service=imap")
+	c.updateFloors()
+	mustWaitFor(t, c.stepToward(whole, ""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-3 ready=2 service=imap")
 	c.report(c.node("node-1"), "imap", v1.ServiceState_SERVICE_STATE_SERVING)
-	c.takeStock()
+	c.updateFloors()
 	// imap must stay ready for some time. Otherwise a service that keeps crashing
 	// would start and stop its stand-in each time.
-	mustSay(t, c.aim(whole, ""), "SERVICE_STAYS node=node-3 service=imap (SERVICE_READY_RECENTLY node=node-1 service=imap")
+	mustWaitFor(t, c.stepToward(whole, ""), "SERVICE_STAYS node=node-3 service=imap (SERVICE_READY_RECENTLY node=node-1 service=imap")
 	c.now = c.now.Add(time.Minute - 1)
-	c.aim(whole, "")
+	c.stepToward(whole, "")
 	record.Report(c.node("node-1"), "imap").ChangeTime = stamp(c.now.Add(time.Hour)) // the agent's clock is ahead
-	c.aim(whole, "drain imap node-3")
-	c.aim(lent, "undrain imap node-3")
+	c.stepToward(whole, "drain imap node-3")
+	c.stepToward(withStandIn, "undrain imap node-3")
 	c.finish()
 	record.Report(c.node("node-1"), "imap").ChangeTime = stamp(c.now.Add(-time.Minute))
-	c.aim(whole, "drain imap node-3")
+	c.stepToward(whole, "drain imap node-3")
 }
 
 func TestAServiceThatCrashesAgainAndAgainBringsOneStandIn(t *testing.T) {
 	c := pairOf(t)
-	c.calm = false
+	c.noFailures = false
 	starts := 0
 	for s := range 600 {
 		switch s % 40 {
@@ -174,10 +174,10 @@ func TestAServiceThatCrashesAgainAndAgainBringsOneStandIn(t *testing.T) {
 			c.report(c.node("node-1"), "imap", v1.ServiceState_SERVICE_STATE_SERVING)
 		}
 		c.now = c.now.Add(time.Second)
-		c.takeStock()
+		c.updateFloors()
 		target := whole
 		if record.Lost(c.node("node-1"), "imap", c.top.Policy, c.now) {
-			target = lent
+			target = withStandIn
 		}
 		for _, m := range c.stepTo(c.viewOf(target)).Moves {
 			if m.Action != v1.Action_ACTION_START {
@@ -188,7 +188,7 @@ func TestAServiceThatCrashesAgainAndAgainBringsOneStandIn(t *testing.T) {
 		for _, r := range c.node("node-3").Reports {
 			r.State = v1.ServiceState_SERVICE_STATE_SERVING
 		}
-		c.takeStock()
+		c.updateFloors()
 	}
 	if starts != 1 {
 		t.Errorf("%d stand-ins", starts)
@@ -199,9 +199,9 @@ func TestARepairDoesNotWaitForAWaveAndNoWaveForIt(t *testing.T) {
 	c := pairOf(t)
 	both := targetOf("mail: node-1 node-2", "web: node-3 node-4")
 	c.adopt(withFloor(topologyOf(count("mail", 2, "imap"), count("web", 2, "jmap")), "imap", 2))
-	mustCause(t, c.aim(both, "start jmap node-4"), rebalance)
+	mustCause(t, c.stepToward(both, "start jmap node-4"), rebalance)
 	c.fail("node-1")
-	mustCause(t, c.aim(targetOf("mail: node-1 node-2", "web: node-3 node-4", "imap for mail: node-3"), "start imap node-3"), repair)
+	mustCause(t, c.stepToward(targetOf("mail: node-1 node-2", "web: node-3 node-4", "imap for mail: node-3"), "start imap node-3"), repair)
 }
 
 // A service below its floor may need a start that the operator's rollout
@@ -210,13 +210,13 @@ func TestARepairDoesNotWaitForAWaveAndNoWaveForIt(t *testing.T) {
 func TestAStartThatABrokenFloorNeedsDoesNotWaitForAWaveThoughItIsOrdered(t *testing.T) {
 	c := pairOf(t)
 	c.adopt(withFloor(topologyOf(count("mail", 2, "imap"), count("web", 2, "jmap")), "imap", 2))
-	c.aim(targetOf("mail: node-1 node-2", "web: node-3 node-4"), "start jmap node-4")
+	c.stepToward(targetOf("mail: node-1 node-2", "web: node-3 node-4"), "start jmap node-4")
 	// The rollout gives imap a slot on node-3. While jmap starts, node-1 fails.
 	ordered := targetOf("mail: node-1 node-2 node-3", "web: node-3 node-4")
 	c.restraints.Open = true
-	c.aim(ordered, "")
+	c.stepToward(ordered, "")
 	c.fail("node-1")
-	mustCause(t, c.aim(ordered, "start imap node-3"), rebalance)
+	mustCause(t, c.stepToward(ordered, "start imap node-3"), rebalance)
 }
 
 func TestRepairsCountForNoMaxMovingAndQueueForNone(t *testing.T) {
@@ -231,10 +231,10 @@ func TestRepairsCountForNoMaxMovingAndQueueForNone(t *testing.T) {
 		standIns = append(standIns, "imap for mail: "+id)
 	}
 	slots := []string{"mail: " + strings.Join(at["mail"], " "), "web: " + at["web"][0]}
-	c.aim(targetOf(append(slots, standIns...)...), "start imap node-7, start imap node-8, start imap node-9")
+	c.stepToward(targetOf(append(slots, standIns...)...), "start imap node-7, start imap node-8, start imap node-9")
 	// After the repairs have finished, jmap can start on node-9.
 	c.finish()
-	c.aim(targetOf(append(slots[:1:1], append(standIns, "web: node-10 node-9")...)...), "start jmap node-9")
+	c.stepToward(targetOf(append(slots[:1:1], append(standIns, "web: node-10 node-9")...)...), "start jmap node-9")
 }
 
 // placementOf lists the nodes of each pool according to the node records.
@@ -251,16 +251,16 @@ func placementOf(c *cluster) map[string][]string {
 func TestAStandInBecomesTheMemberWithoutBeingTouched(t *testing.T) {
 	c := pairOf(t)
 	c.fail("node-1")
-	c.aim(targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-4"), "start imap node-4")
+	c.stepToward(targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-4"), "start imap node-4")
 	c.finish()
 	c.now = c.now.Add(5 * time.Minute)
-	step := c.aim(moved, "change_pool imap node-4")
+	step := c.stepToward(moved, "change_pool imap node-4")
 	mustCause(t, step, repair)
 	if step.Moves[0].StandIn || !record.Ready(c.node("node-4"), "imap") {
 		t.Errorf("%v", step.Moves[0])
 	}
 	// Then the record of the failed node loses the slot.
-	step = c.aim(moved, "change_pool imap node-1")
+	step = c.stepToward(moved, "change_pool imap node-1")
 	mustCause(t, step, repair)
 	if a := record.Assignment(c.node("node-1"), "imap"); !a.StandIn || a.Pool != "mail" {
 		t.Errorf("%v", a)
@@ -268,28 +268,28 @@ func TestAStandInBecomesTheMemberWithoutBeingTouched(t *testing.T) {
 	// The node comes back and keeps serving imap. It is drained after it has been
 	// stable for long enough.
 	c.comeBack("node-1")
-	mustSay(t, c.aim(moved, ""), "SERVICE_STAYS node=node-1 service=imap (NODE_CAME_BACK failures=1 node=node-1")
+	mustWaitFor(t, c.stepToward(moved, ""), "SERVICE_STAYS node=node-1 service=imap (NODE_CAME_BACK failures=1 node=node-1")
 	c.now = c.now.Add(time.Minute)
-	c.aim(moved, "drain imap node-1")
+	c.stepToward(moved, "drain imap node-1")
 }
 
 func TestASlotIsTakenFromADownNodeOnceItsSuccessorHasStarted(t *testing.T) {
 	c := pairOf(t)
 	c.fail("node-1")
 	c.now = c.now.Add(5 * time.Minute)
-	mustCause(t, c.aim(moved, "start imap node-4"), repair)
-	c.aim(moved, "")
+	mustCause(t, c.stepToward(moved, "start imap node-4"), repair)
+	c.stepToward(moved, "")
 	c.finish()
-	c.aim(moved, "change_pool imap node-1")
+	c.stepToward(moved, "change_pool imap node-1")
 }
 
 func TestASlotThatNobodyTookStaysInTheRecordOfItsNode(t *testing.T) {
 	c := pairOf(t)
 	c.fail("node-1")
 	c.now = c.now.Add(5 * time.Minute)
-	c.aim(targetOf("mail: node-2 -", "web: node-3"), "")
+	c.stepToward(targetOf("mail: node-2 -", "web: node-3"), "")
 	c.comeBack("node-1")
-	if step := c.aim(whole, ""); !step.Done {
+	if step := c.stepToward(whole, ""); !step.Done {
 		t.Errorf("waiting for %v", step.Waiting)
 	}
 }
@@ -298,13 +298,13 @@ func TestAStartThatGotStuckAndWasGivenElsewhereIsStopped(t *testing.T) {
 	c := pairOf(t)
 	c.fail("node-1")
 	c.broken[instance{"node-3", "imap"}] = true
-	c.aim(lent, "start imap node-3")
+	c.stepToward(withStandIn, "start imap node-3")
 	c.report(c.node("node-3"), "imap", v1.ServiceState_SERVICE_STATE_FAILING)
 	record.Report(c.node("node-3"), "imap").Detail = "address in use"
 	elsewhere := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-4")
 	c.now = c.now.Add(StartDeadline)
-	mustSay(t, c.aim(lent, ""), "SERVICE_FAILS node=node-3 service=imap (QUOTED text=address in use)")
-	step := c.aim(elsewhere, "start imap node-4, stop imap node-3")
+	mustWaitFor(t, c.stepToward(withStandIn, ""), "SERVICE_FAILS node=node-3 service=imap (QUOTED text=address in use)")
+	step := c.stepToward(elsewhere, "start imap node-4, stop imap node-3")
 	if stop := step.Moves[1]; stop.Cause != rebalance || reasons.Key(stop.Reason) != "NOTHING_TO_DRAIN (QUOTED text=address in use)" {
 		t.Errorf("%v", stop)
 	}
@@ -317,14 +317,14 @@ func TestARepairUnderTheFloorDoesNotWaitForSessionsToEnd(t *testing.T) {
 		}
 		c := running(t, grouped(nodesOf(4)), top(2))
 		c.adopt(top(1))
-		c.aim(targetOf("mail: node-1 node-2", "web: node-3"), "drain jmap node-4") // a start of imap on node-4 would interrupt this drain
+		c.stepToward(targetOf("mail: node-1 node-2", "web: node-3"), "drain jmap node-4") // a start of imap on node-4 would interrupt this drain
 		c.fail("node-1")
-		lent := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-4")
+		withStandIn := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-4")
 		if floorOf2 == 1 {
-			c.aim(lent, "")
+			c.stepToward(withStandIn, "")
 			c.finish()
 		}
-		if got := write(c.stepTo(c.viewOf(lent)).Moves); !strings.Contains(got, "start imap node-4") {
+		if got := write(c.stepTo(c.viewOf(withStandIn)).Moves); !strings.Contains(got, "start imap node-4") {
 			t.Errorf("with a floor of %d: %q", floorOf2, got)
 		}
 	}
@@ -349,7 +349,7 @@ func TestAServiceThatCrashesAndIsStartedAgainAndAgainIsNotWaitedFor(t *testing.T
 		}
 		c.now = c.now.Add(time.Second)
 	}
-	mustSay(t, c.aim(lent, "start imap node-3"), "SERVICE_NOT_READY node=node-1 service=imap since=2030-")
+	mustWaitFor(t, c.stepToward(withStandIn, "start imap node-3"), "SERVICE_NOT_READY node=node-1 service=imap since=2030-")
 	record.Assignment(n, "imap").RestartTime = stamp(c.now)
 	if got := phaseOf(n, record.Assignment(n, "imap"), record.Report(n, "imap"), c.top.Policy, c.now.Add(StartDeadline-1)); got != starting {
 		t.Error("what Roster restarts is not waited for")

@@ -10,30 +10,30 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// hasty returns a target that adds a stand-in as soon as a node is lost, and
+// eagerTarget returns a target that adds a stand-in as soon as a node is lost, and
 // removes it as soon as the node is back. Only package rollout can then prevent
 // needless moves.
-func (c *cluster) hasty(borrower string) *placement.Target {
+func (c *cluster) eagerTarget(standInNode string) *placement.Target {
 	target := targetOf("mail: node-1 node-2", "web: node-3", "mx: node-5")
 	for _, n := range c.nodes {
 		for _, a := range n.Assignments {
 			if !a.StandIn && record.Lost(n, a.Service, c.top.Policy, c.now) {
-				target.StandIns = append(target.StandIns, &v1.StandIn{Pool: a.Pool, Service: a.Service, Node: borrower, Reason: reasons.Quote("it has room")})
+				target.StandIns = append(target.StandIns, &v1.StandIn{Pool: a.Pool, Service: a.Service, Node: standInNode, Reason: reasons.Quote("it has room")})
 			}
 		}
 	}
 	return target
 }
 
-func TestANodeThatFlapsForTenMinutesBringsOneBorrowAndOneReturn(t *testing.T) {
+func TestANodeThatFlapsForTenMinutesBringsOneStandInAndOneReturn(t *testing.T) {
 	top := withFloor(topologyOf(only(count("mail", 2, "imap", "webdav"), "node-1", "node-2"),
 		only(count("web", 1, "jmap"), "node-3"), only(count("mx", 1, "smtp-inbound"), "node-5")), "imap", 2)
 	c := running(t, nodesOf(5), top)
-	c.calm = false
+	c.noFailures = false
 	moves := map[moveKey]int{}
 	second := func() {
 		c.now = c.now.Add(time.Second)
-		for _, m := range c.stepTo(c.viewOf(c.hasty("node-4"))).Moves {
+		for _, m := range c.stepTo(c.viewOf(c.eagerTarget("node-4"))).Moves {
 			moves[keyOf(m)]++
 		}
 		c.finish()
@@ -41,16 +41,16 @@ func TestANodeThatFlapsForTenMinutesBringsOneBorrowAndOneReturn(t *testing.T) {
 	for s := range 600 {
 		switch phase := s % 20; phase {
 		case 0: // the node goes silent
-			c.deaf["node-1"] = true
+			c.unheard["node-1"] = true
 		case 10: // the node is marked down
 			c.fail("node-1")
 		case 15:
-			delete(c.deaf, "node-1")
+			delete(c.unheard, "node-1")
 			c.comeBack("node-1")
 			for _, r := range c.node("node-1").Reports {
 				r.State, r.ChangeTime = v1.ServiceState_SERVICE_STATE_STARTING, stamp(c.now)
 			}
-			c.takeStock()
+			c.updateFloors()
 		}
 		second()
 	}

@@ -12,25 +12,25 @@ import (
 
 // heal repairs every failure and removes all restraints.
 func (c *cluster) heal() {
-	c.restraints, c.deaf, c.broken = Restraints{}, map[string]bool{}, map[instance]bool{}
+	c.restraints, c.unheard, c.broken = Restraints{}, map[string]bool{}, map[instance]bool{}
 	for _, n := range c.nodes {
 		n.Mode, n.HostFreeze, n.Backoffs, n.Settings = v1.AgentMode_AGENT_MODE_ACT, "", nil, &v1.NodeSettings{}
 		if n.State == v1.NodeState_NODE_STATE_DOWN {
 			c.comeBack(n.Id)
 		}
 	}
-	c.takeStock()
+	c.updateFloors()
 }
 
-// suffer makes one random event and carries out some waves, sometimes until the
+// injectFailures makes one random event and carries out some waves, sometimes until the
 // cluster is stable. run fails if the cluster switches between two states for
 // ever.
-func (c *cluster) suffer(t *rapid.T) {
+func (c *cluster) injectFailures(t *rapid.T) {
 	if rapid.IntRange(0, 6).Draw(t, "cordon") == 0 {
 		n := rapid.SampledFrom(c.nodes).Draw(t, "node")
 		n.Settings = &v1.NodeSettings{Cordoned: !n.Settings.GetCordoned(), Drain: n.Settings.GetDrain()}
 	} else {
-		c.happen(t)
+		c.randomEvent(t)
 	}
 	c.restraints = Restraints{}
 	for _, n := range c.nodes {
@@ -50,12 +50,12 @@ func (c *cluster) suffer(t *rapid.T) {
 // This test uses targets from package placement. The cluster must become stable
 // during and after any failures. After all failures are repaired, no stand-in may
 // remain.
-func TestWhateverHappenedAllIsInItsPlaceOnceAllIsWell(t *testing.T) {
+func TestTheTargetIsReachedAfterAllFailuresEnd(t *testing.T) {
 	for name, g := range map[string]groups{"live": noGroup, "some restart": someGroup, "all restart": oneGroup} {
 		t.Run(name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				c := start(t, g)
-				c.calm = false
+				c.noFailures = false
 				top := spareFloors(t, c, anyTopology(t))
 				for _, p := range top.Pools {
 					p.StandIn = proto.Bool(rapid.IntRange(0, 3).Draw(t, "lend") > 0)
@@ -63,7 +63,7 @@ func TestWhateverHappenedAllIsInItsPlaceOnceAllIsWell(t *testing.T) {
 				}
 				c.adopt(top)
 				for range rapid.IntRange(1, 25).Draw(t, "while") {
-					c.suffer(t)
+					c.injectFailures(t)
 				}
 				c.heal()
 				c.adopt(spareFloors(t, c, proto.CloneOf(c.top)))

@@ -65,7 +65,7 @@ func TestHoweverLongDrainsTakeEachServiceMovesAsAnnounced(t *testing.T) {
 					settled = true
 				}
 			}
-			c.takeStock()
+			c.updateFloors()
 			if len(step.Moves) > 0 || settled {
 				continue
 			}

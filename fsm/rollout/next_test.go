@@ -36,9 +36,9 @@ func (c *cluster) expect(want string) Step {
 
 func (c *cluster) finish() { c.settle(func() bool { return true }) }
 
-// mustSay checks that the reasons in Waiting contain the given parts. Reasons are
+// mustWaitFor checks that the reasons in Waiting contain the given parts. Reasons are
 // written as codes with arguments.
-func mustSay(t *testing.T, step Step, parts ...string) {
+func mustWaitFor(t *testing.T, step Step, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !slices.ContainsFunc(step.Waiting, func(r *v1.Reason) bool { return strings.Contains(reasons.Key(r), part) }) {
@@ -57,10 +57,10 @@ func TestAServiceIsStartedElsewhereBeforeItIsDrained(t *testing.T) {
 	c := running(t, nodesOf(2), topologyOf(only(count("imap", 1, "imap"), "node-1")))
 	c.adopt(topologyOf(only(count("imap", 1, "imap"), "node-2")))
 	c.expect("start imap node-2")
-	mustSay(t, c.expect(""), "SERVICE_STARTING node=node-2 service=imap")
+	mustWaitFor(t, c.expect(""), "SERVICE_STARTING node=node-2 service=imap")
 	c.finish()
 	c.expect("drain imap node-1")
-	mustSay(t, c.expect(""), "SERVICE_DRAINING node=node-1 service=imap until=2030-01-01T12:01:00Z")
+	mustWaitFor(t, c.expect(""), "SERVICE_DRAINING node=node-1 service=imap until=2030-01-01T12:01:00Z")
 	c.finish()
 	c.expect("stop imap node-1")
 	c.mustBeDone(c.expect(""))
@@ -79,8 +79,8 @@ func TestTheNextWaveWaitsForEveryMoveOfTheLast(t *testing.T) {
 	c.adopt(topologyOf(only(count("imap", 1, "imap"), "node-3"), only(count("jmap", 1, "jmap"), "node-4")))
 	c.expect("start imap node-3, start jmap node-4")
 	c.report(c.node("node-3"), "imap", v1.ServiceState_SERVICE_STATE_SERVING)
-	c.takeStock()
-	mustSay(t, c.expect(""), "SERVICE_STARTING node=node-4 service=jmap")
+	c.updateFloors()
+	mustWaitFor(t, c.expect(""), "SERVICE_STARTING node=node-4 service=jmap")
 	c.finish()
 	c.expect("drain imap node-1, drain jmap node-2")
 }
@@ -117,7 +117,7 @@ func TestMaxMovingIsAShareOfTheLargerSizeAndRoundsUp(t *testing.T) {
 func TestAStartThatTimesOutIsExplainedAndHoldsUpNobody(t *testing.T) {
 	c := running(t, nodesOf(4), topologyOf(only(count("imap", 2, "imap"), "node-1", "node-2")))
 	c.adopt(topologyOf(only(count("imap", 2, "imap"), "node-3", "node-4")))
-	c.calm = false
+	c.noFailures = false
 	c.broken[instance{"node-3", "imap"}] = true
 	c.expect("start imap node-3")
 	c.finish()
@@ -125,7 +125,7 @@ func TestAStartThatTimesOutIsExplainedAndHoldsUpNobody(t *testing.T) {
 	c.expect("")
 	c.now = c.now.Add(StartDeadline)
 	step := c.expect("start imap node-4")
-	mustSay(t, step, "SERVICE_START_LATE node=node-3 service=imap timeout=1m (QUOTED text=connection refused)")
+	mustWaitFor(t, step, "SERVICE_START_LATE node=node-3 service=imap timeout=1m (QUOTED text=connection refused)")
 	c.finish()
 	// Two of the three ready nodes must stay: node-4 and one old node. node-3 can no
 	// longer be relied on.
@@ -148,7 +148,7 @@ func TestAStuckStartNeverBreaksAFloor(t *testing.T) {
 	}
 	c := running(t, nodesOf(4), top("node-1", "node-2"))
 	c.adopt(top("node-3", "node-4"))
-	c.calm = false
+	c.noFailures = false
 	c.broken[instance{"node-3", "imap"}] = true
 	c.broken[instance{"node-4", "imap"}] = true
 	target := targetOf("imap: node-3 node-4")
@@ -156,38 +156,38 @@ func TestAStuckStartNeverBreaksAFloor(t *testing.T) {
 		c.runTo(target)
 		c.now = c.now.Add(StartDeadline)
 	}
-	mustSay(t, c.aim(target, ""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-1 ready=2 service=imap")
+	mustWaitFor(t, c.stepToward(target, ""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-1 ready=2 service=imap")
 }
 
 func TestNothingIsDrainedOrStoppedOnANodeThatWasNotHeard(t *testing.T) {
 	c := running(t, nodesOf(2), topologyOf(count("imap", 2, "imap")))
 	c.adopt(topologyOf(only(count("imap", 1, "imap"), "node-1")))
-	c.deaf["node-2"] = true
-	mustSay(t, c.expect(""), "NODE_NOT_HEARD node=node-2")
-	delete(c.deaf, "node-2")
+	c.unheard["node-2"] = true
+	mustWaitFor(t, c.expect(""), "NODE_NOT_HEARD node=node-2")
+	delete(c.unheard, "node-2")
 	c.expect("drain imap node-2")
 	c.finish()
-	c.deaf["node-2"] = true
-	mustSay(t, c.expect(""), "NODE_NOT_HEARD node=node-2")
-	delete(c.deaf, "node-2")
+	c.unheard["node-2"] = true
+	mustWaitFor(t, c.expect(""), "NODE_NOT_HEARD node=node-2")
+	delete(c.unheard, "node-2")
 	c.expect("stop imap node-2")
 }
 
 func TestANodeThatWasNotHeardIsNotCountedOn(t *testing.T) {
 	c := running(t, nodesOf(3), topologyOf(count("imap", 3, "imap")))
 	c.adopt(withFloor(topologyOf(only(count("imap", 2, "imap"), "node-1", "node-2")), "imap", 2))
-	c.calm = false
-	c.deaf["node-1"] = true
-	mustSay(t, c.expect(""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-3 ready=2 service=imap")
-	delete(c.deaf, "node-1")
+	c.noFailures = false
+	c.unheard["node-1"] = true
+	mustWaitFor(t, c.expect(""), "FLOOR_BLOCKS_MOVE action=drain floor=2 node=node-3 ready=2 service=imap")
+	delete(c.unheard, "node-1")
 	c.expect("drain imap node-3")
 }
 
 func TestADownNodeGetsNoCommandAndHoldsUpNobody(t *testing.T) {
 	c := running(t, nodesOf(4), topologyOf(only(count("imap", 2, "imap"), "node-1", "node-2")))
-	c.calm = false
+	c.noFailures = false
 	c.node("node-1").State = v1.NodeState_NODE_STATE_DOWN
-	c.takeStock()
+	c.updateFloors()
 	c.adopt(topologyOf(only(count("imap", 2, "imap"), "node-3", "node-4")))
 	c.run()
 	if got := writeSet(c.node("node-1")); got != "imap serving imap" {
@@ -213,7 +213,7 @@ func TestADrainThatIsWantedAgainIsCalledOff(t *testing.T) {
 	c.mustBeDone(c.expect(""))
 }
 
-func TestADrainEndsByWordByTimeOrWhereNothingRan(t *testing.T) {
+func TestADrainEndsByReportOrTimeoutOrIfNothingRan(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(c *cluster, n *v1.Node)
 		over   bool
@@ -277,7 +277,7 @@ func TestARestartThatWouldBreakAFloorWaitsForAnotherNode(t *testing.T) {
 	// node-1 may restart only after node-2 serves imap too.
 	c.adopt(moving(topologyOf(count("imap", 2, "imap", "jmap")), 100))
 	step := c.expect("start imap node-2, start jmap node-2")
-	mustSay(t, step, "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 ready=1 restarts=imap service=jmap")
+	mustWaitFor(t, step, "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 ready=1 restarts=imap service=jmap")
 	c.finish()
 	c.expect("start jmap node-1")
 	c.finish()
@@ -291,7 +291,7 @@ func TestARestartThatNoNodeCanStandInForIsBlockedAndSaysSo(t *testing.T) {
 	if step.Done {
 		t.Errorf("done, though jmap is missing")
 	}
-	mustSay(t, step, "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 ready=1 restarts=imap service=jmap")
+	mustWaitFor(t, step, "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 ready=1 restarts=imap service=jmap")
 	// Forward breaks no floor, so it gets stuck. Plan shows which floor must be
 	// broken.
 	v := c.view()
@@ -322,7 +322,7 @@ func TestACordonedNodeStartsNothing(t *testing.T) {
 	c := running(t, nodesOf(1), topologyOf(count("imap", 1, "imap")))
 	c.node("node-1").Settings.Cordoned = true
 	c.adopt(topologyOf(count("imap", 1, "imap", "jmap")))
-	mustSay(t, c.expect(""), "STARTS_WAIT_FOR_NODE node=node-1 services=jmap (NODE_CORDONED node=node-1)")
+	mustWaitFor(t, c.expect(""), "STARTS_WAIT_FOR_NODE node=node-1 services=jmap (NODE_CORDONED node=node-1)")
 	c.node("node-1").Settings.Cordoned = false
 	c.expect("start jmap node-1")
 }
@@ -376,9 +376,9 @@ func TestAReportFromTheFutureIsNotWaitedFor(t *testing.T) {
 	n := c.node("node-1")
 	n.Reports[0].State, n.Reports[0].ChangeTime = v1.ServiceState_SERVICE_STATE_STARTING, stamp(c.now.Add(time.Hour))
 	c.now = c.now.Add(StartDeadline)
-	c.calm = false
-	c.takeStock()
-	mustSay(t, c.expect(""), "SERVICE_START_LATE node=node-1 service=imap")
+	c.noFailures = false
+	c.updateFloors()
+	mustWaitFor(t, c.expect(""), "SERVICE_START_LATE node=node-1 service=imap")
 }
 
 func TestTheBoundOfADrainIsTheAssignmentsOwn(t *testing.T) {
@@ -387,5 +387,5 @@ func TestTheBoundOfADrainIsTheAssignmentsOwn(t *testing.T) {
 	c.expect("drain imap node-2")
 	record.Assignment(c.node("node-2"), "imap").DrainTimeout = durationpb.New(time.Hour)
 	c.now = c.now.Add(time.Hour)
-	mustSay(t, c.expect(""), "SERVICE_DRAINING node=node-2 service=imap until=2030-01-01T13:00:00Z")
+	mustWaitFor(t, c.expect(""), "SERVICE_DRAINING node=node-2 service=imap until=2030-01-01T13:00:00Z")
 }

@@ -11,9 +11,9 @@ func TestADecisionIsVoidOnceNothingOfItIsWanted(t *testing.T) {
 	standIn := &v1.Move{Node: "node-3", Service: "imap", Pool: "mail", Action: v1.Action_ACTION_START, StandIn: true}
 	other := &v1.Move{Node: "node-1", Service: "imap", Pool: "mail", Action: v1.Action_ACTION_DRAIN}
 	a := &v1.Approval{Id: "p", Moves: []*v1.Move{other, standIn}}
-	lent := targetOf("mail: node-1 node-2")
-	lent.StandIns = []*v1.StandIn{{Pool: "mail", Service: "imap", Node: "node-3"}}
-	if c.viewOf(lent).Obsolete(a) {
+	withStandIn := targetOf("mail: node-1 node-2")
+	withStandIn.StandIns = []*v1.StandIn{{Pool: "mail", Service: "imap", Node: "node-3"}}
+	if c.viewOf(withStandIn).Obsolete(a) {
 		t.Error("its stand-in is wanted, and it is void")
 	}
 	whole := targetOf("mail: node-1 node-2")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestEveryPairOfExamplesIsGaplessAndEndsAtItsTarget(t *testing.T) {
+func TestEveryPairOfExamplesKeepsFloorsAndEndsAtItsTarget(t *testing.T) {
 	top := examples()
 	names := slices.Sorted(maps.Keys(top))
 	for _, restart := range []bool{false, true} {

@@ -27,7 +27,7 @@ func TestAPartKeepsItsFloorThoughOthersHaveMoreThanEnough(t *testing.T) {
 	// webdav is added on all nodes, which restarts imap. Zone a1 has only one node.
 	c.adopt(moving(perZone(topologyOf(all("imap", "imap", "webdav")), "imap", 1), 100))
 	step := c.expect("start webdav node-2")
-	mustSay(t, step, "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 part=region=a,zone=a1 ready=1 restarts=imap service=webdav")
+	mustWaitFor(t, step, "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-1 part=region=a,zone=a1 ready=1 restarts=imap service=webdav")
 	if len(step.Parts) != 2 || step.Parts[0].Target != 1 {
 		t.Errorf("asked of parts is %v", step.Parts)
 	}
@@ -37,13 +37,13 @@ func TestAPartKeepsItsFloorThoughOthersHaveMoreThanEnough(t *testing.T) {
 	}
 }
 
-func TestAStartThatAPartNeedsIsARepairAndPassesAHold(t *testing.T) {
+func TestAStartThatAPartNeedsIsARepairAlsoInSafeMode(t *testing.T) {
 	top := perZone(topologyOf(all("imap", "imap")), "imap", 1)
 	c := running(t, []*v1.Node{newNode("node-1", "a1"), newNode("node-2", "b1"), newNode("node-3", "b1"), newNode("node-4", "a1")}, top)
 	c.node("node-4").Assignments = nil
 	c.fail("node-1")
 	c.restraints.SafeMode = safeMode(false)
-	step := c.aim(targetOf("imap: node-1 node-2 node-3 node-4"), "start imap node-4")
+	step := c.stepToward(targetOf("imap: node-1 node-2 node-3 node-4"), "start imap node-4")
 	mustCause(t, step, repair)
 }
 

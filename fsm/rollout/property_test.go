@@ -188,7 +188,7 @@ func TestAnyChangeOfNodesThatRestartEndsWhereFloorsLeaveOneToSpare(t *testing.T)
 func TestNoCommandBreaksAFloorWhateverFails(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := start(t, rapid.SampledFrom([]groups{noGroup, someGroup, oneGroup}).Draw(t, "groups"))
-		c.calm = false
+		c.noFailures = false
 		c.adopt(anyFloors(t, c, anyTopology(t)))
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			n := rapid.SampledFrom(c.nodes).Draw(t, "node")
@@ -199,9 +199,9 @@ func TestNoCommandBreaksAFloorWhateverFails(t *testing.T) {
 				n.State = v1.NodeState_NODE_STATE_SUSPECT
 			case 2:
 				n.State = v1.NodeState_NODE_STATE_UP
-				delete(c.deaf, n.Id)
+				delete(c.unheard, n.Id)
 			case 3:
-				c.deaf[n.Id] = true
+				c.unheard[n.Id] = true
 			case 4:
 				n.Settings = &v1.NodeSettings{Cordoned: !n.Settings.Cordoned}
 			case 5:
@@ -225,10 +225,10 @@ func TestNoCommandBreaksAFloorWhateverFails(t *testing.T) {
 					}
 				}
 			default:
-				c.takeStock()
+				c.updateFloors()
 				c.settle(func() bool { return rapid.Bool().Draw(t, "finish") })
 			}
-			c.takeStock()
+			c.updateFloors()
 			c.step()
 		}
 		// After all failures are repaired, the rollout must reach the target if the
@@ -239,9 +239,9 @@ func TestNoCommandBreaksAFloorWhateverFails(t *testing.T) {
 				claim.ChangeMode, claim.Daemon = v1.ChangeMode_CHANGE_MODE_LIVE, ""
 			}
 		}
-		clear(c.deaf)
+		clear(c.unheard)
 		clear(c.broken)
-		c.takeStock()
+		c.updateFloors()
 		step, slots, possible := c.run(), c.slotsOf(c.top), true
 		for service, floor := range c.inForce {
 			possible = possible && slots[service] >= int(floor)
@@ -261,7 +261,7 @@ func TestWhatIsNotRefusedBreaksNoFloorAndWhatIsRefusedWould(t *testing.T) {
 		for _, n := range c.nodes {
 			n.State = rapid.SampledFrom([]v1.NodeState{v1.NodeState_NODE_STATE_UP, v1.NodeState_NODE_STATE_UP, v1.NodeState_NODE_STATE_DOWN}).Draw(t, "state")
 		}
-		c.takeStock()
+		c.updateFloors()
 		var moves []*v1.Move
 		named := map[instance]bool{}
 		for range rapid.IntRange(1, 8).Draw(t, "moves") {
@@ -333,7 +333,7 @@ func TestFloorsInForceOnlyRiseByBeingReached(t *testing.T) {
 				c.report(n, "imap", state)
 			}
 			before := c.inForce["imap"]
-			c.takeStock() // this compares the floors with those that the checks count
+			c.updateFloors() // this compares the floors with those that the checks count
 			if now := c.floors["imap"].GetFloor(); now > before && ready < int(now) {
 				t.Fatalf("the floor rose from %d to %d with %d ready", before, now, ready)
 			}

@@ -37,7 +37,7 @@ func TestUnderApproveNothingMovesUntilThePlanThatAutoCarriesOutIsApproved(t *tes
 		c.fail("node-1")
 		c.now = c.now.Add(5 * time.Minute)
 	}
-	mustHold(t, asked.aim(moved, ""), "start imap node-4", "POLICY_NEEDS_APPROVAL policy=repair")
+	mustHold(t, asked.stepToward(moved, ""), "start imap node-4", "POLICY_NEEDS_APPROVAL policy=repair")
 	proposed := Propose(asked.viewOf(moved), repair)
 	if proposed.GetState() != v1.PlanState_PLAN_STATE_PENDING || proposed.GetId() == "" {
 		t.Fatalf("%v", proposed)
@@ -105,13 +105,13 @@ func TestARejectedPlanStaysUndoneAndAnotherLossIsProposedAnew(t *testing.T) {
 	c := pairOf(t)
 	approve(c.top.Policy)
 	c.fail("node-1")
-	first := Propose(c.viewOf(lent), repair)
+	first := Propose(c.viewOf(withStandIn), repair)
 	c.restraints.Approvals = []*v1.Approval{approval(first, true)}
-	again := Propose(c.viewOf(lent), repair)
+	again := Propose(c.viewOf(withStandIn), repair)
 	if again.GetId() != first.GetId() || again.GetState() != v1.PlanState_PLAN_STATE_REJECTED || again.GetActor() != "anna" || reasons.Text(again.GetReason()) != "seen" {
 		t.Errorf("%v", again)
 	}
-	mustHold(t, c.aim(lent, ""), "start imap node-3", "POLICY_NEEDS_APPROVAL policy=repair")
+	mustHold(t, c.stepToward(withStandIn, ""), "start imap node-3", "POLICY_NEEDS_APPROVAL policy=repair")
 	more := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-4")
 	if other := Propose(c.viewOf(more), repair); other.GetId() == first.GetId() || other.GetState() != v1.PlanState_PLAN_STATE_PENDING {
 		t.Errorf("%v", other)
@@ -129,7 +129,7 @@ func TestAnApprovedPlanIsApprovedUntilItIsDone(t *testing.T) {
 		if p := Propose(c.viewOf(moves), rebalance); p.GetState() != v1.PlanState_PLAN_STATE_APPROVED {
 			t.Errorf("before %q: %v", want, p)
 		}
-		c.aim(moves, want)
+		c.stepToward(moves, want)
 		c.finish()
 	}
 	if p := Propose(c.viewOf(moves), rebalance); p != nil {
@@ -141,10 +141,10 @@ func TestWherePolicyIsOffAPlanShowsWhatWouldBeDone(t *testing.T) {
 	c := pairOf(t)
 	c.top.Policy.Repair = automationOff
 	c.fail("node-1")
-	if p := Propose(c.viewOf(lent), repair); p.GetState() != v1.PlanState_PLAN_STATE_OFF || write(PlanMoves(p.Plan)) != "start imap node-3" || len(p.Plan.StandIns) != 1 {
+	if p := Propose(c.viewOf(withStandIn), repair); p.GetState() != v1.PlanState_PLAN_STATE_OFF || write(PlanMoves(p.Plan)) != "start imap node-3" || len(p.Plan.StandIns) != 1 {
 		t.Errorf("%v", p)
 	}
-	mustHold(t, c.aim(lent, ""), "start imap node-3", "POLICY_OFF policy=repair")
+	mustHold(t, c.stepToward(withStandIn, ""), "start imap node-3", "POLICY_OFF policy=repair")
 }
 
 func TestAnOperatorsOrderNeedsNoApprovalButARepairDoes(t *testing.T) {
@@ -158,11 +158,11 @@ func TestAnOperatorsOrderNeedsNoApprovalButARepairDoes(t *testing.T) {
 		t.Errorf("%v is proposed, though it was ordered", p)
 	}
 	c.fail("node-1")
-	step := c.aim(targetOf("mail: node-1 node-2", "web: node-3 node-4", "imap for mail: node-3"), "start jmap node-4")
+	step := c.stepToward(targetOf("mail: node-1 node-2", "web: node-3 node-4", "imap for mail: node-3"), "start jmap node-4")
 	mustHold(t, step, "start imap node-3", "POLICY_NEEDS_APPROVAL policy=repair")
 	c.finish()
 	c.restraints.Open = false
-	c.aim(targetOf("mail: node-1 node-2", "web: node-3"), "")
+	c.stepToward(targetOf("mail: node-1 node-2", "web: node-3"), "")
 }
 
 func TestAProposalHasNothingThatIsHeldForAnotherReason(t *testing.T) {
@@ -170,7 +170,7 @@ func TestAProposalHasNothingThatIsHeldForAnotherReason(t *testing.T) {
 	approve(c.top.Policy)
 	c.fail("node-1")
 	c.restraints.Freezes = []*v1.Freeze{freezeOf("node:node-3", noon.Add(time.Hour))}
-	if p := Propose(c.viewOf(lent), repair); p != nil {
+	if p := Propose(c.viewOf(withStandIn), repair); p != nil {
 		t.Errorf("%v", p)
 	}
 	two := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "imap for mail: node-4")

@@ -32,7 +32,7 @@ func mustHold(t *testing.T, step Step, moves, why string) {
 	if got := write(held); got != moves {
 		t.Errorf("held are %q, want %q", got, moves)
 	}
-	mustSay(t, step, why)
+	mustWaitFor(t, step, why)
 	if step.Done {
 		t.Errorf("done, though something is held")
 	}
@@ -60,32 +60,32 @@ func TestAFrozenScopeDoesNotMoveForARepairEitherAndSaysWhy(t *testing.T) {
 		c := pairOf(t)
 		c.fail("node-1")
 		c.restraints.Freezes = []*v1.Freeze{freezeOf(scope, noon.Add(time.Hour))}
-		step := c.aim(lent, "")
+		step := c.stepToward(withStandIn, "")
 		mustHold(t, step, "start imap node-3", "FROZEN actor=anna scope="+scope+" until=2030-01-01T13:00:00Z (QUOTED text=the carrier works)")
-		mustSay(t, step, "MOVE_HELD action=start node=node-3 service=imap")
+		mustWaitFor(t, step, "MOVE_HELD action=start node=node-3 service=imap")
 		// The freeze expires.
 		c.now = noon.Add(time.Hour)
-		c.aim(lent, "start imap node-3")
+		c.stepToward(withStandIn, "start imap node-3")
 	}
 	c := pairOf(t)
 	c.fail("node-1")
 	c.restraints.Freezes = []*v1.Freeze{freezeOf("node:node-4", noon.Add(time.Hour)), freezeOf("zone:b/b1", noon.Add(time.Hour))}
-	c.aim(lent, "start imap node-3")
+	c.stepToward(withStandIn, "start imap node-3")
 }
 
 func TestAFreezeKeepsSlotsAndDrainsAsTheyAre(t *testing.T) {
 	c := pairOf(t)
 	c.adopt(topologyOf(count("post", 2, "imap"), count("web", 1, "jmap")))
 	c.restraints.Freezes = []*v1.Freeze{freezeOf("node:node-1", noon.Add(time.Hour))}
-	mustHold(t, c.aim(targetOf("post: node-1 node-2", "web: node-3"), "change_pool imap node-2"), "change_pool imap node-1", "FROZEN ")
+	mustHold(t, c.stepToward(targetOf("post: node-1 node-2", "web: node-3"), "change_pool imap node-2"), "change_pool imap node-1", "FROZEN ")
 	c = pairOf(t)
 	c.adopt(topologyOf(count("mail", 1, "imap"), count("web", 1, "jmap")))
-	c.aim(targetOf("mail: node-2", "web: node-3"), "drain imap node-1")
+	c.stepToward(targetOf("mail: node-2", "web: node-3"), "drain imap node-1")
 	c.restraints.Freezes = []*v1.Freeze{freezeOf("all", noon.Add(time.Hour))}
-	c.calm = false
-	mustHold(t, c.aim(targetOf("mail: node-1 node-2", "web: node-3"), ""), "undrain imap node-1", "FROZEN ")
+	c.noFailures = false
+	mustHold(t, c.stepToward(targetOf("mail: node-1 node-2", "web: node-3"), ""), "undrain imap node-1", "FROZEN ")
 	c.finish()
-	mustHold(t, c.aim(targetOf("mail: node-2", "web: node-3"), ""), "stop imap node-1", "FROZEN ")
+	mustHold(t, c.stepToward(targetOf("mail: node-2", "web: node-3"), ""), "stop imap node-1", "FROZEN ")
 }
 
 func TestAnAgentThatDoesNothingGetsNoMoveAndTheStepSaysWhy(t *testing.T) {
@@ -98,15 +98,15 @@ func TestAnAgentThatDoesNothingGetsNoMoveAndTheStepSaysWhy(t *testing.T) {
 		c := pairOf(t)
 		change(c.node("node-3"))
 		c.fail("node-1")
-		mustHold(t, c.aim(lent, ""), "start imap node-3", why)
+		mustHold(t, c.stepToward(withStandIn, ""), "start imap node-3", why)
 		// No service is removed there, and no pool changes.
 		c = pairOf(t)
 		change(c.node("node-3"))
-		c.aim(targetOf("mail: node-1 node-2", "web: node-4"), "start jmap node-4")
+		c.stepToward(targetOf("mail: node-1 node-2", "web: node-4"), "start jmap node-4")
 		c.finish()
-		mustHold(t, c.aim(targetOf("mail: node-1 node-2", "web: node-4"), ""), "drain jmap node-3", why)
+		mustHold(t, c.stepToward(targetOf("mail: node-1 node-2", "web: node-4"), ""), "drain jmap node-3", why)
 		c.adopt(topologyOf(count("mail", 2, "imap"), count("web", 1, "jmap"), count("webs", 1, "jmap")))
-		mustHold(t, c.aim(targetOf("mail: node-1 node-2", "webs: node-3", "web: node-4"), ""), "change_pool jmap node-3", why)
+		mustHold(t, c.stepToward(targetOf("mail: node-1 node-2", "webs: node-3", "web: node-4"), ""), "change_pool jmap node-3", why)
 	}
 }
 
@@ -118,27 +118,27 @@ func TestWhatItsHostNeverStopsIsNeitherDrainedNorStoppedNorRestarted(t *testing.
 		}
 	}
 	never("node-3", "jmap")
-	c.aim(targetOf("mail: node-1 node-2", "web: node-4"), "start jmap node-4")
+	c.stepToward(targetOf("mail: node-1 node-2", "web: node-4"), "start jmap node-4")
 	c.finish()
-	mustHold(t, c.aim(targetOf("mail: node-1 node-2", "web: node-4"), ""), "drain jmap node-3", "SERVICE_NEVER_STOPPED node=node-3 service=jmap")
+	mustHold(t, c.stepToward(targetOf("mail: node-1 node-2", "web: node-4"), ""), "drain jmap node-3", "SERVICE_NEVER_STOPPED node=node-3 service=jmap")
 	c.fail("node-1")
-	c.aim(targetOf("mail: node-1 node-2", "web: node-3 node-4", "imap for mail: node-3"), "start imap node-3")
+	c.stepToward(targetOf("mail: node-1 node-2", "web: node-3 node-4", "imap for mail: node-3"), "start imap node-3")
 
 	// A service that fails is not stopped either.
 	c = pairOf(t)
 	never("node-3", "jmap")
-	c.calm = false
+	c.noFailures = false
 	c.report(c.node("node-3"), "jmap", v1.ServiceState_SERVICE_STATE_FAILING)
 	c.now = c.now.Add(StartDeadline)
-	c.takeStock()
-	mustHold(t, c.aim(targetOf("mail: node-1 node-2"), ""), "stop jmap node-3", "SERVICE_NEVER_STOPPED node=node-3 service=jmap")
+	c.updateFloors()
+	mustHold(t, c.stepToward(targetOf("mail: node-1 node-2"), ""), "stop jmap node-3", "SERVICE_NEVER_STOPPED node=node-3 service=jmap")
 
 	c = pairOf(t)
 	never("node-3", "jmap")
 	grouped(c.nodes)
 	c.fail("node-1")
 	c.floors["jmap"].Floor = 0
-	mustHold(t, func() Step { return Next(c.viewOf(lent)) }(), "start imap node-3", "SERVICE_NEVER_STOPPED node=node-3 service=jmap")
+	mustHold(t, func() Step { return Next(c.viewOf(withStandIn)) }(), "start imap node-3", "SERVICE_NEVER_STOPPED node=node-3 service=jmap")
 }
 
 func TestSafeModeOnlyRestoresFloors(t *testing.T) {
@@ -146,16 +146,16 @@ func TestSafeModeOnlyRestoresFloors(t *testing.T) {
 	c.restraints.SafeMode = safeMode(false)
 	// imap is ready on two nodes, which is its floor. So no service starts or stops,
 	// and no pool changes.
-	mustHold(t, c.aim(targetOf("mail: node-1 node-2 node-4", "web: node-3"), ""), "start imap node-4", "SAFE_MODE_HOLDS (QUOTED text=4 of 10 nodes are silent at once)")
+	mustHold(t, c.stepToward(targetOf("mail: node-1 node-2 node-4", "web: node-3"), ""), "start imap node-4", "SAFE_MODE_HOLDS (QUOTED text=4 of 10 nodes are silent at once)")
 	c.adopt(withFloor(topologyOf(only(count("mail", 1, "imap"), "node-1"), count("web", 1, "jmap")), "imap", 1))
-	mustHold(t, c.aim(targetOf("mail: node-1", "web: node-3"), ""), "drain imap node-2", "SAFE_MODE_HOLDS")
+	mustHold(t, c.stepToward(targetOf("mail: node-1", "web: node-3"), ""), "drain imap node-2", "SAFE_MODE_HOLDS")
 	c.adopt(withFloor(topologyOf(count("mail", 2, "imap"), count("web", 1, "jmap")), "imap", 2))
 	c.fail("node-1")
 	// One ready node is missing, so one service starts, and no more.
 	two := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "imap for mail: node-4")
-	step := c.aim(two, "start imap node-3")
+	step := c.stepToward(two, "start imap node-3")
 	mustHold(t, step, "start imap node-4", "SAFE_MODE_HOLDS")
-	mustHold(t, c.aim(two, ""), "start imap node-4", "SAFE_MODE_HOLDS")
+	mustHold(t, c.stepToward(two, ""), "start imap node-4", "SAFE_MODE_HOLDS")
 }
 
 func TestAfterSafeModeMaxEachPoolIsRepairedOneNodeAtATime(t *testing.T) {
@@ -164,17 +164,17 @@ func TestAfterSafeModeMaxEachPoolIsRepairedOneNodeAtATime(t *testing.T) {
 	c.fail("node-1")
 	two := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "imap for mail: node-4", "jmap for web: node-2")
 	c.restraints.SafeMode = safeMode(false)
-	mustHold(t, c.aim(two, ""), "start jmap node-2, start imap node-3, start imap node-4", "SAFE_MODE_HOLDS")
+	mustHold(t, c.stepToward(two, ""), "start jmap node-2, start imap node-3, start imap node-4", "SAFE_MODE_HOLDS")
 	c.restraints.SafeMode = safeMode(true)
-	mustHold(t, c.aim(two, "start jmap node-2, start imap node-3"), "start imap node-4", "SAFE_MODE_ONE_NODE pool=mail")
-	mustHold(t, c.aim(two, ""), "start imap node-4", "SAFE_MODE_ONE_NODE")
+	mustHold(t, c.stepToward(two, "start jmap node-2, start imap node-3"), "start imap node-4", "SAFE_MODE_ONE_NODE pool=mail")
+	mustHold(t, c.stepToward(two, ""), "start imap node-4", "SAFE_MODE_ONE_NODE")
 	c.finish()
-	c.aim(two, "start imap node-4")
+	c.stepToward(two, "start imap node-4")
 	c.finish()
 	// Moves that are not repairs wait until safe mode ends.
-	c.calm = false
+	c.noFailures = false
 	c.now = c.now.Add(time.Minute)
-	mustHold(t, c.aim(targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "jmap for web: node-2"), ""), "drain imap node-4", "SAFE_MODE_HOLDS")
+	mustHold(t, c.stepToward(targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "jmap for web: node-2"), ""), "drain imap node-4", "SAFE_MODE_HOLDS")
 }
 
 func TestReasonsComeInTheirOrder(t *testing.T) {
@@ -232,12 +232,12 @@ func TestNobodyWaitsForANodeWhoseAgentDoesNothing(t *testing.T) {
 	c := pairOf(t)
 	c.adopt(topologyOf(count("mail", 2, "imap"), count("web", 1, "jmap")))
 	c.node("node-4").Mode = v1.AgentMode_AGENT_MODE_OBSERVE
-	c.calm = false
-	mustHold(t, c.aim(targetOf("mail: node-2 node-4", "web: node-3"), "drain imap node-1"), "start imap node-4", "NODE_OBSERVES node=node-4")
+	c.noFailures = false
+	mustHold(t, c.stepToward(targetOf("mail: node-2 node-4", "web: node-3"), "drain imap node-1"), "start imap node-4", "NODE_OBSERVES node=node-4")
 	// A start that a freeze holds back will be possible later, so the drain waits
 	// for it.
 	c = pairOf(t)
 	c.adopt(topologyOf(count("mail", 2, "imap"), count("web", 1, "jmap")))
 	c.restraints.Freezes = []*v1.Freeze{freezeOf("node:node-4", noon.Add(time.Hour))}
-	mustHold(t, c.aim(targetOf("mail: node-2 node-4", "web: node-3"), ""), "start imap node-4", "FROZEN ")
+	mustHold(t, c.stepToward(targetOf("mail: node-2 node-4", "web: node-3"), ""), "start imap node-4", "FROZEN ")
 }

@@ -161,7 +161,7 @@ func TestWhateverIsDrainedEndsEmptyOrAFloorIsNamed(t *testing.T) {
 				emptied++
 				continue
 			}
-			mustSay(t, c.step(), "FLOOR_BLOCKS_MOVE action=drain", "node="+id)
+			mustWaitFor(t, c.step(), "FLOOR_BLOCKS_MOVE action=drain", "node="+id)
 		}
 		for service, floor := range c.inForce {
 			if got := c.readyNow()[service]; got < min(int(floor), ready[service]) {

@@ -64,7 +64,7 @@ func mustEnd(t *testing.T, v View, why string) {
 	}
 }
 
-func TestFourOfTenAcrossRegionsAreAHold(t *testing.T) {
+func TestFourOfTenAcrossRegionsBeginSafeMode(t *testing.T) {
 	mode := Decide(withSilent(threeRegions(10), "node-10", "node-4", "node-7", "node-1")).GetSafeMode()
 	if mode.GetSilentNodeCount() != 4 || mode.GetRegisteredNodeCount() != 10 || mode.GetSlow() || !mode.GetStartTime().AsTime().Equal(noon) ||
 		!slices.Equal(mode.GetSilentNodes(), []string{"node-1", "node-4", "node-7", "node-10"}) || reasons.Key(mode.GetReason()) != "MANY_NODES_SILENT registered=10 silent=4" {
@@ -72,7 +72,7 @@ func TestFourOfTenAcrossRegionsAreAHold(t *testing.T) {
 	}
 }
 
-func TestNoFewerThanThreeSilentNodesAreAHold(t *testing.T) {
+func TestSafeModeNeedsThreeSilentNodes(t *testing.T) {
 	three := nodesIn("a1", "a1", "a1")
 	three[2].Zone = "a2"
 	mustBegin(t, withSilent(three, "node-1", "node-3"), false) // two of three nodes are too few
@@ -193,7 +193,7 @@ func TestSafeModeNamesWhoIsSilentNow(t *testing.T) {
 
 // This test compares Decide with the rule from the design, written in a second
 // way.
-func TestSafeModeIsWhatTheDesignSays(t *testing.T) {
+func TestSafeModeMatchesAReferenceImplementation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var nodes []*v1.Node
 		silent := map[string]bool{}
@@ -252,7 +252,7 @@ func lostAt(nodes []*v1.Node, at time.Time, ids ...string) []*v1.Node {
 
 // Nodes that failed long ago and were replaced do not count towards safe mode.
 // They also do not hide that a whole zone or region was lost.
-func TestANodeThatIsDeadForGoodIsNoPartOfASilence(t *testing.T) {
+func TestReplacedNodesDoNotCountAsSilent(t *testing.T) {
 	long := noon.Add(-5 * time.Minute) // exactly replace_after ago
 	two := []string{"node-1", "node-4"}
 	next := append(two, "node-7", "node-9")

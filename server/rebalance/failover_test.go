@@ -10,15 +10,15 @@ import (
 
 const isDown = v1.NodeState_NODE_STATE_DOWN
 
-// carriers returns the nodes that serve webdav.
-func carriers(w *world) []string { return w.serving("webdav") }
+// servingNodes returns the nodes that serve webdav.
+func servingNodes(w *world) []string { return w.serving("webdav") }
 
-func TestBothCarriersOfAServiceDieAndItIsBorrowedAsSoonAsTheyAreDown(t *testing.T) {
+func TestAServiceGetsAStandInAsSoonAsBothItsNodesAreDown(t *testing.T) {
 	for _, name := range []string{"service-specific", "weighted", "paired", "geographic"} {
 		t.Run(name, func(t *testing.T) {
 			inEachLead(t, example(t, name), func(w *world, change func()) {
 				before := w.sets()
-				both := carriers(w)
+				both := servingNodes(w)
 				if len(both) != 2 {
 					t.Fatalf("webdav is served by %v", both)
 				}
@@ -27,13 +27,13 @@ func TestBothCarriersOfAServiceDieAndItIsBorrowedAsSoonAsTheyAreDown(t *testing.
 				change()
 				w.must("they are down", time.Minute, func() bool { return w.state(both[0]) == isDown && w.state(both[1]) == isDown })
 				down := time.Now()
-				w.must("webdav is borrowed", 10*time.Second, w.whole)
+				w.must("webdav has a stand-in", 10*time.Second, w.floorsMet)
 				if took := time.Since(down); took > 2*time.Second {
 					t.Errorf("webdav answers %s after both were down", took)
 				}
 				// No other service had to stop for this.
 				if n := w.count(0, v1.Action_ACTION_DRAIN, nil) + w.count(0, v1.Action_ACTION_STOP, nil); n != 0 {
-					t.Errorf("%d drains and stops:\n%s", n, tell(w.history))
+					t.Errorf("%d drains and stops:\n%s", n, formatMoves(w.history))
 				}
 				change()
 				w.run(time.Minute)
@@ -41,7 +41,7 @@ func TestBothCarriersOfAServiceDieAndItIsBorrowedAsSoonAsTheyAreDown(t *testing.
 				w.restore(both...)
 				change()
 				w.run(50 * time.Second)
-				if len(w.borrowed()) == 0 {
+				if len(w.standIns()) == 0 {
 					t.Error("given back before return_after")
 				}
 				w.must("all is as it was", 10*time.Minute, func() bool { return w.sets() == before })
@@ -58,7 +58,7 @@ func TestANodeOfEveryTopologyDiesAndReturns(t *testing.T) {
 				before := w.sets()
 				w.kill("node-1")
 				w.must("it is down", time.Minute, func() bool { return w.state("node-1") == isDown })
-				w.must("every floor is kept", 5*time.Second, w.whole)
+				w.must("every floor is kept", 5*time.Second, w.floorsMet)
 				change()
 				w.run(time.Minute)
 				w.restore("node-1")
@@ -85,19 +85,19 @@ func TestAnUnassignedNodeStandsInAtOnceAndGetsTheSlotAfterReplaceAfter(t *testin
 		w.must("it is down", time.Minute, func() bool { return w.state(lost) == isDown })
 		downAt := time.Now()
 		w.must("another node stands in", 10*time.Second, func() bool { return w.answering()["imap"] == 3 })
-		if len(w.borrowed()) != 1 {
-			t.Fatalf("borrowed: %v", w.borrowed())
+		if len(w.standIns()) != 1 {
+			t.Fatalf("stand-ins: %v", w.standIns())
 		}
 		change()
 		w.run(4*time.Minute + 30*time.Second - time.Since(downAt))
-		if len(w.borrowed()) != 1 {
-			t.Fatalf("before replace_after: %v", w.borrowed())
+		if len(w.standIns()) != 1 {
+			t.Fatalf("before replace_after: %v", w.standIns())
 		}
 		starts := w.count(0, v1.Action_ACTION_START, nil)
 		change()
 		// Nothing changes in the state. Only time passes.
 		w.must("it has the slot", 2*time.Minute, func() bool {
-			return !slices.ContainsFunc(w.borrowed(), func(s string) bool { return s != lost+":imap" })
+			return !slices.ContainsFunc(w.standIns(), func(s string) bool { return s != lost+":imap" })
 		})
 		if late := time.Since(downAt) - 5*time.Minute; late < 0 || late > 10*time.Second {
 			t.Errorf("the slot passed %s after replace_after", late)
@@ -134,9 +134,9 @@ func TestARebootMovesNothingWhereFloorsHoldAndNobodyIsFree(t *testing.T) {
 	})
 }
 
-func TestAFlappingNodeCostsOneBorrowAndOneReturnPerService(t *testing.T) {
+func TestAFlappingNodeCostsOneStandInAndOneReturnPerService(t *testing.T) {
 	inEachLead(t, example(t, "service-specific"), func(w *world, change func()) {
-		both := carriers(w)
+		both := servingNodes(w)
 		w.kill(both[0]) // the other one is the last
 		w.must("one is down", time.Minute, func() bool { return w.state(both[0]) == isDown })
 		w.run(10 * time.Second)
@@ -151,12 +151,12 @@ func TestAFlappingNodeCostsOneBorrowAndOneReturnPerService(t *testing.T) {
 		w.run(5 * time.Second)
 		perService(t, w, before)
 		if n := w.count(before, v1.Action_ACTION_START, nil); n != 1 {
-			t.Errorf("%d services were borrowed, want webdav", n)
+			t.Errorf("%d services got a stand-in, want webdav", n)
 		}
 		w.restore(both[0])
 		w.run(2 * time.Hour)
 		perService(t, w, before)
-		if standIns := w.borrowed(); len(standIns) > 0 {
+		if standIns := w.standIns(); len(standIns) > 0 {
 			t.Errorf("after two hours of peace there are still %v", standIns)
 		}
 	})
@@ -169,15 +169,15 @@ func perService(t *testing.T, w *world, since int) {
 	for _, name := range []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"} {
 		of := func(m *v1.Move) bool { return m.GetService() == name }
 		if starts, stops := w.count(since, v1.Action_ACTION_START, of), w.count(since, v1.Action_ACTION_STOP, of); starts > 1 || stops > 1 {
-			t.Errorf("%s was started %d times and stopped %d times\n%s", name, starts, stops, tell(w.history[since:]))
+			t.Errorf("%s was started %d times and stopped %d times\n%s", name, starts, stops, formatMoves(w.history[since:]))
 		}
 	}
 }
 
 // Each time, the agent reports that the service started a moment ago.
-func TestAServiceThatIsStartedAgainAndAgainIsBorrowedAfterDownAfter(t *testing.T) {
+func TestAServiceThatIsStartedAgainAndAgainGetsAStandInAfterDownAfter(t *testing.T) {
 	inEachLead(t, example(t, "geographic"), func(w *world, change func()) {
-		both := carriers(w)
+		both := servingNodes(w)
 		crash := func(n int) {
 			for range n {
 				for _, id := range both {
@@ -189,20 +189,20 @@ func TestAServiceThatIsStartedAgainAndAgainIsBorrowedAfterDownAfter(t *testing.T
 		}
 		w.faulted = true
 		crash(5)
-		if len(w.borrowed()) > 0 {
-			t.Error("borrowed before down_after")
+		if len(w.standIns()) > 0 {
+			t.Error("stand-ins before down_after")
 		}
 		change()
 		crash(20)
-		if !w.whole() {
-			t.Errorf("webdav is not borrowed\n%s", w.story())
+		if !w.floorsMet() {
+			t.Errorf("webdav has no stand-in\n%s", w.story())
 		}
 	})
 }
 
-func TestAServiceThatFailsOnItsNodeIsBorrowedAfterDownAfter(t *testing.T) {
+func TestAServiceThatFailsOnItsNodeGetsAStandInAfterDownAfter(t *testing.T) {
 	inEachLead(t, example(t, "geographic"), func(w *world, change func()) {
-		both := carriers(w)
+		both := servingNodes(w)
 		for _, id := range both {
 			w.hosts[id].broken["webdav"] = true
 			w.hosts[id].services["webdav"] = &service{state: v1.ServiceState_SERVICE_STATE_FAILING, since: time.Now()}
@@ -210,11 +210,11 @@ func TestAServiceThatFailsOnItsNodeIsBorrowedAfterDownAfter(t *testing.T) {
 		}
 		failed := time.Now()
 		w.run(5 * time.Second)
-		if len(w.borrowed()) > 0 {
-			t.Error("borrowed before down_after")
+		if len(w.standIns()) > 0 {
+			t.Error("stand-ins before down_after")
 		}
 		change()
-		w.must("webdav is borrowed", 20*time.Second, w.whole)
+		w.must("webdav has a stand-in", 20*time.Second, w.floorsMet)
 		if took := time.Since(failed); took > 15*time.Second {
 			t.Errorf("it took %s", took)
 		}
@@ -222,9 +222,9 @@ func TestAServiceThatFailsOnItsNodeIsBorrowedAfterDownAfter(t *testing.T) {
 		w.hosts[both[0]].broken["webdav"], w.hosts[both[1]].broken["webdav"] = false, false
 		change()
 		w.run(30 * time.Second)
-		if len(w.borrowed()) == 0 {
+		if len(w.standIns()) == 0 {
 			t.Errorf("given back before it has served for return_after\n%s", w.story())
 		}
-		w.must("the stand-in has gone back", 5*time.Minute, func() bool { return len(w.borrowed()) == 0 })
+		w.must("the stand-in has gone back", 5*time.Minute, func() bool { return len(w.standIns()) == 0 })
 	})
 }

@@ -30,7 +30,7 @@ func (w *world) drain(id string, drained bool) {
 
 func TestAFreezeOutlastsANodesDeathAndEndsByItself(t *testing.T) {
 	inEachLead(t, example(t, "service-specific"), func(w *world, change func()) {
-		both := carriers(w)
+		both := servingNodes(w)
 		w.freeze("all", 10*time.Minute)
 		frozen := time.Now()
 		w.kill(both...)
@@ -38,7 +38,7 @@ func TestAFreezeOutlastsANodesDeathAndEndsByItself(t *testing.T) {
 		w.quiet("everything is frozen", 9*time.Minute)
 		change()
 		// Nothing changes in the state. Only time passes.
-		w.must("webdav is borrowed once the freeze is over", 2*time.Minute, w.whole)
+		w.must("webdav has a stand-in once the freeze is over", 2*time.Minute, w.floorsMet)
 		if late := time.Since(frozen) - 10*time.Minute; late < 0 || late > 5*time.Second {
 			t.Errorf("%s after the freeze ended", late)
 		}
@@ -51,7 +51,7 @@ func TestAFreezeOutlastsANodesDeathAndEndsByItself(t *testing.T) {
 func TestAFreezeOfOneServiceLeavesTheOthersAlone(t *testing.T) {
 	inWorld(t, example(t, "paired"), func(w *world) {
 		w.freeze("service:webdav", time.Hour)
-		w.kill(carriers(w)...)
+		w.kill(servingNodes(w)...)
 		w.run(10 * time.Minute)
 		if n := w.count(0, v1.Action_ACTION_START, func(m *v1.Move) bool { return m.GetService() == "webdav" && m.GetStandIn() }); n != 0 {
 			t.Errorf("webdav was started %d times elsewhere", n)
@@ -156,7 +156,7 @@ func TestWhereRepairWaitsForApprovalThePlanShownIsWhatAutoDoes(t *testing.T) {
 	var auto []string
 	inWorld(t, approve[:len(approve)-len("policy: {repair: approve, rebalance: approve}\n")], func(w *world) {
 		since := len(w.history)
-		w.kill(carriers(w)...)
+		w.kill(servingNodes(w)...)
 		w.run(2 * time.Minute)
 		auto = said(w.made(since))
 	})
@@ -165,7 +165,7 @@ func TestWhereRepairWaitsForApprovalThePlanShownIsWhatAutoDoes(t *testing.T) {
 	}
 	inEachLead(t, approve, func(w *world, change func()) {
 		since := len(w.history)
-		w.kill(carriers(w)...)
+		w.kill(servingNodes(w)...)
 		w.run(5 * time.Second)
 		change()
 		w.quiet("repair waits for approval", time.Minute)
@@ -177,7 +177,7 @@ func TestWhereRepairWaitsForApprovalThePlanShownIsWhatAutoDoes(t *testing.T) {
 		w.quiet("the plan was rejected", time.Minute)
 		w.decide(plan, false)
 		change()
-		w.must("webdav answers", time.Minute, w.whole)
+		w.must("webdav answers", time.Minute, w.floorsMet)
 		w.run(time.Minute)
 		if got := said(w.made(since)); !slices.Equal(got, auto) {
 			t.Errorf("after approval %v was done, auto does %v", got, auto)
@@ -261,7 +261,7 @@ func TestAMoveThatIsNotMadeIsLoggedOnce(t *testing.T) {
 // from it, it must not permit moves after a later loss.
 func TestAnApprovalThatCameToNothingCountsForNoLaterLoss(t *testing.T) {
 	inEachLead(t, approve, func(w *world, change func()) {
-		both := carriers(w)
+		both := servingNodes(w)
 		w.kill(both...)
 		w.run(30 * time.Second)
 		plan := w.proposed(v1.Cause_CAUSE_REPAIR)
@@ -297,7 +297,7 @@ func TestNothingTakesLongerWhereTheLogsTimeIsAhead(t *testing.T) {
 		w.must("it is down", time.Minute, func() bool { return w.state(lost) == isDown })
 		down := time.Now()
 		w.must("another node has the slot", 10*time.Minute, func() bool {
-			return !slices.ContainsFunc(w.borrowed(), func(s string) bool { return s != lost+":imap" }) && w.answering()["imap"] == 3
+			return !slices.ContainsFunc(w.standIns(), func(s string) bool { return s != lost+":imap" }) && w.answering()["imap"] == 3
 		})
 		if took := time.Since(down); took < 5*time.Minute {
 			t.Errorf("the slot was given away after %s", took)
@@ -320,7 +320,7 @@ func TestNothingTakesLongerWhereTheLogsTimeIsAhead(t *testing.T) {
 // such a move, all other moves could happen without approval until the freeze ends.
 func TestAFreezeOfSomethingElseKeepsNoOrderOpen(t *testing.T) {
 	inEachLead(t, approve, func(w *world, change func()) {
-		both, drained := carriers(w), w.serving("jmap")
+		both, drained := servingNodes(w), w.serving("jmap")
 		w.freeze("node:"+drained[len(drained)-1], 20*24*time.Hour)
 		w.kill(both...)
 		w.run(30 * time.Second)

@@ -36,14 +36,14 @@ func TestNodesThatFlapInTurnHoldUpNoRepairForLong(t *testing.T) {
 		}
 		flap := func(d time.Duration) { w.runUntil(d, func() bool { turn(); return false }) }
 		flap(time.Minute)
-		if !returning(w.Machine.State(), w.Machine.State().Effective().GetPolicy(), time.Now()) {
+		if !returning(w.Machine.State(), w.Machine.State().Effective().GetPolicy().GetDownAfter().AsDuration(), time.Now()) {
 			t.Fatal("nobody is coming back: the test shows nothing")
 		}
 		w.kill("node-8", "node-9")
 		flap(11 * time.Second)
 		change()
 		flap(45 * time.Second)
-		if !w.whole() {
+		if !w.floorsMet() {
 			t.Errorf("webdav is not fixed long after both its nodes died\n%s", w.story())
 		}
 	})

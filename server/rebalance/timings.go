@@ -19,9 +19,9 @@ type Timings struct {
 	ReturnAfter  time.Duration
 }
 
-// inForce caches a topology with the loop's own timings. of is the topology without
+// topologyCache caches a topology with the loop's own timings. of is the topology without
 // them.
-type inForce struct {
+type topologyCache struct {
 	of, topology *v1.Topology
 }
 
@@ -29,10 +29,10 @@ type inForce struct {
 // is none.
 func (l *Loop) topology(state *fsm.State) *v1.Topology {
 	effective := state.Effective()
-	if l.force.of != effective {
-		l.force = inForce{of: effective, topology: l.cfg.Timings.Over(effective)}
+	if l.cached.of != effective {
+		l.cached = topologyCache{of: effective, topology: l.cfg.Timings.Over(effective)}
 	}
-	return l.force.topology
+	return l.cached.topology
 }
 
 // Over returns a topology with these timings. If all of them are 0, it returns the same
@@ -55,11 +55,5 @@ func (t Timings) Over(effective *v1.Topology) *v1.Topology {
 }
 
 func (l *Loop) downAfter(state *fsm.State) time.Duration {
-	if l.cfg.Timings.DownAfter != 0 {
-		return l.cfg.Timings.DownAfter
-	}
-	if d := state.Effective().GetPolicy().GetDownAfter(); d != nil {
-		return d.AsDuration()
-	}
-	return defaultDown
+	return cmp.Or(l.cfg.Timings.DownAfter, state.Effective().GetPolicy().GetDownAfter().AsDuration(), defaultDown)
 }

@@ -166,7 +166,7 @@ func TestAnIdleLoopWritesNothing(t *testing.T) {
 	})
 }
 
-func TestALeaderWhoseProcessStoodStillMarksNobodyDown(t *testing.T) {
+func TestAPausedLeaderMarksNoNodeDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t)
 		h.Register("node-1", "imap")

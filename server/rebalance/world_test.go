@@ -41,10 +41,10 @@ type world struct {
 	unconfirmed string
 	// ahead is how far the log's time is ahead of this process's clock.
 	ahead   time.Duration
-	history []happened
+	history []timedMove
 }
 
-type happened struct {
+type timedMove struct {
 	at   time.Time
 	move *v1.Move
 }
@@ -142,7 +142,7 @@ func (w *world) runUntil(d time.Duration, done func() bool) (time.Duration, bool
 		synctest.Wait()
 		before := w.answering()
 		w.live()
-		w.judge(before)
+		w.checkFloors(before)
 		synctest.Wait() // the leader reacts to the reports
 		w.record()
 		if done() {
@@ -170,7 +170,7 @@ func (w *world) quiet(why string, d time.Duration) {
 	before := len(w.history)
 	w.run(d)
 	if moved := w.history[before:]; len(moved) > 0 {
-		w.t.Fatalf("%s, and yet:\n%s\nstory:\n%s", why, tell(moved), w.story())
+		w.t.Fatalf("%s, and yet:\n%s\nstory:\n%s", why, formatMoves(moved), w.story())
 	}
 }
 
@@ -206,7 +206,7 @@ func (w *world) record() {
 		w.seen++
 		for _, part := range c.GetMoveAssignments().GetNodes() {
 			for _, m := range part.GetMoves() {
-				w.history = append(w.history, happened{time.Now(), m})
+				w.history = append(w.history, timedMove{time.Now(), m})
 			}
 		}
 	}
@@ -301,8 +301,8 @@ func (w *world) answering() map[string]int {
 	return found
 }
 
-// judge checks that no command lowers the number of answering hosts below a floor.
-func (w *world) judge(before map[string]int) {
+// checkFloors checks that no command lowers the number of answering hosts below a floor.
+func (w *world) checkFloors(before map[string]int) {
 	w.t.Helper()
 	faulted := w.faulted
 	w.faulted = false
@@ -317,8 +317,8 @@ func (w *world) judge(before map[string]int) {
 	}
 }
 
-// whole reports whether the hosts that really answer are enough for every floor.
-func (w *world) whole() bool {
+// floorsMet reports whether the hosts that really answer are enough for every floor.
+func (w *world) floorsMet() bool {
 	found := w.answering()
 	for name, f := range w.Machine.State().Floors() {
 		if found[name] < int(f.GetFloor()) {
@@ -328,8 +328,8 @@ func (w *world) whole() bool {
 	return true
 }
 
-// borrowed returns the stand-ins as node:service.
-func (w *world) borrowed() (standIns []string) {
+// standIns returns the stand-ins as node:service.
+func (w *world) standIns() (standIns []string) {
 	for _, n := range w.Machine.State().Nodes() {
 		for _, a := range n.GetAssignments() {
 			if a.GetStandIn() {
@@ -357,7 +357,7 @@ func (w *world) sets() string {
 	var b strings.Builder
 	for _, n := range w.Machine.State().Nodes() {
 		for _, a := range n.GetAssignments() {
-			fmt.Fprintf(&b, "%s %s %s %s borrowed=%t\n", n.GetId(), a.GetService(), a.GetPool(), a.GetWanted(), a.GetStandIn())
+			fmt.Fprintf(&b, "%s %s %s %s stand-in=%t\n", n.GetId(), a.GetService(), a.GetPool(), a.GetWanted(), a.GetStandIn())
 		}
 	}
 	return b.String()
@@ -375,10 +375,10 @@ func (w *world) count(since int, action v1.Action, match func(*v1.Move) bool) (n
 
 func (w *world) state(id string) v1.NodeState { return w.Machine.State().Node(id).GetState() }
 
-func tell(moves []happened) string {
+func formatMoves(moves []timedMove) string {
 	var b strings.Builder
 	for _, h := range moves {
-		fmt.Fprintf(&b, "%s %s %s on %s for %q borrowed=%t %s: %s\n", h.at.Format(time.TimeOnly), enum.Word(h.move.GetAction()), h.move.GetService(),
+		fmt.Fprintf(&b, "%s %s %s on %s for %q stand-in=%t %s: %s\n", h.at.Format(time.TimeOnly), enum.Word(h.move.GetAction()), h.move.GetService(),
 			h.move.GetNode(), h.move.GetPool(), h.move.GetStandIn(), h.move.GetCause(), reasons.Text(h.move.GetReason()))
 	}
 	return b.String()
@@ -386,7 +386,7 @@ func tell(moves []happened) string {
 
 func (w *world) story() string {
 	var b strings.Builder
-	b.WriteString(tell(w.history))
+	b.WriteString(formatMoves(w.history))
 	for _, n := range w.Machine.State().Nodes() {
 		fmt.Fprintf(&b, "%s %s\n", n.GetId(), n.GetState())
 	}

@@ -15,7 +15,7 @@ import (
 func loseDatabase(t *testing.T, guarded bool) []*v1.Move {
 	t.Helper()
 	c := running(t, tenNodes(), withFloor(topologyOf(count("mail", 6, "imap")), "imap", 2))
-	c.calm = false
+	c.noFailures = false
 	var serving []*v1.Node
 	for _, n := range c.nodes {
 		if record.Ready(n, "imap") {
@@ -29,7 +29,7 @@ func loseDatabase(t *testing.T, guarded bool) []*v1.Move {
 			record.Report(n, "imap").CheckFailed = true
 			record.Assignment(n, "imap").UnreadyTime = stamp(c.now)
 		}
-		c.takeStock()
+		c.updateFloors()
 		view := safemode.View{Nodes: c.nodes, Silent: func(string) bool { return false }, Now: c.now, SafeMode: c.restraints.SafeMode, Policy: c.top.Policy}
 		if change := safemode.Decide(view); guarded && change != nil {
 			c.restraints.SafeMode = change.SafeMode

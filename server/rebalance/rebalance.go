@@ -1,7 +1,7 @@
 // Package rebalance owns the leader's control loop. Each pass reads the state, computes
 // the placement, selects the next steps, and proposes them. It makes no decisions
 // itself. Package placement decides which node serves what. Package rollout decides
-// which steps are safe now, and when the cluster enters safe mode. The state machine
+// which steps are safe now, and package safemode when safe mode begins. The state machine
 // refuses steps that no longer fit the state.
 //
 // Between passes, the loop keeps only what saves work or log lines. So a new leader
@@ -52,31 +52,31 @@ type Config struct {
 const (
 	defaultDown     = 10 * time.Second
 	proposalTimeout = 10 * time.Second
-	// overslept is how many ticks may pass between two passes before the loop assumes
+	// maxLateTicks is how many ticks may pass between two passes before the loop assumes
 	// that its process was paused.
-	overslept = 4
+	maxLateTicks = 4
 )
 
 // Loop is the leader's control loop.
 type Loop struct {
 	cfg Config
 
-	// target is the last placement. placed is the loop index of the state that it was
-	// computed from. restless and verdict are what depended on the time.
-	placed   uint64
-	restless []*v1.Node
-	verdict  uint64
-	target   *placement.Target
+	// target is the last placement. placedIndex is the loop index of the state that it was
+	// computed from. For the other two, see timeDependentNodes and timeKey.
+	placedIndex   uint64
+	timeDependent []*v1.Node
+	timeKey       string
+	target        *placement.Target
 	// done is true if the last pass found nothing left to do for that placement.
 	done bool
-	// unplaced is the last placement error. It is kept so that it is logged only once.
-	unplaced string
+	// placementError is the last placement error. It is kept so that it is logged only once.
+	placementError string
 	// held are the moves that are not made now. They are kept so that each is logged only
 	// once.
 	held map[heldMove]bool
-	// settled is the loop index of the last state that settle has handled.
+	// settled is the loop index of the last state that settleRollout has handled.
 	settled uint64
-	force   inForce
+	cached  topologyCache
 	// returns is since when waves have waited for nodes that come back. returnsSeen is
 	// when a pass last found that.
 	returns, returnsSeen time.Time
@@ -89,7 +89,7 @@ type Loop struct {
 // New returns a loop. It starts nothing.
 func New(cfg Config) *Loop {
 	cfg.Tick = cmp.Or(cfg.Tick, 500*time.Millisecond)
-	cfg.Quiet = cmp.Or(cfg.Quiet, quiet)
+	cfg.Quiet = cmp.Or(cfg.Quiet, defaultQuiet)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -98,7 +98,7 @@ func New(cfg Config) *Loop {
 }
 
 // Run works until ctx ends, which happens when the member loses leadership.
-func (l *Loop) Run(ctx context.Context, view *session.Liveness) error {
+func (l *Loop) Run(ctx context.Context, liveness *session.Liveness) error {
 	tick := time.NewTicker(l.cfg.Tick)
 	defer tick.Stop()
 	last := time.Now()
@@ -106,14 +106,14 @@ func (l *Loop) Run(ctx context.Context, view *session.Liveness) error {
 		changed := l.cfg.Machine.Changed()
 		seen := l.cfg.Machine.State().LoopIndex()
 		began := time.Now()
-		if late := began.Sub(last); late > overslept*l.cfg.Tick {
+		if late := began.Sub(last); late > maxLateTicks*l.cfg.Tick {
 			l.cfg.Logger.Warn("process was paused; ignoring missed heartbeats", "for", late)
-			view.ExcludePause(late, began)
+			liveness.ExcludePause(late, began)
 		}
 		last = began
-		l.mark(ctx, view)
-		l.expire(ctx)
-		l.pass(ctx, view)
+		l.updateNodeStates(ctx, liveness)
+		l.expireFreezes(ctx)
+		l.pass(ctx, liveness)
 		// The state of a busy cluster changes all the time. Pause for as long as the pass
 		// took, so that other work gets CPU time.
 		if !pause.For(ctx, min(time.Since(began), l.cfg.Tick)) {

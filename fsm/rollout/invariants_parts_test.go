@@ -30,10 +30,10 @@ func liesIn(n *v1.Node, where map[string]*v1.LabelValues) bool {
 	return true
 }
 
-// judgeParts compares the floors over parts of the nodes in a step with those in
+// checkParts compares the floors over parts of the nodes in a step with those in
 // the topology. It then puts them in force, as Apply does before it checks the
 // wave.
-func (c *cluster) judgeParts(v View, step Step) {
+func (c *cluster) checkParts(v View, step Step) {
 	c.t.Helper()
 	pools := map[string]*v1.Pool{}
 	for _, p := range c.top.Pools {
@@ -70,5 +70,5 @@ func (c *cluster) judgeParts(v View, step Step) {
 		c.t.Fatalf("asked of parts is %v, told is %v", asked, told)
 	}
 	c.parts = step.Parts
-	c.takeStock()
+	c.updateFloors()
 }

@@ -98,10 +98,10 @@ func (c *cluster) mustBeAsPlanned(plan *v1.Plan, view View, waves [][]*v1.Move) 
 	}
 }
 
-// judgeBelowFloor checks a wave that breaks a floor. The operator must have
+// checkBelowFloor checks a wave that breaks a floor. The operator must have
 // accepted that. The wave must change one node and contain no repair. No other
 // moveOf may be in progress or possible.
-func (c *cluster) judgeBelowFloor(v View, step Step, broken int) {
+func (c *cluster) checkBelowFloor(v View, step Step, broken int) {
 	c.t.Helper()
 	if !v.Restraints.AllowBelowFloor {
 		c.t.Fatalf("%s breaks a floor, and nobody accepted that", write(step.Moves))

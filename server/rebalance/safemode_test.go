@@ -34,7 +34,7 @@ func TestAllAgentsCutOffForLongMoveNothingAndNeitherDoesTheirReturn(t *testing.T
 				}
 				w.run(10 * time.Minute)
 				if len(w.history) != moves || w.sets() != before {
-					t.Errorf("moved:\n%s", tell(w.history[moves:]))
+					t.Errorf("moved:\n%s", formatMoves(w.history[moves:]))
 				}
 				if w.inSafeMode() {
 					t.Error("all nodes are heard, and Roster stays in safe mode")
@@ -46,7 +46,7 @@ func TestAllAgentsCutOffForLongMoveNothingAndNeitherDoesTheirReturn(t *testing.T
 
 // The guard decides in the same command that marks the first nodes down. One pass
 // later, moves would already have begun.
-func TestTheGuardActsInThePassThatMarksNodesDown(t *testing.T) {
+func TestSafeModeBeginsInThePassThatMarksNodesDown(t *testing.T) {
 	inWorld(t, spare, func(w *world) {
 		before := len(w.Commands())
 		w.cut("node-1", "node-3", "node-5", "node-7", "node-9")
@@ -83,7 +83,7 @@ policy: {down_after: 6s}
 		w.cut(all[len(all)-1])
 		w.run(time.Minute)
 		if len(w.history) != moves {
-			t.Errorf("moved:\n%s", tell(w.history[moves:]))
+			t.Errorf("moved:\n%s", formatMoves(w.history[moves:]))
 		}
 	})
 }
@@ -98,11 +98,11 @@ func TestInSafeModeOnlyFloorsAreRestoredUntilTheNodesAreHeard(t *testing.T) {
 		w.run(5 * time.Minute)
 		for _, h := range w.history[moves:] {
 			if m := h.move; m.GetAction() != v1.Action_ACTION_START || m.GetCause() != v1.Cause_CAUSE_REPAIR {
-				t.Errorf("in safe mode: %s", tell([]happened{h}))
+				t.Errorf("in safe mode: %s", formatMoves([]timedMove{h}))
 			}
 		}
 		if n := w.count(moves, v1.Action_ACTION_START, nil); n > 2 {
-			t.Errorf("%d starts in safe mode; the floors lack less\n%s", n, tell(w.history[moves:]))
+			t.Errorf("%d starts in safe mode; the floors lack less\n%s", n, formatMoves(w.history[moves:]))
 		}
 		mode := w.Machine.State().SafeMode()
 		if mode.GetSilentNodeCount() != 4 || mode.GetRegisteredNodeCount() != 10 || reasons.Text(mode.GetReason()) == "" {
@@ -119,8 +119,8 @@ func TestInSafeModeOnlyFloorsAreRestoredUntilTheNodesAreHeard(t *testing.T) {
 		w.restore("node-7")
 		w.run(2 * time.Hour)
 		w.quiet("all is in its place", time.Hour)
-		if standIns := w.borrowed(); len(standIns) > 0 {
-			t.Errorf("still borrowed: %v", standIns)
+		if standIns := w.standIns(); len(standIns) > 0 {
+			t.Errorf("stand-ins left: %v", standIns)
 		}
 	})
 }
@@ -168,7 +168,7 @@ func TestAWholeZoneOrRegionIsNoReasonForSafeMode(t *testing.T) {
 						w.run(6 * time.Second)
 						change()
 						w.must("they are down", time.Minute, func() bool { return w.state(lost[len(lost)-1]) == isDown })
-						w.must("every floor is kept", 10*time.Second, w.whole)
+						w.must("every floor is kept", 10*time.Second, w.floorsMet)
 						if w.inSafeMode() {
 							t.Errorf("safe mode: %v", w.Machine.State().SafeMode())
 						}

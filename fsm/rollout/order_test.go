@@ -49,7 +49,7 @@ func TestAServiceUnderItsFloorIsRepairedWhileTheRolloutIsPaused(t *testing.T) {
 	c.restraints = Restraints{Open: true, Pause: &v1.Pause{}}
 	c.expect("")
 	c.fail("node-2")
-	mustCause(t, c.aim(targetOf("mail: node-1 node-3"), "start imap node-3"), repair)
+	mustCause(t, c.stepToward(targetOf("mail: node-1 node-3"), "start imap node-3"), repair)
 }
 
 // A new service has reached its floor on the canary node only. If that node
@@ -113,7 +113,7 @@ func TestACanaryThatIsNotWellAnyMoreIsWatchedAnew(t *testing.T) {
 	c.restraints.Canary.HealthyTime = stamp(noon)
 	c.now = c.now.Add(9 * time.Minute)
 	c.report(c.node("node-3"), "imap", v1.ServiceState_SERVICE_STATE_FAILING)
-	c.takeStock()
+	c.updateFloors()
 	if verdict := EvaluateCanary(c.view()); verdict == nil || verdict.HealthyTime != nil || verdict.Passed || verdict.Failure != nil {
 		t.Errorf("judged %v", verdict)
 	}
@@ -150,9 +150,9 @@ func TestACanaryFailsByItsOwnNodesAlone(t *testing.T) {
 }
 
 func (c *cluster) failing(id string) {
-	c.calm = false
+	c.noFailures = false
 	c.report(c.node(id), "imap", v1.ServiceState_SERVICE_STATE_FAILING)
-	c.takeStock()
+	c.updateFloors()
 }
 
 func TestACanaryThatMovesNothingHasPassedUnlessSomethingIsInItsWay(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// judgeCrowd checks that no pool has more moving nodes than max_moving allows. It makes
+// checkMaxMoving checks that no pool has more moving nodes than max_moving allows. It makes
 // two exceptions: a pool where no service is ready, and a pool that had as many moving
 // nodes before.
-func (c *cluster) judgeCrowd(step Step, before map[string]map[string]bool, sizes map[string]int, held map[instance]bool) {
+func (c *cluster) checkMaxMoving(step Step, before map[string]map[string]bool, sizes map[string]int, held map[instance]bool) {
 	c.t.Helper()
 	moves, still := step.Moves, map[string]map[string]bool{}
 	for _, h := range step.Held {
@@ -56,9 +56,9 @@ func (c *cluster) judgeCrowd(step Step, before map[string]map[string]bool, sizes
 // something starts in a pool, a drained node that only has to stop there does not
 // count.
 func (c *cluster) movingNow(started map[string]bool, still map[string]map[string]bool) map[string]map[string]bool {
-	crowd := map[string]map[string]bool{}
+	movingBefore := map[string]map[string]bool{}
 	for _, n := range c.nodes {
-		if n.State == v1.NodeState_NODE_STATE_DOWN || c.deaf[n.Id] {
+		if n.State == v1.NodeState_NODE_STATE_DOWN || c.unheard[n.Id] {
 			continue
 		}
 		for _, a := range n.Assignments {
@@ -69,25 +69,25 @@ func (c *cluster) movingNow(started map[string]bool, still map[string]map[string
 			queued := over && record.Report(n, a.Service).GetQueuedMessages() > 0
 			leaving := a.Wanted == v1.Wanted_WANTED_DRAINING && !queued && !still[n.Id][a.Service] && !(started[a.Pool] && over)
 			if starting && !c.repairs[instance{n.Id, a.Service}] || leaving {
-				if crowd[a.Pool] == nil {
-					crowd[a.Pool] = map[string]bool{}
+				if movingBefore[a.Pool] == nil {
+					movingBefore[a.Pool] = map[string]bool{}
 				}
-				crowd[a.Pool][n.Id] = true
+				movingBefore[a.Pool][n.Id] = true
 			}
 		}
 	}
-	return crowd
+	return movingBefore
 }
 
-// bespoken adds to movingNow the pools that a drain in progress will still affect:
+// countedAsMoving adds to movingNow the pools that a drain in progress will still affect:
 // those of the services that its stop will restart.
-func (c *cluster) bespoken() map[string]map[string]bool {
-	crowd, wanted := c.movingNow(nil, nil), c.view().Target.Wanted(c.top)
+func (c *cluster) countedAsMoving() map[string]map[string]bool {
+	movingBefore, wanted := c.movingNow(nil, nil), c.view().Target.Wanted(c.top)
 	add := func(pool, node string) {
-		if crowd[pool] == nil {
-			crowd[pool] = map[string]bool{}
+		if movingBefore[pool] == nil {
+			movingBefore[pool] = map[string]bool{}
 		}
-		crowd[pool][node] = true
+		movingBefore[pool][node] = true
 	}
 	for _, n := range c.nodes {
 		for _, a := range n.Assignments {
@@ -107,7 +107,7 @@ func (c *cluster) bespoken() map[string]map[string]bool {
 			}
 		}
 	}
-	return crowd
+	return movingBefore
 }
 
 // poolSizes returns the larger of each pool's old and new size.

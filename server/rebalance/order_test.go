@@ -55,7 +55,7 @@ func TestAPausedRolloutWaitsUnderEveryLeaderAndItsOrderStaysOpen(t *testing.T) {
 		w.pause(false)
 		change()
 		w.must("it is carried out", time.Hour, func() bool { return !w.order().GetOpen() })
-		if !w.whole() {
+		if !w.floorsMet() {
 			t.Error(w.story())
 		}
 	})
@@ -66,9 +66,9 @@ func TestRepairGoesOnWhileARolloutIsPaused(t *testing.T) {
 		w.Apply(example(t, "paired"))
 		w.pause(true)
 		w.run(5 * time.Minute)
-		w.kill(carriers(w)...)
+		w.kill(servingNodes(w)...)
 		change()
-		w.must("webdav is borrowed", 2*time.Minute, w.whole)
+		w.must("webdav has a stand-in", 2*time.Minute, w.floorsMet)
 		if w.order().GetPause() == nil {
 			t.Error("it goes on")
 		}
@@ -251,7 +251,7 @@ func TestTheStateKnowsWhatIsAskedOfPartsOfTheNodes(t *testing.T) {
 			return len(parts) == len(zones) && !slices.ContainsFunc(parts, func(f *storev1.FloorInForce) bool { return f.GetFloor() != 1 })
 		})
 		if len(zones) < 2 || len(w.history) != since {
-			t.Errorf("%d zones; moved: %s", len(zones), tell(w.history[since:]))
+			t.Errorf("%d zones; moved: %s", len(zones), formatMoves(w.history[since:]))
 		}
 		commands := len(w.Commands())
 		w.quiet("all is said", 10*time.Minute)

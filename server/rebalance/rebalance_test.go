@@ -116,7 +116,7 @@ func TestTheFirstPlacementWaitsForNodesThatStillRegister(t *testing.T) {
 				h := newHarness(t)
 				h.Apply(file)
 				h.Register("node-1", "imap")
-				h.run(quiet-time.Second, h.obey)
+				h.run(defaultQuiet-time.Second, h.obey)
 				if got := len(h.Machine.State().Node("node-1").GetAssignments()); got != 0 {
 					t.Fatal("the first node was placed while others may still come")
 				}

@@ -32,9 +32,9 @@ func (c *cluster) countReady(counted func(node string) bool) map[string]int {
 	return counts
 }
 
-// takeStock updates the floors in force in the state and in the checks, and
+// updateFloors updates the floors in force in the state and in the checks, and
 // compares the two.
-func (c *cluster) takeStock() {
+func (c *cluster) updateFloors() {
 	c.t.Helper()
 	ready := c.readyNow()
 	asked := map[string]uint32{}

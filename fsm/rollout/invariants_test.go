@@ -12,8 +12,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// judgeMoves checks that each move is allowed on its node.
-func (c *cluster) judgeMoves(v View, moves []*v1.Move) {
+// checkMoves checks that each move is allowed on its node.
+func (c *cluster) checkMoves(v View, moves []*v1.Move) {
 	c.t.Helper()
 	for _, m := range moves {
 		n := c.node(m.Node)
@@ -47,11 +47,11 @@ func (c *cluster) judgeMoves(v View, moves []*v1.Move) {
 	}
 }
 
-// judgeSuccessors checks that no ready service is drained before as many nodes
+// checkSuccessors checks that no ready service is drained before as many nodes
 // are ready as the target has slots.
-func (c *cluster) judgeSuccessors(v View, moves []*v1.Move) {
+func (c *cluster) checkSuccessors(v View, moves []*v1.Move) {
 	c.t.Helper()
-	if !c.calm {
+	if !c.noFailures {
 		return
 	}
 	slots, drained, ready := map[string]int{}, map[string]int{}, c.readyNow()
@@ -82,9 +82,9 @@ func sessionsEnd(n *v1.Node, a *v1.Assignment) time.Time {
 	return end
 }
 
-// judgeDrains checks that no daemon restarts while one of its services drains.
+// checkDrains checks that no daemon restarts while one of its services drains.
 // Repairs and floors that the operator allows to be broken are exceptions.
-func (c *cluster) judgeDrains(step Step) {
+func (c *cluster) checkDrains(step Step) {
 	c.t.Helper()
 	for _, m := range step.Moves {
 		n := c.node(m.Node)
@@ -114,7 +114,7 @@ func (c *cluster) story() string {
 		fmt.Fprintf(&b, "wave %d: %s\n", i, write(w))
 	}
 	for _, n := range c.nodes {
-		fmt.Fprintf(&b, "%s %s heard %v settings %v\n", n.Id, n.State, !c.deaf[n.Id], n.Settings)
+		fmt.Fprintf(&b, "%s %s heard %v settings %v\n", n.Id, n.State, !c.unheard[n.Id], n.Settings)
 		for _, a := range n.Assignments {
 			fmt.Fprintf(&b, "    %s of %s (stand-in %v): %s since %s, %s, group %q\n",
 				a.Service, a.Pool, a.StandIn, a.Wanted, a.ChangeTime.AsTime().Sub(noon), reported(n, a.Service), record.RestartDaemon(record.Claim(n, a.Service)))
@@ -142,9 +142,9 @@ func (c *cluster) slotsOf(top *v1.Topology) map[string]int {
 	return slots
 }
 
-// judgeRestraints checks that no move breaks a restraint. It uses the rules in
+// checkRestraints checks that no move breaks a restraint. It uses the rules in
 // the design, not the functions of the package.
-func (c *cluster) judgeRestraints(v View, step Step) {
+func (c *cluster) checkRestraints(v View, step Step) {
 	c.t.Helper()
 	floors, coming := map[string]int{}, c.readyNow()
 	for service, floor := range c.inForce {

@@ -1,0 +1,50 @@
+package rebalance
+
+import (
+	"time"
+
+	"roster/fsm"
+	"roster/fsm/placement"
+)
+
+// The first placement waits until no node has registered for Config.Quiet, but at most
+// until maxFirstWait after the first
+// registration.
+const (
+	defaultQuiet = 5 * time.Second
+	maxFirstWait = 30 * time.Second
+)
+
+// tooEarly reports whether the first placement must wait, because nodes still register.
+// It need not wait if every pool is full and further nodes would not change its size.
+// Services that are placed too early must be moved later, a few nodes at a time.
+func tooEarly(state *fsm.State, target *placement.Target, quiet time.Duration, now time.Time) bool {
+	if filled(target) {
+		return false
+	}
+	var first, last time.Time
+	for _, n := range state.Nodes() {
+		if len(n.GetAssignments()) > 0 {
+			return false
+		}
+		at := n.GetRegisterTime().AsTime()
+		if first.IsZero() || at.Before(first) {
+			first = at
+		}
+		if at.After(last) {
+			last = at
+		}
+	}
+	return now.Sub(last) < quiet && now.Sub(first) < maxFirstWait
+}
+
+// filled reports whether every pool has all the nodes that it wants, and new nodes
+// would not change that.
+func filled(target *placement.Target) bool {
+	for _, size := range target.Sizes {
+		if size.Open {
+			return false
+		}
+	}
+	return len(target.Shortages) == 0
+}

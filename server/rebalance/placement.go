@@ -1,0 +1,94 @@
+package rebalance
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"roster/fsm"
+	"roster/fsm/placement"
+	"roster/fsm/planner"
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
+
+// replanInterval is how often placement runs again while it depends on the time, even
+// if no change is known.
+const replanInterval = 30 * time.Second
+
+// place computes the placement, and reports whether there is one. It keeps the previous
+// placement if neither the state nor the time has changed anything that matters.
+func (l *Loop) place(state *fsm.State, now time.Time) bool {
+	policy := l.topology(state).GetPolicy()
+	if l.placedIndex != state.LoopIndex() {
+		l.timeDependent = timeDependentNodes(state.Nodes(), policy, now)
+	} else if timeKey(l.timeDependent, policy, now) == l.timeKey {
+		return l.target != nil
+	}
+	l.placedIndex, l.timeKey, l.done = state.LoopIndex(), timeKey(l.timeDependent, policy, now), false
+	own := l.topology(state)
+	target, err := placement.Place(planner.Cluster(state, own, now).Placement(own))
+	l.target = target
+	if err == nil {
+		l.placementError = ""
+		return true
+	}
+	l.target = nil
+	if err.Error() != l.placementError {
+		l.placementError = err.Error()
+		l.cfg.Logger.Error("nothing can be placed", "rev", state.Topology().GetRevision(), "error", err)
+	}
+	return false
+}
+
+// timeDependentNodes returns the nodes whose placement may change with time alone. They are down,
+// have returned recently, or have a service in backoff. Or one of their services is not
+// as wanted, has served only for a short time, or stands in for another node. A healthy
+// cluster has no such nodes.
+func timeDependentNodes(nodes []*v1.Node, policy *v1.Policy, now time.Time) (found []*v1.Node) {
+	for _, n := range nodes {
+		if n.GetState() != v1.NodeState_NODE_STATE_UP || n.GetReturnTime() != nil || len(n.GetBackoffs()) > 0 || !stable(n, policy, now) {
+			found = append(found, n)
+		}
+	}
+	return found
+}
+
+// stable reports whether all services that the node should serve have served for
+// return_after, and none of them stands in for another node.
+func stable(n *v1.Node, policy *v1.Policy, now time.Time) bool {
+	return !slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+		return a.GetStandIn() || a.GetWanted() == v1.Wanted_WANTED_SERVING && !servedLongEnough(n, a.GetService(), policy, now)
+	})
+}
+
+// servedLongEnough reports whether a service has served for return_after.
+func servedLongEnough(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
+	_, recently := record.ReadyRecently(n, service, policy, now)
+	return record.Serving(n, service) && !recently
+}
+
+// timeKey returns a key for everything about these nodes that depends only on
+// the time: which services and slots are lost, which nodes and services are reliable
+// again, and which services must not be placed. While this key and the state stay the
+// same, the placement does too.
+func timeKey(nodes []*v1.Node, policy *v1.Policy, now time.Time) string {
+	if len(nodes) == 0 {
+		return ""
+	}
+	var key []byte
+	add := func(yes bool) { key = strconv.AppendBool(key, yes) }
+	for _, n := range nodes {
+		add(record.StableAfterReturn(n, policy, now))
+		for _, a := range n.GetAssignments() {
+			add(record.Lost(n, a.GetService(), policy, now))
+			add(record.SlotGone(n, []string{a.GetService()}, policy, now))
+			add(servedLongEnough(n, a.GetService(), policy, now))
+		}
+		for _, t := range n.GetBackoffs() {
+			_, inBackoff := record.BackoffUntil(n, t.GetService(), now)
+			add(inBackoff)
+		}
+	}
+	return string(strconv.AppendInt(key, now.Unix()/int64(replanInterval.Seconds()), 10))
+}
