@@ -108,11 +108,11 @@ func (m *Member) hashOf(ctx context.Context, id, address string, index uint64) (
 		answer, err := m.peer.HashState(ctx, request)
 		return answer.GetHash(), err
 	}
-	conn, err := m.peers.Conn(address)
+	peer, err := m.peers.Client(address)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := peerv1.NewPeerServiceClient(conn).HashState(ctx, request)
+	answer, err := peer.HashState(ctx, request)
 	return answer.GetHash(), err
 }
 

@@ -71,7 +71,7 @@ func (m *Member) relayTo(ctx context.Context, leader string) error {
 		pause.For(ctx, 50*time.Millisecond)
 		return nil
 	}
-	conn, err := m.peers.Conn(record.GetAddress())
+	peer, err := m.peers.Client(record.GetAddress())
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (m *Member) relayTo(ctx context.Context, leader string) error {
 	})
 	defer watch.Wait()
 	defer cancel() // before the wait
-	return m.hub.Relay(ctx, m.identity.ID, peerv1.NewPeerServiceClient(conn), m.relayEvery())
+	return m.hub.Relay(ctx, m.identity.ID, peer, m.relayEvery())
 }
 
 // updateOwnRecord keeps the member's own record up to date. While the member has no vote, it
@@ -161,13 +161,13 @@ func (m *Member) introduceOnce(ctx context.Context) error {
 	if !ok || state.Member(leader) == nil {
 		return nil
 	}
-	conn, err := m.peers.Conn(state.Member(leader).GetAddress())
+	peer, err := m.peers.Client(state.Member(leader).GetAddress())
 	if err != nil {
 		return err
 	}
 	limited, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	_, err = peerv1.NewPeerServiceClient(conn).Promote(limited, &peerv1.PromoteRequest{
+	_, err = peer.Promote(limited, &peerv1.PromoteRequest{
 		Member: m.identity.ID, AppliedIndex: m.raft.AppliedIndex(),
 	})
 	return err

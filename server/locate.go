@@ -93,11 +93,11 @@ func (m *Member) callAll(ctx context.Context, members map[string]string, bound t
 	defer cancel()
 	var calls sync.WaitGroup
 	for id, address := range members {
-		conn, err := m.peers.Conn(address)
+		peer, err := m.peers.Client(address)
 		if err != nil {
 			continue // this member is stopping
 		}
-		calls.Go(func() { call(ctx, id, peerv1.NewPeerServiceClient(conn)) })
+		calls.Go(func() { call(ctx, id, peer) })
 	}
 	calls.Wait()
 }

@@ -53,11 +53,11 @@ func TestAMemberThatMovedIsFoundAndRecorded(t *testing.T) {
 
 	// A member cannot change the addresses of another member.
 	one, other := g.members[0], g.members[1]
-	conn, err := other.member.peers.Conn(one.address)
+	peer, err := other.member.peers.Client(one.address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = peerv1.NewPeerServiceClient(conn).Announce(g.within(), &peerv1.AnnounceRequest{
+	_, err = peer.Announce(g.within(), &peerv1.AnnounceRequest{
 		Member: g.members[2].member.ID(), Address: loopback.FreeAddress(t), RaftAddress: loopback.FreeAddress(t),
 	})
 	if status.Code(err) != codes.PermissionDenied {

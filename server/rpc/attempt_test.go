@@ -230,11 +230,11 @@ func TestACallerWhoGivesUpIsNotToldOfALeader(t *testing.T) {
 
 func TestPeersThatAreClosedDialNobody(t *testing.T) {
 	p := NewPeers(nil)
-	if _, err := p.Conn("127.0.0.1:1"); err != nil {
+	if _, err := p.Client("127.0.0.1:1"); err != nil {
 		t.Fatal(err)
 	}
 	p.Close()
-	if _, err := p.Conn("127.0.0.1:1"); !errors.Is(err, raftnode.ErrStopping) {
+	if _, err := p.Client("127.0.0.1:1"); !errors.Is(err, raftnode.ErrStopping) {
 		t.Errorf("after Close: %v", err)
 	}
 	p.Close()

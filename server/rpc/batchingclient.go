@@ -33,6 +33,7 @@ const (
 // and learns whether its proposal was sent.
 type batchingClient struct {
 	peerv1.PeerServiceClient
+	conn *grpc.ClientConn
 
 	mu      sync.Mutex
 	waiting []*pendingProposal

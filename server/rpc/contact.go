@@ -162,11 +162,11 @@ func (c *Cluster) haveApplied(ctx context.Context, index uint64, members []strin
 		if id == c.Self {
 			return &peerv1.WaitAppliedResponse{Applied: true}
 		}
-		conn, err := c.Peers.Conn(c.Machine.State().Member(id).GetAddress())
+		other, err := c.Peers.Client(c.Machine.State().Member(id).GetAddress())
 		if err != nil {
 			return nil
 		}
-		answer, _ := peerv1.NewPeerServiceClient(conn).WaitApplied(ctx, &peerv1.WaitAppliedRequest{Index: index}, options...)
+		answer, _ := other.WaitApplied(ctx, &peerv1.WaitAppliedRequest{Index: index}, options...)
 		return answer
 	})
 	applied := map[string]bool{}

@@ -52,7 +52,7 @@ type group interface {
 
 // NewLeaderClient returns the LeaderClient of the member with id self.
 func NewLeaderClient(self string, raft *raftnode.Node, machine *fsm.Machine, peers *Peers) *LeaderClient {
-	return &LeaderClient{self: self, raft: raft, machine: machine, dial: peers.batching, plans: queryQueue(mostPlans)}
+	return &LeaderClient{self: self, raft: raft, machine: machine, dial: peers.Client, plans: queryQueue(mostPlans)}
 }
 
 // Propose sends one command to the leader, and returns its result, which may be a

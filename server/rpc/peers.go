@@ -26,10 +26,9 @@ type Peers struct {
 	// Dial replaces the network. It must be set before the first use.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 
-	mu       sync.Mutex
-	closed   bool
-	conns    map[string]*grpc.ClientConn
-	batchers map[string]*batchingClient
+	mu      sync.Mutex
+	closed  bool
+	clients map[string]*batchingClient // by address
 	// old are connections with an old certificate, and the timers that close them.
 	old map[*grpc.ClientConn]*time.Timer
 }
@@ -37,18 +36,20 @@ type Peers struct {
 // NewPeers returns a Peers that connects with tls, or without encryption if tls is
 // nil.
 func NewPeers(tls *tls.Config) *Peers {
-	return &Peers{tls: tls, conns: map[string]*grpc.ClientConn{}, batchers: map[string]*batchingClient{}, old: map[*grpc.ClientConn]*time.Timer{}}
+	return &Peers{tls: tls, clients: map[string]*batchingClient{}, old: map[*grpc.ClientConn]*time.Timer{}}
 }
 
-// Conn returns the connection to an address. It does not wait until the connection is
-// ready.
-func (p *Peers) Conn(address string) (*grpc.ClientConn, error) {
+// Client returns the client of the member at an address. It does not wait until the
+// connection is ready.
+func (p *Peers) Client(address string) (peerv1.PeerServiceClient, error) { return p.connect(address) }
+
+func (p *Peers) connect(address string) (*batchingClient, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
 		return nil, raftnode.ErrStopping
 	}
-	if c := p.conns[address]; c != nil {
+	if c := p.clients[address]; c != nil {
 		return c, nil
 	}
 	creds := insecure.NewCredentials()
@@ -76,23 +77,8 @@ func (p *Peers) Conn(address string) (*grpc.ClientConn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("dial member at %s: %w", address, err)
 	}
-	p.conns[address] = c
-	return c, nil
-}
-
-// batching returns the client of the member at an address. It sends proposals in
-// batches.
-func (p *Peers) batching(address string) (peerv1.PeerServiceClient, error) {
-	conn, err := p.Conn(address)
-	if err != nil {
-		return nil, err
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.batchers[address] == nil {
-		p.batchers[address] = &batchingClient{PeerServiceClient: peerv1.NewPeerServiceClient(conn)}
-	}
-	return p.batchers[address], nil
+	p.clients[address] = &batchingClient{PeerServiceClient: peerv1.NewPeerServiceClient(c), conn: c}
+	return p.clients[address], nil
 }
 
 // endOld is how long calls in progress may still use a connection with an old
@@ -104,14 +90,10 @@ const endOld = 30 * time.Second
 func (p *Peers) Renew() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.closed {
-		return
+	for _, c := range p.clients {
+		p.old[c.conn] = time.AfterFunc(endOld, func() { p.end(c.conn) })
 	}
-	for _, c := range p.conns {
-		p.old[c] = time.AfterFunc(endOld, func() { p.end(c) })
-	}
-	clear(p.conns)
-	clear(p.batchers)
+	clear(p.clients)
 }
 
 func (p *Peers) end(c *grpc.ClientConn) {
@@ -121,16 +103,16 @@ func (p *Peers) end(c *grpc.ClientConn) {
 	_ = c.Close() // the only error is that it is closed already
 }
 
-// Close closes every connection. After that, Conn returns an error.
+// Close closes every connection. After that, Client returns an error.
 func (p *Peers) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, c := range p.conns {
-		_ = c.Close() // the only error is that it is closed already
+	for _, c := range p.clients {
+		_ = c.conn.Close() // the only error is that it is closed already
 	}
 	for c, end := range p.old {
 		end.Stop()
 		_ = c.Close() // as above
 	}
-	p.conns, p.old, p.closed = nil, nil, true
+	p.clients, p.old, p.closed = nil, nil, true
 }

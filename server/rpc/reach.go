@@ -80,16 +80,16 @@ func first(ctx context.Context, addresses []string, works func(string) bool) str
 
 // isAt reports whether a member answers at an address, with its own certificate.
 func (p *Peer) isAt(ctx context.Context, member *v1.Member, address string) bool {
-	conn, err := p.Peers.Conn(address)
+	other, err := p.Peers.connect(address)
 	if err != nil {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
 	// Connect at once, even if a previous attempt failed a moment ago.
-	conn.ResetConnectBackoff()
+	other.conn.ResetConnectBackoff()
 	var there peer.Peer
-	answer, err := peerv1.NewPeerServiceClient(conn).Reach(ctx, &peerv1.ReachRequest{}, grpc.WaitForReady(true), grpc.Peer(&there))
+	answer, err := other.Reach(ctx, &peerv1.ReachRequest{}, grpc.WaitForReady(true), grpc.Peer(&there))
 	if err != nil || answer.GetMember() != member.GetId() {
 		return false
 	}

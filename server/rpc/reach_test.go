@@ -28,13 +28,13 @@ func TestAMemberThatRestartedIsFoundAtItsOldAddressAtOnce(t *testing.T) {
 	address := loopback.FreeAddress(t)
 	peers := NewPeers(nil)
 	defer peers.Close()
-	conn, err := peers.Conn(address)
+	other, err := peers.connect(address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	conn.Connect()
-	for conn.GetState() != connectivity.TransientFailure {
-		conn.WaitForStateChange(t.Context(), conn.GetState())
+	other.conn.Connect()
+	for other.conn.GetState() != connectivity.TransientFailure {
+		other.conn.WaitForStateChange(t.Context(), other.conn.GetState())
 	}
 	listener, err := net.Listen("tcp", address)
 	if err != nil {

@@ -79,11 +79,11 @@ func (s *Revocations) confirms(ctx context.Context, m *v1.Member, index uint64) 
 		answer, err := s.Peer.EndRevoked(ctx, request)
 		return err == nil && answer.GetConfirmed()
 	}
-	conn, err := s.Peers.Conn(m.GetAddress())
+	other, err := s.Peers.Client(m.GetAddress())
 	if err != nil {
 		return false
 	}
-	answer, err := peerv1.NewPeerServiceClient(conn).EndRevoked(ctx, request, grpc.WaitForReady(true))
+	answer, err := other.EndRevoked(ctx, request, grpc.WaitForReady(true))
 	return err == nil && answer.GetConfirmed()
 }
 
