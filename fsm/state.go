@@ -166,6 +166,14 @@ func (s *State) Members() []*v1.Member {
 	return all[v1.Member](s.db.Txn(false), tableMembers)
 }
 
+// MemberAddresses returns the API addresses of the members.
+func (s *State) MemberAddresses() (addresses []string) {
+	for _, m := range s.Members() {
+		addresses = append(addresses, m.GetAddress())
+	}
+	return addresses
+}
+
 // Member returns a member, or nil.
 func (s *State) Member(id string) *v1.Member {
 	return find[v1.Member](s.db.Txn(false), tableMembers, id)

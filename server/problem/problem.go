@@ -23,6 +23,11 @@ func New(code codes.Code, reason Reason, format string, args ...any) error {
 	return build(code, string(reason), fmt.Sprintf(format, args...))
 }
 
+// Invalid returns the error for a request that is wrong, and will always fail.
+func Invalid(format string, args ...any) error {
+	return New(codes.InvalidArgument, InvalidArgument, format, args...)
+}
+
 // FromRefusal returns the error for a command that the state machine refused. It
 // keeps the state machine's reason word. Without a refusal, it returns nil.
 func FromRefusal(r *storev1.Refusal) error {
