@@ -1,11 +1,3 @@
-// Package session owns the agents' streams on one member. It performs the handshake,
-// sends each agent its newest set, writes what agents report, and tells the leader
-// which agents are connected. It does not decide what a node should serve, and it
-// changes the state only through a Proposer. Any error ends the session, and the agent
-// then opens a new one.
-//
-// Begin reading at Hub.Session. Everything exported is safe for concurrent use. No lock
-// is held while a message is sent.
 package session
 
 import (
@@ -41,11 +33,7 @@ type Config struct {
 	Heartbeat time.Duration
 	// WriteTimeout ends a session whose agent does not read. Default 10 s.
 	WriteTimeout time.Duration
-	// Handshakes is how many sessions may begin per second, and HandshakeBurst how many
-	// at once. Default 500 and 250. A negative Handshakes means no limit.
-	Handshakes     int
-	HandshakeBurst int
-	Logger         *slog.Logger
+	Logger       *slog.Logger
 }
 
 // Validate reports every fault at once.
@@ -57,22 +45,20 @@ func (c Config) Validate() error {
 	if c.Heartbeat < 0 || c.WriteTimeout < 0 {
 		faults = append(faults, errors.New("session: Heartbeat and WriteTimeout must not be negative"))
 	}
-	if c.HandshakeBurst < 0 {
-		faults = append(faults, errors.New("session: HandshakeBurst must not be negative"))
-	}
 	return errors.Join(faults...)
 }
 
 // Hub holds the sessions of one member.
 type Hub struct {
 	v1.UnimplementedAgentServiceServer
-	cfg       Config
-	admission *admission
+	cfg        Config
+	handshakes *rateLimiter
+	// writes limits log entries by node, so an agent gains nothing from a new session.
+	writes *rateLimiter
 	// registering bounds how many registrations are written at the same time. Each of them
 	// wakes up whenever the state changes. A thousand of them at once would delay the
 	// member's own heartbeats.
 	registering chan struct{}
-	budgets     *budgets
 	// refusalLog limits how often the log reports a refused agent of one node.
 	refusalLog loglimit.Limiter
 	refused    refused
@@ -110,13 +96,18 @@ type Seen struct {
 func New(cfg Config) (*Hub, error) {
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, DefaultHeartbeat)
 	cfg.WriteTimeout = cmp.Or(cfg.WriteTimeout, 10*time.Second)
-	cfg.Handshakes = cmp.Or(cfg.Handshakes, DefaultHandshakes)
-	cfg.HandshakeBurst = cmp.Or(cfg.HandshakeBurst, DefaultHandshakeBurst)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	return &Hub{cfg: cfg, admission: newAdmission(cfg.Handshakes, cfg.HandshakeBurst), registering: make(chan struct{}, 16), budgets: newBudgets(cfg.Heartbeat), sessions: map[string]*sessionEntry{}, memory: newMemory(time.Now())}, nil
+	return &Hub{
+		cfg:         cfg,
+		handshakes:  newRateLimiter(time.Second/handshakesPerSecond, handshakeBurst),
+		writes:      newRateLimiter(cfg.Heartbeat/4, writeBurst),
+		registering: make(chan struct{}, 16),
+		sessions:    map[string]*sessionEntry{},
+		memory:      newMemory(time.Now()),
+	}, nil
 }
 
 // DefaultHeartbeat is how often agents report if the configuration sets nothing else.
@@ -162,4 +153,36 @@ func (h *Hub) heard(l *sessionEntry) time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return l.heard
+}
+
+// recorded stores that a heartbeat needs no change of the record. If this member
+// lagged, it may find later that the record had changed.
+func (h *Hub) recorded(l *sessionEntry, beat *v1.Heartbeat, index uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	l.recorded, l.index = beat, index
+}
+
+// Sessions lists the agents that have a session with this member now.
+func (h *Hub) Sessions() []Seen {
+	state := h.cfg.Machine.State()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	seen := make([]Seen, 0, len(h.sessions))
+	for node, l := range h.sessions {
+		record := state.Node(node)
+		known := l.beat != nil && (l.beat == l.recorded && record.GetIndex() == l.index || newsOf(record, l.beat) != transition)
+		seen = append(seen, Seen{Node: node, Instance: l.instance, Heard: l.heard, Unrecorded: !known})
+	}
+	return seen
+}
+
+// applied waits until this member's own state has applied an entry.
+func (h *Hub) applied(ctx context.Context, index uint64) error {
+	for state := range h.cfg.Machine.States(ctx) {
+		if state.Index() >= index {
+			return nil
+		}
+	}
+	return context.Cause(ctx)
 }

@@ -291,3 +291,27 @@ func TestAnAcknowledgementSaysWhoTheMembersAre(t *testing.T) {
 		}
 	})
 }
+
+func TestAMailboxHoldsTheNewest(t *testing.T) {
+	box := make(chan int, 1)
+	for i := range 5 {
+		newest(box, i)
+	}
+	if got := <-box; got != 4 || len(box) != 0 {
+		t.Errorf("%d, and %d more", got, len(box))
+	}
+}
+
+func TestEachSetIsWholeWhateverChanged(t *testing.T) {
+	inDesk(t, func(d *desk) {
+		a := d.agent("n", "imap", "jmap")
+		a.set()
+		d.Apply("name: two\npools:\n  - {name: both, services: [imap, jmap], count: 1}\n")
+		d.Move("n", v1.Action_ACTION_START, "both", "test", "imap")
+		a.set()
+		d.Move("n", v1.Action_ACTION_START, "both", "test", "jmap")
+		if set := a.set(); len(set.GetAssignments()) != 2 {
+			t.Errorf("of two services it names %v", set.GetAssignments())
+		}
+	})
+}

@@ -3,6 +3,7 @@ package session
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"roster/proto/reasons"
@@ -18,11 +19,11 @@ import (
 // whose clock was ahead.
 type Liveness struct {
 	heartbeat time.Duration
+	relays    atomic.Uint64 // numbers the relays
 
 	mu     sync.Mutex
 	began  time.Time
 	judged bool
-	relays uint64
 	nodes  map[string]*nodeContact
 	earlier
 }
@@ -103,6 +104,15 @@ func (l *Liveness) Ended(source, node string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if h := l.nodes[node]; h != nil {
+		h.drop(source)
+	}
+}
+
+// endAll records that all sessions of a source have ended.
+func (l *Liveness) endAll(source string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, h := range l.nodes {
 		h.drop(source)
 	}
 }

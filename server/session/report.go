@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -11,7 +12,6 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
 	"roster/server/auth"
 )
 
@@ -27,21 +27,19 @@ const (
 // report writes what the agent reports whenever it differs from the record.
 func (c *agentSession) report(ctx context.Context) {
 	r := &reporter{c: c, caller: auth.Caller(ctx).URI()}
-	again := time.NewTimer(0)
-	defer again.Stop()
-	again.Stop()
+	var again <-chan time.Time
 	var beat *v1.Heartbeat
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case beat = <-c.beats:
-		case <-again.C:
+		case <-again:
 		}
-		again.Stop()
+		again = nil
 		index := c.hub.cfg.Machine.State().Node(c.node).GetIndex()
 		if pause := r.tell(ctx, beat); pause > 0 {
-			again.Reset(pause)
+			again = time.After(pause)
 		} else {
 			c.hub.recorded(c.live, beat, index)
 		}
@@ -80,7 +78,7 @@ func (r *reporter) tell(ctx context.Context, beat *v1.Heartbeat) time.Duration {
 	if left := time.Duration(differs.every())*r.c.hub.cfg.Heartbeat - time.Since(r.told); left > 0 && !r.told.IsZero() {
 		return left
 	}
-	if pause := r.c.hub.budgets.spend(r.c.node, time.Now()); pause > 0 {
+	if pause := r.c.hub.writes.take(r.c.node, time.Now()); pause > 0 {
 		return pause
 	}
 	limited, cancel := context.WithTimeout(ctx, writeWithin)
@@ -113,14 +111,11 @@ func (r *reporter) tell(ctx context.Context, beat *v1.Heartbeat) time.Duration {
 
 // sameWords reports whether two heartbeats report the same, in the same order.
 func sameWords(a, b *v1.Heartbeat) bool {
-	if a.GetGeneration() != b.GetGeneration() || a.GetHostFreeze() != b.GetHostFreeze() || !proto.Equal(ahead(a), ahead(b)) || len(a.GetReports()) != len(b.GetReports()) {
+	if a.GetGeneration() != b.GetGeneration() || a.GetHostFreeze() != b.GetHostFreeze() || !proto.Equal(ahead(a), ahead(b)) {
 		return false
 	}
-	for i, r := range a.GetReports() {
-		if o := b.GetReports()[i]; r.GetService() != o.GetService() || compare(o, r) != nothing ||
-			r.GetDetail() != o.GetDetail() || !proto.Equal(r.GetRetryTime(), o.GetRetryTime()) {
-			return false
-		}
-	}
-	return true
+	return slices.EqualFunc(a.GetReports(), b.GetReports(), func(r, o *v1.ServiceReport) bool {
+		return r.GetService() == o.GetService() && compare(o, r) == nothing &&
+			r.GetDetail() == o.GetDetail() && proto.Equal(r.GetRetryTime(), o.GetRetryTime())
+	})
 }

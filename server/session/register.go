@@ -2,76 +2,21 @@ package session
 
 import (
 	"context"
+	"net"
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"roster/client"
 	"roster/fsm"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
-	"roster/client"
 	"roster/server/auth"
 	"roster/server/problem"
 )
-
-const (
-	// helloWithin is how long a stream may be open before its Hello arrives.
-	helloWithin = 10 * time.Second
-	// writeWithin bounds one proposal for an agent.
-	writeWithin = 10 * time.Second
-)
-
-// Session implements AgentService.
-func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
-	// Check this before anything is read or written, since a refusal must cost almost
-	// nothing.
-	if !h.admission.admits(time.Now()) {
-		return errBusy
-	}
-	ctx, end := context.WithCancelCause(stream.Context())
-	defer end(nil)
-	c := newConversation(h, stream, end)
-	// The receiver returns after this handler has returned, since that ends the stream.
-	go func() { end(c.receive()) }()
-
-	hello, err := c.hello(ctx)
-	if err != nil {
-		return err
-	}
-	if err := auth.CheckNode(ctx, hello.GetNode()); err != nil {
-		return err
-	}
-	if err := h.checkHistory(hello); err != nil {
-		return err
-	}
-	if err := h.register(ctx, hello); err != nil {
-		return err
-	}
-	h.open(hello.GetNode(), hello.GetInstance(), c.live)
-	defer h.close(hello.GetNode(), c.live)
-	c.begin(hello)
-	c.log.Debug("session opened")
-	err = c.run(ctx)
-	c.log.Debug("session ended", "reason", err)
-	return err
-}
-
-// hello waits for the first message.
-func (c *agentSession) hello(ctx context.Context) (*v1.Hello, error) {
-	late := time.NewTimer(helloWithin)
-	defer late.Stop()
-	select {
-	case hello := <-c.hellos:
-		return hello, nil
-	case <-ctx.Done():
-		return nil, over(ctx)
-	case <-late.C:
-		return nil, problem.New(codes.DeadlineExceeded, problem.Deadline, "no Hello within %s", helloWithin)
-	}
-}
 
 // checkHistory refuses agents of another cluster. It accepts agents that have a newer
 // set than the cluster. They keep their services as they are, and can report that.
@@ -98,7 +43,7 @@ func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	if state.Knows(command) && !state.Retired(hello.GetNode(), hello.GetInstance()) {
 		return nil
 	}
-	if pause := h.budgets.spend(hello.GetNode(), time.Now()); pause > 0 {
+	if pause := h.writes.take(hello.GetNode(), time.Now()); pause > 0 {
 		return problem.New(codes.Unavailable, problem.Busy,
 			"node %s registered too often in the last seconds, each time as another agent or with other claims: try again", hello.GetNode())
 	}
@@ -152,4 +97,17 @@ func (h *Hub) ask(ctx context.Context, c *storev1.RegisterNode) error {
 		// one.
 		return problem.New(codes.Unavailable, problem.NoLeader, "node %s was not registered: %v: try another member", c.GetId(), err)
 	}
+}
+
+// callerHost returns the address that a call comes from, without the port.
+func callerHost(ctx context.Context) string {
+	p, ok := peer.FromContext(ctx)
+	if !ok || p.Addr == nil {
+		return ""
+	}
+	host, _, err := net.SplitHostPort(p.Addr.String())
+	if err != nil {
+		return ""
+	}
+	return host
 }

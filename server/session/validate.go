@@ -1,15 +1,9 @@
 package session
 
 import (
-	"context"
-	"errors"
-	"io"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm"
 	"roster/proto/readable"
@@ -31,7 +25,7 @@ func bounded(m *v1.SessionRequest) error {
 		hello.Version = readable.Line(hello.GetVersion(), fsm.MaxText)
 	}
 	if size := proto.Size(m); size > fsm.MaxClaims {
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument,
+		return problem.Invalid(
 			"the agent sent a message of %d bytes; at most %d: configure fewer labels, services or endpoints on this node", size, fsm.MaxClaims)
 	}
 	return nil
@@ -46,46 +40,15 @@ func complete(beat *v1.Heartbeat) bool {
 	})
 }
 
-// over returns the error with which a session ends.
-func over(ctx context.Context) error {
-	cause := context.Cause(ctx)
-	switch {
-	case cause == nil, errors.Is(cause, io.EOF):
-		// The agent closed its side of the stream.
-		return nil
-	case errors.Is(cause, context.Canceled), errors.Is(cause, context.DeadlineExceeded):
-		return status.FromContextError(cause).Err()
-	default:
-		return cause
-	}
-}
-
-func addresses(state *fsm.State) []string {
-	var out []string
-	for _, m := range state.Members() {
-		out = append(out, m.GetAddress())
-	}
-	return out
-}
-
 // checkHello returns an error unless the first message is a Hello with a node and an
 // instance.
 func checkHello(first *v1.SessionRequest) error {
 	hello := first.GetHello()
 	if hello == nil {
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument, "a session begins with a Hello")
+		return problem.Invalid("a session begins with a Hello")
 	}
 	if hello.GetNode() == "" || hello.GetInstance() == "" {
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument, "a Hello names its node and its instance")
+		return problem.Invalid("a Hello names its node and its instance")
 	}
 	return nil
-}
-
-// welcome returns the first message to an agent in a session.
-func (h *Hub) welcome(state *fsm.State) *v1.Welcome {
-	cluster := state.Cluster()
-	return &v1.Welcome{
-		ClusterId: cluster.GetId(), Cluster: cluster.GetName(), Epoch: cluster.GetEpoch(),
-		HeartbeatInterval: durationpb.New(h.cfg.Heartbeat), Members: addresses(state), RevokedMembers: state.RevokedMembers(),
-	}
 }

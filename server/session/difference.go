@@ -1,8 +1,6 @@
 package session
 
 import (
-	"context"
-
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
@@ -66,24 +64,6 @@ func farApart(a, b *uint32) bool {
 	return max(*a, *b)/2 > min(*a, *b) || (*a == 0) != (*b == 0)
 }
 
-// applied waits until this member's own state has applied an entry.
-func (h *Hub) applied(ctx context.Context, index uint64) error {
-	for state := range h.cfg.Machine.States(ctx) {
-		if state.Index() >= index {
-			return nil
-		}
-	}
-	return context.Cause(ctx)
-}
-
-// recorded stores that a heartbeat needs no change of the record. If this member
-// lagged, it may find later that the record had changed.
-func (h *Hub) recorded(l *sessionEntry, beat *v1.Heartbeat, index uint64) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	l.recorded, l.index = beat, index
-}
-
 // newsOf returns how much a heartbeat differs from the record of its node.
 func newsOf(node *v1.Node, beat *v1.Heartbeat) news {
 	if node.GetReportedGeneration() != beat.GetGeneration() || len(node.GetReports()) != len(beat.GetReports()) || heldBack(node, beat) {
@@ -97,20 +77,6 @@ func newsOf(node *v1.Node, beat *v1.Heartbeat) news {
 		most = max(most, compare(record.Report(node, r.GetService()), r))
 	}
 	return most
-}
-
-// Sessions lists the agents that have a session with this member now.
-func (h *Hub) Sessions() []Seen {
-	state := h.cfg.Machine.State()
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	seen := make([]Seen, 0, len(h.sessions))
-	for node, l := range h.sessions {
-		record := state.Node(node)
-		known := l.beat != nil && (l.beat == l.recorded && record.GetIndex() == l.index || newsOf(record, l.beat) != transition)
-		seen = append(seen, Seen{Node: node, Instance: l.instance, Heard: l.heard, Unrecorded: !known})
-	}
-	return seen
 }
 
 // heldBack reports whether the record must change because the agent stopped following

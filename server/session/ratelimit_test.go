@@ -11,7 +11,7 @@ func TestABusyMemberSendsHandshakesOnAndTakesMoreLater(t *testing.T) {
 	inDesk(t, func(d *desk) {
 		const burst, rate = 5, 10
 		hub := newHub(t, d.Log, d.Machine)
-		hub.admission = newAdmission(rate, burst)
+		hub.handshakes = newRateLimiter(time.Second/rate, burst)
 		admitted := func(tries int) (n int) {
 			for range tries {
 				a := d.open(hub, hello("n", "imap"))
@@ -36,16 +36,12 @@ func TestABusyMemberSendsHandshakesOnAndTakesMoreLater(t *testing.T) {
 		if n := admitted(4 * burst); n != burst {
 			t.Errorf("%d at once after an hour of peace, the burst is %d", n, burst)
 		}
-		hub.admission = newAdmission(-1, burst)
-		if n := admitted(4 * burst); n != 4*burst {
-			t.Errorf("%d of %d where no bound is set", n, 4*burst)
-		}
 	})
 }
 
 func TestSessionsThatGoOnAreNotBoundByTheHandshakesOfOthers(t *testing.T) {
 	inDesk(t, func(d *desk) {
-		d.hub.admission = newAdmission(1, 1)
+		d.hub.handshakes = newRateLimiter(time.Second, 1)
 		a := d.agent("n", "imap")
 		a.set()
 		for range 10 {

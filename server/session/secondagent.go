@@ -2,12 +2,10 @@ package session
 
 import (
 	"context"
-	"net"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/peer"
 
 	"roster/fsm"
 	"roster/proto/reasons"
@@ -82,8 +80,8 @@ func (h *Hub) noteTurnedAway(ctx context.Context, c *storev1.RegisterNode) {
 // ends waits for a moment until the session of a node's agent has ended, and reports
 // whether it has.
 func (h *Hub) ends(ctx context.Context, node string) bool {
-	late := time.NewTimer(endsWithin)
-	defer late.Stop()
+	ctx, cancel := context.WithTimeout(ctx, endsWithin)
+	defer cancel()
 	for {
 		n, changed := h.cfg.Machine.State().NodeAndWatch(node)
 		if n.GetState() != v1.NodeState_NODE_STATE_UP {
@@ -91,8 +89,6 @@ func (h *Hub) ends(ctx context.Context, node string) bool {
 		}
 		select {
 		case <-changed:
-		case <-late.C:
-			return false
 		case <-ctx.Done():
 			return false
 		}
@@ -112,17 +108,4 @@ func (h *Hub) awaitFormerName(ctx context.Context, c *storev1.RegisterNode) erro
 		return nil
 	}
 	return problem.New(codes.Unavailable, problem.Busy, "the agent's folder is that of node %s, which still counts as up: try again", old.GetId())
-}
-
-// callerHost returns the address that a call comes from, without the port.
-func callerHost(ctx context.Context) string {
-	p, ok := peer.FromContext(ctx)
-	if !ok || p.Addr == nil {
-		return ""
-	}
-	host, _, err := net.SplitHostPort(p.Addr.String())
-	if err != nil {
-		return ""
-	}
-	return host
 }

@@ -1,0 +1,120 @@
+package session
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/fsm"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+	"roster/server/authority"
+	"roster/server/problem"
+)
+
+// send sends the set whenever it has changed, and acknowledges the newest heartbeat. It
+// looks only at the newest state, so a slow agent skips the states in between.
+func (c *agentSession) send(ctx context.Context) error {
+	welcome := c.hub.welcome(c.hub.cfg.Machine.State())
+	c.members, c.revoked = welcome.GetMembers(), welcome.GetRevokedMembers()
+	if err := c.write(&v1.SessionResponse{Message: &v1.SessionResponse_Welcome{Welcome: welcome}}); err != nil {
+		return err
+	}
+	// told is what the agent received last. It is nil at first.
+	var told *agentUpdate
+	var fresh <-chan struct{}
+	for {
+		state := c.hub.cfg.Machine.State()
+		node, changed := state.NodeAndWatch(c.node)
+		switch {
+		case node == nil:
+			return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "node %s was removed from the cluster: what it runs is left running", c.node)
+		case node.GetInstance() != c.instance, node.GetProcess() != c.process:
+			return taken(c.node, node.GetInstance())
+		case node.GetRenamedTo() != "":
+			return problem.New(codes.Unavailable, problem.Replaced, "the host of node %s was renamed to %s: what it runs is left running", c.node, node.GetRenamedTo())
+		case state.Retired(c.node, c.instance):
+			return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "this agent of node %s was retired for another one; what it runs is left running", c.node)
+		}
+		freezes, refrozen := state.FreezesAndWatch()
+		now := wordOf(state, node, freezes)
+		switch {
+		case node.GetUnconfirmed():
+			// After a restore, the set may lack services that the agent runs. So the agent
+			// must report first.
+		case told == nil && !c.held.before(now.version) && !c.fresh:
+			// This member may lag. The agent may have a newer set, or know a newer freeze,
+			// which does not change the version. So this member sends nothing until its state
+			// is up to date. If the agent is ahead of the whole cluster, it learns that from
+			// the set.
+			if fresh == nil {
+				fresh = c.freshen(ctx)
+			}
+		case told == nil || now.newsAfter(*told):
+			if err := c.write(now.message(node, state)); err != nil {
+				return err
+			}
+			told = &now
+		}
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-changed:
+		case <-refrozen:
+		case <-fresh:
+			c.fresh, fresh = true, nil
+		case sequence := <-c.acks:
+			if err := c.write(c.ack(c.hub.cfg.Machine.State(), sequence)); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// freshen returns a channel that is closed once this member's state has everything that
+// the cluster knew at the time of the call.
+func (c *agentSession) freshen(ctx context.Context) <-chan struct{} {
+	done := make(chan struct{})
+	go func() {
+		for ctx.Err() == nil {
+			limited, cancel := context.WithTimeout(ctx, writeWithin)
+			err := c.hub.cfg.Fresh(limited)
+			cancel()
+			if err == nil {
+				close(done)
+				return
+			}
+			c.log.Debug("whether the agent is ahead is not known yet", "error", err)
+			pause.For(ctx, c.hub.cfg.Heartbeat)
+		}
+	}()
+	return done
+}
+
+// write sends one message. If the agent does not read it in time, the session ends.
+func (c *agentSession) write(m *v1.SessionResponse) error {
+	stuck := time.AfterFunc(c.hub.cfg.WriteTimeout, func() { c.end(errSlow) })
+	defer stuck.Stop()
+	return c.stream.Send(m)
+}
+
+func (c *agentSession) ack(state *fsm.State, sequence uint64) *v1.SessionResponse {
+	ack := &v1.HeartbeatAck{Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: authority.TrustHash(state.Authorities())}
+	if members, revoked := state.MemberAddresses(), state.RevokedMembers(); !slices.Equal(members, c.members) || !slices.Equal(revoked, c.revoked) {
+		ack.Members, ack.RevokedMembers = members, revoked
+		c.members, c.revoked = members, revoked
+	}
+	return &v1.SessionResponse{Message: &v1.SessionResponse_Ack{Ack: ack}}
+}
+
+// welcome returns the first message to an agent in a session.
+func (h *Hub) welcome(state *fsm.State) *v1.Welcome {
+	cluster := state.Cluster()
+	return &v1.Welcome{
+		ClusterId: cluster.GetId(), Cluster: cluster.GetName(), Epoch: cluster.GetEpoch(),
+		HeartbeatInterval: durationpb.New(h.cfg.Heartbeat), Members: state.MemberAddresses(), RevokedMembers: state.RevokedMembers(),
+	}
+}

@@ -1,0 +1,193 @@
+// Package session owns the agents' streams on one member. It performs the handshake,
+// sends each agent its newest set, writes what agents report, and tells the leader
+// which agents are connected. It does not decide what a node should serve, and it
+// changes the state only through a Proposer. Any error ends the session, and the agent
+// then opens a new one.
+//
+// Begin reading at Hub.Session. Everything exported is safe for concurrent use. No lock
+// is held while a message is sent.
+package session
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+	"roster/server/auth"
+	"roster/server/problem"
+)
+
+const (
+	// helloWithin is how long a stream may be open before its Hello arrives.
+	helloWithin = 10 * time.Second
+	// writeWithin bounds one proposal for an agent.
+	writeWithin = 10 * time.Second
+)
+
+// Session implements AgentService.
+func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
+	// Check this before anything is read or written, since a refusal must cost almost
+	// nothing.
+	if h.handshakes.take("", time.Now()) > 0 {
+		return errBusy
+	}
+	ctx, end := context.WithCancelCause(stream.Context())
+	defer end(nil)
+	c := newConversation(h, stream, end)
+	// The receiver returns after this handler has returned, since that ends the stream.
+	go func() { end(c.receive()) }()
+
+	hello, err := c.hello(ctx)
+	if err != nil {
+		return err
+	}
+	if err := auth.CheckNode(ctx, hello.GetNode()); err != nil {
+		return err
+	}
+	if err := h.checkHistory(hello); err != nil {
+		return err
+	}
+	if err := h.register(ctx, hello); err != nil {
+		return err
+	}
+	h.open(hello.GetNode(), hello.GetInstance(), c.live)
+	defer h.close(hello.GetNode(), c.live)
+	c.begin(hello)
+	c.log.Debug("session opened")
+	err = c.run(ctx)
+	c.log.Debug("session ended", "reason", err)
+	return err
+}
+
+// agentSession is one agent's session. It has a receiver, and after the handshake also
+// a reporter and a sender. If one of them fails, the others end too.
+type agentSession struct {
+	hub    *Hub
+	stream v1.AgentService_SessionServer
+	end    context.CancelCauseFunc
+	live   *sessionEntry
+
+	hellos chan *v1.Hello
+	beats  chan *v1.Heartbeat // holds only the newest value
+	acks   chan uint64        // holds only the newest value
+
+	// Set by begin.
+	log      *slog.Logger
+	node     string
+	instance string
+	process  string
+	// held is the version of the set that the agent had when it connected.
+	held version
+
+	// Only the sender uses the fields below.
+	// members and revoked are what the agent received last.
+	members []string
+	revoked []*v1.Revocation
+	// fresh is true once this member's state is at least as new as the start of the
+	// session.
+	fresh bool
+}
+
+func newConversation(h *Hub, stream v1.AgentService_SessionServer, end context.CancelCauseFunc) *agentSession {
+	return &agentSession{
+		hub: h, stream: stream, end: end, live: &sessionEntry{end: end},
+		hellos: make(chan *v1.Hello, 1), beats: make(chan *v1.Heartbeat, 1), acks: make(chan uint64, 1),
+	}
+}
+
+// hello waits for the first message.
+func (c *agentSession) hello(ctx context.Context) (*v1.Hello, error) {
+	select {
+	case hello := <-c.hellos:
+		return hello, nil
+	case <-ctx.Done():
+		return nil, over(ctx)
+	case <-time.After(helloWithin):
+		return nil, problem.New(codes.DeadlineExceeded, problem.Deadline, "no Hello within %s", helloWithin)
+	}
+}
+
+// begin stores what the Hello says about the agent.
+func (c *agentSession) begin(hello *v1.Hello) {
+	c.node, c.instance, c.process = hello.GetNode(), hello.GetInstance(), hello.GetProcess()
+	c.held = version{hello.GetEpoch(), hello.GetGeneration()}
+	c.log = c.hub.cfg.Logger.With("node", c.node, "instance", c.instance)
+}
+
+// run serves the session until it ends. It does not wait for the sender and the
+// receiver. They may block in Send and Recv until the stream ends, and the stream ends
+// only when this handler returns.
+func (c *agentSession) run(ctx context.Context) error {
+	var reporter sync.WaitGroup
+	reporter.Go(func() { c.report(ctx) })
+	go func() { c.end(c.send(ctx)) }()
+	c.listen(ctx)
+	reporter.Wait()
+	return over(ctx)
+}
+
+// silence is how many heartbeats an agent may miss before its session ends. The agent
+// or the connection is then gone, although the kernel has not noticed it.
+const silence = 5
+
+// listen ends the session if the agent has sent nothing for too long. It checks twice.
+// If this process was paused, it needs a moment to read the messages that arrived
+// during the pause.
+func (c *agentSession) listen(ctx context.Context) {
+	beat := c.hub.cfg.Heartbeat
+	left := func() time.Duration { return silence*beat - time.Since(c.hub.heard(c.live)) }
+	for pause.For(ctx, left()) {
+		if left() <= 0 && pause.For(ctx, beat) && left() <= 0 {
+			c.end(errSilent)
+			return
+		}
+	}
+}
+
+// receive reads the Hello, then heartbeats, until the stream ends.
+func (c *agentSession) receive() error {
+	first, err := c.stream.Recv()
+	if err != nil {
+		return err
+	}
+	if err := checkHello(first); err != nil {
+		return err
+	}
+	if err := bounded(first); err != nil {
+		return err
+	}
+	c.hellos <- first.GetHello()
+	for {
+		m, err := c.stream.Recv()
+		if err != nil {
+			return err
+		}
+		beat := m.GetHeartbeat()
+		if beat == nil {
+			return problem.Invalid("after the Hello, a session takes heartbeats only")
+		}
+		if err := bounded(m); err != nil {
+			return err
+		}
+		c.hub.touch(c.live, beat)
+		newest(c.acks, beat.GetSequence())
+		if complete(beat) {
+			newest(c.beats, beat)
+		}
+	}
+}
+
+// newest puts v into a channel that holds one value, and replaces an older value there. Only
+// one goroutine may send on the channel.
+func newest[T any](box chan T, v T) {
+	select {
+	case <-box:
+	default:
+	}
+	box <- v
+}
