@@ -123,3 +123,8 @@ func TestPromtoolAcceptsTheAlertRules(t *testing.T) {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
+
+// lower returns the label of an enum value.
+func lower(name, prefix string) string {
+	return strings.Replace(strings.ToLower(strings.TrimPrefix(name, prefix)), "unspecified", "unknown", 1)
+}

@@ -3,17 +3,14 @@ package http
 import (
 	"context"
 	"errors"
-	"mime"
 	"net/http"
 	"strings"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/metadata"
 
 	"roster/client"
 	v1 "roster/proto/roster/v1"
-	"roster/server/auth"
 	gateway "roster/server/http/gateway"
 )
 
@@ -26,37 +23,25 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		runtime.WithOutgoingHeaderMatcher(func(string) (string, bool) { return "", false }),
 		runtime.WithMetadata(callerOf),
 		runtime.WithErrorHandler(failed),
-		runtime.WithStreamErrorHandler(streamFailed),
 		runtime.WithRoutingErrorHandler(unrouted),
 		runtime.WithDisablePathLengthFallback(),
 	)
 	ctx := context.Background() // only the registration uses it
-	var faults []error
-	for _, register := range []func(context.Context, *runtime.ServeMux, grpc.ClientConnInterface) error{
-		with(v1.NewTopologyServiceClient, gateway.RegisterTopologyServiceHandlerClient),
-		with(v1.NewNodeServiceClient, gateway.RegisterNodeServiceHandlerClient),
-		with(v1.NewAssignmentServiceClient, gateway.RegisterAssignmentServiceHandlerClient),
-		with(v1.NewEndpointServiceClient, gateway.RegisterEndpointServiceHandlerClient),
-		with(v1.NewClusterServiceClient, gateway.RegisterClusterServiceHandlerClient),
-		with(v1.NewEventServiceClient, gateway.RegisterEventServiceHandlerClient),
-		with(v1.NewPlanServiceClient, gateway.RegisterPlanServiceHandlerClient),
-		with(v1.NewFreezeServiceClient, gateway.RegisterFreezeServiceHandlerClient),
-		with(v1.NewAuthorityServiceClient, gateway.RegisterAuthorityServiceHandlerClient),
-		with(v1.NewRevocationServiceClient, gateway.RegisterRevocationServiceHandlerClient),
-		with(v1.NewSafeModeServiceClient, gateway.RegisterSafeModeServiceHandlerClient),
-		with(v1.NewRolloutServiceClient, gateway.RegisterRolloutServiceHandlerClient),
-		with(v1.NewWhatIfServiceClient, gateway.RegisterWhatIfServiceHandlerClient),
-	} {
-		faults = append(faults, register(ctx, mux, api))
-	}
-	return mux, errors.Join(faults...)
-}
-
-// with returns a function that registers one service.
-func with[C any](client func(grpc.ClientConnInterface) C, register func(context.Context, *runtime.ServeMux, C) error) func(context.Context, *runtime.ServeMux, grpc.ClientConnInterface) error {
-	return func(ctx context.Context, mux *runtime.ServeMux, conn grpc.ClientConnInterface) error {
-		return register(ctx, mux, client(conn))
-	}
+	return mux, errors.Join(
+		gateway.RegisterTopologyServiceHandlerClient(ctx, mux, v1.NewTopologyServiceClient(api)),
+		gateway.RegisterNodeServiceHandlerClient(ctx, mux, v1.NewNodeServiceClient(api)),
+		gateway.RegisterAssignmentServiceHandlerClient(ctx, mux, v1.NewAssignmentServiceClient(api)),
+		gateway.RegisterEndpointServiceHandlerClient(ctx, mux, v1.NewEndpointServiceClient(api)),
+		gateway.RegisterClusterServiceHandlerClient(ctx, mux, v1.NewClusterServiceClient(api)),
+		gateway.RegisterEventServiceHandlerClient(ctx, mux, v1.NewEventServiceClient(api)),
+		gateway.RegisterPlanServiceHandlerClient(ctx, mux, v1.NewPlanServiceClient(api)),
+		gateway.RegisterFreezeServiceHandlerClient(ctx, mux, v1.NewFreezeServiceClient(api)),
+		gateway.RegisterAuthorityServiceHandlerClient(ctx, mux, v1.NewAuthorityServiceClient(api)),
+		gateway.RegisterRevocationServiceHandlerClient(ctx, mux, v1.NewRevocationServiceClient(api)),
+		gateway.RegisterSafeModeServiceHandlerClient(ctx, mux, v1.NewSafeModeServiceClient(api)),
+		gateway.RegisterRolloutServiceHandlerClient(ctx, mux, v1.NewRolloutServiceClient(api)),
+		gateway.RegisterWhatIfServiceHandlerClient(ctx, mux, v1.NewWhatIfServiceClient(api)),
+	)
 }
 
 // passed reports which HTTP headers are passed to the gRPC server. This is only the
@@ -69,30 +54,17 @@ func passed(header string) (string, bool) {
 	return "", false
 }
 
-// callerOf sends the caller's identity and address to the gRPC server in memory.
-func callerOf(ctx context.Context, r *http.Request) metadata.MD {
-	sent := metadata.Pairs(auth.AddressKey, r.RemoteAddr)
-	if who := callerIn(ctx); !who.IsZero() {
-		sent.Set(auth.CallerKey, who.URI())
-	}
-	return sent
-}
+// callPrefix begins the path of every call.
+const callPrefix = "/roster.v1."
 
-// onlyJSON refuses requests that a form on another website could send. Before a
-// browser sends JSON to another site, it asks for permission. This port never gives
-// it.
-func onlyJSON(next http.Handler) http.Handler {
+// notFoundUnlessCall returns an error for a page that does not exist, even to callers without a
+// certificate, since the list of pages is not secret. It passes API calls on.
+func notFoundUnlessCall(calls http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodPost {
-			w.Header().Set("Allow", http.MethodPost)
-			refuse(w, http.StatusMethodNotAllowed, "unimplemented", "METHOD", "call "+r.URL.Path+" with POST and a JSON body, as {}")
+		if r.Method == http.MethodPost || strings.HasPrefix(r.URL.Path, callPrefix) {
+			calls.ServeHTTP(w, r)
 			return
 		}
-		kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
-		if err != nil || kind != "application/json" {
-			refuse(w, http.StatusUnsupportedMediaType, "invalid_argument", "CONTENT_TYPE", "send JSON and say so: with curl, -H 'Content-Type: application/json'")
-			return
-		}
-		next.ServeHTTP(w, r)
+		refuse(w, http.StatusNotFound, "not_found", "NO_SUCH_PAGE", "there is no page "+r.URL.Path+": the web page is at /, and calls are POST "+callPrefix+"SERVICE/METHOD, see /openapi.json")
 	})
 }

@@ -23,13 +23,9 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/status"
 
-	"roster/client/identity"
-	"roster/proto/loopback"
 	v1 "roster/proto/roster/v1"
 	"roster/server/accept"
-	"roster/server/auth"
 )
 
 // Config configures a Server.
@@ -47,7 +43,7 @@ type Config struct {
 	// API is the member's gRPC server, in memory. Required.
 	API grpc.ClientConnInterface
 	// Collect returns the metrics that the status does not have. Required.
-	Collect Source
+	Collect func() Figures
 	// Ready returns why the member cannot answer for the cluster, or an empty string
 	// if it can. Required.
 	Ready  func() string
@@ -78,7 +74,6 @@ func (c Config) Validate() error {
 
 // Server is the HTTP port of a member.
 type Server struct {
-	cfg      Config
 	listener net.Listener
 	port     *accept.Listener // nil without TLS
 	http     *http.Server
@@ -106,7 +101,7 @@ func New(cfg Config) (*Server, error) {
 		port = accept.New(listener, cfg.Logger)
 		listener = tls.NewListener(port, config)
 	}
-	return &Server{cfg: cfg, listener: listener, port: port, http: &http.Server{
+	return &Server{listener: listener, port: port, http: &http.Server{
 		Handler: routes, ReadHeaderTimeout: readTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader, ConnState: proven,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug),
 	}}, nil
@@ -152,84 +147,9 @@ func (c Config) routes() (http.Handler, error) {
 	mux.HandleFunc("GET /healthz", healthz)
 	mux.HandleFunc("GET /readyz", c.readyz)
 	mux.Handle("GET /metrics", c.requireClusterCaller(requireRole(v1.ClusterService_GetStatus_FullMethodName, c.metrics())))
-	mux.HandleFunc("GET /openapi.json", openAPI)
-	mux.HandleFunc("GET /alerts.rules.yaml", alerts)
-	mux.HandleFunc("GET /grafana.json", board)
+	mux.HandleFunc("GET /openapi.json", document("application/json", openAPIDocument))
+	mux.HandleFunc("GET /alerts.rules.yaml", document("application/yaml", alertRules))
+	mux.HandleFunc("GET /grafana.json", document("application/json", grafanaBoard))
 	err := routePage(mux, c.API, c.requireClusterCaller)
 	return withDeadlines(c.sameHost(mux)), err
-}
-
-// sameHost protects a port without certificates. A page of another website can make a
-// browser on this host send requests, which then come from loopback too. Such a
-// request has the name of that website as its host, and is refused.
-func (c Config) sameHost(next http.Handler) http.Handler {
-	if c.TLS != nil {
-		return next
-	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host, _, err := net.SplitHostPort(r.Host)
-		if err != nil {
-			host = r.Host
-		}
-		if !loopback.Host(host) {
-			refuse(w, http.StatusForbidden, "permission_denied", "WRONG_HOST", "this member has no certificates and answers on loopback only, not as "+host)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-// requireClusterCaller accepts only callers of this cluster. The gRPC server decides what they may
-// do.
-func (c Config) requireClusterCaller(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		who, err := c.caller(r)
-		if err != nil {
-			refuse(w, http.StatusUnauthorized, "unauthenticated", "UNAUTHENTICATED", err.Error())
-			return
-		}
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, who)))
-	})
-}
-
-// requireRole accepts only callers that may make a call. Without certificates, these are all.
-func requireRole(call string, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		who := callerIn(r.Context())
-		if err := auth.CheckRole(call, who); err != nil && !who.IsZero() {
-			write(w, http.StatusForbidden, bodyOf(status.Convert(err)))
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-type callerKey struct{}
-
-// callerIn returns the identity that requireClusterCaller found. It is empty without
-// certificates, and on the page of `roster ui`.
-func callerIn(ctx context.Context) identity.Identity {
-	who, _ := ctx.Value(callerKey{}).(identity.Identity)
-	return who
-}
-
-// caller returns the identity of a caller. It is empty if there are no certificates.
-func (c Config) caller(r *http.Request) (identity.Identity, error) {
-	if c.TLS == nil {
-		return identity.Identity{}, nil
-	}
-	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
-		return identity.Identity{}, errors.New("show a certificate of this cluster: import one into the browser, or run `roster ui`; with curl, --cacert ca.pem --cert user.pem --key user-key.pem")
-	}
-	who, err := identity.FromTLS(*r.TLS)
-	if err != nil {
-		return identity.Identity{}, err
-	}
-	if err := identity.CheckRevoked(r.TLS.PeerCertificates[0], c.RevokedAt); err != nil {
-		return identity.Identity{}, err
-	}
-	if who.Cluster != c.ClusterName {
-		return identity.Identity{}, fmt.Errorf("%s is of another cluster, this is %q: use a certificate of this cluster", who, c.ClusterName)
-	}
-	return who, nil
 }

@@ -30,12 +30,6 @@ func (marshaler) Marshal(v any) ([]byte, error) {
 		return append(b, '\n'), err
 	}
 	// A stream's message comes as {"result": message}, on a line of its own.
-	if wrapped, ok := v.(map[string]proto.Message); ok {
-		if m := wrapped["result"]; m != nil {
-			b, err := jsonform.MarshalCompact(m)
-			return b, err
-		}
-	}
 	if wrapped, ok := v.(map[string]any); ok {
 		if m, ok := wrapped["result"].(proto.Message); ok {
 			return jsonform.MarshalCompact(m)
@@ -77,6 +71,3 @@ func (m marshaler) NewEncoder(w io.Writer) runtime.Encoder {
 		return err
 	})
 }
-
-// Delimiter implements runtime.Delimited. Each message has its own line.
-func (marshaler) Delimiter() []byte { return []byte("\n") }

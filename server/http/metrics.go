@@ -15,11 +15,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"google.golang.org/grpc/metadata"
 
+	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status"
 )
 
-// Figures has what a member knows about itself and the cluster's status does not say.
+// Figures are the metrics of one member that the cluster's status lacks.
 type Figures struct {
 	Member  string
 	Version string
@@ -36,9 +37,6 @@ type Figures struct {
 	CertificateEnd time.Time
 }
 
-// Source returns the current figures.
-type Source func() Figures
-
 // metrics serves the series of the cluster, the process and Raft. The values of the cluster
 // are those of GetStatus, so metrics and `roster status` always say the same.
 func (c Config) metrics() http.Handler {
@@ -53,133 +51,83 @@ func (c Config) metrics() http.Handler {
 			return
 		}
 		cluster := prometheus.NewRegistry()
-		cluster.MustRegister(collector{c.Collect(), answer.GetStatus()})
+		member := c.Collect()
+		cluster.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) { gauges(to).collect(member, answer.GetStatus()) }))
 		promhttp.HandlerFor(prometheus.Gatherers{cluster, process, raftSeries()}, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	})
 }
 
-// collector returns the series of one scrape.
-type collector struct {
-	figures Figures
-	status  *v1.Status
-}
+// gauges receives the series of one scrape.
+type gauges chan<- prometheus.Metric
 
-func series(name, help string, labels ...string) *prometheus.Desc {
-	return prometheus.NewDesc("roster_"+name, help, labels, nil)
-}
-
-var (
-	infoSeries     = series("info", "Always 1; its labels name the member.", "cluster", "member", "version")
-	statusSeries   = series("status", "1 for the first word of status, 0 for the others.", "state")
-	leadsSeries    = series("leads", "1 where this member leads.")
-	leaderSeries   = series("leader_known", "1 where this member knows a leader.")
-	appliedSeries  = series("applied_index", "Newest Raft index that this member's state holds.")
-	termSeries     = series("term", "Raft term.")
-	changesSeries  = series("leader_changes", "Changes of leadership in the last ten minutes, as this member saw them.")
-	slowestSeries  = series("slowest_answer_seconds", "Longest pause between two answers of another member in the last ten minutes, while this one led.")
-	epochSeries    = series("epoch", "Epoch of the cluster: raised by recovery and restore.")
-	sessionsSeries = series("sessions", "Agents that this member hears.")
-	revisionSeries = series("topology_revision", "Topology revision in force; 0: none.")
-	settledSeries  = series("settled", "1 where nothing is to be moved and everything wanted is ready.")
-	readySeries    = series("service_ready_nodes", "Nodes that are ready for a service.", "service")
-	wantedSeries   = series("service_wanted_nodes", "Nodes that are wanted serving it.", "service")
-	floorSeries    = series("service_floor", "Fewest ready nodes that the topology asks for.", "service")
-	inForceSeries  = series("service_floor_in_force", "Fewest ready nodes that are kept at the moment.", "service")
-	standInSeries  = series("service_stand_in_nodes", "Nodes that stand in for others with it.", "service")
-	nodesSeries    = series("nodes", "Registered nodes by state.", "state")
-	drainedSeries  = series("nodes_drained", "Nodes that are drained, or on the way.")
-	shortSeries    = series("shortages", "Pools and services that today's nodes cannot fill.")
-	membersSeries  = series("members", "Members by state.", "state")
-	safeModeSeries = series("safe_mode", "1 in safe mode: many nodes went silent at once.")
-	freezesSeries  = series("freezes", "Freezes in force.")
-	plansSeries    = series("plans_pending", "Plans that wait for the operator's word.")
-	rolloutSeries  = series("rollout", "1 for what the operator's last order does, 0 for the others.", "state")
-	canarySeries   = series("canary_failed", "1 where a rollout waits because the nodes that went first are not well.")
-	survivesSeries = series("survives", "1 where any single loss of a kind leaves every service served; nothing while that is worked out.", "loss")
-	spareSeries    = series("survives_members", "Members that may be lost together.")
-	endSeries      = series("certificate_expire_time_seconds", "When a certificate ends, in seconds since 1970: this member's own, and those that end soon.", "identity")
-	endsSeries     = series("certificates_expiring", "Certificates that end soon or have ended.")
-	unkeptSeries   = series("survives_unkept", "Promises under survives that are not true.")
-)
-
-// Describe implements prometheus.Collector.
-func (collector) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{
-		infoSeries, statusSeries, leadsSeries, leaderSeries, appliedSeries, termSeries, changesSeries, slowestSeries, epochSeries, sessionsSeries, revisionSeries, settledSeries,
-		readySeries, wantedSeries, floorSeries, inForceSeries, standInSeries, nodesSeries, drainedSeries, shortSeries, membersSeries,
-		safeModeSeries, freezesSeries, plansSeries, rolloutSeries, canarySeries, survivesSeries, spareSeries, unkeptSeries, endSeries, endsSeries,
-	} {
-		to <- d
+// put adds one value. labels are pairs of a name and a value.
+func (g gauges) put(name, help string, value float64, labels ...string) {
+	byName := prometheus.Labels{}
+	for pair := range slices.Chunk(labels, 2) {
+		byName[pair[0]] = pair[1]
 	}
+	g <- prometheus.MustNewConstMetric(prometheus.NewDesc("roster_"+name, help, nil, byName), prometheus.GaugeValue, value)
 }
 
-// Collect implements prometheus.Collector.
-func (c collector) Collect(to chan<- prometheus.Metric) {
-	f, s := c.figures, c.status
+// collect adds the series of a member and its cluster.
+func (g gauges) collect(f Figures, s *v1.Status) {
 	leads := slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetLeader() && m.GetId() == s.GetAnsweredBy() })
-	put := func(d *prometheus.Desc, value float64, labels ...string) {
-		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+	g.put("info", "Always 1; its labels name the member.", 1, "cluster", s.GetCluster(), "member", f.Member, "version", f.Version)
+	for _, state := range enum.Words(s.GetState().Descriptor()) {
+		g.put("status", "1 for the first word of status, 0 for the others.", flag(enum.Word(s.GetState()) == state), "state", state)
 	}
-	put(infoSeries, 1, s.GetCluster(), f.Member, f.Version)
-	for number, name := range v1.StatusState_name {
-		if number != 0 {
-			put(statusSeries, flag(int32(s.GetState()) == number), lower(name, "STATUS_STATE_"))
-		}
-	}
-	put(leadsSeries, flag(leads))
-	put(leaderSeries, flag(s.GetState() != v1.StatusState_STATUS_STATE_NO_QUORUM))
-	put(appliedSeries, float64(s.GetIndex()))
-	put(termSeries, float64(s.GetTerm()))
-	put(changesSeries, float64(f.LeaderChanges))
-	put(slowestSeries, f.SlowestAnswer.Seconds())
-	put(epochSeries, float64(s.GetEpoch()))
-	put(sessionsSeries, float64(f.Sessions))
-	put(revisionSeries, float64(s.GetTopology().GetRevision()))
-	put(settledSeries, flag(s.GetSettled()))
+	g.put("leads", "1 where this member leads.", flag(leads))
+	g.put("leader_known", "1 where this member knows a leader.", flag(s.GetState() != v1.StatusState_STATUS_STATE_NO_QUORUM))
+	g.put("applied_index", "Newest Raft index that this member's state holds.", float64(s.GetIndex()))
+	g.put("term", "Raft term.", float64(s.GetTerm()))
+	g.put("leader_changes", "Changes of leadership in the last ten minutes, as this member saw them.", float64(f.LeaderChanges))
+	g.put("slowest_answer_seconds", "Longest pause between two answers of another member in the last ten minutes, while this one led.", f.SlowestAnswer.Seconds())
+	g.put("epoch", "Epoch of the cluster: raised by recovery and restore.", float64(s.GetEpoch()))
+	g.put("sessions", "Agents that this member hears.", float64(f.Sessions))
+	g.put("topology_revision", "Topology revision in force; 0: none.", float64(s.GetTopology().GetRevision()))
+	g.put("settled", "1 where nothing is to be moved and everything wanted is ready.", flag(s.GetSettled()))
 	for name, row := range s.GetServices() {
-		put(readySeries, float64(row.GetReady()), name)
-		put(wantedSeries, float64(row.GetWanted()), name)
-		put(floorSeries, float64(row.GetFloor()), name)
-		put(inForceSeries, float64(row.GetFloorInForce()), name)
-		put(standInSeries, float64(len(row.GetStandIns())), name)
+		g.put("service_ready_nodes", "Nodes that are ready for a service.", float64(row.GetReady()), "service", name)
+		g.put("service_wanted_nodes", "Nodes that are wanted serving it.", float64(row.GetWanted()), "service", name)
+		g.put("service_floor", "Fewest ready nodes that the topology asks for.", float64(row.GetFloor()), "service", name)
+		g.put("service_floor_in_force", "Fewest ready nodes that are kept at the moment.", float64(row.GetFloorInForce()), "service", name)
+		g.put("service_stand_in_nodes", "Nodes that stand in for others with it.", float64(len(row.GetStandIns())), "service", name)
 	}
-	nodes, drained := map[v1.NodeState]int{}, 0
+	nodes, drained := map[string]int{}, 0
 	for _, n := range s.GetNodes() {
-		nodes[n.GetState()]++
+		nodes[enum.Word(n.GetState())]++
 		if n.GetDrained() || n.GetBeingDrained() {
 			drained++
 		}
 	}
-	for number, name := range v1.NodeState_name {
-		if number != 0 {
-			put(nodesSeries, float64(nodes[v1.NodeState(number)]), lower(name, "NODE_STATE_"))
-		}
+	for _, state := range enum.Words(v1.NodeState(0).Descriptor()) {
+		g.put("nodes", "Registered nodes by state.", float64(nodes[state]), "state", state)
 	}
-	put(drainedSeries, float64(drained))
-	put(shortSeries, float64(len(s.GetShortages())))
+	g.put("nodes_drained", "Nodes that are drained, or on the way.", float64(drained))
+	g.put("shortages", "Pools and services that today's nodes cannot fill.", float64(len(s.GetShortages())))
 	members := map[v1.MemberState]int{}
 	for _, m := range s.GetMembers() {
 		members[m.GetState()]++
 	}
-	for number, name := range v1.MemberState_name {
-		put(membersSeries, float64(members[v1.MemberState(number)]), lower(name, "MEMBER_STATE_"))
+	for number := range v1.MemberState_name {
+		state := strings.Replace(enum.Word(v1.MemberState(number)), "unspecified", "unknown", 1)
+		g.put("members", "Members by state.", float64(members[v1.MemberState(number)]), "state", state)
 	}
-	put(safeModeSeries, flag(s.GetSafeMode() != nil))
-	put(freezesSeries, float64(len(s.GetFreezes())))
+	g.put("safe_mode", "1 in safe mode: many nodes went silent at once.", flag(s.GetSafeMode() != nil))
+	g.put("freezes", "Freezes in force.", float64(len(s.GetFreezes())))
 	pending := 0
 	for _, p := range s.GetPlans() {
 		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING {
 			pending++
 		}
 	}
-	put(plansSeries, float64(pending))
-	for number, name := range v1.RolloutState_name {
-		if number != 0 {
-			put(rolloutSeries, flag(int32(s.GetRollout().GetState()) == number), lower(name, "ROLLOUT_STATE_"))
-		}
+	g.put("plans_pending", "Plans that wait for the operator's word.", float64(pending))
+	rollout := s.GetRollout().GetState()
+	for _, state := range enum.Words(rollout.Descriptor()) {
+		g.put("rollout", "1 for what the operator's last order does, 0 for the others.", flag(enum.Word(rollout) == state), "state", state)
 	}
-	put(canarySeries, flag(status.CanaryFailed(s.GetRollout())))
-	put(endsSeries, float64(len(s.GetExpiringCertificates())))
+	g.put("canary_failed", "1 where a rollout waits because the nodes that went first are not well.", flag(status.CanaryFailed(s.GetRollout())))
+	g.put("certificates_expiring", "Certificates that end soon or have ended.", float64(len(s.GetExpiringCertificates())))
 	ends := map[string]time.Time{}
 	if !f.CertificateEnd.IsZero() {
 		ends[f.Identity] = f.CertificateEnd
@@ -190,14 +138,14 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 		}
 	}
 	for name, end := range ends {
-		put(endSeries, float64(end.Unix()), name)
+		g.put("certificate_expire_time_seconds", "When a certificate ends, in seconds since 1970: this member's own, and those that end soon.", float64(end.Unix()), "identity", name)
 	}
-	if outlook := s.GetSurvival(); outlook != nil {
-		put(survivesSeries, flag(outlook.GetAnyNode()), "node")
-		put(survivesSeries, flag(outlook.GetAnyZone()), "zone")
-		put(survivesSeries, flag(outlook.GetAnyRegion()), "region")
-		put(spareSeries, float64(outlook.GetMembers()))
-		put(unkeptSeries, float64(len(outlook.GetUnkept())))
+	if survival := s.GetSurvival(); survival != nil {
+		g.put("survives", "1 where any single loss of a kind leaves every service served; nothing while that is worked out.", flag(survival.GetAnyNode()), "loss", "node")
+		g.put("survives", "1 where any single loss of a kind leaves every service served; nothing while that is worked out.", flag(survival.GetAnyZone()), "loss", "zone")
+		g.put("survives", "1 where any single loss of a kind leaves every service served; nothing while that is worked out.", flag(survival.GetAnyRegion()), "loss", "region")
+		g.put("survives_members", "Members that may be lost together.", float64(survival.GetMembers()))
+		g.put("survives_unkept", "Promises under survives that are not true.", float64(len(survival.GetUnkept())))
 	}
 }
 
@@ -206,16 +154,6 @@ func flag(is bool) float64 {
 		return 1
 	}
 	return 0
-}
-
-// lower returns the name of an enum value as in the JSON form. It is `unknown` for
-// the first value.
-func lower(name, prefix string) string {
-	word := strings.ToLower(strings.TrimPrefix(name, prefix))
-	if word == "unspecified" {
-		return "unknown"
-	}
-	return word
 }
 
 // raftSeries returns the registry with the series of Raft's library. The library

@@ -24,8 +24,8 @@ func Page(api grpc.ClientConnInterface) (http.Handler, error) {
 	return withDeadlines(mux), err
 }
 
-// routePage adds the page, its live status and the API to mux. Only the callers that allow
-// passes on get data of the cluster.
+// routePage adds the page, its live status and the API to mux. allow wraps every handler that
+// returns data of the cluster.
 func routePage(mux *http.ServeMux, api grpc.ClientConnInterface, allow func(http.Handler) http.Handler) error {
 	calls, err := gatewayTo(api)
 	if err != nil {
@@ -47,19 +47,6 @@ func routePage(mux *http.ServeMux, api grpc.ClientConnInterface, allow func(http
 	mux.Handle("GET /live", fromOwnPage(allow(requireRole(v1.ClusterService_GetStatus_FullMethodName, &live{reader: newStatusReader(api)}))))
 	mux.Handle("/", notFoundUnlessCall(allow(onlyJSON(readBodyFirst(calls)))))
 	return nil
-}
-
-// fromOwnPage refuses the requests of other websites. A browser sends such a request with
-// the user's certificate or cookie. The other website cannot read the answer, but could
-// keep the members busy. Programs other than browsers do not send this header.
-func fromOwnPage(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "none" && site != "same-origin" {
-			refuse(w, http.StatusForbidden, "permission_denied", "WRONG_SITE", "another website must not use this page")
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
 }
 
 // withPolicy makes the browser refuse every script and style that is not a file of the

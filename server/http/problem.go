@@ -8,8 +8,9 @@ import (
 	"strings"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
-	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/status"
+
+	"roster/client"
 )
 
 // problemBody is the body of the answer to a failed call.
@@ -44,14 +45,8 @@ func failed(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.
 }
 
 func bodyOf(s *status.Status) problemBody {
-	body := problemBody{Code: word(s.Code().String()), Message: s.Message()}
-	for _, d := range s.Details() {
-		if info, ok := d.(*errdetails.ErrorInfo); ok {
-			body.Reason = info.GetReason()
-		}
-	}
-	body.Reason = cmp.Or(body.Reason, strings.ToUpper(body.Code))
-	return body
+	code := word(s.Code().String())
+	return problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
 }
 
 // word returns a gRPC code in the form of JSON enums, for example not_found for
@@ -66,9 +61,6 @@ func word(code string) string {
 	}
 	return strings.ToLower(b.String())
 }
-
-// streamFailed returns the error for the last line of a stream.
-func streamFailed(_ context.Context, err error) *status.Status { return status.Convert(err) }
 
 // unrouted answers a request that is for no existing call.
 func unrouted(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {

@@ -2,15 +2,11 @@ package http
 
 import (
 	"bytes"
-	"crypto/tls"
 	"errors"
 	"io"
 	"net"
 	"net/http"
 	"time"
-
-	"roster/client/identity"
-	"roster/server/accept"
 )
 
 // A caller that sends or reads nothing must not hold a request forever. A stream may
@@ -72,20 +68,8 @@ func readBodyFirst(next http.Handler) http.Handler {
 			refuse(w, http.StatusBadRequest, "invalid_argument", "INVALID", "read the body: "+err.Error())
 			return
 		}
-		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // as in inTime
+		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // as in withDeadlines
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		next.ServeHTTP(w, r)
 	})
-}
-
-// proven tells the port which caller a connection belongs to, once the caller sends a
-// request. A connection without a certificate stays unproven.
-func proven(conn net.Conn, state http.ConnState) {
-	secure, ok := conn.(*tls.Conn)
-	if !ok || state != http.StateActive {
-		return
-	}
-	if who, err := identity.FromTLS(secure.ConnectionState()); err == nil {
-		accept.Proven(conn, who.URI(), secure.ConnectionState().PeerCertificates)
-	}
 }

@@ -1,0 +1,147 @@
+package http
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"mime"
+	"net"
+	"net/http"
+
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"roster/client/identity"
+	"roster/proto/loopback"
+	"roster/server/accept"
+	"roster/server/auth"
+)
+
+// sameHost protects a port without certificates. A page of another website can make a
+// browser on this host send requests, which then come from loopback too. Such a
+// request has the name of that website as its host, and is refused.
+func (c Config) sameHost(next http.Handler) http.Handler {
+	if c.TLS != nil {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		host, _, err := net.SplitHostPort(r.Host)
+		if err != nil {
+			host = r.Host
+		}
+		if !loopback.Host(host) {
+			refuse(w, http.StatusForbidden, "permission_denied", "WRONG_HOST", "this member has no certificates and answers on loopback only, not as "+host)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// fromOwnPage refuses the requests of other websites. A browser sends such a request with
+// the user's certificate or cookie. The other website cannot read the answer, but could
+// keep the members busy. Programs other than browsers do not send this header.
+func fromOwnPage(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "none" && site != "same-origin" {
+			refuse(w, http.StatusForbidden, "permission_denied", "WRONG_SITE", "another website must not use this page")
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// onlyJSON refuses requests that a form on another website could send. Before a
+// browser sends JSON to another site, it asks for permission. This port never gives
+// it.
+func onlyJSON(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost {
+			w.Header().Set("Allow", http.MethodPost)
+			refuse(w, http.StatusMethodNotAllowed, "unimplemented", "METHOD", "call "+r.URL.Path+" with POST and a JSON body, as {}")
+			return
+		}
+		kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+		if err != nil || kind != "application/json" {
+			refuse(w, http.StatusUnsupportedMediaType, "invalid_argument", "CONTENT_TYPE", "send JSON and say so: with curl, -H 'Content-Type: application/json'")
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// requireClusterCaller accepts only callers of this cluster. The gRPC server decides what they may
+// do.
+func (c Config) requireClusterCaller(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		who, err := c.caller(r)
+		if err != nil {
+			refuse(w, http.StatusUnauthorized, "unauthenticated", "UNAUTHENTICATED", err.Error())
+			return
+		}
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, who)))
+	})
+}
+
+// caller returns the identity of a caller. It is empty if there are no certificates.
+func (c Config) caller(r *http.Request) (identity.Identity, error) {
+	if c.TLS == nil {
+		return identity.Identity{}, nil
+	}
+	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
+		return identity.Identity{}, errors.New("show a certificate of this cluster: import one into the browser, or run `roster ui`; with curl, --cacert ca.pem --cert user.pem --key user-key.pem")
+	}
+	who, err := identity.FromTLS(*r.TLS)
+	if err != nil {
+		return identity.Identity{}, err
+	}
+	if err := identity.CheckRevoked(r.TLS.PeerCertificates[0], c.RevokedAt); err != nil {
+		return identity.Identity{}, err
+	}
+	if who.Cluster != c.ClusterName {
+		return identity.Identity{}, fmt.Errorf("%s is of another cluster, this is %q: use a certificate of this cluster", who, c.ClusterName)
+	}
+	return who, nil
+}
+
+// requireRole accepts only callers that may make a call. Without certificates, these are all.
+func requireRole(call string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		who := callerIn(r.Context())
+		if err := auth.CheckRole(call, who); err != nil && !who.IsZero() {
+			write(w, http.StatusForbidden, bodyOf(status.Convert(err)))
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+type callerKey struct{}
+
+// callerIn returns the identity that requireClusterCaller found. It is empty without
+// certificates, and on the page of `roster ui`.
+func callerIn(ctx context.Context) identity.Identity {
+	who, _ := ctx.Value(callerKey{}).(identity.Identity)
+	return who
+}
+
+// callerOf sends the caller's identity and address to the gRPC server in memory.
+func callerOf(ctx context.Context, r *http.Request) metadata.MD {
+	sent := metadata.Pairs(auth.AddressKey, r.RemoteAddr)
+	if who := callerIn(ctx); !who.IsZero() {
+		sent.Set(auth.CallerKey, who.URI())
+	}
+	return sent
+}
+
+// proven tells the port which caller a connection belongs to, once the caller sends a
+// request. A connection without a certificate stays unproven.
+func proven(conn net.Conn, state http.ConnState) {
+	secure, ok := conn.(*tls.Conn)
+	if !ok || state != http.StateActive {
+		return
+	}
+	if who, err := identity.FromTLS(secure.ConnectionState()); err == nil {
+		accept.Proven(conn, who.URI(), secure.ConnectionState().PeerCertificates)
+	}
+}
