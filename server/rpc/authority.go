@@ -16,7 +16,6 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
-	"roster/server/auth"
 	"roster/server/authority"
 	"roster/server/problem"
 )
@@ -44,18 +43,13 @@ func (a *Authorities) own(ctx context.Context, stale bool) (*fsm.State, error) {
 			return nil, problem.New(codes.Unavailable, problem.NoLeader, "the cluster has just started, and its authority is not stored yet: try again")
 		}
 	}
-	return nil, external()
-}
-
-func external() error {
-	return problem.New(codes.FailedPrecondition, problem.NoAuthority, "%s", authority.ErrExternal)
+	return nil, errExternalAuthority
 }
 
 // CreateToken implements AuthorityService. The member never sees the secret of the
 // token, so it cannot be in a log.
 func (a *Authorities) CreateToken(ctx context.Context, r *v1.CreateTokenRequest) (*v1.CreateTokenResponse, error) {
-	lifetime, err := bounded("lifetime", r.GetLifetime(), longestToken)
-	if err != nil {
+	if err := checkDuration("lifetime", r.GetLifetime(), longestToken); err != nil {
 		return nil, err
 	}
 	if _, err := a.own(ctx, false); err != nil {
@@ -63,7 +57,7 @@ func (a *Authorities) CreateToken(ctx context.Context, r *v1.CreateTokenRequest)
 	}
 	result, err := a.Leader.write(ctx, r.GetRequestId(), &storev1.CreateToken{
 		Token:    &storev1.Token{SecretHash: r.GetSecretHash(), Token: &v1.JoinToken{Kind: r.GetKind(), Uses: cmp.Or(r.GetUses(), 1)}},
-		Lifetime: durationpb.New(cmp.Or(lifetime, usualToken)),
+		Lifetime: cmp.Or(r.GetLifetime(), durationpb.New(usualToken)),
 	})
 	if err != nil {
 		return nil, err
@@ -72,7 +66,7 @@ func (a *Authorities) CreateToken(ctx context.Context, r *v1.CreateTokenRequest)
 		return nil, toStatus(err)
 	}
 	state := a.Machine.State()
-	response := &v1.CreateTokenResponse{Cluster: state.Cluster().GetName(), Members: addressesOf(state)}
+	response := &v1.CreateTokenResponse{Cluster: state.Cluster().GetName(), Members: state.MemberAddresses()}
 	for _, t := range state.Tokens() {
 		if slices.Equal(t.GetSecretHash(), r.GetSecretHash()) {
 			response.Token = t.GetToken()
@@ -83,13 +77,6 @@ func (a *Authorities) CreateToken(ctx context.Context, r *v1.CreateTokenRequest)
 		response.Fingerprints = append(response.Fingerprints, sum[:])
 	}
 	return response, nil
-}
-
-func addressesOf(state *fsm.State) (addresses []string) {
-	for _, m := range state.Members() {
-		addresses = append(addresses, m.GetAddress())
-	}
-	return addresses
 }
 
 // ListTokens implements AuthorityService.
@@ -155,6 +142,6 @@ func (a *Authorities) RotateAuthority(ctx context.Context, r *v1.RotateAuthority
 	if err != nil {
 		return nil, problem.New(codes.FailedPrecondition, problem.Replacing, "%s", err)
 	}
-	result, err := a.Leader.Propose(ctx, auth.Caller(ctx).URI(), "", fsm.Command(&storev1.PutAuthorities{Authorities: next}))
-	return &v1.RotateAuthorityResponse{Index: result.GetIndex()}, outcome(result, err)
+	result, err := a.Leader.writeOnce(ctx, &storev1.PutAuthorities{Authorities: next})
+	return &v1.RotateAuthorityResponse{Index: result.GetIndex()}, err
 }

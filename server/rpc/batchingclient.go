@@ -44,10 +44,7 @@ type batchingClient struct {
 type pendingProposal struct {
 	envelopes []*storev1.Envelope
 	size      int
-	// left means that the proposal is being sent, and cannot be cancelled. The
-	// client's mutex protects it.
-	left   bool
-	answer chan delivery // buffered
+	answer    chan delivery // buffered
 }
 
 type delivery struct {
@@ -95,20 +92,17 @@ func (c *batchingClient) post(p *pendingProposal) {
 func (c *batchingClient) callOff(p *pendingProposal) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if p.left {
+	i := slices.Index(c.waiting, p)
+	if i < 0 {
 		return false
 	}
-	c.waiting = slices.DeleteFunc(c.waiting, func(q *pendingProposal) bool { return q == p })
+	c.waiting = slices.Delete(c.waiting, i, i+1)
 	return true
 }
 
 // sendLoop sends batches until no proposal waits.
 func (c *batchingClient) sendLoop() {
-	for {
-		load := c.nextBatch()
-		if len(load) == 0 {
-			return
-		}
+	for load := c.nextBatch(); len(load) > 0; load = c.nextBatch() {
 		c.sendBatch(load)
 	}
 }
@@ -123,7 +117,6 @@ func (c *batchingClient) nextBatch() []*pendingProposal {
 		if n > 0 && (envelopes > fsm.MaxBatch || size > loadSize) {
 			break
 		}
-		p.left = true
 		n++
 	}
 	load := slices.Clone(c.waiting[:n])

@@ -23,13 +23,13 @@ import (
 type Certificates struct {
 	v1.UnimplementedCertificateServiceServer
 	Member
-	// checked limits how often a source may try tokens that this member would refuse.
-	// noted limits how often a refusal of one source is recorded, and notedAny how often any
-	// is: a stranger may have many addresses.
+	// attempts limits how often a source may try tokens that this member would refuse.
+	// sourceEvents limits the events about refusals of one source. allEvents limits them for
+	// all sources together, since an attacker may have many addresses.
 	checked, noted, notedAny *loglimit.Limiter
 }
 
-// refusedEvery is how often one source may try such tokens.
+// refusedEvery is how often one source may try a token that this member would refuse.
 const refusedEvery = time.Second
 
 // notedEvery is the least time between two events about refused tokens of this member.
@@ -53,7 +53,7 @@ func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinRes
 		who.Role = identity.Member
 	}
 	if err := who.Validate(); err != nil {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "%s", err)
+		return nil, problem.Invalid("%s", err)
 	}
 	index, err := c.useToken(ctx, r)
 	if err != nil {
@@ -72,7 +72,7 @@ func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinRes
 		return nil, err
 	}
 	state = c.Machine.State()
-	response := &v1.JoinResponse{Certificate: certificate, Cluster: state.Cluster().GetName(), ClusterId: state.Cluster().GetId(), Members: addressesOf(state)}
+	response := &v1.JoinResponse{Certificate: certificate, Cluster: state.Cluster().GetName(), ClusterId: state.Cluster().GetId(), Members: state.MemberAddresses()}
 	if who.Role == identity.Member {
 		if response.UnsealKey, err = c.Signer.UnsealKey(); err != nil {
 			return nil, problem.New(codes.Unavailable, problem.Internal, "%s", err)
@@ -95,7 +95,7 @@ func (c *Certificates) usedAt(ctx context.Context, index uint64) (time.Time, err
 }
 
 // useToken counts one use of the token, or refuses it. It returns the index of the entry
-// with the use. A stranger may try any number of tokens, and must not fill the log with them.
+// with the use. An attacker may try any number of tokens, and must not fill the log with them.
 func (c *Certificates) useToken(ctx context.Context, r *v1.JoinRequest) (index uint64, err error) {
 	hash, source := identity.HashSecret(r.GetSecret()), auth.SourceOf(ctx)
 	refused := func() *storev1.Refusal {
@@ -159,12 +159,12 @@ func (c *Certificates) RenewCertificate(ctx context.Context, r *v1.RenewCertific
 
 func (c *Certificates) sign(ctx context.Context, r authority.Request) (*v1.Certificate, error) {
 	if c.Signer == nil {
-		return nil, external()
+		return nil, errExternalAuthority
 	}
 	certificate, err := c.Signer.Sign(ctx, r)
 	switch {
 	case errors.Is(err, authority.ErrExternal):
-		return nil, external()
+		return nil, errExternalAuthority
 	case errors.Is(err, identity.ErrRevoked):
 		return nil, problem.New(codes.Unauthenticated, problem.Revoked, "%s", err)
 	case err != nil:
@@ -177,12 +177,12 @@ func (c *Certificates) sign(ctx context.Context, r authority.Request) (*v1.Certi
 // file exists without it.
 func (c *Certificates) ExportAuthority(ctx context.Context, r *v1.ExportAuthorityRequest) (*v1.ExportAuthorityResponse, error) {
 	if c.Signer == nil {
-		return nil, external()
+		return nil, errExternalAuthority
 	}
 	if len(r.GetPassphrase()) < authority.ShortestPassphrase {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "the passphrase has less than %d characters: take a longer one", authority.ShortestPassphrase)
+		return nil, problem.Invalid("the passphrase has less than %d characters: take a longer one", authority.ShortestPassphrase)
 	}
-	if err := outcome(c.Leader.Propose(ctx, auth.Caller(ctx).URI(), "", fsm.Command(&storev1.NoteAuthorityExported{}))); err != nil {
+	if _, err := c.Leader.writeOnce(ctx, &storev1.NoteAuthorityExported{}); err != nil {
 		return nil, err
 	}
 	file, err := c.Signer.Export(r.GetPassphrase())
@@ -195,25 +195,18 @@ func (c *Certificates) CreateUser(ctx context.Context, r *v1.CreateUserRequest) 
 	state := c.Machine.State()
 	who := identity.Identity{Cluster: state.Cluster().GetName(), Role: identity.Role(r.GetRole()), Name: r.GetName()}
 	if err := who.Validate(); err != nil {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "%s", err)
+		return nil, problem.Invalid("%s", err)
 	}
 	if !who.Role.IsUser() {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "role %s is not for users: choose viewer, operator or admin", who.Role)
+		return nil, problem.Invalid("role %s is not for users: choose viewer, operator or admin", who.Role)
 	}
 	if c.Signer == nil || state.Authorities() == nil {
-		return nil, external()
+		return nil, errExternalAuthority
 	}
-	if err := c.Leader.noteAccess(ctx, fsm.EventUserCreated, who.URI()); err != nil {
+	access := &storev1.NoteAccess{Kind: fsm.EventUserCreated, Address: auth.SourceOf(ctx), Subject: who.URI()}
+	if _, err := c.Leader.writeOnce(ctx, access); err != nil {
 		return nil, err
 	}
 	certificate, err := c.sign(ctx, authority.Request{Identity: who, PublicKey: r.GetPublicKey()})
-	return &v1.CreateUserResponse{Certificate: certificate, Cluster: who.Cluster, Members: addressesOf(state)}, err
-}
-
-// noteAccess records what the caller read or got, with the caller's address.
-func (l *LeaderClient) noteAccess(ctx context.Context, kind, subject string) error {
-	result, err := l.Propose(ctx, auth.Caller(ctx).URI(), "", fsm.Command(&storev1.NoteAccess{
-		Kind: kind, Address: auth.SourceOf(ctx), Subject: subject,
-	}))
-	return outcome(result, err)
+	return &v1.CreateUserResponse{Certificate: certificate, Cluster: who.Cluster, Members: state.MemberAddresses()}, err
 }

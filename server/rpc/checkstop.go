@@ -25,16 +25,16 @@ import (
 // fake in tests.
 type voterStatus interface {
 	// voters returns the ids of the members with a vote.
-	voters() map[string]bool
+	voters() []string
 	// unavailable returns the members that do not answer now, or lack committed entries.
-	unavailable(ctx context.Context, members map[string]bool) []string
+	unavailable(ctx context.Context, members []string) []string
 }
 
 // CheckStop implements NodeService. It compares the floors with the nodes that are
 // ready now, and the quorum with the members that answer now.
 func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.CheckStopResponse, error) {
 	if len(r.GetNodes())+len(r.GetMembers()) == 0 {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "nothing to stop is named: name nodes, or members")
+		return nil, problem.Invalid("nothing to stop is named: name nodes, or members")
 	}
 	state, err := n.read(ctx, r.GetStale())
 	if err != nil {
@@ -103,14 +103,11 @@ func leftThere(state *fsm.State, nodes []string) (cut, left []*v1.Reason) {
 // of all voters must answer. The reason has the details. It is nil if no voter stops.
 func (n *Nodes) quorumWithout(ctx context.Context, state *fsm.State, stopping []*v1.Member) (why *v1.Reason, ok bool) {
 	voters := n.Members.voters()
-	left := map[string]bool{}
-	for id := range voters {
-		left[id] = true
-	}
+	left := slices.Clone(voters)
 	var stopped []string
 	for _, m := range stopping {
-		if left[m.GetId()] {
-			delete(left, m.GetId())
+		if i := slices.Index(left, m.GetId()); i >= 0 {
+			left = slices.Delete(left, i, i+1)
 			stopped = append(stopped, cmp.Or(m.GetName(), m.GetId()))
 		}
 	}

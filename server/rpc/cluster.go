@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -10,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
 	"roster/server/problem"
@@ -29,14 +31,14 @@ type Cluster struct {
 // it returns what this member knows, and marks the answer as stale.
 func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.GetStatusResponse, error) {
 	stale := r.GetStale()
-	ok := true // the leader may be asked
+	askLeader := true
 	if !stale {
 		err := toStatus(c.Leader.Fresh(ctx))
 		switch {
 		case problem.Is(err, problem.NoLeader):
 			// This member may be unable to reach a leader that still leads the others.
 			leader, known := c.Raft.Leader()
-			stale, ok = true, known && len(c.unreachedBy(leader)) > 0
+			stale, askLeader = true, known && len(c.unreachedBy(leader)) > 0
 		case grpcstatus.Code(err) == codes.Unavailable:
 			stale = true
 		case err != nil:
@@ -44,15 +46,15 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 		}
 	}
 	var contacts map[string]status.Contact
-	conflicts := c.ownConflicts()
+	conflicts := conflictsOf(c.Raft)
 	leader := ""
-	if ok {
+	if askLeader {
 		leader, _ = c.Raft.Leader()
 	}
 	switch {
 	case r.GetStale(): // asks no other member
 		contacts = c.ownContacts()
-	case ok:
+	case askLeader:
 		contacts, conflicts = c.contacts(ctx, leader)
 	default:
 		contacts = c.reached(ctx)
@@ -74,13 +76,7 @@ func (c *Cluster) GetPastStatus(ctx context.Context, r *v1.GetPastStatusRequest)
 	return runQueued(ctx, c.Leader.plans, func() (*v1.GetPastStatusResponse, error) { return status.Past(state, r, timeOf(state)), nil })
 }
 
-func (c *Cluster) voters() map[string]bool {
-	out := map[string]bool{}
-	for _, id := range c.Raft.Voters() {
-		out[id] = true
-	}
-	return out
-}
+func (c *Cluster) voters() []string { return c.Raft.Voters() }
 
 // ListMembers implements ClusterService.
 func (c *Cluster) ListMembers(ctx context.Context, r *v1.ListMembersRequest) (*v1.ListMembersResponse, error) {
@@ -98,7 +94,7 @@ func (c *Cluster) ListMembers(ctx context.Context, r *v1.ListMembersRequest) (*v
 	for _, m := range state.Members() {
 		shown := proto.CloneOf(m)
 		shown.Leader = m.GetId() == leader
-		shown.Voter = voters[m.GetId()]
+		shown.Voter = slices.Contains(voters, m.GetId())
 		shown.State, shown.SilentDuration = status.Shown(contacts, m)
 		shown.UnreachedBy = c.unreachedBy(m.GetId())
 		members = append(members, shown)
@@ -137,8 +133,9 @@ func (c *Cluster) SaveSnapshot(r *v1.SaveSnapshotRequest, stream v1.ClusterServi
 	if _, err := c.read(ctx, r.GetStale()); err != nil {
 		return err
 	}
-	// Nobody gets a snapshot without an event. Without a leader there can be none.
-	if err := c.Leader.noteAccess(ctx, fsm.EventSnapshotSaved, ""); err != nil && !(r.GetStale() && grpcstatus.Code(err) == codes.Unavailable) {
+	// An event records each snapshot. Only a stale snapshot without a leader has none.
+	access := &storev1.NoteAccess{Kind: fsm.EventSnapshotSaved, Address: auth.SourceOf(ctx)}
+	if _, err := c.Leader.writeOnce(ctx, access); err != nil && !(r.GetStale() && grpcstatus.Code(err) == codes.Unavailable) {
 		return err
 	}
 	snapshot := c.Machine.Snapshot()
@@ -154,8 +151,7 @@ type pieces struct {
 }
 
 func (p *pieces) Write(b []byte) (written int, err error) {
-	for written < len(b) {
-		data := b[written:min(written+pieceSize, len(b))]
+	for data := range slices.Chunk(b, pieceSize) {
 		// Send does not need data any more when it returns.
 		if err := p.stream.Send(&v1.SaveSnapshotResponse{Data: data, Index: p.index}); err != nil {
 			return written, err

@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -23,24 +22,25 @@ func (p *Peer) Contacts(context.Context, *peerv1.ContactsRequest) (*peerv1.Conta
 	if !leads {
 		return nil, toStatus(raftnode.ErrNotLeader)
 	}
-	answer := &peerv1.ContactsResponse{}
+	answer := &peerv1.ContactsResponse{Conflicts: conflictsOf(p.Raft)}
 	for id, d := range silent {
 		answer.Contacts = append(answer.Contacts, &peerv1.Contact{Member: id, SilentDuration: durationpb.New(d)})
-	}
-	for _, c := range p.Raft.Conflicts() {
-		answer.Conflicts = append(answer.Conflicts, conflict(c))
 	}
 	return answer, nil
 }
 
-func conflict(c raftnode.Conflict) *peerv1.Conflict {
-	return &peerv1.Conflict{Member: c.Member, Address: c.Address, Epoch: c.Epoch, LostEntries: c.Lost}
+// conflictsOf returns the processes that a member refused lately.
+func conflictsOf(raft *raftnode.Node) (out []*peerv1.Conflict) {
+	for _, c := range raft.Conflicts() {
+		out = append(out, &peerv1.Conflict{Member: c.Member, Address: c.Address, Epoch: c.Epoch, LostEntries: c.Lost})
+	}
+	return out
 }
 
 // contacts returns which members the leader hears, which of them lack committed
 // entries, and which processes were refused lately.
 func (c *Cluster) contacts(ctx context.Context, leader string) (map[string]status.Contact, []*peerv1.Conflict) {
-	contacts, conflicts := c.ownContacts(), c.ownConflicts()
+	contacts, conflicts := c.ownContacts(), conflictsOf(c.Raft)
 	if contacts == nil {
 		var more []*peerv1.Conflict
 		contacts, more = c.contactsOf(ctx, leader)
@@ -64,39 +64,28 @@ func (c *Cluster) contacts(ctx context.Context, leader string) (map[string]statu
 	return contacts, conflicts
 }
 
-func (c *Cluster) ownConflicts() (out []*peerv1.Conflict) {
-	for _, one := range c.Raft.Conflicts() {
-		out = append(out, conflict(one))
-	}
-	return out
-}
-
 // contactsOf asks the leader. If the leader does not answer quickly, the result is
 // empty: a status must not wait for it.
 func (c *Cluster) contactsOf(ctx context.Context, leader string) (map[string]status.Contact, []*peerv1.Conflict) {
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
-	silent := map[string]time.Duration{}
-	var conflicts []*peerv1.Conflict
-	err := c.Leader.withLeader(ctx, reads, func(ctx context.Context, peer peerv1.PeerServiceClient) error {
+	var answer *peerv1.ContactsResponse
+	err := c.Leader.withLeader(ctx, reads, func(ctx context.Context, peer peerv1.PeerServiceClient) (err error) {
 		if peer == nil {
-			var leads bool
-			if silent, leads = c.Raft.Silent(); !leads {
-				return raftnode.ErrNotLeader
-			}
-			return nil
+			answer, err = c.Peer.Contacts(ctx, &peerv1.ContactsRequest{})
+		} else {
+			answer, err = peer.Contacts(ctx, &peerv1.ContactsRequest{})
 		}
-		answer, err := peer.Contacts(ctx, &peerv1.ContactsRequest{})
-		for _, contact := range answer.GetContacts() {
-			silent[contact.GetMember()] = contact.GetSilentDuration().AsDuration()
-		}
-		conflicts = answer.GetConflicts()
 		return err
 	})
 	if err != nil {
 		return nil, nil
 	}
-	return status.Heard(leader, silent), conflicts
+	silent := map[string]time.Duration{}
+	for _, contact := range answer.GetContacts() {
+		silent[contact.GetMember()] = contact.GetSilentDuration().AsDuration()
+	}
+	return status.Heard(leader, silent), answer.GetConflicts()
 }
 
 // ownContacts returns the contacts of this member if it leads, and otherwise nil.
@@ -180,14 +169,8 @@ func (c *Cluster) haveApplied(ctx context.Context, index uint64, members []strin
 
 // unavailable returns the members that could not vote now, sorted by id. They do not
 // answer, or lack committed entries.
-func (c *Cluster) unavailable(ctx context.Context, members map[string]bool) (missing []string) {
-	ids := slices.Sorted(maps.Keys(members))
+func (c *Cluster) unavailable(ctx context.Context, members []string) []string {
 	// WaitForReady also gives a member that has just restarted time to answer.
-	applied := c.haveApplied(ctx, c.Raft.AppliedIndex(), ids, grpc.WaitForReady(true))
-	for _, id := range ids {
-		if !applied[id] {
-			missing = append(missing, id)
-		}
-	}
-	return missing
+	applied := c.haveApplied(ctx, c.Raft.AppliedIndex(), members, grpc.WaitForReady(true))
+	return slices.DeleteFunc(slices.Sorted(slices.Values(members)), func(id string) bool { return applied[id] })
 }

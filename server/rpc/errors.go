@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -8,11 +9,18 @@ import (
 	"google.golang.org/grpc/status"
 
 	storev1 "roster/proto/roster/store/v1"
+	"roster/server/authority"
+	"roster/server/consent"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )
 
-// toStatus maps errors to gRPC codes. No other function does this.
+var (
+	errExternalAuthority = problem.New(codes.FailedPrecondition, problem.NoAuthority, "%s", authority.ErrExternal)
+	errNoTopology        = problem.New(codes.FailedPrecondition, problem.NoTopology, "no topology was applied yet: give a file")
+)
+
+// toStatus maps the errors of Raft and of contexts to gRPC errors.
 func toStatus(err error) error {
 	switch {
 	case err == nil:
@@ -31,7 +39,7 @@ func toStatus(err error) error {
 	case errors.Is(err, raftnode.ErrNotHandedOver):
 		return problem.New(codes.FailedPrecondition, problem.NoQuorum, "%s", err)
 	case errors.Is(err, raftnode.ErrTooLarge):
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument, "%s: send less at once", err)
+		return problem.Invalid("%s: send less at once", err)
 	case errors.Is(err, raftnode.ErrWrongCluster):
 		return problem.New(codes.FailedPrecondition, problem.WrongCluster, "%s", err)
 	case errors.Is(err, context.DeadlineExceeded):
@@ -45,10 +53,27 @@ func toStatus(err error) error {
 	return status.Error(codes.Internal, err.Error())
 }
 
-// outcome returns the error of a proposal, or the reason why its command was refused.
-func outcome(result *storev1.Result, err error) error {
-	if err != nil {
-		return toStatus(err)
+// Accepted returns the result of a proposal. It turns a failure or a refusal into a gRPC
+// error.
+func Accepted(result *storev1.Result, err error) (*storev1.Result, error) {
+	if err := cmp.Or(toStatus(err), problem.FromRefusal(result.GetRefusal())); err != nil {
+		return nil, err
 	}
-	return problem.FromRefusal(result.GetRefusal())
+	return result, nil
+}
+
+// planError maps an error of the planner to a gRPC error.
+func planError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return problem.FromRefusal(consent.Fault(err))
+}
+
+func unknownNode(id string) error {
+	return problem.New(codes.NotFound, problem.NotFound, "there is no node %q: `roster node list` shows those that registered", id)
+}
+
+func unknownMember(id string) error {
+	return problem.New(codes.NotFound, problem.NotFound, "there is no member %q: `roster member list` shows them", id)
 }

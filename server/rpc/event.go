@@ -66,10 +66,6 @@ func matches(e *v1.Event, node, kind string) bool {
 	return (node == "" || e.GetNode() == node) && strings.HasPrefix(e.GetKind(), kind)
 }
 
-func filterEvents(events []*v1.Event, node, kind string) []*v1.Event {
-	return slices.DeleteFunc(slices.Clone(events), func(e *v1.Event) bool { return !matches(e, node, kind) })
-}
-
 // WatchEvents implements EventService.
 func (e *Events) WatchEvents(r *v1.WatchEventsRequest, stream v1.EventService_WatchEventsServer) error {
 	ctx := stream.Context()
@@ -94,7 +90,7 @@ func (e *Events) WatchEvents(r *v1.WatchEventsRequest, stream v1.EventService_Wa
 		if more {
 			upTo = events[len(events)-1].GetIndex()
 		}
-		kept := filterEvents(events, r.GetNode(), r.GetKind())
+		kept := slices.DeleteFunc(slices.Clone(events), func(e *v1.Event) bool { return !matches(e, r.GetNode(), r.GetKind()) })
 		if first || len(kept) > 0 {
 			for _, part := range eventParts(kept, upTo) {
 				part.Epoch = epoch

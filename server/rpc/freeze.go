@@ -8,9 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
-	"roster/fsm"
 	"roster/fsm/freeze"
 	"roster/proto/duration"
 	"roster/proto/reasons"
@@ -28,15 +25,6 @@ type Freezes struct {
 
 const longestFreeze = 30 * 24 * time.Hour
 
-// requireReason returns an error if a request has no reason, since other operators
-// read it in the status.
-func requireReason(reason, example string) error {
-	if strings.TrimSpace(reason) == "" {
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument, "reason is missing: say why, for whoever reads status, as `--reason %q`", example)
-	}
-	return nil
-}
-
 // freezeID returns the id of a freeze. It depends only on the caller and the request
 // id. So a repeated request creates the same freeze, on any member.
 func freezeID(caller, requestID string) string {
@@ -47,9 +35,9 @@ func freezeID(caller, requestID string) string {
 // CreateFreeze implements FreezeService.
 func (g *Freezes) CreateFreeze(ctx context.Context, r *v1.CreateFreezeRequest) (*v1.CreateFreezeResponse, error) {
 	if r.GetDuration() == nil {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "duration is missing: say how long, from 1s to %s, as `--for 2h`", duration.Text(longestFreeze))
+		return nil, problem.Invalid("duration is missing: say how long, from 1s to %s, as `--for 2h`", duration.Text(longestFreeze))
 	}
-	if _, err := bounded("duration", r.GetDuration(), longestFreeze); err != nil {
+	if err := checkDuration("duration", r.GetDuration(), longestFreeze); err != nil {
 		return nil, err
 	}
 	if err := requireReason(r.GetReason(), "storage is moved"); err != nil {
@@ -66,7 +54,7 @@ func (g *Freezes) CreateFreeze(ctx context.Context, r *v1.CreateFreezeRequest) (
 	// Return the freeze as it was recorded, with its start and its end by the leader's
 	// time.
 	if err := g.Leader.Fresh(ctx); err == nil {
-		answer.Freeze = frozenAs(g.Machine.State(), id)
+		answer.Freeze = findBy(g.Machine.State().Freezes(), (*v1.Freeze).GetId, id)
 	}
 	if answer.Freeze == nil {
 		// The freeze was created. Either it has already ended, or this member lags.
@@ -75,22 +63,13 @@ func (g *Freezes) CreateFreeze(ctx context.Context, r *v1.CreateFreezeRequest) (
 	return answer, nil
 }
 
-func frozenAs(state *fsm.State, id string) *v1.Freeze {
-	for _, f := range state.Freezes() {
-		if f.GetId() == id {
-			return f
-		}
-	}
-	return nil
-}
-
 // DeleteFreeze implements FreezeService.
 func (g *Freezes) DeleteFreeze(ctx context.Context, r *v1.DeleteFreezeRequest) (*v1.DeleteFreezeResponse, error) {
 	switch {
 	case r.GetId() != "" && r.GetScope() != "":
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "id and scope are both given: name one of them")
+		return nil, problem.Invalid("id and scope are both given: name one of them")
 	case r.GetId() == "" && r.GetScope() == "":
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "name the freeze to end by its id, or by its scope, as `all` or `node:ID`: `roster status` shows both")
+		return nil, problem.Invalid("name the freeze to end by its id, or by its scope, as `all` or `node:ID`: `roster status` shows both")
 	}
 	result, err := g.Leader.write(ctx, r.GetRequestId(), &storev1.DeleteFreezes{
 		Id: r.GetId(), Scope: r.GetScope(),
@@ -112,40 +91,4 @@ func (g *Freezes) ListFreezes(ctx context.Context, r *v1.ListFreezesRequest) (*v
 	slices.SortFunc(inForce, func(a, b *v1.Freeze) int { return strings.Compare(oldestFirst(a), oldestFirst(b)) })
 	freezes, next, err := pageOf(inForce, oldestFirst, r)
 	return &v1.ListFreezesResponse{Freezes: freezes, Index: state.Index(), NextPageToken: next}, err
-}
-
-// SafeMode implements SafeModeService.
-type SafeMode struct {
-	v1.UnimplementedSafeModeServiceServer
-	Member
-}
-
-// longestOverride limits how long an operator can prevent a new safe mode.
-const longestOverride = 24 * time.Hour
-
-// GetSafeMode implements SafeModeService.
-func (s *SafeMode) GetSafeMode(ctx context.Context, r *v1.GetSafeModeRequest) (*v1.GetSafeModeResponse, error) {
-	state, err := s.read(ctx, r.GetStale())
-	if err != nil {
-		return nil, err
-	}
-	answer := &v1.GetSafeModeResponse{SafeMode: state.SafeMode(), Index: state.Index()}
-	if o := state.SafeModeOverride(); o.GetExpireTime().AsTime().After(timeOf(state)) {
-		answer.Override = o
-	}
-	return answer, nil
-}
-
-// ExitSafeMode implements SafeModeService.
-func (s *SafeMode) ExitSafeMode(ctx context.Context, r *v1.ExitSafeModeRequest) (*v1.ExitSafeModeResponse, error) {
-	if _, err := bounded("duration", r.GetDuration(), longestOverride); err != nil {
-		return nil, err
-	}
-	if err := requireReason(r.GetReason(), "the switch to rack 4 is dead"); err != nil {
-		return nil, err
-	}
-	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.ExitSafeMode{
-		Duration: r.GetDuration(), Reason: r.GetReason(),
-	})
-	return &v1.ExitSafeModeResponse{Index: result.GetIndex()}, err
 }

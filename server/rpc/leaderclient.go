@@ -1,12 +1,3 @@
-// Package rpc implements the gRPC services of a member. It turns calls into commands
-// and reads, sends both to the leader, and maps errors to gRPC codes. The guard in
-// package auth checks each caller first.
-//
-// The package must not decide placements, or whether a node is alive. Its only own
-// state is the connections to other members.
-//
-// Start reading at NewServer and Register, which set up the server, and at LeaderClient,
-// which reaches the leader. Everything exported is safe for concurrent use.
 package rpc
 
 import (
@@ -55,16 +46,26 @@ func NewLeaderClient(self string, raft *raftnode.Node, machine *fsm.Machine, pee
 	return &LeaderClient{self: self, raft: raft, machine: machine, dial: peers.Client, plans: queryQueue(mostPlans)}
 }
 
+// write proposes a command of the caller with its request id. If it returns no error,
+// the command was executed, now or at an earlier attempt with the same id.
+func (l *LeaderClient) write(ctx context.Context, requestID string, command proto.Message) (*storev1.Result, error) {
+	if err := requireRequestID(requestID); err != nil {
+		return nil, err
+	}
+	return Accepted(l.Propose(ctx, auth.Caller(ctx).URI(), requestID, fsm.Command(command)))
+}
+
+// writeOnce proposes a command of the caller that has no request id.
+func (l *LeaderClient) writeOnce(ctx context.Context, command proto.Message) (*storev1.Result, error) {
+	return Accepted(l.Propose(ctx, auth.Caller(ctx).URI(), "", fsm.Command(command)))
+}
+
 // Propose sends one command to the leader, and returns its result, which may be a
 // refusal. If the outcome is unknown, it repeats a command that has a request id. The
 // state machine executes each request id only once. Without a request id, Propose
 // returns the error.
 func (l *LeaderClient) Propose(ctx context.Context, caller, requestID string, command *storev1.Command) (*storev1.Result, error) {
-	results, err := l.ProposeAll(ctx, []*storev1.Envelope{{Caller: caller, RequestId: requestID, Command: command}})
-	if err != nil {
-		return nil, err
-	}
-	return results[0], nil
+	return single(l.ProposeAll(ctx, []*storev1.Envelope{{Caller: caller, RequestId: requestID, Command: command}}))
 }
 
 // ProposeAll sends commands to the leader. Their order stays the same.
@@ -143,14 +144,11 @@ func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope
 		if refusal != nil {
 			return &storev1.Result{Refusal: refusal, Index: state.Index(), Epoch: state.Cluster().GetEpoch(), Revision: state.Topology().GetRevision()}, nil
 		}
-		results, err := l.raft.Propose(ctx, []*storev1.Envelope{{
+		result, err := single(l.raft.Propose(ctx, []*storev1.Envelope{{
 			ClusterId: env.GetClusterId(), Caller: env.GetCaller(), RequestId: env.GetRequestId(), Command: env.GetCommand(), PlanBasis: relied,
-		}})
-		if err != nil {
-			return nil, err
-		}
-		if results[0].GetRefusal().GetReason().GetCode() != reasons.ChangedWhilePlanning || try == mostJudged {
-			return results[0], nil
+		}}))
+		if err != nil || result.GetRefusal().GetReason().GetCode() != reasons.ChangedWhilePlanning || try == mostJudged {
+			return result, err
 		}
 	}
 }
@@ -193,32 +191,13 @@ type Local struct{ Raft *raftnode.Node }
 
 // Propose writes one command. It fails if this member is not the leader.
 func (l Local) Propose(ctx context.Context, caller, requestID string, command *storev1.Command) (*storev1.Result, error) {
-	results, err := l.Raft.Propose(ctx, []*storev1.Envelope{{Caller: caller, RequestId: requestID, Command: command}})
+	return single(l.Raft.Propose(ctx, []*storev1.Envelope{{Caller: caller, RequestId: requestID, Command: command}}))
+}
+
+// single returns the result of a proposal with one command.
+func single(results []*storev1.Result, err error) (*storev1.Result, error) {
 	if err != nil {
 		return nil, err
 	}
 	return results[0], nil
-}
-
-// write proposes a command of the caller with its request id. If it returns no error,
-// the command was executed, now or at an earlier attempt with the same id.
-func (l *LeaderClient) write(ctx context.Context, requestID string, command proto.Message) (*storev1.Result, error) {
-	if err := requireRequestID(requestID); err != nil {
-		return nil, err
-	}
-	result, err := l.Propose(ctx, auth.Caller(ctx).URI(), requestID, fsm.Command(command))
-	if err := outcome(result, err); err != nil {
-		return nil, err
-	}
-	return result, nil
-}
-
-// requireRequestID returns an error if a write has no request id, since it could not
-// be repeated safely.
-func requireRequestID(id string) error {
-	if id == "" {
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument,
-			"request_id is missing: send a UUIDv7 of your own, and the same one when you try again")
-	}
-	return nil
 }

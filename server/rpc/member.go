@@ -1,218 +1,54 @@
 package rpc
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
-	"roster/client/identity"
 	"roster/fsm"
-	"roster/proto/hostport"
-	peerv1 "roster/proto/roster/peer/v1"
-	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
-	"roster/server/auth"
-	"roster/server/problem"
+	"roster/server/authority"
 	"roster/server/raftnode"
+	"roster/server/session"
 )
 
-// JoinMember implements ClusterService. It first writes the record, so that the other
-// members know the addresses. Then it adds the member without a vote. Both steps may
-// be repeated.
-func (c *Cluster) JoinMember(ctx context.Context, r *v1.JoinMemberRequest) (*v1.JoinMemberResponse, error) {
-	m := r.GetMember()
-	if m.GetId() == "" {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "a member that joins names its id")
-	}
-	// A member's certificate can add this member only. An admin can add any.
-	if auth.Caller(ctx).Role == identity.Member {
-		recorded := c.Machine.State().Member(m.GetId()).GetName()
-		for _, name := range []string{m.GetName(), cmp.Or(recorded, m.GetName())} {
-			if err := auth.CheckMember(ctx, name); err != nil {
-				return nil, err
-			}
-		}
-	}
-	// Check this before the record is written. Otherwise the record of a refused
-	// member would remain.
-	if err := errors.Join(checkAddress("raft_address", m.GetRaftAddress()), checkAddress("address", m.GetAddress())); err != nil {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "member %s cannot join: %s", m.GetId(), err)
-	}
-	if _, err := c.Leader.write(ctx, r.GetRequestId(), &storev1.PutMember{Member: m}); err != nil {
-		return nil, err
-	}
-	if err := c.change(ctx, &peerv1.MembershipRequest{Change: &peerv1.MembershipRequest_Add{
-		Add: &peerv1.AddMember{Id: m.GetId(), RaftAddress: m.GetRaftAddress()},
-	}}); err != nil {
-		return nil, err
-	}
-	if err := c.Leader.Fresh(ctx); err != nil {
-		return nil, toStatus(err)
-	}
-	state := c.Machine.State()
-	return &v1.JoinMemberResponse{Cluster: state.Cluster(), Members: state.Members()}, nil
+// Member has the parts of a member that its gRPC services use.
+type Member struct {
+	Self    string
+	Name    string
+	Leader  *LeaderClient
+	Machine *fsm.Machine
+	Raft    *raftnode.Node
+	Peers   *Peers
+	Hub     *session.Hub
+	Peer    *Peer
+	// WithTimings returns a topology with the shorter timings of roster dev. Nil: there are
+	// none.
+	WithTimings func(*v1.Topology) *v1.Topology
+	// Survival returns what is known about the losses that a state would survive.
+	Survival func(*fsm.State) *v1.Survival
+	// Queries is the queue for what-if queries. All servers of a member share it.
+	Queries *QueryQueue
+	// Signer issues certificates. Nil: the cluster's authority is external.
+	Signer *authority.Signer
 }
 
-// RemoveMember implements ClusterService. It removes the vote first, and then the
-// record. It may be repeated if it was interrupted.
-func (c *Cluster) RemoveMember(ctx context.Context, r *v1.RemoveMemberRequest) (*v1.RemoveMemberResponse, error) {
-	if err := requireRequestID(r.GetRequestId()); err != nil {
-		return nil, err
+// read returns this member's state. The read is linearizable unless stale is set.
+func (m *Member) read(ctx context.Context, stale bool) (*fsm.State, error) {
+	if !stale {
+		if err := m.Leader.Fresh(ctx); err != nil {
+			return nil, toStatus(err)
+		}
 	}
-	result, err := c.Retire(ctx, auth.Caller(ctx).URI(), r.GetRequestId(), r.GetId())
-	return &v1.RemoveMemberResponse{Index: result.GetIndex()}, err
+	return m.Machine.State(), nil
 }
 
-// keepsQuorum returns an error if the voters that remain do not have a majority that
-// answers. Raft counts only those voters as soon as the change begins. Without a
-// majority it could not even finish the change.
-func (c *Cluster) keepsQuorum(ctx context.Context, leaving string) error {
-	voters := c.voters()
-	if !voters[leaving] {
-		return nil
+// effective returns the topology in force with the member's own timings.
+func (m *Member) effective(state *fsm.State) *v1.Topology {
+	if m.WithTimings == nil {
+		return state.Effective()
 	}
-	if len(voters) == 1 {
-		return problem.New(codes.FailedPrecondition, problem.NoQuorum, "member %s is the only one with a vote: let another join first", leaving)
-	}
-	missing := c.unavailable(ctx, voters)
-	delete(voters, leaving)
-	var silent []string
-	fix := "Bring them back, or remove those first"
-	for _, id := range missing {
-		if id == leaving {
-			fix = "Bring them back" // removing one of them first would be refused, too
-			continue
-		}
-		silent = append(silent, cmp.Or(c.Machine.State().Member(id).GetName(), id))
-	}
-	if alive := len(voters) - len(silent); alive <= len(voters)/2 {
-		return problem.New(codes.FailedPrecondition, problem.NoQuorum,
-			"without member %s, %d of %d members with a vote would be available (not %s): too few to decide anything. %s",
-			leaving, alive, len(voters), strings.Join(silent, ", "), fix)
-	}
-	return nil
+	return m.WithTimings(state.Effective())
 }
 
-// checkAddress returns an error if other members cannot dial an address.
-func checkAddress(what, address string) error {
-	if err := hostport.Check(address); err != nil {
-		return fmt.Errorf("%s %w", what, err)
-	}
-	return nil
-}
-
-func unknownMember(id string) error {
-	return problem.New(codes.NotFound, problem.NotFound, "there is no member %q: `roster member list` shows them", id)
-}
-
-// TransferLeadership implements ClusterService.
-func (c *Cluster) TransferLeadership(ctx context.Context, r *v1.TransferLeadershipRequest) (*v1.TransferLeadershipResponse, error) {
-	if err := c.Leader.Fresh(ctx); err != nil {
-		return nil, toStatus(err)
-	}
-	if r.GetId() != "" && c.Machine.State().Member(r.GetId()) == nil {
-		return nil, unknownMember(r.GetId())
-	}
-	before, _ := c.Raft.Leader()
-	if err := c.change(ctx, &peerv1.MembershipRequest{Change: &peerv1.MembershipRequest_Transfer{Transfer: r.GetId()}}); err != nil {
-		return nil, err
-	}
-	late := time.NewTimer(2 * patience)
-	defer late.Stop()
-	for {
-		changed := c.Raft.LeaderChanged()
-		leader, ok := c.Raft.Leader()
-		if ok && (leader == r.GetId() || r.GetId() == "" && leader != before) {
-			return &v1.TransferLeadershipResponse{Leader: leader}, nil
-		}
-		select {
-		case <-ctx.Done():
-			return nil, toStatus(ctx.Err())
-		case <-changed:
-		case <-late.C:
-			return nil, problem.New(codes.Unavailable, problem.UnknownOutcome,
-				"leadership was handed over, and the new leader was not heard yet: see `roster member list`")
-		}
-	}
-}
-
-// change makes a change of membership on the leader.
-func (c *Cluster) change(ctx context.Context, r *peerv1.MembershipRequest) error {
-	what := repeatable // adding and removing twice is the same as once
-	if _, ok := r.GetChange().(*peerv1.MembershipRequest_Transfer); ok {
-		what = once
-	}
-	return toStatus(c.Leader.withLeader(ctx, what, func(ctx context.Context, leader peerv1.PeerServiceClient) error {
-		if leader != nil {
-			_, err := leader.Membership(ctx, r)
-			return err
-		}
-		return changeHere(ctx, c.Raft, r)
-	}))
-}
-
-// changeHere makes a change of membership on this member, which must be the leader. A
-// change may come twice. The second one does nothing.
-func changeHere(ctx context.Context, raft *raftnode.Node, r *peerv1.MembershipRequest) error {
-	switch change := r.GetChange().(type) {
-	case *peerv1.MembershipRequest_Add:
-		for _, s := range raft.Servers() {
-			if s.ID == change.Add.GetId() && s.Address == change.Add.GetRaftAddress() {
-				// ReadIndex fails if this member is not the leader.
-				_, _, err := raft.ReadIndex(ctx)
-				return err
-			}
-		}
-		return raft.AddNonvoter(ctx, change.Add.GetId(), change.Add.GetRaftAddress())
-	case *peerv1.MembershipRequest_Remove:
-		if err := raft.Remove(ctx, change.Remove); !errors.Is(err, raftnode.ErrUnknownMember) {
-			return err
-		}
-		return nil
-	case *peerv1.MembershipRequest_Transfer:
-		return raft.Transfer(ctx, change.Transfer)
-	default:
-		return errors.New("no change of membership was named")
-	}
-}
-
-// Retire removes a member on behalf of a caller. It removes the vote first, and then
-// the record. It may be repeated if it was interrupted. It returns an error if the
-// other members would have no quorum.
-func (c *Cluster) Retire(ctx context.Context, caller, requestID, id string) (*storev1.Result, error) {
-	if err := c.Leader.Fresh(ctx); err != nil {
-		return nil, toStatus(err)
-	}
-	command := fsm.Command(&storev1.RemoveMember{Id: id})
-	if requestID != "" {
-		// Check this before the vote is removed, since a refused request must change
-		// nothing.
-		state := c.Machine.State()
-		if err := problem.FromRefusal(state.CheckRequestID(caller, requestID, command, timeOf(state))); err != nil {
-			return nil, err
-		}
-	}
-	// If there is neither a record nor a vote, the state machine knows whether the
-	// same request removed them earlier.
-	inGroup := slices.ContainsFunc(c.Raft.Servers(), func(s raftnode.Server) bool { return s.ID == id })
-	if inGroup || c.Machine.State().Member(id) != nil {
-		if err := c.keepsQuorum(ctx, id); err != nil {
-			return nil, err
-		}
-		if err := c.change(ctx, &peerv1.MembershipRequest{Change: &peerv1.MembershipRequest_Remove{Remove: id}}); err != nil {
-			return nil, err
-		}
-	}
-	result, err := c.Leader.Propose(ctx, caller, requestID, command)
-	if err := outcome(result, err); err != nil {
-		return nil, err
-	}
-	return result, nil
-}
+// timeOf returns the current time, see fsm.State.Later.
+func timeOf(state *fsm.State) time.Time { return state.Later(time.Now()) }

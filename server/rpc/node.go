@@ -4,11 +4,8 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/proto/duration"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
@@ -48,10 +45,6 @@ func (n *Nodes) GetNode(ctx context.Context, r *v1.GetNodeRequest) (*v1.GetNodeR
 	return &v1.GetNodeResponse{Node: node, Index: state.Index()}, nil
 }
 
-func unknownNode(id string) error {
-	return problem.New(codes.NotFound, problem.NotFound, "there is no node %q: `roster node list` shows those that registered", id)
-}
-
 // UpdateNode implements NodeService.
 func (n *Nodes) UpdateNode(ctx context.Context, r *v1.UpdateNodeRequest) (*v1.UpdateNodeResponse, error) {
 	result, err := n.Leader.write(ctx, r.GetRequestId(), updateCommand(r))
@@ -68,7 +61,7 @@ func updateCommand(r *v1.UpdateNodeRequest) *storev1.UpdateNode {
 // UpdateNodes implements NodeService.
 func (n *Nodes) UpdateNodes(ctx context.Context, r *v1.UpdateNodesRequest) (*v1.UpdateNodesResponse, error) {
 	if len(r.GetUpdates()) == 0 || len(r.GetUpdates()) > fsm.MaxBatch {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "updates holds %d changes: send 1 to %d", len(r.GetUpdates()), fsm.MaxBatch)
+		return nil, problem.Invalid("updates holds %d changes: send 1 to %d", len(r.GetUpdates()), fsm.MaxBatch)
 	}
 	caller := auth.Caller(ctx).URI()
 	envelopes := make([]*storev1.Envelope, 0, len(r.GetUpdates()))
@@ -117,30 +110,10 @@ func (n *Nodes) write(ctx context.Context, r interface {
 	GetId() string
 	GetRequestId() string
 }, command proto.Message) (*storev1.Result, error) {
-	if err := requireNode(r.GetId()); err != nil {
+	if err := requireID("node", r.GetId()); err != nil {
 		return nil, err
 	}
 	return n.Leader.write(ctx, r.GetRequestId(), command)
-}
-
-// requireNode returns an error if a request names no node.
-func requireNode(id string) error {
-	if id == "" {
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument, "id is missing: name a node, as `roster node list` shows them")
-	}
-	return nil
-}
-
-// bounded returns a duration from a request, or an error if it is not
-// from 1 s to most. If the request has none, the result is 0.
-func bounded(field string, d *durationpb.Duration, most time.Duration) (time.Duration, error) {
-	switch {
-	case d == nil:
-		return 0, nil
-	case d.CheckValid() != nil || d.AsDuration() < time.Second || d.AsDuration() > most:
-		return 0, problem.New(codes.InvalidArgument, problem.InvalidArgument, "%s is %s: give one from %s to %s", field, duration.Text(d.AsDuration()), duration.Text(time.Second), duration.Text(most))
-	}
-	return d.AsDuration(), nil
 }
 
 // longestDrain is the longest timeout that DrainNode accepts. A longer one is
@@ -150,7 +123,7 @@ const longestDrain = 30 * 24 * time.Hour
 // DrainNode implements NodeService. The state machine computes the end of the drain
 // from the leader's time. So a repeated request is still the same command.
 func (n *Nodes) DrainNode(ctx context.Context, r *v1.DrainNodeRequest) (*v1.DrainNodeResponse, error) {
-	if _, err := bounded("timeout", r.GetTimeout(), longestDrain); err != nil {
+	if err := checkDuration("timeout", r.GetTimeout(), longestDrain); err != nil {
 		return nil, err
 	}
 	result, err := n.write(ctx, r, &storev1.DrainNode{
@@ -205,4 +178,11 @@ func (n *Nodes) ReplaceNode(ctx context.Context, r *v1.ReplaceNodeRequest) (*v1.
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Force: r.GetForce(),
 	})
 	return &v1.ReplaceNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
+}
+
+// WatchNodes implements NodeService.
+func (n *Nodes) WatchNodes(r *v1.WatchNodesRequest, stream v1.NodeService_WatchNodesServer) error {
+	return watchNodes(stream.Context(), n.Machine, r.GetAfterIndex(), r.GetEpoch(), func(c change) error {
+		return stream.Send(&v1.WatchNodesResponse{Index: c.index, Epoch: c.epoch, Nodes: c.nodes, Removed: c.removed, Reset_: c.reset})
+	})
 }

@@ -19,7 +19,8 @@ import (
 	"roster/server/session"
 )
 
-// Peer implements PeerService, which other members call.
+// Peer implements PeerService, which other members call. A member may act only in its own
+// name, or forward the commands of callers that it has checked.
 type Peer struct {
 	peerv1.UnimplementedPeerServiceServer
 	// Self is this member's id.
@@ -109,6 +110,8 @@ func (p *Peer) Promote(ctx context.Context, r *peerv1.PromoteRequest) (*peerv1.P
 // The leader can send that many in one message.
 const promoteWithin = 64
 
+func caughtUp(applied, commit uint64) bool { return applied+promoteWithin >= commit }
+
 // ownReports refuses reports in the name of another member than the caller.
 type ownReports struct {
 	peerv1.PeerService_RelayServer
@@ -124,8 +127,6 @@ func (s *ownReports) Recv() (*peerv1.RelayRequest, error) {
 	return m, err
 }
 
-func caughtUp(applied, commit uint64) bool { return applied+promoteWithin >= commit }
-
 // Relay implements PeerService.
 func (p *Peer) Relay(stream peerv1.PeerService_RelayServer) error {
 	if err := p.requireCurrentMember(stream.Context()); err != nil {
@@ -135,7 +136,7 @@ func (p *Peer) Relay(stream peerv1.PeerService_RelayServer) error {
 	view, lost := p.liveness, p.lost
 	p.mu.Unlock()
 	if view == nil {
-		return problem.New(codes.Unavailable, problem.NotLeader, "this member does not lead")
+		return toStatus(raftnode.ErrNotLeader)
 	}
 	done := make(chan error, 1)
 	go func() { done <- view.Receive(&ownReports{stream, p}) }()
@@ -161,9 +162,6 @@ func (p *Peer) HashState(ctx context.Context, r *peerv1.HashStateRequest) (*peer
 	return &peerv1.HashStateResponse{Hash: state.Hash()}, nil
 }
 
-// A member's certificate speaks only for that member. The other members trust it only
-// with what it forwards for callers that it has checked itself.
-
 // requireCurrentMember returns an error if the caller's certificate belongs to a member
 // that the cluster does not have.
 func (p *Peer) requireCurrentMember(ctx context.Context) error {
@@ -182,12 +180,7 @@ func (p *Peer) requireCurrentMember(ctx context.Context) error {
 }
 
 func (p *Peer) recordOf(name string) *v1.Member {
-	for _, m := range p.Leader.machine.State().Members() {
-		if m.GetName() == name {
-			return m
-		}
-	}
-	return nil
+	return findBy(p.Leader.machine.State().Members(), (*v1.Member).GetName, name)
 }
 
 // checkForwarded returns an error if the caller forwards a change of another member's

@@ -9,13 +9,13 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
-	"roster/proto/reasons"
-	storev1 "roster/proto/roster/store/v1"
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
+	"roster/proto/enum"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
 	"roster/server/problem"
 )
@@ -53,7 +53,7 @@ func (p *Plans) proposed(ctx context.Context, state *fsm.State) ([]*v1.ProposedP
 
 // GetPlan implements PlanService.
 func (p *Plans) GetPlan(ctx context.Context, r *v1.GetPlanRequest) (*v1.GetPlanResponse, error) {
-	if err := requirePlan(r.GetId()); err != nil {
+	if err := requireID("plan", r.GetId()); err != nil {
 		return nil, err
 	}
 	state, err := p.read(ctx, r.GetStale())
@@ -64,7 +64,7 @@ func (p *Plans) GetPlan(ctx context.Context, r *v1.GetPlanRequest) (*v1.GetPlanR
 	if err != nil {
 		return nil, err
 	}
-	plan := planOf(plans, r.GetId())
+	plan := findBy(plans, (*v1.ProposedPlan).GetId, r.GetId())
 	if plan == nil {
 		return nil, problem.New(codes.NotFound, problem.NotFound, "there is no plan %s: %s", r.GetId(), whatIsProposed(plans))
 	}
@@ -87,7 +87,7 @@ func (p *Plans) RejectPlan(ctx context.Context, r *v1.RejectPlanRequest) (*v1.Re
 // plan is not proposed any more, since the operator has seen other moves than those
 // that would be made now.
 func (p *Plans) decide(ctx context.Context, requestID, id, reason string, rejected bool) (uint64, error) {
-	if err := requirePlan(id); err != nil {
+	if err := requireID("plan", id); err != nil {
 		return 0, err
 	}
 	if err := requireRequestID(requestID); err != nil {
@@ -104,13 +104,13 @@ func (p *Plans) decide(ctx context.Context, requestID, id, reason string, reject
 	if err != nil {
 		return 0, err
 	}
-	plan := planOf(plans, id)
+	plan := findBy(plans, (*v1.ProposedPlan).GetId, id)
 	switch {
 	case plan == nil:
 		return 0, problem.New(codes.Aborted, problem.StalePlan, "plan %s is not what is proposed now: %s", id, whatIsProposed(plans))
 	case plan.GetState() == v1.PlanState_PLAN_STATE_OFF:
 		return 0, problem.New(codes.FailedPrecondition, problem.NotAsked,
-			"policy.%s is off, so plan %s is only shown: set it to `approve` or `auto` in the topology", policyOf(plan.GetCause()), id)
+			"policy.%s is off, so plan %s is only shown: set it to `approve` or `auto` in the topology", enum.Word(plan.GetCause()), id)
 	}
 	result, err := p.Leader.write(ctx, requestID, &storev1.DecidePlan{
 		Approval: &v1.Approval{Id: id, Cause: plan.GetCause(), Rejected: rejected, Moves: movesOf(plan.GetPlan()), Reason: reasons.Quote(reason)},
@@ -122,10 +122,7 @@ func (p *Plans) decide(ctx context.Context, requestID, id, reason string, reject
 			return index, nil
 		}
 	}
-	if err != nil {
-		return 0, err
-	}
-	return result.GetIndex(), nil
+	return result.GetIndex(), err
 }
 
 // decided reports whether the same request has already decided on the plan, and at
@@ -152,22 +149,6 @@ func decided(state *fsm.State, caller, requestID, id string, rejected bool) (ind
 	return 0, false
 }
 
-func requirePlan(id string) error {
-	if id == "" {
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument, "id is missing: name a plan, as `roster plan list` shows them")
-	}
-	return nil
-}
-
-func planOf(plans []*v1.ProposedPlan, id string) *v1.ProposedPlan {
-	for _, p := range plans {
-		if p.GetId() == id {
-			return p
-		}
-	}
-	return nil
-}
-
 // movesOf returns a plan's moves without the fields that only explain them.
 func movesOf(plan *v1.Plan) (moves []*v1.Move) {
 	for _, m := range rollout.PlanMoves(plan) {
@@ -176,13 +157,6 @@ func movesOf(plan *v1.Plan) (moves []*v1.Move) {
 		moves = append(moves, bare)
 	}
 	return moves
-}
-
-func policyOf(cause v1.Cause) string {
-	if cause == v1.Cause_CAUSE_REPAIR {
-		return "repair"
-	}
-	return "rebalance"
 }
 
 // whatIsProposed returns the advice to look at the plans that are proposed now.

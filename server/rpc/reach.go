@@ -17,7 +17,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/client/identity"
-	"roster/fsm"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -136,8 +135,8 @@ func (p *Peer) Announce(ctx context.Context, r *peerv1.AnnounceRequest) (*peerv1
 	if run := p.Raft.RunAt(ctx, record.GetId(), record.GetRaftAddress()); run != "" && run != r.GetRun() {
 		return nil, problem.New(codes.FailedPrecondition, problem.NodeTaken, "another process runs as member %s at %s: stop it first", record.GetName(), record.GetRaftAddress())
 	}
-	result, err := p.Leader.Propose(ctx, auth.Caller(ctx).URI(), "", fsm.Command(&storev1.PutMember{Member: moved}))
-	return &peerv1.AnnounceResponse{}, outcome(result, err)
+	_, err = p.Leader.writeOnce(ctx, &storev1.PutMember{Member: moved})
+	return &peerv1.AnnounceResponse{}, err
 }
 
 // ownRecord returns the record of a member that calls about itself.

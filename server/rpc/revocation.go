@@ -3,19 +3,15 @@ package rpc
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 
-	"roster/client/identity"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
 	"roster/server/parallel"
-	"roster/server/problem"
 )
 
 // Revocations implements RevocationService.
@@ -38,21 +34,8 @@ func (s *Revocations) RevokeCertificates(ctx context.Context, r *v1.RevokeCertif
 		return nil, err
 	}
 	answer := &v1.RevokeCertificatesResponse{Index: result.GetIndex(), Unconfirmed: s.waitForMembers(ctx, result.GetIndex())}
-	for _, revocation := range s.Machine.State().Revocations() {
-		if revocation.GetParty() == r.GetParty() {
-			answer.Revocation = revocation
-		}
-	}
+	answer.Revocation = findBy(s.Machine.State().Revocations(), (*v1.Revocation).GetParty, r.GetParty())
 	return answer, nil
-}
-
-// checkParty returns an error if a request does not name a party, as user/anna.
-func checkParty(party string) error {
-	kind, name, _ := strings.Cut(party, "/")
-	if !slices.Contains([]string{"user", "agent", "member"}, kind) || identity.ValidateName(name) != nil {
-		return problem.New(codes.InvalidArgument, problem.InvalidArgument, "party %q is wrong: write user/NAME, agent/NODE or member/NAME", party)
-	}
-	return nil
 }
 
 // waitForMembers returns the names of the members that have not confirmed a revocation.

@@ -16,7 +16,6 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
-	"roster/server/consent"
 	"roster/server/problem"
 )
 
@@ -36,42 +35,28 @@ func (t *Topology) PlanTopology(ctx context.Context, r *v1.PlanTopologyRequest) 
 	if err != nil {
 		return nil, err
 	}
-	source := r.GetSource()
-	if len(source) == 0 {
-		source = sourceOf(state, r.GetRevision())
-	}
 	plan, err := runQueued(ctx, t.Leader.plans, func() (*v1.Plan, error) {
-		plan, err := planner.Cluster(state, state.Effective(), timeOf(state)).Plan(wanted)
-		if err != nil {
-			return nil, problem.FromRefusal(consent.Fault(err))
-		}
-		return plan, nil
+		plan, err := planner.Cluster(state, state.Effective(), timeOf(state)).Plan(wanted.GetTopology())
+		return plan, planError(err)
 	})
 	if err != nil {
 		return nil, err
 	}
-	topology.Lines(r.GetFileName(), source).Mark(plan.GetConflicts())
-	return &v1.PlanTopologyResponse{Plan: plan, Changes: topology.Diff(inForce(state), wanted)}, nil
+	topology.Lines(r.GetFileName(), wanted.GetSource()).Mark(plan.GetConflicts())
+	return &v1.PlanTopologyResponse{Plan: plan, Changes: topology.Diff(state.Topology().GetTopology(), wanted.GetTopology())}, nil
 }
 
-// inForce returns the topology in force, or nil if there is none.
-func inForce(state *fsm.State) *v1.Topology {
-	return state.Topology().GetTopology()
-}
-
-// wantedTopology returns the topology that a request asks about. It is a file, a
-// stored revision, or else the topology in force.
-func wantedTopology(state *fsm.State, source []byte, fileName string, revision uint64) (*v1.Topology, error) {
+// wantedTopology returns the topology that a request asks about, with its source. It is a
+// file, a stored revision, or else the topology in force.
+func wantedTopology(state *fsm.State, source []byte, fileName string, revision uint64) (*v1.TopologyRevision, error) {
 	switch {
 	case len(source) > 0:
-		return parse(state, fileName, source)
-	case revision != 0:
-		kept, err := keptRevision(state, revision)
-		return kept.GetTopology(), err
-	case state.Topology() != nil:
-		return inForce(state), nil
+		parsed, err := parse(state, fileName, source)
+		return &v1.TopologyRevision{Topology: parsed, Source: source}, err
+	case revision == 0 && state.Topology() == nil:
+		return nil, errNoTopology
 	default:
-		return nil, problem.New(codes.FailedPrecondition, problem.NoTopology, "no topology was applied yet: give a file")
+		return keptRevision(state, revision)
 	}
 }
 
@@ -85,19 +70,10 @@ func parse(state *fsm.State, fileName string, source []byte) (*v1.Topology, erro
 	return parsed, nil
 }
 
-// sourceOf returns the text of a stored revision as the operator wrote it. Revision 0
-// is the one in force.
-func sourceOf(state *fsm.State, revision uint64) []byte {
-	if revision == 0 {
-		return state.Topology().GetSource()
-	}
-	return state.Revision(revision).GetSource()
-}
-
 // ApplyTopology implements TopologyService.
 func (t *Topology) ApplyTopology(ctx context.Context, r *v1.ApplyTopologyRequest) (*v1.ApplyTopologyResponse, error) {
 	if len(r.GetSource()) == 0 {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "source is empty: give the file")
+		return nil, problem.Invalid("source is empty: give the file")
 	}
 	if err := requireRequestID(r.GetRequestId()); err != nil {
 		return nil, err
@@ -138,7 +114,7 @@ func pinned(basis string, wanted *v1.Topology) (uint64, error) {
 // RollbackTopology implements TopologyService.
 func (t *Topology) RollbackTopology(ctx context.Context, r *v1.RollbackTopologyRequest) (*v1.RollbackTopologyResponse, error) {
 	if r.GetRevision() == 0 {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "revision is missing: name the one to go back to (see `roster topology history`)")
+		return nil, problem.Invalid("revision is missing: name the one to go back to (see `roster topology history`)")
 	}
 	if err := requireRequestID(r.GetRequestId()); err != nil {
 		return nil, err
@@ -168,11 +144,9 @@ func (t *Topology) GetTopology(ctx context.Context, r *v1.GetTopologyRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	revision := state.Topology()
-	if r.GetRevision() != 0 {
-		if revision, err = keptRevision(state, r.GetRevision()); err != nil {
-			return nil, err
-		}
+	revision, err := keptRevision(state, r.GetRevision())
+	if err != nil {
+		return nil, err
 	}
 	if revision == nil {
 		return nil, problem.New(codes.NotFound, problem.NoTopology, "no topology was applied yet: `roster topology apply -f FILE`")
@@ -181,8 +155,12 @@ func (t *Topology) GetTopology(ctx context.Context, r *v1.GetTopologyRequest) (*
 	return &v1.GetTopologyResponse{Revision: revision, Effective: effective, EffectiveSource: topology.Format(effective)}, nil
 }
 
-// keptRevision returns a revision, or an error if it is not stored any more.
+// keptRevision returns a revision, or an error if it is not stored any more. Number 0 means
+// the revision in force, which is nil before the first topology.
 func keptRevision(state *fsm.State, number uint64) (*v1.TopologyRevision, error) {
+	if number == 0 {
+		return state.Topology(), nil
+	}
 	if r := state.Revision(number); r != nil {
 		return r, nil
 	}
@@ -211,17 +189,13 @@ func (t *Topology) DiffTopology(ctx context.Context, r *v1.DiffTopologyRequest) 
 	if err != nil {
 		return nil, err
 	}
-	before := inForce(state)
-	if r.GetFromRevision() != 0 {
-		kept, err := keptRevision(state, r.GetFromRevision())
-		if err != nil {
-			return nil, err
-		}
-		before = kept.GetTopology()
+	before, err := keptRevision(state, r.GetFromRevision())
+	if err != nil {
+		return nil, err
 	}
 	after, err := wantedTopology(state, r.GetSource(), r.GetFileName(), r.GetToRevision())
 	if err != nil {
 		return nil, err
 	}
-	return &v1.DiffTopologyResponse{Changes: topology.Diff(before, after)}, nil
+	return &v1.DiffTopologyResponse{Changes: topology.Diff(before.GetTopology(), after.GetTopology())}, nil
 }

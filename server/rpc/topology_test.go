@@ -1,12 +1,9 @@
 package rpc
 
 import (
-	"context"
-	"log/slog"
 	"slices"
 	"testing"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -74,20 +71,6 @@ func TestAPlanOfTheTopologyInForceIsWhatTheLoopWouldDo(t *testing.T) {
 	answer, err = service.PlanTopology(t.Context(), &v1.PlanTopologyRequest{Stale: true})
 	if err != nil || len(answer.GetPlan().GetWaves()) != 0 {
 		t.Errorf("when all is done: %v, %v", answer, err)
-	}
-}
-
-func TestAHandlerThatPanicsIsAnErrorAndNotTheEndOfTheMember(t *testing.T) {
-	call := func(handler grpc.UnaryHandler) error {
-		_, err := catchUnary(slog.New(slog.DiscardHandler))(t.Context(), nil, &grpc.UnaryServerInfo{}, handler)
-		return err
-	}
-	err := call(func(context.Context, any) (any, error) { panic("oh") })
-	if status.Code(err) != codes.Internal || client.Reason(err) != "INTERNAL" {
-		t.Errorf("%v", err)
-	}
-	if err := call(func(context.Context, any) (any, error) { return nil, nil }); err != nil {
-		t.Errorf("no panic: %v", err)
 	}
 }
 

@@ -2,9 +2,6 @@ package rpc
 
 import (
 	"context"
-	"fmt"
-	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -106,140 +103,16 @@ func waitForCluster(ctx context.Context, machine *fsm.Machine) error {
 // changes returns the nodes that were changed or removed after an index. If limited
 // is set, only the caller's own node counts.
 func changes(state *fsm.State, after uint64, own string, limited bool) (nodes []*v1.Node, removed []string) {
-	nodes, gone := state.ChangedNodes(after)
+	changed, gone := state.ChangedNodes(after)
+	for _, n := range changed {
+		if !limited || n.GetId() == own {
+			nodes = append(nodes, n)
+		}
+	}
 	for _, r := range gone {
 		if !limited || r.GetId() == own {
 			removed = append(removed, r.GetId())
 		}
 	}
-	if limited {
-		nodes = onlyNode(nodes, own)
-	}
 	return nodes, removed
-}
-
-func onlyNode(nodes []*v1.Node, id string) []*v1.Node {
-	for _, n := range nodes {
-		if n.GetId() == id {
-			return []*v1.Node{n}
-		}
-	}
-	return nil
-}
-
-// WatchNodes implements NodeService.
-func (n *Nodes) WatchNodes(r *v1.WatchNodesRequest, stream v1.NodeService_WatchNodesServer) error {
-	return watchNodes(stream.Context(), n.Machine, r.GetAfterIndex(), r.GetEpoch(), func(c change) error {
-		return stream.Send(&v1.WatchNodesResponse{Index: c.index, Epoch: c.epoch, Nodes: c.nodes, Removed: c.removed, Reset_: c.reset})
-	})
-}
-
-// Assignments implements AssignmentService.
-type Assignments struct {
-	v1.UnimplementedAssignmentServiceServer
-	Member
-}
-
-// ListAssignments implements AssignmentService.
-func (a *Assignments) ListAssignments(ctx context.Context, r *v1.ListAssignmentsRequest) (*v1.ListAssignmentsResponse, error) {
-	state, err := a.read(ctx, r.GetStale())
-	if err != nil {
-		return nil, err
-	}
-	nodes := state.Nodes()
-	if r.GetNode() != "" {
-		if state.Node(r.GetNode()) == nil {
-			return nil, unknownNode(r.GetNode())
-		}
-		nodes = []*v1.Node{state.Node(r.GetNode())}
-	}
-	var sets []*v1.NodeAssignments
-	for _, n := range nodes {
-		set := fsm.Assignments(n)
-		if r.GetService() != "" {
-			set = onlyService(set, r.GetService())
-		}
-		if len(set.GetAssignments()) > 0 || r.GetService() == "" {
-			sets = append(sets, set)
-		}
-	}
-	sets, next, err := pageOf(sets, (*v1.NodeAssignments).GetNode, r)
-	return &v1.ListAssignmentsResponse{Nodes: sets, Index: state.Index(), NextPageToken: next}, err
-}
-
-func onlyService(set *v1.NodeAssignments, service string) *v1.NodeAssignments {
-	out := &v1.NodeAssignments{Node: set.GetNode(), Generation: set.GetGeneration(), Index: set.GetIndex()}
-	for _, a := range set.GetAssignments() {
-		if a.GetService() == service {
-			out.Assignments = append(out.Assignments, a)
-		}
-	}
-	for _, s := range set.GetReady() {
-		if s == service {
-			out.Ready = append(out.Ready, s)
-		}
-	}
-	return out
-}
-
-// WatchAssignments implements AssignmentService. It sends only nodes whose
-// assignments changed, or whose ready services changed.
-func (a *Assignments) WatchAssignments(r *v1.WatchAssignmentsRequest, stream v1.AssignmentService_WatchAssignmentsServer) error {
-	wanted := func(id string) bool { return r.GetNode() == "" || r.GetNode() == id }
-	return watchNodes(stream.Context(), a.Machine, r.GetAfterIndex(), r.GetEpoch(), func(c change) error {
-		m := &v1.WatchAssignmentsResponse{Index: c.index, Epoch: c.epoch, Reset_: c.reset}
-		for _, id := range c.removed {
-			if wanted(id) {
-				m.Removed = append(m.Removed, id)
-			}
-		}
-		for _, n := range c.nodes {
-			if wanted(n.GetId()) && n.GetAssignmentIndex() > c.after {
-				m.Nodes = append(m.Nodes, fsm.Assignments(n))
-			}
-		}
-		if !c.first && !c.reset && len(m.GetNodes())+len(m.GetRemoved()) == 0 {
-			return nil
-		}
-		return stream.Send(m)
-	})
-}
-
-// Endpoints implements EndpointService.
-type Endpoints struct {
-	v1.UnimplementedEndpointServiceServer
-	Member
-}
-
-// ListEndpoints implements EndpointService.
-func (e *Endpoints) ListEndpoints(ctx context.Context, r *v1.ListEndpointsRequest) (*v1.ListEndpointsResponse, error) {
-	state, err := e.read(ctx, r.GetStale())
-	if err != nil {
-		return nil, err
-	}
-	var endpoints []*v1.Endpoint
-	for _, n := range state.Nodes() {
-		for _, endpoint := range fsm.Endpoints(n) {
-			if r.GetService() == "" || r.GetService() == endpoint.GetService() {
-				endpoints = append(endpoints, endpoint)
-			}
-		}
-	}
-	key := func(e *v1.Endpoint) string {
-		return fmt.Sprintf("%s %s %s %05d %s", e.GetService(), e.GetNode(), e.GetHost(), e.GetPort(), e.GetPath())
-	}
-	slices.SortFunc(endpoints, func(a, b *v1.Endpoint) int { return strings.Compare(key(a), key(b)) })
-	endpoints, next, err := pageOf(endpoints, key, r)
-	return &v1.ListEndpointsResponse{Endpoints: endpoints, Index: state.Index(), NextPageToken: next}, err
-}
-
-// WatchEndpoints implements EndpointService.
-func (e *Endpoints) WatchEndpoints(r *v1.WatchEndpointsRequest, stream v1.EndpointService_WatchEndpointsServer) error {
-	return watchNodes(stream.Context(), e.Machine, r.GetAfterIndex(), r.GetEpoch(), func(c change) error {
-		m := &v1.WatchEndpointsResponse{Index: c.index, Epoch: c.epoch, Removed: c.removed, Reset_: c.reset}
-		for _, n := range c.nodes {
-			m.Nodes = append(m.Nodes, &v1.NodeEndpoints{Node: n.GetId(), Index: n.GetIndex(), Endpoints: fsm.Endpoints(n)})
-		}
-		return stream.Send(m)
-	})
 }

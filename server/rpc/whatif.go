@@ -4,18 +4,17 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
-
-	v1 "roster/proto/roster/v1"
 
 	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
-	"roster/server/consent"
+	v1 "roster/proto/roster/v1"
 	"roster/server/problem"
 )
 
@@ -43,20 +42,42 @@ func (w *WhatIf) cluster(ctx context.Context, source []byte, fileName string, st
 		return c, parsed, err
 	}
 	if effective == nil {
-		return nil, nil, problem.New(codes.FailedPrecondition, problem.NoTopology, "no topology was applied yet: give a file")
+		return nil, nil, errNoTopology
 	}
 	return c, nil, nil
 }
 
-// simulated returns the cluster that a request is about, and the topology that it serves.
-// If the request names nodes, this is a simulated cluster of them. Nothing that is in
-// their way now counts there, such as a drain or a failure.
-func (w *WhatIf) simulated(ctx context.Context, r interface {
+// simulationRequest is a request of Simulate or Survive.
+type simulationRequest interface {
 	GetSource() []byte
 	GetFileName() string
 	GetStale() bool
 	GetNodes() []string
-}) (*whatif.Cluster, *v1.Topology, error) {
+}
+
+// simulate runs a query in the queue. If the request has a file or names nodes, the query
+// gets the cluster as it would be after the rollout.
+func simulate[T any](ctx context.Context, w *WhatIf, r simulationRequest, query func(*whatif.Cluster) (*T, error)) (*T, error) {
+	c, top, err := w.simulated(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return runQueued(ctx, w.Queries, func() (*T, error) {
+		if top == nil {
+			return query(c)
+		}
+		settled, err := c.Under(top)
+		if err != nil {
+			return nil, planError(err)
+		}
+		return query(settled)
+	})
+}
+
+// simulated returns the cluster that a request is about, and the topology that it serves.
+// If the request names nodes, the cluster has only those, without their present drains
+// and failures.
+func (w *WhatIf) simulated(ctx context.Context, r simulationRequest) (*whatif.Cluster, *v1.Topology, error) {
 	c, top, err := w.cluster(ctx, r.GetSource(), r.GetFileName(), r.GetStale())
 	if err != nil || len(r.GetNodes()) == 0 {
 		return c, top, err
@@ -74,7 +95,7 @@ func (w *WhatIf) simulated(ctx context.Context, r interface {
 		}
 	}
 	if len(nodes) == 0 {
-		return nil, nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "none of the nodes is registered: `roster node list` shows all")
+		return nil, nil, problem.Invalid("none of the nodes is registered: `roster node list` shows all")
 	}
 	simulated, err := whatif.Offline(nodes, nil, c.Now)
 	if err == nil {
@@ -86,54 +107,30 @@ func (w *WhatIf) simulated(ctx context.Context, r interface {
 // withVotes returns copies of the members that say who has a vote, and who answers.
 func withVotes(ctx context.Context, members []*v1.Member, from voterStatus) []*v1.Member {
 	voters := from.voters()
-	silent := map[string]bool{}
-	for _, id := range from.unavailable(ctx, voters) {
-		silent[id] = true
-	}
+	silent := from.unavailable(ctx, voters)
 	shown := make([]*v1.Member, len(members))
 	for i, m := range members {
 		shown[i] = proto.CloneOf(m)
-		shown[i].Voter, shown[i].State = voters[m.GetId()], v1.MemberState_MEMBER_STATE_UP
-		if silent[m.GetId()] {
+		shown[i].Voter, shown[i].State = slices.Contains(voters, m.GetId()), v1.MemberState_MEMBER_STATE_UP
+		if slices.Contains(silent, m.GetId()) {
 			shown[i].State = v1.MemberState_MEMBER_STATE_SILENT
 		}
 	}
 	return shown
 }
 
-// settledUnder returns the cluster as it would be after a topology was carried out.
-// If top is nil, it returns the cluster as it is.
-func settledUnder(c *whatif.Cluster, top *v1.Topology) (*whatif.Cluster, error) {
-	if top == nil {
-		return c, nil
-	}
-	under, err := c.Under(top)
-	if err != nil {
-		return nil, problem.FromRefusal(consent.Fault(err))
-	}
-	return under, nil
-}
-
 // Simulate implements WhatIfService.
 func (w *WhatIf) Simulate(ctx context.Context, r *v1.SimulateRequest) (*v1.SimulateResponse, error) {
 	if len(r.GetFail()) == 0 {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "fail is empty: name what fails, as `node-3`, `zone:a1`, `region:b` or `member:m2`")
+		return nil, problem.Invalid("fail is empty: name what fails, as `node-3`, `zone:a1`, `region:b` or `member:m2`")
 	}
-	c, top, err := w.simulated(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	return runQueued(ctx, w.Queries, func() (*v1.SimulateResponse, error) {
-		c, err := settledUnder(c, top)
-		if err != nil {
-			return nil, err
-		}
+	return simulate(ctx, w, r, func(c *whatif.Cluster) (*v1.SimulateResponse, error) {
 		answer, err := c.Simulate(r.GetFail(), r.GetWithReturn())
 		switch {
 		case errors.Is(err, placement.ErrImpossible):
-			return nil, problem.FromRefusal(consent.Fault(err))
+			return nil, planError(err)
 		case err != nil:
-			return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "%s", err.Error())
+			return nil, problem.Invalid("%s", err.Error())
 		}
 		return answer, nil
 	})
@@ -141,15 +138,7 @@ func (w *WhatIf) Simulate(ctx context.Context, r *v1.SimulateRequest) (*v1.Simul
 
 // Survive implements WhatIfService.
 func (w *WhatIf) Survive(ctx context.Context, r *v1.SurviveRequest) (*v1.SurviveResponse, error) {
-	c, top, err := w.simulated(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	return runQueued(ctx, w.Queries, func() (*v1.SurviveResponse, error) {
-		c, err := settledUnder(c, top)
-		if err != nil {
-			return nil, err
-		}
+	return simulate(ctx, w, r, func(c *whatif.Cluster) (*v1.SurviveResponse, error) {
 		answer := c.Survive(whatif.SurviveOptions{Pairs: !r.GetWithoutPairs(), Stop: func() bool { return ctx.Err() != nil }})
 		return answer, toStatus(ctx.Err())
 	})
@@ -158,7 +147,7 @@ func (w *WhatIf) Survive(ctx context.Context, r *v1.SurviveRequest) (*v1.Survive
 // Explain implements WhatIfService.
 func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.ExplainResponse, error) {
 	if r.GetService() == "" || r.GetNode() == "" {
-		return nil, problem.New(codes.InvalidArgument, problem.InvalidArgument, "service and node are needed: `roster explain imap node-3`")
+		return nil, problem.Invalid("service and node are needed: `roster explain imap node-3`")
 	}
 	c, top, err := w.cluster(ctx, r.GetSource(), r.GetFileName(), r.GetStale())
 	if err != nil {
@@ -177,9 +166,7 @@ func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.Explain
 			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
 		case errors.Is(err, placement.ErrUnknownService):
 			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: no pool of the topology has it, and no node serves it", err)
-		case err != nil:
-			return nil, problem.FromRefusal(consent.Fault(err))
 		}
-		return answer, nil
+		return answer, planError(err)
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/freeze"
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/fsm/record"
@@ -16,7 +17,7 @@ import (
 // down reports all nodes that are down in one sentence: what the operator can do, and what
 // happens to their mailboxes and slots.
 func (t *sentenceWriter) down() {
-	lost := t.which(isDown)
+	lost := filter(t.f.nodes, isDown)
 	if len(lost) == 0 {
 		return
 	}
@@ -60,10 +61,10 @@ func (s *slots) args() []string {
 	return []string{"nodes", reasons.List(s.nodes), "pools", reasons.List(slices.Compact(s.pools))}
 }
 
-// atStake returns when other nodes take the slots of nodes that are down, or what keeps them
-// from it, or that no other node can take them. There is one reason for all slots with the
-// same condition. It has the time of the first slot. At the beginning of safe mode there is
-// none: another sentence says when Roster makes repairs again.
+// atStake returns what happens to the slots of nodes that are down. Other nodes take them at a
+// certain time, or something forbids that, or no node can take them. Slots with the same
+// condition share one reason, with the earliest time. At the beginning of safe mode it returns
+// nothing, since another sentence says when Roster makes repairs again.
 func (t *sentenceWriter) atStake(lost []*v1.Node) (all []*v1.Reason) {
 	if h := t.s.GetSafeMode(); h != nil && !h.GetSlow() {
 		return nil
@@ -81,7 +82,7 @@ func (t *sentenceWriter) atStake(lost []*v1.Node) (all []*v1.Reason) {
 			if len(unreadable(n, t.f.pools[pool])) > 0 {
 				continue // no other node can serve these mailboxes
 			}
-			if !t.f.refilled[pool] {
+			if t.f.refilled[pool] <= 0 {
 				open = append(open, n.GetId())
 				continue
 			}
@@ -108,4 +109,33 @@ func (t *sentenceWriter) atStake(lost []*v1.Node) (all []*v1.Reason) {
 		all = append(all, reasons.New(reasons.SlotsStayOpen, "nodes", reasons.List(slices.Compact(open))))
 	}
 	return all
+}
+
+// poolsGone returns the pools in which a node that is down has lost its slot.
+func poolsGone(n *v1.Node) (pools []string) {
+	for _, a := range n.GetAssignments() {
+		if a.GetStandIn() && a.GetPool() != "" && !slices.Contains(pools, a.GetPool()) {
+			pools = append(pools, a.GetPool())
+		}
+	}
+	slices.SortFunc(pools, placement.Compare)
+	return pools
+}
+
+// forbidsReplacement returns the freeze or the policy that will keep Roster
+// from giving away a slot of the pool at that time, or nil if nothing will.
+func (t *sentenceWriter) forbidsReplacement(pool string, at time.Time) *v1.Reason {
+	for _, f := range t.s.GetFreezes() {
+		// The other node is not known yet, so only a freeze of the cluster or of the pool counts.
+		if freeze.InForce(f, at) && freeze.Covers(f.GetScope(), &v1.Node{}, &v1.Move{Pool: pool}) {
+			return reasons.New(reasons.Frozen, t.until(f.GetExpireTime(), "scope", f.GetScope())...)
+		}
+	}
+	switch t.f.policy.GetRepair() {
+	case v1.Automation_AUTOMATION_OFF:
+		return reasons.New(reasons.PolicyOff, "policy", "repair")
+	case v1.Automation_AUTOMATION_APPROVE:
+		return reasons.New(reasons.PolicyNeedsApproval, "policy", "repair")
+	}
+	return nil
 }

@@ -2,94 +2,126 @@ package status
 
 import (
 	"slices"
+	"time"
 
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 
-	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/fsm/rollout"
 )
 
-// losses are the services that pools have lost, and the nodes that are not trusted yet.
-type losses struct {
-	// slots are the nodes that hold a slot, but have lost a service of it.
-	slots map[poolService][]*v1.Node
-	// back are the running nodes that hold a slot, but came back too recently to be
-	// trusted.
-	back map[string][]*v1.Node
+// findings are the facts behind the status state and the sentences.
+type findings struct {
+	now    time.Time
+	nodes  []*v1.Node // sorted so that mx-2 comes before mx-10
+	policy *v1.Policy
+	// Services of each pool.
+	pools map[string][]string
+	// standIns are the stand-ins that the placement wants now, by node, then by service.
+	standIns map[string]map[string]string
+	// refilled is how many more slots running nodes have after replace_after, by pool.
+	refilled map[string]int
+	// short are the pools that have too few nodes.
+	short map[string]bool
+	// floorShort are the services with a floor that their slots do not cover, over all
+	// nodes or a part of them.
+	floorShort map[string]bool
+	// losses caches the result of findLosses.
+	losses *losses
+	// moves would be made next. held are safe moves that are not made now.
+	moves []*v1.Move
+	held  []rollout.Held
+	// failing are the services that should be ready by now, but are not. Services on
+	// nodes that are down do not count.
+	failing []failed
+	// Endpoints that several nodes claim.
+	claimedTwice []*v1.Reason
+	// waiting is what the next step waits for. impossible is why there is no placement.
+	waiting    []*v1.Reason
+	impossible *v1.Reason
+	// paused means that the rollout waits for the operator.
+	paused bool
 }
 
-type poolService struct{ pool, service string }
+// failed is a service that does not run as wanted.
+type failed struct {
+	service, node string
+	report        *v1.ServiceReport
+}
 
-func (f *findings) survey() *losses {
-	if f.losses != nil {
-		return f.losses
-	}
-	f.losses = &losses{slots: map[poolService][]*v1.Node{}, back: map[string][]*v1.Node{}}
-	for _, n := range f.nodes {
-		lately := f.cameBackLately(n)
+// failing lists the services that should serve, but have failed, or have used up the
+// time allowed for a start.
+func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []failed) {
+	for _, n := range nodes {
+		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
+			continue
+		}
 		for _, a := range n.GetAssignments() {
-			pool := a.GetPool()
-			if a.GetStandIn() || pool == "" {
+			if a.GetWanted() != v1.Wanted_WANTED_SERVING || record.Ready(n, a.GetService()) {
 				continue
 			}
-			if at := (poolService{pool, a.GetService()}); record.Lost(n, a.GetService(), f.policy, f.now) {
-				f.losses.slots[at] = append(f.losses.slots[at], n)
-			}
-			if lately && !slices.Contains(f.losses.back[pool], n) {
-				f.losses.back[pool] = append(f.losses.back[pool], n)
+			r := record.Report(n, a.GetService())
+			if record.Fails(r) || !record.MayStillStart(n, a, r, policy, now) {
+				out = append(out, failed{a.GetService(), n.GetId(), r})
 			}
 		}
 	}
-	return f.losses
+	return out
 }
 
-func (f *findings) cameBackLately(n *v1.Node) bool {
-	return !isDown(n) && !record.StableAfterReturn(n, f.policy, f.now)
-}
-
-// standsIn reports whether this node serves something that was lost elsewhere. A
-// stand-in that is no longer needed does not count.
-func (f *findings) standsIn(n *v1.Node) bool {
-	return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetStandIn() && f.standInNeeded(n, a) })
-}
-
-// standInNeeded reports whether a stand-in is needed now: its pool has too few nodes, the
-// slots do not cover a floor of its service, or another node has lost the service. The
-// planner keeps other stand-ins, too, while a node that came back is not trusted yet.
-func (f *findings) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
-	if f.standIns[n.GetId()][a.GetService()] == "" {
-		return false
+// step finds out what Roster would do next, and fills in everything that depends on it.
+func (f *findings) step(s *v1.Status, in Input, at placed) {
+	if at.err != nil {
+		f.impossible = nothingPlaced(at.err)
+		s.Rollout = rolloutOf(in, nil, []*v1.Reason{f.impossible})
+		return
 	}
-	lost := f.survey().slots[poolService{a.GetPool(), a.GetService()}]
-	return f.short[a.GetPool()] || f.floorShort[a.GetService()] || slices.ContainsFunc(lost, func(other *v1.Node) bool { return other != n })
-}
-
-// kept reports whether a stand-in is no longer needed, and stays only until a node has
-// worked for long enough.
-func (f *findings) kept(n *v1.Node, a *v1.Assignment) bool {
-	return a.GetStandIn() && (f.standIns[n.GetId()][a.GetService()] != "" && !f.standInNeeded(n, a) || len(f.recentlyReturned(n, a.GetPool())) > 0)
-}
-
-// missing returns the other nodes that hold slots of a pool, but have lost some of its
-// services.
-func (f *findings) missing(beside *v1.Node, pool string, services []string) (ids []string) {
-	for _, service := range services {
-		for _, n := range f.survey().slots[poolService{pool, service}] {
-			if n != beside {
-				ids = append(ids, n.GetId())
-			}
+	s.Shortages, s.Plans = at.target.Shortages, at.plans
+	f.short, f.floorShort = map[string]bool{}, map[string]bool{}
+	for _, short := range s.GetShortages() {
+		f.short[short.GetPool()] = true
+		if short.GetPool() == "" {
+			f.floorShort[short.GetService()] = true
 		}
 	}
-	slices.SortFunc(ids, placement.Compare)
-	return slices.Compact(ids)
+	f.standIns, f.refilled = at.target.StandInServices(), at.refilled
+	step := rollout.Next(in.cluster().Rollout(in.effective(), at.target))
+	f.moves, f.held = step.Moves, step.Held
+	waiting := slices.DeleteFunc(slices.Clone(step.Waiting), leftToOperator)
+	f.waiting = slices.DeleteFunc(slices.Clone(waiting), f.alreadySaid)
+	s.Settled = f.settled(s, in, waiting)
+	s.Rollout = rolloutOf(in, at.target, waiting)
 }
 
-// recentlyReturned returns the running nodes that came back too recently to be trusted. A node
-// keeps its stand-ins of the pool because of them.
-func (f *findings) recentlyReturned(n *v1.Node, pool string) []*v1.Node {
-	back := f.survey().back[pool]
-	if f.cameBackLately(n) && !slices.Contains(back, n) {
-		back = append(slices.Clone(back), n)
+// leftToOperator reports whether a move is not made because its node only observes.
+// Roster does not wait for such moves, since the operator has not let it manage the
+// node yet.
+func leftToOperator(r *v1.Reason) bool {
+	return r.GetCode() == reasons.MoveHeld && slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return why.GetCode() == reasons.NodeObserves })
+}
+
+// alreadySaid reports whether a reason is about a service that the status already reports
+// as not ready, about a node that it reports as down, or about a paused rollout.
+func (f *findings) alreadySaid(r *v1.Reason) bool {
+	switch r.GetCode() {
+	case reasons.ChangesWaitForNode:
+		return r.GetArgs()["state"] == "down"
+	case reasons.StartsPending, reasons.DrainsPending:
+		return f.paused
+	case reasons.MoveHeld:
+		return slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return why.GetCode() == reasons.RolloutPaused })
+	case reasons.ServiceFails, reasons.ServiceCheckFails, reasons.ServiceNotReady, reasons.ServiceStartLate, reasons.ServiceStarting, reasons.ServiceDrained,
+		reasons.ServiceInBackoff:
+		return slices.ContainsFunc(f.failing, func(x failed) bool { return x.service == r.GetArgs()["service"] && x.node == r.GetArgs()["node"] })
 	}
-	return back
+	return false
+}
+
+func servicesOfPools(t *v1.Topology) map[string][]string {
+	pools := map[string][]string{}
+	for _, p := range t.GetPools() {
+		pools[p.GetName()] = p.GetServices()
+	}
+	return pools
 }

@@ -17,7 +17,7 @@ func (t *sentenceWriter) fix() {
 		t.say(reasons.FixLeaderChanges, "flags", t.in.Pace.Flags)
 	}
 	t.identityFixes()
-	sayEach(t, t.undecided(), func(p *v1.ProposedPlan) *v1.Reason {
+	sayEach(t, filter(t.s.GetPlans(), isUndecided), func(p *v1.ProposedPlan) *v1.Reason {
 		code := reasons.FixDecidePlan
 		if p.GetState() == v1.PlanState_PLAN_STATE_OFF {
 			code = reasons.FixShowPlan
@@ -33,19 +33,14 @@ func (t *sentenceWriter) fix() {
 	sayEach(t, t.s.GetFreezes(), func(f *v1.Freeze) *v1.Reason {
 		return reasons.New(reasons.FixUnfreeze, "freeze", f.GetId(), "scope", f.GetScope())
 	})
-	first := func(code string, nodes []string) {
-		if len(nodes) > 0 {
-			t.say(code, "node", nodes[0])
-		}
-	}
-	first(reasons.FixAdoptNode, t.nodes(isAhead))
+	t.addFirstNode(reasons.FixAdoptNode, isAhead)
 	t.of(reasons.FixFreezeFile, isFrozen)
-	sayEach(t, t.which(t.withoutSlot), func(n *v1.Node) *v1.Reason { return reasons.New(reasons.FixAddToPool, "node", n.GetId()) })
+	sayEach(t, filter(t.f.nodes, t.withoutSlot), func(n *v1.Node) *v1.Reason { return reasons.New(reasons.FixAddToPool, "node", n.GetId()) })
 	if t.s.GetTopology() != nil {
-		first(reasons.FixActivateNode, t.nodes(func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) }))
+		t.addFirstNode(reasons.FixActivateNode, func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) })
 	}
-	first(reasons.FixUndrainNode, t.nodes(isDrained))
-	first(reasons.FixUncordonNode, t.nodes(isCordoned))
+	t.addFirstNode(reasons.FixUndrainNode, isDrained)
+	t.addFirstNode(reasons.FixUncordonNode, isCordoned)
 	if barred := t.barred(); len(barred) > 0 {
 		t.say(reasons.FixRetryService, "node", barred[0].node)
 	}
@@ -58,14 +53,9 @@ func (t *sentenceWriter) fix() {
 	}
 }
 
-// undecided returns the plans that the operator has not decided on.
-func (t *sentenceWriter) undecided() (plans []*v1.ProposedPlan) {
-	for _, p := range t.s.GetPlans() {
-		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING || p.GetState() == v1.PlanState_PLAN_STATE_OFF {
-			plans = append(plans, p)
-		}
-	}
-	return plans
+// isUndecided reports whether the operator has not decided on a plan.
+func isUndecided(p *v1.ProposedPlan) bool {
+	return p.GetState() == v1.PlanState_PLAN_STATE_PENDING || p.GetState() == v1.PlanState_PLAN_STATE_OFF
 }
 
 // withoutSlot reports whether a node only observes, and something on it would be ended if

@@ -41,26 +41,24 @@ func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
 
 // identities reports hosts that are mistaken for other hosts.
 func (t *sentenceWriter) identities() {
-	sayEach(t, t.which(t.f.hasSecondAgent), func(n *v1.Node) *v1.Reason {
+	sayEach(t, filter(t.f.nodes, t.f.hasSecondAgent), func(n *v1.Node) *v1.Reason {
 		return reasons.New(reasons.TwoAgents, "node", n.GetId(), "address", n.GetAddress(), "second", n.GetSecondAgent().GetAddress())
 	})
 	sayEach(t, t.f.claimedTwice, itself)
-	sayEach(t, t.which(isRenamed), func(n *v1.Node) *v1.Reason {
+	sayEach(t, filter(t.f.nodes, isRenamed), func(n *v1.Node) *v1.Reason {
 		return reasons.New(reasons.NodeRenamed, "node", n.GetId(), "name", n.GetRenamedTo())
 	})
 }
 
 // identityFixes reports how to give each host its own identity.
 func (t *sentenceWriter) identityFixes() {
-	if nodes := t.which(t.f.hasSecondAgent); len(nodes) > 0 {
+	if nodes := filter(t.f.nodes, t.f.hasSecondAgent); len(nodes) > 0 {
 		t.say(reasons.FixTwoAgents, "node", nodes[0].GetId(), "second", nodes[0].GetSecondAgent().GetAddress())
 	}
 	if len(t.f.claimedTwice) > 0 {
 		t.say(reasons.FixSameEndpoint)
 	}
-	if nodes := t.nodes(isRenamed); len(nodes) > 0 {
-		t.say(reasons.FixForgetName, "node", nodes[0])
-	}
+	t.addFirstNode(reasons.FixForgetName, isRenamed)
 }
 
 func (f *findings) hasSecondAgent(n *v1.Node) bool { return fsm.SecondAgent(n, f.now) != nil }

@@ -1,10 +1,13 @@
 package status
 
 import (
+	"maps"
+	"slices"
+
+	"roster/fsm/placement"
+	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm/record"
 )
 
 // lost reports what is wrong with members, nodes, floors and services, and which slots
@@ -14,13 +17,13 @@ func (t *sentenceWriter) lost() {
 	t.down()
 	t.of(reasons.NodeSuspect, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT })
 	t.of(reasons.NodeAhead, isAhead)
-	sayEach(t, t.which(isFrozen), func(n *v1.Node) *v1.Reason {
+	sayEach(t, filter(t.f.nodes, isFrozen), func(n *v1.Node) *v1.Reason {
 		return reasons.With(reasons.New(reasons.NodeFrozenByHost, "node", n.GetId()), reasons.Quote(n.GetHostFreeze()))
 	})
 	t.identities()
 	sayEach(t, t.s.GetExpiringCertificates(), t.certificate)
 	t.of(reasons.NodeUnconfirmed, (*v1.Node).GetUnconfirmed)
-	for _, name := range sortedServices(t.s) {
+	for _, name := range slices.SortedFunc(maps.Keys(t.s.GetServices()), placement.Compare) {
 		row := t.s.GetServices()[name]
 		switch ready := reasons.Number(row.GetReady()); {
 		case row.GetReady() < row.GetFloorInForce():
@@ -51,13 +54,6 @@ func (t *sentenceWriter) floorShort(service string) *v1.Reason {
 	return nil
 }
 
-// of adds one sentence about all nodes for which so returns true.
-func (t *sentenceWriter) of(code string, so func(*v1.Node) bool) {
-	if ids := t.nodes(so); len(ids) > 0 {
-		t.say(code, "nodes", reasons.List(ids))
-	}
-}
-
 // failed returns what is wrong with a service, and when its agent tries to start it
 // again.
 func (t *sentenceWriter) failed(x failed) *v1.Reason {
@@ -70,4 +66,13 @@ func (t *sentenceWriter) failed(x failed) *v1.Reason {
 		reasons.With(r, reasons.New(reasons.StartRetried, t.until(at)...))
 	}
 	return r
+}
+
+// certificate reports a certificate that ends soon or has ended, and what to do.
+func (t *sentenceWriter) certificate(c *v1.ExpiringCertificate) *v1.Reason {
+	code := reasons.CertificateEnds
+	if !t.in.Now.Before(c.GetExpireTime().AsTime()) {
+		code = reasons.CertificateEnded
+	}
+	return reasons.New(code, t.until(c.GetExpireTime(), "identity", c.GetIdentity(), "renews", reasons.Flag(c.GetRenews()))...)
 }

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"roster/fsm"
 	"roster/fsm/whatif"
 	"roster/proto/duration"
@@ -18,49 +16,9 @@ import (
 // reports that it found no successor. It looks for one after five seconds.
 const keepsLeading = 10 * time.Second
 
-// memberRows returns the members for the table. A member that has found no leader since
-// it started has no records yet. It knows from Raft which members have a vote.
-func memberRows(in Input) []*v1.StatusMember {
-	var rows []*v1.StatusMember
-	for _, m := range slices.Concat(in.State.Members(), in.Unrecorded) {
-		row := &v1.StatusMember{
-			Id: m.GetId(), Name: m.GetName(), Address: m.GetAddress(),
-			Leader: m.GetId() == in.Leader, Voter: in.Voters[m.GetId()],
-		}
-		row.State, row.SilentDuration = Shown(in.Contacts, m)
-		if in.UnreachedBy != nil {
-			row.UnreachedBy = in.UnreachedBy(m.GetId())
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-// survival adds the loss of members to the losses that the cluster would survive.
-func survival(rows []*v1.StatusMember, in Input) *v1.Survival {
-	if in.Survival == nil {
-		return nil
-	}
-	members := make([]*v1.Member, len(rows))
-	for i, m := range rows {
-		members[i] = &v1.Member{Id: m.GetId(), Voter: m.GetVoter(), State: m.GetState()}
-	}
-	all := proto.CloneOf(in.Survival)
-	tolerated, unkept := whatif.LossOfMembers(members, in.State.Effective().GetSurvives())
-	if all.Members = tolerated; unkept != nil {
-		all.Unkept = append(all.Unkept, unkept)
-	}
-	return all
-}
-
 // membersIn returns the members in a state.
-func membersIn(s *v1.Status, state v1.MemberState) (rows []*v1.StatusMember) {
-	for _, m := range s.GetMembers() {
-		if m.GetState() == state {
-			rows = append(rows, m)
-		}
-	}
-	return rows
+func membersIn(s *v1.Status, state v1.MemberState) []*v1.StatusMember {
+	return filter(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetState() == state })
 }
 
 // voteMissing reports whether a member with a vote could not vote now.
@@ -69,39 +27,31 @@ func voteMissing(s *v1.Status) bool {
 }
 
 // unreached returns the rows of members that run, but that others cannot reach.
-func unreached(s *v1.Status) (rows []*v1.StatusMember) {
-	for _, m := range s.GetMembers() {
+func unreached(s *v1.Status) []*v1.StatusMember {
+	return filter(s.GetMembers(), func(m *v1.StatusMember) bool {
 		// If the leader does not answer this member, Raft still shows that it runs.
 		runs := m.GetState() != v1.MemberState_MEMBER_STATE_UNSPECIFIED || m.GetLeader()
-		if runs && m.GetState() != v1.MemberState_MEMBER_STATE_SILENT && len(m.GetUnreachedBy()) > 0 {
-			rows = append(rows, m)
-		}
-	}
-	return rows
+		return runs && m.GetState() != v1.MemberState_MEMBER_STATE_SILENT && len(m.GetUnreachedBy()) > 0
+	})
 }
 
 // unreachable reports which members cannot be reached at their addresses, and by which
 // others.
 func (t *sentenceWriter) unreachable() {
+	voters := filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
 	for _, m := range unreached(t.s) {
 		var by []string
-		votes, voters, lasting := 0, 0, duration.Seconds(m.GetUnreachedBy()[0].GetDuration().AsDuration())
+		reaching := len(voters)
 		for _, u := range m.GetUnreachedBy() {
 			by = append(by, nameOf(t.s, u.GetMember()))
-		}
-		for _, other := range t.s.GetMembers() {
-			if !other.GetVoter() {
-				continue
-			}
-			voters++
-			if slices.ContainsFunc(m.GetUnreachedBy(), func(u *v1.UnreachedBy) bool {
-				return u.GetMember() == other.GetId() && u.GetDuration().AsDuration() >= keepsLeading
-			}) {
-				votes++
+			isVoter := slices.ContainsFunc(voters, func(v *v1.StatusMember) bool { return v.GetId() == u.GetMember() })
+			if isVoter && u.GetDuration().AsDuration() >= keepsLeading {
+				reaching--
 			}
 		}
+		lasting := duration.Seconds(m.GetUnreachedBy()[0].GetDuration().AsDuration())
 		t.say(reasons.MemberUnreached, "member", nameOf(t.s, m.GetId()), "address", m.GetAddress(), "by", reasons.List(by), "duration", lasting)
-		if m.GetLeader() && voters-votes <= voters/2 {
+		if m.GetLeader() && reaching <= len(voters)/2 {
 			t.say(reasons.LeaderUnreached, "member", nameOf(t.s, m.GetId()))
 		}
 	}
@@ -140,30 +90,26 @@ func (t *sentenceWriter) members() {
 	for _, m := range membersIn(t.s, v1.MemberState_MEMBER_STATE_DIVERGED) {
 		t.say(reasons.EventCode(fsm.EventMemberDiverged), "name", nameOf(t.s, m.GetId()))
 	}
-	voters, asked, answering := 0, 0, 0
-	for _, m := range t.s.GetMembers() {
-		if !m.GetVoter() {
-			continue
-		}
-		voters++
-		if m.GetState() != v1.MemberState_MEMBER_STATE_UNSPECIFIED {
-			asked++
-		}
-		if whatif.Available(m.GetState()) {
-			answering++
-		}
-	}
+	t.addQuorum(len(silent))
+}
+
+// addQuorum reports a quorum that is lost, or that the next failure would lose.
+func (t *sentenceWriter) addQuorum(silent int) {
+	rows := filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
+	voters := len(rows)
+	asked := len(filter(rows, func(m *v1.StatusMember) bool { return m.GetState() != v1.MemberState_MEMBER_STATE_UNSPECIFIED }))
+	answering := len(filter(rows, func(m *v1.StatusMember) bool { return whatif.Available(m.GetState()) }))
 	switch {
 	case t.in.Leader != "":
 		if voteMissing(t.s) && answering == voters/2+1 {
 			risk := reasons.New(reasons.QuorumAtRisk, "answering", reasons.Number(answering), "voters", reasons.Number(voters))
-			if len(silent) == 1 {
+			if silent == 1 {
 				reasons.With(t.said[slices.IndexFunc(t.said, func(r *v1.Reason) bool { return r.GetCode() == reasons.MemberSilent })], risk)
 			} else {
 				t.add(risk)
 			}
 		}
-	case len(silent) == 0 && asked == voters && voters > 0:
+	case silent == 0 && asked == voters && voters > 0:
 		t.say(reasons.LeaderMissing, "member", nameOf(t.s, t.in.AnsweredBy))
 	default:
 		t.say(reasons.MembersNeeded, "voters", reasons.NumberOrEmpty(voters))
@@ -206,30 +152,4 @@ func nameOf(s *v1.Status, id string) string {
 		}
 	}
 	return id
-}
-
-// Pace tells how stable leadership is, and how quickly members answer.
-type Pace struct {
-	// Changes of leadership within Lately.
-	Changes int
-	Lately  time.Duration
-	// Slowest is the longest pause between two answers of another member. 0 means
-	// unknown.
-	Slowest time.Duration
-	// Flags are the flags of `roster server` that would fit.
-	Flags string
-}
-
-// often is how many changes of leadership are too many. An upgrade of five members, one
-// after the other, causes fewer.
-const often = 5
-
-func (p Pace) unsteady() bool { return p.Changes >= often }
-
-func (p Pace) args() []string {
-	args := []string{"changes", reasons.Number(p.Changes), "duration", reasons.Duration(p.Lately)}
-	if p.Slowest > 0 {
-		args = append(args, "slowest", duration.Text(p.Slowest.Round(10*time.Millisecond)))
-	}
-	return args
 }

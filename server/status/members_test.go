@@ -30,7 +30,7 @@ func TestSurvivalCountsTheMembersThatAnswer(t *testing.T) {
 	}{{0, 1, 0}, {time.Minute, 0, 1}} {
 		s := new(Cache).Compute(Input{
 			State: log.Machine.State(), Now: time.Now(), Leader: "m1", AnsweredBy: "m1", Survival: &v1.Survival{},
-			Voters: map[string]bool{"m1": true, "m2": true, "m3": true}, Contacts: Heard("m1", map[string]time.Duration{"m2": c.silent, "m3": 0}),
+			Voters: []string{"m1", "m2", "m3"}, Contacts: Heard("m1", map[string]time.Duration{"m2": c.silent, "m3": 0}),
 		})
 		if got := s.GetSurvival(); got.GetMembers() != c.want || len(got.GetUnkept()) != c.unkept {
 			t.Errorf("m2 silent for %s: %v, want %d members and %d broken promises", c.silent, got, c.want, c.unkept)
@@ -48,12 +48,12 @@ func TestAMemberThatIsMissingIsNamedWithWhatItsLossMeans(t *testing.T) {
 	record("m2", "beta")
 	record("m3", "gamma")
 	silent := func(d time.Duration) Contact { return Contact{Silent: true, For: d} }
-	two := map[string]bool{"m1": true, "m2": true}
-	three := map[string]bool{"m1": true, "m2": true, "m3": true}
+	two := []string{"m1", "m2"}
+	three := []string{"m1", "m2", "m3"}
 	for _, c := range []struct {
 		name     string
 		leader   string
-		voters   map[string]bool
+		voters   []string
 		contacts map[string]Contact
 		want     v1.StatusState
 		says     []string
@@ -122,7 +122,7 @@ func TestALeaderThatNobodyReachesIsNamedWithTheReasonWhyItLeads(t *testing.T) {
 	}}})
 	for lasting, stays := range map[time.Duration]bool{keepsLeading - time.Second: false, keepsLeading: true} {
 		s := new(Cache).Compute(Input{
-			State: log.Machine.State(), Now: time.Now(), Leader: "m1", AnsweredBy: "m2", Voters: map[string]bool{"m1": true, "m2": true},
+			State: log.Machine.State(), Now: time.Now(), Leader: "m1", AnsweredBy: "m2", Voters: []string{"m1", "m2"},
 			UnreachedBy: func(member string) []*v1.UnreachedBy {
 				if member != "m1" {
 					return nil

@@ -10,7 +10,6 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
-	"roster/fsm/placement"
 	"roster/fsm/topology"
 )
 
@@ -73,7 +72,7 @@ func pastStatus(state *fsm.State, past *fsm.Past) *v1.Status {
 			s.Topology.Name, s.Topology.Model, effective = kept.GetName(), topology.Model(kept), topology.Effective(kept)
 		}
 	}
-	nodes := slices.SortedFunc(maps.Values(past.Nodes), func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
+	nodes := slices.SortedFunc(maps.Values(past.Nodes), byID)
 	s.Nodes = nodeRows(nodes, nil, past.Time)
 	countServices(s, effective, nodes)
 	for name, service := range s.GetServices() {

@@ -1,15 +1,14 @@
 package status
 
 import (
+	"roster/client/identity"
+	"roster/fsm"
+	"roster/fsm/placement"
+	"roster/fsm/rollout"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm/placement"
-	"roster/fsm/planner"
-	"roster/fsm/rollout"
-	"roster/fsm/whatif"
 )
 
 // Rollout returns the operator's last order and its progress. It is computed from the
@@ -126,19 +125,39 @@ func (t *sentenceWriter) addRolloutFixes() {
 		return
 	}
 	back := ""
-	if !t.f.aborting && r.GetFromRevision() != 0 && r.GetFromRevision() != r.GetRevision() {
+	if !t.in.State.RolloutOrder().GetAborting() && r.GetFromRevision() != 0 && r.GetFromRevision() != r.GetRevision() {
 		back = reasons.Number(r.GetFromRevision())
 	}
 	t.say(reasons.FixResumeRollout, "revision", back)
 }
 
-// cluster returns the same input for planning as in the leader's loop, except that it
-// does not say which nodes the leader hears.
-func (in Input) cluster() *whatif.Cluster { return planner.Cluster(in.State, in.effective(), in.Now) }
-
-func (in Input) effective() *v1.Topology {
-	if in.Effective != nil {
-		return in.Effective
+// reverted returns a reason if the revision in force is one that Roster restored by
+// itself, because a canary failed. Otherwise it returns nil. The details come from an
+// event, and are missing once that event is deleted. The event and the revision come from one
+// command, so they have the same index.
+func reverted(in Input) *v1.Reason {
+	now := in.State.Topology()
+	if now.GetRollbackOf() == 0 || now.GetIndex() == 0 {
+		return nil
 	}
-	return in.State.Effective()
+	failed := ownDoing(now.GetActor())
+	var why *v1.Reason
+	events, _, err := in.State.Events(now.GetIndex()-1, 1) // gets all events of this index; an error means that they were deleted
+	for _, e := range events {
+		if err == nil && e.GetIndex() == now.GetIndex() && e.GetKind() == fsm.EventCanaryFailed {
+			failed, why = true, e.GetReason()
+		}
+	}
+	if !failed {
+		return nil
+	}
+	return reasons.With(reasons.New(reasons.CanaryReverted, "revision", reasons.Number(now.GetRevision()-1),
+		"restored", reasons.Number(now.GetRollbackOf()), "current", reasons.Number(now.GetRevision())), why)
+}
+
+// ownDoing reports whether a member is the author of a revision. Only the leader may
+// restore a revision by itself, and only because a canary failed.
+func ownDoing(author string) bool {
+	who, err := identity.Parse(author)
+	return err == nil && who.Role == identity.Member
 }

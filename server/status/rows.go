@@ -6,11 +6,14 @@ import (
 	"slices"
 	"time"
 
-	v1 "roster/proto/roster/v1"
+	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
 	"roster/fsm/freeze"
+	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/fsm/whatif"
+	v1 "roster/proto/roster/v1"
 )
 
 func nodeRows(nodes []*v1.Node, freezes []*v1.Freeze, now time.Time) []*v1.NodeStatus {
@@ -97,4 +100,51 @@ func added(sum, count *uint32) *uint32 {
 		return cmp.Or(sum, count)
 	}
 	return new(*sum + *count)
+}
+
+func byID(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) }
+
+// anyBelow reports whether a service has fewer ready nodes than a floor.
+func anyBelow(s *v1.Status, floor func(*v1.ServiceStatus) uint32) bool {
+	for _, row := range s.GetServices() {
+		if row.GetReady() < floor(row) {
+			return true
+		}
+	}
+	return false
+}
+
+// memberRows returns the members for the table. A member that has found no leader since
+// it started has no records yet. It knows from Raft which members have a vote.
+func memberRows(in Input) []*v1.StatusMember {
+	var rows []*v1.StatusMember
+	for _, m := range slices.Concat(in.State.Members(), in.Unrecorded) {
+		row := &v1.StatusMember{
+			Id: m.GetId(), Name: m.GetName(), Address: m.GetAddress(),
+			Leader: m.GetId() == in.Leader, Voter: slices.Contains(in.Voters, m.GetId()),
+		}
+		row.State, row.SilentDuration = Shown(in.Contacts, m)
+		if in.UnreachedBy != nil {
+			row.UnreachedBy = in.UnreachedBy(m.GetId())
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// survival adds the loss of members to the losses that the cluster would survive.
+func survival(rows []*v1.StatusMember, in Input) *v1.Survival {
+	if in.Survival == nil {
+		return nil
+	}
+	members := make([]*v1.Member, len(rows))
+	for i, m := range rows {
+		members[i] = &v1.Member{Id: m.GetId(), Voter: m.GetVoter(), State: m.GetState()}
+	}
+	all := proto.CloneOf(in.Survival)
+	tolerated, unkept := whatif.LossOfMembers(members, in.State.Effective().GetSurvives())
+	if all.Members = tolerated; unkept != nil {
+		all.Unkept = append(all.Unkept, unkept)
+	}
+	return all
 }

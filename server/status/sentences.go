@@ -1,13 +1,8 @@
 package status
 
 import (
-	"maps"
-	"slices"
-	"time"
-
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/placement"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -68,46 +63,24 @@ func (t *sentenceWriter) until(at *timestamppb.Timestamp, args ...string) []stri
 	return args
 }
 
-func after(at *timestamppb.Timestamp, d time.Duration) *timestamppb.Timestamp {
-	return timestamppb.New(at.AsTime().Add(d))
-}
-
-func sortedServices(s *v1.Status) []string {
-	return slices.SortedFunc(maps.Keys(s.GetServices()), placement.Compare)
-}
-
-// certificate reports a certificate that ends soon or has ended, and what to do.
-func (t *sentenceWriter) certificate(c *v1.ExpiringCertificate) *v1.Reason {
-	code := reasons.CertificateEnds
-	if !t.in.Now.Before(c.GetExpireTime().AsTime()) {
-		code = reasons.CertificateEnded
-	}
-	return reasons.New(code, t.until(c.GetExpireTime(), "identity", c.GetIdentity(), "renews", reasons.Flag(c.GetRenews()))...)
-}
-
-// nodes returns the ids of the nodes for which so returns true.
+// nodes returns the ids of the nodes that match.
 func (t *sentenceWriter) nodes(so func(*v1.Node) bool) (ids []string) {
-	for _, n := range t.which(so) {
+	for _, n := range filter(t.f.nodes, so) {
 		ids = append(ids, n.GetId())
 	}
 	return ids
 }
 
-// which returns the nodes for which so returns true.
-func (t *sentenceWriter) which(so func(*v1.Node) bool) (nodes []*v1.Node) {
-	for _, n := range t.f.nodes {
-		if so(n) {
-			nodes = append(nodes, n)
-		}
+// of adds one sentence about all nodes that match.
+func (t *sentenceWriter) of(code string, so func(*v1.Node) bool) {
+	if ids := t.nodes(so); len(ids) > 0 {
+		t.say(code, "nodes", reasons.List(ids))
 	}
-	return nodes
 }
 
-func isDown(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_DOWN && !isRenamed(n) }
-
-func isFrozen(n *v1.Node) bool { return n.GetHostFreeze() != "" }
-
-func isAhead(n *v1.Node) bool { return n.GetAhead() != nil }
-
-// isRenamed reports whether a record is only the old name of a host.
-func isRenamed(n *v1.Node) bool { return n.GetRenamedTo() != "" }
+// addFirstNode adds one sentence about the first node that matches.
+func (t *sentenceWriter) addFirstNode(code string, matches func(*v1.Node) bool) {
+	if ids := t.nodes(matches); len(ids) > 0 {
+		t.say(code, "node", ids[0])
+	}
+}

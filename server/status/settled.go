@@ -17,17 +17,12 @@ import (
 // empty. A cluster with a drain in progress, or with a stand-in that will go back, is
 // not.
 func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
-	if in.Leader == "" || len(f.moves) > 0 {
+	if in.Leader == "" || len(f.moves) > 0 || anyBelow(s, (*v1.ServiceStatus).GetFloorInForce) {
 		return false
 	}
 	for _, r := range waiting {
 		// A node that is down may never come back.
 		if r.GetCode() != reasons.ChangesWaitForNode || r.GetArgs()["state"] != "down" {
-			return false
-		}
-	}
-	for _, row := range s.GetServices() {
-		if row.GetReady() < row.GetFloorInForce() {
 			return false
 		}
 	}

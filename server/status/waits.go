@@ -10,7 +10,6 @@ import (
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 
-	"roster/fsm/freeze"
 	"roster/fsm/record"
 )
 
@@ -19,7 +18,7 @@ import (
 func (t *sentenceWriter) waits() {
 	t.rollsOut()
 	t.add(t.f.waiting...)
-	sayEach(t, t.which(isDrained), t.drain)
+	sayEach(t, filter(t.f.nodes, isDrained), t.drain)
 	sayEach(t, t.mailboxes(record.Drained), itself)
 	for _, r := range some(t.barred(), t.inBackoff) {
 		if !t.f.alreadySaid(r) {
@@ -30,34 +29,10 @@ func (t *sentenceWriter) waits() {
 	t.of(reasons.NodeCordoned, isCordoned)
 }
 
-func isDrained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
-
-// isCordoned reports whether the operator cordoned a node without draining it. Drained
-// nodes are reported separately.
-func isCordoned(n *v1.Node) bool { return n.GetSettings().GetCordoned() && !isDrained(n) }
-
-// forbidsReplacement returns the freeze or the policy that will keep Roster
-// from giving away a slot of the pool at that time, or nil if nothing will.
-func (t *sentenceWriter) forbidsReplacement(pool string, at time.Time) *v1.Reason {
-	for _, f := range t.s.GetFreezes() {
-		// The other node is not known yet, so only a freeze of the cluster or of the pool counts.
-		if freeze.InForce(f, at) && freeze.Covers(f.GetScope(), &v1.Node{}, &v1.Move{Pool: pool}) {
-			return reasons.New(reasons.Frozen, t.until(f.GetExpireTime(), "scope", f.GetScope())...)
-		}
-	}
-	switch t.f.policy.GetRepair() {
-	case v1.Automation_AUTOMATION_OFF:
-		return reasons.New(reasons.PolicyOff, "policy", "repair")
-	case v1.Automation_AUTOMATION_APPROVE:
-		return reasons.New(reasons.PolicyNeedsApproval, "policy", "repair")
-	}
-	return nil
-}
-
 // mailboxes returns which mailboxes on these nodes no node serves.
 func (t *sentenceWriter) mailboxes(on func(*v1.Node) bool) (away []*v1.Reason) {
 	placed := slices.Concat(slices.Collect(maps.Values(t.f.pools))...)
-	for _, n := range t.which(on) {
+	for _, n := range filter(t.f.nodes, on) {
 		if services := unreadable(n, placed); len(services) > 0 {
 			away = append(away, reasons.New(reasons.MailboxesAway, "node", n.GetId(), "services", reasons.List(services)))
 		}
@@ -68,13 +43,9 @@ func (t *sentenceWriter) mailboxes(on func(*v1.Node) bool) (away []*v1.Reason) {
 // unreadable returns the services whose mailboxes are on the node's own disk while the
 // node does not serve them. No other node can serve these mailboxes.
 func unreadable(n *v1.Node, services []string) []string {
-	var all []string
-	for _, service := range n.GetLocalData() {
-		if slices.Contains(services, service) && record.HasMailboxes(n, service) && !record.Ready(n, service) {
-			all = append(all, service)
-		}
-	}
-	return all
+	return filter(n.GetLocalData(), func(service string) bool {
+		return slices.Contains(services, service) && record.HasMailboxes(n, service) && !record.Ready(n, service)
+	})
 }
 
 // drain reports the progress of a drain.

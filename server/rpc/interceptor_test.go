@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"log/slog"
 	"net"
 	"testing"
 	"time"
@@ -13,10 +14,11 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/client"
+	"roster/fsm"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
 	"roster/server/internal/fixture"
 )
 
@@ -90,5 +92,19 @@ func TestAnAnswerThatHasNoTextDoesNotEndTheMember(t *testing.T) {
 	server.Stop()
 	if err := <-done; err != nil {
 		t.Errorf("serving ended with %v", err)
+	}
+}
+
+func TestAHandlerThatPanicsIsAnErrorAndNotTheEndOfTheMember(t *testing.T) {
+	call := func(handler grpc.UnaryHandler) error {
+		_, err := interceptor{fsm.New(), slog.New(slog.DiscardHandler)}.unary(t.Context(), nil, &grpc.UnaryServerInfo{}, handler)
+		return err
+	}
+	err := call(func(context.Context, any) (any, error) { panic("oh") })
+	if status.Code(err) != codes.Internal || client.Reason(err) != "INTERNAL" {
+		t.Errorf("%v", err)
+	}
+	if err := call(func(context.Context, any) (any, error) { return nil, nil }); err != nil {
+		t.Errorf("no panic: %v", err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"sort"
 
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	"roster/server/problem"
@@ -35,20 +34,28 @@ func pageOf[T proto.Message](items []T, key func(T) string, r listRequest) (page
 	for i, item := range items {
 		size += proto.Size(item)
 		if i > 0 && (size > largestPage || r.GetPageSize() > 0 && i >= int(r.GetPageSize())) {
-			return items[:i], tokenOf(key(items[i-1])), nil
+			return items[:i], base64.RawURLEncoding.EncodeToString([]byte(key(items[i-1]))), nil
 		}
 	}
 	return items, "", nil
 }
-
-func tokenOf(key string) string { return base64.RawURLEncoding.EncodeToString([]byte(key)) }
 
 // lastSent returns the key in the page token of a request. It is empty if there is no
 // token.
 func lastSent(r listRequest) (string, error) {
 	key, err := base64.RawURLEncoding.DecodeString(r.GetPageToken())
 	if err != nil || r.GetPageSize() < 0 {
-		return "", problem.New(codes.InvalidArgument, problem.InvalidArgument, "page_size or page_token is wrong: send the next_page_token of the answer before, and a size of 0 or more")
+		return "", problem.Invalid("page_size or page_token is wrong: send the next_page_token of the answer before, and a size of 0 or more")
 	}
 	return string(key), nil
+}
+
+// findBy returns the first item with a key, or nil.
+func findBy[T any](items []*T, key func(*T) string, wanted string) *T {
+	for _, item := range items {
+		if key(item) == wanted {
+			return item
+		}
+	}
+	return nil
 }

@@ -53,8 +53,7 @@ func (k kind) patience() time.Duration {
 func (l *LeaderClient) withLeader(caller context.Context, what kind, do func(context.Context, peerv1.PeerServiceClient) error) error {
 	ctx, cancel := context.WithTimeout(caller, what.patience())
 	defer cancel()
-	search := time.NewTimer(patience - l.raft.Leaderless())
-	defer search.Stop()
+	giveUp := time.After(patience - l.raft.Leaderless())
 	maybe := false // an attempt may have been executed
 	for {
 		changed := l.raft.LeaderChanged()
@@ -83,19 +82,16 @@ func (l *LeaderClient) withLeader(caller context.Context, what kind, do func(con
 		case !again:
 			return err
 		}
-		pause := time.NewTimer(lookAgain)
 		select {
-		case <-search.C:
-			pause.Stop()
+		case <-giveUp:
 			if maybe {
 				return lostInTheMiddle(what, err)
 			}
 			return l.noLeader()
 		case <-ctx.Done():
 		case <-changed:
-		case <-pause.C:
+		case <-time.After(lookAgain):
 		}
-		pause.Stop()
 	}
 }
 

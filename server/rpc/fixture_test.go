@@ -64,17 +64,11 @@ type votes struct {
 	mute   []string
 }
 
-func (v *votes) voters() map[string]bool {
-	out := map[string]bool{}
-	for _, id := range v.voting {
-		out[id] = true
-	}
-	return out
-}
+func (v *votes) voters() []string { return slices.Clone(v.voting) }
 
-func (v *votes) unavailable(_ context.Context, members map[string]bool) (silent []string) {
+func (v *votes) unavailable(_ context.Context, members []string) (silent []string) {
 	for _, id := range v.mute {
-		if members[id] {
+		if slices.Contains(members, id) {
 			silent = append(silent, id)
 		}
 	}

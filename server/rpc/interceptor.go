@@ -1,0 +1,100 @@
+package rpc
+
+import (
+	"context"
+	"log/slog"
+	"runtime/debug"
+	"strconv"
+	"strings"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/auth"
+	"roster/server/problem"
+)
+
+// timeHeader is the header with the cluster's time, in milliseconds since 1970.
+// Callers use this time to create request ids.
+const timeHeader = "roster-time"
+
+// clusterHeader is the header with the cluster's name, which the command line
+// shows.
+const clusterHeader = "roster-cluster"
+
+// interceptor wraps every call that the guard accepted. It sets the headers, recovers from
+// panics, and adds the text to reasons. Reasons are stored without text. The member adds
+// it, so that every client shows the same sentence.
+type interceptor struct {
+	machine *fsm.Machine
+	log     *slog.Logger
+}
+
+func (i interceptor) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (answer any, err error) {
+	defer func() {
+		err = i.finish(ctx, info.FullMethod, recover(), err)
+		_ = grpc.SetHeader(ctx, i.headers()) // it fails only if the header was already sent; the next answer has one again
+	}()
+	answer, err = handler(ctx, request)
+	if message, ok := answer.(proto.Message); ok && err == nil && forPeople(info.FullMethod) {
+		return reasons.Filled(message), nil
+	}
+	return answer, err
+}
+
+func (i interceptor) stream(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
+	defer func() { err = i.finish(stream.Context(), info.FullMethod, recover(), err) }()
+	_ = stream.SetHeader(i.headers()) // as above
+	if forPeople(info.FullMethod) {
+		stream = textSender{stream}
+	}
+	return handler(server, stream)
+}
+
+func (i interceptor) headers() metadata.MD {
+	state := i.machine.State()
+	return metadata.Pairs(timeHeader, strconv.FormatInt(state.Time().UnixMilli(), 10), clusterHeader, state.Cluster().GetName())
+}
+
+// finish returns the error of a call. It logs only faults of the server. Callers learn about
+// their own mistakes from the answer.
+//
+// If a request makes a handler panic, the member must continue. Otherwise the caller
+// would repeat the request, and stop the next member too. The state stays correct,
+// since handlers change it only through the log. A panic while an entry is applied
+// still stops the member.
+func (i interceptor) finish(ctx context.Context, method string, panicked any, err error) error {
+	if panicked != nil {
+		i.log.Error("a handler panicked", "method", method, "panic", panicked, "stack", string(debug.Stack()))
+		err = problem.New(codes.Internal, problem.Internal, "a fault of Roster's own, see the log of this member: %v", panicked)
+	}
+	switch status.Code(err) {
+	case codes.Internal, codes.Unknown, codes.DataLoss:
+		if ctx.Err() == nil {
+			i.log.Error("call failed", "method", method, "caller", auth.Caller(ctx).URI(), "error", err)
+		}
+	}
+	return err
+}
+
+// textSender adds the text to the reasons in the messages of a stream.
+type textSender struct{ grpc.ServerStream }
+
+func (s textSender) SendMsg(m any) error {
+	if message, ok := m.(proto.Message); ok {
+		m = reasons.Filled(message)
+	}
+	return s.ServerStream.SendMsg(m)
+}
+
+// forPeople reports whether a method belongs to the public API. Members and agents
+// do not show reasons to anyone.
+func forPeople(method string) bool {
+	return strings.HasPrefix(method, "/roster.v1.") && !strings.HasPrefix(method, "/"+v1.AgentService_ServiceDesc.ServiceName+"/")
+}

@@ -1,0 +1,141 @@
+// Package rpc implements the gRPC services of a member. It turns calls into commands
+// and reads, sends both to the leader, and maps errors to gRPC codes. The guard in
+// package auth checks each caller first.
+//
+// The package must not decide placements, or whether a node is alive. Its only own
+// state is the connections to other members.
+//
+// Start reading at NewServer and Register. Each service has a file with its name. Every
+// write of a service goes through LeaderClient.ProposeAll. Everything exported is safe for
+// concurrent use.
+package rpc
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/encoding"
+	protobuf "google.golang.org/grpc/encoding/proto"
+	"google.golang.org/grpc/health"
+	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/reflection"
+	"google.golang.org/protobuf/proto"
+
+	"roster/client/identity"
+	"roster/fsm"
+	peerv1 "roster/proto/roster/peer/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/auth"
+	"roster/server/raftnode"
+)
+
+// ServerConfig configures the gRPC server of a member.
+type ServerConfig struct {
+	// TLS is nil if the server has no certificates.
+	TLS         *tls.Config
+	ClusterName string
+	// Secure means that callers have certificates, either here or at the HTTP port.
+	Secure bool
+	// Inner means that only this member's HTTP port calls the server, in memory.
+	Inner   bool
+	Machine *fsm.Machine
+	// Leaderless returns for how long this member has known no leader. It may be nil.
+	Leaderless func() time.Duration
+	// Refused is called for each refused call or connection. It may be nil.
+	Refused func(who identity.Identity, what, source string)
+	Logger  *slog.Logger
+}
+
+// NewServer returns the gRPC server with its limits, its keepalive and its access
+// checks.
+func NewServer(cfg ServerConfig) *grpc.Server {
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	guard := auth.New(auth.Config{
+		ClusterName: cfg.ClusterName, Secure: cfg.TLS != nil || cfg.Secure, Inner: cfg.Inner, Logger: cfg.Logger,
+		ClusterID:  func() string { return cfg.Machine.State().Cluster().GetId() },
+		RevokedAt:  func(party string) time.Time { return cfg.Machine.State().RevokedAt(party) },
+		Leaderless: cfg.Leaderless,
+		Refused:    cfg.Refused,
+	})
+	calls := interceptor{cfg.Machine, cfg.Logger}
+	options := []grpc.ServerOption{
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
+		grpc.MaxConcurrentStreams(4096),
+		grpc.MaxRecvMsgSize(4 << 20),
+		grpc.MaxHeaderListSize(16 << 10),
+		grpc.ConnectionTimeout(5 * time.Second),
+		grpc.ForceServerCodecV2(knownFields{encoding.GetCodecV2(protobuf.Name)}),
+		grpc.WaitForHandlers(true),
+		grpc.ReadBufferSize(4 << 10),
+		grpc.WriteBufferSize(4 << 10),
+		grpc.InTapHandle(guard.Tap),
+		grpc.ChainUnaryInterceptor(guard.Unary, calls.unary),
+		grpc.ChainStreamInterceptor(guard.Stream, calls.stream),
+	}
+	if cfg.TLS != nil {
+		options = append(options, grpc.Creds(auth.Credentials(cfg.TLS, cfg.Logger, cfg.Refused)))
+	}
+	return grpc.NewServer(options...)
+}
+
+// Register registers every service on a gRPC server.
+func Register(s *grpc.Server, m Member) {
+	cluster := &Cluster{Member: m}
+	v1.RegisterTopologyServiceServer(s, &Topology{Member: m})
+	v1.RegisterNodeServiceServer(s, &Nodes{Member: m, Members: cluster})
+	v1.RegisterAssignmentServiceServer(s, &Assignments{Member: m})
+	v1.RegisterEndpointServiceServer(s, &Endpoints{Member: m})
+	v1.RegisterClusterServiceServer(s, cluster)
+	v1.RegisterEventServiceServer(s, &Events{Member: m})
+	v1.RegisterPlanServiceServer(s, &Plans{Member: m})
+	v1.RegisterFreezeServiceServer(s, &Freezes{Member: m})
+	v1.RegisterRevocationServiceServer(s, &Revocations{Member: m})
+	v1.RegisterSafeModeServiceServer(s, &SafeMode{Member: m})
+	v1.RegisterRolloutServiceServer(s, &Rollouts{Member: m})
+	v1.RegisterWhatIfServiceServer(s, &WhatIf{Member: m, Members: cluster})
+	v1.RegisterAgentServiceServer(s, m.Hub)
+	v1.RegisterAuthorityServiceServer(s, &Authorities{Member: m})
+	v1.RegisterCertificateServiceServer(s, newCertificates(m))
+	peerv1.RegisterPeerServiceServer(s, m.Peer)
+	healthv1.RegisterHealthServer(s, healthServer{health.NewServer(), m.Raft})
+	reflection.Register(s)
+}
+
+// healthServer answers NOT_SERVING while the member's disk hangs. Calls to such a member
+// would wait for the disk, so clients repeat them on another member.
+type healthServer struct {
+	*health.Server
+	raft *raftnode.Node
+}
+
+// Check implements the gRPC health service.
+func (h healthServer) Check(ctx context.Context, r *healthv1.HealthCheckRequest) (*healthv1.HealthCheckResponse, error) {
+	if h.raft != nil && h.raft.DiskSlow() {
+		return &healthv1.HealthCheckResponse{Status: healthv1.HealthCheckResponse_NOT_SERVING}, nil
+	}
+	return h.Server.Check(ctx, r)
+}
+
+// knownFields drops the fields of requests that this build does not know. Apply would
+// ignore them, but the log and the state would keep them. A caller could store
+// megabytes there, which no limit counts.
+type knownFields struct{ encoding.CodecV2 }
+
+// Unmarshal implements encoding.CodecV2.
+func (knownFields) Unmarshal(data mem.BufferSlice, v any) error {
+	m, ok := v.(proto.Message)
+	if !ok {
+		return fmt.Errorf("read a message into %T", v)
+	}
+	whole := data.MaterializeToBuffer(mem.DefaultBufferPool())
+	defer whole.Free()
+	return proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(whole.ReadOnlyData(), m)
+}

@@ -1,0 +1,67 @@
+package rpc
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/client/identity"
+	"roster/proto/duration"
+	"roster/proto/hostport"
+	"roster/server/problem"
+)
+
+// requireRequestID returns an error if a write has no request id, since it could not
+// be repeated safely.
+func requireRequestID(id string) error {
+	if id == "" {
+		return problem.Invalid(
+			"request_id is missing: send a UUIDv7 of your own, and the same one when you try again")
+	}
+	return nil
+}
+
+// requireID returns an error if a request does not name its node or plan.
+func requireID(noun, id string) error {
+	if id == "" {
+		return problem.Invalid("id is missing: name a %s, as `roster %s list` shows them", noun, noun)
+	}
+	return nil
+}
+
+// requireReason returns an error if a request has no reason, since other operators
+// read it in the status.
+func requireReason(reason, example string) error {
+	if strings.TrimSpace(reason) == "" {
+		return problem.Invalid("reason is missing: say why, for whoever reads status, as `--reason %q`", example)
+	}
+	return nil
+}
+
+// checkDuration returns an error if a request has a duration that is not from 1 s to most.
+func checkDuration(field string, d *durationpb.Duration, most time.Duration) error {
+	if d != nil && (d.CheckValid() != nil || d.AsDuration() < time.Second || d.AsDuration() > most) {
+		return problem.Invalid("%s is %s: give one from %s to %s", field, duration.Text(d.AsDuration()), duration.Text(time.Second), duration.Text(most))
+	}
+	return nil
+}
+
+// checkAddress returns an error if other members cannot dial an address.
+func checkAddress(what, address string) error {
+	if err := hostport.Check(address); err != nil {
+		return fmt.Errorf("%s %w", what, err)
+	}
+	return nil
+}
+
+// checkParty returns an error if a request does not name a party, as user/anna.
+func checkParty(party string) error {
+	kind, name, _ := strings.Cut(party, "/")
+	if !slices.Contains([]string{"user", "agent", "member"}, kind) || identity.ValidateName(name) != nil {
+		return problem.Invalid("party %q is wrong: write user/NAME, agent/NODE or member/NAME", party)
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package status
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"roster/fsm"
+	"roster/fsm/placement"
+	"roster/fsm/planner"
+	v1 "roster/proto/roster/v1"
+)
+
+// Cache stores the placement of the last state, which is the expensive part of a
+// status. Clients that wait for a change ask for the status again and again. The zero
+// value is ready for use. A Cache is safe for concurrent use.
+type Cache struct {
+	mu     sync.Mutex
+	state  *fsm.State
+	second time.Time // the placement also depends on the time
+	placed placed
+}
+
+// placed is the placement of a state at a time, and the plans that follow from it.
+type placed struct {
+	target *placement.Target
+	// refilled is how many more slots running nodes have after replace_after, by pool.
+	refilled map[string]int
+	plans    []*v1.ProposedPlan
+	err      error
+}
+
+// place returns the placement of the topology in force, and the plans that the policy
+// leaves to the operator.
+func (c *Cache) place(in Input) placed {
+	state, now := in.State, in.Now
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if second := now.Truncate(time.Second); c.state != state || !c.second.Equal(second) {
+		c.placed = placed{}
+		cluster := in.cluster()
+		view := cluster.Placement(cluster.Topology)
+		if c.placed.target, c.placed.err = placement.Place(view); c.placed.err == nil {
+			c.placed.refilled = refilled(view, c.placed.target)
+		}
+		if c.placed.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {
+			c.placed.plans = cluster.Proposed(c.placed.target)
+		}
+		c.state, c.second = state, second
+	}
+	return c.placed
+}
+
+// refilled returns how many more slots running nodes have after replace_after, by pool. By
+// then, nodes that are down have lost their slots.
+func refilled(view placement.View, now *placement.Target) map[string]int {
+	down := map[string]bool{}
+	for _, n := range view.Nodes {
+		down[n.GetId()] = isDown(n)
+	}
+	if !slices.ContainsFunc(view.Nodes, isDown) {
+		return nil
+	}
+	view.Frozen = nil // a freeze is a reason of its own
+	view.Now = view.Now.Add(view.Topology.GetPolicy().GetReplaceAfter().AsDuration())
+	later, err := placement.Place(view)
+	if err != nil {
+		return nil
+	}
+	more := map[string]int{}
+	for _, slot := range later.Slots {
+		if !down[slot.GetNode()] {
+			more[slot.GetPool()]++
+		}
+	}
+	for _, slot := range now.Slots {
+		if !down[slot.GetNode()] {
+			more[slot.GetPool()]--
+		}
+	}
+	return more
+}

@@ -1,0 +1,177 @@
+package status
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+
+	"roster/fsm/placement"
+	"roster/fsm/record"
+)
+
+// standIn lists the services that a node runs for a pool without a slot there.
+type standIn struct {
+	node     *v1.Node
+	pool     string
+	services []string
+	ready    bool
+	since    *timestamppb.Timestamp
+	reason   *v1.Reason
+	wanted   bool // it replaces something that was lost
+}
+
+// addActionsTaken reports what Roster has done about losses.
+func (t *sentenceWriter) addActionsTaken() {
+	if r := t.s.GetRollout().GetReverted(); r != nil {
+		t.add(r)
+	}
+	sayEach(t, t.standIns(), t.standIn)
+}
+
+func (t *sentenceWriter) standIn(l standIn) *v1.Reason {
+	args := t.since(l.since, "node", l.node.GetId(), "services", reasons.List(l.services), "pool", l.pool)
+	if l.pool != "" && !l.wanted {
+		return reasons.With(reasons.New(reasons.StandInLeftOver, args...), t.keptFor(l))
+	}
+	missing := t.f.missing(l.node, l.pool, l.services)
+	r := reasons.New(reasons.StandInServes, append(args, "missing", reasons.List(missing), "starting", reasons.Flag(!l.ready))...)
+	if len(missing) > 0 {
+		return r
+	}
+	return reasons.With(r, l.reason)
+}
+
+// keptFor returns why a stand-in still runs that is no longer needed: a node came back,
+// and is not trusted yet. If there are several such nodes, it names the one that will
+// be trusted last.
+func (t *sentenceWriter) keptFor(l standIn) *v1.Reason {
+	var last *v1.Node
+	var until time.Time
+	for _, n := range t.f.recentlyReturned(l.node, l.pool) {
+		if at := record.SettledAt(n, t.f.policy); last == nil || at.After(until) {
+			last, until = n, at
+		}
+	}
+	if last == nil {
+		return nil
+	}
+	return reasons.New(reasons.NodeCameBack, t.until(timestamppb.New(until), "node", last.GetId(), "failures", reasons.NumberOrEmpty(last.GetFlaps()))...)
+}
+
+// standIns returns the services that running nodes serve without a slot, with one entry
+// for each node and pool.
+func (t *sentenceWriter) standIns() (standIns []standIn) {
+	for _, n := range t.f.nodes {
+		if isDown(n) {
+			continue
+		}
+		first := len(standIns)
+		for _, a := range n.GetAssignments() {
+			if !a.GetStandIn() || a.GetWanted() != v1.Wanted_WANTED_SERVING {
+				continue
+			}
+			i := first + slices.IndexFunc(standIns[first:], func(l standIn) bool { return l.pool == a.GetPool() })
+			if i < first {
+				i = len(standIns)
+				standIns = append(standIns, standIn{node: n, pool: a.GetPool(), ready: true, since: a.GetChangeTime(), reason: a.GetReason()})
+			}
+			l := &standIns[i]
+			l.services = append(l.services, a.GetService())
+			l.ready = l.ready && record.Ready(n, a.GetService())
+			l.wanted = l.wanted || t.f.standInNeeded(n, a)
+			if a.GetChangeTime().AsTime().Before(l.since.AsTime()) {
+				l.since = a.GetChangeTime()
+			}
+		}
+	}
+	return standIns
+}
+
+// losses are the services that pools have lost, and the nodes that are not trusted yet.
+type losses struct {
+	// slots are the nodes that hold a slot, but have lost a service of it.
+	slots map[poolService][]*v1.Node
+	// back are the running nodes that hold a slot, but came back too recently to be
+	// trusted.
+	back map[string][]*v1.Node
+}
+
+type poolService struct{ pool, service string }
+
+func (f *findings) survey() *losses {
+	if f.losses != nil {
+		return f.losses
+	}
+	f.losses = &losses{slots: map[poolService][]*v1.Node{}, back: map[string][]*v1.Node{}}
+	for _, n := range f.nodes {
+		lately := f.cameBackLately(n)
+		for _, a := range n.GetAssignments() {
+			pool := a.GetPool()
+			if a.GetStandIn() || pool == "" {
+				continue
+			}
+			if at := (poolService{pool, a.GetService()}); record.Lost(n, a.GetService(), f.policy, f.now) {
+				f.losses.slots[at] = append(f.losses.slots[at], n)
+			}
+			if lately && !slices.Contains(f.losses.back[pool], n) {
+				f.losses.back[pool] = append(f.losses.back[pool], n)
+			}
+		}
+	}
+	return f.losses
+}
+
+func (f *findings) cameBackLately(n *v1.Node) bool {
+	return !isDown(n) && !record.StableAfterReturn(n, f.policy, f.now)
+}
+
+// standsIn reports whether this node serves something that was lost elsewhere. A
+// stand-in that is no longer needed does not count.
+func (f *findings) standsIn(n *v1.Node) bool {
+	return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetStandIn() && f.standInNeeded(n, a) })
+}
+
+// standInNeeded reports whether a stand-in is needed now: its pool has too few nodes, the
+// slots do not cover a floor of its service, or another node has lost the service. The
+// planner keeps other stand-ins, too, while a node that came back is not trusted yet.
+func (f *findings) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
+	if f.standIns[n.GetId()][a.GetService()] == "" {
+		return false
+	}
+	lost := f.survey().slots[poolService{a.GetPool(), a.GetService()}]
+	return f.short[a.GetPool()] || f.floorShort[a.GetService()] || slices.ContainsFunc(lost, func(other *v1.Node) bool { return other != n })
+}
+
+// kept reports whether a stand-in is no longer needed, and stays only until a node has
+// worked for long enough.
+func (f *findings) kept(n *v1.Node, a *v1.Assignment) bool {
+	return a.GetStandIn() && (f.standIns[n.GetId()][a.GetService()] != "" && !f.standInNeeded(n, a) || len(f.recentlyReturned(n, a.GetPool())) > 0)
+}
+
+// missing returns the other nodes that hold slots of a pool, but have lost some of its
+// services.
+func (f *findings) missing(beside *v1.Node, pool string, services []string) (ids []string) {
+	for _, service := range services {
+		for _, n := range f.survey().slots[poolService{pool, service}] {
+			if n != beside {
+				ids = append(ids, n.GetId())
+			}
+		}
+	}
+	slices.SortFunc(ids, placement.Compare)
+	return slices.Compact(ids)
+}
+
+// recentlyReturned returns the running nodes that came back too recently to be trusted. A node
+// keeps its stand-ins of the pool because of them.
+func (f *findings) recentlyReturned(n *v1.Node, pool string) []*v1.Node {
+	back := f.survey().back[pool]
+	if f.cameBackLately(n) && !slices.Contains(back, n) {
+		back = append(slices.Clone(back), n)
+	}
+	return back
+}
