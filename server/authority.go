@@ -12,12 +12,11 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
-	"roster/server/problem"
 	"roster/server/rpc"
 )
 
-// keepAuthorities writes the authority that init or restore made to the replicated
-// state, carries on a replacement, and begins one before the authority ends.
+// keepAuthorities stores the authority from init or restore in the replicated state. It begins
+// a replacement before the authority expires, and takes each further step of it.
 func (m *Member) keepAuthorities(ctx context.Context) error {
 	if m.signer == nil {
 		return nil
@@ -26,17 +25,13 @@ func (m *Member) keepAuthorities(ctx context.Context) error {
 		changed := m.machine.Changed()
 		next, err := m.nextAuthorities(m.machine.State())
 		if next != nil && err == nil {
-			err = m.putAuthorities(ctx, next)
+			_, err = rpc.Accepted(m.proposeAsLeader(ctx, &storev1.PutAuthorities{Authorities: next}))
 		}
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn("the certificate authority was not changed; trying again", "error", err)
 		}
 		pause.For(ctx, time.Second)
-		select {
-		case <-changed:
-		case <-time.After(time.Minute):
-		case <-ctx.Done():
-		}
+		waitForChange(ctx, changed, time.Minute)
 	}
 	return nil
 }
@@ -62,14 +57,6 @@ func (m *Member) nextAuthorities(state *fsm.State) (*storev1.Authorities, error)
 		return m.signer.BeginReplacement()
 	}
 	return authority.NextStep(now, m.raft.Time()), nil
-}
-
-func (m *Member) putAuthorities(ctx context.Context, next *storev1.Authorities) error {
-	result, err := rpc.Local{Raft: m.raft}.Propose(ctx, m.uri(), "", fsm.Command(&storev1.PutAuthorities{Authorities: next}))
-	if err != nil {
-		return err
-	}
-	return problem.FromRefusal(result.GetRefusal())
 }
 
 // renewCertificate renews this member's own certificate. It issues the new one itself.

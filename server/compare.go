@@ -2,19 +2,15 @@ package server
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
-	"roster/fsm"
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
-	v1 "roster/proto/roster/v1"
-	"roster/server/parallel"
 )
 
 const (
@@ -74,46 +70,33 @@ func (m *Member) diverged() (ids []string) {
 func (m *Member) nameIndex(ctx context.Context, diverged []string) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, compareWithin)
 	defer cancel()
-	results, err := m.raft.Propose(ctx, []*storev1.Envelope{{Caller: m.uri(), Command: fsm.Command(&storev1.CompareStates{Diverged: diverged})}})
+	result, err := m.proposeAsLeader(ctx, &storev1.CompareStates{Diverged: diverged})
 	if err != nil {
 		return 0, fmt.Errorf("compare states: %w", err)
 	}
-	return results[0].GetIndex(), nil
+	return result.GetIndex(), nil
 }
 
 // hashes asks every member for the hash of its state after an entry. Members that do
 // not answer are left out.
 func (m *Member) hashes(ctx context.Context, index uint64) map[string]string {
-	ctx, cancel := context.WithTimeout(ctx, compareWithin)
-	defer cancel()
-	members, hashes := m.machine.State().Members(), map[string]string{}
-	answers := parallel.Ask(members, func(member *v1.Member) []byte {
-		hash, err := m.hashOf(ctx, member.GetId(), member.GetAddress(), index)
-		if err != nil {
-			m.log.Debug("a member did not say its state's hash", "of", member.GetName(), "error", err)
+	state, addresses := m.machine.State(), map[string]string{}
+	for _, member := range state.Members() {
+		addresses[member.GetId()] = member.GetAddress()
+	}
+	request := &peerv1.HashStateRequest{Index: index}
+	hashes, failures := askMembers(ctx, m.peers, addresses, compareWithin, func(ctx context.Context, id string, peer peerv1.PeerServiceClient) (string, error) {
+		if id == m.identity.ID {
+			answer, err := m.peer.HashState(ctx, request)
+			return string(answer.GetHash()), err
 		}
-		return hash
+		answer, err := peer.HashState(ctx, request)
+		return string(answer.GetHash()), err
 	})
-	for i, hash := range answers {
-		if len(hash) > 0 {
-			hashes[members[i].GetId()] = hex.EncodeToString(hash)
-		}
+	for id, err := range failures {
+		m.log.Debug("a member did not say its state's hash", "of", state.Member(id).GetName(), "error", err)
 	}
 	return hashes
-}
-
-func (m *Member) hashOf(ctx context.Context, id, address string, index uint64) ([]byte, error) {
-	request := &peerv1.HashStateRequest{Index: index}
-	if id == m.identity.ID {
-		answer, err := m.peer.HashState(ctx, request)
-		return answer.GetHash(), err
-	}
-	peer, err := m.peers.Client(address)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := peer.HashState(ctx, request)
-	return answer.GetHash(), err
 }
 
 // errUndecided prevents wrong advice: an operator who replaces the wrong member loses

@@ -1,8 +1,3 @@
-// Package server runs a member, which is one control-plane server. It owns the member's
-// configuration, creates and connects the packages that do the work, and runs the
-// leader's tasks while the member leads. Those packages must not import this one.
-//
-// Begin reading at Member.Run, then Member.lead.
 package server
 
 import (
@@ -12,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"time"
 
 	"roster/client/identity"
@@ -41,9 +37,6 @@ type Config struct {
 	HTTPListen string
 	// Heartbeat is how often agents report. Default 2 s.
 	Heartbeat time.Duration
-	// Handshakes is how many agent sessions may begin per second. Default 500. A negative
-	// value means no limit.
-	Handshakes int
 	// Profile and RoundTripMS override the timing that `roster init` chose for the group.
 	Profile     v1.TimingProfile
 	RoundTripMS uint32
@@ -56,15 +49,18 @@ type Config struct {
 	Version string
 	Logger  *slog.Logger
 
-	// memory replaces the network in tests.
-	memory *memory
+	// Network is zero in production.
+	Network Network
 }
 
-// memory is a network within one process, as one member sees it.
-type memory struct {
-	raft   *raftnode.Memory
-	listen func(address string) (net.Listener, error)
-	dial   func(ctx context.Context, address string) (net.Conn, error)
+// Network replaces TCP in tests where members run in virtual time, since real sockets
+// would stop the clock. A nil field means TCP.
+type Network struct {
+	// Raft connects the members.
+	Raft *raftnode.Memory
+	// Listen and Dial connect members, agents and clients.
+	Listen func(address string) (net.Listener, error)
+	Dial   func(ctx context.Context, address string) (net.Conn, error)
 }
 
 // Validate reports every fault at once.
@@ -73,20 +69,13 @@ func (c Config) Validate() error {
 	if c.Dir == "" {
 		faults = append(faults, errors.New("data folder is missing: name the one that `roster init` or `roster join` made (--data DIR)"))
 	}
-	set := 0
-	for _, f := range []string{c.TLS.CA, c.TLS.Cert, c.TLS.Key} {
-		if f != "" {
-			set++
-		}
-	}
-	if set != 0 && set != 3 {
+	if files := []string{c.TLS.CA, c.TLS.Cert, c.TLS.Key}; cmp.Or(files...) != "" && slices.Contains(files, "") {
 		faults = append(faults, errors.New("certificates are incomplete: name all of --ca, --cert and --key, or none on loopback"))
 	}
 	if c.Heartbeat < 0 || c.Timings.DownAfter < 0 || c.Timings.ReplaceAfter < 0 || c.Timings.ReturnAfter < 0 {
 		faults = append(faults, errors.New("heartbeat, down_after, replace_after and return_after must not be negative"))
 	}
-	heartbeat := c.Heartbeat
-	heartbeat = cmp.Or(heartbeat, session.DefaultHeartbeat)
+	heartbeat := cmp.Or(c.Heartbeat, session.DefaultHeartbeat)
 	if c.Timings.DownAfter != 0 && c.Timings.DownAfter < 3*heartbeat {
 		faults = append(faults, fmt.Errorf("down_after is %s: at least three heartbeats of %s", c.Timings.DownAfter, heartbeat))
 	}

@@ -11,7 +11,7 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/rpc"
 )
 
 // watchCertificates makes a port remember the certificates of its callers.
@@ -56,11 +56,8 @@ func (m *Member) watchExpiry(ctx context.Context) error {
 func (m *Member) noteCertificate(ctx context.Context, c *v1.ExpiringCertificate) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	result, err := m.leader.Propose(ctx, m.uri(), "", fsm.Command(&storev1.NoteCertificate{Certificate: c}))
-	if err != nil {
-		return err
-	}
-	return problem.FromRefusal(result.GetRefusal())
+	_, err := rpc.Accepted(m.leader.Propose(ctx, m.uri(), "", fsm.Command(&storev1.NoteCertificate{Certificate: c})))
+	return err
 }
 
 // certificateEnd returns when this member's own certificate ends. It is zero if there is

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -112,7 +111,7 @@ func (g *group) startAs(r *running, cfg Config) {
 		cfg.TLS = g.files(r.name)
 	}
 	if g.raft != nil {
-		cfg.memory = &memory{raft: g.raft, listen: func(address string) (net.Listener, error) { return net.Listen("tcp", address) }}
+		cfg.Network = Network{Raft: g.raft}
 	}
 	m, err := New(cfg)
 	if err != nil {

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"maps"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -52,11 +51,7 @@ func (m *Member) tryMembers(ctx context.Context) error {
 		if len(others) == 0 {
 			// The records come with the log. Their addresses are stored at once, since this
 			// member may stop soon and start again at another address.
-			select {
-			case <-ctx.Done():
-			case <-news:
-			case <-time.After(reachEvery):
-			}
+			waitForChange(ctx, news, reachEvery)
 			pause.For(ctx, 20*time.Millisecond)
 			continue
 		}
@@ -68,20 +63,19 @@ func (m *Member) tryMembers(ctx context.Context) error {
 // tryOnce calls every other member. It reports whether one of them knows a leader other
 // than this member.
 func (m *Member) tryOnce(ctx context.Context, others map[string]string) (led bool) {
-	var mu sync.Mutex
-	reached := map[string]bool{}
 	report := m.peer.Report()
-	m.callAll(ctx, others, reachWithin, func(ctx context.Context, id string, client peerv1.PeerServiceClient) {
-		answer, err := client.Reach(ctx, &peerv1.ReachRequest{Member: m.identity.ID, Unreached: report}, grpc.WaitForReady(true))
-		ok := err == nil && answer.GetMember() == id
-		if ok {
+	answers, _ := askMembers(ctx, m.peers, others, reachWithin, func(ctx context.Context, id string, peer peerv1.PeerServiceClient) (*peerv1.ReachResponse, error) {
+		answer, err := peer.Reach(ctx, &peerv1.ReachRequest{Member: m.identity.ID, Unreached: report}, grpc.WaitForReady(true))
+		if answer.GetMember() == id {
 			m.reach.Told(id, rpc.Unreached(answer.GetUnreached()), time.Now())
 		}
-		mu.Lock()
-		defer mu.Unlock()
-		reached[id] = ok
-		led = led || ok && answer.GetLeader() != "" && answer.GetLeader() != m.identity.ID
+		return answer, err
 	})
+	reached := map[string]bool{}
+	for id := range others {
+		reached[id] = answers[id].GetMember() == id
+		led = led || reached[id] && answers[id].GetLeader() != "" && answers[id].GetLeader() != m.identity.ID
+	}
 	if ctx.Err() == nil {
 		m.reach.Tried(m.identity.ID, reached, time.Now())
 	}

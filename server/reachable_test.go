@@ -117,7 +117,7 @@ func TestALeaderThatOthersDoNotReachHandsOver(t *testing.T) {
 		g.end(r)
 	}
 	for _, r := range g.members {
-		g.startAs(r, Config{memory: &memory{dial: f.dial, listen: func(address string) (net.Listener, error) { return net.Listen("tcp", address) }}})
+		g.startAs(r, Config{Network: Network{Dial: f.dial}})
 	}
 	cut := g.leader()
 	f.close(cut.address)

@@ -13,13 +13,12 @@ import (
 const (
 	// refusalEvery is how often the refusals of one source become an event.
 	refusalEvery = 10 * time.Minute
-	// anyRefusalEvery is the least time between two such events of this member. So a
-	// stranger with many addresses cannot push other events out.
+	// anyRefusalEvery is the least time between two such events of this member. So an
+	// attacker with many addresses cannot push other events out.
 	anyRefusalEvery = 10 * time.Second
 )
 
-// refusals records in the replicated state who was refused. The local log has more of
-// them.
+// refusals turns some of the refused calls into events. The local log has more of them.
 type refusals struct {
 	sources, all loglimit.Limiter
 	next         chan *storev1.Envelope

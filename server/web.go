@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
@@ -31,7 +30,7 @@ func (m *Member) openWeb() (err error) {
 		return nil
 	}
 	config := http.Config{
-		RevokedAt: func(party string) time.Time { return m.machine.State().RevokedAt(party) },
+		RevokedAt: m.revokedAt,
 		Listen:    m.cfg.HTTPListen, ClusterName: m.identity.ClusterName, Collect: m.figures, Ready: m.notReady, Logger: m.log,
 	}
 	if m.cfg.secure() {
@@ -43,10 +42,7 @@ func (m *Member) openWeb() (err error) {
 		return err
 	}
 	w := &web{memory: bufconn.Listen(webBuffer)}
-	w.inner = rpc.NewServer(rpc.ServerConfig{
-		Secure: m.cfg.secure(), Inner: true, ClusterName: m.identity.ClusterName, Machine: m.machine, Leaderless: m.raft.Leaderless, Refused: m.refusals.note, Logger: m.log,
-	})
-	rpc.Register(w.inner, m.services)
+	w.inner = m.newAPIServer(nil, true)
 	w.conn, err = grpc.NewClient("passthrough:///memory",
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return w.memory.DialContext(ctx) }),
@@ -67,7 +63,6 @@ func (m *Member) openWeb() (err error) {
 func (m *Member) serveWeb(ctx context.Context) error {
 	w := m.web
 	if w == nil {
-		<-ctx.Done()
 		return nil
 	}
 	served := make(chan error, 1)

@@ -76,7 +76,7 @@ func (m *member) start() {
 	if m.run != nil {
 		return
 	}
-	cfg := server.Config{Dir: m.dir, Version: "virtual"}.Over(server.Network{Raft: m.w.raft, Listen: m.wire.Listen, Dial: m.wire.Dial})
+	cfg := server.Config{Dir: m.dir, Version: "virtual", Network: server.Network{Raft: m.w.raft, Listen: m.wire.Listen, Dial: m.wire.Dial}}
 	run, err := server.New(cfg)
 	m.w.must(err)
 	ctx, cancel := context.WithCancel(context.Background())

@@ -7,7 +7,6 @@
 package outlook
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -19,26 +18,13 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
-	"roster/fsm/whatif"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
-// Config is the configuration of an Outlook.
-type Config struct {
-	Machine *fsm.Machine
-	// Cluster converts a state to the input of what-if simulations. Required.
-	Cluster func(*fsm.State) *whatif.Cluster
-	// Look computes the answer. Default whatif.Cluster.Outlook.
-	Look func(*whatif.Cluster) *v1.Survival
-	// Quiet is how long everything that the answer depends on must stay unchanged before
-	// the answer is computed. Default 5 s.
-	Quiet  time.Duration
-	Logger *slog.Logger
-}
-
 const (
-	defaultQuiet = 5 * time.Second
+	// quietPeriod is how long the inputs must stay unchanged before the answer is computed.
+	quietPeriod = 5 * time.Second
 	// pauseFactor is how long to pause after a computation, as a multiple of the time that it
 	// took. The members need the CPU for more urgent work.
 	pauseFactor = 9
@@ -46,9 +32,17 @@ const (
 
 // Outlook stores the newest answer.
 type Outlook struct {
-	cfg    Config
-	newest atomic.Pointer[answer]
-	keyed  atomic.Pointer[keyed]
+	machine *fsm.Machine
+	compute func(*fsm.State) *v1.Survival
+	log     *slog.Logger
+	newest  atomic.Pointer[answer]
+	lastKey atomic.Pointer[stateKey]
+}
+
+// stateKey stores the key of the last state, which every status needs.
+type stateKey struct {
+	state *fsm.State
+	key   string
 }
 
 // answer is the result for one key.
@@ -57,20 +51,9 @@ type answer struct {
 	survival *v1.Survival
 }
 
-// keyed stores the key of the last state, which is needed again and again.
-type keyed struct {
-	state *fsm.State
-	key   string
-}
-
-// New returns an Outlook that has no answer yet.
-func New(cfg Config) *Outlook {
-	cfg.Quiet = cmp.Or(cfg.Quiet, defaultQuiet)
-	if cfg.Look == nil {
-		cfg.Look = (*whatif.Cluster).Survivability
-	}
-	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	return &Outlook{cfg: cfg}
+// New returns an empty cache. It calls compute only for states that have a topology.
+func New(machine *fsm.Machine, compute func(*fsm.State) *v1.Survival, log *slog.Logger) *Outlook {
+	return &Outlook{machine: machine, compute: compute, log: log}
 }
 
 // Of returns which losses the cluster would survive in a state. It returns nil if that
@@ -83,48 +66,40 @@ func (o *Outlook) Of(state *fsm.State) *v1.Survival {
 	return known.survival
 }
 
-// Run computes the answer after something that it depends on has changed, and has then
-// stayed the same for Quiet. It runs until ctx ends. It compares whole states, so it
-// misses no change.
+// Run computes the answer after its inputs have changed, and have then stayed the same for
+// quietPeriod. It runs until ctx ends. It compares whole states, so it misses no change.
 func (o *Outlook) Run(ctx context.Context) error {
-	for {
-		changed := o.cfg.Machine.Changed()
-		if key := o.key(o.cfg.Machine.State()); o.newest.Load() == nil || o.newest.Load().key != key {
-			if !pause.For(ctx, o.cfg.Quiet) {
-				return ctx.Err()
+	for ctx.Err() == nil {
+		changed := o.machine.Changed()
+		key := o.key(o.machine.State())
+		if known := o.newest.Load(); known != nil && known.key == key {
+			select {
+			case <-ctx.Done():
+			case <-changed:
 			}
-			state := o.cfg.Machine.State()
-			if o.key(state) != key {
-				continue
-			}
-			took, ok := o.look(ctx, state, key)
-			if !ok || !pause.For(ctx, pauseFactor*took) {
-				return ctx.Err()
-			}
+			// Thousands of irrelevant changes per second must not cause as many comparisons.
+			pause.For(ctx, quietPeriod)
 			continue
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-changed:
-		}
-		// Thousands of irrelevant changes per second must not cause as many comparisons.
-		if !pause.For(ctx, o.cfg.Quiet) {
-			return ctx.Err()
+		pause.For(ctx, quietPeriod)
+		if state := o.machine.State(); ctx.Err() == nil && o.key(state) == key {
+			began := time.Now()
+			o.look(ctx, state, key)
+			pause.For(ctx, pauseFactor*time.Since(began))
 		}
 	}
+	return ctx.Err()
 }
 
-// look computes the answer and stores it. If ctx ends first, look returns at once, and
+// look computes the answer and stores it. If ctx ends first, it returns at once, and
 // the answer is discarded.
-func (o *Outlook) look(ctx context.Context, state *fsm.State, key string) (took time.Duration, ok bool) {
-	began := time.Now()
+func (o *Outlook) look(ctx context.Context, state *fsm.State, key string) {
 	found := make(chan *v1.Survival, 1)
 	go func() {
 		defer func() {
 			if p := recover(); p != nil {
 				// The answer is only displayed, so a panic must not stop the member.
-				o.cfg.Logger.Error("what would be survived cannot be worked out", "panic", p)
+				o.log.Error("what would be survived cannot be worked out", "panic", p)
 				found <- nil
 			}
 		}()
@@ -132,21 +107,19 @@ func (o *Outlook) look(ctx context.Context, state *fsm.State, key string) (took 
 			found <- nil
 			return
 		}
-		found <- o.cfg.Look(o.cfg.Cluster(state))
+		found <- o.compute(state)
 	}()
 	select {
 	case <-ctx.Done():
-		return 0, false
 	case survival := <-found:
 		o.newest.Store(&answer{key, survival})
-		return time.Since(began), true
 	}
 }
 
 // key identifies everything that the answer depends on: the input of plans, which
 // services are ready where, and which nodes hold data.
 func (o *Outlook) key(state *fsm.State) string {
-	if known := o.keyed.Load(); known != nil && known.state == state {
+	if known := o.lastKey.Load(); known != nil && known.state == state {
 		return known.key
 	}
 	h := sha256.New()
@@ -166,6 +139,6 @@ func (o *Outlook) key(state *fsm.State) string {
 		}
 	}
 	key := hex.EncodeToString(h.Sum(nil)[:16])
-	o.keyed.Store(&keyed{state, key})
+	o.lastKey.Store(&stateKey{state, key})
 	return key
 }

@@ -2,19 +2,18 @@ package outlook
 
 import (
 	"context"
+	"log/slog"
 	"strconv"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	storev1 "roster/proto/roster/store/v1"
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm"
 	"roster/fsm/planner"
-	"roster/fsm/whatif"
 	"roster/integration/leak"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 	"roster/server/internal/fixture"
 )
 
@@ -42,15 +41,11 @@ func inScene(t *testing.T, f func(*scene)) {
 			s.Move(id, v1.Action_ACTION_START, "imap", "test", "imap")
 			s.Obey(id)
 		}
-		s.Outlook = New(Config{
-			Machine: s.Machine,
-			Cluster: func(state *fsm.State) *whatif.Cluster { return planner.Cluster(state, state.Effective(), time.Now()) },
-			Look: func(c *whatif.Cluster) *v1.Survival {
-				s.looks.Add(1)
-				time.Sleep(s.takes)
-				return c.Survivability()
-			},
-		})
+		s.Outlook = New(s.Machine, func(state *fsm.State) *v1.Survival {
+			s.looks.Add(1)
+			time.Sleep(s.takes)
+			return planner.Cluster(state, state.Effective(), time.Now()).Survivability()
+		}, slog.New(slog.DiscardHandler))
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- s.Run(ctx) }()
@@ -169,10 +164,7 @@ func TestALookThatPanicsEndsNothing(t *testing.T) {
 		log := fixture.New(t)
 		log.Register("n-1", "imap")
 		log.Apply(file)
-		o := New(Config{
-			Machine: log.Machine, Look: func(*whatif.Cluster) *v1.Survival { panic("oh") },
-			Cluster: func(state *fsm.State) *whatif.Cluster { return planner.Cluster(state, state.Effective(), time.Now()) },
-		})
+		o := New(log.Machine, func(*fsm.State) *v1.Survival { panic("oh") }, slog.New(slog.DiscardHandler))
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- o.Run(ctx) }()

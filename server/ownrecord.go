@@ -1,0 +1,166 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/status"
+
+	"roster/fsm"
+	"roster/proto/pause"
+	"roster/proto/reasons"
+	peerv1 "roster/proto/roster/peer/v1"
+	storev1 "roster/proto/roster/store/v1"
+	"roster/server/problem"
+	"roster/server/raftnode"
+)
+
+// updateOwnRecord keeps the member's own record up to date. While the member has no vote, it
+// asks the leader for one.
+func (m *Member) updateOwnRecord(ctx context.Context) error {
+	var told string
+	var wait time.Duration
+	for ctx.Err() == nil {
+		every, news := time.Second, m.machine.Changed()
+		err := m.introduceOnce(ctx)
+		var refused *recordRefused
+		if !errors.As(err, &refused) {
+			wait = 0
+		}
+		switch {
+		case refused != nil:
+			// Each attempt writes an entry to the log.
+			wait = min(max(2*wait, 2*time.Second), time.Minute)
+			every = wait
+			if said := status.Convert(refused.error).Message(); said != told {
+				told = said
+				at := m.raft.Addresses()
+				m.log.Warn("the cluster does not record this member's new addresses or version: "+said, "address", at.API, "raft_address", at.Raft)
+			}
+		case err != nil && ctx.Err() == nil:
+			m.log.Debug("not introduced yet", "error", err)
+		case m.machine.State().Member(m.identity.ID) != nil && !slices.Contains(m.raft.Voters(), m.identity.ID):
+			every = 100 * time.Millisecond
+		}
+		if m.machine.State().Member(m.identity.ID) == nil {
+			// The record comes with the log.
+			waitForChange(ctx, news, every)
+			every = 20 * time.Millisecond
+		}
+		pause.For(ctx, every)
+	}
+	return nil
+}
+
+// recordRefused is the reason why the cluster refuses this member's record. An early
+// retry does not help.
+type recordRefused struct{ error }
+
+// introduceOnce writes the member's record if it has changed, and asks for a vote if the
+// member has none.
+func (m *Member) introduceOnce(ctx context.Context) error {
+	if !m.leader.HasLeader() {
+		return m.announce(ctx)
+	}
+	state := m.machine.State()
+	known := state.Member(m.identity.ID)
+	if known == nil {
+		// init or join writes the first record. A removed member has no record, and must
+		// not add itself again.
+		return nil
+	}
+	own := m.raft.Self()
+	own.Trust = m.trust.Load()
+	if known.GetName() != own.GetName() || known.GetRaftAddress() != own.GetRaftAddress() || known.GetAddress() != own.GetAddress() ||
+		known.GetMaxSchema() != own.GetMaxSchema() || known.GetVersion() != own.GetVersion() || known.GetTrust() != own.GetTrust() {
+		result, err := m.leader.Propose(ctx, m.uri(), "", fsm.Command(&storev1.PutMember{Member: own}))
+		if err != nil {
+			return err
+		}
+		if refusal := problem.FromRefusal(result.GetRefusal()); refusal != nil {
+			return &recordRefused{refusal}
+		}
+	}
+	if slices.Contains(m.raft.Voters(), m.identity.ID) {
+		return nil
+	}
+	leader, ok := m.raft.Leader()
+	if !ok || state.Member(leader) == nil {
+		return nil
+	}
+	peer, err := m.peers.Client(state.Member(leader).GetAddress())
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	_, err = peer.Promote(limited, &peerv1.PromoteRequest{
+		Member: m.identity.ID, AppliedIndex: m.raft.AppliedIndex(),
+	})
+	return err
+}
+
+// announce tells the cluster this member's addresses while no leader connects to it.
+// The others cannot reach a member that moved until they know its new addresses. It
+// returns an error if the cluster refuses the addresses.
+func (m *Member) announce(ctx context.Context) (refused error) {
+	at := m.raft.Addresses()
+	_, failures := askMembers(ctx, m.peers, m.otherMembers(), announceWithin, func(ctx context.Context, _ string, peer peerv1.PeerServiceClient) (*peerv1.AnnounceResponse, error) {
+		return peer.Announce(ctx, &peerv1.AnnounceRequest{Member: m.identity.ID, Address: at.API, RaftAddress: at.Raft, Run: m.raft.RunID()})
+	})
+	for id, err := range failures {
+		m.log.Debug("the addresses of this member were not announced", "to", id, "error", err)
+		if problem.Is(err, reasons.MemberExists) {
+			refused = &recordRefused{err}
+		}
+	}
+	return refused
+}
+
+// locate asks the other members at which addresses they reach this one. If all that
+// answer agree on addresses other than its own, the member has moved, and takes those.
+func (m *Member) locate(ctx context.Context, others map[string]string) {
+	own, found := m.raft.Addresses(), map[raftnode.Addresses]bool{}
+	answers, _ := askMembers(ctx, m.peers, others, announceWithin, func(ctx context.Context, _ string, peer peerv1.PeerServiceClient) (*peerv1.LocateResponse, error) {
+		return peer.Locate(ctx, &peerv1.LocateRequest{
+			Member: m.identity.ID, Addresses: whereToLook(own.API, m.Address()), RaftAddresses: whereToLook(own.Raft, m.raft.RaftListenAddress()),
+		})
+	})
+	for _, answer := range answers {
+		found[raftnode.Addresses{API: answer.GetAddress(), Raft: answer.GetRaftAddress()}] = true
+	}
+	if len(found) == 0 || found[own] {
+		return
+	}
+	at := slices.Collect(maps.Keys(found))[0]
+	if len(found) > 1 || at.API == "" || at.Raft == "" {
+		if !m.unreachableLogged.Swap(true) {
+			m.log.Warn("other members do not reach this member at its address; fix: check that its host name resolves there, "+
+				"open the ports in the firewall, or start the member with --address and --raft-address", "address", own.API, "raft_address", own.Raft)
+		}
+		return
+	}
+	if err := m.raft.SetAddresses(at); err != nil {
+		m.log.Warn("the new addresses of this member were not stored", "error", err)
+		return
+	}
+	m.unreachableLogged.Store(false)
+	m.log.Info("this member has a new address", "address", at.API, "raft_address", at.Raft, "old_address", own.API, "old_raft_address", own.Raft)
+}
+
+// whereToLook returns the addresses at which others try to reach a member: its own
+// address, and the address where it listens. If its own address has a host name, the
+// name stays, since DNS may fail for a moment. Only the port can then be different.
+func whereToLook(own, listens string) []string {
+	host, _, errOwn := net.SplitHostPort(own)
+	_, port, errListens := net.SplitHostPort(listens)
+	if _, noIP := netip.ParseAddr(host); noIP != nil && errOwn == nil && errListens == nil {
+		listens = net.JoinHostPort(host, port)
+	}
+	return []string{own, listens}
+}

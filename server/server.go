@@ -1,0 +1,236 @@
+// Package server runs a member, which is one control-plane server. It owns the member's
+// configuration, creates and connects the packages that do the work, and runs the
+// leader's tasks while the member leads. Those packages must not import this one.
+//
+// Begin reading at New and Member.Run, then Member.lead.
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"roster/client/identity"
+	"roster/fsm"
+	"roster/fsm/planner"
+	v1 "roster/proto/roster/v1"
+	"roster/server/accept"
+	"roster/server/authority"
+	"roster/server/expiry"
+	"roster/server/outlook"
+	"roster/server/raftnode"
+	"roster/server/reach"
+	"roster/server/rebalance"
+	"roster/server/rpc"
+	"roster/server/session"
+)
+
+// New opens a member's data folder and its ports. It returns an error if another
+// process uses one of them. The member answers no requests before Run.
+func New(cfg Config) (*Member, error) {
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	if err := cfg.Validate(); err != nil {
+		return nil, err
+	}
+	id, err := raftnode.Load(cfg.Dir)
+	if err != nil {
+		return nil, err
+	}
+	own := identity.In(cfg.Dir)
+	ownAuthority := cfg.TLS.IsZero() && own.Exist()
+	if ownAuthority {
+		cfg.TLS = own
+	}
+	id = id.At(raftnode.Addresses{Raft: cfg.RaftAddress, API: cfg.Address})
+	m := &Member{cfg: cfg, identity: id, machine: fsm.New(), log: cfg.Logger.With("member", id.Name), reach: reach.NewTable(), refusals: newRefusals()}
+	m.expiry = expiry.NewWatcher(m.machine, m.log)
+	m.expiry.Note = m.noteCertificate
+	if ownAuthority {
+		m.expiry.Own = true
+		m.trust.Store(own.TrustHash())
+		m.signer = &authority.Signer{Dir: cfg.Dir, Machine: m.machine, Fresh: func(ctx context.Context) error { return m.leader.Fresh(ctx) }}
+	}
+	if err := m.open(); err != nil {
+		m.closeOpened()
+		return nil, err
+	}
+	return m, nil
+}
+
+// open creates the parts of the member. Each part is created after the parts that it
+// needs. The data folder comes before the port. If this same member already runs, the
+// error then says that its data folder is in use. That helps more than an error about the
+// port.
+func (m *Member) open() error {
+	certs, err := m.certificates()
+	if err != nil {
+		return err
+	}
+	address := cmp.Or(m.cfg.Listen, m.identity.Address)
+	if !m.cfg.secure() {
+		if err := m.mayLackCertificates(address); err != nil {
+			return err
+		}
+	}
+	if err := m.openRaft(certs); err != nil {
+		return err
+	}
+	listen := m.cfg.Network.Listen
+	if listen == nil {
+		listen = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+	}
+	if m.listener, err = listen(address); err != nil {
+		return fmt.Errorf("listen for agents and clients on %s: %w: is another member running, or the port taken? (--listen)", address, err)
+	}
+	if m.cfg.secure() {
+		m.listener = accept.New(m.listener, m.log)
+	}
+	m.peers = rpc.NewPeers(certs.client)
+	m.peers.Dial = m.cfg.Network.Dial
+	if err := m.createServices(certs); err != nil {
+		return err
+	}
+	return m.openWeb()
+}
+
+// openRaft opens the data folder and the Raft port.
+func (m *Member) openRaft(certs certificates) (err error) {
+	m.raft, err = raftnode.Open(raftnode.Config{
+		Dir: m.cfg.Dir, Identity: m.identity, Machine: m.machine, Bind: m.cfg.RaftListen,
+		ServerTLS: certs.raft, ClientTLS: certs.client, VerifyPeer: m.onlyMembers,
+		ResolvePeer: m.raftAddress, Logger: m.log, Version: m.cfg.Version, Memory: m.cfg.Network.Raft,
+		Profile: m.cfg.Profile, RoundTripMS: m.cfg.RoundTripMS,
+		Unreached: m.unreached,
+	})
+	if err != nil {
+		return err
+	}
+	if m.keptPeers, err = m.raft.KeptPeers(); err != nil {
+		m.log.Warn("the stored addresses of the other members cannot be read; the leader sends them again", "error", err)
+	}
+	if m.cfg.secure() {
+		return m.raft.RememberCertificates()
+	}
+	return nil
+}
+
+// createServices creates the control loop, and everything that answers agents, clients and
+// other members.
+func (m *Member) createServices(certs certificates) (err error) {
+	m.leader = rpc.NewLeaderClient(m.identity.ID, m.raft, m.machine, m.peers)
+	m.hub, err = session.New(session.Config{
+		Machine: m.machine, Proposer: m.leader, HasLeader: m.leader.HasLeader, Fresh: m.leader.Fresh,
+		Heartbeat: m.cfg.Heartbeat, Logger: m.log,
+	})
+	if err != nil {
+		return err
+	}
+	m.loop = rebalance.New(rebalance.Config{
+		Machine: m.machine, Proposer: rpc.Local{Raft: m.raft}, Caller: m.uri(), Now: m.raft.Time, Timings: m.cfg.Timings, Quiet: m.cfg.Quiet, Logger: m.log,
+		Tick: min(500*time.Millisecond, m.hub.Heartbeat()/2),
+	})
+	m.outlook = outlook.New(m.machine, m.survivability, m.log)
+	m.recheck = identity.NewRecheck(certs.api)
+	m.peer = &rpc.Peer{Self: m.identity.ID, Raft: m.raft, Leader: m.leader, Peers: m.peers, Table: m.reach, Recheck: m.recheckConnections}
+	m.services = rpc.Member{
+		Self: m.identity.ID, Name: m.identity.Name, Leader: m.leader, Machine: m.machine, Raft: m.raft, Peers: m.peers, Hub: m.hub, Peer: m.peer, WithTimings: m.cfg.Timings.Over,
+		Queries: rpc.NewQueryQueue(), Survival: m.outlook.Of, Signer: m.signer,
+	}
+	m.grpc = m.newAPIServer(certs.api, false)
+	return nil
+}
+
+// survivability computes which losses of nodes a state would survive.
+func (m *Member) survivability(state *fsm.State) *v1.Survival {
+	return planner.Cluster(state, m.cfg.Timings.Over(state.Effective()), time.Now()).Survivability()
+}
+
+// closeOpened closes what New opened before it failed.
+func (m *Member) closeOpened() {
+	m.web.close()
+	if m.listener != nil {
+		_ = m.listener.Close() // nothing was served
+	}
+	if m.raft != nil {
+		_ = m.raft.Close() // New returns the first error
+	}
+}
+
+// Run serves until ctx ends or the member must stop. If the member leads, it hands over
+// leadership first.
+func (m *Member) Run(ctx context.Context) error {
+	group, ctx := errgroup.WithContext(ctx)
+	// Raft stops last, so that it can still write what the other parts propose while they
+	// stop.
+	raftCtx, stopRaft := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopRaft()
+	raftDone := make(chan error, 1)
+	go func() { raftDone <- m.raft.Run(raftCtx) }()
+
+	for _, run := range []func(context.Context) error{
+		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.tryMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.outlook.Run,
+		m.renewCertificate, m.watchExpiry,
+	} {
+		group.Go(func() error { return run(ctx) })
+	}
+	group.Go(func() error { return m.raft.Lead(ctx, m.lead) })
+	group.Go(func() error {
+		select {
+		case <-ctx.Done():
+			return nil
+		case err := <-raftDone:
+			raftDone <- err
+			if err == nil {
+				err = errors.New("raft ended by itself")
+			}
+			return err
+		}
+	})
+	err := group.Wait()
+	stopRaft()
+	raftErr := <-raftDone
+	m.peers.Close()
+	if m.abandoned.Load() {
+		return nil
+	}
+	for _, err := range []error{raftErr, err} {
+		if err != nil && !errors.Is(err, context.Canceled) {
+			return err
+		}
+	}
+	return nil
+}
+
+// serve answers on the API port until ctx ends.
+func (m *Member) serve(ctx context.Context) error {
+	failed := make(chan error, 1)
+	go func() { failed <- m.grpc.Serve(m.listener) }()
+	select {
+	case <-ctx.Done():
+		// Sessions do not end by themselves, so do not wait for them.
+		m.grpc.Stop()
+		if err := <-failed; err != nil {
+			m.log.Debug("serving ended", "error", err)
+		}
+		return nil
+	case err := <-failed:
+		if err == nil { // stopped by Abandon
+			return context.Canceled
+		}
+		return fmt.Errorf("serve on %s: %w", m.listener.Addr(), err)
+	}
+}
+
+// Abandon ends Run at once, as if the process had died. The member does not hand over
+// leadership.
+func (m *Member) Abandon() {
+	m.abandoned.Store(true)
+	m.raft.Abandon()
+	m.grpc.Stop()
+}
