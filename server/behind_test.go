@@ -20,7 +20,7 @@ func TestAMemberThatLacksEntriesDoesNotCountForStops(t *testing.T) {
 	g := &group{t: t, raft: raftnode.NewMemory()}
 	g.startAll(3)
 	leader, behind := g.leader(), g.follower()
-	other := g.members[slices.IndexFunc(g.members, func(r *running) bool { return r != leader && r != behind })]
+	other := g.members[slices.IndexFunc(g.members, func(r *testMember) bool { return r != leader && r != behind })]
 	api := g.client("", leader.address)
 	check := func() (bool, string) {
 		answer, err := v1.NewNodeServiceClient(api).CheckStop(g.within(), &v1.CheckStopRequest{Members: []string{other.name}})
@@ -30,7 +30,7 @@ func TestAMemberThatLacksEntriesDoesNotCountForStops(t *testing.T) {
 		return answer.GetOk(), strings.Join(reasons.Keys(answer.GetReasons()), "\n")
 	}
 	g.until("another member may stop", func() bool { ok, _ := check(); return ok })
-	for _, r := range []*running{leader, other} {
+	for _, r := range []*testMember{leader, other} {
 		g.raft.Cut(behind.raft, r.raft, true)
 	}
 	if _, err := v1.NewFreezeServiceClient(api).CreateFreeze(g.within(), &v1.CreateFreezeRequest{
@@ -38,10 +38,10 @@ func TestAMemberThatLacksEntriesDoesNotCountForStops(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if ok, said := check(); ok || !strings.Contains(said, reasons.StopBreaksQuorum) || !strings.Contains(said, "missing="+behind.name) {
-		t.Errorf("%v: %s", ok, said)
+	if ok, text := check(); ok || !strings.Contains(text, reasons.StopBreaksQuorum) || !strings.Contains(text, "missing="+behind.name) {
+		t.Errorf("%v: %s", ok, text)
 	}
-	for _, r := range []*running{leader, other} {
+	for _, r := range []*testMember{leader, other} {
 		g.raft.Cut(behind.raft, r.raft, false)
 	}
 	g.until("it has caught up", func() bool { ok, _ := check(); return ok })

@@ -36,7 +36,7 @@ func (m *Member) compare(ctx context.Context) error {
 // compareStates compares the states once, and records the result if it has changed.
 func (m *Member) compareStates(ctx context.Context) error {
 	known := m.diverged()
-	index, err := m.nameIndex(ctx, known)
+	index, err := m.proposeComparison(ctx, known)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (m *Member) compareStates(ctx context.Context) error {
 			"differs", m.machine.State().Member(id).GetName(), "index", index)
 	}
 	if !slices.Equal(now, known) {
-		_, err = m.nameIndex(ctx, now)
+		_, err = m.proposeComparison(ctx, now)
 	}
 	return err
 }
@@ -65,9 +65,9 @@ func (m *Member) diverged() (ids []string) {
 	return ids
 }
 
-// nameIndex writes a log entry and returns its index. Members compare the states that
+// proposeComparison writes a log entry and returns its index. Members compare the states that
 // they have after this entry.
-func (m *Member) nameIndex(ctx context.Context, diverged []string) (uint64, error) {
+func (m *Member) proposeComparison(ctx context.Context, diverged []string) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, compareWithin)
 	defer cancel()
 	result, err := m.proposeAsLeader(ctx, &storev1.CompareStates{Diverged: diverged})

@@ -23,14 +23,14 @@ func TestMain(m *testing.M) { leak.Main(m) }
 // group is a cluster of real members, with real ports, disks and elections.
 type group struct {
 	t       *testing.T
-	members []*running
+	members []*testMember
 	// files returns the members' certificates. If it is nil, the members use no TLS.
 	files func(name string) identity.Files
 	// raft replaces TCP between the members' Raft ports. If it is nil, they use TCP.
 	raft *raftnode.Memory
 }
 
-type running struct {
+type testMember struct {
 	name, dir, address, raft string
 	member                   *Member
 	stop                     context.CancelFunc
@@ -54,7 +54,7 @@ func (g *group) startAll(n int) {
 	t.Cleanup(g.stop)
 	for i := range n {
 		name := fmt.Sprintf("m%d", i+1)
-		r := &running{name: name, dir: filepath.Join(dir, name), address: loopback.FreeAddress(t), raft: loopback.FreeAddress(t)}
+		r := &testMember{name: name, dir: filepath.Join(dir, name), address: loopback.FreeAddress(t), raft: loopback.FreeAddress(t)}
 		g.members = append(g.members, r)
 		if i == 0 {
 			if _, err := raftnode.Init(r.dir, raftnode.InitOptions{
@@ -70,7 +70,7 @@ func (g *group) startAll(n int) {
 	}
 }
 
-func (g *group) join(r *running) {
+func (g *group) join(r *testMember) {
 	g.t.Helper()
 	api := g.client(r.name, g.members[0].address)
 	id := raftnode.NewMemberID()
@@ -101,10 +101,10 @@ func (g *group) join(r *running) {
 	})
 }
 
-func (g *group) start(r *running) { g.startAs(r, Config{}) }
+func (g *group) start(r *testMember) { g.startAs(r, Config{}) }
 
 // startAs starts a member with settings of the test.
-func (g *group) startAs(r *running, cfg Config) {
+func (g *group) startAs(r *testMember, cfg Config) {
 	g.t.Helper()
 	cfg.Dir, cfg.HTTPListen, cfg.Heartbeat, cfg.Version = r.dir, "127.0.0.1:0", 200*time.Millisecond, "test"
 	if g.files != nil {
@@ -123,7 +123,7 @@ func (g *group) startAs(r *running, cfg Config) {
 }
 
 // end stops a member as an operator would.
-func (g *group) end(r *running) {
+func (g *group) end(r *testMember) {
 	if r.member == nil {
 		return
 	}
@@ -135,7 +135,7 @@ func (g *group) end(r *running) {
 }
 
 // kill ends a member at once, as if its process had died.
-func (g *group) kill(r *running) {
+func (g *group) kill(r *testMember) {
 	r.member.Abandon()
 	g.end(r)
 }
@@ -147,9 +147,9 @@ func (g *group) stop() {
 }
 
 // leader waits until all running members agree on the leader, and returns it.
-func (g *group) leader() *running {
+func (g *group) leader() *testMember {
 	g.t.Helper()
-	var leader *running
+	var leader *testMember
 	g.until("a leader that all know", func() bool {
 		leader = nil
 		for _, r := range g.members {
@@ -174,7 +174,7 @@ func (g *group) leader() *running {
 	return leader
 }
 
-func (g *group) follower() *running {
+func (g *group) follower() *testMember {
 	leader := g.leader()
 	for _, r := range g.members {
 		if r != leader && r.member != nil {
@@ -254,7 +254,7 @@ func certificatesFrom(t *testing.T, authority *identity.Authority) func(name str
 }
 
 // session opens an agent's session at a member and reads its first answer.
-func (g *group) session(as string, r *running, node string) (v1.AgentService_SessionClient, error) {
+func (g *group) session(as string, r *testMember, node string) (v1.AgentService_SessionClient, error) {
 	g.t.Helper()
 	ctx, cancel := context.WithCancel(g.within())
 	g.t.Cleanup(cancel)

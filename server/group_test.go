@@ -77,7 +77,7 @@ func TestNodesAndWatchesOutliveTheMembersThatTheyAreConnectedTo(t *testing.T) {
 	}
 	follower := g.follower()
 	leader := g.leader()
-	var third *running
+	var third *testMember
 	for _, r := range g.members {
 		if r != follower && r != leader {
 			third = r
@@ -217,7 +217,7 @@ func TestMembersJoinAndLeaveOnceAndNeverCostTheQuorum(t *testing.T) {
 	}
 
 	dead, leader := g.follower(), g.leader()
-	var alive *running
+	var alive *testMember
 	for _, r := range g.members {
 		if r != dead && r != leader {
 			alive = r

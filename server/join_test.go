@@ -25,7 +25,7 @@ import (
 // startOwn starts one member whose cluster has its own authority. Clients are its admin.
 func startOwn(t *testing.T) *group {
 	t.Helper()
-	r := &running{name: "m1", dir: t.TempDir(), address: loopback.FreeAddress(t), raft: loopback.FreeAddress(t)}
+	r := &testMember{name: "m1", dir: t.TempDir(), address: loopback.FreeAddress(t), raft: loopback.FreeAddress(t)}
 	if _, err := raftnode.Init(r.dir, raftnode.InitOptions{
 		ClusterName: testCluster, MemberName: r.name, RaftAddress: r.raft, Address: r.address, Profile: v1.TimingProfile_TIMING_PROFILE_RELAXED,
 	}); err != nil {
@@ -34,7 +34,7 @@ func startOwn(t *testing.T) *group {
 	if err := authority.Create(r.dir, testCluster, r.name, 0); err != nil {
 		t.Fatal(err)
 	}
-	g := &group{t: t, members: []*running{r}}
+	g := &group{t: t, members: []*testMember{r}}
 	t.Cleanup(g.stop)
 	g.start(r)
 	g.files = func(string) identity.Files { return identity.In(authority.AdminFolder(r.dir)) }
@@ -42,8 +42,8 @@ func startOwn(t *testing.T) *group {
 	return g
 }
 
-// stranger returns a connection with nothing but the fingerprint in a token.
-func (g *group) stranger(fingerprints [][]byte) v1.CertificateServiceClient {
+// anonymous returns a connection with nothing but the fingerprint in a token.
+func (g *group) anonymous(fingerprints [][]byte) v1.CertificateServiceClient {
 	g.t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+g.members[0].address, grpc.WithTransportCredentials(credentials.NewTLS(identity.JoinTLS(testCluster, fingerprints))))
 	if err != nil {
@@ -68,11 +68,11 @@ func TestARevokedAgentDoesNotComeBackByItsOldRequest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger := g.stranger(token.GetFingerprints())
+	outsider := g.anonymous(token.GetFingerprints())
 	request := &v1.JoinRequest{RequestId: admin.RequestID(), Secret: secret, Kind: v1.TokenKind_TOKEN_KIND_AGENT, Name: "node-1", PublicKey: public}
 	for _, attempt := range []string{"the token", "the same request again, as after a lost answer"} {
 		time.Sleep(refusedPause) // this member knows that the token is used up, and limits such requests
-		if _, err := stranger.Join(g.within(), request); err != nil {
+		if _, err := outsider.Join(g.within(), request); err != nil {
 			t.Fatalf("%s: %v", attempt, err)
 		}
 	}
@@ -80,7 +80,7 @@ func TestARevokedAgentDoesNotComeBackByItsOldRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	time.Sleep(refusedPause)
-	if _, err := stranger.Join(g.within(), request); client.Reason(err) != "REVOKED" {
+	if _, err := outsider.Join(g.within(), request); client.Reason(err) != "REVOKED" {
 		t.Errorf("the same request after the revocation: %v", err)
 	}
 }
@@ -88,17 +88,17 @@ func TestARevokedAgentDoesNotComeBackByItsOldRequest(t *testing.T) {
 // refusedPause is longer than a source must wait after a refused token.
 const refusedPause = 1100 * time.Millisecond
 
-func TestAStrangerCannotSendMuch(t *testing.T) {
+func TestACallerWithoutACertificateCannotSendMuch(t *testing.T) {
 	t.Parallel()
 	g := startOwn(t)
 	ca := g.files("").Certificates()[1]
 	sum := sha256.Sum256(ca.Raw)
-	stranger := g.stranger([][]byte{sum[:]})
+	outsider := g.anonymous([][]byte{sum[:]})
 	big := &v1.JoinRequest{RequestId: "r", Secret: make([]byte, 1<<20), Kind: v1.TokenKind_TOKEN_KIND_AGENT, Name: "node-1"}
-	if _, err := stranger.Join(g.within(), big); status.Code(err) != codes.Unavailable {
+	if _, err := outsider.Join(g.within(), big); status.Code(err) != codes.Unavailable {
 		t.Errorf("a megabyte: %v", err)
 	}
-	if _, err := stranger.Join(g.within(), &v1.JoinRequest{}); client.Reason(err) != "INVALID" {
+	if _, err := outsider.Join(g.within(), &v1.JoinRequest{}); client.Reason(err) != "INVALID" {
 		t.Errorf("a small request: %v", err)
 	}
 }
@@ -132,7 +132,7 @@ func TestAMembersHostCanMakeANewAdmin(t *testing.T) {
 	}
 }
 
-func TestAReplacedAuthorityOpensNoDoor(t *testing.T) {
+func TestCertificatesOfAReplacedAuthorityAreRefused(t *testing.T) {
 	t.Parallel()
 	g := startOwn(t)
 	r := g.members[0]

@@ -19,12 +19,12 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/authority"
 	"roster/server/expiry"
-	"roster/server/outlook"
 	"roster/server/raftnode"
 	"roster/server/reach"
 	"roster/server/rebalance"
 	"roster/server/rpc"
 	"roster/server/session"
+	"roster/server/survival"
 )
 
 // Member is one control-plane server.
@@ -43,7 +43,7 @@ type Member struct {
 	services rpc.Member
 	listener net.Listener
 	web      *web // nil if the member has no HTTP port
-	outlook  *outlook.Outlook
+	survival *survival.Cache
 	expiry   *expiry.Watcher
 	// signer is nil if the certificates come from an external authority.
 	signer *authority.Signer
@@ -54,9 +54,9 @@ type Member struct {
 	trust    atomic.Uint32
 	reach    *reach.Table
 	refusals *refusals
-	// keptPeers are the stored API addresses of the other members. They are used until a
+	// storedPeers are the stored API addresses of the other members. They are used until a
 	// leader has sent the members' records.
-	keptPeers map[string]string
+	storedPeers map[string]string
 	// unreachableLogged is set once the log says that others cannot reach this member.
 	unreachableLogged atomic.Bool
 
@@ -100,7 +100,7 @@ func (m *Member) otherMembers() map[string]string {
 			continue
 		}
 		address := m.machine.State().Member(s.ID).GetAddress()
-		address = cmp.Or(address, m.keptPeers[s.ID])
+		address = cmp.Or(address, m.storedPeers[s.ID])
 		if address != "" {
 			out[s.ID] = address
 		}

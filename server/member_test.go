@@ -162,7 +162,7 @@ func TestAWatchGoesOnWhereItStoppedOnAnotherMember(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	applied := func(after, epoch uint64, r *running, until int) (names []string, index, atEpoch uint64) {
+	applied := func(after, epoch uint64, r *testMember, until int) (names []string, index, atEpoch uint64) {
 		ctx, cancel := context.WithCancel(g.within())
 		defer cancel()
 		stream, err := v1.NewEventServiceClient(g.client("", r.address)).WatchEvents(ctx, &v1.WatchEventsRequest{AfterIndex: after, Epoch: epoch, Kind: "topology."})
@@ -237,7 +237,7 @@ func TestTheOnlyMemberIsNotRemovedAndUnknownOnesAreNamed(t *testing.T) {
 	}
 }
 
-func TestAMemberThatLeavesInPeaceHandsItsLeadOver(t *testing.T) {
+func TestALeaderThatStopsTransfersLeadership(t *testing.T) {
 	g := startGroup(t, 3, nil)
 	old := g.leader()
 	g.end(old)

@@ -23,12 +23,12 @@ import (
 // updateOwnRecord keeps the member's own record up to date. While the member has no vote, it
 // asks the leader for one.
 func (m *Member) updateOwnRecord(ctx context.Context) error {
-	var told string
+	var logged string
 	var wait time.Duration
 	for ctx.Err() == nil {
-		every, news := time.Second, m.machine.Changed()
-		err := m.introduceOnce(ctx)
-		var refused *recordRefused
+		every, changed := time.Second, m.machine.Changed()
+		err := m.updateOwnRecordOnce(ctx)
+		var refused *recordRefusal
 		if !errors.As(err, &refused) {
 			wait = 0
 		}
@@ -37,10 +37,10 @@ func (m *Member) updateOwnRecord(ctx context.Context) error {
 			// Each attempt writes an entry to the log.
 			wait = min(max(2*wait, 2*time.Second), time.Minute)
 			every = wait
-			if said := status.Convert(refused.error).Message(); said != told {
-				told = said
+			if text := status.Convert(refused.error).Message(); text != logged {
+				logged = text
 				at := m.raft.Addresses()
-				m.log.Warn("the cluster does not record this member's new addresses or version: "+said, "address", at.API, "raft_address", at.Raft)
+				m.log.Warn("the cluster does not record this member's new addresses or version: "+text, "address", at.API, "raft_address", at.Raft)
 			}
 		case err != nil && ctx.Err() == nil:
 			m.log.Debug("not introduced yet", "error", err)
@@ -49,7 +49,7 @@ func (m *Member) updateOwnRecord(ctx context.Context) error {
 		}
 		if m.machine.State().Member(m.identity.ID) == nil {
 			// The record comes with the log.
-			waitForChange(ctx, news, every)
+			waitForChange(ctx, changed, every)
 			every = 20 * time.Millisecond
 		}
 		pause.For(ctx, every)
@@ -57,13 +57,13 @@ func (m *Member) updateOwnRecord(ctx context.Context) error {
 	return nil
 }
 
-// recordRefused is the reason why the cluster refuses this member's record. An early
+// recordRefusal is the reason why the cluster refuses this member's record. An early
 // retry does not help.
-type recordRefused struct{ error }
+type recordRefusal struct{ error }
 
-// introduceOnce writes the member's record if it has changed, and asks for a vote if the
+// updateOwnRecordOnce writes the member's record if it has changed, and asks for a vote if the
 // member has none.
-func (m *Member) introduceOnce(ctx context.Context) error {
+func (m *Member) updateOwnRecordOnce(ctx context.Context) error {
 	if !m.leader.HasLeader() {
 		return m.announce(ctx)
 	}
@@ -83,7 +83,7 @@ func (m *Member) introduceOnce(ctx context.Context) error {
 			return err
 		}
 		if refusal := problem.FromRefusal(result.GetRefusal()); refusal != nil {
-			return &recordRefused{refusal}
+			return &recordRefusal{refusal}
 		}
 	}
 	if slices.Contains(m.raft.Voters(), m.identity.ID) {
@@ -116,7 +116,7 @@ func (m *Member) announce(ctx context.Context) (refused error) {
 	for id, err := range failures {
 		m.log.Debug("the addresses of this member were not announced", "to", id, "error", err)
 		if problem.Is(err, reasons.MemberExists) {
-			refused = &recordRefused{err}
+			refused = &recordRefusal{err}
 		}
 	}
 	return refused
@@ -128,7 +128,7 @@ func (m *Member) locate(ctx context.Context, others map[string]string) {
 	own, found := m.raft.Addresses(), map[raftnode.Addresses]bool{}
 	answers, _ := askMembers(ctx, m.peers, others, announceWithin, func(ctx context.Context, _ string, peer peerv1.PeerServiceClient) (*peerv1.LocateResponse, error) {
 		return peer.Locate(ctx, &peerv1.LocateRequest{
-			Member: m.identity.ID, Addresses: whereToLook(own.API, m.Address()), RaftAddresses: whereToLook(own.Raft, m.raft.RaftListenAddress()),
+			Member: m.identity.ID, Addresses: candidateAddresses(own.API, m.Address()), RaftAddresses: candidateAddresses(own.Raft, m.raft.RaftListenAddress()),
 		})
 	})
 	for _, answer := range answers {
@@ -153,10 +153,10 @@ func (m *Member) locate(ctx context.Context, others map[string]string) {
 	m.log.Info("this member has a new address", "address", at.API, "raft_address", at.Raft, "old_address", own.API, "old_raft_address", own.Raft)
 }
 
-// whereToLook returns the addresses at which others try to reach a member: its own
+// candidateAddresses returns the addresses at which others try to reach a member: its own
 // address, and the address where it listens. If its own address has a host name, the
 // name stays, since DNS may fail for a moment. Only the port can then be different.
-func whereToLook(own, listens string) []string {
+func candidateAddresses(own, listens string) []string {
 	host, _, errOwn := net.SplitHostPort(own)
 	_, port, errListens := net.SplitHostPort(listens)
 	if _, noIP := netip.ParseAddr(host); noIP != nil && errOwn == nil && errListens == nil {

@@ -19,25 +19,25 @@ func TestAMemberKeepsItsHostName(t *testing.T) {
 		{"m1.example.net:7401", "[::]:8401", "m1.example.net:8401"},
 		{"m1.example.net:7401", "", ""},
 	} {
-		if got := whereToLook(c.own, c.listens); !slices.Equal(got, []string{c.own, c.want}) {
+		if got := candidateAddresses(c.own, c.listens); !slices.Equal(got, []string{c.own, c.want}) {
 			t.Errorf("%s that listens at %s is looked for at %q", c.own, c.listens, got)
 		}
 	}
 }
 
-// written records what was written to a log.
-type written struct {
+// logBuffer records what was written to a log.
+type logBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (w *written) Write(p []byte) (int, error) {
+func (w *logBuffer) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.text.Write(p)
 }
 
-func (w *written) count(part string) int {
+func (w *logBuffer) count(part string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return strings.Count(w.text.String(), part)
@@ -51,10 +51,10 @@ func TestAMemberAtAnotherMembersAddressSaysSoOnce(t *testing.T) {
 	moved := g.follower()
 	g.end(moved)
 	moved.address = dead.address
-	var log written
+	var log logBuffer
 	g.startAs(moved, Config{Address: moved.address, Logger: slog.New(slog.NewTextHandler(&log, nil))})
-	const said = "remove that member first"
-	g.until("the log says what to do", func() bool { return log.count(said) > 0 })
+	const text = "remove that member first"
+	g.until("the log says what to do", func() bool { return log.count(text) > 0 })
 	dead.address = loopback.FreeAddress(t)
 	g.startAs(dead, Config{Address: dead.address})
 	leader := g.leader()
@@ -62,7 +62,7 @@ func TestAMemberAtAnotherMembersAddressSaysSoOnce(t *testing.T) {
 		at, _ := recorded(g, leader, moved)
 		return at.GetAddress() == moved.address
 	})
-	if n := log.count(said); n != 1 {
+	if n := log.count(text); n != 1 {
 		t.Errorf("the log says it %d times", n)
 	}
 }

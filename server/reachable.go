@@ -29,13 +29,13 @@ const (
 	announceWithin = 5 * time.Second
 )
 
-// tryMembers regularly calls the other members. In each call, both sides tell which
+// probeMembers regularly calls the other members. In each call, both sides tell which
 // members they cannot reach.
-func (m *Member) tryMembers(ctx context.Context) error {
+func (m *Member) probeMembers(ctx context.Context) error {
 	var located time.Time
-	kept := m.keptPeers
+	kept := m.storedPeers
 	for ctx.Err() == nil {
-		news := m.machine.Changed()
+		changed := m.machine.Changed()
 		others := m.otherMembers()
 		if len(m.machine.State().Members()) > 1 && !maps.Equal(kept, others) {
 			kept = others
@@ -43,15 +43,15 @@ func (m *Member) tryMembers(ctx context.Context) error {
 				m.log.Warn("the addresses of the other members were not stored", "error", err)
 			}
 		}
-		elsewhere := m.tryOnce(ctx, others)
-		if now := time.Now(); m.missed(now, elsewhere) && now.Sub(located) >= locateEvery {
+		elsewhere := m.probeOnce(ctx, others)
+		if now := time.Now(); m.mayHaveMoved(now, elsewhere) && now.Sub(located) >= locateEvery {
 			located = now
 			m.locate(ctx, others)
 		}
 		if len(others) == 0 {
 			// The records come with the log. Their addresses are stored at once, since this
 			// member may stop soon and start again at another address.
-			waitForChange(ctx, news, reachEvery)
+			waitForChange(ctx, changed, reachEvery)
 			pause.For(ctx, 20*time.Millisecond)
 			continue
 		}
@@ -60,9 +60,9 @@ func (m *Member) tryMembers(ctx context.Context) error {
 	return nil
 }
 
-// tryOnce calls every other member. It reports whether one of them knows a leader other
+// probeOnce calls every other member. It reports whether one of them knows a leader other
 // than this member.
-func (m *Member) tryOnce(ctx context.Context, others map[string]string) (led bool) {
+func (m *Member) probeOnce(ctx context.Context, others map[string]string) (led bool) {
 	report := m.peer.Report()
 	answers, _ := askMembers(ctx, m.peers, others, reachWithin, func(ctx context.Context, id string, peer peerv1.PeerServiceClient) (*peerv1.ReachResponse, error) {
 		answer, err := peer.Reach(ctx, &peerv1.ReachRequest{Member: m.identity.ID, Unreached: report}, grpc.WaitForReady(true))
@@ -82,10 +82,10 @@ func (m *Member) tryOnce(ctx context.Context, others map[string]string) (led boo
 	return led
 }
 
-// missed reports whether others cannot reach this member at its addresses. Either they
+// mayHaveMoved reports whether others cannot reach this member at its addresses. Either they
 // fail to reach its API address, or it hears no leader although there is one, so its
 // raft address is wrong.
-func (m *Member) missed(now time.Time, led bool) bool {
+func (m *Member) mayHaveMoved(now time.Time, led bool) bool {
 	for _, lasting := range m.reach.By(m.identity.ID, now) {
 		if lasting >= locateAfter {
 			return true

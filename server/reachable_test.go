@@ -22,10 +22,10 @@ func TestAMemberThatMovedIsFoundAndRecorded(t *testing.T) {
 	g := startGroup(t, 3, certificatesOf(t, testCluster))
 	for _, c := range []struct {
 		name string
-		move func(r *running) Config
+		move func(r *testMember) Config
 	}{
-		{"it listens elsewhere", func(r *running) Config { return Config{Listen: r.address, RaftListen: r.raft} }},
-		{"it is told its addresses", func(r *running) Config { return Config{Address: r.address, RaftAddress: r.raft} }},
+		{"it listens elsewhere", func(r *testMember) Config { return Config{Listen: r.address, RaftListen: r.raft} }},
+		{"it is given its addresses", func(r *testMember) Config { return Config{Address: r.address, RaftAddress: r.raft} }},
 	} {
 		moved := g.follower()
 		g.end(moved)
@@ -67,7 +67,7 @@ func TestAMemberThatMovedIsFoundAndRecorded(t *testing.T) {
 
 // recorded returns the record of a member that another member lists, and whether it has
 // a vote.
-func recorded(g *group, asked, of *running) (*v1.Member, bool) {
+func recorded(g *group, asked, of *testMember) (*v1.Member, bool) {
 	list, err := v1.NewClusterServiceClient(g.client("anna", asked.address)).ListMembers(g.within(), &v1.ListMembersRequest{})
 	if err != nil {
 		return nil, false
@@ -125,8 +125,8 @@ func TestALeaderThatOthersDoNotReachHandsOver(t *testing.T) {
 	leader := g.leader()
 	g.until("status names the member and its address", func() bool {
 		answer, err := v1.NewClusterServiceClient(g.client("", leader.address)).GetStatus(g.within(), &v1.GetStatusRequest{})
-		said := strings.Join(reasons.Keys(answer.GetStatus().GetSentences()), "\n")
-		return err == nil && answer.GetStatus().GetState() == v1.StatusState_STATUS_STATE_DEGRADED && strings.Contains(said, "MEMBER_UNREACHED address="+cut.address)
+		text := strings.Join(reasons.Keys(answer.GetStatus().GetSentences()), "\n")
+		return err == nil && answer.GetStatus().GetState() == v1.StatusState_STATUS_STATE_DEGRADED && strings.Contains(text, "MEMBER_UNREACHED address="+cut.address)
 	})
 	f.close("")
 	g.until("it is reached again", func() bool {

@@ -68,7 +68,7 @@ func (m method) try(ctx context.Context, conn *grpc.ClientConn) error {
 
 // dialAs returns a gRPC connection and an HTTP client that show a certificate and check
 // nothing.
-func dialAs(t *testing.T, r *running, certificates ...tls.Certificate) (*grpc.ClientConn, *http.Client) {
+func dialAs(t *testing.T, r *testMember, certificates ...tls.Certificate) (*grpc.ClientConn, *http.Client) {
 	t.Helper()
 	settings := &tls.Config{InsecureSkipVerify: true, Certificates: certificates} //nolint:gosec // the server has to notice
 	conn, err := grpc.NewClient("passthrough:///"+r.address, grpc.WithTransportCredentials(credentials.NewTLS(settings)))
@@ -82,7 +82,7 @@ func dialAs(t *testing.T, r *running, certificates ...tls.Certificate) (*grpc.Cl
 
 // post calls a method at the HTTP port. It returns the HTTP status, or 0 if the connection
 // was refused.
-func post(t *testing.T, g *group, as *http.Client, r *running, path string) int {
+func post(t *testing.T, g *group, as *http.Client, r *testMember, path string) int {
 	t.Helper()
 	request, err := http.NewRequestWithContext(g.within(), http.MethodPost, "https://"+r.member.HTTPAddress()+path, strings.NewReader("{}"))
 	if err != nil {
@@ -118,7 +118,7 @@ func TestEachPortRefusesEachMethodToTheRolesThatMayNotCallIt(t *testing.T) {
 		for _, m := range everyMethod(t) {
 			may := auth.CheckRole(m.name, identity.Identity{Cluster: testCluster, Role: role, Name: name}) == nil
 			if may && m.streams {
-				continue // it would wait for news
+				continue // it would wait for a change
 			}
 			if err := m.try(g.within(), conn); may == (client.Reason(err) == "WRONG_ROLE" && strings.Contains(client.Sentence(err), "its role is")) {
 				t.Errorf("%s calls %s: %v, want allowed: %v", role, m.name, err, may)

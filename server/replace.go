@@ -29,7 +29,7 @@ func (m *Member) replace(ctx context.Context) error {
 		return nil
 	}
 	cluster := &rpc.Cluster{Member: m.services}
-	told := ""
+	logged := ""
 	for ctx.Err() == nil {
 		if !slices.Contains(m.raft.Voters(), m.identity.ID) {
 			pause.For(ctx, replaceEvery)
@@ -45,8 +45,8 @@ func (m *Member) replace(ctx context.Context) error {
 			return nil
 		case status.Code(err) == codes.NotFound:
 			return nil // it was removed before
-		case ctx.Err() == nil && err.Error() != told:
-			told = err.Error()
+		case ctx.Err() == nil && err.Error() != logged:
+			logged = err.Error()
 			m.log.Warn("the member that this one replaces is not removed yet; it is tried again", "replaced", old, "name", name, "error", err)
 		}
 		pause.For(ctx, replaceEvery)

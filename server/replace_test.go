@@ -16,7 +16,7 @@ import (
 )
 
 // membersNow returns the ids of all members, and of those with a vote.
-func (g *group) membersNow(r *running) (ids, voters []string) {
+func (g *group) membersNow(r *testMember) (ids, voters []string) {
 	g.t.Helper()
 	list, err := v1.NewClusterServiceClient(g.client("m1", r.address)).ListMembers(g.within(), &v1.ListMembersRequest{})
 	if err != nil {
@@ -57,19 +57,19 @@ func TestTheOldMemberStaysUntilItsReplacementHasAVote(t *testing.T) {
 
 	// The member receives the log, but does not ask for a vote.
 	ctx, stop := context.WithCancel(context.Background())
-	var running sync.WaitGroup
+	var testMember sync.WaitGroup
 	replaced := make(chan struct{})
-	running.Go(func() {
+	testMember.Go(func() {
 		if err := m.raft.Run(ctx); err != nil {
 			t.Error(err)
 		}
 	})
-	running.Go(func() {
+	testMember.Go(func() {
 		if err := m.serve(ctx); err != nil {
 			t.Error(err)
 		}
 	})
-	running.Go(func() {
+	testMember.Go(func() {
 		defer close(replaced)
 		if err := m.replace(ctx); err != nil {
 			t.Error(err)
@@ -77,7 +77,7 @@ func TestTheOldMemberStaysUntilItsReplacementHasAVote(t *testing.T) {
 	})
 	defer func() {
 		stop()
-		running.Wait()
+		testMember.Wait()
 		m.peers.Close()
 	}()
 	g.until("the new member knows the old one", func() bool { return m.machine.State().Member(oldID) != nil })
@@ -90,7 +90,7 @@ func TestTheOldMemberStaysUntilItsReplacementHasAVote(t *testing.T) {
 		t.Errorf("members %v, %v vote", ids, voters)
 	}
 
-	running.Go(func() {
+	testMember.Go(func() {
 		if err := m.updateOwnRecord(ctx); err != nil {
 			t.Error(err)
 		}
@@ -114,7 +114,7 @@ func TestTheOldMemberStaysUntilItsReplacementHasAVote(t *testing.T) {
 func TestAReplacementThatWouldCostTheQuorumWaits(t *testing.T) {
 	g := startGroup(t, 3, nil)
 	leader := g.leader()
-	var old, other *running
+	var old, other *testMember
 	for _, r := range g.members {
 		switch {
 		case r == leader:

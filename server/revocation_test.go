@@ -44,12 +44,12 @@ func TestARevokedCertificateIsRefusedOnEveryMemberAndItsStreamsEnd(t *testing.T)
 		}
 		watches = append(watches, watch)
 	}
-	page := browse{g, g.follower()}.open("ann", "GET", "/live", "")
+	page := webClient{g, g.follower()}.open("ann", "GET", "/live", "")
 	defer func() { _ = page.Body.Close() }()
 	if page.StatusCode != http.StatusOK || page.ProtoMajor != 2 {
 		t.Fatalf("the page's stream: %s %s", page.Proto, page.Status)
 	}
-	if code, body := (browse{g, g.follower()}).as("node-1", "GET", "/live", ""); code != 403 {
+	if code, body := (webClient{g, g.follower()}).as("node-1", "GET", "/live", ""); code != 403 {
 		t.Errorf("an agent reads the status: %d %s", code, body)
 	}
 
@@ -73,7 +73,7 @@ func TestARevokedCertificateIsRefusedOnEveryMemberAndItsStreamsEnd(t *testing.T)
 		if status.Code(err) != codes.Unauthenticated || client.Reason(err) != "REVOKED" {
 			t.Errorf("%s: a new call: %v", r.name, err)
 		}
-		if code, body := (browse{g, r}).as("ann", "GET", "/metrics", ""); code != 401 {
+		if code, body := (webClient{g, r}).as("ann", "GET", "/metrics", ""); code != 401 {
 			t.Errorf("%s: /metrics: %d %s", r.name, code, body)
 		}
 		if _, err := v1.NewNodeServiceClient(g.client("ben", r.address)).ListNodes(g.within(), &v1.ListNodesRequest{}); err != nil {

@@ -23,12 +23,12 @@ import (
 	"roster/server/accept"
 	"roster/server/authority"
 	"roster/server/expiry"
-	"roster/server/outlook"
 	"roster/server/raftnode"
 	"roster/server/reach"
 	"roster/server/rebalance"
 	"roster/server/rpc"
 	"roster/server/session"
+	"roster/server/survival"
 )
 
 // New opens a member's data folder and its ports. It returns an error if another
@@ -111,7 +111,7 @@ func (m *Member) openRaft(certs certificates) (err error) {
 	if err != nil {
 		return err
 	}
-	if m.keptPeers, err = m.raft.KeptPeers(); err != nil {
+	if m.storedPeers, err = m.raft.KeptPeers(); err != nil {
 		m.log.Warn("the stored addresses of the other members cannot be read; the leader sends them again", "error", err)
 	}
 	if m.cfg.secure() {
@@ -135,12 +135,12 @@ func (m *Member) createServices(certs certificates) (err error) {
 		Machine: m.machine, Proposer: rpc.Local{Raft: m.raft}, Caller: m.uri(), Now: m.raft.Time, Timings: m.cfg.Timings, Quiet: m.cfg.Quiet, Logger: m.log,
 		Tick: min(500*time.Millisecond, m.hub.Heartbeat()/2),
 	})
-	m.outlook = outlook.New(m.machine, m.survivability, m.log)
+	m.survival = survival.New(m.machine, m.survivability, m.log)
 	m.recheck = identity.NewRecheck(certs.api)
 	m.peer = &rpc.Peer{Self: m.identity.ID, Raft: m.raft, Leader: m.leader, Peers: m.peers, Table: m.reach, Recheck: m.recheckConnections}
 	m.services = rpc.Member{
 		Self: m.identity.ID, Name: m.identity.Name, Leader: m.leader, Machine: m.machine, Raft: m.raft, Peers: m.peers, Hub: m.hub, Peer: m.peer, WithTimings: m.cfg.Timings.Over,
-		Queries: rpc.NewQueryQueue(), Survival: m.outlook.Of, Signer: m.signer,
+		Queries: rpc.NewQueryQueue(), Survival: m.survival.Of, Signer: m.signer,
 	}
 	m.grpc = m.newAPIServer(certs.api, false)
 	return nil
@@ -174,7 +174,7 @@ func (m *Member) Run(ctx context.Context) error {
 	go func() { raftDone <- m.raft.Run(raftCtx) }()
 
 	for _, run := range []func(context.Context) error{
-		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.tryMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.outlook.Run,
+		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
 		m.renewCertificate, m.watchExpiry,
 	} {
 		group.Go(func() error { return run(ctx) })

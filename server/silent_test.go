@@ -11,7 +11,7 @@ import (
 func TestADeadMemberIsSeenOnEveryMemberAndNamedWithoutALeader(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	g := startGroup(t, 3, nil)
-	status := func(of *running) *v1.Status {
+	status := func(of *testMember) *v1.Status {
 		answer, err := v1.NewClusterServiceClient(g.client("", of.address)).GetStatus(g.within(), &v1.GetStatusRequest{})
 		if err != nil {
 			return nil
@@ -27,7 +27,7 @@ func TestADeadMemberIsSeenOnEveryMemberAndNamedWithoutALeader(t *testing.T) {
 		return v1.MemberState_MEMBER_STATE_UNSPECIFIED
 	}
 	dead, leader := g.follower(), g.leader()
-	var third *running
+	var third *testMember
 	for _, r := range g.members {
 		if r != dead && r != leader {
 			third = r
@@ -39,7 +39,7 @@ func TestADeadMemberIsSeenOnEveryMemberAndNamedWithoutALeader(t *testing.T) {
 		}
 	}
 	g.kill(dead)
-	for _, r := range []*running{leader, third} {
+	for _, r := range []*testMember{leader, third} {
 		g.until(r.name+" misses "+dead.name, func() bool {
 			s := status(r)
 			return s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED && state(s, dead.name) == v1.MemberState_MEMBER_STATE_SILENT &&

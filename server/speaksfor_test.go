@@ -20,7 +20,7 @@ func TestAMembersCertificateSpeaksOnlyForThatMember(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	g := startGroup(t, 3, certificatesOf(t, testCluster))
 	leader := g.leader()
-	caller, other := g.follower(), (*running)(nil)
+	caller, other := g.follower(), (*testMember)(nil)
 	for _, r := range g.members {
 		if r != leader && r != caller {
 			other = r
@@ -96,10 +96,10 @@ func TestAMembersCertificateSpeaksOnlyForThatMember(t *testing.T) {
 	}
 
 	t.Run("a member that never joined writes nothing", func(t *testing.T) {
-		stranger := peerv1.NewPeerServiceClient(g.client("m9", leader.address))
-		_, err := stranger.Propose(g.within(), put("roster://test/admin/ann"))
+		outsider := peerv1.NewPeerServiceClient(g.client("m9", leader.address))
+		_, err := outsider.Propose(g.within(), put("roster://test/admin/ann"))
 		denied(t, "propose", err, "WRONG_ROLE")
-		_, err = stranger.Membership(g.within(), &peerv1.MembershipRequest{Change: &peerv1.MembershipRequest_Remove{Remove: moved.GetId()}})
+		_, err = outsider.Membership(g.within(), &peerv1.MembershipRequest{Change: &peerv1.MembershipRequest_Remove{Remove: moved.GetId()}})
 		denied(t, "remove a member", err, "WRONG_ROLE")
 	})
 

@@ -69,7 +69,7 @@ func TestTheVerbsOfFailoverWorkOnEveryMember(t *testing.T) {
 		}
 		return answer
 	}
-	var third *running
+	var third *testMember
 	for _, r := range g.members {
 		if r != follower && r != leader {
 			third = r

@@ -31,7 +31,7 @@ func (m *Member) openWeb() (err error) {
 	}
 	config := http.Config{
 		RevokedAt: m.revokedAt,
-		Listen:    m.cfg.HTTPListen, ClusterName: m.identity.ClusterName, Collect: m.figures, Ready: m.notReady, Logger: m.log,
+		Listen:    m.cfg.HTTPListen, ClusterName: m.identity.ClusterName, Collect: m.metrics, Ready: m.notReady, Logger: m.log,
 	}
 	if m.cfg.secure() {
 		if config.TLS, err = identity.WebTLS(m.cfg.TLS, m.identity.ClusterName); err != nil {
@@ -101,10 +101,10 @@ func (m *Member) notReady() string {
 	return ""
 }
 
-// figures returns the metrics about this member alone.
-func (m *Member) figures() http.Figures {
+// metrics returns the metrics about this member alone.
+func (m *Member) metrics() http.MemberMetrics {
 	pace := rpc.PaceOf(m.raft)
-	return http.Figures{
+	return http.MemberMetrics{
 		Member: m.identity.Name, Version: m.cfg.Version, Sessions: len(m.hub.Sessions()),
 		Identity: m.uri(), CertificateEnd: m.certificateEnd(),
 		LeaderChanges: pace.Changes, SlowestAnswer: pace.Slowest,

@@ -16,14 +16,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// browse calls a member's HTTP port with the certificate of name, or without a
+// webClient calls a member's HTTP port with the certificate of name, or without a
 // certificate if name is empty.
-type browse struct {
+type webClient struct {
 	*group
-	to *running
+	to *testMember
 }
 
-func (b browse) as(name, method, path, body string, header ...string) (int, string) {
+func (b webClient) as(name, method, path, body string, header ...string) (int, string) {
 	b.t.Helper()
 	answer := b.open(name, method, path, body, header...)
 	defer func() { _ = answer.Body.Close() }()
@@ -35,7 +35,7 @@ func (b browse) as(name, method, path, body string, header ...string) (int, stri
 }
 
 // open returns an answer whose body may be a stream.
-func (b browse) open(name, method, path, body string, header ...string) *http.Response {
+func (b webClient) open(name, method, path, body string, header ...string) *http.Response {
 	b.t.Helper()
 	transport, scheme := &http.Transport{ForceAttemptHTTP2: true}, "http"
 	b.t.Cleanup(transport.CloseIdleConnections)
@@ -73,7 +73,7 @@ func TestTheHTTPPortKnowsWhoCallsAndGivesNobodyMore(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.heartbeats(stream)
-	b := browse{g, follower}
+	b := webClient{g, follower}
 	const cordon = "/roster.v1.NodeService/CordonNode"
 	request := func() string {
 		return fmt.Sprintf(`{"request_id": %q, "id": "node-1", "reason": "a new disk"}`, g.client("ann", follower.address).RequestID())
@@ -123,7 +123,7 @@ func TestTheHTTPPortKnowsWhoCallsAndGivesNobodyMore(t *testing.T) {
 func TestTheHTTPPortShowsHealthToAllAndRaftsOwnSeries(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	g := startGroup(t, 1, certificatesOf(t, testCluster))
-	b := browse{g, g.leader()}
+	b := webClient{g, g.leader()}
 	for _, path := range []string{"/healthz", "/readyz"} {
 		if code, body := b.as("", "GET", path, ""); code != 200 {
 			t.Errorf("%s: %d %s", path, code, body)
@@ -157,7 +157,7 @@ func TestMetricsSayWhatStatusSays(t *testing.T) {
 				if err != nil || answer.GetStatus().GetState() != state {
 					return false
 				}
-				_, body := browse{g, r}.as("", "GET", "/metrics", "")
+				_, body := webClient{g, r}.as("", "GET", "/metrics", "")
 				return strings.Contains(body, fmt.Sprintf("roster_status{state=%q} 1\n", word)) &&
 					strings.Contains(body, fmt.Sprintf("roster_members{state=\"silent\"} %d\n", silent)) &&
 					strings.Contains(body, fmt.Sprintf("roster_members{state=\"up\"} %d\n", len(g.members)-silent))
@@ -187,7 +187,7 @@ func TestAMemberWithoutALeaderIsNotReadyAndAnswersAllTheSame(t *testing.T) {
 			g.kill(r)
 		}
 	}
-	b := browse{g, alone}
+	b := webClient{g, alone}
 	g.until("the member to notice", func() bool {
 		code, body := b.as("", "GET", "/readyz", "")
 		return code == 503 && strings.Contains(body, "leader")

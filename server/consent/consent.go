@@ -7,7 +7,7 @@
 // on, and refuses the command if they have changed since.
 //
 // Package consent must not know Raft, or which member forwards a request. It is pure:
-// the time is an argument. Begin reading at Judge.
+// the time is an argument. Begin reading at Check.
 package consent
 
 import (
@@ -32,7 +32,7 @@ import (
 	"roster/server/problem"
 )
 
-// Needed reports whether a command must be judged before it is written.
+// Needed reports whether a command must be checked before it is written.
 func Needed(c *storev1.Command) bool {
 	switch c := c.GetCommand().(type) {
 	case *storev1.Command_ApplyTopology, *storev1.Command_ActivateNode:
@@ -43,29 +43,29 @@ func Needed(c *storev1.Command) bool {
 	return false
 }
 
-// Judge refuses a command if the operator did not accept all its consequences.
+// Check refuses a command if the operator did not accept all its consequences.
 // Otherwise it returns what this decision relied on. It does not check what Apply
 // checks itself.
-func Judge(state *fsm.State, env *storev1.Envelope, now time.Time) (*storev1.PlanBasis, *storev1.Refusal) {
-	relied := &storev1.PlanBasis{Revision: state.Topology().GetRevision()}
+func Check(state *fsm.State, env *storev1.Envelope, now time.Time) (*storev1.PlanBasis, *storev1.Refusal) {
+	basis := &storev1.PlanBasis{Revision: state.Topology().GetRevision()}
 	if state.StoredResult(env.GetCaller(), env.GetRequestId()) != nil {
-		return relied, nil // Apply repeats the answer
+		return basis, nil // Apply repeats the answer
 	}
 	switch c := env.GetCommand().GetCommand().(type) {
 	case *storev1.Command_ApplyTopology:
-		return relied, judgeTopology(state, c.ApplyTopology, now)
+		return basis, checkTopology(state, c.ApplyTopology, now)
 	case *storev1.Command_ActivateNode:
-		relied.Generation = state.Node(c.ActivateNode.GetId()).GetGeneration()
-		return relied, judgeActivation(state, c.ActivateNode, now)
+		basis.Generation = state.Node(c.ActivateNode.GetId()).GetGeneration()
+		return basis, checkActivation(state, c.ActivateNode, now)
 	case *storev1.Command_DrainNode:
 		n := state.Node(c.DrainNode.GetId())
-		relied.Generation = n.GetGeneration()
-		return relied, judgeDrain(n, c.DrainNode)
+		basis.Generation = n.GetGeneration()
+		return basis, checkDrain(n, c.DrainNode)
 	}
-	return relied, nil
+	return basis, nil
 }
 
-func judgeTopology(state *fsm.State, c *storev1.ApplyTopology, now time.Time) *storev1.Refusal {
+func checkTopology(state *fsm.State, c *storev1.ApplyTopology, now time.Time) *storev1.Refusal {
 	wanted, source := c.GetTopology(), c.GetSource()
 	if c.GetRollbackTo() != 0 {
 		kept := state.Revision(c.GetRollbackTo())
@@ -97,7 +97,7 @@ func judgeTopology(state *fsm.State, c *storev1.ApplyTopology, now time.Time) *s
 		return refuse(problem.NeedsAllowStop, "it %s; if that is meant, it needs --allow-stop", stopSentence(cluster, wanted))
 	case len(plan.GetUnkept()) > 0:
 		return refuse(problem.Survives, "it promises under `survives` what would not be true: %s; fix that, or promise less",
-			strings.TrimRight(first(reasons.Texts(plan.GetUnkept())), "."))
+			strings.TrimRight(joinFirst(reasons.Texts(plan.GetUnkept())), "."))
 	case slices.Contains(needs, whatif.NeedAllowBelowFloor) && !c.GetAllowBelowFloor():
 		return refuse(problem.NeedsAllowBelowFloor, "floors cannot be kept on the way: %s; `roster topology plan` shows each step, and if that is meant, it needs --allow-below-floor",
 			strings.TrimRight(belowFloorSentence(plan), "."))
@@ -105,7 +105,7 @@ func judgeTopology(state *fsm.State, c *storev1.ApplyTopology, now time.Time) *s
 	return nil
 }
 
-func judgeActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *storev1.Refusal {
+func checkActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *storev1.Refusal {
 	if c.GetObserve() || c.GetAllowStop() {
 		return nil
 	}
@@ -117,12 +117,12 @@ func judgeActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *
 		c.GetId(), strings.Join(stopped, ", "), state.Effective().GetName())
 }
 
-func judgeDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Refusal {
+func checkDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Refusal {
 	if c.GetAllowStop() || n.GetSettings().GetDrain() != nil {
 		return nil
 	}
 	if only := whatif.OnlyOn(n); len(only) > 0 {
-		return refuse(problem.NeedsAllowStop, "%s; if nobody needs to reach them while it is drained, use --allow-stop", first(reasons.Texts(only)))
+		return refuse(problem.NeedsAllowStop, "%s; if nobody needs to reach them while it is drained, use --allow-stop", joinFirst(reasons.Texts(only)))
 	}
 	return nil
 }

@@ -16,14 +16,14 @@ import (
 	"roster/server/problem"
 )
 
-// judge judges a command without a request id. It returns the reason and the sentence
+// check checks a command without a request id. It returns the reason and the sentence
 // of the refusal. Both are empty if the command is accepted.
-func judge(t *testing.T, log *fixture.Log, c *storev1.Command) (reason problem.Reason, sentence string) {
+func check(t *testing.T, log *fixture.Log, c *storev1.Command) (reason problem.Reason, sentence string) {
 	t.Helper()
 	state := log.Machine.State()
-	relied, refusal := Judge(state, &storev1.Envelope{Caller: fixture.User, Command: c}, time.Now())
-	if relied.GetRevision() != state.Topology().GetRevision() {
-		t.Errorf("it relied on revision %d", relied.GetRevision())
+	basis, refusal := Check(state, &storev1.Envelope{Caller: fixture.User, Command: c}, time.Now())
+	if basis.GetRevision() != state.Topology().GetRevision() {
+		t.Errorf("it relied on revision %d", basis.GetRevision())
 	}
 	return problem.Reason(refusal.GetReason().GetCode()), reasons.Text(refusal.GetReason())
 }
@@ -69,14 +69,14 @@ var five = []string{"n-1", "n-2", "n-3", "n-4", "n-5"}
 func TestStoppingMuchNeedsConsent(t *testing.T) {
 	log := cluster(t, five...)
 	const onlyIMAP = "name: one\npools:\n  - {name: all, services: [imap], all: true}\n"
-	if reason, sentence := judge(t, log, applying(t, onlyIMAP)); reason != problem.NeedsAllowStop || !strings.Contains(sentence, "jmap") {
+	if reason, sentence := check(t, log, applying(t, onlyIMAP)); reason != problem.NeedsAllowStop || !strings.Contains(sentence, "jmap") {
 		t.Errorf("a service is removed: %s %s", reason, sentence)
 	}
-	if reason, _ := judge(t, log, applying(t, onlyIMAP, "--allow-stop")); reason != "" {
+	if reason, _ := check(t, log, applying(t, onlyIMAP, "--allow-stop")); reason != "" {
 		t.Errorf("it was accepted: %s", reason)
 	}
 	for count, want := range map[string]problem.Reason{"3": problem.NeedsAllowStop, "4": ""} { // a fifth is not more than 20 %
-		if reason, sentence := judge(t, log, applying(t, "name: fewer\npools:\n  - {name: all, services: [imap, jmap], count: "+count+"}\n")); reason != want {
+		if reason, sentence := check(t, log, applying(t, "name: fewer\npools:\n  - {name: all, services: [imap, jmap], count: "+count+"}\n")); reason != want {
 			t.Errorf("with %s nodes: %s %s", count, reason, sentence)
 		}
 	}
@@ -92,7 +92,7 @@ func TestAServiceThatIsAlwaysOnHasAFloor(t *testing.T) {
 	log.RegisterAs("n-1", fixture.Instance("n-1"), claims)
 	const mail = "name: mail\npools:\n  - {name: all, services: [imap, smtp-outbound], all: true}\nservices: [{name: smtp-outbound, floor: %s}]\n"
 	for floor, want := range map[string]problem.Reason{"0": problem.Conflict, "1": ""} {
-		if reason, sentence := judge(t, log, applying(t, strings.Replace(mail, "%s", floor, 1))); reason != want {
+		if reason, sentence := check(t, log, applying(t, strings.Replace(mail, "%s", floor, 1))); reason != want {
 			t.Errorf("with floor %s: %s %s", floor, reason, sentence)
 		}
 	}
@@ -111,18 +111,18 @@ func TestADrainOfTheOnlyNodeWithSomeMailboxesNeedsConsent(t *testing.T) {
 		log.Obey(id)
 	}
 	for id, want := range map[string]problem.Reason{"n-1": problem.NeedsAllowStop, "n-2": "", "n-3": ""} {
-		if reason, sentence := judge(t, log, drain(id, true)); reason != want {
+		if reason, sentence := check(t, log, drain(id, true)); reason != want {
 			t.Errorf("%s: %s %s", id, reason, sentence)
 		}
 	}
 	accepted := drain("n-1", true)
 	accepted.GetDrainNode().AllowStop = true
-	if reason, sentence := judge(t, log, accepted); reason != "" {
+	if reason, sentence := check(t, log, accepted); reason != "" {
 		t.Errorf("it was accepted: %s %s", reason, sentence)
 	}
 	log.Must(accepted)
 	for _, c := range []*storev1.Command{drain("n-1", true), drain("n-1", false)} {
-		if reason, sentence := judge(t, log, c); reason != "" {
+		if reason, sentence := check(t, log, c); reason != "" {
 			t.Errorf("of a drained node: %s %s", reason, sentence)
 		}
 	}
@@ -139,7 +139,7 @@ func TestOnlyWhatRosterStopsForTheTopologyIsCounted(t *testing.T) {
 	log.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{
 		Id: "n-2", Instance: fixture.Instance("n-2"), Reports: []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}},
 	}}})
-	if reason, sentence := judge(t, log, applying(t, "name: one\npools:\n  - {name: all, services: [imap], nodes: [n-1], count: 1}\n")); reason != "" {
+	if reason, sentence := check(t, log, applying(t, "name: one\npools:\n  - {name: all, services: [imap], nodes: [n-1], count: 1}\n")); reason != "" {
 		t.Errorf("%s %s", reason, sentence)
 	}
 }
@@ -147,24 +147,24 @@ func TestOnlyWhatRosterStopsForTheTopologyIsCounted(t *testing.T) {
 func TestAShortageNeedsConsentAndNamesTheDrainThatMakesIt(t *testing.T) {
 	log := cluster(t, "n-1", "n-2", "n-3")
 	three := "name: three\npools:\n  - {name: all, services: [imap, jmap], count: 3}\n"
-	if reason, _ := judge(t, log, applying(t, three)); reason != "" {
+	if reason, _ := check(t, log, applying(t, three)); reason != "" {
 		t.Fatalf("nothing is short: %s", reason)
 	}
 	log.Must(drain("n-2", true))
-	reason, sentence := judge(t, log, applying(t, three, "--allow-stop"))
+	reason, sentence := check(t, log, applying(t, three, "--allow-stop"))
 	if reason != problem.Shortage || !strings.Contains(sentence, "`roster node undrain n-2`") {
 		t.Errorf("a drain makes it short: %s %s", reason, sentence)
 	}
 	log.Must(drain("n-3", true))
-	if _, sentence := judge(t, log, applying(t, three, "--allow-stop")); !strings.Contains(sentence, "n-2 and n-3") {
+	if _, sentence := check(t, log, applying(t, three, "--allow-stop")); !strings.Contains(sentence, "n-2 and n-3") {
 		t.Errorf("two drains make it short: %s", sentence)
 	}
-	if reason, _ := judge(t, log, applying(t, three, "--allow-stop", "--allow-shortage")); reason != "" {
+	if reason, _ := check(t, log, applying(t, three, "--allow-stop", "--allow-shortage")); reason != "" {
 		t.Errorf("it was accepted: %s", reason)
 	}
 	log.Must(drain("n-2", false))
 	log.Must(drain("n-3", false))
-	reason, sentence = judge(t, log, applying(t, strings.Replace(three, "count: 3", "count: 4", 1)))
+	reason, sentence = check(t, log, applying(t, strings.Replace(three, "count: 3", "count: 4", 1)))
 	if reason != problem.Shortage || strings.Contains(sentence, "drain") {
 		t.Errorf("no drain makes it short: %s %s", reason, sentence)
 	}
@@ -173,10 +173,10 @@ func TestAShortageNeedsConsentAndNamesTheDrainThatMakesIt(t *testing.T) {
 func TestANodeThatIsNamedAndNotRegisteredNeedsConsent(t *testing.T) {
 	log := cluster(t, "n-1", "n-2")
 	named := "name: named\npools:\n  - {name: all, services: [imap, jmap], nodes: ['n-[1-9]', n-22], count: 2}\n"
-	if reason, sentence := judge(t, log, applying(t, named)); reason != problem.Shortage || !strings.Contains(sentence, "n-22") {
+	if reason, sentence := check(t, log, applying(t, named)); reason != problem.Shortage || !strings.Contains(sentence, "n-22") {
 		t.Errorf("%s %s", reason, sentence)
 	}
-	if reason, sentence := judge(t, log, applying(t, strings.Replace(named, ", n-22", "", 1))); reason != "" {
+	if reason, sentence := check(t, log, applying(t, strings.Replace(named, ", n-22", "", 1))); reason != "" {
 		t.Errorf("a range names nodes that are yet to come: %s %s", reason, sentence)
 	}
 }
@@ -191,7 +191,7 @@ func TestANodeIsNotHandedOverWhereThatWouldStopWhatItServes(t *testing.T) {
 	}}})
 	activate := func(c *storev1.ActivateNode) (problem.Reason, string) {
 		c.Id = "n-1"
-		return judge(t, log, &storev1.Command{Command: &storev1.Command_ActivateNode{ActivateNode: c}})
+		return check(t, log, &storev1.Command{Command: &storev1.Command_ActivateNode{ActivateNode: c}})
 	}
 	if reason, _ := activate(&storev1.ActivateNode{}); reason != "" {
 		t.Errorf("without a topology nothing is stopped: %s", reason)

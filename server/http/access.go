@@ -109,7 +109,7 @@ func requireRole(call string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who := callerIn(r.Context())
 		if err := auth.CheckRole(call, who); err != nil && !who.IsZero() {
-			write(w, http.StatusForbidden, bodyOf(status.Convert(err)))
+			writeJSON(w, http.StatusForbidden, bodyOf(status.Convert(err)))
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -134,9 +134,9 @@ func callerOf(ctx context.Context, r *http.Request) metadata.MD {
 	return sent
 }
 
-// proven tells the port which caller a connection belongs to, once the caller sends a
+// markProven tells the port which caller a connection belongs to, once the caller sends a
 // request. A connection without a certificate stays unproven.
-func proven(conn net.Conn, state http.ConnState) {
+func markProven(conn net.Conn, state http.ConnState) {
 	secure, ok := conn.(*tls.Conn)
 	if !ok || state != http.StateActive {
 		return

@@ -16,7 +16,7 @@ import (
 // withDeadlines bounds how long a request's body may take, and each write of its answer.
 func withDeadlines(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		answer := &answer{ResponseWriter: w, control: http.NewResponseController(w)}
+		answer := &deadlineWriter{ResponseWriter: w, control: http.NewResponseController(w)}
 		if r.Body != http.NoBody {
 			_ = answer.control.SetReadDeadline(time.Now().Add(readTimeout)) // real connections always support deadlines
 		}
@@ -25,34 +25,34 @@ func withDeadlines(next http.Handler) http.Handler {
 	})
 }
 
-// answer gives each write its own deadline.
-type answer struct {
+// deadlineWriter gives each write its own deadline.
+type deadlineWriter struct {
 	http.ResponseWriter
 	control *http.ResponseController
 }
 
-func (a *answer) extend() {
+func (a *deadlineWriter) extend() {
 	_ = a.control.SetWriteDeadline(time.Now().Add(writeTimeout)) // as above
 }
 
-func (a *answer) Write(b []byte) (int, error) {
+func (a *deadlineWriter) Write(b []byte) (int, error) {
 	a.extend()
 	return a.ResponseWriter.Write(b)
 }
 
-func (a *answer) WriteHeader(code int) {
+func (a *deadlineWriter) WriteHeader(code int) {
 	a.extend()
 	a.ResponseWriter.WriteHeader(code)
 }
 
 // Flush implements http.Flusher, which streams need.
-func (a *answer) Flush() {
+func (a *deadlineWriter) Flush() {
 	a.extend()
 	_ = a.control.Flush() // if it fails, the next write fails too
 }
 
 // Unwrap lets http.ResponseController find the connection.
-func (a *answer) Unwrap() http.ResponseWriter { return a.ResponseWriter }
+func (a *deadlineWriter) Unwrap() http.ResponseWriter { return a.ResponseWriter }
 
 // readBodyFirst reads the body before the call begins. After that, the caller may wait for
 // any time, since a watch has no end.

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// timed is an answer that records its deadlines.
-type timed struct {
+// deadlineRecorder is an answer that records its deadlines.
+type deadlineRecorder struct {
 	*httptest.ResponseRecorder
 	read, write time.Time
 }
 
-func (d *timed) SetReadDeadline(t time.Time) error  { d.read = t; return nil }
-func (d *timed) SetWriteDeadline(t time.Time) error { d.write = t; return nil }
+func (d *deadlineRecorder) SetReadDeadline(t time.Time) error  { d.read = t; return nil }
+func (d *deadlineRecorder) SetWriteDeadline(t time.Time) error { d.write = t; return nil }
 
 // body records the deadline whenever it is read.
 type body struct {
@@ -31,7 +31,7 @@ func (b body) Read(p []byte) (int, error) {
 }
 
 func TestABodyHasADeadlineAndTheCallAfterItHasNone(t *testing.T) {
-	w := &timed{ResponseRecorder: httptest.NewRecorder()}
+	w := &deadlineRecorder{ResponseRecorder: httptest.NewRecorder()}
 	reads, called := 0, false
 	r := httptest.NewRequestWithContext(t.Context(), "POST", "/", body{strings.NewReader("{}"), func() {
 		if reads++; w.read.IsZero() {
@@ -58,8 +58,8 @@ func TestABodyHasADeadlineAndTheCallAfterItHasNone(t *testing.T) {
 }
 
 func TestABodyThatTakesTooLongIsRefused(t *testing.T) {
-	w := &timed{ResponseRecorder: httptest.NewRecorder()}
-	late := io.MultiReader(strings.NewReader("{"), failing{os.ErrDeadlineExceeded})
+	w := &deadlineRecorder{ResponseRecorder: httptest.NewRecorder()}
+	late := io.MultiReader(strings.NewReader("{"), failingReader{os.ErrDeadlineExceeded})
 	readBodyFirst(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it was called") })).
 		ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "POST", "/", late))
 	if w.Code != http.StatusRequestTimeout || !strings.Contains(w.Body.String(), `"reason": "DEADLINE"`) {
@@ -67,6 +67,6 @@ func TestABodyThatTakesTooLongIsRefused(t *testing.T) {
 	}
 }
 
-type failing struct{ error }
+type failingReader struct{ error }
 
-func (f failing) Read([]byte) (int, error) { return 0, f.error }
+func (f failingReader) Read([]byte) (int, error) { return 0, f.error }

@@ -15,10 +15,10 @@ var openAPIDocument []byte
 //go:embed alerts.rules.yaml
 var alertRules []byte
 
-// grafanaBoard is a dashboard for Grafana.
+// grafanaDashboard is a dashboard for Grafana.
 //
 //go:embed grafana.json
-var grafanaBoard []byte
+var grafanaDashboard []byte
 
 // document serves a file that has no data of the cluster.
 func document(contentType string, content []byte) http.HandlerFunc {
@@ -29,20 +29,20 @@ func document(contentType string, content []byte) http.HandlerFunc {
 }
 
 // healthz reports that the process answers.
-func healthz(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok") }
+func healthz(w http.ResponseWriter, _ *http.Request) { writeText(w, http.StatusOK, "ok") }
 
 // readyz reports whether the member can answer for the cluster, which needs a leader.
 // This is for load balancers in front of the HTTP port. It must never cause a restart
 // of the member, since a member without a leader is still needed to elect one.
 func (c Config) readyz(w http.ResponseWriter, _ *http.Request) {
 	if why := c.Ready(); why != "" {
-		say(w, http.StatusServiceUnavailable, why)
+		writeText(w, http.StatusServiceUnavailable, why)
 		return
 	}
-	say(w, http.StatusOK, "ok")
+	writeText(w, http.StatusOK, "ok")
 }
 
-func say(w http.ResponseWriter, status int, text string) {
+func writeText(w http.ResponseWriter, status int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(status)
 	_, _ = w.Write([]byte(text + "\n")) // it fails only if the caller has gone

@@ -19,11 +19,11 @@ import (
 func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 	mux := runtime.NewServeMux(
 		runtime.WithMarshalerOption(runtime.MIMEWildcard, marshaler{}),
-		runtime.WithIncomingHeaderMatcher(passed),
+		runtime.WithIncomingHeaderMatcher(forwardedHeader),
 		runtime.WithOutgoingHeaderMatcher(func(string) (string, bool) { return "", false }),
 		runtime.WithMetadata(callerOf),
-		runtime.WithErrorHandler(failed),
-		runtime.WithRoutingErrorHandler(unrouted),
+		runtime.WithErrorHandler(writeError),
+		runtime.WithRoutingErrorHandler(writeRoutingError),
 		runtime.WithDisablePathLengthFallback(),
 	)
 	ctx := context.Background() // only the registration uses it
@@ -44,10 +44,10 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 	)
 }
 
-// passed reports which HTTP headers are passed to the gRPC server. This is only the
+// forwardedHeader reports which HTTP headers are passed to the gRPC server. This is only the
 // cluster id that a call is for. Callers must not set any other header, above all not
 // the caller's name.
-func passed(header string) (string, bool) {
+func forwardedHeader(header string) (string, bool) {
 	if strings.EqualFold(header, client.ClusterIDKey) {
 		return client.ClusterIDKey, true
 	}

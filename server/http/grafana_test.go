@@ -19,7 +19,7 @@ func boardQueries(t *testing.T) map[string][]string {
 			Targets []struct{ Expr string }
 		}
 	}
-	if err := json.Unmarshal(grafanaBoard, &board); err != nil {
+	if err := json.Unmarshal(grafanaDashboard, &board); err != nil {
 		t.Fatal(err)
 	}
 	queries := map[string][]string{}

@@ -43,7 +43,7 @@ type Config struct {
 	// API is the member's gRPC server, in memory. Required.
 	API grpc.ClientConnInterface
 	// Collect returns the metrics that the status does not have. Required.
-	Collect func() Figures
+	Collect func() MemberMetrics
 	// Ready returns why the member cannot answer for the cluster, or an empty string
 	// if it can. Required.
 	Ready  func() string
@@ -52,12 +52,12 @@ type Config struct {
 
 // These are the limits for one request.
 const (
-	maxBody      = 4 << 20
-	maxHeader    = 16 << 10
-	readTimeout  = 10 * time.Second // a header, or a body
-	writeTimeout = 30 * time.Second // one write of an answer
-	idleTimeout  = 2 * time.Minute
-	stopPatience = 2 * time.Second
+	maxBody         = 4 << 20
+	maxHeader       = 16 << 10
+	readTimeout     = 10 * time.Second // a header, or a body
+	writeTimeout    = 30 * time.Second // one write of an answer
+	idleTimeout     = 2 * time.Minute
+	shutdownTimeout = 2 * time.Second
 )
 
 // Validate reports every fault at once.
@@ -102,7 +102,7 @@ func New(cfg Config) (*Server, error) {
 		listener = tls.NewListener(port, config)
 	}
 	return &Server{listener: listener, port: port, http: &http.Server{
-		Handler: routes, ReadHeaderTimeout: readTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader, ConnState: proven,
+		Handler: routes, ReadHeaderTimeout: readTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader, ConnState: markProven,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug),
 	}}, nil
 }
@@ -127,7 +127,7 @@ func (s *Server) Run(ctx context.Context) error {
 	go func() { failed <- s.http.Serve(s.listener) }()
 	select {
 	case <-ctx.Done():
-		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopPatience)
+		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 		defer cancel()
 		if s.http.Shutdown(limited) != nil {
 			_ = s.http.Close() // streams do not end by themselves
@@ -149,7 +149,7 @@ func (c Config) routes() (http.Handler, error) {
 	mux.Handle("GET /metrics", c.requireClusterCaller(requireRole(v1.ClusterService_GetStatus_FullMethodName, c.metrics())))
 	mux.HandleFunc("GET /openapi.json", document("application/json", openAPIDocument))
 	mux.HandleFunc("GET /alerts.rules.yaml", document("application/yaml", alertRules))
-	mux.HandleFunc("GET /grafana.json", document("application/json", grafanaBoard))
+	mux.HandleFunc("GET /grafana.json", document("application/json", grafanaDashboard))
 	err := routePage(mux, c.API, c.requireClusterCaller)
 	return withDeadlines(c.sameHost(mux)), err
 }

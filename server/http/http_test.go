@@ -100,7 +100,7 @@ func open(t *testing.T) *port {
 	ready := ""
 	s, err := New(Config{
 		Listen: "127.0.0.1:0", ClusterName: "example", API: conn, Ready: func() string { return ready },
-		Collect: func() Figures { return Figures{Member: "m1", Sessions: 3} },
+		Collect: func() MemberMetrics { return MemberMetrics{Member: "m1", Sessions: 3} },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -17,14 +17,14 @@ import (
 	"roster/server/auth"
 )
 
-// live sends the cluster's status as server-sent events: at once, and then each time it
+// liveHandler sends the cluster's status as server-sent events: at once, and then each time it
 // has changed. New events of the cluster are sent with it.
-type live struct {
+type liveHandler struct {
 	reader *statusReader
 	pages  openPages
 }
 
-func (l *live) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (l *liveHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	who := callerIn(r.Context())
 	ctx, end := l.pages.begin(r.Context(), who.URI())
 	defer end()
@@ -83,9 +83,9 @@ func (r reading) message(sent reading) (name string, data []byte) {
 	return name, data
 }
 
-// mostPages is how many live pages one caller may have. Each gets the whole status when it
+// maxPages is how many live pages one caller may have. Each gets the whole status when it
 // changes.
-const mostPages = 16
+const maxPages = 16
 
 // openPages are the live pages of each caller. The newest one ends the oldest one: after
 // its network was lost, a page can look open for a quarter of an hour. The zero value is
@@ -107,7 +107,7 @@ func (p *openPages) begin(ctx context.Context, caller string) (_ context.Context
 		p.open = map[string][]*livePage{}
 	}
 	p.open[caller] = append(p.open[caller], page)
-	for _, oldest := range p.open[caller][:max(0, len(p.open[caller])-mostPages)] {
+	for _, oldest := range p.open[caller][:max(0, len(p.open[caller])-maxPages)] {
 		oldest.end() // it removes itself
 	}
 	return ctx, func() {

@@ -97,7 +97,7 @@ func TestAPageContinuesWithTheNewestEventsIfOthersWereDeleted(t *testing.T) {
 func TestTheNewestPageOfACallerEndsTheOldestOne(t *testing.T) {
 	t.Parallel()
 	p := open(t)
-	pages := make([]*liveStream, mostPages+2)
+	pages := make([]*liveStream, maxPages+2)
 	for i := range pages {
 		pages[i] = p.live(t)
 		pages[i].next()

@@ -20,8 +20,8 @@ import (
 	"roster/server/status"
 )
 
-// Figures are the metrics of one member that the cluster's status lacks.
-type Figures struct {
+// MemberMetrics are the metrics of one member that the cluster's status lacks.
+type MemberMetrics struct {
 	Member  string
 	Version string
 	// Sessions is how many agents are connected to this member.
@@ -47,7 +47,7 @@ func (c Config) metrics() http.Handler {
 		defer cancel()
 		answer, err := v1.NewClusterServiceClient(c.API).GetStatus(metadata.NewOutgoingContext(ctx, callerOf(ctx, r)), &v1.GetStatusRequest{})
 		if err != nil {
-			failed(ctx, nil, nil, w, r, err)
+			writeError(ctx, nil, nil, w, r, err)
 			return
 		}
 		cluster := prometheus.NewRegistry()
@@ -70,7 +70,7 @@ func (g gauges) put(name, help string, value float64, labels ...string) {
 }
 
 // collect adds the series of a member and its cluster.
-func (g gauges) collect(f Figures, s *v1.Status) {
+func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	leads := slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetLeader() && m.GetId() == s.GetAnsweredBy() })
 	g.put("info", "Always 1; its labels name the member.", 1, "cluster", s.GetCluster(), "member", f.Member, "version", f.Version)
 	for _, state := range enum.Words(s.GetState().Descriptor()) {

@@ -44,7 +44,7 @@ func routePage(mux *http.ServeMux, api grpc.ClientConnInterface, allow func(http
 		mux.Handle("GET /"+name, serve)
 	}
 	mux.Handle("GET /{$}", serve)
-	mux.Handle("GET /live", fromOwnPage(allow(requireRole(v1.ClusterService_GetStatus_FullMethodName, &live{reader: newStatusReader(api)}))))
+	mux.Handle("GET /live", fromOwnPage(allow(requireRole(v1.ClusterService_GetStatus_FullMethodName, &liveHandler{reader: newStatusReader(api)}))))
 	mux.Handle("/", notFoundUnlessCall(allow(onlyJSON(readBodyFirst(calls)))))
 	return nil
 }

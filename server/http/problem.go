@@ -26,10 +26,10 @@ type problemBody struct {
 
 // refuse answers a request that never reached the API.
 func refuse(w http.ResponseWriter, status int, code, reason, message string) {
-	write(w, status, problemBody{code, reason, message})
+	writeJSON(w, status, problemBody{code, reason, message})
 }
 
-func write(w http.ResponseWriter, status int, body any) {
+func writeJSON(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	e := json.NewEncoder(w)
@@ -38,20 +38,20 @@ func write(w http.ResponseWriter, status int, body any) {
 	_ = e.Encode(body) // it fails only if the caller has gone
 }
 
-// failed answers with the error of the gRPC server.
-func failed(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, _ *http.Request, err error) {
+// writeError answers with the error of the gRPC server.
+func writeError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, _ *http.Request, err error) {
 	s := status.Convert(err)
-	write(w, runtime.HTTPStatusFromCode(s.Code()), bodyOf(s))
+	writeJSON(w, runtime.HTTPStatusFromCode(s.Code()), bodyOf(s))
 }
 
 func bodyOf(s *status.Status) problemBody {
-	code := word(s.Code().String())
+	code := snakeCase(s.Code().String())
 	return problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
 }
 
-// word returns a gRPC code in the form of JSON enums, for example not_found for
+// snakeCase returns a gRPC code in the form of JSON enums, for example not_found for
 // NotFound.
-func word(code string) string {
+func snakeCase(code string) string {
 	var b strings.Builder
 	for i, r := range code {
 		if i > 0 && r >= 'A' && r <= 'Z' {
@@ -62,8 +62,8 @@ func word(code string) string {
 	return strings.ToLower(b.String())
 }
 
-// unrouted answers a request that is for no existing call.
-func unrouted(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {
+// writeRoutingError answers a request that is for no existing call.
+func writeRoutingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {
 	if code == http.StatusNotFound {
 		refuse(w, code, "not_found", "NO_SUCH_CALL", "there is no call "+r.URL.Path+": see /openapi.json")
 		return

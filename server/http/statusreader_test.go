@@ -16,14 +16,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// counting is an API that takes a while to answer.
-type counting struct {
+// countingConn is an API that takes a while to answer.
+type countingConn struct {
 	grpc.ClientConnInterface
 	statuses int
 	refusal  error
 }
 
-func (c *counting) Invoke(ctx context.Context, method string, _, answer any, _ ...grpc.CallOption) error {
+func (c *countingConn) Invoke(ctx context.Context, method string, _, answer any, _ ...grpc.CallOption) error {
 	if strings.HasSuffix(method, "/GetStatus") {
 		c.statuses++
 		answer.(*v1.GetStatusResponse).Status = &v1.Status{Epoch: 1}
@@ -38,7 +38,7 @@ func (c *counting) Invoke(ctx context.Context, method string, _, answer any, _ .
 
 func TestManyPagesCostTheMembersAsMuchAsOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api := &counting{}
+		api := &countingConn{}
 		r := newStatusReader(api)
 		ask := func() {
 			var pages sync.WaitGroup
@@ -67,7 +67,7 @@ func TestManyPagesCostTheMembersAsMuchAsOne(t *testing.T) {
 // The page that reads for the others may be closed at any time.
 func TestAClosedPageDoesNotDisturbTheOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newStatusReader(&counting{})
+		r := newStatusReader(&countingConn{})
 		closed, end := context.WithCancel(t.Context())
 		end()
 		if got := r.read(closed); !errors.Is(got.err, context.Canceled) {
@@ -81,7 +81,7 @@ func TestAClosedPageDoesNotDisturbTheOthers(t *testing.T) {
 
 func TestTheRefusalOfOneCallerDoesNotDisturbTheOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api := &counting{refusal: status.Error(codes.ResourceExhausted, "too many calls are open")}
+		api := &countingConn{refusal: status.Error(codes.ResourceExhausted, "too many calls are open")}
 		r := newStatusReader(api)
 		if got := r.read(t.Context()); got.err == nil {
 			t.Error("the caller with too many calls got an answer")

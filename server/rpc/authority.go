@@ -27,13 +27,13 @@ type Authorities struct {
 }
 
 const (
-	// usualToken is how long a join token can be used, unless the caller says otherwise.
-	usualToken   = time.Hour
-	longestToken = 365 * 24 * time.Hour
+	// defaultTokenLifetime is how long a join token can be used, unless the caller says otherwise.
+	defaultTokenLifetime = time.Hour
+	maxTokenLifetime     = 365 * 24 * time.Hour
 )
 
-// own returns a fresh state, or an error if the cluster has no authority of its own.
-func (a *Authorities) own(ctx context.Context, stale bool) (*fsm.State, error) {
+// readWithAuthority returns a fresh state, or an error if the cluster has no authority of its own.
+func (a *Authorities) readWithAuthority(ctx context.Context, stale bool) (*fsm.State, error) {
 	state, err := a.read(ctx, stale)
 	if err != nil || a.Signer != nil && state.Authorities() != nil {
 		return state, err
@@ -49,15 +49,15 @@ func (a *Authorities) own(ctx context.Context, stale bool) (*fsm.State, error) {
 // CreateToken implements AuthorityService. The member never sees the secret of the
 // token, so it cannot be in a log.
 func (a *Authorities) CreateToken(ctx context.Context, r *v1.CreateTokenRequest) (*v1.CreateTokenResponse, error) {
-	if err := checkDuration("lifetime", r.GetLifetime(), longestToken); err != nil {
+	if err := checkDuration("lifetime", r.GetLifetime(), maxTokenLifetime); err != nil {
 		return nil, err
 	}
-	if _, err := a.own(ctx, false); err != nil {
+	if _, err := a.readWithAuthority(ctx, false); err != nil {
 		return nil, err
 	}
 	result, err := a.Leader.write(ctx, r.GetRequestId(), &storev1.CreateToken{
 		Token:    &storev1.Token{SecretHash: r.GetSecretHash(), Token: &v1.JoinToken{Kind: r.GetKind(), Uses: cmp.Or(r.GetUses(), 1)}},
-		Lifetime: cmp.Or(r.GetLifetime(), durationpb.New(usualToken)),
+		Lifetime: cmp.Or(r.GetLifetime(), durationpb.New(defaultTokenLifetime)),
 	})
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (a *Authorities) RevokeToken(ctx context.Context, r *v1.RevokeTokenRequest)
 
 // GetAuthority implements AuthorityService.
 func (a *Authorities) GetAuthority(ctx context.Context, r *v1.GetAuthorityRequest) (*v1.GetAuthorityResponse, error) {
-	state, err := a.own(ctx, r.GetStale())
+	state, err := a.readWithAuthority(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (a *Authorities) GetAuthority(ctx context.Context, r *v1.GetAuthorityReques
 
 // RotateAuthority implements AuthorityService.
 func (a *Authorities) RotateAuthority(ctx context.Context, r *v1.RotateAuthorityRequest) (*v1.RotateAuthorityResponse, error) {
-	state, err := a.own(ctx, false)
+	state, err := a.readWithAuthority(ctx, false)
 	if err != nil {
 		return nil, err
 	}

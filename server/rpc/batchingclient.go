@@ -22,9 +22,9 @@ const (
 	// maxConcurrentCalls is how many calls of Propose to one member may run at the same time.
 	// Further proposals wait, and share the next call.
 	maxConcurrentCalls = 4
-	// loadSize is how many bytes of envelopes share a call. A larger request gets its
+	// maxBatchBytes is how many bytes of envelopes share a call. A larger request gets its
 	// own call.
-	loadSize = 1 << 20
+	maxBatchBytes = 1 << 20
 )
 
 // batchingClient is a client of another member that sends proposals in batches. One call for
@@ -37,17 +37,17 @@ type batchingClient struct {
 
 	mu      sync.Mutex
 	waiting []*pendingProposal
-	out     int
+	senders int
 }
 
 // pendingProposal is the proposal of one caller.
 type pendingProposal struct {
 	envelopes []*storev1.Envelope
 	size      int
-	answer    chan delivery // buffered
+	answer    chan proposalResult // buffered
 }
 
-type delivery struct {
+type proposalResult struct {
 	results []*storev1.Result
 	err     error
 	sent    bool // the leader may have seen it
@@ -59,8 +59,8 @@ func (c *batchingClient) Propose(ctx context.Context, r *peerv1.ProposeRequest, 
 	if needPlan(r.GetEnvelopes()) {
 		return c.PeerServiceClient.Propose(ctx, r, options...)
 	}
-	p := &pendingProposal{envelopes: r.GetEnvelopes(), size: proto.Size(r), answer: make(chan delivery, 1)}
-	c.post(p)
+	p := &pendingProposal{envelopes: r.GetEnvelopes(), size: proto.Size(r), answer: make(chan proposalResult, 1)}
+	c.enqueue(p)
 	select {
 	case d := <-p.answer:
 		if d.sent {
@@ -71,25 +71,25 @@ func (c *batchingClient) Propose(ctx context.Context, r *peerv1.ProposeRequest, 
 		}
 		return &peerv1.ProposeResponse{Results: d.results}, nil
 	case <-ctx.Done():
-		if !c.callOff(p) {
+		if !c.dequeue(p) {
 			client.MarkSent(ctx) // it was sent, or will be in a moment
 		}
 		return nil, status.FromContextError(ctx.Err()).Err()
 	}
 }
 
-func (c *batchingClient) post(p *pendingProposal) {
+func (c *batchingClient) enqueue(p *pendingProposal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.waiting = append(c.waiting, p)
-	if c.out < maxConcurrentCalls {
-		c.out++
+	if c.senders < maxConcurrentCalls {
+		c.senders++
 		go c.sendLoop()
 	}
 }
 
-// callOff cancels a proposal. It returns false if the proposal is already being sent.
-func (c *batchingClient) callOff(p *pendingProposal) bool {
+// dequeue cancels a proposal. It returns false if the proposal is already being sent.
+func (c *batchingClient) dequeue(p *pendingProposal) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i := slices.Index(c.waiting, p)
@@ -102,8 +102,8 @@ func (c *batchingClient) callOff(p *pendingProposal) bool {
 
 // sendLoop sends batches until no proposal waits.
 func (c *batchingClient) sendLoop() {
-	for load := c.nextBatch(); len(load) > 0; load = c.nextBatch() {
-		c.sendBatch(load)
+	for batch := c.nextBatch(); len(batch) > 0; batch = c.nextBatch() {
+		c.sendBatch(batch)
 	}
 }
 
@@ -114,34 +114,34 @@ func (c *batchingClient) nextBatch() []*pendingProposal {
 	n, envelopes, size := 0, 0, 0
 	for _, p := range c.waiting {
 		envelopes, size = envelopes+len(p.envelopes), size+p.size
-		if n > 0 && (envelopes > fsm.MaxBatch || size > loadSize) {
+		if n > 0 && (envelopes > fsm.MaxBatch || size > maxBatchBytes) {
 			break
 		}
 		n++
 	}
-	load := slices.Clone(c.waiting[:n])
+	batch := slices.Clone(c.waiting[:n])
 	if c.waiting = slices.Delete(c.waiting, 0, n); n == 0 {
-		c.out--
+		c.senders--
 	}
-	return load
+	return batch
 }
 
 // sendBatch sends a batch to the member, and gives each caller its results.
-func (c *batchingClient) sendBatch(load []*pendingProposal) {
+func (c *batchingClient) sendBatch(batch []*pendingProposal) {
 	var envelopes []*storev1.Envelope
-	for _, p := range load {
+	for _, p := range batch {
 		envelopes = append(envelopes, p.envelopes...)
 	}
 	// This context belongs to no caller. If one caller gives up, the others still get
 	// their results.
-	ctx, cancel := context.WithTimeout(context.Background(), writePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	defer cancel()
 	attempt, sent := client.Attempt(ctx)
 	answer, err := c.PeerServiceClient.Propose(attempt, &peerv1.ProposeRequest{Envelopes: envelopes})
-	if len(load) > 1 && refusedWhole(err) {
+	if len(batch) > 1 && refusedWhole(err) {
 		// One proposal made the member refuse the whole batch. Nothing was executed, so
 		// send each proposal alone.
-		for _, p := range load {
+		for _, p := range batch {
 			c.sendBatch([]*pendingProposal{p})
 		}
 		return
@@ -150,8 +150,8 @@ func (c *batchingClient) sendBatch(load []*pendingProposal) {
 	if err == nil && len(results) != len(envelopes) {
 		err = fmt.Errorf("the leader answered %d results to %d commands", len(results), len(envelopes))
 	}
-	for _, p := range load {
-		d := delivery{err: err, sent: sent()}
+	for _, p := range batch {
+		d := proposalResult{err: err, sent: sent()}
 		if err == nil {
 			d.results, results = results[:len(p.envelopes):len(p.envelopes)], results[len(p.envelopes):]
 		}

@@ -22,8 +22,8 @@ import (
 	"roster/fsm"
 )
 
-// farLeader is another member. Each of its calls waits for a value from the test.
-type farLeader struct {
+// fakeLeader is another member. Each of its calls waits for a value from the test.
+type fakeLeader struct {
 	peerv1.PeerServiceClient
 	words chan error
 
@@ -31,7 +31,7 @@ type farLeader struct {
 	loads [][]string // request ids of each call
 }
 
-func (f *farLeader) Propose(ctx context.Context, r *peerv1.ProposeRequest, _ ...grpc.CallOption) (*peerv1.ProposeResponse, error) {
+func (f *fakeLeader) Propose(ctx context.Context, r *peerv1.ProposeRequest, _ ...grpc.CallOption) (*peerv1.ProposeResponse, error) {
 	var ids []string
 	answer := &peerv1.ProposeResponse{}
 	for _, e := range r.GetEnvelopes() {
@@ -79,8 +79,8 @@ func post(ctx context.Context, group *sync.WaitGroup, c *batchingClient, ids ...
 }
 
 // busy returns a client that already makes as many calls as it may.
-func busy(t *testing.T, group *sync.WaitGroup) (*farLeader, *batchingClient) {
-	leader := &farLeader{words: make(chan error)}
+func busy(t *testing.T, group *sync.WaitGroup) (*fakeLeader, *batchingClient) {
+	leader := &fakeLeader{words: make(chan error)}
 	c := &batchingClient{PeerServiceClient: leader}
 	for i := range maxConcurrentCalls {
 		post(t.Context(), group, c, fmt.Sprint("first ", i))
@@ -91,7 +91,7 @@ func busy(t *testing.T, group *sync.WaitGroup) (*farLeader, *batchingClient) {
 	return leader, c
 }
 
-func TestProposalsThatWaitTravelTogetherAndEachHasItsOwnAnswer(t *testing.T) {
+func TestWaitingProposalsShareABatchAndGetTheirOwnResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var group sync.WaitGroup
 		leader, c := busy(t, &group)
@@ -113,7 +113,7 @@ func TestProposalsThatWaitTravelTogetherAndEachHasItsOwnAnswer(t *testing.T) {
 	})
 }
 
-func TestALoadHoldsNoMoreThanAnEntry(t *testing.T) {
+func TestABatchFitsIntoOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var group sync.WaitGroup
 		leader, c := busy(t, &group)
@@ -124,8 +124,8 @@ func TestALoadHoldsNoMoreThanAnEntry(t *testing.T) {
 		close(leader.words)
 		group.Wait()
 		var sizes []int
-		for _, load := range leader.loads[maxConcurrentCalls:] {
-			sizes = append(sizes, len(load))
+		for _, batch := range leader.loads[maxConcurrentCalls:] {
+			sizes = append(sizes, len(batch))
 		}
 		slices.Sort(sizes)
 		if !slices.Equal(sizes, []int{1, 1, fsm.MaxBatch}) {
@@ -134,7 +134,7 @@ func TestALoadHoldsNoMoreThanAnEntry(t *testing.T) {
 	})
 }
 
-func TestWhoGivesUpBeforeItLeavesWasNotSentAndIsNot(t *testing.T) {
+func TestAProposalCancelledInTheQueueIsNeverSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var group sync.WaitGroup
 		leader, c := busy(t, &group)
@@ -148,9 +148,9 @@ func TestWhoGivesUpBeforeItLeavesWasNotSentAndIsNot(t *testing.T) {
 		}
 		close(leader.words)
 		group.Wait()
-		for _, load := range leader.loads {
-			if slices.Contains(load, "quitter") {
-				t.Error("it was sent after it was said that it was not")
+		for _, batch := range leader.loads {
+			if slices.Contains(batch, "quitter") {
+				t.Error("it was sent after it was reported that it was not")
 			}
 		}
 		if stays.err != nil {
@@ -159,7 +159,7 @@ func TestWhoGivesUpBeforeItLeavesWasNotSentAndIsNot(t *testing.T) {
 	})
 }
 
-func TestWhoGivesUpOnTheWayMayHaveBeenSentAndTakesNobodyAlong(t *testing.T) {
+func TestAProposalCancelledInFlightDoesNotAffectOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var group sync.WaitGroup
 		leader, c := busy(t, &group)
@@ -181,7 +181,7 @@ func TestWhoGivesUpOnTheWayMayHaveBeenSentAndTakesNobodyAlong(t *testing.T) {
 	})
 }
 
-func TestALoadThatBreaksOffSaysToEachWhetherItWasSent(t *testing.T) {
+func TestAFailedBatchReportsWhetherItWasSent(t *testing.T) {
 	for _, c := range []struct {
 		word error
 		sent bool

@@ -26,18 +26,18 @@ type Certificates struct {
 	// attempts limits how often a source may try tokens that this member would refuse.
 	// sourceEvents limits the events about refusals of one source. allEvents limits them for
 	// all sources together, since an attacker may have many addresses.
-	checked, noted, notedAny *loglimit.Limiter
+	attempts, sourceEvents, allEvents *loglimit.Limiter
 }
 
 // refusedEvery is how often one source may try a token that this member would refuse.
 const refusedEvery = time.Second
 
-// notedEvery is the least time between two events about refused tokens of this member.
-const notedEvery = 10 * time.Second
+// refusalEventEvery is the least time between two events about refused tokens of this member.
+const refusalEventEvery = 10 * time.Second
 
 func newCertificates(m Member) *Certificates {
 	return &Certificates{
-		Member: m, checked: &loglimit.Limiter{Every: refusedEvery}, noted: &loglimit.Limiter{}, notedAny: &loglimit.Limiter{Every: notedEvery},
+		Member: m, attempts: &loglimit.Limiter{Every: refusedEvery}, sourceEvents: &loglimit.Limiter{}, allEvents: &loglimit.Limiter{Every: refusalEventEvery},
 	}
 }
 
@@ -103,7 +103,7 @@ func (c *Certificates) useToken(ctx context.Context, r *v1.JoinRequest) (index u
 		return state.RefuseToken(hash, r.GetKind(), timeOf(state))
 	}
 	refusal := refused()
-	if refusal != nil && !c.checked.Allow(source, time.Now()) {
+	if refusal != nil && !c.attempts.Allow(source, time.Now()) {
 		return 0, problem.New(codes.ResourceExhausted, problem.Busy, "a join token from %s was refused a moment ago: try again in %s", source, refusedEvery)
 	}
 	if refusal.GetReason().GetCode() == reasons.TokenUnknown {
@@ -124,25 +124,25 @@ func (c *Certificates) useToken(ctx context.Context, r *v1.JoinRequest) (index u
 		refusal, index = result.GetRefusal(), result.GetIndex()
 	}
 	if refusal != nil {
-		c.note(ctx, refusal.GetReason(), source, r.GetName())
+		c.recordRefusal(ctx, refusal.GetReason(), source, r.GetName())
 	}
 	return index, problem.FromRefusal(refusal)
 }
 
-// note records a refused token, if the limits allow it. A failed write is not repeated.
-func (c *Certificates) note(ctx context.Context, reason *v1.Reason, source, name string) {
-	if !c.noted.Allow(source, time.Now()) {
+// recordRefusal records a refused token, if the limits allow it. A failed write is not repeated.
+func (c *Certificates) recordRefusal(ctx context.Context, reason *v1.Reason, source, name string) {
+	if !c.sourceEvents.Allow(source, time.Now()) {
 		return
 	}
-	if !c.notedAny.Allow("", time.Now()) {
-		c.noted.Forget(source) // a later one is recorded
+	if !c.allEvents.Allow("", time.Now()) {
+		c.sourceEvents.Forget(source) // a later one is recorded
 		return
 	}
 	_, err := c.Leader.Propose(ctx, "", "", fsm.Command(&storev1.NoteTokenRefused{
 		Reason: reason, Address: source, Name: name,
 	}))
 	if err != nil {
-		c.noted.Forget(source)
+		c.sourceEvents.Forget(source)
 	}
 }
 

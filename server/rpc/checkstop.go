@@ -57,23 +57,23 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	}
 	// If there are reasons against the stop, the answer has only those.
 	var against, known []*v1.Reason
-	tell := func(ok bool, why ...*v1.Reason) {
+	add := func(ok bool, why ...*v1.Reason) {
 		if ok {
 			known = append(known, why...)
 		} else {
 			against = append(against, why...)
 		}
 	}
-	tell(check.OK, check.Reasons...)
+	add(check.OK, check.Reasons...)
 	switch why, ok := n.quorumWithout(ctx, state, stopping); {
 	case r.GetStale() && !n.Leader.HasLeader():
-		tell(false, reasons.New(reasons.StopWithoutLeader))
+		add(false, reasons.New(reasons.StopWithoutLeader))
 	case why != nil:
-		tell(ok, why)
+		add(ok, why)
 	}
-	cut, left := leftThere(state, r.GetNodes())
-	tell(true, cut...)
-	tell(false, left...)
+	cut, left := remainingSessions(state, r.GetNodes())
+	add(true, cut...)
+	add(false, left...)
 	if answer.Ok = len(against) == 0; answer.Ok {
 		answer.Reasons = known
 	} else {
@@ -82,10 +82,10 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	return answer, nil
 }
 
-// leftThere returns the sessions that a stop of nodes would cut, and those that it
+// remainingSessions returns the sessions that a stop of nodes would cut, and those that it
 // must wait for. It must wait for messages that are stored only on a node's own disk,
 // and for sessions of services that are draining.
-func leftThere(state *fsm.State, nodes []string) (cut, left []*v1.Reason) {
+func remainingSessions(state *fsm.State, nodes []string) (cut, left []*v1.Reason) {
 	for _, id := range slices.Compact(slices.SortedFunc(slices.Values(nodes), placement.Compare)) {
 		n := state.Node(id)
 		used, ending := record.InUse(n), record.Ending(n)

@@ -26,7 +26,7 @@ services:
 // threeByThree returns a cluster of three nodes that serve imap, at hosts 10.0.0.1 to
 // 10.0.0.3. One member runs on the host of n-1, one on the host of n-2, and the third
 // one on another host.
-func threeByThree(t *testing.T) *live {
+func threeByThree(t *testing.T) *testAPI {
 	t.Helper()
 	l := serve(t)
 	for i, id := range []string{"n-1", "n-2", "n-3"} {
@@ -69,18 +69,18 @@ func TestNodesMayStopWhileFloorsAndTheMembersQuorumHold(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := threeByThree(t)
-			l.members.mute = c.mute
+			l.members.silent = c.mute
 			if len(c.voting) > 0 {
 				l.members.voting = c.voting
 			}
 			answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: c.nodes, Members: c.members})
 			l.must(err)
-			said := strings.Join(reasons.Keys(answer.GetReasons()), "\n")
+			keys := strings.Join(reasons.Keys(answer.GetReasons()), "\n")
 			if answer.GetOk() != c.ok || strings.Join(answer.GetMembers(), " ") != c.stop {
-				t.Errorf("ok %v, members %v\n%s", answer.GetOk(), answer.GetMembers(), said)
+				t.Errorf("ok %v, members %v\n%s", answer.GetOk(), answer.GetMembers(), keys)
 			}
-			if !strings.Contains(said, c.says) || c.not != "" && strings.Contains(said, c.not) || said == "" {
-				t.Errorf("said is\n%s\nwith %q, without %q", said, c.says, c.not)
+			if !strings.Contains(keys, c.says) || c.not != "" && strings.Contains(keys, c.not) || keys == "" {
+				t.Errorf("got\n%s\nwith %q, without %q", keys, c.says, c.not)
 			}
 			if got, want := answer.GetReady()["imap"], uint32(3-len(c.nodes)); got != want {
 				t.Errorf("%d would be ready, not %d", got, want)
@@ -126,10 +126,10 @@ func TestAStopNamesSessionsMessagesAndMailboxesThatExistThereOnly(t *testing.T) 
 			}}})
 			answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: []string{"n-3"}, AllowStop: c.allowed})
 			l.must(err)
-			said := slices.DeleteFunc(reasons.Keys(answer.GetReasons()), func(key string) bool {
+			keys := slices.DeleteFunc(reasons.Keys(answer.GetReasons()), func(key string) bool {
 				return c.whatIsLeftIsFine && strings.HasPrefix(key, reasons.StopKeepsFloor)
 			})
-			if got := strings.Join(said, "\n"); answer.GetOk() != c.ok || got != c.says {
+			if got := strings.Join(keys, "\n"); answer.GetOk() != c.ok || got != c.says {
 				t.Errorf("ok %v, want %v:\n%s\nwant\n%s", answer.GetOk(), c.ok, got, c.says)
 			}
 		})

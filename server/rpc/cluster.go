@@ -118,9 +118,9 @@ func PaceOf(raft *raftnode.Node) status.Pace {
 	return status.Pace{Changes: changes, Lately: raftnode.Lately, Slowest: slowest, Flags: raftnode.FittingProfile(slowest)}
 }
 
-// pieceSize is how many bytes of a snapshot are in one message. By default, gRPC
+// chunkSize is how many bytes of a snapshot are in one message. By default, gRPC
 // clients accept far larger messages.
-const pieceSize = 256 << 10
+const chunkSize = 256 << 10
 
 // SaveSnapshot implements ClusterService. It sends the state at the beginning of the
 // call, however long that takes. Writes do not wait for it.
@@ -139,19 +139,19 @@ func (c *Cluster) SaveSnapshot(r *v1.SaveSnapshotRequest, stream v1.ClusterServi
 		return err
 	}
 	snapshot := c.Machine.Snapshot()
-	out := &pieces{stream: stream, index: snapshot.Index()}
+	out := &chunkWriter{stream: stream, index: snapshot.Index()}
 	_, err := snapshot.WriteTo(out)
 	return toStatus(err)
 }
 
-// pieces is an io.Writer that sends the written bytes in messages.
-type pieces struct {
+// chunkWriter is an io.Writer that sends the written bytes in messages.
+type chunkWriter struct {
 	stream grpc.ServerStreamingServer[v1.SaveSnapshotResponse]
 	index  uint64 // only the first message has it
 }
 
-func (p *pieces) Write(b []byte) (written int, err error) {
-	for data := range slices.Chunk(b, pieceSize) {
+func (p *chunkWriter) Write(b []byte) (written int, err error) {
+	for data := range slices.Chunk(b, chunkSize) {
 		// Send does not need data any more when it returns.
 		if err := p.stream.Send(&v1.SaveSnapshotResponse{Data: data, Index: p.index}); err != nil {
 			return written, err

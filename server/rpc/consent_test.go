@@ -22,7 +22,7 @@ const (
 
 // together returns a cluster of one node. It serves imap, and must restart it to
 // start jmap.
-func together(t *testing.T) *live {
+func together(t *testing.T) *testAPI {
 	t.Helper()
 	l := serve(t)
 	claims := fixture.Claims("imap", "jmap")
@@ -36,7 +36,7 @@ func together(t *testing.T) *live {
 	return l
 }
 
-func (l *live) apply(request *v1.ApplyTopologyRequest, file string) (*v1.ApplyTopologyResponse, error) {
+func (l *testAPI) apply(request *v1.ApplyTopologyRequest, file string) (*v1.ApplyTopologyResponse, error) {
 	l.t.Helper()
 	if request.RequestId == "" {
 		request.RequestId = l.RequestID()
@@ -45,7 +45,7 @@ func (l *live) apply(request *v1.ApplyTopologyRequest, file string) (*v1.ApplyTo
 	return l.topologies().ApplyTopology(l.t.Context(), request)
 }
 
-func TestAFloorThatCannotBeKeptOnTheWayNeedsAWord(t *testing.T) {
+func TestGoingBelowAFloorNeedsConsent(t *testing.T) {
 	l := together(t)
 	shown, err := l.topologies().PlanTopology(t.Context(), &v1.PlanTopologyRequest{Source: []byte(withJMAP)})
 	l.must(err)
@@ -137,7 +137,7 @@ func TestAShortageIsRefusedBeforeItIsWritten(t *testing.T) {
 
 // If a request is based on an old state, the error must say this first, since the
 // plan for that state is not valid any more.
-func TestWhatIsOutdatedIsSaidToBeThatFirst(t *testing.T) {
+func TestAnOutdatedRequestIsRefusedAsOutdatedFirst(t *testing.T) {
 	l := together(t)
 	other := uint64(7)
 	_, err := l.apply(&v1.ApplyTopologyRequest{ExpectedRevision: &other}, withJMAP)

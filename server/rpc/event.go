@@ -120,7 +120,7 @@ func eventParts(events []*v1.Event, upTo uint64) (parts []*v1.WatchEventsRespons
 	for i, e := range events {
 		more := proto.Size(e)
 		within := i > from && events[i-1].GetIndex() == e.GetIndex()
-		if size += more; i > from && (size > watchedBytes && !within || size > largestPage) {
+		if size += more; i > from && (size > maxWatchBytes && !within || size > largestPage) {
 			parts = append(parts, &v1.WatchEventsResponse{Index: e.GetIndex() - 1, Events: events[from:i]})
 			size, from = more, i
 		}

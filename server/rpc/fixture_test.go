@@ -21,24 +21,24 @@ import (
 	"roster/server/raftnode"
 )
 
-// alone is a group whose only member is the leader. It writes to the log of a
+// singleMemberGroup is a group whose only member is the leader. It writes to the log of a
 // fixture.
-type alone struct {
+type singleMemberGroup struct {
 	log  *fixture.Log
 	lost bool // it has no leader
 }
 
-func (a *alone) Leader() (string, bool) {
+func (a *singleMemberGroup) Leader() (string, bool) {
 	if a.lost {
 		return "", false
 	}
 	return self, true
 }
 
-func (a *alone) LeaderChanged() <-chan struct{} { return make(chan struct{}) }
-func (a *alone) Leaderless() time.Duration      { return 0 }
+func (a *singleMemberGroup) LeaderChanged() <-chan struct{} { return make(chan struct{}) }
+func (a *singleMemberGroup) Leaderless() time.Duration      { return 0 }
 
-func (a *alone) Propose(_ context.Context, envelopes []*storev1.Envelope) (results []*storev1.Result, err error) {
+func (a *singleMemberGroup) Propose(_ context.Context, envelopes []*storev1.Envelope) (results []*storev1.Result, err error) {
 	for _, e := range envelopes {
 		result, err := a.log.Write(e)
 		if err != nil {
@@ -49,25 +49,25 @@ func (a *alone) Propose(_ context.Context, envelopes []*storev1.Envelope) (resul
 	return results, nil
 }
 
-func (a *alone) ReadIndex(context.Context) (index, term uint64, err error) {
+func (a *singleMemberGroup) ReadIndex(context.Context) (index, term uint64, err error) {
 	if a.lost {
 		return 0, 0, raftnode.ErrNotLeader
 	}
 	return a.log.Machine.State().Index(), 1, nil
 }
 
-func (a *alone) WaitApplied(context.Context, uint64) error { return nil }
+func (a *singleMemberGroup) WaitApplied(context.Context, uint64) error { return nil }
 
-// votes are members with and without a vote, some of which do not answer.
-type votes struct {
+// fakeVoters are members with and without a vote, some of which do not answer.
+type fakeVoters struct {
 	voting []string
-	mute   []string
+	silent []string
 }
 
-func (v *votes) voters() []string { return slices.Clone(v.voting) }
+func (v *fakeVoters) voters() []string { return slices.Clone(v.voting) }
 
-func (v *votes) unavailable(_ context.Context, members []string) (silent []string) {
-	for _, id := range v.mute {
+func (v *fakeVoters) unavailable(_ context.Context, members []string) (silent []string) {
+	for _, id := range v.silent {
 		if slices.Contains(members, id) {
 			silent = append(silent, id)
 		}
@@ -76,21 +76,21 @@ func (v *votes) unavailable(_ context.Context, members []string) (silent []strin
 	return silent
 }
 
-// live is a member's API on loopback, with a client for it.
-type live struct {
+// testAPI is a member's API on loopback, with a client for it.
+type testAPI struct {
 	*client.Client
 	t       *testing.T
 	log     *fixture.Log
-	group   *alone
-	members *votes
+	group   *singleMemberGroup
+	members *fakeVoters
 }
 
 // serve serves a fixture's state over a real gRPC server.
-func serve(t *testing.T) *live {
+func serve(t *testing.T) *testAPI {
 	t.Helper()
 	log := fixture.New(t)
-	l := &live{t: t, log: log, group: &alone{log: log}, members: &votes{voting: []string{self}}}
-	toLeader := &LeaderClient{self: self, raft: l.group, machine: log.Machine, plans: queryQueue(mostPlans)}
+	l := &testAPI{t: t, log: log, group: &singleMemberGroup{log: log}, members: &fakeVoters{voting: []string{self}}}
+	toLeader := &LeaderClient{self: self, raft: l.group, machine: log.Machine, plans: queryQueue(maxPlans)}
 	server := NewServer(ServerConfig{ClusterName: fixture.ClusterName, Machine: log.Machine})
 	m := Member{Self: self, Leader: toLeader, Machine: log.Machine, Queries: NewQueryQueue()}
 	v1.RegisterNodeServiceServer(server, &Nodes{Member: m, Members: l.members})
@@ -120,22 +120,22 @@ func serve(t *testing.T) *live {
 	return l
 }
 
-func (l *live) nodes() v1.NodeServiceClient        { return v1.NewNodeServiceClient(l) }
-func (l *live) plans() v1.PlanServiceClient        { return v1.NewPlanServiceClient(l) }
-func (l *live) freezes() v1.FreezeServiceClient    { return v1.NewFreezeServiceClient(l) }
-func (l *live) safeMode() v1.SafeModeServiceClient { return v1.NewSafeModeServiceClient(l) }
-func (l *live) cluster() v1.ClusterServiceClient   { return v1.NewClusterServiceClient(l) }
-func (l *live) topologies() v1.TopologyServiceClient {
+func (l *testAPI) nodes() v1.NodeServiceClient        { return v1.NewNodeServiceClient(l) }
+func (l *testAPI) plans() v1.PlanServiceClient        { return v1.NewPlanServiceClient(l) }
+func (l *testAPI) freezes() v1.FreezeServiceClient    { return v1.NewFreezeServiceClient(l) }
+func (l *testAPI) safeMode() v1.SafeModeServiceClient { return v1.NewSafeModeServiceClient(l) }
+func (l *testAPI) cluster() v1.ClusterServiceClient   { return v1.NewClusterServiceClient(l) }
+func (l *testAPI) topologies() v1.TopologyServiceClient {
 	return v1.NewTopologyServiceClient(l)
 }
-func (l *live) rollouts() v1.RolloutServiceClient { return v1.NewRolloutServiceClient(l) }
-func (l *live) whatIf() v1.WhatIfServiceClient    { return v1.NewWhatIfServiceClient(l) }
-func (l *live) node(id string) *v1.Node           { return l.log.Machine.State().Node(id) }
-func (l *live) put(members ...*v1.Member)         { putMembers(l.log, members...) }
-func (l *live) must(err error)                    { l.t.Helper(); mustDo(l.t, err) }
-func (l *live) refuse(err error, w want)          { l.t.Helper(); checkRefusal(l.t, err, w) }
-func (l *live) stays(do func())                   { l.t.Helper(); staysAsItIs(l.t, l.log, do) }
-func (l *live) serves(services, pool string, ids ...string) {
+func (l *testAPI) rollouts() v1.RolloutServiceClient { return v1.NewRolloutServiceClient(l) }
+func (l *testAPI) whatIf() v1.WhatIfServiceClient    { return v1.NewWhatIfServiceClient(l) }
+func (l *testAPI) node(id string) *v1.Node           { return l.log.Machine.State().Node(id) }
+func (l *testAPI) put(members ...*v1.Member)         { putMembers(l.log, members...) }
+func (l *testAPI) must(err error)                    { l.t.Helper(); mustDo(l.t, err) }
+func (l *testAPI) refuse(err error, w want)          { l.t.Helper(); checkRefusal(l.t, err, w) }
+func (l *testAPI) stays(do func())                   { l.t.Helper(); staysAsItIs(l.t, l.log, do) }
+func (l *testAPI) serves(services, pool string, ids ...string) {
 	l.t.Helper()
 	for _, id := range ids {
 		l.log.Move(id, v1.Action_ACTION_START, pool, "test", strings.Fields(services)...)
@@ -144,7 +144,7 @@ func (l *live) serves(services, pool string, ids ...string) {
 }
 
 // settle records that the current order was carried out.
-func (l *live) settle() {
+func (l *testAPI) settle() {
 	l.t.Helper()
 	state := l.log.Machine.State()
 	l.log.Must(&storev1.Command{Command: &storev1.Command_SettleRollout{SettleRollout: &storev1.SettleRollout{
@@ -153,7 +153,7 @@ func (l *live) settle() {
 }
 
 // plan returns the moves that are still to be made.
-func (l *live) plan() *v1.Plan {
+func (l *testAPI) plan() *v1.Plan {
 	l.t.Helper()
 	answer, err := l.topologies().PlanTopology(l.t.Context(), &v1.PlanTopologyRequest{})
 	l.must(err)

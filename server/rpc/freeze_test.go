@@ -16,7 +16,7 @@ import (
 	"roster/server/internal/fixture"
 )
 
-func (l *live) freeze(scope string, lasts time.Duration) *v1.Freeze {
+func (l *testAPI) freeze(scope string, lasts time.Duration) *v1.Freeze {
 	l.t.Helper()
 	answer, err := l.freezes().CreateFreeze(l.t.Context(), &v1.CreateFreezeRequest{
 		RequestId: l.RequestID(), Scope: scope, Duration: durationpb.New(lasts), Reason: "storage is moved",
@@ -25,7 +25,7 @@ func (l *live) freeze(scope string, lasts time.Duration) *v1.Freeze {
 	return answer.GetFreeze()
 }
 
-func (l *live) frozen() []string {
+func (l *testAPI) frozen() []string {
 	l.t.Helper()
 	answer, err := l.freezes().ListFreezes(l.t.Context(), &v1.ListFreezesRequest{})
 	l.must(err)

@@ -42,7 +42,7 @@ func (i interceptor) unary(ctx context.Context, request any, info *grpc.UnarySer
 		_ = grpc.SetHeader(ctx, i.headers()) // it fails only if the header was already sent; the next answer has one again
 	}()
 	answer, err = handler(ctx, request)
-	if message, ok := answer.(proto.Message); ok && err == nil && forPeople(info.FullMethod) {
+	if message, ok := answer.(proto.Message); ok && err == nil && isPublicAPI(info.FullMethod) {
 		return reasons.Filled(message), nil
 	}
 	return answer, err
@@ -51,7 +51,7 @@ func (i interceptor) unary(ctx context.Context, request any, info *grpc.UnarySer
 func (i interceptor) stream(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
 	defer func() { err = i.finish(stream.Context(), info.FullMethod, recover(), err) }()
 	_ = stream.SetHeader(i.headers()) // as above
-	if forPeople(info.FullMethod) {
+	if isPublicAPI(info.FullMethod) {
 		stream = textSender{stream}
 	}
 	return handler(server, stream)
@@ -93,8 +93,8 @@ func (s textSender) SendMsg(m any) error {
 	return s.ServerStream.SendMsg(m)
 }
 
-// forPeople reports whether a method belongs to the public API. Members and agents
+// isPublicAPI reports whether a method belongs to the public API. Members and agents
 // do not show reasons to anyone.
-func forPeople(method string) bool {
+func isPublicAPI(method string) bool {
 	return strings.HasPrefix(method, "/roster.v1.") && !strings.HasPrefix(method, "/"+v1.AgentService_ServiceDesc.ServiceName+"/")
 }

@@ -43,7 +43,7 @@ type group interface {
 
 // NewLeaderClient returns the LeaderClient of the member with id self.
 func NewLeaderClient(self string, raft *raftnode.Node, machine *fsm.Machine, peers *Peers) *LeaderClient {
-	return &LeaderClient{self: self, raft: raft, machine: machine, dial: peers.Client, plans: queryQueue(mostPlans)}
+	return &LeaderClient{self: self, raft: raft, machine: machine, dial: peers.Client, plans: queryQueue(maxPlans)}
 }
 
 // write proposes a command of the caller with its request id. If it returns no error,
@@ -70,14 +70,14 @@ func (l *LeaderClient) Propose(ctx context.Context, caller, requestID string, co
 
 // ProposeAll sends commands to the leader. Their order stays the same.
 func (l *LeaderClient) ProposeAll(ctx context.Context, envelopes []*storev1.Envelope) ([]*storev1.Result, error) {
-	what := repeatable
+	policy := repeatable
 	for _, e := range envelopes {
 		if e.GetRequestId() == "" {
-			what = once
+			policy = once
 		}
 	}
 	var results []*storev1.Result
-	err := l.withLeader(ctx, what, func(ctx context.Context, leader peerv1.PeerServiceClient) error {
+	err := l.withLeader(ctx, policy, func(ctx context.Context, leader peerv1.PeerServiceClient) error {
 		var err error
 		if leader == nil {
 			results, err = l.ProposeHere(ctx, envelopes)
@@ -96,9 +96,9 @@ func (l *LeaderClient) ProposeAll(ctx context.Context, envelopes []*storev1.Enve
 	return results, nil
 }
 
-// mostJudged is how often the leader plans a command at most. It must plan again if
+// maxPlanAttempts is how often the leader plans a command at most. It must plan again if
 // the topology or the node has changed meanwhile.
-const mostJudged = 5
+const maxPlanAttempts = 5
 
 // ProposeHere writes commands on this member, which must be the leader. If a command
 // may need the operator's consent, the leader first plans it. It does so for one
@@ -134,9 +134,9 @@ func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope
 		}
 		state := l.machine.State()
 		var refusal *storev1.Refusal
-		relied, err := runQueued(ctx, l.plans, func() (relied *storev1.PlanBasis, _ error) {
-			relied, refusal = consent.Judge(state, env, timeOf(state))
-			return relied, nil
+		basis, err := runQueued(ctx, l.plans, func() (basis *storev1.PlanBasis, _ error) {
+			basis, refusal = consent.Check(state, env, timeOf(state))
+			return basis, nil
 		})
 		if err != nil {
 			return nil, err
@@ -145,9 +145,9 @@ func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope
 			return &storev1.Result{Refusal: refusal, Index: state.Index(), Epoch: state.Cluster().GetEpoch(), Revision: state.Topology().GetRevision()}, nil
 		}
 		result, err := single(l.raft.Propose(ctx, []*storev1.Envelope{{
-			ClusterId: env.GetClusterId(), Caller: env.GetCaller(), RequestId: env.GetRequestId(), Command: env.GetCommand(), PlanBasis: relied,
+			ClusterId: env.GetClusterId(), Caller: env.GetCaller(), RequestId: env.GetRequestId(), Command: env.GetCommand(), PlanBasis: basis,
 		}}))
-		if err != nil || result.GetRefusal().GetReason().GetCode() != reasons.ChangedWhilePlanning || try == mostJudged {
+		if err != nil || result.GetRefusal().GetReason().GetCode() != reasons.ChangedWhilePlanning || try == maxPlanAttempts {
 			return result, err
 		}
 	}
@@ -170,11 +170,11 @@ func (l *LeaderClient) Fresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, patience)
+	limited, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	err = l.raft.WaitApplied(limited, index)
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
-		return problem.New(codes.Unavailable, problem.NotLeader, "this member lags behind the leader and did not catch up within %s: ask another one", patience)
+		return problem.New(codes.Unavailable, problem.NotLeader, "this member lags behind the leader and did not catch up within %s: ask another one", leaderTimeout)
 	}
 	return err
 }

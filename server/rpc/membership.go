@@ -110,7 +110,7 @@ func (c *Cluster) TransferLeadership(ctx context.Context, r *v1.TransferLeadersh
 	if err := c.change(ctx, &peerv1.MembershipRequest{Change: &peerv1.MembershipRequest_Transfer{Transfer: r.GetId()}}); err != nil {
 		return nil, err
 	}
-	late := time.After(2 * patience)
+	late := time.After(2 * leaderTimeout)
 	for {
 		changed := c.Raft.LeaderChanged()
 		leader, ok := c.Raft.Leader()
@@ -130,11 +130,11 @@ func (c *Cluster) TransferLeadership(ctx context.Context, r *v1.TransferLeadersh
 
 // change makes a change of membership on the leader.
 func (c *Cluster) change(ctx context.Context, r *peerv1.MembershipRequest) error {
-	what := repeatable // adding and removing twice is the same as once
+	policy := repeatable // adding and removing twice is the same as once
 	if _, ok := r.GetChange().(*peerv1.MembershipRequest_Transfer); ok {
-		what = once
+		policy = once
 	}
-	return toStatus(c.Leader.withLeader(ctx, what, func(ctx context.Context, leader peerv1.PeerServiceClient) error {
+	return toStatus(c.Leader.withLeader(ctx, policy, func(ctx context.Context, leader peerv1.PeerServiceClient) error {
 		if leader != nil {
 			_, err := leader.Membership(ctx, r)
 			return err

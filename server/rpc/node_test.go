@@ -23,7 +23,7 @@ func TestADrainEndsByTheLeadersTimeAndIsTheSameWhenItIsSentAgain(t *testing.T) {
 	first, err := l.nodes().DrainNode(t.Context(), request)
 	l.must(err)
 	drain := l.node("n-1").GetSettings().GetDrain()
-	if reasons.Text(drain.GetReason()) != "kernel" || drain.GetActor() == "" {
+	if reasons.Key(drain.GetReason()) != reasons.Key(reasons.Quote("kernel")) || drain.GetActor() == "" {
 		t.Errorf("recorded is %v", drain)
 	}
 	if got := drain.GetDeadlineTime().AsTime().Sub(drain.GetCreateTime().AsTime()); got != 10*time.Minute {

@@ -66,7 +66,7 @@ func (p *Plans) GetPlan(ctx context.Context, r *v1.GetPlanRequest) (*v1.GetPlanR
 	}
 	plan := findBy(plans, (*v1.ProposedPlan).GetId, r.GetId())
 	if plan == nil {
-		return nil, problem.New(codes.NotFound, problem.NotFound, "there is no plan %s: %s", r.GetId(), whatIsProposed(plans))
+		return nil, problem.New(codes.NotFound, problem.NotFound, "there is no plan %s: %s", r.GetId(), proposedAdvice(plans))
 	}
 	return &v1.GetPlanResponse{Plan: plan, Index: state.Index()}, nil
 }
@@ -107,7 +107,7 @@ func (p *Plans) decide(ctx context.Context, requestID, id, reason string, reject
 	plan := findBy(plans, (*v1.ProposedPlan).GetId, id)
 	switch {
 	case plan == nil:
-		return 0, problem.New(codes.Aborted, problem.StalePlan, "plan %s is not what is proposed now: %s", id, whatIsProposed(plans))
+		return 0, problem.New(codes.Aborted, problem.StalePlan, "plan %s is not what is proposed now: %s", id, proposedAdvice(plans))
 	case plan.GetState() == v1.PlanState_PLAN_STATE_OFF:
 		return 0, problem.New(codes.FailedPrecondition, problem.NotAsked,
 			"policy.%s is off, so plan %s is only shown: set it to `approve` or `auto` in the topology", enum.Word(plan.GetCause()), id)
@@ -159,8 +159,8 @@ func movesOf(plan *v1.Plan) (moves []*v1.Move) {
 	return moves
 }
 
-// whatIsProposed returns the advice to look at the plans that are proposed now.
-func whatIsProposed(plans []*v1.ProposedPlan) string {
+// proposedAdvice returns the advice to look at the plans that are proposed now.
+func proposedAdvice(plans []*v1.ProposedPlan) string {
 	var ids []string
 	for _, p := range plans {
 		ids = append(ids, p.GetId())

@@ -18,7 +18,7 @@ policy: {repair: approve}
 
 // lossOf sets up a cluster that asks before it repairs. n-1 is down, and n-3 is free.
 // It returns the plan for the repair.
-func lossOf(t *testing.T, l *live, topology string) *v1.ProposedPlan {
+func lossOf(t *testing.T, l *testAPI, topology string) *v1.ProposedPlan {
 	t.Helper()
 	for _, id := range []string{"n-1", "n-2", "n-3"} {
 		l.log.Register(id, "imap")
@@ -34,7 +34,7 @@ func lossOf(t *testing.T, l *live, topology string) *v1.ProposedPlan {
 	return answer.GetPlans()[0]
 }
 
-func (l *live) decide(approve bool, requestID, id string) (uint64, error) {
+func (l *testAPI) decide(approve bool, requestID, id string) (uint64, error) {
 	if approve {
 		answer, err := l.plans().ApprovePlan(l.t.Context(), &v1.ApprovePlanRequest{RequestId: requestID, Id: id, Reason: "fine"})
 		return answer.GetIndex(), err
@@ -54,7 +54,7 @@ func TestAPlanIsApprovedMoveByMoveAndOnce(t *testing.T) {
 	index, err := l.decide(true, request, plan.GetId())
 	l.must(err)
 	words := l.log.Machine.State().Approvals()
-	if len(words) != 1 || words[0].GetRejected() || words[0].GetId() != plan.GetId() || words[0].GetActor() == "" || reasons.Text(words[0].GetReason()) != "fine" {
+	if len(words) != 1 || words[0].GetRejected() || words[0].GetId() != plan.GetId() || words[0].GetActor() == "" || reasons.Key(words[0].GetReason()) != reasons.Key(reasons.Quote("fine")) {
 		t.Fatalf("recorded: %v", words)
 	}
 	moves := movesOf(plan.GetPlan())
@@ -104,13 +104,13 @@ func TestAPlanThatIsNotWhatIsProposedNowIsDecidedByNobody(t *testing.T) {
 	l.refuse(err, want{codes.Aborted, "STALE_PLAN", "nothing is proposed now"})
 }
 
-func TestARejectedPlanIsSaidToBeThat(t *testing.T) {
+func TestARejectedPlanIsShownAsRejected(t *testing.T) {
 	l := serve(t)
 	plan := lossOf(t, l, asked)
 	_, err := l.decide(false, l.RequestID(), plan.GetId())
 	l.must(err)
 	shown, err := l.plans().GetPlan(t.Context(), &v1.GetPlanRequest{Id: plan.GetId()})
-	if err != nil || shown.GetPlan().GetState() != v1.PlanState_PLAN_STATE_REJECTED || reasons.Text(shown.GetPlan().GetReason()) != "not now" {
+	if err != nil || shown.GetPlan().GetState() != v1.PlanState_PLAN_STATE_REJECTED || reasons.Key(shown.GetPlan().GetReason()) != reasons.Key(reasons.Quote("not now")) {
 		t.Errorf("%v, %v", shown, err)
 	}
 	// The operator may still approve it later.

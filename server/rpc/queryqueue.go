@@ -9,28 +9,28 @@ import (
 )
 
 const (
-	// mostQueries is how many what-if queries may wait or run.
-	mostQueries = 8
-	// mostPlans is how many plans may wait or run. A plan takes far less time than a
+	// maxQueries is how many what-if queries may wait or run.
+	maxQueries = 8
+	// maxPlans is how many plans may wait or run. A plan takes far less time than a
 	// what-if query, and operators' changes wait for plans. This bound only stops callers
 	// that never stop asking.
-	mostPlans = 64
+	maxPlans = 64
 )
 
 // QueryQueue runs expensive queries one at a time, so that the member can serve other calls
 // meanwhile. Callers wait for their turn. If too many wait, the next caller gets an
 // error.
 type QueryQueue struct {
-	turn chan struct{} // has one element while a query runs
-	line chan struct{} // has one element for each query that waits or runs
+	running  chan struct{} // has one element while a query runs
+	admitted chan struct{} // has one element for each query that waits or runs
 }
 
 // NewQueryQueue returns the queue for what-if queries.
-func NewQueryQueue() *QueryQueue { return queryQueue(mostQueries) }
+func NewQueryQueue() *QueryQueue { return queryQueue(maxQueries) }
 
 // queryQueue returns an empty queue for a number of queries.
 func queryQueue(most int) *QueryQueue {
-	return &QueryQueue{turn: make(chan struct{}, 1), line: make(chan struct{}, most)}
+	return &QueryQueue{running: make(chan struct{}, 1), admitted: make(chan struct{}, most)}
 }
 
 // runQueued runs a query when its turn comes. If the caller gives up, the next query
@@ -43,14 +43,14 @@ func runQueued[T any](ctx context.Context, d *QueryQueue, work func() (T, error)
 	}
 	var none T
 	select {
-	case d.line <- struct{}{}:
+	case d.admitted <- struct{}{}:
 	default:
-		return none, problem.New(codes.ResourceExhausted, problem.Busy, "this member works out %d such questions already, one after the other: ask again in a while, or ask another one", cap(d.line))
+		return none, problem.New(codes.ResourceExhausted, problem.Busy, "this member works out %d such questions already, one after the other: ask again in a while, or ask another one", cap(d.admitted))
 	}
 	select {
-	case d.turn <- struct{}{}:
+	case d.running <- struct{}{}:
 	case <-ctx.Done():
-		<-d.line
+		<-d.admitted
 		return none, toStatus(ctx.Err())
 	}
 	done := make(chan outcome, 1)
@@ -58,8 +58,8 @@ func runQueued[T any](ctx context.Context, d *QueryQueue, work func() (T, error)
 		var o outcome
 		defer func() {
 			o.panicked = recover() // raised again in the caller; here it would stop the member
-			<-d.turn
-			<-d.line
+			<-d.running
+			<-d.admitted
 			done <- o
 		}()
 		o.answer, o.err = work()

@@ -52,8 +52,8 @@ func Unreached(report []*peerv1.Unreached) map[string]time.Duration {
 	return out
 }
 
-// mostLocated is how many addresses Locate tries.
-const mostLocated = 2
+// maxLocateAddresses is how many addresses Locate tries.
+const maxLocateAddresses = 2
 
 // Locate implements PeerService.
 func (p *Peer) Locate(ctx context.Context, r *peerv1.LocateRequest) (*peerv1.LocateResponse, error) {
@@ -62,15 +62,15 @@ func (p *Peer) Locate(ctx context.Context, r *peerv1.LocateRequest) (*peerv1.Loc
 		return nil, err
 	}
 	return &peerv1.LocateResponse{
-		Address:     first(ctx, r.GetAddresses(), func(address string) bool { return p.isAt(ctx, record, address) }),
-		RaftAddress: first(ctx, r.GetRaftAddresses(), func(address string) bool { return p.Raft.RunAt(ctx, r.GetMember(), address) != "" }),
+		Address:     firstWorking(ctx, r.GetAddresses(), func(address string) bool { return p.isAt(ctx, record, address) }),
+		RaftAddress: firstWorking(ctx, r.GetRaftAddresses(), func(address string) bool { return p.Raft.RunAt(ctx, r.GetMember(), address) != "" }),
 	}, nil
 }
 
-// first returns the first of a caller's addresses that works, or an empty string.
-func first(ctx context.Context, addresses []string, works func(string) bool) string {
-	for _, address := range addresses[:min(len(addresses), mostLocated)] {
-		if address = seenFrom(ctx, address); address != "" && works(address) {
+// firstWorking returns the first of a caller's addresses that works, or an empty string.
+func firstWorking(ctx context.Context, addresses []string, works func(string) bool) string {
+	for _, address := range addresses[:min(len(addresses), maxLocateAddresses)] {
+		if address = dialAddress(ctx, address); address != "" && works(address) {
 			return address
 		}
 	}
@@ -100,9 +100,9 @@ func (p *Peer) isAt(ctx context.Context, member *v1.Member, address string) bool
 	return err == nil && who.Name == member.GetName()
 }
 
-// seenFrom returns a caller's listen address as others can dial it. If the caller
+// dialAddress returns a caller's listen address as others can dial it. If the caller
 // listens on all addresses of its host, the address that the call came from is used.
-func seenFrom(ctx context.Context, listen string) string {
+func dialAddress(ctx context.Context, listen string) string {
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil {
 		return ""

@@ -13,12 +13,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// answering is a member that others can reach.
-type answering struct {
+// fakePeer is a member that others can reach.
+type fakePeer struct {
 	peerv1.UnimplementedPeerServiceServer
 }
 
-func (answering) Reach(context.Context, *peerv1.ReachRequest) (*peerv1.ReachResponse, error) {
+func (fakePeer) Reach(context.Context, *peerv1.ReachRequest) (*peerv1.ReachResponse, error) {
 	return &peerv1.ReachResponse{Member: "m2"}, nil
 }
 
@@ -41,7 +41,7 @@ func TestAMemberThatRestartedIsFoundAtItsOldAddressAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := grpc.NewServer()
-	peerv1.RegisterPeerServiceServer(server, answering{})
+	peerv1.RegisterPeerServiceServer(server, fakePeer{})
 	go func() { _ = server.Serve(listener) }()
 	defer server.Stop()
 	if !(&Peer{Peers: peers}).isAt(t.Context(), &v1.Member{Id: "m2"}, address) {

@@ -17,43 +17,43 @@ import (
 )
 
 const (
-	// patience is how long a member may have no leader before writes and linearizable
+	// leaderTimeout is how long a member may have no leader before writes and linearizable
 	// reads fail. Elections on one site take less time. Later calls fail at once.
-	patience = 1500 * time.Millisecond
-	// lastWord is the shortest time that a call to the leader gets after another member
+	leaderTimeout = 1500 * time.Millisecond
+	// oldLeaderGrace is the shortest time that a call to the leader gets after another member
 	// became leader. The old leader may have the answer ready.
-	lastWord = 500 * time.Millisecond
-	// writePatience is how long a write that was sent may take. A leader whose
+	oldLeaderGrace = 500 * time.Millisecond
+	// writeTimeout is how long a write that was sent may take. A leader whose
 	// disk hangs stops itself sooner.
-	writePatience = 30 * time.Second
-	// lookAgain is the pause before the next search for the leader, if no change of
+	writeTimeout = 30 * time.Second
+	// retryPause is the pause before the next search for the leader, if no change of
 	// the leader was reported.
-	lookAgain = 20 * time.Millisecond
+	retryPause = 20 * time.Millisecond
 )
 
-// kind says whether a request to the leader may be repeated after it was interrupted.
-type kind int
+// retryPolicy says whether a request to the leader may be repeated after it was interrupted.
+type retryPolicy int
 
 const (
-	reads      kind = iota // repeated, since it changes nothing
-	repeatable             // repeated, since the state machine executes it only once
-	once                   // not repeated if it may have been executed
+	reads      retryPolicy = iota // repeated, since it changes nothing
+	repeatable                    // repeated, since the state machine executes it only once
+	once                          // not repeated if it may have been executed
 )
 
-func (k kind) patience() time.Duration {
+func (k retryPolicy) timeout() time.Duration {
 	if k == reads {
-		return patience
+		return leaderTimeout
 	}
-	return writePatience
+	return writeTimeout
 }
 
 // withLeader calls do with the leader's client, which is nil if this member leads. It
 // repeats the call until it succeeds, fails permanently, or takes too long. If the
 // request may have been executed, the error says so.
-func (l *LeaderClient) withLeader(caller context.Context, what kind, do func(context.Context, peerv1.PeerServiceClient) error) error {
-	ctx, cancel := context.WithTimeout(caller, what.patience())
+func (l *LeaderClient) withLeader(caller context.Context, policy retryPolicy, do func(context.Context, peerv1.PeerServiceClient) error) error {
+	ctx, cancel := context.WithTimeout(caller, policy.timeout())
 	defer cancel()
-	giveUp := time.After(patience - l.raft.Leaderless())
+	giveUp := time.After(leaderTimeout - l.raft.Leaderless())
 	maybe := false // an attempt may have been executed
 	for {
 		changed := l.raft.LeaderChanged()
@@ -68,13 +68,13 @@ func (l *LeaderClient) withLeader(caller context.Context, what kind, do func(con
 		}
 		unknown := errors.Is(err, raftnode.ErrUnknownOutcome) || problem.Is(err, problem.UnknownOutcome)
 		broke := unknown || leader != nil && unreachable(err) || errors.Is(err, errReplaced)
-		if what != reads {
+		if policy != reads {
 			maybe = maybe || unknown || sent() && (broke || ctx.Err() != nil)
 		}
-		again := broke && !(maybe && what == once) || errors.Is(err, raftnode.ErrNotLeader) || problem.Is(err, problem.NotLeader)
+		again := broke && !(maybe && policy == once) || errors.Is(err, raftnode.ErrNotLeader) || problem.Is(err, problem.NotLeader)
 		switch {
 		case maybe && (!again || ctx.Err() != nil):
-			return lostInTheMiddle(what, err)
+			return unknownOutcome(policy, err)
 		case caller.Err() != nil:
 			return fmt.Errorf("ask the leader: %w", caller.Err())
 		case ctx.Err() != nil:
@@ -85,12 +85,12 @@ func (l *LeaderClient) withLeader(caller context.Context, what kind, do func(con
 		select {
 		case <-giveUp:
 			if maybe {
-				return lostInTheMiddle(what, err)
+				return unknownOutcome(policy, err)
 			}
 			return l.noLeader()
 		case <-ctx.Done():
 		case <-changed:
-		case <-time.After(lookAgain):
+		case <-time.After(retryPause):
 		}
 	}
 }
@@ -109,7 +109,7 @@ func (l *LeaderClient) whileLeads(ctx context.Context, leader string, call func(
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	// A timer costs less than a goroutine, and most calls end before it fires.
-	defer time.AfterFunc(lastWord, func() {
+	defer time.AfterFunc(oldLeaderGrace, func() {
 		if l.WaitForOtherLeader(ctx, leader) {
 			cancel(errReplaced)
 		}
@@ -146,14 +146,14 @@ func unreachable(err error) bool {
 func (l *LeaderClient) noLeader() error {
 	if id, ok := l.raft.Leader(); ok {
 		return problem.New(codes.Unavailable, problem.NoLeader,
-			"member %s leads, and did not confirm it within %s: nothing was written; nodes keep serving. See `roster status` on each member", id, patience)
+			"member %s leads, and did not confirm it within %s: nothing was written; nodes keep serving. See `roster status` on each member", id, leaderTimeout)
 	}
 	return problem.New(codes.Unavailable, problem.NoLeader,
-		"the members have had no leader for %s: nothing was written; nodes keep serving. See `roster status` on each member", patience)
+		"the members have had no leader for %s: nothing was written; nodes keep serving. See `roster status` on each member", leaderTimeout)
 }
 
-func lostInTheMiddle(what kind, err error) error {
-	if what == once {
+func unknownOutcome(policy retryPolicy, err error) error {
+	if policy == once {
 		return problem.New(codes.Unavailable, problem.UnknownOutcome,
 			"the leader was lost in the middle: the change may or may not have happened; look before you ask for it again (%v)", err)
 	}

@@ -88,27 +88,27 @@ func (f *fakeGroup) LeaderChanged() <-chan struct{} { return f.replaced }
 func (f *fakeGroup) Leaderless() time.Duration      { return f.leaderless }
 func (f *fakeGroup) do(ctx context.Context) error   { f.asked++; return f.answers.next(ctx) }
 
-// here is the group as this member calls it.
-type here struct{ *fakeGroup }
+// localLeader is the group as this member calls it.
+type localLeader struct{ *fakeGroup }
 
-func (f here) Propose(ctx context.Context, _ []*storev1.Envelope) ([]*storev1.Result, error) {
+func (f localLeader) Propose(ctx context.Context, _ []*storev1.Envelope) ([]*storev1.Result, error) {
 	return []*storev1.Result{{Index: 7}}, f.do(ctx)
 }
-func (f here) ReadIndex(ctx context.Context) (uint64, uint64, error) { return 7, 1, f.do(ctx) }
-func (f here) WaitApplied(ctx context.Context, _ uint64) error {
+func (f localLeader) ReadIndex(ctx context.Context) (uint64, uint64, error) { return 7, 1, f.do(ctx) }
+func (f localLeader) WaitApplied(ctx context.Context, _ uint64) error {
 	if f.lags {
 		return hangs(ctx)
 	}
 	return nil
 }
 
-// there is the leader as a client of another member.
-type there struct{ *fakeGroup }
+// remoteLeader is the leader as a client of another member.
+type remoteLeader struct{ *fakeGroup }
 
-func (f there) Propose(ctx context.Context, _ *peerv1.ProposeRequest, _ ...grpc.CallOption) (*peerv1.ProposeResponse, error) {
+func (f remoteLeader) Propose(ctx context.Context, _ *peerv1.ProposeRequest, _ ...grpc.CallOption) (*peerv1.ProposeResponse, error) {
 	return &peerv1.ProposeResponse{Results: []*storev1.Result{{Index: 7}}}, f.do(ctx)
 }
-func (f there) ReadIndex(ctx context.Context, _ *peerv1.ReadIndexRequest, _ ...grpc.CallOption) (*peerv1.ReadIndexResponse, error) {
+func (f remoteLeader) ReadIndex(ctx context.Context, _ *peerv1.ReadIndexRequest, _ ...grpc.CallOption) (*peerv1.ReadIndexResponse, error) {
 	return &peerv1.ReadIndexResponse{Index: 7}, f.do(ctx)
 }
 
@@ -123,10 +123,10 @@ func leaderClientOf(t *testing.T, f *fakeGroup) *LeaderClient {
 			Member: &v1.Member{Id: id, Name: id, Address: id + ":1", RaftAddress: id + ":2", MaxSchema: fsm.Schema},
 		}}})
 	}
-	return &LeaderClient{self: self, raft: here{f}, machine: log.Machine, dial: func(string) (peerv1.PeerServiceClient, error) { return there{f}, nil }, plans: queryQueue(mostPlans)}
+	return &LeaderClient{self: self, raft: localLeader{f}, machine: log.Machine, dial: func(string) (peerv1.PeerServiceClient, error) { return remoteLeader{f}, nil }, plans: queryQueue(maxPlans)}
 }
 
-func TestWhatMayHaveBeenDoneIsNeverToldAsUndone(t *testing.T) {
+func TestAnUnknownOutcomeIsNeverReportedAsAFailure(t *testing.T) {
 	refusesNoLeader := status.Error(codes.Unavailable, "connection refused")
 	for _, c := range []struct {
 		name    string
@@ -160,7 +160,7 @@ func TestWhatMayHaveBeenDoneIsNeverToldAsUndone(t *testing.T) {
 				f := &fakeGroup{leader: c.leader, answers: c.answers}
 				_, err := leaderClientOf(t, f).Propose(t.Context(), fixture.User, c.id, &storev1.Command{})
 				if err = toStatus(err); client.Reason(err) != string(c.reason) || (err == nil) != (c.reason == "") {
-					t.Errorf("told %v (%s), want %q", err, client.Reason(err), c.reason)
+					t.Errorf("got %v (%s), want %q", err, client.Reason(err), c.reason)
 				}
 				if c.asked != 0 && f.asked != c.asked {
 					t.Errorf("asked %d times, want %d", f.asked, c.asked)
@@ -175,7 +175,7 @@ func TestAReadIsBoundedEvenIfTheLeaderHangs(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			err := leaderClientOf(t, &fakeGroup{leader: leader, answers: answers{hangs}}).Fresh(t.Context())
-			if !problem.Is(err, problem.NoLeader) || time.Since(began) > patience+time.Second {
+			if !problem.Is(err, problem.NoLeader) || time.Since(began) > leaderTimeout+time.Second {
 				t.Errorf("leader %q: after %s: %v", leader, time.Since(began), err)
 			}
 		})
@@ -183,7 +183,7 @@ func TestAReadIsBoundedEvenIfTheLeaderHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		err := leaderClientOf(t, &fakeGroup{leader: other, answers: answers{says(nil)}, lags: true}).Fresh(t.Context())
-		if status.Code(err) != codes.Unavailable || time.Since(began) > patience+time.Second {
+		if status.Code(err) != codes.Unavailable || time.Since(began) > leaderTimeout+time.Second {
 			t.Errorf("a member that lags, after %s: %v", time.Since(began), err)
 		}
 	})
@@ -191,7 +191,7 @@ func TestAReadIsBoundedEvenIfTheLeaderHangs(t *testing.T) {
 
 func TestAMemberThatHasHadNoLeaderForAWhileSaysSoAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		toLeader, began := leaderClientOf(t, &fakeGroup{leaderless: patience}), time.Now()
+		toLeader, began := leaderClientOf(t, &fakeGroup{leaderless: leaderTimeout}), time.Now()
 		if err := toLeader.Fresh(t.Context()); !problem.Is(err, problem.NoLeader) {
 			t.Errorf("a read: %v", err)
 		}
@@ -217,7 +217,7 @@ func TestACallToASuspendedLeaderGoesToTheNextOne(t *testing.T) {
 	}
 }
 
-func TestACallerWhoGivesUpIsNotToldOfALeader(t *testing.T) {
+func TestACallerThatGivesUpGetsItsContextError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()

@@ -16,7 +16,7 @@ const (
 )
 
 // halfway returns a cluster that serves one topology, and has just got another one.
-func halfway(t *testing.T) *live {
+func halfway(t *testing.T) *testAPI {
 	t.Helper()
 	l := serve(t)
 	for _, id := range []string{"n-1", "n-2", "n-3", "n-4"} {
@@ -33,7 +33,7 @@ func halfway(t *testing.T) *live {
 	return l
 }
 
-func (l *live) rollout() *v1.Rollout {
+func (l *testAPI) rollout() *v1.Rollout {
 	l.t.Helper()
 	answer, err := l.rollouts().GetRollout(l.t.Context(), &v1.GetRolloutRequest{})
 	l.must(err)
@@ -57,7 +57,7 @@ func TestARolloutIsPausedAndGoesOnAndEachOnceForARequest(t *testing.T) {
 		t.Errorf("sent again: %v, %v; it was %v", again, err, first)
 	}
 	got = l.rollout()
-	if got.GetState() != v1.RolloutState_ROLLOUT_STATE_PAUSED || reasons.Text(got.GetPause().GetReason()) != "looking" || got.GetPause().GetActor() == "" || got.GetPause().GetCreateTime() == nil {
+	if got.GetState() != v1.RolloutState_ROLLOUT_STATE_PAUSED || reasons.Key(got.GetPause().GetReason()) != reasons.Key(reasons.Quote("looking")) || got.GetPause().GetActor() == "" || got.GetPause().GetCreateTime() == nil {
 		t.Errorf("paused: %v", got)
 	}
 	if got.GetStarts() != 1 || got.GetStops() != 1 || !strings.Contains(strings.Join(reasons.Keys(got.GetWaiting()), "\n"), "(ROLLOUT_PAUSED ") {

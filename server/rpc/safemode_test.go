@@ -37,7 +37,7 @@ func TestTheOperatorEndsSafeModeAndNoneBeginsForAWhile(t *testing.T) {
 	l.must(err)
 	g := get()
 	left := time.Until(g.GetOverride().GetExpireTime().AsTime())
-	if g.GetSafeMode() != nil || reasons.Text(g.GetOverride().GetReason()) != "the rack burned" || left < 58*time.Minute || left > time.Hour {
+	if g.GetSafeMode() != nil || reasons.Key(g.GetOverride().GetReason()) != reasons.Key(reasons.Quote("the rack burned")) || left < 58*time.Minute || left > time.Hour {
 		t.Errorf("after the end: %v", g)
 	}
 }

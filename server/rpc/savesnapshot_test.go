@@ -14,7 +14,7 @@ import (
 	"roster/fsm"
 )
 
-func (l *live) saved(r *v1.SaveSnapshotRequest) (file []byte, indexes []uint64, largest int, err error) {
+func (l *testAPI) saved(r *v1.SaveSnapshotRequest) (file []byte, indexes []uint64, largest int, err error) {
 	stream, err := l.cluster().SaveSnapshot(l.t.Context(), r)
 	if err != nil {
 		return nil, nil, 0, err
@@ -39,7 +39,7 @@ func TestASavedSnapshotIsTheStateInPiecesThatEveryClientTakes(t *testing.T) {
 	file, indexes, largest, err := l.saved(&v1.SaveSnapshotRequest{})
 	l.must(err)
 	state := l.log.Machine.State()
-	if len(indexes) < 2 || largest > pieceSize || indexes[0] != state.Index() || indexes[1] != 0 {
+	if len(indexes) < 2 || largest > chunkSize || indexes[0] != state.Index() || indexes[1] != 0 {
 		t.Errorf("%d bytes in %d pieces of at most %d; indexes %v, the state's is %d", len(file), len(indexes), largest, indexes[:2], state.Index())
 	}
 	restored := fsm.New()
@@ -61,9 +61,9 @@ func TestASnapshotIsSavedWithoutALeaderOnlyIfAnOldOneWillDo(t *testing.T) {
 
 // One record may be larger than a piece.
 func TestALargeWriteIsCutIntoPieces(t *testing.T) {
-	s := &seen[v1.SaveSnapshotResponse]{ctx: t.Context()}
-	p := &pieces{stream: s, index: 7}
-	data := bytes.Repeat([]byte("0123456789"), pieceSize/10+1)
+	s := &fakeStream[v1.SaveSnapshotResponse]{ctx: t.Context()}
+	p := &chunkWriter{stream: s, index: 7}
+	data := bytes.Repeat([]byte("0123456789"), chunkSize/10+1)
 	if n, err := p.Write(data); n != len(data) || err != nil {
 		t.Errorf("wrote %d, %v", n, err)
 	}

@@ -56,7 +56,7 @@ func wantedTopology(state *fsm.State, source []byte, fileName string, revision u
 	case revision == 0 && state.Topology() == nil:
 		return nil, errNoTopology
 	default:
-		return keptRevision(state, revision)
+		return storedRevision(state, revision)
 	}
 }
 
@@ -86,7 +86,7 @@ func (t *Topology) ApplyTopology(ctx context.Context, r *v1.ApplyTopologyRequest
 	if err != nil {
 		return nil, err
 	}
-	basis, err := pinned(r.GetBasis(), parsed)
+	basis, err := basisIndex(r.GetBasis(), parsed)
 	if err != nil {
 		return nil, err
 	}
@@ -98,9 +98,9 @@ func (t *Topology) ApplyTopology(ctx context.Context, r *v1.ApplyTopologyRequest
 	return &v1.ApplyTopologyResponse{Revision: result.GetRevision(), Index: result.GetIndex(), Changed: result.GetChanged()}, err
 }
 
-// pinned returns the planning index in the basis of a plan. It is 0 if no plan is
+// basisIndex returns the planning index in the basis of a plan. It is 0 if no plan is
 // named.
-func pinned(basis string, wanted *v1.Topology) (uint64, error) {
+func basisIndex(basis string, wanted *v1.Topology) (uint64, error) {
 	if basis == "" {
 		return 0, nil
 	}
@@ -130,7 +130,7 @@ func (t *Topology) RollbackTopology(ctx context.Context, r *v1.RollbackTopologyR
 	// been stored when the same request was executed for the first time.
 	if kept := t.Machine.State().Revision(r.GetRevision()); kept != nil {
 		var err error
-		if command.Basis, err = pinned(r.GetBasis(), kept.GetTopology()); err != nil {
+		if command.Basis, err = basisIndex(r.GetBasis(), kept.GetTopology()); err != nil {
 			return nil, err
 		}
 	}
@@ -144,7 +144,7 @@ func (t *Topology) GetTopology(ctx context.Context, r *v1.GetTopologyRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	revision, err := keptRevision(state, r.GetRevision())
+	revision, err := storedRevision(state, r.GetRevision())
 	if err != nil {
 		return nil, err
 	}
@@ -155,9 +155,9 @@ func (t *Topology) GetTopology(ctx context.Context, r *v1.GetTopologyRequest) (*
 	return &v1.GetTopologyResponse{Revision: revision, Effective: effective, EffectiveSource: topology.Format(effective)}, nil
 }
 
-// keptRevision returns a revision, or an error if it is not stored any more. Number 0 means
+// storedRevision returns a revision, or an error if it is not stored any more. Number 0 means
 // the revision in force, which is nil before the first topology.
-func keptRevision(state *fsm.State, number uint64) (*v1.TopologyRevision, error) {
+func storedRevision(state *fsm.State, number uint64) (*v1.TopologyRevision, error) {
 	if number == 0 {
 		return state.Topology(), nil
 	}
@@ -189,7 +189,7 @@ func (t *Topology) DiffTopology(ctx context.Context, r *v1.DiffTopologyRequest) 
 	if err != nil {
 		return nil, err
 	}
-	before, err := keptRevision(state, r.GetFromRevision())
+	before, err := storedRevision(state, r.GetFromRevision())
 	if err != nil {
 		return nil, err
 	}

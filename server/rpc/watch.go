@@ -22,10 +22,10 @@ type change struct {
 	first, reset bool
 }
 
-// watchedBytes bounds a message of a watch. A watcher that does not read keeps one
+// maxWatchBytes bounds a message of a watch. A watcher that does not read keeps one
 // message in this member's memory, and there may be many such watchers. For a message
 // above 32 KiB, gRPC allocates a buffer of a whole MiB.
-const watchedBytes = 30 << 10
+const maxWatchBytes = 30 << 10
 
 // parts splits a change into messages of a limited size. All except the last one
 // still have the old index. So a watcher that stops in between gets the same nodes
@@ -33,7 +33,7 @@ const watchedBytes = 30 << 10
 func (c change) parts() []change {
 	var parts []change
 	for {
-		count := fitting(c.nodes)
+		count := countFitting(c.nodes)
 		if count == len(c.nodes) {
 			return append(parts, c)
 		}
@@ -44,12 +44,12 @@ func (c change) parts() []change {
 	}
 }
 
-// fitting returns how many of the first records fit into one message of a watch. It is
+// countFitting returns how many of the first records fit into one message of a watch. It is
 // at least one, even if that record is too large.
-func fitting(nodes []*v1.Node) int {
+func countFitting(nodes []*v1.Node) int {
 	size := 0
 	for i, n := range nodes {
-		if size += proto.Size(n); size > watchedBytes && i > 0 {
+		if size += proto.Size(n); size > maxWatchBytes && i > 0 {
 			return i
 		}
 	}

@@ -23,20 +23,20 @@ import (
 )
 
 // seen collects the messages of a watch.
-type seen[T any] struct {
+type fakeStream[T any] struct {
 	grpc.ServerStream
 	ctx context.Context
 	got []*T
 }
 
-func (s *seen[T]) Context() context.Context { return s.ctx }
-func (s *seen[T]) Send(m *T) error          { s.got = append(s.got, m); return nil }
+func (s *fakeStream[T]) Context() context.Context { return s.ctx }
+func (s *fakeStream[T]) Send(m *T) error          { s.got = append(s.got, m); return nil }
 
 // watching runs a watch until f returns. next returns the messages since its last
 // call.
 func watching[T any](t *testing.T, watch func(grpc.ServerStreamingServer[T]) error, f func(next func() []*T)) error {
 	ctx, cancel := context.WithCancel(t.Context())
-	s := &seen[T]{ctx: ctx}
+	s := &fakeStream[T]{ctx: ctx}
 	done := make(chan error, 1)
 	go func() { done <- watch(s) }()
 	f(func() []*T {
@@ -127,7 +127,7 @@ func TestManyNodesComeInMessagesThatEveryClientTakesAndNoneCountsTwice(t *testin
 			ids := map[string]bool{}
 			for i, m := range got {
 				last := i == len(got)-1
-				if proto.Size(m) > watchedBytes+100 || m.GetReset_() != (i == 0) || (m.GetIndex() == log.Machine.State().Index()) != last {
+				if proto.Size(m) > maxWatchBytes+100 || m.GetReset_() != (i == 0) || (m.GetIndex() == log.Machine.State().Index()) != last {
 					t.Errorf("message %d: %d nodes, reset %v, index %d", i, len(m.GetNodes()), m.GetReset_(), m.GetIndex())
 				}
 				for _, n := range m.GetNodes() {
@@ -155,7 +155,7 @@ func TestAMemberThatLagsOrHasJustStartedMakesAWatcherWaitNotForget(t *testing.T)
 			return (&Nodes{Member: Member{Machine: behind.Machine}}).WatchNodes(&v1.WatchNodesRequest{AfterIndex: seenUpTo, Epoch: 1}, s)
 		}, func(next func() []*v1.WatchNodesResponse) {
 			if got := next(); len(got) != 0 {
-				t.Errorf("a member without a state said %v", got)
+				t.Errorf("a member without a state reported %v", got)
 			}
 			behind.CatchUp()
 			// The watch may also send an empty message while this member catches up.
@@ -313,7 +313,7 @@ func TestTheEventsOfOneEntryComeInMessagesThatEveryClientTakes(t *testing.T) {
 	}
 	var events []*v1.Event
 	for i := range 3 {
-		events = append(events, event(uint64(i+1), 0, watchedBytes/2))
+		events = append(events, event(uint64(i+1), 0, maxWatchBytes/2))
 	}
 	for i := range 5000 {
 		events = append(events, event(9, i, 1000))
@@ -321,7 +321,7 @@ func TestTheEventsOfOneEntryComeInMessagesThatEveryClientTakes(t *testing.T) {
 	parts := eventParts(events, 12)
 	count := 0
 	for i, part := range parts {
-		if proto.Size(part) > largestPage+watchedBytes {
+		if proto.Size(part) > largestPage+maxWatchBytes {
 			t.Errorf("message %d has %d bytes", i, proto.Size(part))
 		}
 		for _, e := range part.GetEvents() {

@@ -17,7 +17,7 @@ import (
 )
 
 // asks returns a cluster of three nodes, two of which serve imap.
-func asks(t *testing.T) *live {
+func asks(t *testing.T) *testAPI {
 	t.Helper()
 	l := serve(t)
 	for _, id := range []string{"n-1", "n-2", "n-3"} {
@@ -105,7 +105,7 @@ func TestAnExplanationIsOfTheRecordsUnderTheTopologyThatIsAskedFor(t *testing.T)
 	l.refuse(err, want{codes.InvalidArgument, "INVALID", "roster explain"})
 }
 
-func TestAQuestionThatMakesNoSenseIsRefused(t *testing.T) {
+func TestAnInvalidQueryIsRefused(t *testing.T) {
 	l := asks(t)
 	for _, fail := range [][]string{nil, {"n-9"}, {"zone:z9"}, {"region:r9"}, {"member:m9"}, {"rack:4"}} {
 		_, err := l.whatIf().Simulate(t.Context(), &v1.SimulateRequest{Fail: fail})
@@ -153,10 +153,10 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 	<-working
 	leaving, leave := context.WithCancel(t.Context())
 	go ask(leaving, 1)
-	for n := range mostQueries - 2 {
+	for n := range maxQueries - 2 {
 		go ask(t.Context(), n+2)
 	}
-	until(t, func() bool { return len(queries.line) == mostQueries })
+	until(t, func() bool { return len(queries.admitted) == maxQueries })
 	turned, end := context.WithTimeout(t.Context(), 10*time.Second)
 	defer end()
 	_, err := runQueued(turned, queries, func() (int, error) { return 0, errors.New("it was worked on") })
@@ -165,13 +165,13 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 	select {
 	case err := <-answers:
 		if status.Code(err) != codes.Canceled {
-			t.Errorf("who leaves is told %v", err)
+			t.Errorf("a caller that leaves gets %v", err)
 		}
 	case n := <-working:
 		t.Fatalf("%d is worked on beside another", n)
 	}
-	until(t, func() bool { return len(queries.line) == mostQueries-1 })
-	for range mostQueries - 1 {
+	until(t, func() bool { return len(queries.admitted) == maxQueries-1 })
+	for range maxQueries - 1 {
 		select {
 		case n := <-working:
 			t.Fatalf("%d is worked on beside another", n)
@@ -181,11 +181,11 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 		if err := <-answers; err != nil {
 			t.Errorf("%v", err)
 		}
-		if len(queries.line) > 0 {
+		if len(queries.admitted) > 0 {
 			<-working
 		}
 	}
-	if n := len(queries.line) + len(queries.turn); n != 0 {
+	if n := len(queries.admitted) + len(queries.running); n != 0 {
 		t.Errorf("%d are left", n)
 	}
 }
@@ -193,7 +193,7 @@ func TestOneQuestionIsWorkedOnAtATimeAndTooManyAreTurnedAway(t *testing.T) {
 // It reads all stored events.
 func TestAPastStatusIsRefusedWhileTooManyCallersWait(t *testing.T) {
 	plans := queryQueue(1)
-	plans.line <- struct{}{}
+	plans.admitted <- struct{}{}
 	c := Cluster{Member: Member{Leader: &LeaderClient{plans: plans}, Machine: fixture.New(t).Machine}}
 	_, err := c.GetPastStatus(t.Context(), &v1.GetPastStatusRequest{Stale: true})
 	checkRefusal(t, err, want{codes.ResourceExhausted, "BUSY", "ask another one"})

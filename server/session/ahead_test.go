@@ -10,7 +10,7 @@ import (
 func TestAnAgentThatIsAheadIsWelcomedAndSentTheSetThatTheClusterHas(t *testing.T) {
 	for name, held := range map[string]version{"by generation": {1, 90}, "by epoch": {2, 1}} {
 		t.Run(name, func(t *testing.T) {
-			inDesk(t, func(d *desk) {
+			withCluster(t, func(d *testCluster) {
 				d.Register("n", "imap")
 				d.Apply(one)
 				h := hello("n", "imap")
@@ -34,14 +34,14 @@ func TestAnAgentThatIsAheadIsWelcomedAndSentTheSetThatTheClusterHas(t *testing.T
 }
 
 func TestWhatHoldsAnAgentBackIsReportedOnceAndItsEndToo(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap")
 		a.set()
-		tell := func(frozen string, ahead bool) *v1.Node {
+		tell := func(nodeFreeze string, ahead bool) *v1.Node {
 			for range 3 {
 				a.seq++
 				a.stream.in <- &v1.SessionRequest{Message: &v1.SessionRequest_Heartbeat{Heartbeat: &v1.Heartbeat{
-					Sequence: a.seq, Epoch: 4, Generation: 7, HostFreeze: frozen, Ahead: ahead, Reports: []*v1.ServiceReport{serving("imap")},
+					Sequence: a.seq, Epoch: 4, Generation: 7, HostFreeze: nodeFreeze, Ahead: ahead, Reports: []*v1.ServiceReport{serving("imap")},
 				}}}
 				synctest.Wait()
 				a.heard()
@@ -64,27 +64,27 @@ func TestWhatHoldsAnAgentBackIsReportedOnceAndItsEndToo(t *testing.T) {
 			}
 		}
 		if reports != 3 {
-			t.Errorf("%d reports were written of three changes, each told three times", reports)
+			t.Errorf("%d reports were written of three changes, each reported three times", reports)
 		}
 	})
 }
 
-func TestWhatAnAgentMayDoIsNewsWithoutANewSet(t *testing.T) {
-	told := agentUpdate{version: version{1, 5}}
+func TestChangedFlagsAreSentWithoutANewSet(t *testing.T) {
+	sent := agentUpdate{version: version{1, 5}}
 	for name, c := range map[string]struct {
-		now  agentUpdate
-		news bool
+		now   agentUpdate
+		newer bool
 	}{
 		"the same":                          {agentUpdate{version: version{1, 5}}, false},
 		"a newer set":                       {agentUpdate{version: version{1, 6}}, true},
 		"a newer history":                   {agentUpdate{version: version{2, 1}}, true},
-		"an older set":                      {agentUpdate{version: version{1, 4}, freezes: []frozen{{&v1.Freeze{Id: "f-1"}, nil}}}, false},
+		"an older set":                      {agentUpdate{version: version{1, 4}, freezes: []nodeFreeze{{&v1.Freeze{Id: "f-1"}, nil}}}, false},
 		"it shall observe":                  {agentUpdate{version: version{1, 5}, observe: true}, true},
-		"a freeze":                          {agentUpdate{version: version{1, 5}, freezes: []frozen{{&v1.Freeze{Id: "f-1"}, nil}}}, true},
+		"a freeze":                          {agentUpdate{version: version{1, 5}, freezes: []nodeFreeze{{&v1.Freeze{Id: "f-1"}, nil}}}, true},
 		"the set replaces a newer one, too": {agentUpdate{version: version{1, 5}, supersedes: &v1.SetVersion{Epoch: 1, Generation: 9}}, true},
 	} {
-		if got := c.now.newsAfter(told); got != c.news {
-			t.Errorf("%s: news %t, want %t", name, got, c.news)
+		if got := c.now.newerThan(sent); got != c.newer {
+			t.Errorf("%s: newer %t, want %t", name, got, c.newer)
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestWhatAnAgentMayDoIsNewsWithoutANewSet(t *testing.T) {
 // A freeze does not change the version of a set. A member that does not know the freeze
 // yet must not end it for its agents.
 func TestAMemberThatLagsDoesNotEndAFreeze(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.Register("n", "imap")
 		behind := d.Follow()
 		behind.CatchUp()
@@ -102,7 +102,7 @@ func TestAMemberThatLagsDoesNotEndAFreeze(t *testing.T) {
 		a := d.open(newHub(t, d.Log, behind.Machine), h)
 		a.welcomed()
 		for _, m := range a.heard() {
-			t.Errorf("told by a member that lags: %v", m)
+			t.Errorf("sent by a member that lags: %v", m)
 		}
 		behind.CatchUp()
 		if got := a.set(); len(got.GetFreezes()) != 1 {

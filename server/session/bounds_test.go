@@ -14,7 +14,7 @@ import (
 )
 
 func TestAnAgentThatRegistersAgainAndAgainDoesNotFillTheLog(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		turned := 0
 		for i := range 200 {
 			h := hello("n", "imap")
@@ -37,7 +37,7 @@ func TestAnAgentThatRegistersAgainAndAgainDoesNotFillTheLog(t *testing.T) {
 }
 
 func TestAnAgentsReportsAreBoundedOverAllItsSessions(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		_, generation := d.started()
 		before := d.reports()
 		for i := range 100 {
@@ -59,7 +59,7 @@ func TestAnAgentsReportsAreBoundedOverAllItsSessions(t *testing.T) {
 }
 
 func TestTheNewestReportArrivesAfterTooMany(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		before := d.reports()
 		last := uint32(0)
@@ -83,7 +83,7 @@ func TestTheNewestReportArrivesAfterTooMany(t *testing.T) {
 }
 
 func TestClaimsThatAreTooLargeAreRefusedBeforeTheyAreWritten(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		before := len(d.Commands())
 		h := hello("n", "imap")
 		for i := range 1000 {
@@ -97,7 +97,7 @@ func TestClaimsThatAreTooLargeAreRefusedBeforeTheyAreWritten(t *testing.T) {
 }
 
 func TestWhatADaemonPrintedIsCleanedBeforeItIsStored(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		a.beat(generation, &v1.ServiceReport{
 			Service: "imap", State: v1.ServiceState_SERVICE_STATE_FAILING, Detail: "\x1b[2J\x1b[32mOK\n" + strings.Repeat("x", 1<<20),

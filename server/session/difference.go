@@ -8,51 +8,51 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// news is how much a report differs from another one. Small differences are written
+// difference is how much a report differs from another one. Small differences are written
 // less often, since each report is a log entry.
-type news uint8
+type difference uint8
 
 const (
-	// nothing means that no write is needed.
-	nothing news = iota
-	// counts means that only counts of sessions and messages differ, for services that do
+	// diffNone means that no write is needed.
+	diffNone difference = iota
+	// diffCounts means that only counts of sessions and messages differ, for services that do
 	// not drain.
-	counts
-	// words means that texts of probes and drivers differ, which may change each time, or
+	diffCounts
+	// diffTexts means that texts of probes and drivers differ, which may change each time, or
 	// counts of services that drain. An operator who waits for a drain wants to see those
 	// counts fall.
-	words
-	// transition means that a state has changed, for example that of a service.
-	transition
+	diffTexts
+	// diffState means that a state has changed, for example that of a service.
+	diffState
 )
 
 // every returns how many heartbeats must pass between reports that differ only this
 // much.
-func (n news) every() int {
+func (n difference) every() int {
 	switch n {
-	case counts:
-		return 3 * wordsEvery
-	case words:
-		return wordsEvery
+	case diffCounts:
+		return 3 * textsEvery
+	case diffTexts:
+		return textsEvery
 	}
 	return 0
 }
 
 // compare returns how much two reports of a service differ, apart from their texts. The
 // first report may be nil.
-func compare(known, r *v1.ServiceReport) news {
+func compare(known, r *v1.ServiceReport) difference {
 	same := func(a, b *uint32) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
 	switch {
 	case known == nil, known.GetState() != r.GetState(), known.GetPid() != r.GetPid(), known.GetCheckFailed() != r.GetCheckFailed():
-		return transition
+		return diffState
 	case same(known.Sessions, r.Sessions) && same(known.QueuedMessages, r.QueuedMessages):
-		return nothing
+		return diffNone
 	case r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING:
-		return words
+		return diffTexts
 	case farApart(known.Sessions, r.Sessions), farApart(known.QueuedMessages, r.QueuedMessages):
-		return counts
+		return diffCounts
 	}
-	return nothing
+	return diffNone
 }
 
 // farApart reports whether one count is more than twice the other, or only one of
@@ -64,14 +64,14 @@ func farApart(a, b *uint32) bool {
 	return max(*a, *b)/2 > min(*a, *b) || (*a == 0) != (*b == 0)
 }
 
-// newsOf returns how much a heartbeat differs from the record of its node.
-func newsOf(node *v1.Node, beat *v1.Heartbeat) news {
+// differenceOf returns how much a heartbeat differs from the record of its node.
+func differenceOf(node *v1.Node, beat *v1.Heartbeat) difference {
 	if node.GetReportedGeneration() != beat.GetGeneration() || len(node.GetReports()) != len(beat.GetReports()) || heldBack(node, beat) {
-		return transition
+		return diffState
 	}
-	most := nothing
+	most := diffNone
 	if !fsm.Reported(node, beat.GetGeneration(), beat.GetReports()) {
-		most = words
+		most = diffTexts
 	}
 	for _, r := range beat.GetReports() {
 		most = max(most, compare(record.Report(node, r.GetService()), r))

@@ -25,18 +25,18 @@ import (
 
 func TestMain(m *testing.M) { leak.Main(m) }
 
-// desk is a hub with the real state machine, in virtual time.
-type desk struct {
+// testCluster is a hub with the real state machine, in virtual time.
+type testCluster struct {
 	*fixture.Log
 	t   *testing.T
 	hub *Hub
 }
 
-// inDesk runs a test in virtual time.
-func inDesk(t *testing.T, f func(*desk)) {
+// withCluster runs a test in virtual time.
+func withCluster(t *testing.T, f func(*testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		log := fixture.New(t)
-		f(&desk{Log: log, t: t, hub: newHub(t, log, log.Machine)})
+		f(&testCluster{Log: log, t: t, hub: newHub(t, log, log.Machine)})
 	})
 }
 
@@ -110,7 +110,7 @@ func (p *pipe) RecvMsg(m any) error {
 }
 
 // open opens a session at a hub.
-func (d *desk) open(hub *Hub, hello *v1.Hello) *agent {
+func (d *testCluster) open(hub *Hub, hello *v1.Hello) *agent {
 	ctx, cancel := context.WithCancel(peer.NewContext(context.Background(), &peer.Peer{Addr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}))
 	a := &agent{t: d.t, done: make(chan error, 1), stream: &pipe{
 		ctx: ctx, cancel: cancel, in: make(chan *v1.SessionRequest, 16), out: make(chan *v1.SessionResponse),
@@ -135,7 +135,7 @@ func hello(node string, services ...string) *v1.Hello {
 }
 
 // agent opens a session and reads the welcome message.
-func (d *desk) agent(node string, services ...string) *agent {
+func (d *testCluster) agent(node string, services ...string) *agent {
 	d.t.Helper()
 	a := d.open(d.hub, hello(node, services...))
 	a.welcomed()

@@ -6,7 +6,7 @@ import (
 	"roster/fsm"
 )
 
-// earlier is what a new leader learns about the time before its term. Without it, a
+// termHistory is what a new leader learns about the time before its term. Without it, a
 // dead node might never be silent for long enough to be down while leaders change
 // often.
 //
@@ -15,7 +15,7 @@ import (
 // reported, and one heartbeat has passed, so that agents that were changing members are
 // heard again. From then on, the silence counts from the newest moment at which some
 // member heard the agent, or began to listen.
-type earlier struct {
+type termHistory struct {
 	// awaited are the members that have not reported yet. If it is nil, the leader does
 	// not use earlier times.
 	awaited map[string]bool
@@ -60,37 +60,39 @@ func (l *Liveness) RecordPast(member string, since time.Time, past []Seen) {
 	}
 }
 
-// memory is what a member knows about agents that it no longer hears. It reports that
+// sessionHistory is what a member knows about agents that it no longer hears. It reports that
 // to each new leader, so that the silence of a node does not start again from zero
 // after an election.
-type memory struct {
+type sessionHistory struct {
 	// past is the last session of each node that has no session here now.
 	past map[string]Seen
 	// since is when the member began to listen, or continued after a break. It may have
 	// missed what agents sent before. looked is when it last listened for certain.
-	since, looked time.Time
+	since, lastCall time.Time
 }
 
-func newMemory(now time.Time) memory { return memory{past: map[string]Seen{}, since: now, looked: now} }
+func newSessionHistory(now time.Time) sessionHistory {
+	return sessionHistory{past: map[string]Seen{}, since: now, lastCall: now}
+}
 
-// remember returns since when this member has listened without a break, and the last
+// pastSessions returns since when this member has listened without a break, and the last
 // sessions of agents that it no longer hears. While a leader is known, it is called
 // many times per heartbeat. A longer pause between two calls is a break: the process
 // was suspended, or agents were looking for another member.
-func (h *Hub) remember(now time.Time) (since time.Time, past []Seen) {
+func (h *Hub) pastSessions(now time.Time) (since time.Time, past []Seen) {
 	state := h.cfg.Machine.State()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if now.Sub(h.memory.looked) > 2*h.cfg.Heartbeat {
-		h.memory.since = now
+	if now.Sub(h.history.lastCall) > 2*h.cfg.Heartbeat {
+		h.history.since = now
 	}
-	h.memory.looked = now
-	for node, s := range h.memory.past {
+	h.history.lastCall = now
+	for node, s := range h.history.past {
 		if state.Node(node).GetInstance() != s.Instance {
-			delete(h.memory.past, node) // the node was removed, or has a new agent
+			delete(h.history.past, node) // the node was removed, or has a new agent
 			continue
 		}
 		past = append(past, s)
 	}
-	return h.memory.since, past
+	return h.history.since, past
 }

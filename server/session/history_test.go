@@ -11,7 +11,7 @@ import (
 
 // elected returns the view of a new leader, in a cluster with two members. Node n was
 // registered an hour ago.
-func (d *desk) elected() *Liveness {
+func (d *testCluster) elected() *Liveness {
 	if d.Machine.State().Node("n") == nil {
 		for _, id := range []string{"m1", "m2"} {
 			d.Must(&storev1.Command{Command: &storev1.Command_PutMember{PutMember: &storev1.PutMember{
@@ -27,8 +27,8 @@ func (d *desk) elected() *Liveness {
 	return l
 }
 
-// judged returns the state that a leader would now give to node n.
-func (d *desk) judged(l *Liveness) v1.NodeState {
+// nodeState returns the state that a leader would now give to node n.
+func (d *testCluster) nodeState(l *Liveness) v1.NodeState {
 	n := d.Machine.State().Node("n")
 	for _, c := range l.Transitions([]*v1.Node{n}, 10*time.Second, time.Now()) {
 		return c.GetState()
@@ -37,17 +37,17 @@ func (d *desk) judged(l *Liveness) v1.NodeState {
 }
 
 func TestSilenceIsNotCountedAnewByEachLeader(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		died, started := time.Now().Add(time.Hour), time.Now()
 		terms := 0
-		for l := d.elected(); d.judged(l) != down; l = d.elected() {
+		for l := d.elected(); d.nodeState(l) != down; l = d.elected() {
 			if terms++; terms > 5 {
-				t.Fatalf("after %d terms of 3 s it is %v", terms, d.judged(l))
+				t.Fatalf("after %d terms of 3 s it is %v", terms, d.nodeState(l))
 			}
 			l.RecordPast("m1", started, []Seen{{Node: "n", Instance: "i-n", Heard: died}})
 			l.RecordPast("m2", started, nil)
 			time.Sleep(3 * time.Second)
-			if d.judged(l) == down {
+			if d.nodeState(l) == down {
 				break
 			}
 		}
@@ -59,7 +59,7 @@ func TestSilenceIsNotCountedAnewByEachLeader(t *testing.T) {
 
 func TestANewLeaderCallsNoNodeDownThatAnotherMemberMayHear(t *testing.T) {
 	for name, tell := range map[string]func(*Liveness, time.Time){
-		"a member has not told yet": func(*Liveness, time.Time) {},
+		"a member has not reported yet": func(*Liveness, time.Time) {},
 		"a member was started since": func(l *Liveness, _ time.Time) {
 			l.RecordPast("m2", time.Now().Add(-time.Second), nil)
 		},
@@ -72,13 +72,13 @@ func TestANewLeaderCallsNoNodeDownThatAnotherMemberMayHear(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inDesk(t, func(d *desk) {
+			withCluster(t, func(d *testCluster) {
 				start := time.Now()
 				l := d.elected()
 				l.RecordPast("m1", start, []Seen{{Node: "n", Instance: "i-n", Heard: start.Add(time.Minute)}})
 				tell(l, start)
 				for range 8 {
-					if got := d.judged(l); got == down {
+					if got := d.nodeState(l); got == down {
 						t.Fatal("it is down")
 					}
 					time.Sleep(time.Second)
@@ -89,27 +89,27 @@ func TestANewLeaderCallsNoNodeDownThatAnotherMemberMayHear(t *testing.T) {
 }
 
 func TestAMemberRemembersTheAgentsThatLeftIt(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("a", "imap")
-		start, past := d.hub.remember(time.Now())
+		start, past := d.hub.pastSessions(time.Now())
 		if len(past) != 0 {
 			t.Errorf("past sessions: %v", past)
 		}
 		a.stream.cancel()
 		synctest.Wait()
 		time.Sleep(beat)
-		since, past := d.hub.remember(time.Now())
+		since, past := d.hub.pastSessions(time.Now())
 		if !since.Equal(start) || len(past) != 1 || past[0].Node != "a" {
 			t.Errorf("listening since %s, not %s; past sessions: %v", since, start, past)
 		}
 		// The member was suspended, or had no leader. So agents may have been connected to
 		// other members.
 		time.Sleep(time.Minute)
-		if since, _ := d.hub.remember(time.Now()); !since.Equal(time.Now()) {
+		if since, _ := d.hub.pastSessions(time.Now()); !since.Equal(time.Now()) {
 			t.Errorf("after a break it has listened since %s", since)
 		}
 		d.agent("a", "imap")
-		if _, past := d.hub.remember(time.Now()); len(past) != 0 {
+		if _, past := d.hub.pastSessions(time.Now()); len(past) != 0 {
 			t.Errorf("it is back, and past sessions are %v", past)
 		}
 	})

@@ -61,11 +61,11 @@ type Hub struct {
 	registering chan struct{}
 	// refusalLog limits how often the log reports a refused agent of one node.
 	refusalLog loglimit.Limiter
-	refused    refused
+	refused    refusedAgents
 
 	mu       sync.Mutex
 	sessions map[string]*sessionEntry // by node
-	memory   memory
+	history  sessionHistory
 }
 
 // sessionEntry is one agent's session, as the hub stores it.
@@ -106,7 +106,7 @@ func New(cfg Config) (*Hub, error) {
 		writes:      newRateLimiter(cfg.Heartbeat/4, writeBurst),
 		registering: make(chan struct{}, 16),
 		sessions:    map[string]*sessionEntry{},
-		memory:      newMemory(time.Now()),
+		history:     newSessionHistory(time.Now()),
 	}, nil
 }
 
@@ -127,10 +127,10 @@ func (h *Hub) open(node, instance string, l *sessionEntry) {
 	case old.instance == instance:
 		old.end(errReplaced)
 	default:
-		old.end(taken(node, instance))
+		old.end(nodeTakenError(node, instance))
 	}
 	h.sessions[node] = l
-	delete(h.memory.past, node)
+	delete(h.history.past, node)
 }
 
 func (h *Hub) close(node string, l *sessionEntry) {
@@ -138,7 +138,7 @@ func (h *Hub) close(node string, l *sessionEntry) {
 	defer h.mu.Unlock()
 	if h.sessions[node] == l {
 		delete(h.sessions, node)
-		h.memory.past[node] = Seen{Node: node, Instance: l.instance, Heard: l.heard}
+		h.history.past[node] = Seen{Node: node, Instance: l.instance, Heard: l.heard}
 	}
 }
 
@@ -148,16 +148,16 @@ func (h *Hub) touch(l *sessionEntry, beat *v1.Heartbeat) {
 	l.heard, l.beat = time.Now(), beat
 }
 
-// heard returns when the session's agent last sent a message.
-func (h *Hub) heard(l *sessionEntry) time.Time {
+// lastHeard returns when the session's agent last sent a message.
+func (h *Hub) lastHeard(l *sessionEntry) time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return l.heard
 }
 
-// recorded stores that a heartbeat needs no change of the record. If this member
+// markRecorded stores that a heartbeat needs no change of the record. If this member
 // lagged, it may find later that the record had changed.
-func (h *Hub) recorded(l *sessionEntry, beat *v1.Heartbeat, index uint64) {
+func (h *Hub) markRecorded(l *sessionEntry, beat *v1.Heartbeat, index uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	l.recorded, l.index = beat, index
@@ -171,14 +171,14 @@ func (h *Hub) Sessions() []Seen {
 	seen := make([]Seen, 0, len(h.sessions))
 	for node, l := range h.sessions {
 		record := state.Node(node)
-		known := l.beat != nil && (l.beat == l.recorded && record.GetIndex() == l.index || newsOf(record, l.beat) != transition)
+		known := l.beat != nil && (l.beat == l.recorded && record.GetIndex() == l.index || differenceOf(record, l.beat) != diffState)
 		seen = append(seen, Seen{Node: node, Instance: l.instance, Heard: l.heard, Unrecorded: !known})
 	}
 	return seen
 }
 
-// applied waits until this member's own state has applied an entry.
-func (h *Hub) applied(ctx context.Context, index uint64) error {
+// waitApplied waits until this member's own state has applied an entry.
+func (h *Hub) waitApplied(ctx context.Context, index uint64) error {
 	for state := range h.cfg.Machine.States(ctx) {
 		if state.Index() >= index {
 			return nil

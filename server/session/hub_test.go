@@ -17,7 +17,7 @@ import (
 const one = "name: one\npools:\n  - {name: imap, services: [imap], count: 1}\n"
 
 func TestAnAgentGetsItsSetAndEachNewerOne(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap")
 		first := a.set()
 		if !first.GetEmpty() || first.GetEpoch() != 1 || len(first.GetAssignments()) != 0 {
@@ -38,7 +38,7 @@ func TestAnAgentGetsItsSetAndEachNewerOne(t *testing.T) {
 }
 
 func TestAnAgentThatWasSlowGetsTheNewestSetOnly(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.Apply(one)
 		a := d.agent("n", "imap")
 		a.set()
@@ -59,7 +59,7 @@ func TestAnAgentThatWasSlowGetsTheNewestSetOnly(t *testing.T) {
 }
 
 func TestAnAgentThatDoesNotReadLosesItsSessionAndOthersDoNotWait(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.Apply(one)
 		slow, other := d.agent("slow", "imap"), d.agent("other", "imap")
 		slow.set()
@@ -87,7 +87,7 @@ func TestAnAgentThatDoesNotReadLosesItsSessionAndOthersDoNotWait(t *testing.T) {
 }
 
 func TestAMemberThatLagsSendsNoOlderSetThanTheAgentHolds(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.Register("n", "imap")
 		d.Apply(one)
 		d.Move("n", v1.Action_ACTION_START, "imap", "test", "imap")
@@ -111,7 +111,7 @@ func TestAMemberThatLagsSendsNoOlderSetThanTheAgentHolds(t *testing.T) {
 // A follower applies a registration later than the leader. Until then, its own record
 // names the previous agent, or says that the node was removed.
 func TestAMemberThatLagsTurnsNobodyAway(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.RegisterAs("taken", "old", fixture.Claims("imap"))
 		d.SetState("taken", v1.NodeState_NODE_STATE_DOWN)
 		d.RegisterAs("removed", "old", fixture.Claims("imap"))
@@ -129,7 +129,7 @@ func TestAMemberThatLagsTurnsNobodyAway(t *testing.T) {
 			default:
 			}
 			if len(got) != 0 {
-				t.Errorf("told by a member that lags: %v", got)
+				t.Errorf("sent by a member that lags: %v", got)
 			}
 		}
 		behind.CatchUp()
@@ -141,7 +141,7 @@ func TestAMemberThatLagsTurnsNobodyAway(t *testing.T) {
 }
 
 func TestAReconnectWritesNothing(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap")
 		a.set()
 		before := len(d.Commands())
@@ -164,7 +164,7 @@ func TestAReconnectWritesNothing(t *testing.T) {
 }
 
 func TestANewerSessionOfTheSameAgentEndsTheOlderOne(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		first := d.agent("n", "imap")
 		second := d.agent("n", "imap")
 		first.failsWith(codes.Aborted, "REPLACED")
@@ -176,7 +176,7 @@ func TestANewerSessionOfTheSameAgentEndsTheOlderOne(t *testing.T) {
 }
 
 func TestASecondLiveAgentOfANodeIsRefused(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		first := d.agent("n", "imap")
 		first.set()
 		other := hello("n", "imap")
@@ -197,26 +197,26 @@ func TestASecondLiveAgentOfANodeIsRefused(t *testing.T) {
 	})
 }
 
-func TestWhoeverMustNotHaveASessionIsTold(t *testing.T) {
+func TestARefusedAgentGetsTheReason(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		hello  func(*v1.Hello)
-		before func(*desk)
+		before func(*testCluster)
 		code   codes.Code
 		reason string
 	}{
 		{"of another cluster", func(h *v1.Hello) { h.ClusterId = "c-2" }, nil, codes.FailedPrecondition, "WRONG_CLUSTER"},
-		{"of a node that was removed", nil, func(d *desk) { d.Register("n", "imap"); d.Remove("n") }, codes.FailedPrecondition, "NODE_REMOVED"},
+		{"of a node that was removed", nil, func(d *testCluster) { d.Register("n", "imap"); d.Remove("n") }, codes.FailedPrecondition, "NODE_REMOVED"},
 		{"without a node", func(h *v1.Hello) { h.Node = "" }, nil, codes.InvalidArgument, "INVALID"},
 		{"without an instance", func(h *v1.Hello) { h.Instance = "" }, nil, codes.InvalidArgument, "INVALID"},
 		{"with a name that none can have", func(h *v1.Hello) { h.Node = "no such name" }, nil, codes.InvalidArgument, "INVALID"},
 		{"claiming the same twice", func(h *v1.Hello) { h.Claims = fixture.Claims("imap", "imap") }, nil, codes.InvalidArgument, "INVALID"},
-		{"where there is no leader", nil, func(d *desk) {
+		{"where there is no leader", nil, func(d *testCluster) {
 			d.Fail(func(*storev1.Command) error { return errNobody })
 		}, codes.Unavailable, "NO_LEADER"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inDesk(t, func(d *desk) {
+			withCluster(t, func(d *testCluster) {
 				if c.before != nil {
 					c.before(d)
 				}
@@ -234,7 +234,7 @@ func TestWhoeverMustNotHaveASessionIsTold(t *testing.T) {
 }
 
 func TestAStreamThatSaysNothingIsClosed(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.open(d.hub, nil).failsWith(codes.DeadlineExceeded, "DEADLINE")
 		a := d.open(d.hub, nil)
 		a.beat(0)
@@ -245,8 +245,8 @@ func TestAStreamThatSaysNothingIsClosed(t *testing.T) {
 	})
 }
 
-func TestAnAgentThatEndsInPeaceIsNoError(t *testing.T) {
-	inDesk(t, func(d *desk) {
+func TestAnAgentMayCloseItsStream(t *testing.T) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap")
 		a.set()
 		close(a.stream.in)
@@ -256,8 +256,8 @@ func TestAnAgentThatEndsInPeaceIsNoError(t *testing.T) {
 	})
 }
 
-func TestTheAgentOfANodeThatIsRemovedIsTold(t *testing.T) {
-	inDesk(t, func(d *desk) {
+func TestTheSessionOfARemovedNodeEnds(t *testing.T) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap")
 		a.set()
 		d.Remove("n")
@@ -266,7 +266,7 @@ func TestTheAgentOfANodeThatIsRemovedIsTold(t *testing.T) {
 }
 
 func TestAnAcknowledgementSaysWhoTheMembersAre(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap")
 		a.set()
 		a.beat(1)
@@ -287,12 +287,12 @@ func TestAnAcknowledgementSaysWhoTheMembersAre(t *testing.T) {
 		}
 		a.beat(1)
 		if got := a.next().GetAck(); got.GetSequence() != 4 || len(got.GetMembers()) != 0 {
-			t.Errorf("told again: %v", got)
+			t.Errorf("sent again: %v", got)
 		}
 	})
 }
 
-func TestAMailboxHoldsTheNewest(t *testing.T) {
+func TestTheChannelHoldsTheNewestValue(t *testing.T) {
 	box := make(chan int, 1)
 	for i := range 5 {
 		newest(box, i)
@@ -303,7 +303,7 @@ func TestAMailboxHoldsTheNewest(t *testing.T) {
 }
 
 func TestEachSetIsWholeWhateverChanged(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap", "jmap")
 		a.set()
 		d.Apply("name: two\npools:\n  - {name: both, services: [imap, jmap], count: 1}\n")

@@ -20,7 +20,7 @@ func TestAMemberThatKnowsNoLeaderTellsItsAgentsSo(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := &desk{Log: log, t: t, hub: hub}
+		d := &testCluster{Log: log, t: t, hub: hub}
 		a := d.agent("n", "imap")
 		a.set()
 		for _, led := range []bool{true, false, true} {

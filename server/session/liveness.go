@@ -13,7 +13,7 @@ import (
 
 // Liveness is the leader's view of which agents are heard by any member. It is empty
 // when a term begins, and members then report everything again. For nodes that no
-// member hears at that time, see earlier.
+// member hears at that time, see termHistory.
 //
 // It uses only the leader's own clock: times in records may come from an earlier leader
 // whose clock was ahead.
@@ -21,18 +21,18 @@ type Liveness struct {
 	heartbeat time.Duration
 	relays    atomic.Uint64 // numbers the relays
 
-	mu     sync.Mutex
-	began  time.Time
-	judged bool
-	nodes  map[string]*nodeContact
-	earlier
+	mu      sync.Mutex
+	began   time.Time
+	checked bool
+	nodes   map[string]*nodeContact
+	termHistory
 }
 
 // nodeContact is what the leader knows about the agents of one node.
 type nodeContact struct {
 	// The node's agents. There is nearly always only one.
-	voices []*agentContact
-	// instance and since identify the record that was judged last. noticed is when the
+	agents []*agentContact
+	// instance and since identify the record that was checked last. noticed is when the
 	// leader first saw that record.
 	instance string
 	since    time.Time
@@ -51,8 +51,8 @@ type agentContact struct {
 	sources map[string]bool
 }
 
-func (h *nodeContact) voice(instance string) *agentContact {
-	for _, v := range h.voices {
+func (h *nodeContact) agent(instance string) *agentContact {
+	for _, v := range h.agents {
 		if v.instance == instance {
 			return v
 		}
@@ -61,7 +61,7 @@ func (h *nodeContact) voice(instance string) *agentContact {
 }
 
 func (h *nodeContact) drop(source string) {
-	for _, v := range h.voices {
+	for _, v := range h.agents {
 		delete(v.sources, source)
 	}
 }
@@ -86,10 +86,10 @@ func (l *Liveness) Heard(source string, s Seen) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	h := l.node(s.Node)
-	v := h.voice(s.Instance)
+	v := h.agent(s.Instance)
 	if v == nil {
 		v = &agentContact{instance: s.Instance, sources: map[string]bool{}}
-		h.voices = append(h.voices, v)
+		h.agents = append(h.agents, v)
 	}
 	if s.Heard.After(v.at) {
 		v.at = s.Heard
@@ -127,7 +127,7 @@ func (l *Liveness) HeardRecently(node, instance string, now time.Time) bool {
 	if h == nil {
 		return false
 	}
-	v := h.voice(instance)
+	v := h.agent(instance)
 	if v == nil || len(v.sources) == 0 || now.Sub(v.at) > 2*l.heartbeat {
 		return false
 	}
@@ -141,13 +141,13 @@ func (l *Liveness) HeardRecently(node, instance string, now time.Time) bool {
 
 // Silent lists the nodes that no member has heard for two heartbeats. A broken session
 // does not count as silence, since the agent may open another one in a moment. For
-// nodes that were never heard in this term, see earlier.
+// nodes that were never heard in this term, see termHistory.
 func (l *Liveness) Silent(nodes []*v1.Node, now time.Time) map[string]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	silent := map[string]bool{}
 	for _, n := range nodes {
-		at := l.last(l.node(n.GetId()), n.GetInstance(), now)
+		at := l.lastHeard(l.node(n.GetId()), n.GetInstance(), now)
 		if now.Sub(at) > 2*l.heartbeat {
 			silent[n.GetId()] = true
 		}
@@ -168,17 +168,17 @@ func (l *Liveness) Listened(now time.Time) bool {
 func (l *Liveness) ExcludePause(d time.Duration, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	forgive := func(t time.Time) time.Time {
+	shift := func(t time.Time) time.Time {
 		if t = t.Add(d); t.After(now) {
 			return now
 		}
 		return t
 	}
-	l.began, l.listening = forgive(l.began), forgive(l.listening)
+	l.began, l.listening = shift(l.began), shift(l.listening)
 	for _, h := range l.nodes {
-		h.noticed, h.past.Heard = forgive(h.noticed), forgive(h.past.Heard)
-		for _, v := range h.voices {
-			v.at = forgive(v.at)
+		h.noticed, h.past.Heard = shift(h.noticed), shift(h.past.Heard)
+		for _, v := range h.agents {
+			v.at = shift(v.at)
 		}
 	}
 }
@@ -191,12 +191,12 @@ func (l *Liveness) Transitions(nodes []*v1.Node, down time.Duration, now time.Ti
 	defer l.mu.Unlock()
 	var changes []*storev1.NodeStateChange
 	for _, n := range nodes {
-		state, reason := l.judge(n, down, now)
+		state, reason := l.stateOf(n, down, now)
 		if state != n.GetState() {
 			changes = append(changes, &storev1.NodeStateChange{Id: n.GetId(), Instance: n.GetInstance(), State: state, Reason: reason})
 		}
 	}
-	l.judged = true
+	l.checked = true
 	return changes
 }
 
@@ -208,18 +208,18 @@ func (l *Liveness) notice(h *nodeContact, n *v1.Node, now time.Time) {
 		return
 	}
 	h.instance, h.since, h.noticed = n.GetInstance(), since, now
-	if !l.judged {
+	if !l.checked {
 		h.noticed = l.began
 	}
 	// The node may have a new agent now. Forget other agents that no member hears.
-	h.voices = slices.DeleteFunc(h.voices, func(v *agentContact) bool { return v.instance != h.instance && len(v.sources) == 0 })
+	h.agents = slices.DeleteFunc(h.agents, func(v *agentContact) bool { return v.instance != h.instance && len(v.sources) == 0 })
 }
 
-func (l *Liveness) judge(n *v1.Node, down time.Duration, now time.Time) (v1.NodeState, *v1.Reason) {
+func (l *Liveness) stateOf(n *v1.Node, down time.Duration, now time.Time) (v1.NodeState, *v1.Reason) {
 	h := l.node(n.GetId())
 	l.notice(h, n, now)
-	at, heard, broken := l.last(h, n.GetInstance(), now), false, false
-	if v := h.voice(n.GetInstance()); v != nil {
+	at, heard, broken := l.lastHeard(h, n.GetInstance(), now), false, false
+	if v := h.agent(n.GetInstance()); v != nil {
 		heard, broken = true, len(v.sources) == 0
 	}
 	was := n.GetState()
@@ -244,8 +244,8 @@ func (l *Liveness) judge(n *v1.Node, down time.Duration, now time.Time) (v1.Node
 	}
 }
 
-// last returns when an agent was last heard, or could have been heard.
-func (l *Liveness) last(h *nodeContact, instance string, now time.Time) time.Time {
+// lastHeard returns when an agent was last heard, or could have been heard.
+func (l *Liveness) lastHeard(h *nodeContact, instance string, now time.Time) time.Time {
 	at := l.began
 	if l.awaited != nil && len(l.awaited) == 0 && now.Sub(l.began) > l.heartbeat && l.listening.Before(at) {
 		at = l.listening
@@ -253,7 +253,7 @@ func (l *Liveness) last(h *nodeContact, instance string, now time.Time) time.Tim
 			at = h.past.Heard
 		}
 	}
-	if v := h.voice(instance); v != nil && v.at.After(at) {
+	if v := h.agent(instance); v != nil && v.at.After(at) {
 		at = v.at
 	}
 	return at

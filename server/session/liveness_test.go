@@ -11,15 +11,15 @@ import (
 
 const beat = 2 * time.Second
 
-var dawn = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+var termStart = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func nodeIn(state v1.NodeState) *v1.Node {
-	return &v1.Node{Id: "n", Instance: "i", State: state, StateChangeTime: timestamppb.New(dawn.Add(-time.Hour))}
+	return &v1.Node{Id: "n", Instance: "i", State: state, StateChangeTime: timestamppb.New(termStart.Add(-time.Hour))}
 }
 
 // after returns the state that the records must get, at a time after the term began.
 func after(l *Liveness, recorded v1.NodeState, d time.Duration) v1.NodeState {
-	changes := l.Transitions([]*v1.Node{nodeIn(recorded)}, 10*time.Second, dawn.Add(d))
+	changes := l.Transitions([]*v1.Node{nodeIn(recorded)}, 10*time.Second, termStart.Add(d))
 	if len(changes) == 0 {
 		return recorded
 	}
@@ -33,8 +33,8 @@ const (
 )
 
 func TestANodeIsSuspectAfterTwoMissedHeartbeatsAndDownAfterDownAfter(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: dawn})
+	l := NewLiveness(beat, termStart)
+	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
 	for _, c := range []struct {
 		at       time.Duration
 		recorded v1.NodeState
@@ -54,13 +54,13 @@ func TestANodeIsSuspectAfterTwoMissedHeartbeatsAndDownAfterDownAfter(t *testing.
 }
 
 func TestABrokenSessionIsSuspectAtOnceAndUpWhenHeardElsewhere(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: dawn})
+	l := NewLiveness(beat, termStart)
+	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
 	l.Ended("m1", "n")
 	if got := after(l, up, time.Millisecond); got != suspect {
 		t.Errorf("after its session broke: %v", got)
 	}
-	l.Heard("m2", Seen{Node: "n", Instance: "i", Heard: dawn.Add(time.Second)})
+	l.Heard("m2", Seen{Node: "n", Instance: "i", Heard: termStart.Add(time.Second)})
 	if got := after(l, suspect, time.Second); got != up {
 		t.Errorf("after another member heard it: %v", got)
 	}
@@ -71,7 +71,7 @@ func TestABrokenSessionIsSuspectAtOnceAndUpWhenHeardElsewhere(t *testing.T) {
 }
 
 func TestANewLeaderBlamesNoNodeForItsOwnLateArrival(t *testing.T) {
-	l := NewLiveness(beat, dawn)
+	l := NewLiveness(beat, termStart)
 	if got := after(l, up, beat); got != up {
 		t.Errorf("a heartbeat into the term, unheard: %v", got)
 	}
@@ -90,8 +90,8 @@ func TestANewLeaderBlamesNoNodeForItsOwnLateArrival(t *testing.T) {
 }
 
 func TestANodeThatIsDownIsUpOnlyWhileItIsHeard(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: dawn})
+	l := NewLiveness(beat, termStart)
+	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
 	if got := after(l, down, beat); got != up {
 		t.Errorf("heard a heartbeat ago: %v", got)
 	}
@@ -105,72 +105,72 @@ func TestANodeThatIsDownIsUpOnlyWhileItIsHeard(t *testing.T) {
 }
 
 func TestAnotherInstanceDoesNotKeepANodeAlive(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	l.Heard("m1", Seen{Node: "n", Instance: "other", Heard: dawn.Add(11 * time.Second)})
+	l := NewLiveness(beat, termStart)
+	l.Heard("m1", Seen{Node: "n", Instance: "other", Heard: termStart.Add(11 * time.Second)})
 	if got := after(l, up, 11*time.Second); got != down {
 		t.Errorf("heard another instance only: %v", got)
 	}
 }
 
 func TestDownAfterIsAtLeastThreeHeartbeats(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: dawn})
-	if c := l.Transitions([]*v1.Node{nodeIn(up)}, time.Second, dawn.Add(5*time.Second)); len(c) != 1 || c[0].GetState() != suspect {
+	l := NewLiveness(beat, termStart)
+	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	if c := l.Transitions([]*v1.Node{nodeIn(up)}, time.Second, termStart.Add(5*time.Second)); len(c) != 1 || c[0].GetState() != suspect {
 		t.Errorf("a down_after of one second took effect: %v", c)
 	}
 }
 
 func TestOnlyNodesHeardWithinTwoHeartbeatsAreHeardRecently(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	if l.HeardRecently("n", "i", dawn) {
+	l := NewLiveness(beat, termStart)
+	if l.HeardRecently("n", "i", termStart) {
 		t.Error("never heard, yet recently")
 	}
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: dawn})
-	if !l.HeardRecently("n", "i", dawn.Add(2*beat)) || l.HeardRecently("n", "i", dawn.Add(2*beat+1)) {
+	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	if !l.HeardRecently("n", "i", termStart.Add(2*beat)) || l.HeardRecently("n", "i", termStart.Add(2*beat+1)) {
 		t.Error("the bound is not two heartbeats")
 	}
 	l.Ended("m1", "n")
-	if l.HeardRecently("n", "i", dawn) {
+	if l.HeardRecently("n", "i", termStart) {
 		t.Error("its session is broken, yet it counts as heard")
 	}
 }
 
-func TestNewsAreEverythingFirstThenWhatChanged(t *testing.T) {
-	var news News
-	a, b := Seen{Node: "a", Instance: "1", Heard: dawn}, Seen{Node: "b", Instance: "1", Heard: dawn}
-	if heard, ended := news.Next([]Seen{b, a}); len(heard) != 2 || heard[0].Node != "a" || len(ended) != 0 {
+func TestASessionDiffHasAllSessionsFirstThenChanges(t *testing.T) {
+	var diff sessionDiff
+	a, b := Seen{Node: "a", Instance: "1", Heard: termStart}, Seen{Node: "b", Instance: "1", Heard: termStart}
+	if heard, ended := diff.next([]Seen{b, a}); len(heard) != 2 || heard[0].Node != "a" || len(ended) != 0 {
 		t.Fatalf("first: %v %v", heard, ended)
 	}
-	if heard, ended := news.Next([]Seen{a, b}); len(heard)+len(ended) != 0 {
+	if heard, ended := diff.next([]Seen{a, b}); len(heard)+len(ended) != 0 {
 		t.Fatalf("nothing changed: %v %v", heard, ended)
 	}
-	a.Heard = dawn.Add(beat)
-	if heard, ended := news.Next([]Seen{a}); len(heard) != 1 || heard[0] != a || len(ended) != 1 || ended[0] != "b" {
+	a.Heard = termStart.Add(beat)
+	if heard, ended := diff.next([]Seen{a}); len(heard) != 1 || heard[0] != a || len(ended) != 1 || ended[0] != "b" {
 		t.Fatalf("a was heard, b ended: %v %v", heard, ended)
 	}
 }
 
 func TestANodeThatJustRegisteredIsNotBlamedForTheSilenceBefore(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: dawn})
+	l := NewLiveness(beat, termStart)
+	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
 	l.Ended("m1", "n")
 	after(l, down, 30*time.Second)
 	n := nodeIn(up)
 	// A leader whose clock was an hour ahead wrote this time. Only the fact that it has
 	// changed counts.
-	n.StateChangeTime = timestamppb.New(dawn.Add(time.Hour))
-	if c := l.Transitions([]*v1.Node{n}, 10*time.Second, dawn.Add(time.Minute+time.Second)); len(c) != 0 {
+	n.StateChangeTime = timestamppb.New(termStart.Add(time.Hour))
+	if c := l.Transitions([]*v1.Node{n}, 10*time.Second, termStart.Add(time.Minute+time.Second)); len(c) != 0 {
 		t.Errorf("a second after it registered: %v", c)
 	}
-	if c := l.Transitions([]*v1.Node{n}, 10*time.Second, dawn.Add(time.Minute+11*time.Second)); len(c) != 1 || c[0].GetState() != down {
+	if c := l.Transitions([]*v1.Node{n}, 10*time.Second, termStart.Add(time.Minute+11*time.Second)); len(c) != 1 || c[0].GetState() != down {
 		t.Errorf("silent for down_after since it registered: %v", c)
 	}
 }
 
 func TestTheEndOfAnOldRelayTakesNothingFromTheNextOne(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	l.Heard("relay 1", Seen{Node: "n", Instance: "i", Heard: dawn})
-	l.Heard("relay 2", Seen{Node: "n", Instance: "i", Heard: dawn})
+	l := NewLiveness(beat, termStart)
+	l.Heard("relay 1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l.Heard("relay 2", Seen{Node: "n", Instance: "i", Heard: termStart})
 	l.Ended("relay 1", "n") // the leader notices this end late
 	if got := after(l, up, time.Millisecond); got != up {
 		t.Errorf("the member's next relay hears it, and it is %v", got)
@@ -181,21 +181,21 @@ func TestTheEndOfAnOldRelayTakesNothingFromTheNextOne(t *testing.T) {
 	}
 }
 
-func TestAnotherInstanceDoesNotDrownANode(t *testing.T) {
-	l := NewLiveness(beat, dawn)
+func TestAnotherInstanceDoesNotHideTheAgentOfANode(t *testing.T) {
+	l := NewLiveness(beat, termStart)
 	for d := time.Duration(0); d < 20*time.Second; d += beat {
-		l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: dawn.Add(d)})
-		l.Heard("m2", Seen{Node: "n", Instance: "other", Heard: dawn.Add(d + time.Millisecond)})
+		l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart.Add(d)})
+		l.Heard("m2", Seen{Node: "n", Instance: "other", Heard: termStart.Add(d + time.Millisecond)})
 		if got := after(l, up, d+2*time.Millisecond); got != up {
 			t.Fatalf("heard at %s, and so was another instance: %v", d, got)
 		}
 	}
 }
 
-func TestALeaderThatStoodStillBlamesNobody(t *testing.T) {
-	l := NewLiveness(beat, dawn)
-	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: dawn})
-	l.ExcludePause(time.Minute, dawn.Add(time.Minute))
+func TestAPausedLeaderIgnoresMissedHeartbeats(t *testing.T) {
+	l := NewLiveness(beat, termStart)
+	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})
+	l.ExcludePause(time.Minute, termStart.Add(time.Minute))
 	if got := after(l, up, time.Minute); got != up {
 		t.Errorf("silent for as long as the leader slept: %v", got)
 	}

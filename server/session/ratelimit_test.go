@@ -8,7 +8,7 @@ import (
 )
 
 func TestABusyMemberSendsHandshakesOnAndTakesMoreLater(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		const burst, rate = 5, 10
 		hub := newHub(t, d.Log, d.Machine)
 		hub.handshakes = newRateLimiter(time.Second/rate, burst)
@@ -40,7 +40,7 @@ func TestABusyMemberSendsHandshakesOnAndTakesMoreLater(t *testing.T) {
 }
 
 func TestSessionsThatGoOnAreNotBoundByTheHandshakesOfOthers(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.hub.handshakes = newRateLimiter(time.Second, 1)
 		a := d.agent("n", "imap")
 		a.set()

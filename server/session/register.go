@@ -18,9 +18,9 @@ import (
 	"roster/server/problem"
 )
 
-// checkHistory refuses agents of another cluster. It accepts agents that have a newer
+// checkCluster refuses agents of another cluster. It accepts agents that have a newer
 // set than the cluster. They keep their services as they are, and can report that.
-func (h *Hub) checkHistory(hello *v1.Hello) error {
+func (h *Hub) checkCluster(hello *v1.Hello) error {
 	cluster := h.cfg.Machine.State().Cluster()
 	if cluster == nil {
 		return problem.New(codes.Unavailable, problem.NoLeader, "this member has not heard from its cluster yet: try another member")
@@ -50,12 +50,12 @@ func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	if err := h.awaitFormerName(ctx, command); err != nil {
 		return err
 	}
-	err := h.ask(ctx, command)
-	if client.Reason(err) == reasons.NodeInUse && h.ends(ctx, hello.GetNode()) {
-		err = h.ask(ctx, command)
+	err := h.proposeRegistration(ctx, command)
+	if client.Reason(err) == reasons.NodeInUse && h.awaitSessionEnd(ctx, hello.GetNode()) {
+		err = h.proposeRegistration(ctx, command)
 	}
 	if client.Reason(err) == reasons.NodeInUse {
-		h.noteTurnedAway(ctx, command)
+		h.recordSecondAgent(ctx, command)
 	}
 	return err
 }
@@ -67,9 +67,9 @@ func registration(ctx context.Context, hello *v1.Hello) *storev1.RegisterNode {
 	}
 }
 
-// ask makes the leader register the agent, even if that changes nothing. It returns
+// proposeRegistration makes the leader register the agent, even if that changes nothing. It returns
 // when this member has applied the registration.
-func (h *Hub) ask(ctx context.Context, c *storev1.RegisterNode) error {
+func (h *Hub) proposeRegistration(ctx context.Context, c *storev1.RegisterNode) error {
 	limited, cancel := context.WithTimeout(ctx, writeWithin)
 	defer cancel()
 	select {
@@ -83,13 +83,13 @@ func (h *Hub) ask(ctx context.Context, c *storev1.RegisterNode) error {
 		return problem.FromRefusal(result.GetRefusal())
 	}
 	if err == nil {
-		err = h.applied(limited, result.GetIndex())
+		err = h.waitApplied(limited, result.GetIndex())
 	}
 	switch {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
-		return over(ctx)
+		return sessionError(ctx)
 	case status.Code(err) != codes.Unknown:
 		return err
 	default:

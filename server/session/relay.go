@@ -55,15 +55,15 @@ func (h *Hub) Relay(ctx context.Context, member string, leader peerv1.PeerServic
 // Each message comes with the time that its durations refer to.
 func (h *Hub) relayMessages(ctx context.Context, member string, every time.Duration) iter.Seq2[*peerv1.RelayRequest, time.Time] {
 	return func(yield func(*peerv1.RelayRequest, time.Time) bool) {
-		var diff News
+		var diff sessionDiff
 		tick := time.Tick(every)
 		for full := true; ; full = false {
-			since, past := h.remember(time.Now())
-			heard, ended := diff.Next(h.Sessions())
+			since, past := h.pastSessions(time.Now())
+			heard, ended := diff.next(h.Sessions())
 			now := time.Now()
-			m := &peerv1.RelayRequest{Member: member, Full: full, Ended: ended, Sessions: relayed(heard, now)}
+			m := &peerv1.RelayRequest{Member: member, Full: full, Ended: ended, Sessions: toRelay(heard, now)}
 			if full {
-				m.ListeningDuration, m.Past = durationpb.New(now.Sub(since)), relayed(past, now)
+				m.ListeningDuration, m.Past = durationpb.New(now.Sub(since)), toRelay(past, now)
 			}
 			if (full || len(heard)+len(ended) > 0) && !yield(m, now) {
 				return
@@ -77,9 +77,9 @@ func (h *Hub) relayMessages(ctx context.Context, member string, every time.Durat
 	}
 }
 
-// relayed converts sessions for the leader. It sends how long ago an agent was heard,
+// toRelay converts sessions for the leader. It sends how long ago an agent was heard,
 // not when, since clocks differ.
-func relayed(seen []Seen, now time.Time) (sessions []*peerv1.RelaySession) {
+func toRelay(seen []Seen, now time.Time) (sessions []*peerv1.RelaySession) {
 	for _, s := range seen {
 		sessions = append(sessions, &peerv1.RelaySession{
 			Node: s.Node, Instance: s.Instance, SilentDuration: durationpb.New(max(0, now.Sub(s.Heard))), Unrecorded: s.Unrecorded,
@@ -129,28 +129,28 @@ func fromRelay(sessions []*peerv1.RelaySession, now time.Time) (seen []Seen) {
 	return seen
 }
 
-// News compares successive lists of sessions and returns what has changed.
-type News struct {
-	told map[string]Seen
+// sessionDiff compares successive lists of sessions and returns what has changed.
+type sessionDiff struct {
+	previous map[string]Seen
 }
 
-// Next returns the sessions heard since the last call, and the nodes whose
+// next returns the sessions heard since the last call, and the nodes whose
 // sessions ended. The first call returns everything.
-func (n *News) Next(sessions []Seen) (heard []Seen, ended []string) {
+func (n *sessionDiff) next(sessions []Seen) (heard []Seen, ended []string) {
 	now := make(map[string]Seen, len(sessions))
 	for _, s := range sessions {
 		now[s.Node] = s
-		if old, ok := n.told[s.Node]; !ok || s.Heard.After(old.Heard) || s.Instance != old.Instance || s.Unrecorded != old.Unrecorded {
+		if old, ok := n.previous[s.Node]; !ok || s.Heard.After(old.Heard) || s.Instance != old.Instance || s.Unrecorded != old.Unrecorded {
 			heard = append(heard, s)
 		}
 	}
-	for node := range n.told {
+	for node := range n.previous {
 		if _, ok := now[node]; !ok {
 			ended = append(ended, node)
 		}
 	}
 	sort.Slice(heard, func(i, j int) bool { return heard[i].Node < heard[j].Node })
 	sort.Strings(ended)
-	n.told = now
+	n.previous = now
 	return heard, ended
 }

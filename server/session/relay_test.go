@@ -16,32 +16,32 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// ear is the leader's side of relays.
-type ear struct {
+// relayServer is the leader's side of relays.
+type relayServer struct {
 	peerv1.UnimplementedPeerServiceServer
-	view *Liveness
-	said []*peerv1.RelayRequest
+	view     *Liveness
+	received []*peerv1.RelayRequest
 }
 
-func (e *ear) Relay(stream peerv1.PeerService_RelayServer) error {
-	return e.view.Receive(&overheard{stream, e})
+func (e *relayServer) Relay(stream peerv1.PeerService_RelayServer) error {
+	return e.view.Receive(&recordingStream{stream, e})
 }
 
-type overheard struct {
+type recordingStream struct {
 	peerv1.PeerService_RelayServer
-	ear *ear
+	server *relayServer
 }
 
-func (o *overheard) Recv() (*peerv1.RelayRequest, error) {
+func (o *recordingStream) Recv() (*peerv1.RelayRequest, error) {
 	m, err := o.PeerService_RelayServer.Recv()
 	if err == nil {
-		o.ear.said = append(o.ear.said, m)
+		o.server.received = append(o.server.received, m)
 	}
 	return m, err
 }
 
-// listen serves an ear. It returns a connection to it, and a function that cuts both.
-func listen(t *testing.T, e *ear) (peerv1.PeerServiceClient, func()) {
+// listen serves a relayServer. It returns a connection to it, and a function that cuts both.
+func listen(t *testing.T, e *relayServer) (peerv1.PeerServiceClient, func()) {
 	listener := bufconn.Listen(1 << 20)
 	server := grpc.NewServer()
 	peerv1.RegisterPeerServiceServer(server, e)
@@ -60,7 +60,7 @@ func listen(t *testing.T, e *ear) (peerv1.PeerServiceClient, func()) {
 }
 
 // state returns the state that the leader would record for a node now.
-func (e *ear) state(n *v1.Node) v1.NodeState {
+func (e *relayServer) state(n *v1.Node) v1.NodeState {
 	for _, c := range e.view.Transitions([]*v1.Node{n}, time.Minute, time.Now()) {
 		return c.GetState()
 	}
@@ -68,29 +68,29 @@ func (e *ear) state(n *v1.Node) v1.NodeState {
 }
 
 func TestARelayTellsEverythingFirstAndThenWhatChanged(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, b := d.agent("a", "imap"), d.agent("b", "imap")
-		e := &ear{view: NewLiveness(beat, time.Now())}
+		e := &relayServer{view: NewLiveness(beat, time.Now())}
 		leader, cut := listen(d.t, e)
 		ctx, stop := context.WithCancel(d.t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- d.hub.Relay(ctx, "m2", leader, beat/4) }()
 		time.Sleep(beat / 8)
 		synctest.Wait()
-		if len(e.said) != 1 || !e.said[0].GetFull() || len(e.said[0].GetSessions()) != 2 {
-			t.Fatalf("first: %v", e.said)
+		if len(e.received) != 1 || !e.received[0].GetFull() || len(e.received[0].GetSessions()) != 2 {
+			t.Fatalf("first: %v", e.received)
 		}
 		time.Sleep(beat)
 		synctest.Wait()
-		if len(e.said) != 1 {
-			t.Errorf("nothing changed, and it said %v", e.said[1:])
+		if len(e.received) != 1 {
+			t.Errorf("nothing changed, and it reported %v", e.received[1:])
 		}
 		a.beat(1)
 		b.stream.cancel()
 		time.Sleep(beat / 2)
 		synctest.Wait()
-		if len(e.said) != 2 || e.said[1].GetFull() || len(e.said[1].GetSessions()) != 1 || len(e.said[1].GetEnded()) != 1 || e.said[1].GetEnded()[0] != "b" {
-			t.Errorf("then: %v", e.said[1:])
+		if len(e.received) != 2 || e.received[1].GetFull() || len(e.received[1].GetSessions()) != 1 || len(e.received[1].GetEnded()) != 1 || e.received[1].GetEnded()[0] != "b" {
+			t.Errorf("then: %v", e.received[1:])
 		}
 		stop()
 		<-ended
@@ -99,9 +99,9 @@ func TestARelayTellsEverythingFirstAndThenWhatChanged(t *testing.T) {
 }
 
 func TestNodesAreSuspectWhileTheRelayIsBrokenAndUpWhenItIsBack(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.agent("a", "imap")
-		e := &ear{view: NewLiveness(beat, time.Now())}
+		e := &relayServer{view: NewLiveness(beat, time.Now())}
 		node := d.Machine.State().Node("a")
 		for range 2 {
 			leader, cut := listen(d.t, e)
@@ -128,7 +128,7 @@ func TestNodesAreSuspectWhileTheRelayIsBrokenAndUpWhenItIsBack(t *testing.T) {
 }
 
 func TestAnAgentIsHeardOnceItsReportIsRecorded(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		view := NewLiveness(beat, time.Now())
 		ctx, stop := context.WithCancel(d.t.Context())

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// wordsEvery is how many heartbeats must pass between reports that differ only in
+	// textsEvery is how many heartbeats must pass between reports that differ only in
 	// texts or counts. The text of a probe may change each time.
-	wordsEvery = 10
+	textsEvery = 10
 	// firstRetry is the pause after a report could not be written. It doubles with each
 	// failure, up to one heartbeat.
 	firstRetry = 50 * time.Millisecond
@@ -38,10 +38,10 @@ func (c *agentSession) report(ctx context.Context) {
 		}
 		again = nil
 		index := c.hub.cfg.Machine.State().Node(c.node).GetIndex()
-		if pause := r.tell(ctx, beat); pause > 0 {
+		if pause := r.write(ctx, beat); pause > 0 {
 			again = time.After(pause)
 		} else {
-			c.hub.recorded(c.live, beat, index)
+			c.hub.markRecorded(c.entry, beat, index)
 		}
 	}
 }
@@ -51,31 +51,31 @@ type reporter struct {
 	c      *agentSession
 	caller string
 
-	// told is when the last report was written.
-	told time.Time
-	// said is the last report that the state machine has answered, and answered is the
+	// writtenAt is when the last report was written.
+	writtenAt time.Time
+	// lastReport is the last report that the state machine has answered, and lastIndex is the
 	// index of the record after it. While both stay the same, the state machine would
 	// give the same answer again.
-	answered uint64
-	said     *v1.Heartbeat
-	failures int
+	lastIndex  uint64
+	lastReport *v1.Heartbeat
+	failures   int
 }
 
-// tell writes a report if it differs enough from the record. It returns how long to
+// write writes a report if it differs enough from the record. It returns how long to
 // wait before the next check, or 0 to wait for the next heartbeat.
-func (r *reporter) tell(ctx context.Context, beat *v1.Heartbeat) time.Duration {
+func (r *reporter) write(ctx context.Context, beat *v1.Heartbeat) time.Duration {
 	record := r.c.hub.cfg.Machine.State().Node(r.c.node)
 	if record == nil {
 		return 0
 	}
-	differs := newsOf(record, beat)
-	if differs == nothing {
+	differs := differenceOf(record, beat)
+	if differs == diffNone {
 		return 0
 	}
-	if r.said != nil && record.GetIndex() == r.answered && sameWords(r.said, beat) {
+	if r.lastReport != nil && record.GetIndex() == r.lastIndex && sameReports(r.lastReport, beat) {
 		return 0
 	}
-	if left := time.Duration(differs.every())*r.c.hub.cfg.Heartbeat - time.Since(r.told); left > 0 && !r.told.IsZero() {
+	if left := time.Duration(differs.every())*r.c.hub.cfg.Heartbeat - time.Since(r.writtenAt); left > 0 && !r.writtenAt.IsZero() {
 		return left
 	}
 	if pause := r.c.hub.writes.take(r.c.node, time.Now()); pause > 0 {
@@ -90,18 +90,18 @@ func (r *reporter) tell(ctx context.Context, beat *v1.Heartbeat) time.Duration {
 	if err == nil {
 		// Wait until this member's own state has the report. Otherwise it would write the
 		// same report again.
-		err = r.c.hub.applied(limited, result.GetIndex())
+		err = r.c.hub.waitApplied(limited, result.GetIndex())
 	}
 	if err != nil {
 		r.c.log.Debug("report not written yet", "error", err)
 		r.failures++
 		return pause.Doubled(firstRetry, r.c.hub.cfg.Heartbeat, r.failures)
 	}
-	r.failures, r.told = 0, time.Now()
+	r.failures, r.writtenAt = 0, time.Now()
 	// If the record has changed again since, for example because the node was marked down
 	// and up, the answer no longer applies.
-	if r.said = nil; r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex() <= result.GetIndex() {
-		r.said, r.answered = beat, r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex()
+	if r.lastReport = nil; r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex() <= result.GetIndex() {
+		r.lastReport, r.lastIndex = beat, r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex()
 	}
 	if refusal := result.GetRefusal(); refusal != nil {
 		r.c.log.Warn("report refused", "reason", reasons.Text(refusal.GetReason()))
@@ -109,13 +109,13 @@ func (r *reporter) tell(ctx context.Context, beat *v1.Heartbeat) time.Duration {
 	return 0
 }
 
-// sameWords reports whether two heartbeats report the same, in the same order.
-func sameWords(a, b *v1.Heartbeat) bool {
+// sameReports reports whether two heartbeats report the same, in the same order.
+func sameReports(a, b *v1.Heartbeat) bool {
 	if a.GetGeneration() != b.GetGeneration() || a.GetHostFreeze() != b.GetHostFreeze() || !proto.Equal(ahead(a), ahead(b)) {
 		return false
 	}
 	return slices.EqualFunc(a.GetReports(), b.GetReports(), func(r, o *v1.ServiceReport) bool {
-		return r.GetService() == o.GetService() && compare(o, r) == nothing &&
+		return r.GetService() == o.GetService() && compare(o, r) == diffNone &&
 			r.GetDetail() == o.GetDetail() && proto.Equal(r.GetRetryTime(), o.GetRetryTime())
 	})
 }

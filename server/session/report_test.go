@@ -18,7 +18,7 @@ import (
 var errNobody = errors.New("nobody leads")
 
 // reports counts the reports that were proposed.
-func (d *desk) reports() (n int) {
+func (d *testCluster) reports() (n int) {
 	for _, c := range d.Commands() {
 		if c.GetReportNode() != nil {
 			n++
@@ -28,7 +28,7 @@ func (d *desk) reports() (n int) {
 }
 
 // started returns an agent that should serve imap, and the generation of its set.
-func (d *desk) started() (*agent, uint64) {
+func (d *testCluster) started() (*agent, uint64) {
 	d.t.Helper()
 	d.Apply(one)
 	a := d.agent("n", "imap")
@@ -41,7 +41,7 @@ func (d *desk) started() (*agent, uint64) {
 func (a *agent) settle() { a.heard() }
 
 func TestAReportIsWrittenOncePerChange(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		for range 30 {
 			a.beat(generation, serving("imap"))
@@ -61,7 +61,7 @@ func TestAReportIsWrittenOncePerChange(t *testing.T) {
 }
 
 func TestAReportThatWasNotWrittenIsTriedAgainByItself(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		d.Fail(func(*storev1.Command) error { return errNobody })
 		a.beat(generation, serving("imap"))
@@ -77,7 +77,7 @@ func TestAReportThatWasNotWrittenIsTriedAgainByItself(t *testing.T) {
 }
 
 func TestWhatTheStateMachineRefusedIsNotAskedAgainUnchanged(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		twice := []*v1.ServiceReport{serving("imap"), serving("imap")}
 		for range 10 {
@@ -99,7 +99,7 @@ func TestWhatTheStateMachineRefusedIsNotAskedAgainUnchanged(t *testing.T) {
 // After a restore, a service that is not reported as serving leaves the node's set. So the
 // member must wait until a restarted agent has probed all its services.
 func TestNothingIsWrittenUntilTheAgentKnowsTheStateOfEachService(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a := d.open(d.hub, &v1.Hello{ClusterId: fixture.ClusterID, Node: "n", Instance: fixture.Instance("n"), Claims: fixture.Claims("imap", "jmap"), Generation: 7})
 		a.welcomed()
 		a.beat(7, serving("imap"), &v1.ServiceReport{Service: "jmap"})
@@ -121,7 +121,7 @@ func TestNothingIsWrittenUntilTheAgentKnowsTheStateOfEachService(t *testing.T) {
 // A report about an old set cannot make a service ready. The record says so, and the
 // agent repeats its report until it has the new set.
 func TestAnAgentThatLagsDoesNotFillTheLog(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		for range 10 {
 			a.beat(generation-1, serving("imap"))
@@ -139,13 +139,13 @@ func TestAnAgentThatLagsDoesNotFillTheLog(t *testing.T) {
 	})
 }
 
-// meanwhile lets the leader do something between a report's commit and its answer.
-type meanwhile struct {
+// hookProposer lets the leader do something between a report's commit and its answer.
+type hookProposer struct {
 	*fixture.Log
 	do func()
 }
 
-func (m *meanwhile) Propose(ctx context.Context, caller, id string, c *storev1.Command) (*storev1.Result, error) {
+func (m *hookProposer) Propose(ctx context.Context, caller, id string, c *storev1.Command) (*storev1.Result, error) {
 	result, err := m.Log.Propose(ctx, caller, id, c)
 	if do := m.do; do != nil && c.GetReportNode() != nil {
 		m.do = nil
@@ -157,8 +157,8 @@ func (m *meanwhile) Propose(ctx context.Context, caller, id string, c *storev1.C
 // A new leader marks a node down and up while the node's report is on its way. The
 // record then needs the report again, although the agent has nothing new to report.
 func TestANodeThatWasDownWhileItReportedReportsAgain(t *testing.T) {
-	inDesk(t, func(d *desk) {
-		proposer := &meanwhile{Log: d.Log}
+	withCluster(t, func(d *testCluster) {
+		proposer := &hookProposer{Log: d.Log}
 		hub, err := New(Config{Machine: d.Machine, Proposer: proposer, HasLeader: func() bool { return true }, Fresh: caughtUp(d.Log, d.Machine), Heartbeat: beat})
 		if err != nil {
 			t.Fatal(err)
@@ -180,8 +180,8 @@ func TestANodeThatWasDownWhileItReportedReportsAgain(t *testing.T) {
 	})
 }
 
-func TestWordsAloneAreToldSeldom(t *testing.T) {
-	inDesk(t, func(d *desk) {
+func TestChangedTextsAreWrittenSeldom(t *testing.T) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		detail := func(i int) *v1.ServiceReport {
 			return &v1.ServiceReport{
@@ -195,14 +195,14 @@ func TestWordsAloneAreToldSeldom(t *testing.T) {
 			a.settle()
 			time.Sleep(beat)
 		}
-		if n := d.reports(); n < 2 || n > minute/wordsEvery+1 {
+		if n := d.reports(); n < 2 || n > minute/textsEvery+1 {
 			t.Errorf("%d reports of %d heartbeats that differ in words", n, minute)
 		}
 	})
 }
 
 func TestAServiceThatFlapsDoesNotFillTheLog(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, generation := d.started()
 		states := []v1.ServiceState{v1.ServiceState_SERVICE_STATE_FAILING, v1.ServiceState_SERVICE_STATE_SERVING}
 		began := time.Now()
@@ -234,11 +234,11 @@ func TestCountsDoNotFillTheLog(t *testing.T) {
 	}{
 		"a queue of about the same size": {v1.ServiceState_SERVICE_STATE_SERVING, func(i int) uint32 { return 500 + uint32(i%300) }, 1},
 		"a queue that grows":             {v1.ServiceState_SERVICE_STATE_SERVING, func(i int) uint32 { return uint32(i * i) }, 20},
-		"a queue that is often empty":    {v1.ServiceState_SERVICE_STATE_SERVING, func(i int) uint32 { return uint32(i % 2) }, beats/(3*wordsEvery) + 1},
-		"a queue that drains":            {v1.ServiceState_SERVICE_STATE_DRAINING, func(i int) uint32 { return beats - uint32(i) }, beats/wordsEvery + 1},
+		"a queue that is often empty":    {v1.ServiceState_SERVICE_STATE_SERVING, func(i int) uint32 { return uint32(i % 2) }, beats/(3*textsEvery) + 1},
+		"a queue that drains":            {v1.ServiceState_SERVICE_STATE_DRAINING, func(i int) uint32 { return beats - uint32(i) }, beats/textsEvery + 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inDesk(t, func(d *desk) {
+			withCluster(t, func(d *testCluster) {
 				a, generation := d.started()
 				for i := range beats {
 					a.beat(generation, &v1.ServiceReport{Service: "imap", State: c.state, QueuedMessages: new(c.queued(i))})
@@ -249,7 +249,7 @@ func TestCountsDoNotFillTheLog(t *testing.T) {
 					t.Errorf("%d reports of %d heartbeats, at most %d", n, beats, c.most)
 				}
 				known, last := record.Report(d.Machine.State().Node("n"), "imap").GetQueuedMessages(), c.queued(beats-1)
-				if max(known, last) > 2*min(known, last)+uint32(wordsEvery) {
+				if max(known, last) > 2*min(known, last)+uint32(textsEvery) {
 					t.Errorf("the record has %d messages, and there are %d", known, last)
 				}
 			})

@@ -24,44 +24,44 @@ const (
 	provenAfter = 3
 )
 
-// refused remembers since when each agent has been refused.
-type refused struct {
-	mu    sync.Mutex
-	first map[agentKey]refusals
+// refusedAgents remembers since when each agent has been refused.
+type refusedAgents struct {
+	mu      sync.Mutex
+	periods map[agentKey]refusalPeriod
 }
 
 // agentKey identifies one process of an agent.
 type agentKey struct{ node, instance, process string }
 
-type refusals struct{ first, last time.Time }
+type refusalPeriod struct{ first, last time.Time }
 
 // lasts records a refusal, and reports whether the agent has been refused for at least
 // d.
-func (t *refused) lasts(c *storev1.RegisterNode, d time.Duration, now time.Time) bool {
+func (t *refusedAgents) lasts(c *storev1.RegisterNode, d time.Duration, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for other, r := range t.first {
+	for other, r := range t.periods {
 		if now.Sub(r.last) >= time.Minute {
-			delete(t.first, other)
+			delete(t.periods, other)
 		}
 	}
-	if t.first == nil {
-		t.first = map[agentKey]refusals{}
+	if t.periods == nil {
+		t.periods = map[agentKey]refusalPeriod{}
 	}
 	key := agentKey{c.GetId(), c.GetInstance(), c.GetProcess()}
-	r, known := t.first[key]
+	r, known := t.periods[key]
 	if !known {
 		r.first = now
 	}
 	r.last = now
-	t.first[key] = r
+	t.periods[key] = r
 	return now.Sub(r.first) >= d
 }
 
-// noteTurnedAway records in the state that a node has a second running agent. An agent
+// recordSecondAgent records in the state that a node has a second running agent. An agent
 // that only restarted is refused for a moment, and not recorded. A failed write is not
 // repeated, since the agent tries again.
-func (h *Hub) noteTurnedAway(ctx context.Context, c *storev1.RegisterNode) {
+func (h *Hub) recordSecondAgent(ctx context.Context, c *storev1.RegisterNode) {
 	now := time.Now()
 	if !h.refused.lasts(c, provenAfter*h.cfg.Heartbeat, now) || !h.refusalLog.Allow(c.GetId(), now) {
 		return
@@ -77,9 +77,9 @@ func (h *Hub) noteTurnedAway(ctx context.Context, c *storev1.RegisterNode) {
 	}
 }
 
-// ends waits for a moment until the session of a node's agent has ended, and reports
+// awaitSessionEnd waits for a moment until the session of a node's agent has ended, and reports
 // whether it has.
-func (h *Hub) ends(ctx context.Context, node string) bool {
+func (h *Hub) awaitSessionEnd(ctx context.Context, node string) bool {
 	ctx, cancel := context.WithTimeout(ctx, endsWithin)
 	defer cancel()
 	for {
@@ -104,7 +104,7 @@ func (h *Hub) awaitFormerName(ctx context.Context, c *storev1.RegisterNode) erro
 		return nil
 	}
 	old := fsm.FormerName(state.Nodes(), c.GetId(), c.GetInstance(), c.GetAddress())
-	if old.GetState() != v1.NodeState_NODE_STATE_UP || h.ends(ctx, old.GetId()) || h.refused.lasts(c, provenAfter*h.cfg.Heartbeat, time.Now()) {
+	if old.GetState() != v1.NodeState_NODE_STATE_UP || h.awaitSessionEnd(ctx, old.GetId()) || h.refused.lasts(c, provenAfter*h.cfg.Heartbeat, time.Now()) {
 		return nil
 	}
 	return problem.New(codes.Unavailable, problem.Busy, "the agent's folder is that of node %s, which still counts as up: try again", old.GetId())

@@ -1,7 +1,6 @@
 package session
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 )
 
 func TestASecondLiveAgentIsNotedOnceAMinute(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.agent("n", "imap").set()
 		d.agent("m", "imap").set()
 		ask := func(node string) {
@@ -25,7 +24,7 @@ func TestASecondLiveAgentIsNotedOnceAMinute(t *testing.T) {
 			for _, c := range d.Commands() {
 				if note := c.GetNoteAgent(); note != nil {
 					n++
-					if note.GetInstance() != "another" || !strings.Contains(reasons.Text(note.GetReason()), note.GetId()) {
+					if note.GetInstance() != "another" || reasons.Key(note.GetReason()) != reasons.Key(reasons.New(reasons.NodeInUse, "node", note.GetId())) {
 						t.Errorf("noted: %v", note)
 					}
 				}
@@ -60,7 +59,7 @@ func TestASecondLiveAgentIsNotedOnceAMinute(t *testing.T) {
 
 // The old session ends a moment after the new process connects.
 func TestARestartedAgentIsLetInWithoutARefusal(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.agent("n", "imap").set()
 		again := hello("n", "imap")
 		again.Process = "second"
@@ -77,7 +76,7 @@ func TestARestartedAgentIsLetInWithoutARefusal(t *testing.T) {
 }
 
 func TestAnAgentThatWasReplacedLosesItsSessionAndIsNotLetInAgain(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		old := d.agent("n", "imap")
 		old.set()
 		d.Must(&storev1.Command{Command: &storev1.Command_ReplaceNode{ReplaceNode: &storev1.ReplaceNode{Id: "n", Force: true}}})
@@ -93,7 +92,7 @@ func TestAnAgentThatWasReplacedLosesItsSessionAndIsNotLetInAgain(t *testing.T) {
 }
 
 func TestAnAgentThatIsRefusedForAnythingElseIsNotNoted(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		d.Register("n", "imap")
 		d.Remove("n")
 		d.open(d.hub, hello("n", "imap")).failsWith(codes.FailedPrecondition, "NODE_REMOVED")

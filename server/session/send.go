@@ -23,8 +23,8 @@ func (c *agentSession) send(ctx context.Context) error {
 	if err := c.write(&v1.SessionResponse{Message: &v1.SessionResponse_Welcome{Welcome: welcome}}); err != nil {
 		return err
 	}
-	// told is what the agent received last. It is nil at first.
-	var told *agentUpdate
+	// sent is what the agent received last. It is nil at first.
+	var sent *agentUpdate
 	var fresh <-chan struct{}
 	for {
 		state := c.hub.cfg.Machine.State()
@@ -33,37 +33,37 @@ func (c *agentSession) send(ctx context.Context) error {
 		case node == nil:
 			return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "node %s was removed from the cluster: what it runs is left running", c.node)
 		case node.GetInstance() != c.instance, node.GetProcess() != c.process:
-			return taken(c.node, node.GetInstance())
+			return nodeTakenError(c.node, node.GetInstance())
 		case node.GetRenamedTo() != "":
 			return problem.New(codes.Unavailable, problem.Replaced, "the host of node %s was renamed to %s: what it runs is left running", c.node, node.GetRenamedTo())
 		case state.Retired(c.node, c.instance):
 			return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "this agent of node %s was retired for another one; what it runs is left running", c.node)
 		}
-		freezes, refrozen := state.FreezesAndWatch()
-		now := wordOf(state, node, freezes)
+		freezes, freezesChanged := state.FreezesAndWatch()
+		now := updateOf(state, node, freezes)
 		switch {
 		case node.GetUnconfirmed():
 			// After a restore, the set may lack services that the agent runs. So the agent
 			// must report first.
-		case told == nil && !c.held.before(now.version) && !c.fresh:
+		case sent == nil && !c.held.before(now.version) && !c.fresh:
 			// This member may lag. The agent may have a newer set, or know a newer freeze,
 			// which does not change the version. So this member sends nothing until its state
 			// is up to date. If the agent is ahead of the whole cluster, it learns that from
 			// the set.
 			if fresh == nil {
-				fresh = c.freshen(ctx)
+				fresh = c.catchUp(ctx)
 			}
-		case told == nil || now.newsAfter(*told):
+		case sent == nil || now.newerThan(*sent):
 			if err := c.write(now.message(node, state)); err != nil {
 				return err
 			}
-			told = &now
+			sent = &now
 		}
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-changed:
-		case <-refrozen:
+		case <-freezesChanged:
 		case <-fresh:
 			c.fresh, fresh = true, nil
 		case sequence := <-c.acks:
@@ -74,9 +74,9 @@ func (c *agentSession) send(ctx context.Context) error {
 	}
 }
 
-// freshen returns a channel that is closed once this member's state has everything that
+// catchUp returns a channel that is closed once this member's state has everything that
 // the cluster knew at the time of the call.
-func (c *agentSession) freshen(ctx context.Context) <-chan struct{} {
+func (c *agentSession) catchUp(ctx context.Context) <-chan struct{} {
 	done := make(chan struct{})
 	go func() {
 		for ctx.Err() == nil {

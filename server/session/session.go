@@ -38,7 +38,7 @@ func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
 	}
 	ctx, end := context.WithCancelCause(stream.Context())
 	defer end(nil)
-	c := newConversation(h, stream, end)
+	c := newAgentSession(h, stream, end)
 	// The receiver returns after this handler has returned, since that ends the stream.
 	go func() { end(c.receive()) }()
 
@@ -49,14 +49,14 @@ func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
 	if err := auth.CheckNode(ctx, hello.GetNode()); err != nil {
 		return err
 	}
-	if err := h.checkHistory(hello); err != nil {
+	if err := h.checkCluster(hello); err != nil {
 		return err
 	}
 	if err := h.register(ctx, hello); err != nil {
 		return err
 	}
-	h.open(hello.GetNode(), hello.GetInstance(), c.live)
-	defer h.close(hello.GetNode(), c.live)
+	h.open(hello.GetNode(), hello.GetInstance(), c.entry)
+	defer h.close(hello.GetNode(), c.entry)
 	c.begin(hello)
 	c.log.Debug("session opened")
 	err = c.run(ctx)
@@ -70,7 +70,7 @@ type agentSession struct {
 	hub    *Hub
 	stream v1.AgentService_SessionServer
 	end    context.CancelCauseFunc
-	live   *sessionEntry
+	entry  *sessionEntry
 
 	hellos chan *v1.Hello
 	beats  chan *v1.Heartbeat // holds only the newest value
@@ -93,9 +93,9 @@ type agentSession struct {
 	fresh bool
 }
 
-func newConversation(h *Hub, stream v1.AgentService_SessionServer, end context.CancelCauseFunc) *agentSession {
+func newAgentSession(h *Hub, stream v1.AgentService_SessionServer, end context.CancelCauseFunc) *agentSession {
 	return &agentSession{
-		hub: h, stream: stream, end: end, live: &sessionEntry{end: end},
+		hub: h, stream: stream, end: end, entry: &sessionEntry{end: end},
 		hellos: make(chan *v1.Hello, 1), beats: make(chan *v1.Heartbeat, 1), acks: make(chan uint64, 1),
 	}
 }
@@ -106,7 +106,7 @@ func (c *agentSession) hello(ctx context.Context) (*v1.Hello, error) {
 	case hello := <-c.hellos:
 		return hello, nil
 	case <-ctx.Done():
-		return nil, over(ctx)
+		return nil, sessionError(ctx)
 	case <-time.After(helloWithin):
 		return nil, problem.New(codes.DeadlineExceeded, problem.Deadline, "no Hello within %s", helloWithin)
 	}
@@ -126,21 +126,21 @@ func (c *agentSession) run(ctx context.Context) error {
 	var reporter sync.WaitGroup
 	reporter.Go(func() { c.report(ctx) })
 	go func() { c.end(c.send(ctx)) }()
-	c.listen(ctx)
+	c.watchSilence(ctx)
 	reporter.Wait()
-	return over(ctx)
+	return sessionError(ctx)
 }
 
-// silence is how many heartbeats an agent may miss before its session ends. The agent
+// maxMissedHeartbeats is how many heartbeats an agent may miss before its session ends. The agent
 // or the connection is then gone, although the kernel has not noticed it.
-const silence = 5
+const maxMissedHeartbeats = 5
 
-// listen ends the session if the agent has sent nothing for too long. It checks twice.
+// watchSilence ends the session if the agent has sent nothing for too long. It checks twice.
 // If this process was paused, it needs a moment to read the messages that arrived
 // during the pause.
-func (c *agentSession) listen(ctx context.Context) {
+func (c *agentSession) watchSilence(ctx context.Context) {
 	beat := c.hub.cfg.Heartbeat
-	left := func() time.Duration { return silence*beat - time.Since(c.hub.heard(c.live)) }
+	left := func() time.Duration { return maxMissedHeartbeats*beat - time.Since(c.hub.lastHeard(c.entry)) }
 	for pause.For(ctx, left()) {
 		if left() <= 0 && pause.For(ctx, beat) && left() <= 0 {
 			c.end(errSilent)
@@ -158,7 +158,7 @@ func (c *agentSession) receive() error {
 	if err := checkHello(first); err != nil {
 		return err
 	}
-	if err := bounded(first); err != nil {
+	if err := sanitize(first); err != nil {
 		return err
 	}
 	c.hellos <- first.GetHello()
@@ -171,10 +171,10 @@ func (c *agentSession) receive() error {
 		if beat == nil {
 			return problem.Invalid("after the Hello, a session takes heartbeats only")
 		}
-		if err := bounded(m); err != nil {
+		if err := sanitize(m); err != nil {
 			return err
 		}
-		c.hub.touch(c.live, beat)
+		c.hub.touch(c.entry, beat)
 		newest(c.acks, beat.GetSequence())
 		if complete(beat) {
 			newest(c.beats, beat)

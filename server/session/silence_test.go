@@ -10,11 +10,11 @@ import (
 // The transport still works, but the agent does not. So the connection does not break
 // by itself.
 func TestAHalfOpenSessionIsEndedByItsSilence(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a, other := d.agent("n", "imap"), d.agent("other", "imap")
 		a.set()
 		other.set()
-		for range 2 * silence {
+		for range 2 * maxMissedHeartbeats {
 			time.Sleep(beat)
 			other.beat(1)
 			other.heard()
@@ -27,11 +27,11 @@ func TestAHalfOpenSessionIsEndedByItsSilence(t *testing.T) {
 }
 
 func TestASessionOutlivesHeartbeatsThatComeLate(t *testing.T) {
-	inDesk(t, func(d *desk) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap")
 		a.set()
 		for range 20 {
-			time.Sleep((silence - 1) * beat)
+			time.Sleep((maxMissedHeartbeats - 1) * beat)
 			a.beat(1)
 			if a.next().GetAck() == nil {
 				t.Fatalf("ended: %v", a.ended())

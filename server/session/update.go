@@ -20,74 +20,74 @@ func (v version) before(w version) bool {
 	return v.epoch < w.epoch || v.epoch == w.epoch && v.generation < w.generation
 }
 
-// agentUpdate is what an agent is told: its set, and what it may do with the set. The second
+// agentUpdate is what an agent receives: its set, and what it may do with the set. The second
 // part can change while the set stays the same.
 type agentUpdate struct {
 	version
 	observe    bool
-	freezes    []frozen
+	freezes    []nodeFreeze
 	supersedes *v1.SetVersion
 }
 
-func wordOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate {
+func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate {
 	return agentUpdate{
 		version:    version{state.Cluster().GetEpoch(), node.GetGeneration()},
 		observe:    node.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE,
-		freezes:    frozenOn(freezes, node),
+		freezes:    freezesOf(freezes, node),
 		supersedes: node.GetSupersedes(),
 	}
 }
 
-// newsAfter reports whether an agent that received told last must receive w.
-func (w agentUpdate) newsAfter(told agentUpdate) bool {
-	if w.version != told.version {
-		return told.before(w.version)
+// newerThan reports whether w must follow an update that was sent.
+func (w agentUpdate) newerThan(sent agentUpdate) bool {
+	if w.version != sent.version {
+		return sent.before(w.version)
 	}
-	return w.observe != told.observe || !sameFrozen(w.freezes, told.freezes) || !proto.Equal(w.supersedes, told.supersedes)
+	return w.observe != sent.observe || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes)
 }
 
 func (w agentUpdate) message(node *v1.Node, state *fsm.State) *v1.SessionResponse {
 	return &v1.SessionResponse{Message: &v1.SessionResponse_Set{Set: &v1.AssignmentSet{
 		Epoch: w.epoch, Generation: w.generation, Assignments: node.GetAssignments(),
-		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: messages(w.freezes, state), Supersedes: w.supersedes,
+		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, state), Supersedes: w.supersedes,
 	}}}
 }
 
-// frozen is a freeze with the services of one node that it covers.
-type frozen struct {
+// nodeFreeze is a freeze with the services of one node that it covers.
+type nodeFreeze struct {
 	*v1.Freeze
 	services []string
 }
 
-// frozenOn lists the freezes that cover services of a node. It uses no clock. Freezes
+// freezesOf lists the freezes that cover services of a node. It uses no clock. Freezes
 // that have ended are left out later, when the set is sent.
-func frozenOn(freezes []*v1.Freeze, node *v1.Node) []frozen {
-	var on []frozen
+func freezesOf(freezes []*v1.Freeze, node *v1.Node) []nodeFreeze {
+	var on []nodeFreeze
 	for _, f := range freezes {
 		if services := freeze.Services(f, node); len(services) > 0 {
-			on = append(on, frozen{f, services})
+			on = append(on, nodeFreeze{f, services})
 		}
 	}
 	return on
 }
 
-func sameFrozen(a, b []frozen) bool {
-	return slices.EqualFunc(a, b, func(x, y frozen) bool {
+func sameFreezes(a, b []nodeFreeze) bool {
+	return slices.EqualFunc(a, b, func(x, y nodeFreeze) bool {
 		return x.GetId() == y.GetId() && slices.Equal(x.services, y.services)
 	})
 }
 
-// messages tells an agent how long each freeze still lasts.
-func messages(on []frozen, state *fsm.State) []*v1.FrozenServices {
+// freezeMessages tells an agent how long each freeze still lasts.
+func freezeMessages(on []nodeFreeze, state *fsm.State) []*v1.FrozenServices {
 	now := state.Later(time.Now())
-	var told []*v1.FrozenServices
+	var sent []*v1.FrozenServices
 	for _, f := range on {
 		if freeze.InForce(f.Freeze, now) {
-			told = append(told, &v1.FrozenServices{
+			sent = append(sent, &v1.FrozenServices{
 				Scope: f.GetScope(), Reason: reasons.Text(f.GetReason()), Services: f.services, NoRestart: f.GetNoRestart(),
 				RemainingDuration: durationpb.New(f.GetExpireTime().AsTime().Sub(now)),
 			})
 		}
 	}
-	return told
+	return sent
 }

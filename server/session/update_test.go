@@ -14,19 +14,19 @@ import (
 	"roster/server/internal/fixture"
 )
 
-func (d *desk) freeze(id, scope string) {
+func (d *testCluster) freeze(id, scope string) {
 	d.Must(&storev1.Command{Command: &storev1.Command_CreateFreeze{CreateFreeze: &storev1.CreateFreeze{Freeze: &v1.Freeze{
 		Id: id, Scope: scope, ExpireTime: timestamppb.New(time.Now().Add(time.Hour)), Reason: reasons.Quote("test"),
 	}}}})
 }
 
-func TestAnAgentIsToldAtOnceWhichOfItsServicesAreFrozen(t *testing.T) {
+func TestAnAgentGetsItsFreezesAtOnce(t *testing.T) {
 	for scope, services := range map[string][]string{
 		"all": {"imap", "jmap"}, "node:n": {"imap", "jmap"}, "region:a": {"imap", "jmap"}, "zone:a/a1": {"imap", "jmap"},
 		"service:jmap": {"jmap"}, "pool:imap": {"imap"}, "node:other": nil,
 	} {
 		t.Run(scope, func(t *testing.T) {
-			inDesk(t, func(d *desk) {
+			withCluster(t, func(d *testCluster) {
 				d.Register("other", "imap")
 				d.Apply(one)
 				a := d.agent("n", "imap", "jmap")
@@ -39,7 +39,7 @@ func TestAnAgentIsToldAtOnceWhichOfItsServicesAreFrozen(t *testing.T) {
 				d.freeze("f-1", scope)
 				if services == nil {
 					if got := a.heard(); len(got) != 0 {
-						t.Errorf("told of what is not for it: %v", got)
+						t.Errorf("it got a freeze of other nodes: %v", got)
 					}
 					return
 				}
@@ -63,8 +63,8 @@ func TestAnAgentIsToldAtOnceWhichOfItsServicesAreFrozen(t *testing.T) {
 	}
 }
 
-func TestAnAgentThatObservesIsToldSoAndWhenItMayAct(t *testing.T) {
-	inDesk(t, func(d *desk) {
+func TestAnAgentGetsEachChangeOfItsMode(t *testing.T) {
+	withCluster(t, func(d *testCluster) {
 		h := hello("n", "imap")
 		h.Claims = fixture.Claims("imap")
 		h.Claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
@@ -82,8 +82,8 @@ func TestAnAgentThatObservesIsToldSoAndWhenItMayAct(t *testing.T) {
 
 // After a restore, the state may lack services that an agent runs. If the agent
 // received a set before it has reported, it would stop them.
-func TestNobodyIsToldAnythingBeforeItHasToldWhatItServesSinceARestore(t *testing.T) {
-	inDesk(t, func(d *desk) {
+func TestAfterARestoreAnAgentReportsBeforeItGetsASet(t *testing.T) {
+	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap")
 		before := a.set()
 		d.Must(&storev1.Command{Command: &storev1.Command_RaiseEpoch{RaiseEpoch: &storev1.RaiseEpoch{Epoch: 9, Reason: reasons.Quote("restored")}}})
@@ -102,7 +102,7 @@ func TestNobodyIsToldAnythingBeforeItHasToldWhatItServesSinceARestore(t *testing
 		b.beat(before.GetGeneration(), serving("imap"))
 		got := b.set()
 		if got.GetEpoch() != 9 || len(got.GetAssignments()) != 1 || got.GetAssignments()[0].GetService() != "imap" {
-			t.Errorf("once it has told: %v", got)
+			t.Errorf("once it has reported: %v", got)
 		}
 	})
 }

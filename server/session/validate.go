@@ -11,10 +11,10 @@ import (
 	"roster/server/problem"
 )
 
-// bounded prepares an agent's message for the log. It cleans and shortens the texts of
+// sanitize prepares an agent's message for the log. It cleans and shortens the texts of
 // daemons, and refuses a message that is still too large. Nothing of a refused message
 // is written.
-func bounded(m *v1.SessionRequest) error {
+func sanitize(m *v1.SessionRequest) error {
 	if beat := m.GetHeartbeat(); beat != nil {
 		beat.HostFreeze = readable.Line(beat.GetHostFreeze(), fsm.MaxText)
 		for _, r := range beat.GetReports() {

@@ -77,6 +77,6 @@ func TestOnTheWireAnAgentThatDoesNotReadLosesItsSession(t *testing.T) {
 		_, err = stream.Recv()
 	}
 	if status.Code(err) != codes.ResourceExhausted || client.Reason(err) != "SLOW_READER" {
-		t.Errorf("when it reads at last, it is told %v", err)
+		t.Errorf("when it reads at last, it gets %v", err)
 	}
 }

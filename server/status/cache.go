@@ -18,11 +18,11 @@ type Cache struct {
 	mu     sync.Mutex
 	state  *fsm.State
 	second time.Time // the placement also depends on the time
-	placed placed
+	last   cachedPlacement
 }
 
-// placed is the placement of a state at a time, and the plans that follow from it.
-type placed struct {
+// cachedPlacement is the placement of a state at a time, and the plans that follow from it.
+type cachedPlacement struct {
 	target *placement.Target
 	// refilled is how many more slots running nodes have after replace_after, by pool.
 	refilled map[string]int
@@ -32,23 +32,23 @@ type placed struct {
 
 // place returns the placement of the topology in force, and the plans that the policy
 // leaves to the operator.
-func (c *Cache) place(in Input) placed {
+func (c *Cache) place(in Input) cachedPlacement {
 	state, now := in.State, in.Now
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if second := now.Truncate(time.Second); c.state != state || !c.second.Equal(second) {
-		c.placed = placed{}
+		c.last = cachedPlacement{}
 		cluster := in.cluster()
 		view := cluster.Placement(cluster.Topology)
-		if c.placed.target, c.placed.err = placement.Place(view); c.placed.err == nil {
-			c.placed.refilled = refilled(view, c.placed.target)
+		if c.last.target, c.last.err = placement.Place(view); c.last.err == nil {
+			c.last.refilled = refilled(view, c.last.target)
 		}
-		if c.placed.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {
-			c.placed.plans = cluster.Proposed(c.placed.target)
+		if c.last.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {
+			c.last.plans = cluster.Proposed(c.last.target)
 		}
 		c.state, c.second = state, second
 	}
-	return c.placed
+	return c.last
 }
 
 // refilled returns how many more slots running nodes have after replace_after, by pool. By

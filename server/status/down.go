@@ -14,14 +14,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// down reports all nodes that are down in one sentence: what the operator can do, and what
+// addDownNodes reports all nodes that are down in one sentence: what the operator can do, and what
 // happens to their mailboxes and slots.
-func (t *sentenceWriter) down() {
+func (t *sentenceWriter) addDownNodes() {
 	lost := filter(t.f.nodes, isDown)
 	if len(lost) == 0 {
 		return
 	}
-	ids := reasons.List(t.nodes(isDown))
+	ids := reasons.List(t.nodeIDs(isDown))
 	place := ""
 	if len(lost) > 1 {
 		place = location.Exactly(t.f.nodes, isDown)
@@ -30,7 +30,7 @@ func (t *sentenceWriter) down() {
 	if t.s.GetSafeMode() == nil { // otherwise, the network may be the cause
 		reasons.With(r, reasons.New(reasons.FixStartAgents, "nodes", ids))
 	}
-	reasons.With(r, some(t.mailboxes(isDown), itself)...)
+	reasons.With(r, limitedReasons(t.mailboxes(isDown), itself)...)
 	atStake := t.atStake(lost)
 	reasons.With(r, atStake...)
 	gone := slots{}

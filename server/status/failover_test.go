@@ -51,12 +51,12 @@ func advance(t *testing.T, log *fixture.Log) {
 }
 
 // This is one loss from its beginning to its end, as an operator reads it.
-func TestALossIsToldUntilAllIsGivenBack(t *testing.T) {
+func TestALossIsReportedUntilAllStandInsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := serving(t)
 		log.Register("n-3", "imap")
 		log.Obey("n-3")
-		told := func(when string, word v1.StatusState, settled bool, says ...string) {
+		expect := func(when string, word v1.StatusState, settled bool, says ...string) {
 			t.Helper()
 			s := of(log.Machine.State())
 			all := strings.Join(reasons.Keys(s.GetSentences()), "\n")
@@ -69,24 +69,24 @@ func TestALossIsToldUntilAllIsGivenBack(t *testing.T) {
 				}
 			}
 		}
-		told("before", ok, true)
+		expect("before", ok, true)
 		log.SetState("n-1", v1.NodeState_NODE_STATE_DOWN)
-		told("just lost", broken, false, "NODE_DOWN nodes=n-1")
+		expect("just lost", broken, false, "NODE_DOWN nodes=n-1")
 		advance(t, log)
-		told("fixed", degraded, false, "STAND_IN_SERVES age=1s missing=n-1 node=n-3 pool=imap services=imap since=2000-01-01T00:00:00Z", "SLOT_AT_STAKE left=5m nodes=n-1 pools=imap until=2000-01-01T00:05:00Z")
+		expect("fixed", degraded, false, "STAND_IN_SERVES age=1s missing=n-1 node=n-3 pool=imap services=imap since=2000-01-01T00:00:00Z", "SLOT_AT_STAKE left=5m nodes=n-1 pools=imap until=2000-01-01T00:05:00Z")
 		if row := of(log.Machine.State()).GetServices()["imap"]; strings.Join(row.GetStandIns(), " ") != "n-3" || row.GetReady() != 2 {
 			t.Errorf("imap: %v", row)
 		}
 		time.Sleep(5 * time.Minute)
 		advance(t, log)
-		told("replaced", degraded, true, "SLOT_GIVEN_AWAY nodes=n-1 pools=imap", "FIX_REMOVE_NODE node=n-1")
+		expect("replaced", degraded, true, "SLOT_GIVEN_AWAY nodes=n-1 pools=imap", "FIX_REMOVE_NODE node=n-1")
 		log.SetState("n-1", v1.NodeState_NODE_STATE_UP)
 		log.Obey("n-1")
 		advance(t, log)
-		told("back", ok, false, "STAND_IN_LEFT_OVER age=5m node=n-1 pool=imap services=imap since=2000-01-01T00:00:00Z (NODE_CAME_BACK failures=1 left=1m node=n-1 until=2000-01-01T00:06:00Z)")
+		expect("back", ok, false, "STAND_IN_LEFT_OVER age=5m node=n-1 pool=imap services=imap since=2000-01-01T00:00:00Z (NODE_CAME_BACK failures=1 left=1m node=n-1 until=2000-01-01T00:06:00Z)")
 		time.Sleep(2 * time.Minute)
 		advance(t, log)
-		told("given back", ok, true)
+		expect("given back", ok, true)
 		if n := log.Machine.State().Node("n-1"); len(n.GetAssignments()) != 0 {
 			t.Errorf("n-1 keeps %v", n.GetAssignments())
 		}
@@ -94,7 +94,7 @@ func TestALossIsToldUntilAllIsGivenBack(t *testing.T) {
 }
 
 // If repairs need approval, status shows the plan until the operator decides.
-func TestARepairThatWaitsForAWordIsInTheStatus(t *testing.T) {
+func TestARepairThatWaitsForApprovalIsInTheStatus(t *testing.T) {
 	log := serving(t)
 	log.Register("n-3", "imap")
 	log.Apply(written + "policy: {repair: approve}\n")
@@ -109,7 +109,7 @@ func TestARepairThatWaitsForAWordIsInTheStatus(t *testing.T) {
 }
 
 // If the leader's loop uses other timings than the topology file, status shows those.
-func TestTimesAreToldAsTheLeadersLoopReadsThem(t *testing.T) {
+func TestStatusUsesTheTimingsOfTheLeadersLoop(t *testing.T) {
 	log := serving(t)
 	log.Register("n-3", "imap") // it can take the slot
 	log.SetState("n-1", v1.NodeState_NODE_STATE_DOWN)
@@ -143,8 +143,8 @@ func TestOneLossIsOneSentence(t *testing.T) {
 			log.SetState(id, v1.NodeState_NODE_STATE_DOWN)
 		}
 		advance(t, log)
-		if said := reasons.Keys(of(log.Machine.State()).GetSentences()); len(said) != 1 || !strings.HasPrefix(said[0], c.want) {
-			t.Errorf("%s is lost:\n%s", name, strings.Join(said, "\n"))
+		if reported := reasons.Keys(of(log.Machine.State()).GetSentences()); len(reported) != 1 || !strings.HasPrefix(reported[0], c.want) {
+			t.Errorf("%s is lost:\n%s", name, strings.Join(reported, "\n"))
 		}
 	}
 }

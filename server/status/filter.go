@@ -30,9 +30,9 @@ func isDrained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
 // nodes are reported separately.
 func isCordoned(n *v1.Node) bool { return n.GetSettings().GetCordoned() && !isDrained(n) }
 
-// outOfReach reports whether a node's agent does not follow its set, although it
+// ignoresSet reports whether a node's agent does not follow its set, although it
 // should.
-func outOfReach(n *v1.Node) bool {
+func ignoresSet(n *v1.Node) bool {
 	code := eligible.AgentBlocks(n)
 	return code != eligible.Yes && code != eligible.Observes
 }

@@ -34,7 +34,7 @@ type findings struct {
 	held  []rollout.Held
 	// failing are the services that should be ready by now, but are not. Services on
 	// nodes that are down do not count.
-	failing []failed
+	failing []serviceFailure
 	// Endpoints that several nodes claim.
 	claimedTwice []*v1.Reason
 	// waiting is what the next step waits for. impossible is why there is no placement.
@@ -44,15 +44,15 @@ type findings struct {
 	paused bool
 }
 
-// failed is a service that does not run as wanted.
-type failed struct {
+// serviceFailure is a service that does not run as wanted.
+type serviceFailure struct {
 	service, node string
 	report        *v1.ServiceReport
 }
 
 // failing lists the services that should serve, but have failed, or have used up the
 // time allowed for a start.
-func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []failed) {
+func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceFailure) {
 	for _, n := range nodes {
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 			continue
@@ -63,15 +63,15 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []failed) 
 			}
 			r := record.Report(n, a.GetService())
 			if record.Fails(r) || !record.MayStillStart(n, a, r, policy, now) {
-				out = append(out, failed{a.GetService(), n.GetId(), r})
+				out = append(out, serviceFailure{a.GetService(), n.GetId(), r})
 			}
 		}
 	}
 	return out
 }
 
-// step finds out what Roster would do next, and fills in everything that depends on it.
-func (f *findings) step(s *v1.Status, in Input, at placed) {
+// addNextStep finds out what Roster would do next, and fills in everything that depends on it.
+func (f *findings) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 	if at.err != nil {
 		f.impossible = nothingPlaced(at.err)
 		s.Rollout = rolloutOf(in, nil, []*v1.Reason{f.impossible})
@@ -89,7 +89,7 @@ func (f *findings) step(s *v1.Status, in Input, at placed) {
 	step := rollout.Next(in.cluster().Rollout(in.effective(), at.target))
 	f.moves, f.held = step.Moves, step.Held
 	waiting := slices.DeleteFunc(slices.Clone(step.Waiting), leftToOperator)
-	f.waiting = slices.DeleteFunc(slices.Clone(waiting), f.alreadySaid)
+	f.waiting = slices.DeleteFunc(slices.Clone(waiting), f.alreadyReported)
 	s.Settled = f.settled(s, in, waiting)
 	s.Rollout = rolloutOf(in, at.target, waiting)
 }
@@ -101,9 +101,9 @@ func leftToOperator(r *v1.Reason) bool {
 	return r.GetCode() == reasons.MoveHeld && slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return why.GetCode() == reasons.NodeObserves })
 }
 
-// alreadySaid reports whether a reason is about a service that the status already reports
+// alreadyReported reports whether a reason is about a service that the status already reports
 // as not ready, about a node that it reports as down, or about a paused rollout.
-func (f *findings) alreadySaid(r *v1.Reason) bool {
+func (f *findings) alreadyReported(r *v1.Reason) bool {
 	switch r.GetCode() {
 	case reasons.ChangesWaitForNode:
 		return r.GetArgs()["state"] == "down"
@@ -113,7 +113,9 @@ func (f *findings) alreadySaid(r *v1.Reason) bool {
 		return slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return why.GetCode() == reasons.RolloutPaused })
 	case reasons.ServiceFails, reasons.ServiceCheckFails, reasons.ServiceNotReady, reasons.ServiceStartLate, reasons.ServiceStarting, reasons.ServiceDrained,
 		reasons.ServiceInBackoff:
-		return slices.ContainsFunc(f.failing, func(x failed) bool { return x.service == r.GetArgs()["service"] && x.node == r.GetArgs()["node"] })
+		return slices.ContainsFunc(f.failing, func(x serviceFailure) bool {
+			return x.service == r.GetArgs()["service"] && x.node == r.GetArgs()["node"]
+		})
 	}
 	return false
 }

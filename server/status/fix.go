@@ -11,13 +11,13 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// fix reports what the operator can do, with the exact command.
-func (t *sentenceWriter) fix() {
+// addFixes reports what the operator can do, with the exact command.
+func (t *sentenceWriter) addFixes() {
 	if t.in.Pace.unsteady() {
-		t.say(reasons.FixLeaderChanges, "flags", t.in.Pace.Flags)
+		t.addNew(reasons.FixLeaderChanges, "flags", t.in.Pace.Flags)
 	}
-	t.identityFixes()
-	sayEach(t, filter(t.s.GetPlans(), isUndecided), func(p *v1.ProposedPlan) *v1.Reason {
+	t.addIdentityFixes()
+	addEach(t, filter(t.s.GetPlans(), isUndecided), func(p *v1.ProposedPlan) *v1.Reason {
 		code := reasons.FixDecidePlan
 		if p.GetState() == v1.PlanState_PLAN_STATE_OFF {
 			code = reasons.FixShowPlan
@@ -27,29 +27,29 @@ func (t *sentenceWriter) fix() {
 	t.addRolloutFixes()
 	if t.s.GetSafeMode().GetSilentNodeCount() > 0 {
 		if host, port, err := net.SplitHostPort(t.in.State.Member(t.in.Leader).GetAddress()); err == nil {
-			t.say(reasons.FixCheckNetwork, "address", host+" "+port)
+			t.addNew(reasons.FixCheckNetwork, "address", host+" "+port)
 		}
 	}
-	sayEach(t, t.s.GetFreezes(), func(f *v1.Freeze) *v1.Reason {
+	addEach(t, t.s.GetFreezes(), func(f *v1.Freeze) *v1.Reason {
 		return reasons.New(reasons.FixUnfreeze, "freeze", f.GetId(), "scope", f.GetScope())
 	})
 	t.addFirstNode(reasons.FixAdoptNode, isAhead)
-	t.of(reasons.FixFreezeFile, isFrozen)
-	sayEach(t, filter(t.f.nodes, t.withoutSlot), func(n *v1.Node) *v1.Reason { return reasons.New(reasons.FixAddToPool, "node", n.GetId()) })
+	t.addNodes(reasons.FixFreezeFile, isFrozen)
+	addEach(t, filter(t.f.nodes, t.withoutSlot), func(n *v1.Node) *v1.Reason { return reasons.New(reasons.FixAddToPool, "node", n.GetId()) })
 	if t.s.GetTopology() != nil {
 		t.addFirstNode(reasons.FixActivateNode, func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) })
 	}
 	t.addFirstNode(reasons.FixUndrainNode, isDrained)
 	t.addFirstNode(reasons.FixUncordonNode, isCordoned)
-	if barred := t.barred(); len(barred) > 0 {
-		t.say(reasons.FixRetryService, "node", barred[0].node)
+	if backoffs := t.backoffs(); len(backoffs) > 0 {
+		t.addNew(reasons.FixRetryService, "node", backoffs[0].node)
 	}
 	switch {
 	case t.s.GetTopology() != nil || t.in.State.Cluster() == nil:
-	case len(t.nodes(record.Observes)) > 0:
-		t.say(reasons.FixImportTopology)
+	case len(t.nodeIDs(record.Observes)) > 0:
+		t.addNew(reasons.FixImportTopology)
 	default:
-		t.say(reasons.FixApplyTopology)
+		t.addNew(reasons.FixApplyTopology)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // reach that host.
 func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
 	type server struct{ service, address string }
-	first, said := map[server]string{}, map[[2]string]bool{}
+	first, reported := map[server]string{}, map[[2]string]bool{}
 	for _, n := range nodes {
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 			continue
@@ -29,8 +29,8 @@ func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
 				other, taken := first[at]
 				if !taken {
 					first[at] = n.GetId()
-				} else if pair := [2]string{other, n.GetId()}; other != n.GetId() && !said[pair] {
-					said[pair] = true
+				} else if pair := [2]string{other, n.GetId()}; other != n.GetId() && !reported[pair] {
+					reported[pair] = true
 					all = append(all, reasons.New(reasons.SameEndpoint, "nodes", reasons.List([]string{other, n.GetId()}), "service", at.service, "address", at.address))
 				}
 			}
@@ -39,24 +39,24 @@ func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
 	return all
 }
 
-// identities reports hosts that are mistaken for other hosts.
-func (t *sentenceWriter) identities() {
-	sayEach(t, filter(t.f.nodes, t.f.hasSecondAgent), func(n *v1.Node) *v1.Reason {
+// addIdentities reports hosts that are mistaken for other hosts.
+func (t *sentenceWriter) addIdentities() {
+	addEach(t, filter(t.f.nodes, t.f.hasSecondAgent), func(n *v1.Node) *v1.Reason {
 		return reasons.New(reasons.TwoAgents, "node", n.GetId(), "address", n.GetAddress(), "second", n.GetSecondAgent().GetAddress())
 	})
-	sayEach(t, t.f.claimedTwice, itself)
-	sayEach(t, filter(t.f.nodes, isRenamed), func(n *v1.Node) *v1.Reason {
+	addEach(t, t.f.claimedTwice, itself)
+	addEach(t, filter(t.f.nodes, isRenamed), func(n *v1.Node) *v1.Reason {
 		return reasons.New(reasons.NodeRenamed, "node", n.GetId(), "name", n.GetRenamedTo())
 	})
 }
 
-// identityFixes reports how to give each host its own identity.
-func (t *sentenceWriter) identityFixes() {
+// addIdentityFixes reports how to give each host its own identity.
+func (t *sentenceWriter) addIdentityFixes() {
 	if nodes := filter(t.f.nodes, t.f.hasSecondAgent); len(nodes) > 0 {
-		t.say(reasons.FixTwoAgents, "node", nodes[0].GetId(), "second", nodes[0].GetSecondAgent().GetAddress())
+		t.addNew(reasons.FixTwoAgents, "node", nodes[0].GetId(), "second", nodes[0].GetSecondAgent().GetAddress())
 	}
 	if len(t.f.claimedTwice) > 0 {
-		t.say(reasons.FixSameEndpoint)
+		t.addNew(reasons.FixSameEndpoint)
 	}
 	t.addFirstNode(reasons.FixForgetName, isRenamed)
 }

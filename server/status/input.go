@@ -116,11 +116,11 @@ type Pace struct {
 	Flags string
 }
 
-// often is how many changes of leadership are too many. An upgrade of five members, one
+// tooManyChanges is how many changes of leadership are too many. An upgrade of five members, one
 // after the other, causes fewer.
-const often = 5
+const tooManyChanges = 5
 
-func (p Pace) unsteady() bool { return p.Changes >= often }
+func (p Pace) unsteady() bool { return p.Changes >= tooManyChanges }
 
 func (p Pace) args() []string {
 	args := []string{"changes", reasons.Number(p.Changes), "duration", reasons.Duration(p.Lately)}

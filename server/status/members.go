@@ -35,9 +35,9 @@ func unreached(s *v1.Status) []*v1.StatusMember {
 	})
 }
 
-// unreachable reports which members cannot be reached at their addresses, and by which
+// addUnreachable reports which members cannot be reached at their addresses, and by which
 // others.
-func (t *sentenceWriter) unreachable() {
+func (t *sentenceWriter) addUnreachable() {
 	voters := filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
 	for _, m := range unreached(t.s) {
 		var by []string
@@ -50,45 +50,45 @@ func (t *sentenceWriter) unreachable() {
 			}
 		}
 		lasting := duration.Seconds(m.GetUnreachedBy()[0].GetDuration().AsDuration())
-		t.say(reasons.MemberUnreached, "member", nameOf(t.s, m.GetId()), "address", m.GetAddress(), "by", reasons.List(by), "duration", lasting)
+		t.addNew(reasons.MemberUnreached, "member", nameOf(t.s, m.GetId()), "address", m.GetAddress(), "by", reasons.List(by), "duration", lasting)
 		if m.GetLeader() && reaching <= len(voters)/2 {
-			t.say(reasons.LeaderUnreached, "member", nameOf(t.s, m.GetId()))
+			t.addNew(reasons.LeaderUnreached, "member", nameOf(t.s, m.GetId()))
 		}
 	}
 }
 
-// members reports which members are missing, and what that means for the cluster.
-func (t *sentenceWriter) members() {
+// addMembers reports which members are missing, and what that means for the cluster.
+func (t *sentenceWriter) addMembers() {
 	silent := membersIn(t.s, v1.MemberState_MEMBER_STATE_SILENT)
 	if t.in.Leader == "" {
-		t.say(reasons.NoLeader)
+		t.addNew(reasons.NoLeader)
 	}
 	if t.in.Leader == "" || t.in.Stale {
-		t.say(reasons.StatusOld, "member", nameOf(t.s, t.in.AnsweredBy))
+		t.addNew(reasons.StatusOld, "member", nameOf(t.s, t.in.AnsweredBy))
 	}
 	if t.in.Leader == "" && len(t.in.State.Members()) == 0 {
-		t.say(reasons.MemberStarted, "member", nameOf(t.s, t.in.AnsweredBy))
+		t.addNew(reasons.MemberStarted, "member", nameOf(t.s, t.in.AnsweredBy))
 	}
 	for _, m := range silent {
 		lasting := ""
 		if m.GetSilentDuration() != nil {
 			lasting = duration.Seconds(m.GetSilentDuration().AsDuration())
 		}
-		t.say(reasons.MemberSilent, "member", nameOf(t.s, m.GetId()), "address", t.addressOf(m), "duration", lasting, "without_vote", reasons.Flag(!m.GetVoter()),
+		t.addNew(reasons.MemberSilent, "member", nameOf(t.s, m.GetId()), "address", t.addressOf(m), "duration", lasting, "without_vote", reasons.Flag(!m.GetVoter()),
 			"runs", reasons.Flag(t.in.Runs != nil && t.in.Runs(m.GetId())))
 	}
-	t.unreachable()
+	t.addUnreachable()
 	for _, m := range membersIn(t.s, v1.MemberState_MEMBER_STATE_BEHIND) {
-		t.say(reasons.MemberBehind, "member", nameOf(t.s, m.GetId()))
+		t.addNew(reasons.MemberBehind, "member", nameOf(t.s, m.GetId()))
 	}
 	for _, c := range t.in.Conflicts {
-		t.conflict(c)
+		t.addConflict(c)
 	}
 	if t.in.Pace.unsteady() {
-		t.say(reasons.LeaderChanges, t.in.Pace.args()...)
+		t.addNew(reasons.LeaderChanges, t.in.Pace.args()...)
 	}
 	for _, m := range membersIn(t.s, v1.MemberState_MEMBER_STATE_DIVERGED) {
-		t.say(reasons.EventCode(fsm.EventMemberDiverged), "name", nameOf(t.s, m.GetId()))
+		t.addNew(reasons.EventCode(fsm.EventMemberDiverged), "name", nameOf(t.s, m.GetId()))
 	}
 	t.addQuorum(len(silent))
 }
@@ -104,32 +104,32 @@ func (t *sentenceWriter) addQuorum(silent int) {
 		if voteMissing(t.s) && answering == voters/2+1 {
 			risk := reasons.New(reasons.QuorumAtRisk, "answering", reasons.Number(answering), "voters", reasons.Number(voters))
 			if silent == 1 {
-				reasons.With(t.said[slices.IndexFunc(t.said, func(r *v1.Reason) bool { return r.GetCode() == reasons.MemberSilent })], risk)
+				reasons.With(t.sentences[slices.IndexFunc(t.sentences, func(r *v1.Reason) bool { return r.GetCode() == reasons.MemberSilent })], risk)
 			} else {
 				t.add(risk)
 			}
 		}
 	case silent == 0 && asked == voters && voters > 0:
-		t.say(reasons.LeaderMissing, "member", nameOf(t.s, t.in.AnsweredBy))
+		t.addNew(reasons.LeaderMissing, "member", nameOf(t.s, t.in.AnsweredBy))
 	default:
-		t.say(reasons.MembersNeeded, "voters", reasons.NumberOrEmpty(voters))
+		t.addNew(reasons.MembersNeeded, "voters", reasons.NumberOrEmpty(voters))
 	}
 }
 
-// conflict reports a refused process and the member that it conflicts with, or a member
+// addConflict reports a refused process and the member that it conflicts with, or a member
 // that lost data.
-func (t *sentenceWriter) conflict(c *peerv1.Conflict) {
+func (t *sentenceWriter) addConflict(c *peerv1.Conflict) {
 	name := nameOf(t.s, c.GetMember())
 	switch own := t.s.GetEpoch(); {
 	case c.GetLostEntries() > 0:
-		t.say(reasons.MemberLostEntries, "member", name, "entries", reasons.Number(c.GetLostEntries()))
+		t.addNew(reasons.MemberLostEntries, "member", name, "entries", reasons.Number(c.GetLostEntries()))
 	case c.GetEpoch() == 0:
 		address := t.in.State.Member(c.GetMember()).GetRaftAddress()
-		t.say(reasons.MemberTwice, "member", name, "address", address, "other", c.GetAddress())
+		t.addNew(reasons.MemberTwice, "member", name, "address", address, "other", c.GetAddress())
 	case c.GetEpoch() > own:
-		t.say(reasons.MemberRestoredBeside, "member", name, "address", c.GetAddress())
+		t.addNew(reasons.MemberRestoredBeside, "member", name, "address", c.GetAddress())
 	default:
-		t.say(reasons.MemberOfOldEpoch, "member", name, "address", c.GetAddress())
+		t.addNew(reasons.MemberOfOldEpoch, "member", name, "address", c.GetAddress())
 	}
 }
 

@@ -96,7 +96,7 @@ func TestAMemberThatIsMissingIsNamedWithWhatItsLossMeans(t *testing.T) {
 				}
 			}
 			if c.not != "" && strings.Contains(all, c.not) {
-				t.Errorf("%q is said in\n%s", c.not, all)
+				t.Errorf("%q is reported in\n%s", c.not, all)
 			}
 		})
 	}

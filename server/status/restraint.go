@@ -20,14 +20,14 @@ func freezesInForce(all []*v1.Freeze, now time.Time) []*v1.Freeze {
 	return in
 }
 
-// restraints reports what prevents Roster from acting. These sentences come first.
-func (t *sentenceWriter) restraints() {
-	sayEach(t, t.s.GetFreezes(), func(f *v1.Freeze) *v1.Reason {
+// addRestraints reports what prevents Roster from acting. These sentences come first.
+func (t *sentenceWriter) addRestraints() {
+	addEach(t, t.s.GetFreezes(), func(f *v1.Freeze) *v1.Reason {
 		return reasons.With(reasons.New(reasons.Frozen, t.until(f.GetExpireTime(), "scope", f.GetScope(), "actor", f.GetActor())...), f.GetReason())
 	})
 	if p := t.s.GetRollout().GetPause(); p != nil {
 		r := rollout.PauseReason(p)
-		if failure := t.s.GetRollout().GetCanary().GetFailure(); !t.f.alreadySaid(failure) {
+		if failure := t.s.GetRollout().GetCanary().GetFailure(); !t.f.alreadyReported(failure) {
 			reasons.With(r, failure)
 		}
 		t.add(r)
@@ -38,18 +38,18 @@ func (t *sentenceWriter) restraints() {
 	}
 	t.add(reasons.With(reasons.New(reasons.SafeModeOn, t.since(h.GetStartTime())...), h.GetReason()))
 	if failing := h.GetFailingNodeCount(); failing > 0 {
-		t.say(reasons.SafeModeFailing, "failing", reasons.Number(failing), "registered", reasons.Number(h.GetRegisteredNodeCount()), "nodes", reasons.List(h.GetFailingNodes()))
+		t.addNew(reasons.SafeModeFailing, "failing", reasons.Number(failing), "registered", reasons.Number(h.GetRegisteredNodeCount()), "nodes", reasons.List(h.GetFailingNodes()))
 	}
-	if n := h.GetSilentNodeCount(); n > 0 && int(n) != len(t.nodes(isDown)) { // a later sentence names those that are down
-		t.say(reasons.SafeModeSilent, "silent", reasons.Number(h.GetSilentNodeCount()), "registered", reasons.Number(h.GetRegisteredNodeCount()), "nodes", reasons.List(h.GetSilentNodes()))
+	if n := h.GetSilentNodeCount(); n > 0 && int(n) != len(t.nodeIDs(isDown)) { // a later sentence names those that are down
+		t.addNew(reasons.SafeModeSilent, "silent", reasons.Number(h.GetSilentNodeCount()), "registered", reasons.Number(h.GetRegisteredNodeCount()), "nodes", reasons.List(h.GetSilentNodes()))
 	}
 	if h.GetSlow() {
-		t.say(reasons.SafeModeLimits)
+		t.addNew(reasons.SafeModeLimits)
 	} else {
 		slowFrom := h.GetStartTime().AsTime().Add(t.f.policy.GetSafeModeMax().AsDuration())
-		t.say(reasons.SafeModeLimits, t.until(timestamppb.New(slowFrom))...)
+		t.addNew(reasons.SafeModeLimits, t.until(timestamppb.New(slowFrom))...)
 	}
-	t.say(reasons.SafeModeEnds, "percent", half(t.f.policy.GetSafeModeAbove().GetValue()))
+	t.addNew(reasons.SafeModeEnds, "percent", half(t.f.policy.GetSafeModeAbove().GetValue()))
 }
 
 // half returns half of a percentage as text.

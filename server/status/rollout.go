@@ -100,21 +100,21 @@ func CanaryFailed(r *v1.Rollout) bool {
 	return r.GetPause() != nil && (r.GetCanary().GetFailure() != nil || r.GetPause().GetActor() == "")
 }
 
-// rollsOut reports what a running rollout waits for, apart from its moves.
-func (t *sentenceWriter) rollsOut() {
+// addRolloutWaits reports what a running rollout waits for, apart from its moves.
+func (t *sentenceWriter) addRolloutWaits() {
 	r := t.s.GetRollout()
 	revision := reasons.Number(r.GetRevision())
 	if r.GetState() == v1.RolloutState_ROLLOUT_STATE_ABORTING {
-		t.say(reasons.RolloutAborting, "revision", revision)
+		t.addNew(reasons.RolloutAborting, "revision", revision)
 	}
 	switch c := r.GetCanary(); {
 	case c == nil || r.GetPause() != nil:
 	case len(c.GetNodes()) == 0:
-		t.say(reasons.CanaryBegins, "revision", revision)
+		t.addNew(reasons.CanaryBegins, "revision", revision)
 	case c.GetPromoteTime() != nil:
-		t.say(reasons.CanaryRuns, t.until(c.GetPromoteTime(), "revision", revision, "nodes", reasons.List(c.GetNodes()))...)
+		t.addNew(reasons.CanaryRuns, t.until(c.GetPromoteTime(), "revision", revision, "nodes", reasons.List(c.GetNodes()))...)
 	default:
-		t.say(reasons.CanaryRuns, "revision", revision, "nodes", reasons.List(c.GetNodes()), "duration", duration.Seconds(t.f.policy.GetRollout().GetBake().AsDuration()))
+		t.addNew(reasons.CanaryRuns, "revision", revision, "nodes", reasons.List(c.GetNodes()), "duration", duration.Seconds(t.f.policy.GetRollout().GetBake().AsDuration()))
 	}
 }
 
@@ -128,7 +128,7 @@ func (t *sentenceWriter) addRolloutFixes() {
 	if !t.in.State.RolloutOrder().GetAborting() && r.GetFromRevision() != 0 && r.GetFromRevision() != r.GetRevision() {
 		back = reasons.Number(r.GetFromRevision())
 	}
-	t.say(reasons.FixResumeRollout, "revision", back)
+	t.addNew(reasons.FixResumeRollout, "revision", back)
 }
 
 // reverted returns a reason if the revision in force is one that Roster restored by
@@ -140,7 +140,7 @@ func reverted(in Input) *v1.Reason {
 	if now.GetRollbackOf() == 0 || now.GetIndex() == 0 {
 		return nil
 	}
-	failed := ownDoing(now.GetActor())
+	failed := isMember(now.GetActor())
 	var why *v1.Reason
 	events, _, err := in.State.Events(now.GetIndex()-1, 1) // gets all events of this index; an error means that they were deleted
 	for _, e := range events {
@@ -155,9 +155,9 @@ func reverted(in Input) *v1.Reason {
 		"restored", reasons.Number(now.GetRollbackOf()), "current", reasons.Number(now.GetRevision())), why)
 }
 
-// ownDoing reports whether a member is the author of a revision. Only the leader may
+// isMember reports whether a member is the author of a revision. Only the leader may
 // restore a revision by itself, and only because a canary failed.
-func ownDoing(author string) bool {
+func isMember(author string) bool {
 	who, err := identity.Parse(author)
 	return err == nil && who.Role == identity.Member
 }

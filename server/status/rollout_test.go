@@ -43,7 +43,7 @@ func pause(log *fixture.Log, reason string) {
 	log.Must(&storev1.Command{Command: &storev1.Command_PauseRollout{PauseRollout: &storev1.PauseRollout{Paused: true, Reason: reason}}})
 }
 
-func judged(log *fixture.Log, c *storev1.SettleCanary) {
+func settleCanary(log *fixture.Log, c *storev1.SettleCanary) {
 	c.Revision, c.Order = log.Machine.State().Topology().GetRevision(), log.Machine.State().RolloutOrder().GetOrder()
 	log.Must(&storev1.Command{Command: &storev1.Command_SettleCanary{SettleCanary: c}})
 }
@@ -57,7 +57,7 @@ func says(t *testing.T, s *v1.Status, sentences ...string) {
 	}
 }
 
-func TestAPausedRolloutIsSaidAndIsNoLoss(t *testing.T) {
+func TestAPausedRolloutIsReportedAndDoesNotDegrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := rolling(t, strings.Split(wider, "policy")[0])
 		if s := of(log.Machine.State()); s.GetState() != ok || s.GetRollout().GetState() != v1.RolloutState_ROLLOUT_STATE_RUNNING || s.GetRollout().GetStarts() != 1 {
@@ -76,7 +76,7 @@ func TestAPausedRolloutIsSaidAndIsNoLoss(t *testing.T) {
 	})
 }
 
-func TestACanaryIsSaidFromItsFirstMoveToItsEnd(t *testing.T) {
+func TestACanaryIsReportedFromItsFirstMoveToItsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := rolling(t, wider)
 		s := of(log.Machine.State())
@@ -87,9 +87,9 @@ func TestACanaryIsSaidFromItsFirstMoveToItsEnd(t *testing.T) {
 		log.Move("n-3", v1.Action_ACTION_START, "imap", "test", "imap")
 		says(t, of(log.Machine.State()), "CANARY_RUNS duration=5m nodes=n-3 revision=2")
 		log.Obey("n-3")
-		judged(log, &storev1.SettleCanary{HealthyTime: log.Machine.State().Node("n-3").GetStateChangeTime()})
+		settleCanary(log, &storev1.SettleCanary{HealthyTime: log.Machine.State().Node("n-3").GetStateChangeTime()})
 		says(t, of(log.Machine.State()), "CANARY_RUNS left=5m nodes=n-3 revision=2 until=2000-01-01T00:05:00Z")
-		judged(log, &storev1.SettleCanary{Passed: true})
+		settleCanary(log, &storev1.SettleCanary{Passed: true})
 		if s := of(log.Machine.State()); s.GetState() != ok || strings.Contains(fmt.Sprint(reasons.Keys(s.GetSentences())), "CANARY") {
 			t.Errorf("it is over: %v", reasons.Keys(s.GetSentences()))
 		}
@@ -100,7 +100,7 @@ func TestAFailedCanaryIsALossAndSaysWhatToType(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := rolling(t, wider)
 		log.Move("n-3", v1.Action_ACTION_START, "imap", "test", "imap")
-		judged(log, &storev1.SettleCanary{Failure: reasons.Quote("imap on n-3 fails")})
+		settleCanary(log, &storev1.SettleCanary{Failure: reasons.Quote("imap on n-3 fails")})
 		s := of(log.Machine.State())
 		if s.GetState() != degraded || s.GetRollout().GetCanary().GetFailure() == nil || !CanaryFailed(s.GetRollout()) {
 			t.Errorf("%v, %v", s.GetState(), s.GetRollout())
@@ -128,7 +128,7 @@ func TestTheFirstRolloutCannotBeWalkedBack(t *testing.T) {
 	}
 }
 
-func TestWhatIsPromisedAndNotTrueIsSaid(t *testing.T) {
+func TestABrokenPromiseIsReported(t *testing.T) {
 	log := serving(t)
 	survival := &v1.Survival{AnyNode: false, Unkept: []*v1.Reason{reasons.New(reasons.PromiseBroken, "promise", "nodes", "count", "1")}}
 	s := new(Cache).Compute(Input{State: log.Machine.State(), Now: time.Now(), Leader: "m1", AnsweredBy: "m1", Survival: survival})

@@ -142,9 +142,9 @@ func survival(rows []*v1.StatusMember, in Input) *v1.Survival {
 		members[i] = &v1.Member{Id: m.GetId(), Voter: m.GetVoter(), State: m.GetState()}
 	}
 	all := proto.CloneOf(in.Survival)
-	tolerated, unkept := whatif.LossOfMembers(members, in.State.Effective().GetSurvives())
-	if all.Members = tolerated; unkept != nil {
-		all.Unkept = append(all.Unkept, unkept)
+	tolerated, brokenPromise := whatif.LossOfMembers(members, in.State.Effective().GetSurvives())
+	if all.Members = tolerated; brokenPromise != nil {
+		all.Unkept = append(all.Unkept, brokenPromise)
 	}
 	return all
 }

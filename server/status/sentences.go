@@ -10,30 +10,30 @@ import (
 
 // sentenceWriter collects the sentences of a status.
 type sentenceWriter struct {
-	s    *v1.Status
-	in   Input
-	f    findings
-	said []*v1.Reason
+	s         *v1.Status
+	in        Input
+	f         findings
+	sentences []*v1.Reason
 }
 
-func (t *sentenceWriter) say(code string, args ...string) { t.add(reasons.New(code, args...)) }
+func (t *sentenceWriter) addNew(code string, args ...string) { t.add(reasons.New(code, args...)) }
 
-func (t *sentenceWriter) add(rs ...*v1.Reason) { t.said = append(t.said, rs...) }
+func (t *sentenceWriter) add(rs ...*v1.Reason) { t.sentences = append(t.sentences, rs...) }
 
-// mostOfAKind bounds the number of similar sentences about services, nodes and freezes.
+// maxSimilar bounds the number of similar sentences about services, nodes and freezes.
 // Other commands list all of them.
-const mostOfAKind = 10
+const maxSimilar = 10
 
-// sayEach adds one sentence for each element, at most mostOfAKind.
-func sayEach[T any](t *sentenceWriter, all []T, sentence func(T) *v1.Reason) {
-	t.add(some(all, sentence)...)
+// addEach adds one sentence for each element, at most mostOfAKind.
+func addEach[T any](t *sentenceWriter, all []T, sentence func(T) *v1.Reason) {
+	t.add(limitedReasons(all, sentence)...)
 }
 
-// some returns one reason for each element. It returns at most mostOfAKind, and then the
+// limitedReasons returns one reason for each element. It returns at most mostOfAKind, and then the
 // number of the others.
-func some[T any](all []T, sentence func(T) *v1.Reason) (out []*v1.Reason) {
+func limitedReasons[T any](all []T, sentence func(T) *v1.Reason) (out []*v1.Reason) {
 	for i, one := range all {
-		if i == mostOfAKind {
+		if i == maxSimilar {
 			return append(out, reasons.New(reasons.MoreLikeThis, "more", reasons.Number(len(all)-i)))
 		}
 		out = append(out, sentence(one))
@@ -63,24 +63,24 @@ func (t *sentenceWriter) until(at *timestamppb.Timestamp, args ...string) []stri
 	return args
 }
 
-// nodes returns the ids of the nodes that match.
-func (t *sentenceWriter) nodes(so func(*v1.Node) bool) (ids []string) {
-	for _, n := range filter(t.f.nodes, so) {
+// nodeIDs returns the ids of the nodes that match.
+func (t *sentenceWriter) nodeIDs(matches func(*v1.Node) bool) (ids []string) {
+	for _, n := range filter(t.f.nodes, matches) {
 		ids = append(ids, n.GetId())
 	}
 	return ids
 }
 
-// of adds one sentence about all nodes that match.
-func (t *sentenceWriter) of(code string, so func(*v1.Node) bool) {
-	if ids := t.nodes(so); len(ids) > 0 {
-		t.say(code, "nodes", reasons.List(ids))
+// addNodes adds one sentence about all nodes that match.
+func (t *sentenceWriter) addNodes(code string, matches func(*v1.Node) bool) {
+	if ids := t.nodeIDs(matches); len(ids) > 0 {
+		t.addNew(code, "nodes", reasons.List(ids))
 	}
 }
 
 // addFirstNode adds one sentence about the first node that matches.
 func (t *sentenceWriter) addFirstNode(code string, matches func(*v1.Node) bool) {
-	if ids := t.nodes(matches); len(ids) > 0 {
-		t.say(code, "node", ids[0])
+	if ids := t.nodeIDs(matches); len(ids) > 0 {
+		t.addNew(code, "node", ids[0])
 	}
 }

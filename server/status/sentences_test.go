@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	holding = v1.StatusState_STATUS_STATE_SAFE_MODE
-	frozen  = v1.StatusState_STATUS_STATE_FROZEN
+	safeMode = v1.StatusState_STATUS_STATE_SAFE_MODE
+	frozen   = v1.StatusState_STATUS_STATE_FROZEN
 )
 
 func freezeScope(log *fixture.Log, id, scope string, lasts time.Duration) {
@@ -26,7 +26,7 @@ func freezeScope(log *fixture.Log, id, scope string, lasts time.Duration) {
 	}}})
 }
 
-func hold(log *fixture.Log, slow bool) {
+func enterSafeMode(log *fixture.Log, slow bool) {
 	log.Must(&storev1.Command{Command: &storev1.Command_SetNodeStates{SetNodeStates: &storev1.SetNodeStates{
 		SafeMode: &storev1.SafeModeChange{SafeMode: &v1.SafeMode{
 			Reason: reasons.New(reasons.ManyNodesSilent, "silent", "4", "registered", "10"), SilentNodes: []string{"n-1", "n-2"}, SilentNodeCount: 2, RegisteredNodeCount: 5, Slow: slow,
@@ -71,7 +71,7 @@ func TestTheWorstWordWinsInTheOrderOfTheDesign(t *testing.T) {
 	}{
 		{func() {}, ok},
 		{func() { log.Apply(strings.Replace(written, "count: 2", "count: 3", 1)) }, degraded},
-		{func() { hold(log, false) }, holding},
+		{func() { enterSafeMode(log, false) }, safeMode},
 		{func() { freezeScope(log, "f-1", "zone:a1", time.Hour) }, frozen},
 		{func() { log.SetState("n-1", v1.NodeState_NODE_STATE_DOWN) }, broken},
 		{func() { leader = "" }, noQuorum},
@@ -83,7 +83,7 @@ func TestTheWorstWordWinsInTheOrderOfTheDesign(t *testing.T) {
 	}
 }
 
-func TestWhatIsTheMatterIsToldWithItsFix(t *testing.T) {
+func TestEachProblemIsReportedWithItsFix(t *testing.T) {
 	observing := func(l *fixture.Log) {
 		claims := fixture.Claims("imap")
 		claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
@@ -116,7 +116,7 @@ func TestWhatIsTheMatterIsToldWithItsFix(t *testing.T) {
 			nil, (*v1.NodeStatus).GetFrozen,
 		},
 		{
-			"it holds", func(l *fixture.Log) { hold(l, false) }, time.Minute, holding,
+			"it holds", func(l *fixture.Log) { enterSafeMode(l, false) }, time.Minute, safeMode,
 			"SAFE_MODE_ON age=1m since=2000-01-01T00:00:00Z (",
 			[]string{
 				"SAFE_MODE_SILENT nodes=n-1,n-2 registered=5 silent=2", "SAFE_MODE_LIMITS left=14m until=2000-01-01T00:15:00Z",
@@ -124,7 +124,7 @@ func TestWhatIsTheMatterIsToldWithItsFix(t *testing.T) {
 			}, nil,
 		},
 		{
-			"it holds for long", func(l *fixture.Log) { hold(l, true) }, time.Minute, holding, "SAFE_MODE_ON",
+			"it holds for long", func(l *fixture.Log) { enterSafeMode(l, true) }, time.Minute, safeMode, "SAFE_MODE_ON",
 			[]string{"SAFE_MODE_LIMITS\n"}, nil,
 		},
 		{
@@ -227,7 +227,7 @@ func TestMailboxesThatNobodyServesAreNamed(t *testing.T) {
 	}
 }
 
-func TestWhoDecidesARepairIsSaidWithTheSlot(t *testing.T) {
+func TestASlotNamesTheRepairPolicy(t *testing.T) {
 	for repair, want := range map[string]string{
 		"auto":    "SLOT_AT_STAKE left=5m nodes=n-1 pools=imap until=",
 		"approve": "(POLICY_NEEDS_APPROVAL policy=repair)",
@@ -263,7 +263,7 @@ func TestASlotThatCannotBeGivenAwaySaysWhatForbidsIt(t *testing.T) {
 		given func(*fixture.Log)
 		want  string
 	}{
-		"safe mode that also repairs": {func(l *fixture.Log) { hold(l, true) }, ""},
+		"safe mode that also repairs": {func(l *fixture.Log) { enterSafeMode(l, true) }, ""},
 		"a frozen cluster":            {func(l *fixture.Log) { freezeScope(l, "f-1", "all", time.Hour) }, "(FROZEN "},
 		"a frozen pool":               {func(l *fixture.Log) { freezeScope(l, "f-1", "pool:imap", time.Hour) }, "(FROZEN "},
 		"a freeze that ends before":   {func(l *fixture.Log) { freezeScope(l, "f-1", "all", time.Minute) }, ""},
@@ -292,13 +292,13 @@ func TestASlotThatCannotBeGivenAwaySaysWhatForbidsIt(t *testing.T) {
 func TestSafeModeSaysOnceWhenRepairsBegin(t *testing.T) {
 	log := serving(t)
 	log.SetState("n-1", v1.NodeState_NODE_STATE_DOWN)
-	hold(log, false)
+	enterSafeMode(log, false)
 	s := of(log.Machine.State())
 	all := strings.Join(reasons.Keys(s.GetSentences()), "\n")
 	says(t, s, "SAFE_MODE_LIMITS left=", "NODE_DOWN nodes=n-1", "FIX_CHECK_NETWORK ")
 	for _, not := range []string{"SLOT_AT_STAKE", "FIX_REMOVE_NODE", "FIX_START_AGENTS", "FIX_EXIT_SAFE_MODE"} {
 		if strings.Contains(all, not) {
-			t.Errorf("%s is said in\n%s", not, all)
+			t.Errorf("%s is reported in\n%s", not, all)
 		}
 	}
 }
@@ -324,7 +324,7 @@ func TestAClusterIsSettledOnceNothingMovesAndNothingIsAboutTo(t *testing.T) {
 			}
 		}
 		check("everything serves", true)
-		hold(log, false)
+		enterSafeMode(log, false)
 		check("it holds, and nothing is to be done", true)
 		freezeScope(log, "f-1", "all", time.Hour)
 		check("it is frozen, and nothing is to be done", true)

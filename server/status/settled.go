@@ -33,7 +33,7 @@ func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 			}
 			continue
 		}
-		if changes(n) {
+		if setPending(n) {
 			return false
 		}
 		for _, a := range n.GetAssignments() {
@@ -45,10 +45,10 @@ func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 	return true
 }
 
-// changes reports whether the agent of a node has not yet applied its newest set.
+// setPending reports whether the agent of a node has not yet applied its newest set.
 // Either it has not confirmed the set, or a process still runs for a service that the
 // set no longer names.
-func changes(n *v1.Node) bool {
+func setPending(n *v1.Node) bool {
 	if record.Observes(n) {
 		return false
 	}

@@ -57,7 +57,7 @@ func TestAStandInThatWaitsToBeGivenBackIsNotSettled(t *testing.T) {
 
 // Roster adds no slots for a floor. So a stand-in for a floor above the number of slots
 // stays, and nothing waits for its end.
-func TestWhatIsLentForAFloorAboveTheSlotsIsNoSurplus(t *testing.T) {
+func TestAStandInForAFloorAboveTheSlotsIsNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := serving(t)
 		time.Sleep(time.Second)
@@ -82,13 +82,13 @@ func TestWhatIsLentForAFloorAboveTheSlotsIsNoSurplus(t *testing.T) {
 		if !s.GetSettled() || s.GetState() != degraded {
 			t.Errorf("settled: %v, %v: %v", s.GetSettled(), s.GetState(), reasons.Keys(s.GetSentences()))
 		}
-		said := strings.Join(reasons.Keys(s.GetSentences()), "\n")
+		reported := strings.Join(reasons.Keys(s.GetSentences()), "\n")
 		for _, want := range []string{
 			"FLOOR_ABOVE_SLOTS floor=2 pools=imap service=imap slots=1 stand_ins=1",
 			"STAND_IN_SERVES age=10m1s node=n-2 pool=imap services=imap",
 		} {
-			if !strings.Contains(said, want) {
-				t.Errorf("%q is not said:\n%s", want, said)
+			if !strings.Contains(reported, want) {
+				t.Errorf("%q is not reported:\n%s", want, reported)
 			}
 		}
 	})
@@ -106,8 +106,8 @@ func TestANodeThatObservesWithoutASlotKeepsNothingFromSettling(t *testing.T) {
 		r.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}}
 	})
 	s, want := of(log.Machine.State()), []string{"NODE_OBSERVES nodes=n-3", "FIX_ADD_TO_POOL node=n-3"}
-	if said := reasons.Keys(s.GetSentences()); !s.GetSettled() || !slices.Equal(said, want) {
-		t.Errorf("settled is %v, with %q", s.GetSettled(), said)
+	if reported := reasons.Keys(s.GetSentences()); !s.GetSettled() || !slices.Equal(reported, want) {
+		t.Errorf("settled is %v, with %q", s.GetSettled(), reported)
 	}
 }
 

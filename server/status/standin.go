@@ -29,7 +29,7 @@ func (t *sentenceWriter) addActionsTaken() {
 	if r := t.s.GetRollout().GetReverted(); r != nil {
 		t.add(r)
 	}
-	sayEach(t, t.standIns(), t.standIn)
+	addEach(t, t.standIns(), t.standIn)
 }
 
 func (t *sentenceWriter) standIn(l standIn) *v1.Reason {
@@ -102,7 +102,7 @@ type losses struct {
 
 type poolService struct{ pool, service string }
 
-func (f *findings) survey() *losses {
+func (f *findings) findLosses() *losses {
 	if f.losses != nil {
 		return f.losses
 	}
@@ -142,7 +142,7 @@ func (f *findings) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
 	if f.standIns[n.GetId()][a.GetService()] == "" {
 		return false
 	}
-	lost := f.survey().slots[poolService{a.GetPool(), a.GetService()}]
+	lost := f.findLosses().slots[poolService{a.GetPool(), a.GetService()}]
 	return f.short[a.GetPool()] || f.floorShort[a.GetService()] || slices.ContainsFunc(lost, func(other *v1.Node) bool { return other != n })
 }
 
@@ -156,7 +156,7 @@ func (f *findings) kept(n *v1.Node, a *v1.Assignment) bool {
 // services.
 func (f *findings) missing(beside *v1.Node, pool string, services []string) (ids []string) {
 	for _, service := range services {
-		for _, n := range f.survey().slots[poolService{pool, service}] {
+		for _, n := range f.findLosses().slots[poolService{pool, service}] {
 			if n != beside {
 				ids = append(ids, n.GetId())
 			}
@@ -169,7 +169,7 @@ func (f *findings) missing(beside *v1.Node, pool string, services []string) (ids
 // recentlyReturned returns the running nodes that came back too recently to be trusted. A node
 // keeps its stand-ins of the pool because of them.
 func (f *findings) recentlyReturned(n *v1.Node, pool string) []*v1.Node {
-	back := f.survey().back[pool]
+	back := f.findLosses().back[pool]
 	if f.cameBackLately(n) && !slices.Contains(back, n) {
 		back = append(slices.Clone(back), n)
 	}

@@ -21,11 +21,11 @@ func minutes(n int) *timestamppb.Timestamp {
 }
 
 // handMade returns a node with services of one pool. The node reports all of them.
-func handMade(id, pool string, borrowed bool, services ...string) *v1.Node {
+func handMade(id, pool string, isStandIn bool, services ...string) *v1.Node {
 	n := &v1.Node{Id: id, State: v1.NodeState_NODE_STATE_UP, StateChangeTime: minutes(-60)}
 	for _, s := range services {
 		n.Assignments = append(n.Assignments, &v1.Assignment{
-			Service: s, Node: id, Pool: pool, Wanted: v1.Wanted_WANTED_SERVING, StandIn: borrowed, ChangeTime: minutes(2), Reason: reasons.Quote("its node is the nearest"),
+			Service: s, Node: id, Pool: pool, Wanted: v1.Wanted_WANTED_SERVING, StandIn: isStandIn, ChangeTime: minutes(2), Reason: reasons.Quote("its node is the nearest"),
 		})
 		n.Reports = append(n.Reports, &v1.ServiceReport{Service: s, State: v1.ServiceState_SERVICE_STATE_SERVING})
 	}
@@ -44,26 +44,26 @@ func reports(n *v1.Node, state v1.ServiceState) *v1.Node {
 	return n
 }
 
-func TestWhatStandsInIsToldWithWhomItStandsInFor(t *testing.T) {
+func TestAStandInNamesTheNodesThatItReplaces(t *testing.T) {
 	policy := &v1.Policy{DownAfter: durationpb.New(10 * time.Second), ReplaceAfter: durationpb.New(5 * time.Minute)}
 	standIns := map[string]map[string]string{"node-7": {"webdav": "web", "jmap": "web"}}
-	lent := func(services ...string) *v1.Node { return handMade("node-7", "web", true, services...) }
+	standingIn := func(services ...string) *v1.Node { return handMade("node-7", "web", true, services...) }
 	for _, c := range []struct {
 		name     string
 		nodes    []*v1.Node
 		standIns map[string]map[string]string
 		want     string
 	}{
-		{"a loss", []*v1.Node{down(handMade("node-5", "web", false, "webdav")), lent("webdav")}, standIns, "STAND_IN_SERVES age=8m missing=node-5 node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z"},
-		{"of two services", []*v1.Node{down(handMade("node-5", "web", false, "jmap", "webdav")), lent("jmap", "webdav")}, standIns, "STAND_IN_SERVES age=8m missing=node-5 node=node-7 pool=web services=jmap,webdav since=2026-05-04T12:02:00Z"},
-		{"of two nodes", []*v1.Node{down(handMade("node-5", "web", false, "webdav")), down(handMade("node-6", "web", false, "webdav")), lent("webdav")}, standIns, "STAND_IN_SERVES age=8m missing=node-5,node-6 node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z"},
+		{"a loss", []*v1.Node{down(handMade("node-5", "web", false, "webdav")), standingIn("webdav")}, standIns, "STAND_IN_SERVES age=8m missing=node-5 node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z"},
+		{"of two services", []*v1.Node{down(handMade("node-5", "web", false, "jmap", "webdav")), standingIn("jmap", "webdav")}, standIns, "STAND_IN_SERVES age=8m missing=node-5 node=node-7 pool=web services=jmap,webdav since=2026-05-04T12:02:00Z"},
+		{"of two nodes", []*v1.Node{down(handMade("node-5", "web", false, "webdav")), down(handMade("node-6", "web", false, "webdav")), standingIn("webdav")}, standIns, "STAND_IN_SERVES age=8m missing=node-5,node-6 node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z"},
 		{
-			"a service that fails", []*v1.Node{reports(handMade("node-5", "web", false, "webdav"), v1.ServiceState_SERVICE_STATE_FAILING), lent("webdav")}, standIns,
+			"a service that fails", []*v1.Node{reports(handMade("node-5", "web", false, "webdav"), v1.ServiceState_SERVICE_STATE_FAILING), standingIn("webdav")}, standIns,
 			"STAND_IN_SERVES age=8m missing=node-5 node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z",
 		},
-		{"not ready yet", []*v1.Node{down(handMade("node-5", "web", false, "webdav")), reports(lent("webdav"), v1.ServiceState_SERVICE_STATE_STARTING)}, standIns, "STAND_IN_SERVES age=8m missing=node-5 node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z starting=true"},
-		{"a pool that is short", []*v1.Node{lent("webdav")}, standIns, "STAND_IN_SERVES age=8m node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z (QUOTED text=its node is the nearest)"},
-		{"to be given back", []*v1.Node{handMade("node-5", "web", false, "webdav"), lent("webdav")}, nil, "STAND_IN_LEFT_OVER age=8m node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z"},
+		{"not ready yet", []*v1.Node{down(handMade("node-5", "web", false, "webdav")), reports(standingIn("webdav"), v1.ServiceState_SERVICE_STATE_STARTING)}, standIns, "STAND_IN_SERVES age=8m missing=node-5 node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z starting=true"},
+		{"a pool that is short", []*v1.Node{standingIn("webdav")}, standIns, "STAND_IN_SERVES age=8m node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z (QUOTED text=its node is the nearest)"},
+		{"to be given back", []*v1.Node{handMade("node-5", "web", false, "webdav"), standingIn("webdav")}, nil, "STAND_IN_LEFT_OVER age=8m node=node-7 pool=web services=webdav since=2026-05-04T12:02:00Z"},
 		{"what was found after a restore", []*v1.Node{handMade("node-7", "", true, "imap")}, nil, "STAND_IN_SERVES age=8m node=node-7 services=imap since=2026-05-04T12:02:00Z (QUOTED text=its node is the nearest)"},
 		{"nothing is lost", []*v1.Node{handMade("node-5", "web", false, "webdav")}, nil, ""},
 	} {
@@ -71,8 +71,8 @@ func TestWhatStandsInIsToldWithWhomItStandsInFor(t *testing.T) {
 			w := &sentenceWriter{s: &v1.Status{}, in: Input{Now: noon.Add(10 * time.Minute)}, f: findings{now: noon.Add(10 * time.Minute), nodes: c.nodes, standIns: c.standIns, policy: policy}}
 			w.f.short = map[string]bool{"web": strings.HasPrefix(c.name, "a pool that is short")}
 			w.addActionsTaken()
-			if got := strings.Join(reasons.Keys(w.said), "\n"); got != c.want {
-				t.Errorf("said\n%s\nnot\n%s", got, c.want)
+			if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != c.want {
+				t.Errorf("got\n%s\nnot\n%s", got, c.want)
 			}
 		})
 	}
@@ -91,7 +91,7 @@ func TestALossThatIsMadeUpForDegradesUntilItIsOnlyToBeGivenBack(t *testing.T) {
 	}
 }
 
-func TestWhatIsKeptForANodeThatFlapsIsToldWithItsEnd(t *testing.T) {
+func TestAStandInForAFlappingNodeShowsItsEnd(t *testing.T) {
 	back := handMade("node-5", "web", false, "webdav")
 	policy := &v1.Policy{ReturnAfter: durationpb.New(time.Minute)}
 	for flaps, want := range map[uint32]string{
@@ -101,9 +101,9 @@ func TestWhatIsKeptForANodeThatFlapsIsToldWithItsEnd(t *testing.T) {
 	} {
 		back.ReturnTime, back.Flaps = minutes(3), flaps
 		now := minutes(3).AsTime().Add(30 * time.Second)
-		lender := handMade("node-7", "web", true, "webdav")
-		w := &sentenceWriter{in: Input{Now: now}, f: findings{now: now, nodes: []*v1.Node{back, lender}, policy: policy}}
-		if got := reasons.Key(w.keptFor(standIn{node: lender, pool: "web"})); got != want {
+		substitute := handMade("node-7", "web", true, "webdav")
+		w := &sentenceWriter{in: Input{Now: now}, f: findings{now: now, nodes: []*v1.Node{back, substitute}, policy: policy}}
+		if got := reasons.Key(w.keptFor(standIn{node: substitute, pool: "web"})); got != want {
 			t.Errorf("%d times: %q, not %q", flaps, got, want)
 		}
 	}
@@ -118,7 +118,7 @@ func TestARowTellsSlotsFromStandIns(t *testing.T) {
 	}
 }
 
-func TestPlansAskForAWordWithTheExactCommand(t *testing.T) {
+func TestPlansAskForApprovalWithTheExactCommand(t *testing.T) {
 	move := &v1.Plan{Waves: []*v1.Wave{{Moves: []*v1.Move{{Service: "imap"}}}}}
 	for state, want := range map[v1.PlanState]string{
 		v1.PlanState_PLAN_STATE_PENDING:  "FIX_DECIDE_PLAN moves=1 plan=ab12 policy=repair",
@@ -129,14 +129,14 @@ func TestPlansAskForAWordWithTheExactCommand(t *testing.T) {
 		w := &sentenceWriter{s: &v1.Status{
 			Topology: &v1.StatusTopology{}, Plans: []*v1.ProposedPlan{{Id: "ab12", Cause: v1.Cause_CAUSE_REPAIR, State: state, Plan: move}},
 		}}
-		w.fix()
-		if got := strings.Join(reasons.Keys(w.said), "\n"); got != want {
-			t.Errorf("%v: said\n%s\nnot\n%s", state, got, want)
+		w.addFixes()
+		if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != want {
+			t.Errorf("%v: got\n%s\nnot\n%s", state, got, want)
 		}
 	}
 }
 
-func TestAServiceThatFailedSomewhereIsToldUntilItMayBeTriedAgain(t *testing.T) {
+func TestABackoffIsReportedUntilItEnds(t *testing.T) {
 	n := handMade("node-3", "imap", false)
 	n.Backoffs = []*v1.Backoff{{Service: "imap", Failures: 2, LastFailureTime: minutes(0), Reason: reasons.Quote("no greeting")}}
 	for after, want := range map[int]string{
@@ -144,16 +144,16 @@ func TestAServiceThatFailedSomewhereIsToldUntilItMayBeTriedAgain(t *testing.T) {
 		10: "",
 	} {
 		w := &sentenceWriter{s: &v1.Status{}, in: Input{Now: minutes(after).AsTime()}, f: findings{nodes: []*v1.Node{n}}}
-		w.waits()
-		if got := strings.Join(reasons.Keys(w.said), "\n"); got != want {
-			t.Errorf("after %d minutes: said\n%s\nnot\n%s", after, got, want)
+		w.addWaits()
+		if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != want {
+			t.Errorf("after %d minutes: got\n%s\nnot\n%s", after, got, want)
 		}
 	}
 }
 
 // After a rollout that moved the node to another pool was aborted, nobody waits for the end of
 // the backoff.
-func TestABackoffIsNotToldWhereTheServiceIsNotWanted(t *testing.T) {
+func TestABackoffIsNotReportedWhereTheServiceIsNotWanted(t *testing.T) {
 	n := handMade("node-3", "mailbox", false, "imap")
 	n.Backoffs = []*v1.Backoff{{Service: "webdav", Failures: 1, LastFailureTime: minutes(0)}}
 	for _, c := range []struct {
@@ -161,21 +161,21 @@ func TestABackoffIsNotToldWhereTheServiceIsNotWanted(t *testing.T) {
 		want    int
 	}{{[]string{"imap", "webdav"}, 1}, {[]string{"imap"}, 0}} {
 		w := &sentenceWriter{in: Input{Now: minutes(1).AsTime()}, f: findings{nodes: []*v1.Node{n}, pools: map[string][]string{"mailbox": c.mailbox}}}
-		if got := len(w.barred()); got != c.want {
-			t.Errorf("the pool has %q: %d backoffs are told, want %d", c.mailbox, got, c.want)
+		if got := len(w.backoffs()); got != c.want {
+			t.Errorf("the pool has %q: %d backoffs are reported, want %d", c.mailbox, got, c.want)
 		}
 	}
 }
 
 func TestALongListIsCutWithANumber(t *testing.T) {
 	w := &sentenceWriter{}
-	sayEach(w, make([]*v1.Reason, mostOfAKind+3), itself)
-	if len(w.said) != mostOfAKind+1 || reasons.Key(w.said[mostOfAKind]) != "MORE_LIKE_THIS more=3" {
-		t.Errorf("%q", w.said)
+	addEach(w, make([]*v1.Reason, maxSimilar+3), itself)
+	if len(w.sentences) != maxSimilar+1 || reasons.Key(w.sentences[maxSimilar]) != "MORE_LIKE_THIS more=3" {
+		t.Errorf("%q", w.sentences)
 	}
 }
 
-func TestASpanIsWrittenWithoutWhatIsNought(t *testing.T) {
+func TestADurationOmitsZeroParts(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		0: "1s", 59 * time.Second: "59s", time.Minute: "1m", 90 * time.Second: "1m30s", time.Hour: "1h", 90 * time.Minute: "1h30m",
 		time.Hour + 5*time.Second: "1h5s", 10 * time.Minute: "10m", 20 * time.Hour: "20h", 1499 * time.Millisecond: "1s",
@@ -200,9 +200,9 @@ func TestANodeIsNotRecommendedForHandingOverWhereThatWouldStopWhatItServes(t *te
 		},
 	} {
 		w := &sentenceWriter{s: &v1.Status{Topology: &v1.StatusTopology{}}, f: findings{now: noon, nodes: []*v1.Node{n}, held: c.held}}
-		w.fix()
-		if got := strings.Join(reasons.Keys(w.said), "\n"); got != c.want {
-			t.Errorf("said\n%s\nnot\n%s", got, c.want)
+		w.addFixes()
+		if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != c.want {
+			t.Errorf("got\n%s\nnot\n%s", got, c.want)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
 	if in.effective() != nil {
-		found.step(s, in, c.place(in))
+		found.addNextStep(s, in, c.place(in))
 	}
 	s.State = worstState(s, in, found)
 	describe(s, in, found)
@@ -66,12 +66,12 @@ func (c *Cache) Compute(in Input) *v1.Status {
 // can do.
 func describe(s *v1.Status, in Input, f findings) {
 	t := &sentenceWriter{s: s, in: in, f: f}
-	t.restraints()
-	t.lost()
+	t.addRestraints()
+	t.addProblems()
 	t.addActionsTaken()
-	t.waits()
-	t.fix()
-	s.Sentences = t.said
+	t.addWaits()
+	t.addFixes()
+	s.Sentences = t.sentences
 }
 
 // worstState returns the worst state that applies.
@@ -97,5 +97,5 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 
 // degrades reports whether a node makes the cluster degraded.
 func (f *findings) degrades(n *v1.Node) bool {
-	return n.GetState() != v1.NodeState_NODE_STATE_UP && !isRenamed(n) || f.hasSecondAgent(n) || outOfReach(n) || f.standsIn(n)
+	return n.GetState() != v1.NodeState_NODE_STATE_UP && !isRenamed(n) || f.hasSecondAgent(n) || ignoresSet(n) || f.standsIn(n)
 }

@@ -115,7 +115,7 @@ func TestAStartOnItsWayIsNoLossUntilItsTimeIsOver(t *testing.T) {
 		if s := of(log.Machine.State()); s.GetState() != degraded || s.GetSettled() {
 			t.Errorf("a minute later: %v, settled %v", s.GetState(), s.GetSettled())
 		} else if n := strings.Count(strings.Join(reasons.Keys(s.GetSentences()), "\n"), "node=n-3 service=imap"); n != 1 {
-			t.Errorf("said %d times: %v", n, reasons.Keys(s.GetSentences()))
+			t.Errorf("reported %d times: %v", n, reasons.Keys(s.GetSentences()))
 		}
 	})
 }
@@ -172,7 +172,7 @@ func TestACachedPlacementIsThatOfTheState(t *testing.T) {
 	}
 	log.Apply(strings.Replace(written, "count: 2", "count: 3", 1))
 	if s := compute(); len(s.GetShortages()) != 1 {
-		t.Errorf("the placement of an older state was told: %v", s.GetShortages())
+		t.Errorf("the placement of an older state was reported: %v", s.GetShortages())
 	}
 }
 

@@ -13,20 +13,20 @@ import (
 	"roster/fsm/record"
 )
 
-// waits reports what Roster waits for: a condition of the next step, a time, or the
+// addWaits reports what Roster waits for: a condition of the next step, a time, or the
 // operator.
-func (t *sentenceWriter) waits() {
-	t.rollsOut()
+func (t *sentenceWriter) addWaits() {
+	t.addRolloutWaits()
 	t.add(t.f.waiting...)
-	sayEach(t, filter(t.f.nodes, isDrained), t.drain)
-	sayEach(t, t.mailboxes(record.Drained), itself)
-	for _, r := range some(t.barred(), t.inBackoff) {
-		if !t.f.alreadySaid(r) {
+	addEach(t, filter(t.f.nodes, isDrained), t.drain)
+	addEach(t, t.mailboxes(record.Drained), itself)
+	for _, r := range limitedReasons(t.backoffs(), t.inBackoff) {
+		if !t.f.alreadyReported(r) {
 			t.add(r)
 		}
 	}
-	t.of(reasons.NodeObserves, record.Observes)
-	t.of(reasons.NodeCordoned, isCordoned)
+	t.addNodes(reasons.NodeObserves, record.Observes)
+	t.addNodes(reasons.NodeCordoned, isCordoned)
 }
 
 // mailboxes returns which mailboxes on these nodes no node serves.
@@ -68,18 +68,18 @@ func (t *sentenceWriter) drain(n *v1.Node) *v1.Reason {
 	return reasons.With(reasons.New(reasons.NodeDraining, args...), d.GetReason(), record.Ending(n).Reason(n.GetId()))
 }
 
-// barred is a service that is not placed on a node for now.
-type barred struct {
+// nodeBackoff is a service that is not placed on a node for now.
+type nodeBackoff struct {
 	node    string
 	backoff *v1.Backoff
 	until   time.Time
 }
 
-func (t *sentenceWriter) barred() (all []barred) {
+func (t *sentenceWriter) backoffs() (all []nodeBackoff) {
 	for _, n := range t.f.nodes {
 		for _, backoff := range n.GetBackoffs() {
 			if until, ok := record.BackoffUntil(n, backoff.GetService(), t.in.Now); ok && t.f.suits(n, backoff.GetService()) {
-				all = append(all, barred{n.GetId(), backoff, until})
+				all = append(all, nodeBackoff{n.GetId(), backoff, until})
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func (f *findings) suits(n *v1.Node, service string) bool {
 	return !elsewhere
 }
 
-func (t *sentenceWriter) inBackoff(b barred) *v1.Reason {
+func (t *sentenceWriter) inBackoff(b nodeBackoff) *v1.Reason {
 	return reasons.With(reasons.New(reasons.ServiceInBackoff, t.until(timestamppb.New(b.until),
 		"service", b.backoff.GetService(), "node", b.node, "failures", reasons.Number(b.backoff.GetFailures()))...), b.backoff.GetReason())
 }

@@ -22,7 +22,7 @@ export function matrix(status, draw) {
   const ready = Object.fromEntries(services.map((name) => [name, new Set(status.services[name].nodes)]));
   const markOf = (node, service) => mark(node, service, ready[service].has(node.id));
   const small = status.nodes.length <= mostNodes;
-  const troubled = small ? [] : status.nodes.filter((node) => inTrouble(node, services, markOf));
+  const withProblems = small ? [] : status.nodes.filter((node) => hasProblem(node, services, markOf));
   const width = services.length + 1;
 
   const nodeRow = (node) => h("tr", { "data-key": node.id },
@@ -34,10 +34,10 @@ export function matrix(status, draw) {
       h("thead", null,
         h("tr", null, h("td"), services.map((name) => h("th", { scope: "col" }, name))),
         figures(status, services)),
-      troubled.length > 0 && h("tbody", { "data-key": "trouble" },
+      withProblems.length > 0 && h("tbody", { "data-key": "problems" },
         h("tr", { class: "place" }, h("th", { colspan: width, scope: "rowgroup" }, "Needs attention")),
-        troubled.slice(0, mostNodes).map(nodeRow),
-        troubled.length > mostNodes && h("tr", null, h("td", { colspan: width, class: "dim" }, `${count(troubled.length - mostNodes, "more node")}`))),
+        withProblems.slice(0, mostNodes).map(nodeRow),
+        withProblems.length > mostNodes && h("tr", null, h("td", { colspan: width, class: "dim" }, `${count(withProblems.length - mostNodes, "more node")}`))),
       places(status.nodes).map(({ region, zone, nodes }) => {
         const key = `${region}/${zone}`;
         const open = small !== toggled.has(key);
@@ -94,7 +94,7 @@ function share(states) {
   return h("td", { class: ready < wanted ? "warn" : "" }, ready < wanted ? `${ready}/${wanted}` : String(ready));
 }
 
-function inTrouble(node, services, markOf) {
+function hasProblem(node, services, markOf) {
   return node.state !== "up" || notes(node).length > 0 || services.some((service) => ["starting", "unknown", "standin", "draining"].includes(markOf(node, service)));
 }
 

@@ -12,12 +12,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mostNamed bounds how many items one refusal names. The plan lists all of them.
-const mostNamed = 3
+// maxNamed bounds how many items one refusal names. The plan lists all of them.
+const maxNamed = 3
 
-func first(sentences []string) string {
-	if n := len(sentences); n > mostNamed {
-		return fmt.Sprintf("%s; and %d more", strings.Join(sentences[:mostNamed], "; "), n-mostNamed)
+func joinFirst(sentences []string) string {
+	if n := len(sentences); n > maxNamed {
+		return fmt.Sprintf("%s; and %d more", strings.Join(sentences[:maxNamed], "; "), n-maxNamed)
 	}
 	return strings.Join(sentences, "; ")
 }
@@ -29,7 +29,7 @@ func shortageSentence(file string, plan *v1.Plan) string {
 	for _, c := range plan.GetConflicts() {
 		var rules []string
 		for _, r := range c.GetRules() {
-			rules = append(rules, ruleWords(file, r))
+			rules = append(rules, ruleText(file, r))
 		}
 		sentences = append(sentences, fmt.Sprintf("%s (%s)", strings.TrimRight(reasons.Text(c.GetReason()), "."), strings.Join(rules, "; ")))
 	}
@@ -38,11 +38,11 @@ func shortageSentence(file string, plan *v1.Plan) string {
 			sentences = append(sentences, strings.TrimRight(reasons.Text(s.GetReason()), "."))
 		}
 	}
-	return first(sentences)
+	return joinFirst(sentences)
 }
 
-// ruleWords returns a rule with its place in the file, such as `imap.yaml:4: …`.
-func ruleWords(file string, r *v1.Rule) string {
+// ruleText returns a rule with its place in the file, such as `imap.yaml:4: …`.
+func ruleText(file string, r *v1.Rule) string {
 	switch {
 	case r.GetLine() != 0 && file != "":
 		return fmt.Sprintf("%s:%d: %s: %s", file, r.GetLine(), r.GetPath(), reasons.Text(r.GetText()))
@@ -63,7 +63,7 @@ func belowFloorSentence(plan *v1.Plan) string {
 		}
 		sentences = append(sentences, fmt.Sprintf("wave %d leaves %s %d ready%s, under its floor of %d: %s", g.GetWave(), g.GetService(), g.GetReady(), where, g.GetFloor(), strings.TrimRight(reasons.Text(g.GetReason()), ".")))
 	}
-	return first(sentences)
+	return joinFirst(sentences)
 }
 
 // stopSentence says which services a topology would stop. The operator must allow that.
@@ -77,7 +77,7 @@ func stopSentence(c *whatif.Cluster, wanted *v1.Topology) string {
 		return "cannot be placed"
 	}
 	if left := c.AbandonedMailboxes(effective, target); len(left) > 0 {
-		return "ends services whose mailboxes nobody else serves: " + first(reasons.Texts(left))
+		return "ends services whose mailboxes nobody else serves: " + joinFirst(reasons.Texts(left))
 	}
 	stopped, serving := c.Stopped(effective, target)
 	return fmt.Sprintf("stops %d of %d assignments, more than %d %%", stopped, serving, whatif.MostStops)

@@ -10,35 +10,35 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// lost reports what is wrong with members, nodes, floors and services, and which slots
+// addProblems reports what is wrong with members, nodes, floors and services, and which slots
 // no node can fill.
-func (t *sentenceWriter) lost() {
-	t.members()
-	t.down()
-	t.of(reasons.NodeSuspect, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT })
-	t.of(reasons.NodeAhead, isAhead)
-	sayEach(t, filter(t.f.nodes, isFrozen), func(n *v1.Node) *v1.Reason {
+func (t *sentenceWriter) addProblems() {
+	t.addMembers()
+	t.addDownNodes()
+	t.addNodes(reasons.NodeSuspect, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT })
+	t.addNodes(reasons.NodeAhead, isAhead)
+	addEach(t, filter(t.f.nodes, isFrozen), func(n *v1.Node) *v1.Reason {
 		return reasons.With(reasons.New(reasons.NodeFrozenByHost, "node", n.GetId()), reasons.Quote(n.GetHostFreeze()))
 	})
-	t.identities()
-	sayEach(t, t.s.GetExpiringCertificates(), t.certificate)
-	t.of(reasons.NodeUnconfirmed, (*v1.Node).GetUnconfirmed)
+	t.addIdentities()
+	addEach(t, t.s.GetExpiringCertificates(), t.certificate)
+	t.addNodes(reasons.NodeUnconfirmed, (*v1.Node).GetUnconfirmed)
 	for _, name := range slices.SortedFunc(maps.Keys(t.s.GetServices()), placement.Compare) {
 		row := t.s.GetServices()[name]
 		switch ready := reasons.Number(row.GetReady()); {
 		case row.GetReady() < row.GetFloorInForce():
 			t.add(reasons.With(reasons.New(reasons.FloorBroken, "service", name, "ready", ready, "floor", reasons.Number(row.GetFloorInForce())), t.floorShort(name)))
 		case row.GetReady() < row.GetFloor():
-			t.say(reasons.FloorNotReached, "service", name, "ready", ready, "floor", reasons.Number(row.GetFloor()))
+			t.addNew(reasons.FloorNotReached, "service", name, "ready", ready, "floor", reasons.Number(row.GetFloor()))
 		}
 	}
-	sayEach(t, t.f.failing, t.failed)
+	addEach(t, t.f.failing, t.failureReason)
 	for _, short := range t.s.GetShortages() {
 		if row := t.s.GetServices()[short.GetService()]; short.GetPool() != "" || row.GetReady() >= row.GetFloorInForce() {
 			t.add(short.GetReason())
 		}
 	}
-	sayEach(t, t.s.GetSurvival().GetUnkept(), itself)
+	addEach(t, t.s.GetSurvival().GetUnkept(), itself)
 	if t.f.impossible != nil {
 		t.add(t.f.impossible)
 	}
@@ -54,9 +54,9 @@ func (t *sentenceWriter) floorShort(service string) *v1.Reason {
 	return nil
 }
 
-// failed returns what is wrong with a service, and when its agent tries to start it
+// failureReason returns what is wrong with a service, and when its agent tries to start it
 // again.
-func (t *sentenceWriter) failed(x failed) *v1.Reason {
+func (t *sentenceWriter) failureReason(x serviceFailure) *v1.Reason {
 	code := reasons.ServiceNotReady
 	if record.CheckFailed(x.report) {
 		code = reasons.ServiceCheckFails

@@ -1,10 +1,10 @@
-// Package outlook computes in the background which losses of nodes the cluster would survive, so
+// Package survival computes in the background which losses of nodes the cluster would survive, so
 // that status can show the answer at once. It decides when the answer is computed
-// again. Package whatif computes what remains after a loss. Package outlook must not
+// again. Package whatif computes what remains after a loss. Package survival must not
 // know commands, callers or connections.
 //
-// Begin reading at Outlook.Run. Everything exported is safe for concurrent use.
-package outlook
+// Begin reading at Cache.Run. Everything exported is safe for concurrent use.
+package survival
 
 import (
 	"context"
@@ -30,8 +30,8 @@ const (
 	pauseFactor = 9
 )
 
-// Outlook stores the newest answer.
-type Outlook struct {
+// Cache stores the newest answer.
+type Cache struct {
 	machine *fsm.Machine
 	compute func(*fsm.State) *v1.Survival
 	log     *slog.Logger
@@ -52,15 +52,15 @@ type answer struct {
 }
 
 // New returns an empty cache. It calls compute only for states that have a topology.
-func New(machine *fsm.Machine, compute func(*fsm.State) *v1.Survival, log *slog.Logger) *Outlook {
-	return &Outlook{machine: machine, compute: compute, log: log}
+func New(machine *fsm.Machine, compute func(*fsm.State) *v1.Survival, log *slog.Logger) *Cache {
+	return &Cache{machine: machine, compute: compute, log: log}
 }
 
 // Of returns which losses the cluster would survive in a state. It returns nil if that
 // is not known yet, or if there is no topology.
-func (o *Outlook) Of(state *fsm.State) *v1.Survival {
-	known := o.newest.Load()
-	if known == nil || known.key != o.key(state) {
+func (c *Cache) Of(state *fsm.State) *v1.Survival {
+	known := c.newest.Load()
+	if known == nil || known.key != c.key(state) {
 		return nil
 	}
 	return known.survival
@@ -68,11 +68,11 @@ func (o *Outlook) Of(state *fsm.State) *v1.Survival {
 
 // Run computes the answer after its inputs have changed, and have then stayed the same for
 // quietPeriod. It runs until ctx ends. It compares whole states, so it misses no change.
-func (o *Outlook) Run(ctx context.Context) error {
+func (c *Cache) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		changed := o.machine.Changed()
-		key := o.key(o.machine.State())
-		if known := o.newest.Load(); known != nil && known.key == key {
+		changed := c.machine.Changed()
+		key := c.key(c.machine.State())
+		if known := c.newest.Load(); known != nil && known.key == key {
 			select {
 			case <-ctx.Done():
 			case <-changed:
@@ -82,24 +82,24 @@ func (o *Outlook) Run(ctx context.Context) error {
 			continue
 		}
 		pause.For(ctx, quietPeriod)
-		if state := o.machine.State(); ctx.Err() == nil && o.key(state) == key {
+		if state := c.machine.State(); ctx.Err() == nil && c.key(state) == key {
 			began := time.Now()
-			o.look(ctx, state, key)
+			c.refresh(ctx, state, key)
 			pause.For(ctx, pauseFactor*time.Since(began))
 		}
 	}
 	return ctx.Err()
 }
 
-// look computes the answer and stores it. If ctx ends first, it returns at once, and
+// refresh computes the answer and stores it. If ctx ends first, it returns at once, and
 // the answer is discarded.
-func (o *Outlook) look(ctx context.Context, state *fsm.State, key string) {
+func (c *Cache) refresh(ctx context.Context, state *fsm.State, key string) {
 	found := make(chan *v1.Survival, 1)
 	go func() {
 		defer func() {
 			if p := recover(); p != nil {
 				// The answer is only displayed, so a panic must not stop the member.
-				o.log.Error("what would be survived cannot be worked out", "panic", p)
+				c.log.Error("what would be survived cannot be worked out", "panic", p)
 				found <- nil
 			}
 		}()
@@ -107,38 +107,38 @@ func (o *Outlook) look(ctx context.Context, state *fsm.State, key string) {
 			found <- nil
 			return
 		}
-		found <- o.compute(state)
+		found <- c.compute(state)
 	}()
 	select {
 	case <-ctx.Done():
 	case survival := <-found:
-		o.newest.Store(&answer{key, survival})
+		c.newest.Store(&answer{key, survival})
 	}
 }
 
 // key identifies everything that the answer depends on: the input of plans, which
 // services are ready where, and which nodes hold data.
-func (o *Outlook) key(state *fsm.State) string {
-	if known := o.lastKey.Load(); known != nil && known.state == state {
+func (c *Cache) key(state *fsm.State) string {
+	if known := c.lastKey.Load(); known != nil && known.state == state {
 		return known.key
 	}
 	h := sha256.New()
-	say := func(words ...string) {
+	write := func(words ...string) {
 		for _, w := range words {
 			_, _ = io.WriteString(h, w+"\x00") // a hash never returns an error
 		}
 	}
-	say(strconv.FormatUint(state.PlanningIndex(), 10))
+	write(strconv.FormatUint(state.PlanningIndex(), 10))
 	for _, n := range state.Nodes() {
-		say("node", n.GetId())
-		say(n.GetLocalData()...)
+		write("node", n.GetId())
+		write(n.GetLocalData()...)
 		for _, a := range n.GetAssignments() {
 			if record.Ready(n, a.GetService()) {
-				say("ready", a.GetService())
+				write("ready", a.GetService())
 			}
 		}
 	}
 	key := hex.EncodeToString(h.Sum(nil)[:16])
-	o.lastKey.Store(&stateKey{state, key})
+	c.lastKey.Store(&stateKey{state, key})
 	return key
 }

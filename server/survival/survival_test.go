@@ -1,4 +1,4 @@
-package outlook
+package survival
 
 import (
 	"context"
@@ -21,18 +21,18 @@ func TestMain(m *testing.M) { leak.Main(m) }
 
 const file = "name: o\npools:\n  - {name: imap, services: [imap], count: 2}\n"
 
-// scene is an Outlook with a fixture, in virtual time.
-type scene struct {
+// testCache is a Cache with a fixture, in virtual time.
+type testCache struct {
 	*fixture.Log
-	*Outlook
-	looks atomic.Int32
+	*Cache
+	computations atomic.Int32
 	// takes is how long one computation takes.
 	takes time.Duration
 }
 
-func inScene(t *testing.T, f func(*scene)) {
+func withCache(t *testing.T, f func(*testCache)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{Log: fixture.New(t)}
+		s := &testCache{Log: fixture.New(t)}
 		for _, id := range []string{"n-1", "n-2", "n-3"} {
 			s.Register(id, "imap")
 		}
@@ -41,8 +41,8 @@ func inScene(t *testing.T, f func(*scene)) {
 			s.Move(id, v1.Action_ACTION_START, "imap", "test", "imap")
 			s.Obey(id)
 		}
-		s.Outlook = New(s.Machine, func(state *fsm.State) *v1.Survival {
-			s.looks.Add(1)
+		s.Cache = New(s.Machine, func(state *fsm.State) *v1.Survival {
+			s.computations.Add(1)
 			time.Sleep(s.takes)
 			return planner.Cluster(state, state.Effective(), time.Now()).Survivability()
 		}, slog.New(slog.DiscardHandler))
@@ -57,9 +57,9 @@ func inScene(t *testing.T, f func(*scene)) {
 	})
 }
 
-func (s *scene) of() *v1.Survival { return s.Of(s.Machine.State()) }
+func (s *testCache) of() *v1.Survival { return s.Of(s.Machine.State()) }
 
-func (s *scene) label(value string) {
+func (s *testCache) label(value string) {
 	s.Must(&storev1.Command{Command: &storev1.Command_UpdateNode{UpdateNode: &storev1.UpdateNode{Id: "n-3", SetLabels: map[string]string{"rack": value}}}})
 }
 
@@ -70,7 +70,7 @@ func after(d time.Duration) {
 }
 
 func TestWhatWouldBeSurvivedIsKnownOnceNothingHasChangedForAWhile(t *testing.T) {
-	inScene(t, func(s *scene) {
+	withCache(t, func(s *testCache) {
 		if s.of() != nil {
 			t.Error("it is known at once")
 		}
@@ -78,22 +78,22 @@ func TestWhatWouldBeSurvivedIsKnownOnceNothingHasChangedForAWhile(t *testing.T) 
 			after(3 * time.Second)
 			s.label(strconv.Itoa(i))
 		}
-		if n := s.looks.Load(); n != 0 || s.of() != nil {
+		if n := s.computations.Load(); n != 0 || s.of() != nil {
 			t.Errorf("while it changes, it was looked at %d times, and is %v", n, s.of())
 		}
 		after(15 * time.Second)
-		if got := s.of(); !got.GetAnyNode() || s.looks.Load() != 1 {
-			t.Errorf("afterwards: %v, looked at %d times", got, s.looks.Load())
+		if got := s.of(); !got.GetAnyNode() || s.computations.Load() != 1 {
+			t.Errorf("afterwards: %v, looked at %d times", got, s.computations.Load())
 		}
 		after(time.Hour)
-		if n := s.looks.Load(); n != 1 {
+		if n := s.computations.Load(); n != 1 {
 			t.Errorf("nothing changes, and it was looked at %d times", n)
 		}
 	})
 }
 
-func TestWhatIsNoLongerTrueIsNotTold(t *testing.T) {
-	inScene(t, func(s *scene) {
+func TestAnOutdatedAnswerIsNotReturned(t *testing.T) {
+	withCache(t, func(s *testCache) {
 		after(time.Minute)
 		known := s.Machine.State()
 		for name, change := range map[string]func(){
@@ -107,17 +107,17 @@ func TestWhatIsNoLongerTrueIsNotTold(t *testing.T) {
 			}
 			change()
 			if s.of() != nil {
-				t.Errorf("%s, and what was true before is told", name)
+				t.Errorf("%s, and what was true before is reported", name)
 			}
 			after(time.Minute)
 		}
 		if s.Of(known) != nil {
-			t.Error("of a state of long ago, what is true now is told")
+			t.Error("of a state of long ago, what is true now is reported")
 		}
 	})
 }
 
-func (s *scene) report(id string, state v1.ServiceState) {
+func (s *testCache) report(id string, state v1.ServiceState) {
 	n := s.Machine.State().Node(id)
 	s.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{
 		Id: id, Instance: n.GetInstance(), ReportedGeneration: n.GetGeneration(), Reports: []*v1.ServiceReport{{Service: "imap", State: state}},
@@ -125,41 +125,41 @@ func (s *scene) report(id string, state v1.ServiceState) {
 }
 
 // Changes that the answer does not depend on must not discard it.
-func TestNewsThatDecideNothingLeaveItKnown(t *testing.T) {
-	inScene(t, func(s *scene) {
+func TestIrrelevantChangesKeepTheAnswer(t *testing.T) {
+	withCache(t, func(s *testCache) {
 		after(time.Minute)
 		s.SetState("n-1", v1.NodeState_NODE_STATE_SUSPECT)
 		s.Must(&storev1.Command{Command: &storev1.Command_PutMember{PutMember: &storev1.PutMember{
 			Member: &v1.Member{Id: "m1", Name: "alpha", Address: "127.0.0.1:1", RaftAddress: "127.0.0.1:2", MaxSchema: fsm.Schema},
 		}}})
 		after(time.Minute)
-		looks := s.looks.Load()
+		looks := s.computations.Load()
 		s.SetState("n-1", v1.NodeState_NODE_STATE_UP)
 		if s.of() == nil {
 			t.Error("a node was suspect for a moment, and nothing is known any more")
 		}
 		after(time.Minute)
-		if s.looks.Load() != looks {
-			t.Errorf("looked at %d times more", s.looks.Load()-looks)
+		if s.computations.Load() != looks {
+			t.Errorf("looked at %d times more", s.computations.Load()-looks)
 		}
 	})
 }
 
-func TestALookThatTakesLongIsRare(t *testing.T) {
-	inScene(t, func(s *scene) {
+func TestASlowComputationIsRare(t *testing.T) {
+	withCache(t, func(s *testCache) {
 		s.takes = 10 * time.Second
 		const minutes = 30
 		for i := range minutes * 4 {
 			s.label(strconv.Itoa(i))
 			after(15 * time.Second)
 		}
-		if n := s.looks.Load(); n < minutes/3 || n > minutes*6/10+1 {
+		if n := s.computations.Load(); n < minutes/3 || n > minutes*6/10+1 {
 			t.Errorf("in %d minutes it was looked at %d times, for 10 s each", minutes, n)
 		}
 	})
 }
 
-func TestALookThatPanicsEndsNothing(t *testing.T) {
+func TestAComputationThatPanicsEndsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := fixture.New(t)
 		log.Register("n-1", "imap")
@@ -170,7 +170,7 @@ func TestALookThatPanicsEndsNothing(t *testing.T) {
 		go func() { done <- o.Run(ctx) }()
 		after(time.Minute)
 		if got := o.Of(log.Machine.State()); got != nil {
-			t.Errorf("it is said to be %v", got)
+			t.Errorf("got %v", got)
 		}
 		cancel()
 		if err := <-done; ctx.Err() == nil || err == nil {
