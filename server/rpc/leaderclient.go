@@ -201,3 +201,6 @@ func single(results []*storev1.Result, err error) (*storev1.Result, error) {
 	}
 	return results[0], nil
 }
+
+// timeOf returns the current time, but never a time before the last one that a leader wrote.
+func timeOf(state *fsm.State) time.Time { return state.Later(time.Now()) }

@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"time"
 
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
@@ -49,6 +48,3 @@ func (m *Member) effective(state *fsm.State) *v1.Topology {
 	}
 	return m.WithTimings(state.Effective())
 }
-
-// timeOf returns the current time, see fsm.State.Later.
-func timeOf(state *fsm.State) time.Time { return state.Later(time.Now()) }
