@@ -139,10 +139,10 @@ func TestFailedDrainsAndStopsAreRetriedWithBackoff(t *testing.T) {
 		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
 		tries := map[string]*atomic.Int32{"start": {}, "close": {}, "stop": {}}
-		var hasFixedServices atomic.Bool
+		var repaired atomic.Bool
 		r.driver.before = func(_ context.Context, verb, _ string) error {
 			tries[verb].Add(1)
-			if !hasFixedServices.Load() && verb != "start" {
+			if !repaired.Load() && verb != "start" {
 				return errors.New("the script is missing")
 			}
 			return nil
@@ -170,7 +170,7 @@ func TestFailedDrainsAndStopsAreRetriedWithBackoff(t *testing.T) {
 				t.Errorf("%d times %s in ten minutes", n, verb)
 			}
 		}
-		hasFixedServices.Store(true)
+		repaired.Store(true)
 		r.waitFor("imap is stopped", r.hasState("imap", isStopped))
 	})
 }
