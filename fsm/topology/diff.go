@@ -61,17 +61,18 @@ func textOf(m protoreflect.Message, field protoreflect.FieldDescriptor) string {
 
 // named compares two lists of pools or services.
 func (d *differences) named(at string, before, after protoreflect.List) {
-	old, fresh := byName(before), byName(after)
-	for _, name := range old.names {
-		if _, kept := fresh.of[name]; !kept {
-			d.add(below(at, name), strictyaml.FormatInline(old.of[name]), "")
+	oldNames, old := byName(before)
+	freshNames, fresh := byName(after)
+	for _, name := range oldNames {
+		if _, kept := fresh[name]; !kept {
+			d.add(below(at, name), strictyaml.FormatInline(old[name]), "")
 		}
 	}
-	for _, name := range fresh.names {
-		if was, kept := old.of[name]; kept {
-			d.message(below(at, name), was, fresh.of[name])
+	for _, name := range freshNames {
+		if was, kept := old[name]; kept {
+			d.message(below(at, name), was, fresh[name])
 		} else {
-			d.add(below(at, name), "", strictyaml.FormatInline(fresh.of[name]))
+			d.add(below(at, name), "", strictyaml.FormatInline(fresh[name]))
 		}
 	}
 	// The order in the file matters when two pools have the same priority, so a
@@ -79,23 +80,19 @@ func (d *differences) named(at string, before, after protoreflect.List) {
 	kept := func(names []string, other map[string]protoreflect.Message) string {
 		return "[" + strings.Join(slices.DeleteFunc(slices.Clone(names), func(n string) bool { return other[n] == nil }), ", ") + "]"
 	}
-	d.add(at, kept(old.names, fresh.of), kept(fresh.names, old.of))
+	d.add(at, kept(oldNames, fresh), kept(freshNames, old))
 }
 
-type namedMessages struct {
-	names []string
-	of    map[string]protoreflect.Message
-}
-
-func byName(list protoreflect.List) namedMessages {
-	n := namedMessages{of: make(map[string]protoreflect.Message)}
+// byName returns the names of a list's messages in order, and the message for each name.
+func byName(list protoreflect.List) (names []string, messages map[string]protoreflect.Message) {
+	messages = make(map[string]protoreflect.Message)
 	for i := range list.Len() {
 		m := list.Get(i).Message()
 		name := m.Get(m.Descriptor().Fields().ByName("name")).String()
-		n.names = append(n.names, name)
-		n.of[name] = m
+		names = append(names, name)
+		messages[name] = m
 	}
-	return n
+	return names, messages
 }
 
 func isNamedList(field protoreflect.FieldDescriptor) bool {
@@ -106,10 +103,9 @@ func isNamedList(field protoreflect.FieldDescriptor) bool {
 func (d *differences) labels(at string, field protoreflect.FieldDescriptor, before, after protoreflect.Map) {
 	keys := make(map[string]bool)
 	for _, m := range []protoreflect.Map{before, after} {
-		m.Range(func(key protoreflect.MapKey, _ protoreflect.Value) bool {
+		for key := range m.Range {
 			keys[key.String()] = true
-			return true
-		})
+		}
 	}
 	text := func(m protoreflect.Map, key string) string {
 		if k := protoreflect.ValueOfString(key).MapKey(); m.Has(k) {

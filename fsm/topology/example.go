@@ -31,14 +31,14 @@ func ExampleNodes() []byte {
 	return src
 }
 
-// MaxSampleNodes is the maximum number of nodes that LayNodes returns.
+// MaxSampleNodes is the maximum number of nodes that SampleNodes returns.
 const MaxSampleNodes = maxNodes
 
 // SampleNodes returns n invented nodes, node-1 to node-n, that can run every known
 // service. They are in three regions with two zones each, in the same
 // proportion as the ten example nodes. With n = 10, they are exactly the
 // example nodes. The nodes of the third region have the label egress. n must be
-// 1 to MostLaid.
+// 1 to MaxSampleNodes.
 func SampleNodes(n int) []*v1.Node {
 	// The k-th node goes to this region. Seven nodes are enough for each pool
 	// of the geographic model.
@@ -55,19 +55,14 @@ func SampleNodes(n int) []*v1.Node {
 			if k >= (size+1)/2 {
 				zone = region + "2"
 			}
-			labels := func() map[string]string {
-				if r == 2 {
-					return map[string]string{"egress": "yes"}
-				}
-				return nil
+			claims := &v1.NodeClaims{Region: region, Zone: zone, Capacity: defaultCapacity}
+			if r == 2 {
+				claims.Labels = map[string]string{"egress": "yes"}
 			}
-			claims := &v1.NodeClaims{Region: region, Zone: zone, Labels: labels(), Capacity: defaultCapacity}
 			for _, name := range KnownServices() {
 				claims.Services = append(claims.Services, &v1.ServiceClaim{Name: name, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE})
 			}
-			nodes = append(nodes, &v1.Node{
-				Id: fmt.Sprintf("node-%d", len(nodes)+1), Claims: claims, Region: region, Zone: zone, Labels: labels(), Capacity: defaultCapacity,
-			})
+			nodes = append(nodes, newNode(fmt.Sprintf("node-%d", len(nodes)+1), claims))
 		}
 	}
 	return nodes

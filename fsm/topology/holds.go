@@ -34,15 +34,13 @@ const unbounded = 1 << 30
 
 // wanted returns how many nodes a pool needs to be complete.
 func wanted(pool *v1.Pool) int {
-	switch size := pool.GetSize().(type) {
-	case *v1.Pool_Count:
+	if size, ok := pool.GetSize().(*v1.Pool_Count); ok {
 		return int(size.Count)
-	default:
-		if pool.Min != nil {
-			return int(pool.GetMin())
-		}
-		return 1
 	}
+	if pool.Min != nil {
+		return int(pool.GetMin())
+	}
+	return 1
 }
 
 // checkFeasible reports requirements that no set of nodes could ever meet.
@@ -96,7 +94,7 @@ func mostOf(t *v1.Topology, sets []nodeSet, service string, where map[string]*v1
 			part.ids[id] = true
 		}
 	}
-	most, named, any := 0, make(map[string]bool), false
+	most, named, unlisted := 0, make(map[string]bool), false
 	for j, pool := range t.GetPools() {
 		if !slices.Contains(pool.GetServices(), service) || sets[j].apart(part) {
 			continue
@@ -106,7 +104,7 @@ func mostOf(t *v1.Topology, sets []nodeSet, service string, where map[string]*v1
 			size = int(count.Count)
 		}
 		ids, listed := sets[j].within(part)
-		if any = any || !listed; listed {
+		if unlisted = unlisted || !listed; listed {
 			size = min(size, len(ids))
 			for id := range ids {
 				named[id] = true
@@ -114,7 +112,7 @@ func mostOf(t *v1.Topology, sets []nodeSet, service string, where map[string]*v1
 		}
 		most = min(most+size, unbounded)
 	}
-	if !any {
+	if !unlisted {
 		// A shared pool may have the same nodes as another pool.
 		most = min(most, len(named))
 	}

@@ -3,10 +3,11 @@ package topology
 import (
 	"errors"
 	"fmt"
-	"roster/proto/english"
-	"roster/proto/naming"
 	"strconv"
 	"strings"
+
+	"roster/proto/english"
+	"roster/proto/naming"
 )
 
 // maxExpanded is the maximum number of ids in one pattern. maxAllExpanded is
@@ -26,6 +27,18 @@ func ExpandIDs(pattern string) ([]string, error) {
 		return nil, errors.New(message + ": " + fix)
 	}
 	return ids, nil
+}
+
+// expandIDs returns the ids that a pattern means. It reports an invalid pattern and returns nil.
+func (f *findings) expandIDs(pattern string, at path) []string {
+	ids, message, fix := expandIDs(pattern)
+	switch {
+	case message != "" && isRange(pattern):
+		f.Add(ruleRange, at, message, fix)
+	case message != "":
+		f.Add(ruleNodeID, at, message, fix)
+	}
+	return ids
 }
 
 func expandIDs(pattern string) (ids []string, message, fix string) {

@@ -51,14 +51,17 @@ func ParseNodes(fileName string, src []byte) ([]*v1.Node, error) {
 				break
 			}
 			seen[id] = true
-			c := proto.CloneOf(claims)
-			nodes = append(nodes, &v1.Node{Id: id, Claims: c, Region: c.GetRegion(), Zone: c.GetZone(), Labels: maps.Clone(c.GetLabels()), Capacity: c.GetCapacity()})
+			nodes = append(nodes, newNode(id, proto.CloneOf(claims)))
 		}
 	}
 	if err := file.Check(f.Findings); err != nil {
 		return nil, err
 	}
 	return nodes, nil
+}
+
+func newNode(id string, c *v1.NodeClaims) *v1.Node {
+	return &v1.Node{Id: id, Claims: c, Region: c.GetRegion(), Zone: c.GetZone(), Labels: maps.Clone(c.GetLabels()), Capacity: c.GetCapacity()}
 }
 
 // nodeIDs returns the ids that an entry means. before is the number of nodes so
@@ -68,13 +71,8 @@ func (f *findings) nodeIDs(pattern string, at path, before int) []string {
 		f.Add(ruleNodeNamed, at.To("id"), "the node has no id", "write `id: ` and an id, as node-1")
 		return nil
 	}
-	ids, message, fix := expandIDs(pattern)
-	switch {
-	case message != "" && isRange(pattern):
-		f.Add(ruleRange, at.To("id"), message, fix)
-	case message != "":
-		f.Add(ruleNodeID, at.To("id"), message, fix)
-	case before+len(ids) > maxAllExpanded:
+	ids := f.expandIDs(pattern, at.To("id"))
+	if before+len(ids) > maxAllExpanded {
 		f.Add(ruleTooMany, at.To("id"), fmt.Sprintf("the list has more than %d nodes", maxAllExpanded), "remove some")
 		return nil
 	}

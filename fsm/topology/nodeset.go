@@ -2,7 +2,6 @@ package topology
 
 import (
 	"fmt"
-	"slices"
 
 	v1 "roster/proto/roster/v1"
 )
@@ -55,13 +54,8 @@ func (f *findings) ids(patterns []string, at path, budget *int, singly map[strin
 	}
 	all := make(map[string]bool)
 	for i, pattern := range patterns {
-		ids, message, fix := expandIDs(pattern)
-		switch {
-		case message != "" && isRange(pattern):
-			f.Add(ruleRange, at.Item(i), message, fix)
-			continue
-		case message != "":
-			f.Add(ruleNodeID, at.Item(i), message, fix)
+		ids := f.expandIDs(pattern, at.Item(i))
+		if ids == nil {
 			continue
 		}
 		if *budget -= len(ids); *budget < 0 {
@@ -86,11 +80,12 @@ func (f *findings) ids(patterns []string, at path, budget *int, singly map[strin
 func (s nodeSet) apart(o nodeSet) bool {
 	for key, values := range s.where {
 		other, both := o.where[key]
-		if both && !slices.ContainsFunc(values.GetValues(), func(v string) bool { return slices.Contains(other.GetValues(), v) }) {
+		if both && !meet(values.GetValues(), other.GetValues()) {
 			return true
 		}
 	}
-	return s.outside(o) || o.outside(s)
+	ids, listed := s.within(o)
+	return listed && len(ids) == 0
 }
 
 // within returns the listed nodes that are in both sets. listed is false if
@@ -109,13 +104,4 @@ func (s nodeSet) within(o nodeSet) (ids map[string]bool, listed bool) {
 		}
 	}
 	return ids, true
-}
-
-// outside reports whether s has a list and o can have none of its nodes.
-func (s nodeSet) outside(o nodeSet) bool {
-	if !s.listed {
-		return false
-	}
-	ids, _ := s.within(o)
-	return len(ids) == 0
 }

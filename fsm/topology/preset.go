@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/fsm/solver"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
@@ -191,82 +192,40 @@ func canRun(n *v1.Node, services []string) bool {
 // some pool gets no node, slotsOf returns a smallest set of pools that causes
 // this.
 func slotsOf(pools []poolTemplate, nodes []*v1.Node) (counts []int, lack *shortOf) {
-	// eligible[set] is the number of nodes that can be in at least one pool of
-	// the set. All slots can be filled if no set of pools has more slots than
-	// that (Hall's theorem).
-	all := 1 << len(pools)
-	kinds := make([]int, all)
-	for _, n := range nodes {
-		fits := 0
-		for i, p := range pools {
-			if canRun(n, p.services) {
-				fits |= 1 << i
-			}
-		}
-		kinds[fits]++
-	}
-	eligible := make([]int, all)
-	for set := range all {
-		for fits, n := range kinds {
-			if fits&set != 0 {
-				eligible[set] += n
-			}
-		}
-	}
-	counts = make([]int, len(pools))
+	m := solver.MatchingOf(len(nodes), len(pools), func(node, pool int) bool { return canRun(nodes[node], pools[pool].services) })
 	for i := range pools {
-		counts[i] = 1
-	}
-	taken := func(set int) (n int) {
-		for i, c := range counts {
-			if set&(1<<i) != 0 {
-				n += c
-			}
+		if m.Grow(i, 1) != nil {
+			return nil, smallestShortage(m, len(pools))
 		}
-		return n
-	}
-	for set := 1; set < all; set++ {
-		if taken(set) <= eligible[set] {
-			continue
-		}
-		members := setOf(set, len(pools))
-		if lack == nil || len(members) < len(lack.pools) {
-			lack = &shortOf{pools: members, have: eligible[set]}
-		}
-	}
-	if lack != nil {
-		return nil, lack
 	}
 	full := make([]bool, len(pools))
-	for taken(all-1) < len(nodes) {
-		best := -1
+	for slices.Contains(full, false) {
+		best := slices.Index(full, false)
 		for i, p := range pools {
 			// This compares share/(2·count+1) without a division. If two are
 			// equal, the first pool wins.
-			if !full[i] && (best < 0 || p.share*uint64(2*counts[best]+1) > pools[best].share*uint64(2*counts[i]+1)) {
+			if !full[i] && p.share*uint64(2*m.Got[best]+1) > pools[best].share*uint64(2*m.Got[i]+1) {
 				best = i
 			}
 		}
-		if best < 0 {
-			break
-		}
-		counts[best]++
-		for set := 1; set < all; set++ {
-			if set&(1<<best) != 0 && taken(set) > eligible[set] {
-				counts[best]--
-				full[best] = true // later slots cannot make room again
-				break
-			}
-		}
+		full[best] = m.Grow(best, m.Got[best]+1) != nil // later slots cannot make room again
 	}
-	return counts, nil
+	return m.Got, nil
 }
 
-func setOf(set, n int) (members []int) {
-	for i := range n {
-		if set&(1<<i) != 0 {
-			members = append(members, i)
+// smallestShortage returns a smallest set of pools with fewer suitable nodes than pools.
+// It tries all sets, because a model has only a few pools.
+func smallestShortage(m *solver.Matching, pools int) (smallest *shortOf) {
+	for bits := range 1 << pools {
+		var set []int
+		for i := range pools {
+			if bits&(1<<i) != 0 {
+				set = append(set, i)
+			}
+		}
+		if have := m.Fitting(set...); have < len(set) && (smallest == nil || len(set) < len(smallest.pools)) {
+			smallest = &shortOf{pools: set, have: have}
 		}
 	}
-	return members
+	return smallest
 }

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,8 +30,9 @@ func regional(nodes []*v1.Node) ([]*v1.Pool, error) {
 	regions := regionsOf(nodes)
 	switch {
 	case len(regions) < 2:
+		// Even two regions have all sets of pools.
 		return nil, fmt.Errorf("%w: it needs %s at least, one for each of its pools, in 2 regions or more, and %s",
-			ErrTooFewNodes, english.Count(mixedPools(), "node"), oneRegion(len(nodes), regions))
+			ErrTooFewNodes, english.Count(len(slices.Concat(regionMixes...)), "node"), oneRegion(len(nodes), regions))
 	case len(regions) > mostRegions:
 		return nil, fmt.Errorf("the nodes are in %d regions, and a file has room for the pools of %d\n  fix: write it for some of them", len(regions), mostRegions)
 	}
@@ -41,21 +43,10 @@ func regional(nodes []*v1.Node) ([]*v1.Pool, error) {
 			if err == nil {
 				return pools, nil
 			}
-			if first == nil {
-				first = err
-			}
+			first = cmp.Or(first, err)
 		}
 	}
 	return nil, first
-}
-
-// mixedPools returns the total number of pools in regionMixes. It is the
-// minimum for a geographic topology, because two regions share all three sets.
-func mixedPools() (pools int) {
-	for _, m := range regionMixes {
-		pools += len(m)
-	}
-	return pools
 }
 
 func oneRegion(nodes int, regions []regionNodes) string {
@@ -85,7 +76,7 @@ type regionNodes struct {
 func regionsOf(nodes []*v1.Node) []regionNodes {
 	groups := make(map[string][]*v1.Node)
 	for _, n := range nodes {
-		if r := regionOf(n); r != "" {
+		if r := cmp.Or(n.GetRegion(), n.GetClaims().GetRegion()); r != "" {
 			groups[r] = append(groups[r], n)
 		}
 	}
@@ -96,15 +87,6 @@ func regionsOf(nodes []*v1.Node) []regionNodes {
 		regions[i] = regionNodes{name: name, prefix: prefixes[i], nodes: groups[name]}
 	}
 	return regions
-}
-
-// regionOf returns the node's region in force or, if there is none, the claimed
-// region.
-func regionOf(n *v1.Node) string {
-	if r := n.GetRegion(); r != "" {
-		return r
-	}
-	return n.GetClaims().GetRegion()
 }
 
 // prefixesOf returns a prefix for pool names for each region. The prefixes are
@@ -158,15 +140,11 @@ func inOrder(mixes [][]poolTemplate, regions []regionNodes) ([]*v1.Pool, error) 
 	for i, region := range regions {
 		counts, lack := slotsOf(mixes[i], region.nodes)
 		if lack != nil {
-			need := 0
-			for _, m := range mixes {
-				need += len(m)
-			}
 			return nil, fmt.Errorf("%w\n  fix: %s, one for each pool: %s", lack.explain(" in region "+region.name, mixes[i], region.nodes),
-				english.Count(need, "node")+" in all", needs(regions, mixes))
+				english.Count(len(slices.Concat(mixes...)), "node")+" in all", needs(regions, mixes))
 		}
 		for j, m := range mixes[i] {
-			pool := byCount(0, counts[j])
+			pool := &v1.Pool{Size: &v1.Pool_Count{Count: uint32(counts[j])}}
 			pool.Name, pool.Services = region.prefix+"-"+m.name, slices.Clone(m.services)
 			pool.Where = map[string]*v1.LabelValues{"region": {Values: []string{region.name}}}
 			pools = append(pools, pool)

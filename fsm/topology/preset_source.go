@@ -58,7 +58,9 @@ func PresetSource(model string, nodes []*v1.Node, assumed bool) ([]byte, error) 
 }
 
 func writeRegions(comment func(string, ...any), nodes []*v1.Node, assumed bool) {
+	left := len(nodes)
 	for _, region := range regionsOf(nodes) {
+		left -= len(region.nodes)
 		first, last := region.nodes[0].GetId(), region.nodes[len(region.nodes)-1].GetId()
 		text := first
 		if first != last {
@@ -70,7 +72,7 @@ func writeRegions(comment func(string, ...any), nodes []*v1.Node, assumed bool) 
 			comment("Region %s: %s.", region.name, english.Count(len(region.nodes), "node"))
 		}
 	}
-	if left := len(nodes) - located(nodes); left > 0 {
+	if left > 0 {
 		comment("%s no region and %s in no pool.", english.Count(left, "node")+english.Form(left, " has", " have"), english.Form(left, "is", "are"))
 	}
 	if assumed {
@@ -78,32 +80,14 @@ func writeRegions(comment func(string, ...any), nodes []*v1.Node, assumed bool) 
 	}
 }
 
-func located(nodes []*v1.Node) (n int) {
-	for _, node := range nodes {
-		if regionOf(node) != "" {
-			n++
-		}
-	}
-	return n
-}
-
 // presetSizes returns how many of the given nodes each pool of a preset gets.
-func presetSizes(b modelTemplate, t *v1.Topology, nodes []*v1.Node) []int {
-	sizes := make([]int, len(t.GetPools()))
-	for i, p := range t.GetPools() {
-		switch size := p.GetSize().(type) {
-		case *v1.Pool_Count:
-			sizes[i] = int(size.Count)
-		case *v1.Pool_All:
-			for _, n := range nodes {
-				if canRun(n, p.GetServices()) {
-					sizes[i]++
-				}
-			}
-		case *v1.Pool_Weight:
-			counts, _ := slotsOf(b.pools, nodes)
-			sizes[i] = counts[i]
-		}
+func presetSizes(b modelTemplate, t *v1.Topology, nodes []*v1.Node) (sizes []int) {
+	if b.model != geographic {
+		sizes, _ = slotsOf(b.pools, nodes) // Preset has found no shortage.
+		return sizes
+	}
+	for _, p := range t.GetPools() {
+		sizes = append(sizes, int(p.GetCount()))
 	}
 	return sizes
 }

@@ -65,7 +65,7 @@ func checkCluster(t *v1.Topology, clusterName string) findings {
 	var f findings
 	if t.GetCluster() != "" && t.GetCluster() != clusterName {
 		f.Add(ruleCluster, path{"cluster"}, fmt.Sprintf("the file is for the cluster %s, and this is %s", t.GetCluster(), clusterName),
-			strings.TrimSpace("check that this is the right file; if it is, write `cluster: "+clusterName+"` or remove the line"))
+			"check that this is the right file; if it is, write `cluster: "+clusterName+"` or remove the line")
 	}
 	return f
 }
