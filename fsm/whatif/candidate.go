@@ -54,8 +54,7 @@ func (m *fixer) candidates(g *lossGroup, keys []int) []candidate {
 
 // automatic proposes that Roster repairs without approval.
 func (m *fixer) automatic() []candidate {
-	policy := m.s.c.Topology.GetPolicy()
-	if policy.GetRepair() == v1.Automation_AUTOMATION_AUTO || policy.GetRepair() == v1.Automation_AUTOMATION_UNSPECIFIED {
+	if isAutomatic(m.s.c.Topology.GetPolicy().GetRepair()) {
 		return nil
 	}
 	return []candidate{{fix: reasons.New(reasons.FixRepairAuto), change: func(top *v1.Topology) { top.Policy.Repair = v1.Automation_AUTOMATION_AUTO }}}
@@ -90,10 +89,7 @@ func (m *fixer) enlarge(services []string) []candidate {
 	var all []candidate
 	for more := uint32(1); more <= mostMore; more++ {
 		for i, p := range m.pools(services) {
-			if p == nil {
-				continue
-			}
-			switch size := p.Size.(type) {
+			switch size := p.GetSize().(type) {
 			case *v1.Pool_Count:
 				n := size.Count + more
 				all = append(all, candidate{

@@ -43,22 +43,16 @@ type rules struct {
 	scopes   []string          // scopes of freezes
 	policy   *v1.Policy
 	now      time.Time
-	calm     time.Duration
 	favoured map[string]string // by node: pools in which an abort gives it back its slot
 }
 
 func (c *Cluster) rules() *rules {
-	r := &rules{policy: c.Topology.GetPolicy(), now: c.Now, calm: c.Topology.GetPolicy().GetReturnAfter().AsDuration(), favoured: map[string]string{}}
-	label := func(key string) {
-		if !slices.Contains(r.labels, key) {
-			r.labels = append(r.labels, key)
-		}
-	}
+	r := &rules{policy: c.Topology.GetPolicy(), now: c.Now, favoured: map[string]string{}}
 	for _, p := range c.Topology.GetPools() {
 		for _, key := range p.GetSpread() {
 			// Ids are unique, so spreading over them has no effect.
 			if key != "id" {
-				label(key)
+				r.labels = append(r.labels, key)
 			}
 		}
 		r.wheres = append(r.wheres, p.GetWhere(), eligible.Properties(p.GetWhere()))
@@ -73,7 +67,7 @@ func (c *Cluster) rules() *rules {
 		for _, f := range s.GetFloors() {
 			r.wheres = append(r.wheres, f.GetWhere())
 			if f.GetPer() != "" {
-				label(f.GetPer())
+				r.labels = append(r.labels, f.GetPer())
 			}
 		}
 	}
@@ -84,6 +78,7 @@ func (c *Cluster) rules() *rules {
 		r.favoured[s.GetNode()] += s.GetPool() + ","
 	}
 	slices.Sort(r.labels)
+	r.labels = slices.Compact(r.labels)
 	return r
 }
 
@@ -155,7 +150,7 @@ func (r *rules) set(b *strings.Builder, n *v1.Node) {
 		since := report.GetChangeTime().AsTime()
 		// Once a service has been ready for long enough, its start time does not
 		// matter.
-		if record.Ready(n, a.GetService()) && !since.After(r.now) && !r.now.Before(since.Add(r.calm)) {
+		if record.Ready(n, a.GetService()) && !since.After(r.now) && !r.now.Before(since.Add(r.policy.GetReturnAfter().AsDuration())) {
 			continue
 		}
 		fmt.Fprint(b, "\x00", report.GetState(), since.UnixNano(), a.GetChangeTime().AsTime().UnixNano(), a.GetRevision())

@@ -3,12 +3,12 @@ package whatif
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
-
-	"google.golang.org/protobuf/proto"
 )
 
 // These are the consents that applying a topology may need. Each is named like
@@ -94,20 +94,16 @@ func (c *Cluster) Stopped(effective *v1.Topology, target *placement.Target) (sto
 // StoppedBy lists the services that Roster would stop on a node if its agent
 // acted instead of only observing.
 func (c *Cluster) StoppedBy(activated string) (services []string) {
-	then := *c
-	then.Nodes = slices.Clone(c.Nodes)
-	at := slices.IndexFunc(then.Nodes, func(n *v1.Node) bool { return n.GetId() == activated })
+	at := slices.IndexFunc(c.Nodes, func(n *v1.Node) bool { return n.GetId() == activated })
 	if at < 0 || c.Topology == nil {
 		return nil
 	}
-	n := proto.CloneOf(then.Nodes[at])
-	n.Mode = v1.AgentMode_AGENT_MODE_ACT
-	then.Nodes[at] = n
-	target, err := placement.Place(then.Placement(c.Topology))
+	then := c.editNodes(map[string]bool{activated: true}, func(n *v1.Node) { n.Mode = v1.AgentMode_AGENT_MODE_ACT })
+	target, err := then.place(c.Topology)
 	if err != nil {
 		return nil // nothing can be placed, so nothing is moved
 	}
-	for _, a := range stops(n, target.Wanted(c.Topology)[activated], target.StandInServices()[activated]) {
+	for _, a := range stops(c.Nodes[at], target.Wanted(c.Topology)[activated], target.StandInServices()[activated]) {
 		services = append(services, a.GetService())
 	}
 	return services
@@ -140,11 +136,11 @@ func (c *Cluster) Blockers(effective *v1.Topology) (blockers []string) {
 	if len(drained) == 0 {
 		return nil
 	}
-	target, err := placement.Place(c.Placement(effective))
+	target, err := c.place(effective)
 	if err != nil {
 		return nil
 	}
-	without, err := placement.Place(then.Placement(effective))
+	without, err := then.place(effective)
 	if err != nil {
 		return nil
 	}

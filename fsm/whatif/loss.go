@@ -98,20 +98,13 @@ type outcome struct {
 	void []bool
 }
 
-// outcome computes the consequences of a loss. Roster first replaces services
-// when the nodes are down. After replace_after, it gives their slots to other
-// nodes.
-func (s *lossAnalysis) outcome(lost []int) outcome {
-	o, _ := s.aftermath(lost)
-	return o
-}
-
-// aftermath returns the outcome of a loss and the cluster at its end. The cluster
-// is nil if nothing happened.
+// aftermath computes the consequences of a loss. Roster first replaces services when the
+// nodes are down. After replace_after, it gives their slots to other nodes. It also returns
+// the cluster at the end, or nil if nothing happened.
 func (s *lossAnalysis) aftermath(lost []int) (outcome, *Cluster) {
 	o := outcome{ready: s.atOnce(lost), void: make([]bool, len(s.keys))}
+	o.recovered = o.ready
 	if len(lost) == 0 {
-		o.recovered = o.ready
 		return o, nil
 	}
 	names := map[string]bool{}
@@ -119,18 +112,13 @@ func (s *lossAnalysis) aftermath(lost []int) (outcome, *Cluster) {
 		names[s.nodes[i].GetId()] = true
 	}
 	policy := s.c.Topology.GetPolicy()
-	after := s.c.later(policy.GetDownAfter().AsDuration()).without(names)
-	for _, wait := range []bool{false, true} {
-		if wait {
-			after = after.later(policy.GetReplaceAfter().AsDuration()).judged()
-		}
-		next, err := after.actFast()
-		if err != nil {
-			// Placement fails only without a topology in force. Then nothing is repaired.
-			o.recovered = o.ready
-			return o, nil
-		}
-		after = next
+	after, err := s.c.later(policy.GetDownAfter().AsDuration()).without(names).actFast()
+	if err == nil {
+		after, err = after.later(policy.GetReplaceAfter().AsDuration()).judged().actFast()
+	}
+	if err != nil {
+		// Placement fails only without a topology in force. Then nothing is repaired.
+		return o, nil
 	}
 	o.recovered = figures(after.Nodes, s.c.Floors, s.keys)
 	for i, key := range s.keys {
@@ -139,13 +127,18 @@ func (s *lossAnalysis) aftermath(lost []int) (outcome, *Cluster) {
 	return o, after
 }
 
+func (s *lossAnalysis) outcome(lost []int) outcome {
+	o, _ := s.aftermath(lost)
+	return o
+}
+
 // shortages returns why floors are still broken at the end of a loss: no
 // remaining node may take the service.
 func (s *lossAnalysis) shortages(after *Cluster, broken []int) []*v1.Reason {
 	if after == nil || len(broken) == 0 {
 		return nil
 	}
-	target, err := placement.Place(after.Placement(after.Topology))
+	target, err := after.place(after.Topology)
 	if err != nil {
 		return nil
 	}

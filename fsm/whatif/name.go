@@ -150,25 +150,4 @@ func unknown(sentinel error, what, name string, names []string) error {
 	return fmt.Errorf("%w: %s", sentinel, fix)
 }
 
-func memberName(m *v1.Member) string {
-	if m.GetName() != "" {
-		return m.GetName()
-	}
-	return m.GetId()
-}
-
-// regionsOf lists the ids of the nodes in each region.
-func regionsOf(nodes []*v1.Node) map[string][]string { return idsBy(nodes, location.RegionOf) }
-
-// zonesOf lists the ids of the nodes in each zone.
-func zonesOf(nodes []*v1.Node) map[string][]string { return idsBy(nodes, location.ZoneOf) }
-
-func idsBy(nodes []*v1.Node, placeOf func(*v1.Node) location.Place) map[string][]string {
-	names, ids := location.Names(nodes), map[string][]string{}
-	for _, n := range nodes {
-		if place := placeOf(n); place != (location.Place{}) {
-			ids[names[place]] = append(ids[names[place]], n.GetId())
-		}
-	}
-	return ids
-}
+func memberName(m *v1.Member) string { return cmp.Or(m.GetName(), m.GetId()) }

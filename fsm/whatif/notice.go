@@ -55,7 +55,11 @@ func regionsWith(zone string, nodes []*v1.Node) (regions []string) {
 // node may run such a service although all its pools exclude the node. The
 // service may also run without a pool, or with a floor of 0.
 func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*v1.Reason {
-	runs := c.runsAlways(effective, target)
+	slots, standIns := target.Wanted(effective), target.StandInServices()
+	wants := func(n *v1.Node, service string) bool {
+		return slots[n.GetId()][service]+standIns[n.GetId()][service] != ""
+	}
+	runs := c.runsAlways(wants)
 	if len(runs) == 0 {
 		return nil
 	}
@@ -63,14 +67,14 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 	if err != nil {
 		return nil // the same rules have already placed the target
 	}
-	slots, standIns, placed := target.Wanted(effective), target.StandInServices(), topology.Placed(effective)
+	placed := topology.Placed(effective)
 	var notices []*v1.Reason
 	for _, service := range slices.Sorted(maps.Keys(runs)) {
 		var also, all []string
 		for _, n := range runs[service] {
 			id := n.GetId()
 			all = append(all, id)
-			if slots[id][service]+standIns[id][service] == "" && unwanted(rules, n, service) {
+			if !wants(n, service) && unwanted(rules, n, service) {
 				also = append(also, id)
 			}
 		}
@@ -93,13 +97,12 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 
 // runsAlways lists the nodes on which each such service runs under a target,
 // because the target wants a service of the same daemon there.
-func (c *Cluster) runsAlways(effective *v1.Topology, target *placement.Target) map[string][]*v1.Node {
-	slots, standIns, runs := target.Wanted(effective), target.StandInServices(), map[string][]*v1.Node{}
+func (c *Cluster) runsAlways(wants func(n *v1.Node, service string) bool) map[string][]*v1.Node {
+	runs := map[string][]*v1.Node{}
 	for _, n := range c.Nodes {
-		serves := func(name string) bool { return slots[n.GetId()][name]+standIns[n.GetId()][name] != "" }
 		for _, always := range n.GetClaims().GetServices() {
 			if always.GetAlwaysOn() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-				return (c == always || c.GetDaemon() != "" && c.GetDaemon() == always.GetDaemon()) && serves(c.GetName())
+				return (c == always || c.GetDaemon() != "" && c.GetDaemon() == always.GetDaemon()) && wants(n, c.GetName())
 			}) {
 				runs[always.GetName()] = append(runs[always.GetName()], n)
 			}

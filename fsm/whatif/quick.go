@@ -22,7 +22,7 @@ func (c *Cluster) actFast() (*Cluster, error) {
 		after, _, err := c.act()
 		return after, err
 	}
-	target, err := placement.Place(c.Placement(c.Topology))
+	target, err := c.place(c.Topology)
 	if err != nil {
 		return nil, err
 	}
@@ -43,11 +43,12 @@ func (c *Cluster) actFast() (*Cluster, error) {
 // restrained reports whether any condition may hold back a safe move.
 func (c *Cluster) restrained() bool {
 	r, policy := c.Restraints, c.Topology.GetPolicy()
-	auto := func(a v1.Automation) bool {
-		return a == v1.Automation_AUTOMATION_AUTO || a == v1.Automation_AUTOMATION_UNSPECIFIED
-	}
-	return r.SafeMode != nil || r.Pause != nil || r.Canary != nil || !auto(policy.GetRepair()) || !auto(policy.GetRebalance()) ||
+	return r.SafeMode != nil || r.Pause != nil || r.Canary != nil || !isAutomatic(policy.GetRepair()) || !isAutomatic(policy.GetRebalance()) ||
 		slices.ContainsFunc(r.Freezes, func(f *v1.Freeze) bool { return freeze.InForce(f, c.Now) })
+}
+
+func isAutomatic(a v1.Automation) bool {
+	return a == v1.Automation_AUTOMATION_AUTO || a == v1.Automation_AUTOMATION_UNSPECIFIED
 }
 
 // reached returns the nodes as they are when the target is reached. certain is

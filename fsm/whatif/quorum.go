@@ -20,8 +20,6 @@ func Available(state v1.MemberState) bool {
 	return state != v1.MemberState_MEMBER_STATE_SILENT && state != v1.MemberState_MEMBER_STATE_BEHIND
 }
 
-func (c *Cluster) electorate() voters { return votersOf(c.Members) }
-
 func votersOf(members []*v1.Member) voters {
 	var e voters
 	listed := slices.ContainsFunc(members, (*v1.Member).GetVoter)

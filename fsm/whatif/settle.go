@@ -28,7 +28,7 @@ func (c *Cluster) settled(effective *v1.Topology) (*Cluster, *placement.Target, 
 	s.Floors = nil
 	before := &placement.Target{}
 	for range mostRounds {
-		target, err := placement.Place(s.Placement(effective))
+		target, err := s.place(effective)
 		if err != nil {
 			return nil, nil, err
 		}

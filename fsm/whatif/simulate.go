@@ -28,14 +28,14 @@ func (c *Cluster) Simulate(fail []string, withReturn bool) (*v1.SimulateResponse
 	if err != nil {
 		return nil, fmt.Errorf("simulate: %w", err)
 	}
-	run := &simulation{begin: c, now: c, subject: s, policy: c.Topology.GetPolicy(), keys: c.floorKeys(), answer: &v1.SimulateResponse{}}
-	left, quorum := c.electorate().without(s.members)
+	run := &simulation{begin: c, subject: s, policy: c.Topology.GetPolicy(), keys: c.floorKeys(), answer: &v1.SimulateResponse{}}
+	left, quorum := votersOf(c.Members).without(s.members)
 	run.answer.Loss = &v1.Loss{Kind: s.kind, Lost: s.names(), Alike: 1, Quorum: quorum}
 	run.lose()
 	if quorum {
 		err = run.fail()
 	} else {
-		run.addStagesWithoutQuorum(c.electorate().quorumLostReason(left))
+		run.addStagesWithoutQuorum(votersOf(c.Members).quorumLostReason(left))
 	}
 	if err == nil {
 		run.conclude()
@@ -70,7 +70,8 @@ func (s *simulation) lose() {
 	if names := slices.SortedFunc(maps.Keys(s.subject.nodes), placement.Compare); len(names) > 0 {
 		waiting = append(waiting, reasons.New(reasons.NodesSilent, "nodes", reasons.List(names), "duration", reasons.Duration(s.policy.GetDownAfter().AsDuration())))
 	}
-	s.stage(reasons.StageAtOnce, &gone, actions{waiting: waiting})
+	s.now = &gone
+	s.stage(reasons.StageAtOnce, s.now, actions{waiting: waiting})
 }
 
 // fail adds the stages in which Roster reacts to the loss.
@@ -86,16 +87,11 @@ func (s *simulation) fail() error {
 
 // addStagesWithoutQuorum adds the stages of a loss without a quorum: no service moves.
 func (s *simulation) addStagesWithoutQuorum(why *v1.Reason) {
-	silent := *s.begin
-	silent.Nodes = slices.DeleteFunc(slices.Clone(s.begin.Nodes), func(n *v1.Node) bool { return s.subject.nodes[n.GetId()] })
-	s.now = &silent
-	for _, at := range []struct {
-		title string
-		after time.Duration
-	}{{reasons.StageAfterDown, s.policy.GetDownAfter().AsDuration()}, {reasons.StageAfterReplace, s.policy.GetReplaceAfter().AsDuration()}} {
-		s.now = s.now.later(at.after)
-		s.stage(at.title, s.now, actions{waiting: []*v1.Reason{why}})
-	}
+	nothing := actions{waiting: []*v1.Reason{why}}
+	s.now = s.now.later(s.policy.GetDownAfter().AsDuration())
+	s.stage(reasons.StageAfterDown, s.now, nothing)
+	s.now = s.now.later(s.policy.GetReplaceAfter().AsDuration())
+	s.stage(reasons.StageAfterReplace, s.now, nothing)
 }
 
 // conclude adds the ready nodes right after the loss and at its end, and the data

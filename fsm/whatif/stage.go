@@ -7,7 +7,6 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/floor"
-	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/safemode"
@@ -25,33 +24,35 @@ func (c *Cluster) later(d time.Duration) *Cluster {
 // without returns the cluster after some nodes were marked down, with safe mode
 // updated.
 func (c *Cluster) without(lost map[string]bool) *Cluster {
-	down := *c
-	down.Nodes = slices.Clone(c.Nodes)
-	for i, n := range c.Nodes {
-		if lost[n.GetId()] && n.GetState() != v1.NodeState_NODE_STATE_DOWN {
-			n = record.Copy(n)
+	return c.editNodes(lost, func(n *v1.Node) {
+		if n.GetState() != v1.NodeState_NODE_STATE_DOWN {
 			effect.Down(n, c.Now)
-			down.Nodes[i] = n
 		}
-	}
-	return down.judged()
+	}).judged()
 }
 
 // with returns the cluster after nodes that were down are heard again. They serve
 // everything that they were told to, because their agents kept the services
 // running or started them again.
 func (c *Cluster) with(back map[string]bool) *Cluster {
-	up := *c
-	up.Nodes = slices.Clone(c.Nodes)
-	for i, n := range c.Nodes {
-		if !back[n.GetId()] || n.GetState() != v1.NodeState_NODE_STATE_DOWN {
-			continue
+	return c.editNodes(back, func(n *v1.Node) {
+		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
+			effect.Returned(n, c.Now)
 		}
-		n = record.Copy(n)
-		effect.Returned(n, c.Now)
-		up.Nodes[i] = n
+	}).judged()
+}
+
+// editNodes returns the cluster with some nodes changed. edit gets a shallow copy of each.
+func (c *Cluster) editNodes(ids map[string]bool, edit func(*v1.Node)) *Cluster {
+	edited := *c
+	edited.Nodes = slices.Clone(c.Nodes)
+	for i, n := range c.Nodes {
+		if ids[n.GetId()] {
+			edited.Nodes[i] = record.Copy(n)
+			edit(edited.Nodes[i])
+		}
 	}
-	return up.judged()
+	return &edited
 }
 
 // judged returns the cluster with safe mode updated by the guard.
@@ -85,7 +86,7 @@ type actions struct {
 func (c *Cluster) act() (*Cluster, actions, error) {
 	after, done := *c, actions{}
 	for range mostRounds {
-		target, err := placement.Place(after.Placement(after.Topology))
+		target, err := after.place(after.Topology)
 		if err != nil {
 			return nil, actions{}, fmt.Errorf("place: %w", err)
 		}

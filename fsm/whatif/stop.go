@@ -33,27 +33,19 @@ type StopCheck struct {
 // already. If no other node serves some mailboxes, the nodes may stop only if
 // allowed is true. The error is ErrUnknownNode.
 func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string, allowed bool) (StopCheck, error) {
-	stopped := map[string]bool{}
+	unmatched := map[string]bool{}
 	for _, id := range ids {
-		stopped[id] = true
+		unmatched[id] = true
 	}
 	left := make([]*v1.Node, 0, len(nodes))
 	for _, n := range nodes {
-		if !stopped[n.GetId()] {
+		if !unmatched[n.GetId()] {
 			left = append(left, n)
-			continue
 		}
-		stopped[n.GetId()] = false
+		delete(unmatched, n.GetId())
 	}
-	var unknown []string
-	for id, missing := range stopped {
-		if missing {
-			unknown = append(unknown, id)
-		}
-	}
-	if len(unknown) > 0 {
-		slices.SortFunc(unknown, placement.Compare)
-		return StopCheck{}, fmt.Errorf("check a stop of %s: %w", strings.Join(unknown, ", "), ErrUnknownNode)
+	if names := slices.SortedFunc(maps.Keys(unmatched), placement.Compare); len(names) > 0 {
+		return StopCheck{}, fmt.Errorf("check a stop of %s: %w", strings.Join(names, ", "), ErrUnknownNode)
 	}
 	check := judge(floor.Count(nodes, floors), floor.Count(left, floors), floors)
 	alone := unreachable(missing(served(nodes), served(left)))

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/proto/reasons"
@@ -176,25 +177,23 @@ func (s *lossAnalysis) pairs(harmful bool) (groups []*lossGroup, skipped int) {
 }
 
 func (s *lossAnalysis) zones() []*lossGroup {
-	return s.places(v1.LossKind_LOSS_KIND_ZONE, zonesOf(s.nodes))
+	return s.places(v1.LossKind_LOSS_KIND_ZONE, location.ZoneOf)
 }
 
 func (s *lossAnalysis) regions() []*lossGroup {
-	return s.places(v1.LossKind_LOSS_KIND_REGION, regionsOf(s.nodes))
+	return s.places(v1.LossKind_LOSS_KIND_REGION, location.RegionOf)
 }
 
-func (s *lossAnalysis) places(of v1.LossKind, places map[string][]string) []*lossGroup {
-	at := make(map[string]int, len(s.nodes))
+// places returns the loss of each zone or region, sorted by name.
+func (s *lossAnalysis) places(of v1.LossKind, placeOf func(*v1.Node) location.Place) (groups []*lossGroup) {
+	names, nodes := location.Names(s.nodes), map[string][]int{}
 	for i, n := range s.nodes {
-		at[n.GetId()] = i
-	}
-	var groups []*lossGroup
-	for _, name := range slices.SortedFunc(maps.Keys(places), placement.Compare) {
-		g := &lossGroup{of: of, name: name, count: 1, alike: 1}
-		for _, id := range places[name] {
-			g.nodes = append(g.nodes, at[id])
+		if place := placeOf(n); place != (location.Place{}) {
+			nodes[names[place]] = append(nodes[names[place]], i)
 		}
-		groups = append(groups, g)
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(nodes), placement.Compare) {
+		groups = append(groups, &lossGroup{of: of, name: name, nodes: nodes[name], count: 1, alike: 1})
 	}
 	return groups
 }
@@ -289,7 +288,7 @@ func (s *lossAnalysis) services(o outcome) []*v1.ServiceLoss {
 // lostMembers returns the loss of each number of members. The nodes continue to
 // serve, but without a quorum nothing is repaired.
 func (s *lossAnalysis) lostMembers() []*v1.Loss {
-	e := s.c.electorate()
+	e := votersOf(s.c.Members)
 	var losses []*v1.Loss
 	for n := 1; n <= len(e.voters); n++ {
 		lost, loss := map[string]bool{}, &v1.Loss{Kind: v1.LossKind_LOSS_KIND_MEMBERS, Alike: choose(len(e.voters), n)}

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/floor"
-	"roster/fsm/topology"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,7 +30,7 @@ func (c *Cluster) Unkept(top *v1.Topology) ([]*v1.Reason, error) {
 		return nil, fmt.Errorf("survive: %w", err)
 	}
 	s := settled.survey()
-	promised := topology.Effective(top).GetSurvives()
+	promised := top.GetSurvives()
 	groups := s.harmful(s.promised(promised))
 	s.look(groups, SurviveOptions{})
 	return s.unkept(groups, promised), nil
@@ -69,10 +68,7 @@ func (s *lossAnalysis) unkept(groups []*lossGroup, p *v1.Survives) []*v1.Reason 
 			return
 		}
 		if worst, lost, more := s.worst(groups, of); worst != nil {
-			r := reasons.New(reasons.PromiseBroken, "promise", promise, "count", reasons.Number(n))
-			if more > 0 {
-				r.Args["more"] = reasons.Number(more)
-			}
+			r := reasons.New(reasons.PromiseBroken, "promise", promise, "count", reasons.Number(n), "more", reasons.NumberOrEmpty(more))
 			if worst.fixes == nil {
 				worst.fixes = s.fixer().fixes(worst)
 			}
@@ -90,7 +86,7 @@ func (s *lossAnalysis) unkept(groups []*lossGroup, p *v1.Survives) []*v1.Reason 
 	}
 	judge("zones", p.GetZones(), v1.LossKind_LOSS_KIND_ZONE)
 	judge("regions", p.GetRegions(), v1.LossKind_LOSS_KIND_REGION)
-	if r := s.c.electorate().unkept(p); r != nil {
+	if r := votersOf(s.c.Members).unkept(p); r != nil {
 		unkept = append(unkept, r)
 	}
 	return unkept
@@ -154,7 +150,7 @@ func (c *Cluster) Survivability() *v1.Survival {
 	groups := s.harmful(slices.Concat(s.single(), s.zones(), s.regions()))
 	s.look(groups, SurviveOptions{})
 	o := &v1.Survival{
-		AnyNode: len(s.nodes) > 0, AnyZone: len(zonesOf(s.nodes)) > 0, AnyRegion: len(regionsOf(s.nodes)) > 0,
+		AnyNode: len(s.nodes) > 0, AnyZone: len(s.zones()) > 0, AnyRegion: len(s.regions()) > 0,
 		Unkept: s.unkept(groups, c.Topology.GetSurvives()), Time: timestamppb.New(c.Now),
 	}
 	for _, g := range groups {

@@ -31,6 +31,10 @@ func (c *Cluster) Placement(effective *v1.Topology) placement.View {
 	return v
 }
 
+func (c *Cluster) place(effective *v1.Topology) (*placement.Target, error) {
+	return placement.Place(c.Placement(effective))
+}
+
 // Rollout returns the view from which the next moves are decided.
 //
 // If the topology is only planned, the view assumes that the operator applies it
@@ -53,7 +57,7 @@ func (c *Cluster) Rollout(effective *v1.Topology, target *placement.Target) roll
 		if effective != c.Topology {
 			then.Prefer = nil
 		}
-		again, err := placement.Place(then.Placement(effective))
+		again, err := then.place(effective)
 		if err != nil {
 			return target // keep the target from before
 		}
