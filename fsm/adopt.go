@@ -94,7 +94,7 @@ func (d *draft) replaceNode(c *storev1.ReplaceNode) *storev1.Result {
 	if after.GetState() == v1.NodeState_NODE_STATE_UP {
 		after.State, after.StateChangeTime = v1.NodeState_NODE_STATE_SUSPECT, d.env.GetTime()
 	}
-	d.removed.put(removedKeyOf(before.GetId(), before.GetInstance()), &storev1.RemovedNode{
+	d.removed.put(&storev1.RemovedNode{
 		Id: before.GetId(), Instance: before.GetInstance(), Index: d.index, RemoveTime: d.env.GetTime(),
 	})
 	d.emit(&v1.Event{Kind: EventNodeReplaced, Node: c.GetId(), Before: enum.Word(before.GetState())})

@@ -110,7 +110,7 @@ func (d *draft) activateRevision(t *v1.TopologyRevision, effective *v1.Topology)
 	d.topologyChanged, d.planningIndex = true, d.index
 	d.approvals = nil
 	d.setPartFloors(floor.PartsUnder(effective, floor.PartsOf(d.floors)))
-	d.topologies.put(topologyKey(t), t)
+	d.topologies.put(t)
 	if keep := uint64(d.limits.revisions); t.GetRevision() > keep {
 		d.topologies.drop(ordered(t.GetRevision() - keep))
 	}

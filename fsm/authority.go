@@ -37,9 +37,7 @@ func (d *draft) putAuthorities(c *storev1.PutAuthorities) *storev1.Result {
 	kind := authorityEvent(before, after)
 	if kind == EventAuthorityReplaced {
 		// Somebody with the old authority's key may have created some.
-		for _, t := range d.tokens.list(tokenKey) {
-			d.tokens.drop(tokenKey(t))
-		}
+		d.tokens.dropFunc(func(*storev1.Token) bool { return true })
 	}
 	d.emit(&v1.Event{Kind: kind})
 	return &storev1.Result{Changed: true}
@@ -88,12 +86,12 @@ const forgetCertificate = 30 * 24 * time.Hour
 // NotedCertificates returns the certificates that ended soon when a member noted them,
 // sorted by identity. Some have been renewed since.
 func (s *State) NotedCertificates() []*v1.ExpiringCertificate {
-	return all[v1.ExpiringCertificate](s.db.Txn(false), tableCertificates)
+	return tableCertificates.all(s.db.Txn(false))
 }
 
 // NotedCertificate returns the record of an identity's certificate, or nil.
 func (s *State) NotedCertificate(identity string) *v1.ExpiringCertificate {
-	return find[v1.ExpiringCertificate](s.db.Txn(false), tableCertificates, identity)
+	return tableCertificates.find(s.db.Txn(false), identity)
 }
 
 // noteCertificate records when a certificate ends. Only the newest certificate of an
@@ -110,18 +108,13 @@ func (d *draft) noteCertificate(c *storev1.NoteCertificate) *storev1.Result {
 	if before != nil && !noted.GetExpireTime().AsTime().After(before.GetExpireTime().AsTime()) {
 		return &storev1.Result{}
 	}
-	kept := 0
-	for _, other := range d.certificates.list(certificateKey) {
-		if now.Sub(other.GetExpireTime().AsTime()) > forgetCertificate {
-			d.certificates.drop(other.GetIdentity())
-		} else {
-			kept++
-		}
-	}
+	kept := d.certificates.dropFunc(func(c *v1.ExpiringCertificate) bool {
+		return now.Sub(c.GetExpireTime().AsTime()) > forgetCertificate
+	})
 	if before == nil && kept >= d.limits.certificates {
 		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(kept), "kind", "certificates that expire")
 	}
-	d.certificates.put(noted.GetIdentity(), noted)
+	d.certificates.put(noted)
 	kind := EventCertificateExpiring
 	if now.Before(noted.GetWarnTime().AsTime()) {
 		kind = EventCertificateRenewed

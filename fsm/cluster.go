@@ -77,7 +77,7 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 	cluster := proto.CloneOf(d.cluster)
 	cluster.Epoch = c.GetEpoch()
 	d.cluster = cluster
-	for _, before := range d.nodes.list(nodeKey) {
+	for _, before := range d.nodes.list() {
 		after := record.Copy(before)
 		after.Unconfirmed = true
 		// With a new epoch, agents accept older sets again. An agent that still
@@ -162,7 +162,7 @@ func unread(needs uint32, behind []string) *storev1.Result {
 // can read.
 func (d *draft) raiseSchema() {
 	reads := d.limits.schema
-	for _, m := range d.members.list(memberKey) {
+	for _, m := range d.members.list() {
 		reads = min(reads, m.GetMaxSchema())
 	}
 	if reads <= d.cluster.GetSchema() {

@@ -108,7 +108,7 @@ func (d *draft) cancelDrains(n *v1.Node, since time.Time) bool {
 // time. It ignores the node but.
 func (d *draft) newestReplacement(pool, but string, since time.Time) (newest *v1.Node) {
 	var at time.Time
-	for _, n := range d.nodes.list(nodeKey) {
+	for _, n := range d.nodes.list() {
 		for _, a := range n.GetAssignments() {
 			got := a.GetChangeTime().AsTime()
 			if n.GetId() == but || a.GetPool() != pool || a.GetStandIn() || a.GetWanted() != v1.Wanted_WANTED_SERVING || !got.After(since) {

@@ -54,14 +54,14 @@ func (d *draft) createFreeze(c *storev1.CreateFreeze) *storev1.Result {
 	if d.freezes.get(f.GetId()) != nil {
 		return refused(codeAlreadyExists, reasons.FreezeExists, "id", f.GetId())
 	}
-	if n := len(d.freezes.list(freezeKey)); n >= d.limits.freezes {
+	if n := len(d.freezes.list()); n >= d.limits.freezes {
 		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(n), "kind", "freezes")
 	}
 	freeze := &v1.Freeze{
 		Id: f.GetId(), Scope: scope, CreateTime: d.env.GetTime(), ExpireTime: expires, Actor: d.env.GetCaller(), Reason: f.GetReason(),
 		NoRestart: f.GetNoRestart(),
 	}
-	d.freezes.put(freeze.GetId(), freeze)
+	d.freezes.put(freeze)
 	d.emit(freezeEvent(EventFreezeCreated, freeze, reasons.New(reasons.Frozen, "scope", scope, "until", reasons.Time(expires.AsTime())), freeze.GetReason()))
 	return &storev1.Result{Changed: true}
 }
@@ -76,7 +76,7 @@ func (d *draft) deleteFreezes(c *storev1.DeleteFreezes) *storev1.Result {
 	case !id && !scope && !c.GetExpired():
 		return invalid(errors.New("say which freezes to end: by id, or by scope"))
 	}
-	freezes, named := d.freezes.list(freezeKey), c.GetScope()
+	freezes, named := d.freezes.list(), c.GetScope()
 	if place, err := location.Resolve(named, frozenPlaces(freezes)); errors.Is(err, location.ErrAmbiguous) {
 		return invalid(fmt.Errorf("scope %.80q: %w", named, err))
 	} else if err == nil {
@@ -152,7 +152,7 @@ func (d *draft) scope(written string) (string, error) {
 	case scopeService:
 		known, list = d.hasService(name), "roster status"
 	case scopeRegion, scopeZone:
-		nodes := d.nodes.list(nodeKey)
+		nodes := d.nodes.list()
 		place, err := location.Resolve(written, slices.Concat(location.Regions(nodes), location.Zones(nodes)))
 		switch {
 		case errors.Is(err, location.ErrUnknown):
@@ -183,7 +183,7 @@ func (d *draft) pool(name string) *v1.Pool {
 // hasService reports whether a pool has the service, or a node is assigned it
 // or can run it.
 func (d *draft) hasService(name string) bool {
-	return slices.Contains(topology.Placed(d.effective), name) || slices.ContainsFunc(d.nodes.list(nodeKey), func(n *v1.Node) bool {
+	return slices.Contains(topology.Placed(d.effective), name) || slices.ContainsFunc(d.nodes.list(), func(n *v1.Node) bool {
 		return record.Claim(n, name) != nil || record.Assignment(n, name) != nil
 	})
 }
@@ -233,12 +233,12 @@ func checkReason(reason string) error {
 
 // Freezes returns all stored freezes, sorted by id. Expired ones are included
 // until the leader deletes them, but have no effect.
-func (s *State) Freezes() []*v1.Freeze { return all[v1.Freeze](s.db.Txn(false), tableFreezes) }
+func (s *State) Freezes() []*v1.Freeze { return tableFreezes.all(s.db.Txn(false)) }
 
 // FreezesAndWatch returns the freezes, and a channel that is closed when they
 // change. The channel may also be closed without a change, so callers must
 // compare.
 func (s *State) FreezesAndWatch() ([]*v1.Freeze, <-chan struct{}) {
-	it := must(s.db.Txn(false).Get(tableFreezes, byID))
+	it := must(s.db.Txn(false).Get(tableFreezes.name, byID))
 	return s.Freezes(), it.WatchCh()
 }

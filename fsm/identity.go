@@ -70,7 +70,7 @@ func (d *draft) formerName(before *v1.Node, c *storev1.RegisterNode) *v1.Node {
 	if c.GetReportedGeneration() == 0 || before != nil && before.GetRenamedTo() == "" {
 		return nil
 	}
-	old := FormerName(all[v1.Node](d.nodes.base, d.nodes.table), c.GetId(), c.GetInstance(), c.GetAddress())
+	old := FormerName(d.base.Nodes(), c.GetId(), c.GetInstance(), c.GetAddress())
 	if old == nil {
 		return nil
 	}

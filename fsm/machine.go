@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"sync"
@@ -199,14 +200,14 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 	txn := base.db.Txn(false)
 	d := &draft{
 		core: base.core, base: base, limits: m.limits, seen: m.seen,
-		nodes:        stage[v1.Node](txn, tableNodes),
-		members:      stage[v1.Member](txn, tableMembers),
-		topologies:   stage[v1.TopologyRevision](txn, tableTopologies),
-		removed:      stage[storev1.RemovedNode](txn, tableRemoved),
-		evicted:      stage[evictedID](txn, tableEvicted),
-		freezes:      stage[v1.Freeze](txn, tableFreezes),
-		tokens:       stage[storev1.Token](txn, tableTokens),
-		certificates: stage[v1.ExpiringCertificate](txn, tableCertificates),
+		nodes:        tableNodes.stage(txn),
+		members:      tableMembers.stage(txn),
+		topologies:   tableTopologies.stage(txn),
+		removed:      tableRemoved.stage(txn),
+		evicted:      tableEvicted.stage(txn),
+		freezes:      tableFreezes.stage(txn),
+		tokens:       tableTokens.stage(txn),
+		certificates: tableCertificates.stage(txn),
 		recorded:     map[requestKey]*storev1.RequestRecord{},
 	}
 	d.index = index
@@ -214,14 +215,10 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 }
 
 func (d *draft) flush(txn *memdb.Txn) error {
-	for _, flush := range []func(*memdb.Txn) error{
-		d.nodes.flush, d.members.flush, d.topologies.flush, d.removed.flush, d.evicted.flush, d.freezes.flush, d.tokens.flush, d.certificates.flush,
-	} {
-		if err := flush(txn); err != nil {
-			return err
-		}
-	}
-	return nil
+	return errors.Join(
+		d.nodes.flush(txn), d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
+		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn),
+	)
 }
 
 // do applies one command. An error means a broken invariant.

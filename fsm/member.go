@@ -25,7 +25,7 @@ func (d *draft) putMember(c *storev1.PutMember) *storev1.Result {
 		return refused(codeFailedPrecondition, reasons.SchemaNotRead, "members", member.GetName(), "schema", reasons.Number(d.cluster.GetSchema()))
 	}
 	others := 0
-	for _, other := range d.members.list(memberKey) {
+	for _, other := range d.members.list() {
 		if other.GetId() == member.GetId() {
 			continue
 		}
@@ -46,7 +46,7 @@ func (d *draft) putMember(c *storev1.PutMember) *storev1.Result {
 		event.Kind, event.Message.Code = EventMemberChanged, reasons.EventCode(EventMemberChanged)
 	}
 	member.Index = d.index
-	d.members.put(member.GetId(), member)
+	d.members.put(member)
 	d.emit(event)
 	d.raiseSchema()
 	return &storev1.Result{Changed: true}
@@ -88,7 +88,7 @@ func (d *draft) removeMember(c *storev1.RemoveMember) *storev1.Result {
 	if before == nil {
 		return refused(codeNotFound, reasons.NoMember, "member", clip(c.GetId()))
 	}
-	if len(d.members.list(memberKey)) == 1 {
+	if len(d.members.list()) == 1 {
 		return refused(codeFailedPrecondition, reasons.LastMember, "member", before.GetName())
 	}
 	d.members.drop(c.GetId())
@@ -108,14 +108,14 @@ func (d *draft) removeMember(c *storev1.RemoveMember) *storev1.Result {
 func (d *draft) compareStates(c *storev1.CompareStates) *storev1.Result {
 	d.compares = true
 	result := &storev1.Result{}
-	for _, before := range d.members.list(memberKey) {
+	for _, before := range d.members.list() {
 		diverged := slices.Contains(c.GetDiverged(), before.GetId())
 		if before.GetDiverged() == diverged {
 			continue
 		}
 		after := proto.CloneOf(before)
 		after.Diverged, after.Index = diverged, d.index
-		d.members.put(after.GetId(), after)
+		d.members.put(after)
 		result.Changed = true
 		event := &v1.Event{Kind: EventMemberAgrees, Member: after.GetId(), Message: reasons.OfEvent(EventMemberAgrees, "name", after.GetName())}
 		if diverged {

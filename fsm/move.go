@@ -96,7 +96,7 @@ func (d *draft) uncertainCounts(counted []*storev1.NodeBasis) map[string]string 
 		d.addUncertainCounts(n, uncertain)
 	}
 	if d.unconfirmed > 0 {
-		for _, n := range d.nodes.list(nodeKey) {
+		for _, n := range d.nodes.list() {
 			if n.GetUnconfirmed() {
 				d.addUncertainCounts(n, uncertain)
 			}

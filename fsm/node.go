@@ -33,7 +33,7 @@ func (d *draft) putNode(before, after *v1.Node) {
 	if d.trackReady(before, after) || before.GetGeneration() != after.GetGeneration() {
 		after.AssignmentIndex = d.index
 	}
-	d.nodes.put(after.GetId(), after)
+	d.nodes.put(after)
 	d.notePlanning(before, after)
 	d.emitDrained(before, after)
 }

@@ -56,7 +56,7 @@ func (d *draft) setPartFloors(parts []*storev1.FloorInForce) bool {
 		delete(d.ready, key)
 	}
 	if len(fresh) > 0 {
-		counts := floor.Count(d.nodes.list(nodeKey), fresh)
+		counts := floor.Count(d.nodes.list(), fresh)
 		for key := range fresh {
 			if n := counts[key]; n > 0 {
 				d.ready[key] = n

@@ -118,7 +118,7 @@ func (d *draft) trimRequests() {
 		d.requests.pop()
 		d.forgotten = append(d.forgotten, oldest)
 		if e := d.evicted.get(oldest.GetCaller()); e == nil || oldest.GetRequestId() > e.id {
-			d.evicted.put(oldest.GetCaller(), &evictedID{oldest.GetCaller(), oldest.GetRequestId()})
+			d.evicted.put(&evictedID{oldest.GetCaller(), oldest.GetRequestId()})
 		}
 	}
 }
@@ -157,7 +157,7 @@ func (s *State) CheckRequestID(caller, requestID string, command *storev1.Comman
 			return reusedID(requestID).GetRefusal()
 		}
 	}
-	newest, _ := must(s.db.Txn(false).First(tableEvicted, byID, caller)).(*evictedID)
+	newest, _ := must(s.db.Txn(false).First(tableEvicted.name, byID, caller)).(*evictedID)
 	if newest != nil && written <= newest.id {
 		return tooOldID(requestID).GetRefusal()
 	}

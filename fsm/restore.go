@@ -8,7 +8,6 @@ import (
 	"hash/crc32"
 	"io"
 
-	"github.com/hashicorp/go-memdb"
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/floor"
@@ -42,32 +41,15 @@ func (m *Machine) Restore(r io.Reader) error {
 func (m *Machine) replace(l *loader) error {
 	txn := m.db.Txn(true)
 	defer txn.Abort()
-	for _, table := range []string{tableNodes, tableMembers, tableTopologies, tableRemoved, tableEvicted, tableFreezes, tableTokens, tableCertificates} {
-		if _, err := txn.DeleteAll(table, byID); err != nil {
-			return err
-		}
-	}
-	for _, insert := range []error{
-		insertAll(txn, tableNodes, l.nodes), insertAll(txn, tableMembers, l.members), insertAll(txn, tableTopologies, l.topologies),
-		insertAll(txn, tableRemoved, l.removed), insertAll(txn, tableEvicted, l.evicted),
-		insertAll(txn, tableFreezes, l.freezes),
-		insertAll(txn, tableTokens, l.tokens), insertAll(txn, tableCertificates, l.certificates),
-	} {
-		if insert != nil {
-			return insert
-		}
+	if err := errors.Join(
+		tableNodes.replace(txn, l.nodes), tableMembers.replace(txn, l.members), tableTopologies.replace(txn, l.topologies),
+		tableRemoved.replace(txn, l.removed), tableEvicted.replace(txn, l.evicted), tableFreezes.replace(txn, l.freezes),
+		tableTokens.replace(txn, l.tokens), tableCertificates.replace(txn, l.certificates),
+	); err != nil {
+		return err
 	}
 	m.seen, m.broken = l.requests, nil
 	m.publish(l.core, txn, false)
-	return nil
-}
-
-func insertAll[T any](txn *memdb.Txn, table string, rows []*T) error {
-	for _, row := range rows {
-		if err := txn.Insert(table, row); err != nil {
-			return fmt.Errorf("put into %s: %w", table, err)
-		}
-	}
 	return nil
 }
 
@@ -218,7 +200,7 @@ func (l *loader) take(record *storev1.SnapshotRecord) error {
 	case *storev1.SnapshotRecord_Token:
 		return l.takeToken(r.Token)
 	case *storev1.SnapshotRecord_ExpiringCertificate:
-		return add(&l.certificates, r.ExpiringCertificate, certificateKey, l.limits.certificates)
+		return add(&l.certificates, r.ExpiringCertificate, tableCertificates.key, l.limits.certificates)
 	case *storev1.SnapshotRecord_Revocation:
 		return l.takeRevocation(r.Revocation)
 	}

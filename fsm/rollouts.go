@@ -54,7 +54,7 @@ func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
 // slots returns the current slots of all nodes, sorted by pool and node.
 func (d *draft) slots() []*v1.Slot {
 	var slots []*v1.Slot
-	for _, n := range d.nodes.list(nodeKey) {
+	for _, n := range d.nodes.list() {
 		of := map[string]bool{}
 		for _, a := range n.GetAssignments() {
 			if a.GetPool() != "" && !a.GetStandIn() && a.GetWanted() == v1.Wanted_WANTED_SERVING && !of[a.GetPool()] {

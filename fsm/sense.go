@@ -15,7 +15,7 @@ import (
 // to all moves, even to repairs.
 func (d *draft) forbidden(n *v1.Node, m *v1.Move) *v1.Reason {
 	if d.frozen == nil {
-		d.frozen = d.freezes.list(freezeKey)
+		d.frozen = d.freezes.list()
 	}
 	return freeze.Forbidden(d.frozen, n, m, d.env.GetTime().AsTime())
 }

@@ -157,7 +157,7 @@ func (d *draft) removeNode(c *storev1.RemoveNode) *storev1.Result {
 	d.nodes.drop(c.GetId())
 	d.nodeCount--
 	d.unconfirmed -= counts(before.GetUnconfirmed())
-	d.removed.put(removedKeyOf(before.GetId(), before.GetInstance()), &storev1.RemovedNode{
+	d.removed.put(&storev1.RemovedNode{
 		Id: before.GetId(), Instance: before.GetInstance(), Index: d.index, RemoveTime: d.env.GetTime(),
 	})
 	d.revoke(partyAgent + c.GetId())

@@ -78,7 +78,7 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 		Magic: snapshotMagic, Schema: max(1, s.cluster.GetSchema()), Index: s.index, ClusterId: s.cluster.GetId(),
 		EventsDroppedIndex: s.eventsDropped, PlanningIndex: s.planningIndex, Evicted: map[string]string{},
 	}
-	for _, e := range all[evictedID](txn, tableEvicted) {
+	for _, e := range tableEvicted.all(txn) {
 		header.Evicted[e.caller] = e.id
 	}
 	put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Header{Header: header}})
@@ -94,7 +94,7 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 	for _, n := range s.Nodes() {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Node{Node: n}})
 	}
-	for _, r := range all[storev1.RemovedNode](txn, tableRemoved) {
+	for _, r := range tableRemoved.all(txn) {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_RemovedNode{RemovedNode: r}})
 	}
 	for _, service := range sortedKeys(s.floors) {

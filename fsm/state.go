@@ -3,13 +3,13 @@ package fsm
 import (
 	"errors"
 	"fmt"
-	"google.golang.org/protobuf/types/known/timestamppb"
 	"maps"
 	"slices"
 	"sort"
 	"sync"
 
 	"github.com/hashicorp/go-memdb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/floor"
 	storev1 "roster/proto/roster/store/v1"
@@ -94,32 +94,32 @@ func (s *State) Effective() *v1.Topology { return s.effective }
 
 // Revision returns a stored revision of the topology, or nil.
 func (s *State) Revision(n uint64) *v1.TopologyRevision {
-	return find[v1.TopologyRevision](s.db.Txn(false), tableTopologies, ordered(n))
+	return tableTopologies.find(s.db.Txn(false), ordered(n))
 }
 
 // Revisions returns the stored revisions, newest first.
 func (s *State) Revisions() []*v1.TopologyRevision {
-	revisions := all[v1.TopologyRevision](s.db.Txn(false), tableTopologies)
+	revisions := tableTopologies.all(s.db.Txn(false))
 	slices.Reverse(revisions)
 	return revisions
 }
 
 // Nodes returns every node, sorted by id. Callers must not change the slice.
 func (s *State) Nodes() []*v1.Node {
-	s.nodesOnce.Do(func() { s.nodes = all[v1.Node](s.db.Txn(false), tableNodes) })
+	s.nodesOnce.Do(func() { s.nodes = tableNodes.all(s.db.Txn(false)) })
 	return s.nodes
 }
 
 // Node returns a node, or nil.
 func (s *State) Node(id string) *v1.Node {
-	return find[v1.Node](s.db.Txn(false), tableNodes, id)
+	return tableNodes.find(s.db.Txn(false), id)
 }
 
 // Removed returns the newest removal of a node id, or nil. A new node with the
 // same id may exist.
 func (s *State) Removed(id string) *storev1.RemovedNode {
 	var newest *storev1.RemovedNode
-	it := must(s.db.Txn(false).LowerBound(tableRemoved, byID, removedKeyOf(id, "")))
+	it := must(s.db.Txn(false).LowerBound(tableRemoved.name, byID, removedKeyOf(id, "")))
 	for row := it.Next(); row != nil; row = it.Next() {
 		r := row.(*storev1.RemovedNode)
 		if r.GetId() != id {
@@ -135,7 +135,7 @@ func (s *State) Removed(id string) *storev1.RemovedNode {
 // Retired reports whether an agent's data folder is refused for a node, because
 // the node was removed or the agent was replaced.
 func (s *State) Retired(id, instance string) bool {
-	return find[storev1.RemovedNode](s.db.Txn(false), tableRemoved, removedKeyOf(id, instance)) != nil
+	return tableRemoved.find(s.db.Txn(false), removedKeyOf(id, instance)) != nil
 }
 
 // ChangedNodes returns the nodes that changed after an index, and removals
@@ -143,9 +143,9 @@ func (s *State) Retired(id, instance string) bool {
 // change.
 func (s *State) ChangedNodes(after uint64) (nodes []*v1.Node, removed []*storev1.RemovedNode) {
 	txn := s.db.Txn(false)
-	nodes = since[v1.Node](txn, tableNodes, after)
-	for _, r := range since[storev1.RemovedNode](txn, tableRemoved, after) {
-		if find[v1.Node](txn, tableNodes, r.GetId()) == nil {
+	nodes = tableNodes.changedAfter(txn, after)
+	for _, r := range tableRemoved.changedAfter(txn, after) {
+		if tableNodes.find(txn, r.GetId()) == nil {
 			removed = append(removed, r)
 		}
 	}
@@ -156,14 +156,14 @@ func (s *State) ChangedNodes(after uint64) (nodes []*v1.Node, removed []*storev1
 // node's record changes. In rare cases, the channel is closed without a change,
 // so callers must compare.
 func (s *State) NodeAndWatch(id string) (*v1.Node, <-chan struct{}) {
-	watch, row, err := s.db.Txn(false).FirstWatch(tableNodes, byID, id)
+	watch, row, err := s.db.Txn(false).FirstWatch(tableNodes.name, byID, id)
 	node, _ := row.(*v1.Node)
 	return node, must(watch, err)
 }
 
 // Members returns every member, sorted by id.
 func (s *State) Members() []*v1.Member {
-	return all[v1.Member](s.db.Txn(false), tableMembers)
+	return tableMembers.all(s.db.Txn(false))
 }
 
 // MemberAddresses returns the API addresses of the members.
@@ -176,7 +176,7 @@ func (s *State) MemberAddresses() (addresses []string) {
 
 // Member returns a member, or nil.
 func (s *State) Member(id string) *v1.Member {
-	return find[v1.Member](s.db.Txn(false), tableMembers, id)
+	return tableMembers.find(s.db.Txn(false), id)
 }
 
 // Floors returns the floors in force by floor.Key. The key of a floor over all

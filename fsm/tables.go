@@ -1,9 +1,11 @@
 package fsm
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/hashicorp/go-memdb"
@@ -12,18 +14,25 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Tables of records that have a key. Sequences (events, request results) are
-// journals, and single records are fields of State.
-const (
-	tableNodes      = "nodes"
-	tableMembers    = "members"
-	tableTopologies = "topologies"
-	tableRemoved    = "removed"
-	tableEvicted    = "evicted"
-	tableFreezes    = "freezes"
-	tableTokens     = "tokens"
-	// tableCertificates has the certificates that end soon.
-	tableCertificates = "certificates"
+// table describes the records of one kind that have a key. Sequences (events, request
+// results) are journals, and single records are fields of State.
+type table[T any] struct {
+	name string
+	key  func(*T) string
+	// index returns the Raft index of a record's last change. Only changedAfter needs it.
+	index func(*T) uint64
+}
+
+var (
+	tableNodes      = table[v1.Node]{name: "nodes", key: (*v1.Node).GetId, index: (*v1.Node).GetIndex}
+	tableMembers    = table[v1.Member]{name: "members", key: (*v1.Member).GetId}
+	tableTopologies = table[v1.TopologyRevision]{name: "topologies", key: topologyKey}
+	tableRemoved    = table[storev1.RemovedNode]{name: "removed", key: removedKey, index: (*storev1.RemovedNode).GetIndex}
+	tableEvicted    = table[evictedID]{name: "evicted", key: evictedKey}
+	tableFreezes    = table[v1.Freeze]{name: "freezes", key: (*v1.Freeze).GetId}
+	tableTokens     = table[storev1.Token]{name: "tokens", key: tokenKey}
+	// tableCertificates has the certificates that expire soon.
+	tableCertificates = table[v1.ExpiringCertificate]{name: "certificates", key: (*v1.ExpiringCertificate).GetIdentity}
 )
 
 const (
@@ -52,136 +61,133 @@ func (k keyed[T]) FromArgs(args ...any) ([]byte, error) {
 // ordered returns a key for a number. Keys sort in the same order as numbers.
 func ordered(n uint64) string { return string(binary.BigEndian.AppendUint64(nil, n)) }
 
-func nodeKey(n *v1.Node) string                       { return n.GetId() }
-func memberKey(m *v1.Member) string                   { return m.GetId() }
-func topologyKey(t *v1.TopologyRevision) string       { return ordered(t.GetRevision()) }
-func removedKey(r *storev1.RemovedNode) string        { return removedKeyOf(r.GetId(), r.GetInstance()) }
-func removedKeyOf(id, instance string) string         { return id + "\x00" + instance }
-func freezeKey(f *v1.Freeze) string                   { return f.GetId() }
-func tokenKey(t *storev1.Token) string                { return t.GetToken().GetId() }
-func certificateKey(c *v1.ExpiringCertificate) string { return c.GetIdentity() }
-func evictedKey(e *evictedID) string                  { return e.caller }
-func nodeIndexKey(n *v1.Node) string                  { return ordered(n.GetIndex()) }
-func removedIndexKey(r *storev1.RemovedNode) string   { return ordered(r.GetIndex()) }
+func topologyKey(t *v1.TopologyRevision) string { return ordered(t.GetRevision()) }
+func removedKey(r *storev1.RemovedNode) string  { return removedKeyOf(r.GetId(), r.GetInstance()) }
+func removedKeyOf(id, instance string) string   { return id + "\x00" + instance }
+func tokenKey(t *storev1.Token) string          { return t.GetToken().GetId() }
+func evictedKey(e *evictedID) string            { return e.caller }
 
 // newDB returns an empty database.
 func newDB() *memdb.MemDB {
-	table := func(name string, indexes ...*memdb.IndexSchema) *memdb.TableSchema {
-		t := &memdb.TableSchema{Name: name, Indexes: map[string]*memdb.IndexSchema{}}
-		for _, index := range indexes {
-			t.Indexes[index.Name] = index
-		}
-		return t
+	schema := &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{}}
+	for _, t := range []*memdb.TableSchema{
+		tableNodes.schema(), tableMembers.schema(), tableTopologies.schema(), tableRemoved.schema(),
+		tableEvicted.schema(), tableFreezes.schema(), tableTokens.schema(), tableCertificates.schema(),
+	} {
+		schema.Tables[t.Name] = t
 	}
-	primary := func(key memdb.SingleIndexer) *memdb.IndexSchema {
-		return &memdb.IndexSchema{Name: byID, Unique: true, Indexer: key.(memdb.Indexer)}
+	return must(memdb.NewMemDB(schema))
+}
+
+func (t table[T]) schema() *memdb.TableSchema {
+	indexes := map[string]*memdb.IndexSchema{byID: {Name: byID, Unique: true, Indexer: keyed[T](t.key)}}
+	if t.index != nil {
+		key := func(row *T) string { return ordered(t.index(row)) }
+		indexes[byIndex] = &memdb.IndexSchema{Name: byIndex, Indexer: keyed[T](key)}
 	}
-	changed := func(key memdb.SingleIndexer) *memdb.IndexSchema {
-		return &memdb.IndexSchema{Name: byIndex, Indexer: key.(memdb.Indexer)}
-	}
-	schema := &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{
-		tableNodes:        table(tableNodes, primary(keyed[v1.Node](nodeKey)), changed(keyed[v1.Node](nodeIndexKey))),
-		tableMembers:      table(tableMembers, primary(keyed[v1.Member](memberKey))),
-		tableTopologies:   table(tableTopologies, primary(keyed[v1.TopologyRevision](topologyKey))),
-		tableRemoved:      table(tableRemoved, primary(keyed[storev1.RemovedNode](removedKey)), changed(keyed[storev1.RemovedNode](removedIndexKey))),
-		tableEvicted:      table(tableEvicted, primary(keyed[evictedID](evictedKey))),
-		tableFreezes:      table(tableFreezes, primary(keyed[v1.Freeze](freezeKey))),
-		tableTokens:       table(tableTokens, primary(keyed[storev1.Token](tokenKey))),
-		tableCertificates: table(tableCertificates, primary(keyed[v1.ExpiringCertificate](certificateKey))),
-	}}
-	db, err := memdb.NewMemDB(schema)
-	if err != nil {
-		panic(fmt.Sprintf("the schema above is wrong: %v", err))
-	}
-	return db
+	return &memdb.TableSchema{Name: t.name, Indexes: indexes}
 }
 
 // must returns v. It panics on an error, which can only mean that the schema in
 // newDB is wrong.
 func must[T any](v T, err error) T {
 	if err != nil {
-		panic(fmt.Sprintf("the schema does not have it: %v", err))
+		panic(fmt.Sprintf("wrong database schema: %v", err))
 	}
 	return v
 }
 
 // find returns the record with a given key, or nil.
-func find[T any](txn *memdb.Txn, table, key string) *T {
-	row, _ := must(txn.First(table, byID, key)).(*T)
+func (t table[T]) find(txn *memdb.Txn, key string) *T {
+	row, _ := must(txn.First(t.name, byID, key)).(*T)
 	return row
 }
 
 // all returns the records of a table, sorted by key.
-func all[T any](txn *memdb.Txn, table string) []*T {
-	var rows []*T
-	it := must(txn.Get(table, byID))
+func (t table[T]) all(txn *memdb.Txn) []*T { return collect[T](must(txn.Get(t.name, byID))) }
+
+// changedAfter returns the records that changed after a Raft index, in order of change.
+func (t table[T]) changedAfter(txn *memdb.Txn, index uint64) []*T {
+	if index == math.MaxUint64 {
+		return nil
+	}
+	return collect[T](must(txn.LowerBound(t.name, byIndex, ordered(index+1))))
+}
+
+func collect[T any](it memdb.ResultIterator) (rows []*T) {
 	for row := it.Next(); row != nil; row = it.Next() {
 		rows = append(rows, row.(*T))
 	}
 	return rows
 }
 
-// since returns the records that changed after a Raft index, in order of
-// change.
-func since[T any](txn *memdb.Txn, table string, index uint64) []*T {
-	if index == ^uint64(0) {
-		return nil
+// replace deletes all records of a table and inserts the given ones.
+func (t table[T]) replace(txn *memdb.Txn, rows []*T) error {
+	if _, err := txn.DeleteAll(t.name, byID); err != nil {
+		return err
 	}
-	var rows []*T
-	it := must(txn.LowerBound(table, byIndex, ordered(index+1)))
-	for row := it.Next(); row != nil; row = it.Next() {
-		rows = append(rows, row.(*T))
+	for _, row := range rows {
+		if err := txn.Insert(t.name, row); err != nil {
+			return fmt.Errorf("put into %s: %w", t.name, err)
+		}
 	}
-	return rows
+	return nil
 }
 
 // staged is a table with the changes of the entry that is being applied. The
 // changes are stored separately and written together at the end. That is much
 // faster than reads from a transaction with pending writes.
 type staged[T any] struct {
-	table string
+	table table[T]
 	base  *memdb.Txn
 	// Changed records by key. nil means that the record was deleted.
 	rows map[string]*T
 }
 
-func stage[T any](base *memdb.Txn, table string) staged[T] {
-	return staged[T]{table: table, base: base, rows: map[string]*T{}}
+func (t table[T]) stage(base *memdb.Txn) staged[T] {
+	return staged[T]{table: t, base: base, rows: map[string]*T{}}
 }
 
 func (s *staged[T]) get(key string) *T {
 	if row, ok := s.rows[key]; ok {
 		return row
 	}
-	return find[T](s.base, s.table, key)
+	return s.table.find(s.base, key)
 }
 
-func (s *staged[T]) put(key string, row *T) { s.rows[key] = row }
+func (s *staged[T]) put(row *T) { s.rows[s.table.key(row)] = row }
 
 func (s *staged[T]) drop(key string) { s.rows[key] = nil }
 
 // list returns all records with the staged changes, sorted by key.
-func (s *staged[T]) list(key func(*T) string) []*T {
-	rows := all[T](s.base, s.table)
+func (s *staged[T]) list() []*T {
+	rows := s.table.all(s.base)
 	if len(s.rows) == 0 {
 		return rows
 	}
-	merged := make(map[string]*T, len(rows)+len(s.rows))
-	for _, row := range rows {
-		merged[key(row)] = row
-	}
-	for k, row := range s.rows {
-		if row == nil {
-			delete(merged, k)
-		} else {
-			merged[k] = row
+	rows = slices.DeleteFunc(rows, func(row *T) bool {
+		_, changed := s.rows[s.table.key(row)]
+		return changed
+	})
+	for _, row := range s.rows {
+		if row != nil {
+			rows = append(rows, row)
 		}
 	}
-	rows = rows[:0:0]
-	for _, k := range slices.Sorted(maps.Keys(merged)) {
-		rows = append(rows, merged[k])
-	}
+	slices.SortFunc(rows, func(a, b *T) int { return cmp.Compare(s.table.key(a), s.table.key(b)) })
 	return rows
+}
+
+// dropFunc deletes the records for which del returns true. It returns how many are left.
+func (s *staged[T]) dropFunc(del func(*T) bool) (left int) {
+	for _, row := range s.list() {
+		if del(row) {
+			s.drop(s.table.key(row))
+		} else {
+			left++
+		}
+	}
+	return left
 }
 
 // flush writes the staged changes to the database.
@@ -189,14 +195,14 @@ func (s *staged[T]) flush(txn *memdb.Txn) error {
 	for _, k := range slices.Sorted(maps.Keys(s.rows)) {
 		row := s.rows[k]
 		if row != nil {
-			if err := txn.Insert(s.table, row); err != nil {
-				return fmt.Errorf("put %q into %s: %w", k, s.table, err)
+			if err := txn.Insert(s.table.name, row); err != nil {
+				return fmt.Errorf("put %q into %s: %w", k, s.table.name, err)
 			}
 			continue
 		}
-		if old := find[T](s.base, s.table, k); old != nil {
-			if err := txn.Delete(s.table, old); err != nil {
-				return fmt.Errorf("delete %q from %s: %w", k, s.table, err)
+		if old := s.table.find(s.base, k); old != nil {
+			if err := txn.Delete(s.table.name, old); err != nil {
+				return fmt.Errorf("delete %q from %s: %w", k, s.table.name, err)
 			}
 		}
 	}

@@ -35,11 +35,11 @@ func TokenID(secretHash []byte) string {
 
 // Tokens returns the join tokens, sorted by id. It includes tokens that can no longer be
 // used.
-func (s *State) Tokens() []*storev1.Token { return all[storev1.Token](s.db.Txn(false), tableTokens) }
+func (s *State) Tokens() []*storev1.Token { return tableTokens.all(s.db.Txn(false)) }
 
 // RefuseToken returns why a join token cannot be used at a given time, or nil.
 func (s *State) RefuseToken(secretHash []byte, kind v1.TokenKind, now time.Time) *storev1.Refusal {
-	return refuseToken(find[storev1.Token](s.db.Txn(false), tableTokens, TokenID(secretHash)), secretHash, kind, now).GetRefusal()
+	return refuseToken(tableTokens.find(s.db.Txn(false), TokenID(secretHash)), secretHash, kind, now).GetRefusal()
 }
 
 func refuseToken(t *storev1.Token, secretHash []byte, kind v1.TokenKind, now time.Time) *storev1.Result {
@@ -75,14 +75,9 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	if err != nil {
 		return invalid(err)
 	}
-	now, kept := d.env.GetTime().AsTime(), 0
-	for _, t := range d.tokens.list(tokenKey) {
-		if now.Sub(t.GetToken().GetExpireTime().AsTime()) > keepToken {
-			d.tokens.drop(tokenKey(t))
-		} else {
-			kept++
-		}
-	}
+	kept := d.tokens.dropFunc(func(t *storev1.Token) bool {
+		return d.env.GetTime().AsTime().Sub(t.GetToken().GetExpireTime().AsTime()) > keepToken
+	})
 	if kept >= d.limits.tokens {
 		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(kept), "kind", "join tokens")
 	}
@@ -90,7 +85,7 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	if d.tokens.get(id) != nil {
 		return refused(codeAlreadyExists, reasons.TokenExists, "token", id)
 	}
-	d.tokens.put(id, &storev1.Token{SecretHash: hash, Token: &v1.JoinToken{
+	d.tokens.put(&storev1.Token{SecretHash: hash, Token: &v1.JoinToken{
 		Id: id, Kind: kind, Uses: asked.GetUses(), CreateTime: d.env.GetTime(), ExpireTime: timestamppb.New(expires.AsTime()), Actor: d.env.GetCaller(),
 	}})
 	d.emit(&v1.Event{Kind: EventTokenCreated, Message: reasons.OfEvent(EventTokenCreated,
@@ -128,7 +123,7 @@ func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 	}
 	after := proto.CloneOf(before)
 	after.Token.Used++
-	d.tokens.put(id, after)
+	d.tokens.put(after)
 	event := &v1.Event{Kind: EventTokenUsed, Message: reasons.OfEvent(EventTokenUsed,
 		"token", id, "kind", enum.Word(c.GetKind()), "name", c.GetName(), "address", clip(c.GetAddress()))}
 	if agent {

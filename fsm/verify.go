@@ -69,7 +69,7 @@ func (l *loader) takeMember(m *v1.Member) error {
 	if m.GetIndex() > l.index {
 		return errFuture
 	}
-	return add(&l.members, m, memberKey, l.limits.members)
+	return add(&l.members, m, tableMembers.key, l.limits.members)
 }
 
 func (l *loader) takeTopology(t *v1.TopologyRevision) error {
@@ -82,7 +82,7 @@ func (l *loader) takeTopology(t *v1.TopologyRevision) error {
 	if t.GetTopology() == nil {
 		return errors.New("it is empty")
 	}
-	return add(&l.topologies, t, topologyKey, l.limits.revisions)
+	return add(&l.topologies, t, tableTopologies.key, l.limits.revisions)
 }
 
 func (l *loader) takeNode(n *v1.Node) error {
@@ -106,7 +106,7 @@ func (l *loader) takeNode(n *v1.Node) error {
 	); err != nil {
 		return err
 	}
-	return add(&l.nodes, n, nodeKey, l.limits.nodes)
+	return add(&l.nodes, n, tableNodes.key, l.limits.nodes)
 }
 
 // increasing returns an error unless the parts of a node's record are sorted by
@@ -127,7 +127,7 @@ func (l *loader) takeRemoved(r *storev1.RemovedNode) error {
 	if r.GetIndex() > l.index {
 		return errFuture
 	}
-	return add(&l.removed, r, removedKey, math.MaxInt)
+	return add(&l.removed, r, tableRemoved.key, math.MaxInt)
 }
 
 func (l *loader) takeFloor(f *storev1.FloorInForce) error {
@@ -198,7 +198,7 @@ func (l *loader) takeFreeze(f *v1.Freeze) error {
 	if f.GetScope() == "" || f.GetExpireTime().CheckValid() != nil {
 		return errors.New("a freeze without scope or end")
 	}
-	return add(&l.freezes, f, freezeKey, l.limits.freezes)
+	return add(&l.freezes, f, tableFreezes.key, l.limits.freezes)
 }
 
 func (l *loader) takeSafeMode(h *v1.SafeMode) error {
@@ -263,5 +263,5 @@ func (l *loader) takeToken(t *storev1.Token) error {
 	if tokenKey(t) != TokenID(t.GetSecretHash()) || t.GetToken().GetUsed() > t.GetToken().GetUses() {
 		return errors.New("the join token has another id, or was used too often")
 	}
-	return add(&l.tokens, t, tokenKey, l.limits.tokens)
+	return add(&l.tokens, t, tableTokens.key, l.limits.tokens)
 }
