@@ -18,11 +18,7 @@ import (
 // its field Supersedes names the agent's set. Before that, services that the
 // agent serves outside the set join it, so that they are drained in order:
 // their replacements may not be ready yet.
-func (d *draft) adoptNode(c *storev1.AdoptNode) *storev1.Result {
-	before, refusal := d.nodeAt(c.GetId(), c.ExpectedGeneration)
-	if refusal != nil {
-		return refusal
-	}
+func (d *draft) adoptNode(before *v1.Node, c *storev1.AdoptNode) *storev1.Result {
 	ahead := before.GetAhead()
 	if ahead == nil {
 		return refused(codeFailedPrecondition, reasons.NotAhead, "node", c.GetId())
@@ -35,8 +31,7 @@ func (d *draft) adoptNode(c *storev1.AdoptNode) *storev1.Result {
 		Kind: EventNodeAdopted, Node: c.GetId(),
 		Message: reasons.OfEvent(EventNodeAdopted, "joined", reasons.NumberOrEmpty(joined)),
 	})
-	d.putNode(before, after)
-	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
+	return d.putNode(before, after)
 }
 
 // joinServing adds the services that the agent reports as serving to the node's
@@ -45,9 +40,11 @@ func (d *draft) adoptNode(c *storev1.AdoptNode) *storev1.Result {
 // generation.
 func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 	var set []*v1.Assignment
-	serves := servingReports(n.GetReports())
+	serves := func(service string) bool {
+		return record.Report(n, service).GetState() == v1.ServiceState_SERVICE_STATE_SERVING
+	}
 	for _, a := range n.GetAssignments() {
-		if a.GetWanted() != v1.Wanted_WANTED_SERVING && serves[a.GetService()] {
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING && serves(a.GetService()) {
 			back := d.serving(n, a.GetService(), a.GetPool(), reason)
 			back.StandIn = a.GetStandIn()
 			a = back
@@ -55,9 +52,9 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 		}
 		set = append(set, a)
 	}
-	for _, service := range sortedKeys(serves) {
+	for _, r := range n.GetReports() {
 		// For an agent in observe mode, mirror adds them.
-		if record.Assignment(n, service) == nil && !record.Observes(n) {
+		if service := r.GetService(); serves(service) && record.Assignment(n, service) == nil && !record.Observes(n) {
 			a := d.serving(n, service, "", reason)
 			a.StandIn = true
 			set = append(set, a)
@@ -76,14 +73,15 @@ func (d *draft) retired(n *v1.Node) bool {
 	return d.removed.get(removedKeyOf(n.GetId(), n.GetInstance())) != nil
 }
 
+// retire refuses the current agent of a node from now on.
+func (d *draft) retire(n *v1.Node) {
+	d.removed.put(&storev1.RemovedNode{Id: n.GetId(), Instance: n.GetInstance(), Index: d.index, RemoveTime: d.env.GetTime()})
+}
+
 // replaceNode lets a new agent take over a node and its slots. The old agent is
 // refused from now on. Its services continue to run, and count until the node
 // is down.
-func (d *draft) replaceNode(c *storev1.ReplaceNode) *storev1.Result {
-	before, refusal := d.nodeAt(c.GetId(), c.ExpectedGeneration)
-	if refusal != nil {
-		return refusal
-	}
+func (d *draft) replaceNode(before *v1.Node, c *storev1.ReplaceNode) *storev1.Result {
 	if d.retired(before) {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
@@ -94,12 +92,9 @@ func (d *draft) replaceNode(c *storev1.ReplaceNode) *storev1.Result {
 	if after.GetState() == v1.NodeState_NODE_STATE_UP {
 		after.State, after.StateChangeTime = v1.NodeState_NODE_STATE_SUSPECT, d.env.GetTime()
 	}
-	d.removed.put(&storev1.RemovedNode{
-		Id: before.GetId(), Instance: before.GetInstance(), Index: d.index, RemoveTime: d.env.GetTime(),
-	})
+	d.retire(before)
 	d.emit(&v1.Event{Kind: EventNodeReplaced, Node: c.GetId(), Before: enum.Word(before.GetState())})
-	d.putNode(before, after)
-	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
+	return d.putNode(before, after)
 }
 
 // refusedEvery is the minimum time between two events about refused agents of
@@ -112,7 +107,7 @@ func (d *draft) noteAgent(c *storev1.NoteAgent) *storev1.Result {
 	if err := cmp.Or(naming.Err(naming.NodeID(c.GetId())), checkMemberName("instance of node "+c.GetId(), c.GetInstance())); err != nil {
 		return invalid(err)
 	}
-	since := d.env.GetTime().AsTime().Add(-refusedEvery)
+	since := d.now().Add(-refusedEvery)
 	for i := d.events.len() - 1; i >= 0 && i >= d.events.len()-maxNotesSeen; i-- {
 		e := d.events.at(i)
 		if !e.GetTime().AsTime().After(since) {

@@ -97,7 +97,7 @@ func (s *State) NotedCertificate(identity string) *v1.ExpiringCertificate {
 // noteCertificate records when a certificate ends. Only the newest certificate of an
 // identity counts, since a member may have seen an older one.
 func (d *draft) noteCertificate(c *storev1.NoteCertificate) *storev1.Result {
-	noted, now := c.GetCertificate(), d.env.GetTime().AsTime()
+	noted, now := c.GetCertificate(), d.now()
 	if err := checkMemberName("identity", noted.GetIdentity()); err != nil {
 		return invalid(err)
 	}

@@ -26,7 +26,7 @@ func (d *draft) initCluster(c *storev1.InitCluster) *storev1.Result {
 	cluster := proto.CloneOf(c.GetCluster())
 	cluster.CreateTime = d.env.GetTime()
 	if cluster.GetEpoch() == 0 {
-		cluster.Epoch = max(1, uint64(max(0, d.env.GetTime().AsTime().UnixMilli())))
+		cluster.Epoch = max(1, uint64(max(0, d.now().UnixMilli())))
 	}
 	if cluster.GetSchema() == 0 {
 		cluster.Schema = d.env.GetSchema()
@@ -99,11 +99,11 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 // the node serves outside its set join the set without a slot, so that they are
 // drained in order. Assigned services that the node does not serve stay
 // assigned.
-func (d *draft) confirm(n *v1.Node, reportedGeneration uint64) {
+func (d *draft) confirm(n *v1.Node) {
 	n.Unconfirmed = false
 	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
 	// Generations never decrease, even when the epoch changes.
-	n.Generation = max(n.GetGeneration(), reportedGeneration) + 1
+	n.Generation = max(n.GetGeneration(), n.GetReportedGeneration()) + 1
 	d.emit(&v1.Event{
 		Kind: EventNodeConfirmed, Node: n.GetId(),
 		Message: reasons.OfEvent(EventNodeConfirmed, "joined", reasons.NumberOrEmpty(joined)),

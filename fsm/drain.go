@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/floor"
-	"roster/fsm/record"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -16,11 +15,7 @@ import (
 
 // drainNode starts a drain of a node, or cancels it. Waves of moves then take
 // the services away. They start replacements first and keep floors.
-func (d *draft) drainNode(c *storev1.DrainNode) *storev1.Result {
-	before, refusal := d.nodeAt(c.GetId(), c.ExpectedGeneration)
-	if refusal != nil {
-		return refusal
-	}
+func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result {
 	if err := checkText("reason", c.GetReason(), maxText); err != nil {
 		return invalid(err)
 	}
@@ -140,12 +135,5 @@ func (d *draft) makeStandIn(n *v1.Node, pool, back string) {
 	}
 	if len(moves) > 0 {
 		d.moveNode(n, moves)
-	}
-}
-
-// emitDrained emits an event when a drained node has no services left.
-func (d *draft) emitDrained(before, after *v1.Node) {
-	if record.Drained(after) && !record.Drained(before) {
-		d.emit(&v1.Event{Kind: EventNodeDrained, Node: after.GetId()})
 	}
 }

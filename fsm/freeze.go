@@ -84,7 +84,7 @@ func (d *draft) deleteFreezes(c *storev1.DeleteFreezes) *storev1.Result {
 	}
 	result := &storev1.Result{}
 	for _, f := range freezes {
-		over := !freeze.InForce(f, d.env.GetTime().AsTime())
+		over := !freeze.InForce(f, d.now())
 		switch {
 		case c.GetExpired() && over:
 			d.emit(freezeEvent(EventFreezeExpired, f, reasons.New(reasons.FreezeEnded, "scope", f.GetScope()), reasons.New(reasons.FreezeExpired)))
@@ -194,7 +194,7 @@ func (d *draft) until(what string, at *timestamppb.Timestamp, within *durationpb
 	if at == nil && within == nil {
 		return nil, nil
 	}
-	now := d.env.GetTime().AsTime()
+	now := d.now()
 	var lasts time.Duration
 	switch {
 	case at != nil && at.CheckValid() != nil, at == nil && within.CheckValid() != nil:

@@ -48,7 +48,7 @@ func (d *draft) mayTakeOver(n *v1.Node, c *storev1.RegisterNode) bool {
 	case d.retired(n):
 		return true
 	case n.GetState() == v1.NodeState_NODE_STATE_SUSPECT:
-		return SecondAgent(n, d.env.GetTime().AsTime()) == nil || n.GetAddress() == c.GetAddress()
+		return SecondAgent(n, d.now()) == nil || n.GetAddress() == c.GetAddress()
 	}
 	return !live(n)
 }

@@ -13,12 +13,11 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// stateEvents has the kind of event for each new state of a node, and the name
-// of the state.
-var stateEvents = map[v1.NodeState]struct{ kind, word string }{
-	v1.NodeState_NODE_STATE_UP:      {EventNodeUp, "up"},
-	v1.NodeState_NODE_STATE_SUSPECT: {EventNodeSuspect, "suspect"},
-	v1.NodeState_NODE_STATE_DOWN:    {EventNodeDown, "down"},
+// stateEvents has the kind of event for each new state of a node.
+var stateEvents = map[v1.NodeState]string{
+	v1.NodeState_NODE_STATE_UP:      EventNodeUp,
+	v1.NodeState_NODE_STATE_SUSPECT: EventNodeSuspect,
+	v1.NodeState_NODE_STATE_DOWN:    EventNodeDown,
 }
 
 // setNodeStates records the nodes' states and the safe mode as the leader
@@ -42,7 +41,7 @@ func (d *draft) setNodeStates(c *storev1.SetNodeStates) *storev1.Result {
 
 // setNodeState returns the reason if it refuses the change, or nil.
 func (d *draft) setNodeState(c *storev1.NodeStateChange, result *storev1.Result) *v1.Reason {
-	event, known := stateEvents[c.GetState()]
+	kind, known := stateEvents[c.GetState()]
 	before := d.nodes.get(c.GetId())
 	switch {
 	case !known:
@@ -61,7 +60,7 @@ func (d *draft) setNodeState(c *storev1.NodeStateChange, result *storev1.Result)
 		d.markUp(after)
 	}
 	after.State, after.StateChangeTime = c.GetState(), d.env.GetTime()
-	d.emit(&v1.Event{Kind: event.kind, Node: c.GetId(), Reason: bounded(c.GetReason()), Before: enum.Word(before.GetState())})
+	d.emit(&v1.Event{Kind: kind, Node: c.GetId(), Reason: bounded(c.GetReason()), Before: enum.Word(before.GetState())})
 	d.putNode(before, after)
 	result.Changed = true
 	return nil
@@ -81,7 +80,7 @@ func (d *draft) updateSafeMode(c *storev1.SafeModeChange, result *storev1.Result
 		d.leaveSafeMode(bounded(c.GetReason()))
 		result.Changed = true
 		return nil
-	case d.override.GetExpireTime().AsTime().After(d.env.GetTime().AsTime()):
+	case d.override.GetExpireTime().AsTime().After(d.now()):
 		return reasons.New(reasons.SafeModeOverridden, "actor", d.override.GetActor(), "until", reasons.Time(d.override.GetExpireTime().AsTime()))
 	}
 	next := &v1.SafeMode{
@@ -133,7 +132,7 @@ func (d *draft) exitSafeMode(c *storev1.ExitSafeMode) *storev1.Result {
 		return invalid(err)
 	}
 	if expires == nil {
-		expires = timestamppb.New(d.env.GetTime().AsTime().Add(defaultOverride))
+		expires = timestamppb.New(d.now().Add(defaultOverride))
 	}
 	why := reasons.Quote(c.GetReason())
 	d.override = &v1.SafeModeOverride{ExpireTime: expires, Actor: d.env.GetCaller(), Reason: why}

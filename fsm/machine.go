@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"iter"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-memdb"
+	"google.golang.org/protobuf/proto"
 
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -214,6 +216,9 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 	return d
 }
 
+// now returns the leader's time at the current command.
+func (d *draft) now() time.Time { return d.env.GetTime().AsTime() }
+
 func (d *draft) flush(txn *memdb.Txn) error {
 	return errors.Join(
 		d.nodes.flush(txn), d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
@@ -301,15 +306,15 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetRegisterNode, (*draft).registerNode),
 	on((*storev1.Command).GetReportNode, (*draft).reportNode),
 	on((*storev1.Command).GetSetNodeStates, (*draft).setNodeStates),
-	on((*storev1.Command).GetUpdateNode, (*draft).updateNode),
-	on((*storev1.Command).GetCordonNode, (*draft).cordonNode),
-	on((*storev1.Command).GetRemoveNode, (*draft).removeNode),
+	on((*storev1.Command).GetUpdateNode, withNode((*draft).updateNode)),
+	on((*storev1.Command).GetCordonNode, withNode((*draft).cordonNode)),
+	on((*storev1.Command).GetRemoveNode, withNode((*draft).removeNode)),
 	on((*storev1.Command).GetMoveAssignments, (*draft).moveAssignments),
-	on((*storev1.Command).GetDrainNode, (*draft).drainNode),
-	on((*storev1.Command).GetActivateNode, (*draft).activateNode),
-	on((*storev1.Command).GetAdoptNode, (*draft).adoptNode),
-	on((*storev1.Command).GetRetryNode, (*draft).retryNode),
-	on((*storev1.Command).GetReplaceNode, (*draft).replaceNode),
+	on((*storev1.Command).GetDrainNode, withNode((*draft).drainNode)),
+	on((*storev1.Command).GetActivateNode, withNode((*draft).activateNode)),
+	on((*storev1.Command).GetAdoptNode, withNode((*draft).adoptNode)),
+	on((*storev1.Command).GetRetryNode, withNode((*draft).retryNode)),
+	on((*storev1.Command).GetReplaceNode, withNode((*draft).replaceNode)),
 	on((*storev1.Command).GetCreateFreeze, (*draft).createFreeze),
 	on((*storev1.Command).GetDeleteFreezes, (*draft).deleteFreezes),
 	on((*storev1.Command).GetExitSafeMode, (*draft).exitSafeMode),
@@ -340,5 +345,30 @@ func on[T any](content func(*storev1.Command) *T, handle func(*draft, *T) *store
 			return nil
 		}
 		return handle(d, content(c))
+	}
+}
+
+// nodeCommand is an operator's command about one node.
+type nodeCommand interface {
+	proto.Message
+	GetId() string
+	GetExpectedGeneration() uint64
+}
+
+// withNode returns a handler that looks up the command's node first. It refuses the command
+// if the node does not exist, or has another generation than the caller expected.
+func withNode[C nodeCommand](handle func(*draft, *v1.Node, C) *storev1.Result) func(*draft, C) *storev1.Result {
+	return func(d *draft, c C) *storev1.Result {
+		n := d.nodes.get(c.GetId())
+		if n == nil {
+			return noNode(c.GetId())
+		}
+		m, expected := c.ProtoReflect(), c.GetExpectedGeneration()
+		if m.Has(m.Descriptor().Fields().ByName("expected_generation")) && expected != n.GetGeneration() {
+			r := refused(codeAborted, reasons.StaleGeneration, "node", n.GetId(), "generation", reasons.Number(n.GetGeneration()), "expected", reasons.Number(expected))
+			r.Generation = n.GetGeneration()
+			return r
+		}
+		return handle(d, n, c)
 	}
 }

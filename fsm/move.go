@@ -93,19 +93,19 @@ func (d *draft) uncertainCounts(counted []*storev1.NodeBasis) map[string]string 
 			// A removed node is no longer counted.
 			continue
 		}
-		d.addUncertainCounts(n, uncertain)
+		addUncertainCounts(n, uncertain)
 	}
 	if d.unconfirmed > 0 {
 		for _, n := range d.nodes.list() {
 			if n.GetUnconfirmed() {
-				d.addUncertainCounts(n, uncertain)
+				addUncertainCounts(n, uncertain)
 			}
 		}
 	}
 	return uncertain
 }
 
-func (d *draft) addUncertainCounts(n *v1.Node, uncertain map[string]string) {
+func addUncertainCounts(n *v1.Node, uncertain map[string]string) {
 	for _, service := range assignedServices(n) {
 		if record.Ready(n, service) {
 			uncertain[service] = n.GetId()

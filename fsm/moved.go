@@ -12,7 +12,7 @@ import (
 // at returns the time, the topology and the revision for the moves of the
 // current command.
 func (d *draft) at() effect.At {
-	return effect.At{Now: d.env.GetTime().AsTime(), Topology: d.effective, Revision: d.revision(), Kept: func(revision uint64) *v1.Topology {
+	return effect.At{Now: d.now(), Topology: d.effective, Revision: d.revision(), Kept: func(revision uint64) *v1.Topology {
 		if old := d.topologies.get(ordered(revision)); old != nil {
 			return topology.Effective(old.GetTopology())
 		}

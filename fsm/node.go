@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
+	"roster/fsm/record"
 	"roster/proto/naming"
-	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -22,8 +22,8 @@ const defaultCapacity = 100
 
 // putNode stores a node's record and updates everything that depends on it:
 // index, ready counts, events about readiness, and the list of local mailboxes.
-// before is nil for a new node.
-func (d *draft) putNode(before, after *v1.Node) {
+// before is nil for a new node. It returns the result of a command that changed the node.
+func (d *draft) putNode(before, after *v1.Node) *storev1.Result {
 	after.Index = d.index
 	if before != nil && before.GetClaims() != after.GetClaims() {
 		effect.KeepMailboxes(after)
@@ -35,7 +35,10 @@ func (d *draft) putNode(before, after *v1.Node) {
 	}
 	d.nodes.put(after)
 	d.notePlanning(before, after)
-	d.emitDrained(before, after)
+	if record.Drained(after) && !record.Drained(before) {
+		d.emit(&v1.Event{Kind: EventNodeDrained, Node: after.GetId()})
+	}
+	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
 }
 
 func counts(yes bool) int {
@@ -62,26 +65,6 @@ func takeEffect(n *v1.Node) {
 		maps.Copy(n.Labels, claims.GetLabels())
 		maps.Copy(n.Labels, settings.GetLabels())
 	}
-}
-
-// node returns the node with the given id, or a refusal.
-func (d *draft) node(id string) (*v1.Node, *storev1.Result) {
-	if n := d.nodes.get(id); n != nil {
-		return n, nil
-	}
-	return nil, refused(codeNotFound, reasons.NoNode, "node", clip(id))
-}
-
-// nodeAt is like node, but also refuses the command if the node has another
-// generation than the caller expected.
-func (d *draft) nodeAt(id string, expected *uint64) (*v1.Node, *storev1.Result) {
-	n, refusal := d.node(id)
-	if refusal != nil || expected == nil || *expected == n.GetGeneration() {
-		return n, refusal
-	}
-	r := refused(codeAborted, reasons.StaleGeneration, "node", n.GetId(), "generation", reasons.Number(n.GetGeneration()), "expected", reasons.Number(*expected))
-	r.Generation = n.GetGeneration()
-	return nil, r
 }
 
 // normalClaims checks an agent's claims and returns them in normal form, with

@@ -14,11 +14,7 @@ import (
 // activateNode lets an agent start and stop services, or sets it back to
 // observe mode. The assignments stay the same. They already match what the node
 // serves, so an agent that becomes active changes nothing at first.
-func (d *draft) activateNode(c *storev1.ActivateNode) *storev1.Result {
-	before, refusal := d.nodeAt(c.GetId(), c.ExpectedGeneration)
-	if refusal != nil {
-		return refusal
-	}
+func (d *draft) activateNode(before *v1.Node, c *storev1.ActivateNode) *storev1.Result {
 	if record.Observes(before) == c.GetObserve() {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
@@ -38,21 +34,16 @@ func (d *draft) activateNode(c *storev1.ActivateNode) *storev1.Result {
 		event.Kind = EventNodeObserving
 	}
 	d.emit(event)
-	d.putNode(before, after)
-	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
+	return d.putNode(before, after)
 }
 
 // mirror makes the assignments of a node in observe mode equal to its agent's
 // reports. It adds services that serve, and removes services that no longer
 // run. So the node counts for floors by the same rule as all other nodes.
 func (d *draft) mirror(n *v1.Node) {
-	states := map[string]v1.ServiceState{}
-	for _, r := range n.GetReports() {
-		states[r.GetService()] = r.GetState()
-	}
 	var kept []*v1.Assignment
 	for _, a := range n.GetAssignments() {
-		switch states[a.GetService()] {
+		switch record.Report(n, a.GetService()).GetState() {
 		case v1.ServiceState_SERVICE_STATE_UNSPECIFIED, v1.ServiceState_SERVICE_STATE_STOPPED, v1.ServiceState_SERVICE_STATE_DRAINED:
 			d.emitMirrored(n, a, EventAssignmentStop)
 			continue

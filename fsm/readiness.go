@@ -36,7 +36,7 @@ func (d *draft) trackReady(before, after *v1.Node) bool {
 		}
 		changed = true
 		if after != nil {
-			effect.Ready(after, service, is, d.env.GetTime().AsTime())
+			effect.Ready(after, service, is, d.now())
 		}
 		d.countReady(service, is)
 		if is {

@@ -35,3 +35,7 @@ func unfit(code uint32, reason string, err error) *storev1.Result {
 
 // invalid returns the most common kind of unfit.
 func invalid(err error) *storev1.Result { return unfit(codeInvalidArgument, reasons.Invalid, err) }
+
+func noNode(id string) *storev1.Result {
+	return refused(codeNotFound, reasons.NoNode, "node", clip(id))
+}

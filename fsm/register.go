@@ -80,8 +80,7 @@ func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
 	d.emitRegistered(before, after)
-	d.putNode(before, after)
-	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
+	return d.putNode(before, after)
 }
 
 func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *storev1.Result {
@@ -96,8 +95,7 @@ func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *sto
 	// restored from an older one. The agent must not get an empty set.
 	n.Unconfirmed = c.GetReportedGeneration() > 0
 	d.emit(&v1.Event{Kind: EventNodeRegistered, Node: n.GetId()})
-	d.putNode(nil, n)
-	return &storev1.Result{Generation: n.GetGeneration(), Changed: true}
+	return d.putNode(nil, n)
 }
 
 // markUp marks a node as up. If it was down, its old reports are no longer
@@ -108,8 +106,8 @@ func (d *draft) markUp(n *v1.Node) {
 		return
 	}
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
-		n.Reports = effect.MarkStarting(n.GetReports(), func(string) bool { return true }, d.env.GetTime().AsTime())
-		effect.Returned(n, d.env.GetTime().AsTime())
+		n.Reports = effect.MarkStarting(n.GetReports(), func(string) bool { return true }, d.now())
+		effect.Returned(n, d.now())
 	}
 	n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_UP, d.env.GetTime()
 }
@@ -149,12 +147,8 @@ func Reported(n *v1.Node, generation uint64, reports []*v1.ServiceReport) bool {
 	if n.GetReportedGeneration() != generation || len(n.GetReports()) != len(reports) {
 		return false
 	}
-	known := make(map[string]*v1.ServiceReport, len(reports))
-	for _, r := range n.GetReports() {
-		known[r.GetService()] = r
-	}
 	for _, r := range reports {
-		k := known[r.GetService()]
+		k := record.Report(n, r.GetService())
 		if k == nil || k.GetState() != r.GetState() || k.GetPid() != r.GetPid() || k.GetDetail() != clip(r.GetDetail()) ||
 			k.GetCheckFailed() != r.GetCheckFailed() || !proto.Equal(k.GetRetryTime(), r.GetRetryTime()) {
 			return false

@@ -23,9 +23,9 @@ import (
 // set yet, its report cannot make a service ready: the newest set may restart
 // that service, and the agent does not know it yet.
 func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
-	before, refusal := d.node(c.GetId())
-	if refusal != nil {
-		return refusal
+	before := d.nodes.get(c.GetId())
+	if before == nil {
+		return noNode(c.GetId())
 	}
 	if before.GetInstance() != c.GetInstance() {
 		return refused(codeFailedPrecondition, reasons.OtherInstance, "node", c.GetId())
@@ -40,14 +40,14 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	if err != nil {
 		return invalid(fmt.Errorf("node %s: %w", c.GetId(), err))
 	}
-	version, err := d.newerSet(c)
+	version, err := newerSet(c)
 	if err != nil {
 		return invalid(fmt.Errorf("node %s: %w", c.GetId(), err))
 	}
 	// An agent in observe mode, or without a set since a restore, has restarted
 	// nothing.
 	if c.GetReportedGeneration() < before.GetGeneration() && !record.Observes(before) && !before.GetUnconfirmed() {
-		reports = effect.MarkStarting(reports, func(service string) bool { return !record.Serving(before, service) }, d.env.GetTime().AsTime())
+		reports = effect.MarkStarting(reports, func(service string) bool { return !record.Serving(before, service) }, d.now())
 	}
 	after := record.Copy(before)
 	after.ReportedGeneration = c.GetReportedGeneration()
@@ -58,13 +58,12 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	if proto.Equal(before, after) {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
-	d.putNode(before, after)
-	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
+	return d.putNode(before, after)
 }
 
 // newerSet returns the version of the agent's set if it is newer than the
 // cluster's, or nil.
-func (d *draft) newerSet(c *storev1.ReportNode) (*v1.SetVersion, error) {
+func newerSet(c *storev1.ReportNode) (*v1.SetVersion, error) {
 	v := c.GetAhead()
 	switch {
 	case v == nil:
@@ -94,21 +93,11 @@ func (d *draft) reportedOf(before, after *v1.Node, frozen string, ahead *v1.SetV
 		})
 	}
 	if before.GetUnconfirmed() {
-		d.confirm(after, after.GetReportedGeneration())
+		d.confirm(after)
 	}
 	if record.Observes(after) {
 		d.mirror(after)
 	}
-}
-
-func servingReports(reports []*v1.ServiceReport) map[string]bool {
-	serving := map[string]bool{}
-	for _, r := range reports {
-		if r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
-			serving[r.GetService()] = true
-		}
-	}
-	return serving
 }
 
 // normalReports checks reports and returns them sorted by service.

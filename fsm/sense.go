@@ -17,7 +17,7 @@ func (d *draft) forbidden(n *v1.Node, m *v1.Move) *v1.Reason {
 	if d.frozen == nil {
 		d.frozen = d.freezes.list()
 	}
-	return freeze.Forbidden(d.frozen, n, m, d.env.GetTime().AsTime())
+	return freeze.Forbidden(d.frozen, n, m, d.now())
 }
 
 // impossible returns the reason why a move is impossible in the node's current

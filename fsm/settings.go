@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,11 +19,7 @@ import (
 // updateNode changes the operator's settings of a node. An empty region or
 // zone, or a capacity of 0, removes the setting, so that the agent's claim
 // applies again.
-func (d *draft) updateNode(c *storev1.UpdateNode) *storev1.Result {
-	before, refusal := d.nodeAt(c.GetId(), c.ExpectedGeneration)
-	if refusal != nil {
-		return refusal
-	}
+func (d *draft) updateNode(before *v1.Node, c *storev1.UpdateNode) *storev1.Result {
 	if err := checkPlace(c.GetRegion(), c.GetZone(), c.GetCapacity()); err != nil {
 		return invalid(fmt.Errorf("node %s: %w", c.GetId(), err))
 	}
@@ -80,11 +77,7 @@ func changedLabels(before map[string]string, c *storev1.UpdateNode) (map[string]
 
 // cordonNode stops new services from being placed on a node, or allows it
 // again. Services that the node already has continue.
-func (d *draft) cordonNode(c *storev1.CordonNode) *storev1.Result {
-	before, refusal := d.nodeAt(c.GetId(), c.ExpectedGeneration)
-	if refusal != nil {
-		return refusal
-	}
+func (d *draft) cordonNode(before *v1.Node, c *storev1.CordonNode) *storev1.Result {
 	if err := checkText("reason", c.GetReason(), maxText); err != nil {
 		return invalid(err)
 	}
@@ -103,7 +96,7 @@ func (d *draft) cordonNode(c *storev1.CordonNode) *storev1.Result {
 // just examined the node.
 func (d *draft) setSettings(before *v1.Node, settings *v1.NodeSettings, event *v1.Event) *storev1.Result {
 	forgets := len(before.GetBackoffs()) > 0 && !settings.GetCordoned() && settings.GetDrain() == nil
-	if proto.Equal(orEmpty(before.GetSettings()), settings) && !forgets {
+	if proto.Equal(cmp.Or(before.GetSettings(), &v1.NodeSettings{}), settings) && !forgets {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
 	after := record.Copy(before)
@@ -116,18 +109,12 @@ func (d *draft) setSettings(before *v1.Node, settings *v1.NodeSettings, event *v
 	effect.ShortenDrains(after)
 	event.Node = after.GetId()
 	d.emit(event)
-	d.putNode(before, after)
-	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
+	return d.putNode(before, after)
 }
 
 // copySettings returns a copy of the settings, which the caller may change.
-func copySettings(s *v1.NodeSettings) *v1.NodeSettings { return proto.CloneOf(orEmpty(s)) }
-
-func orEmpty(s *v1.NodeSettings) *v1.NodeSettings {
-	if s == nil {
-		return &v1.NodeSettings{}
-	}
-	return s
+func copySettings(s *v1.NodeSettings) *v1.NodeSettings {
+	return proto.CloneOf(cmp.Or(s, &v1.NodeSettings{}))
 }
 
 // orNil returns nil for a zero value, which removes a setting.
@@ -141,11 +128,7 @@ func orNil[T comparable](v T) *T {
 
 // removeNode deletes a node's record. Its agent is refused from now on, but the
 // services on the host continue to run.
-func (d *draft) removeNode(c *storev1.RemoveNode) *storev1.Result {
-	before, refusal := d.nodeAt(c.GetId(), c.ExpectedGeneration)
-	if refusal != nil {
-		return refusal
-	}
+func (d *draft) removeNode(before *v1.Node, c *storev1.RemoveNode) *storev1.Result {
 	if !c.GetForce() {
 		if before.GetState() != v1.NodeState_NODE_STATE_DOWN {
 			return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "down", "no")
@@ -157,9 +140,7 @@ func (d *draft) removeNode(c *storev1.RemoveNode) *storev1.Result {
 	d.nodes.drop(c.GetId())
 	d.nodeCount--
 	d.unconfirmed -= counts(before.GetUnconfirmed())
-	d.removed.put(&storev1.RemovedNode{
-		Id: before.GetId(), Instance: before.GetInstance(), Index: d.index, RemoveTime: d.env.GetTime(),
-	})
+	d.retire(before)
 	d.revoke(partyAgent + c.GetId())
 	d.trackReady(before, nil)
 	for _, a := range before.GetAssignments() {
@@ -175,11 +156,7 @@ func (d *draft) removeNode(c *storev1.RemoveNode) *storev1.Result {
 
 // retryNode ends the backoff of failed services on a node. It also tells the
 // agent to retry services immediately that should serve but do not.
-func (d *draft) retryNode(c *storev1.RetryNode) *storev1.Result {
-	before, refusal := d.nodeAt(c.GetId(), c.ExpectedGeneration)
-	if refusal != nil {
-		return refusal
-	}
+func (d *draft) retryNode(before *v1.Node, c *storev1.RetryNode) *storev1.Result {
 	chosen := func(service string) bool { return c.GetService() == "" || c.GetService() == service }
 	after := record.Copy(before)
 	after.Backoffs = slices.DeleteFunc(slices.Clone(before.GetBackoffs()), func(b *v1.Backoff) bool { return chosen(b.GetService()) })
@@ -193,9 +170,8 @@ func (d *draft) retryNode(c *storev1.RetryNode) *storev1.Result {
 		return refused(codeFailedPrecondition, reasons.NothingFailed, "node", c.GetId(), "service", clip(c.GetService()))
 	}
 	if len(retried) > 0 {
-		effect.Retry(after, retried, d.env.GetTime().AsTime())
+		effect.Retry(after, retried, d.now())
 	}
 	d.emit(&v1.Event{Kind: EventNodeRetried, Node: c.GetId(), Service: clip(c.GetService())})
-	d.putNode(before, after)
-	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
+	return d.putNode(before, after)
 }

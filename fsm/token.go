@@ -76,7 +76,7 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 		return invalid(err)
 	}
 	kept := d.tokens.dropFunc(func(t *storev1.Token) bool {
-		return d.env.GetTime().AsTime().Sub(t.GetToken().GetExpireTime().AsTime()) > keepToken
+		return d.now().Sub(t.GetToken().GetExpireTime().AsTime()) > keepToken
 	})
 	if kept >= d.limits.tokens {
 		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(kept), "kind", "join tokens")
@@ -115,7 +115,7 @@ func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 	}
 	id := TokenID(c.GetSecretHash())
 	before := d.tokens.get(id)
-	if refusal := refuseToken(before, c.GetSecretHash(), c.GetKind(), d.env.GetTime().AsTime()); refusal != nil {
+	if refusal := refuseToken(before, c.GetSecretHash(), c.GetKind(), d.now()); refusal != nil {
 		return refusal
 	}
 	if node := d.nodes.get(c.GetName()); agent && live(node) {
