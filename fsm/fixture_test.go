@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -161,7 +162,7 @@ func requestID(n uint64) string {
 	copy(id[:6], ms[2:])
 	id[6], id[8] = 0x70, 0x80
 	binary.BigEndian.PutUint32(id[12:], uint32(n))
-	return formatRequestID(id)
+	return uuid.UUID(id).String()
 }
 
 var allServices = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}

@@ -3,11 +3,10 @@ package fsm
 import (
 	"bytes"
 	"cmp"
-	"encoding/hex"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
 	"roster/proto/reasons"
@@ -17,7 +16,7 @@ import (
 // requestKey identifies a request: the caller and its request id.
 type requestKey struct {
 	caller string
-	id     [16]byte
+	id     uuid.UUID
 }
 
 func keyOf(r *storev1.RequestRecord) requestKey {
@@ -31,33 +30,15 @@ func keyOf(r *storev1.RequestRecord) requestKey {
 const aheadOfTime = 24 * time.Hour
 
 // parseRequestID reads a UUIDv7 (RFC 9562) in its usual form.
-func parseRequestID(s string) (id [16]byte, err error) {
-	plain := strings.ReplaceAll(s, "-", "")
-	if len(s) != 36 || len(plain) != 32 || s[8] != '-' || s[13] != '-' || s[18] != '-' || s[23] != '-' {
+func parseRequestID(s string) (uuid.UUID, error) {
+	id, err := uuid.Parse(s)
+	if err != nil || len(s) != 36 { // Parse also accepts forms of other lengths.
 		return id, fmt.Errorf("request id %.40q is not a UUID", s)
 	}
-	if _, err := hex.Decode(id[:], []byte(plain)); err != nil {
-		return id, fmt.Errorf("request id %.40q is not a UUID", s)
-	}
-	if id[6]>>4 != 7 || id[8]>>6 != 2 {
+	if id.Version() != 7 || id.Variant() != uuid.RFC4122 {
 		return id, fmt.Errorf("request id %q is not a UUIDv7; let the client make it", s)
 	}
 	return id, nil
-}
-
-// formatRequestID returns a request id in lower case.
-func formatRequestID(id [16]byte) string {
-	h := hex.EncodeToString(id[:])
-	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
-}
-
-// requestTime returns the time at the start of a UUIDv7, in milliseconds.
-func requestTime(id [16]byte) time.Time {
-	var ms int64
-	for _, b := range id[:6] {
-		ms = ms<<8 | int64(b)
-	}
-	return time.UnixMilli(ms)
 }
 
 // lookup finds the earlier result of a request. If it returns a result, the
@@ -73,39 +54,33 @@ func (d *draft) lookup(env *storev1.Envelope) (requestKey, []byte, *storev1.Resu
 	}
 	key := requestKey{env.GetCaller(), id}
 	digest := digestCommand(env.GetCommand())
-	record := d.recorded[key]
-	record = cmp.Or(record, d.seen[key])
-	if record != nil {
-		if !bytes.Equal(record.GetDigest(), digest) {
-			return key, nil, reusedID(env.GetRequestId())
-		}
-		again := proto.CloneOf(record.GetResult())
-		again.Repeated = true
-		return key, nil, again
+	record := cmp.Or(d.recorded[key], d.seen[key])
+	switch {
+	case record == nil:
+		return key, digest, refuseNewID(env.GetRequestId(), id, d.evicted.get(key.caller), d.now())
+	case !bytes.Equal(record.GetDigest(), digest):
+		return key, nil, refused(codeAlreadyExists, reasons.RequestIDReused, "id", env.GetRequestId())
 	}
-	if evicted := d.evicted.get(key.caller); evicted != nil && formatRequestID(id) <= evicted.id {
-		return key, nil, tooOldID(env.GetRequestId())
-	}
-	if requestTime(id).Sub(env.GetTime().AsTime()) > aheadOfTime {
-		return key, nil, aheadID(env.GetRequestId(), env.GetTime().AsTime())
-	}
-	return key, digest, nil
+	again := proto.CloneOf(record.GetResult())
+	again.Repeated = true
+	return key, nil, again
 }
 
-func reusedID(id string) *storev1.Result {
-	return refused(codeAlreadyExists, reasons.RequestIDReused, "id", id)
-}
-
-func tooOldID(id string) *storev1.Result {
-	return refused(codeOutOfRange, reasons.RequestIDTooOld, "id", id)
-}
-
-func aheadID(id string, now time.Time) *storev1.Result {
-	return refused(codeInvalidArgument, reasons.RequestIDAhead, "id", id, "time", reasons.Time(now))
+// refuseNewID checks a request id that has no stored result. It returns a refusal if the
+// result may have been deleted, or if the id is from the far future. text is the id as the
+// caller wrote it.
+func refuseNewID(text string, id uuid.UUID, evicted *evictedID, now time.Time) *storev1.Result {
+	if evicted != nil && id.String() <= evicted.id {
+		return refused(codeOutOfRange, reasons.RequestIDTooOld, "id", text)
+	}
+	if time.Unix(id.Time().UnixTime()).Sub(now) > aheadOfTime {
+		return refused(codeInvalidArgument, reasons.RequestIDAhead, "id", text, "time", reasons.Time(now))
+	}
+	return nil
 }
 
 func (d *draft) record(key requestKey, digest []byte, result *storev1.Result) {
-	record := &storev1.RequestRecord{Caller: key.caller, RequestId: formatRequestID(key.id), Digest: digest, Result: result}
+	record := &storev1.RequestRecord{Caller: key.caller, RequestId: key.id.String(), Digest: digest, Result: result}
 	d.recorded[key] = record
 	d.requests.push(record)
 }
@@ -127,14 +102,17 @@ func (d *draft) trimRequests() {
 // request was never applied, or if its result is no longer stored. It searches
 // all stored results, newest first, so callers should use it rarely.
 func (s *State) StoredResult(caller, requestID string) *storev1.Result {
-	parsed, err := parseRequestID(requestID)
+	id, err := parseRequestID(requestID)
 	if err != nil {
 		return nil
 	}
-	id := formatRequestID(parsed)
+	return s.findRequest(caller, id.String()).GetResult()
+}
+
+func (s *State) findRequest(caller, id string) *storev1.RequestRecord {
 	for i := s.requests.len() - 1; i >= 0; i-- {
 		if r := s.requests.at(i); r.GetRequestId() == id && r.GetCaller() == caller {
-			return r.GetResult()
+			return r
 		}
 	}
 	return nil
@@ -148,21 +126,11 @@ func (s *State) CheckRequestID(caller, requestID string, command *storev1.Comman
 	if err != nil {
 		return refused(codeInvalidArgument, reasons.RequestIDInvalid, "id", clip(requestID)).GetRefusal()
 	}
-	written := formatRequestID(id)
-	for i := s.requests.len() - 1; i >= 0; i-- {
-		if r := s.requests.at(i); r.GetRequestId() == written && r.GetCaller() == caller {
-			if bytes.Equal(r.GetDigest(), digestCommand(command)) {
-				return nil
-			}
-			return reusedID(requestID).GetRefusal()
-		}
-	}
-	newest, _ := must(s.db.Txn(false).First(tableEvicted.name, byID, caller)).(*evictedID)
-	if newest != nil && written <= newest.id {
-		return tooOldID(requestID).GetRefusal()
-	}
-	if requestTime(id).Sub(now) > aheadOfTime {
-		return aheadID(requestID, now).GetRefusal()
+	switch record := s.findRequest(caller, id.String()); {
+	case record == nil:
+		return refuseNewID(requestID, id, tableEvicted.find(s.db.Txn(false), caller), now).GetRefusal()
+	case !bytes.Equal(record.GetDigest(), digestCommand(command)):
+		return refused(codeAlreadyExists, reasons.RequestIDReused, "id", requestID).GetRefusal()
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (l *loader) takeHeader(h *storev1.SnapshotHeader) error {
 		if err != nil {
 			return err
 		}
-		l.evicted = append(l.evicted, &evictedID{caller: caller, id: formatRequestID(id)})
+		l.evicted = append(l.evicted, &evictedID{caller: caller, id: id.String()})
 	}
 	l.header, l.index, l.eventsDropped, l.planningIndex, l.loopIndex = h, h.GetIndex(), h.GetEventsDroppedIndex(), h.GetPlanningIndex(), h.GetIndex()
 	return nil
@@ -154,7 +154,7 @@ func (l *loader) takeRequest(r *storev1.RequestRecord) error {
 	}
 	key := requestKey{r.GetCaller(), id}
 	switch {
-	case r.GetRequestId() != formatRequestID(id) || len(r.GetDigest()) != 32 || r.GetResult() == nil:
+	case r.GetRequestId() != id.String() || len(r.GetDigest()) != 32 || r.GetResult() == nil:
 		return errors.New("it is not how results are kept")
 	case l.requests[key] != nil:
 		return errors.New("its request id comes twice")
