@@ -116,7 +116,7 @@ func TestAReplacedAgentIsNotLetInAgainAndTheNextOneIs(t *testing.T) {
 	}
 	b.refuse(reasons.NodeRemoved, &storev1.RegisterNode{Id: "node-1", Instance: before.GetInstance(), Claims: claims("imap")})
 	b.mustDo(b.reports("node-1", serving, "imap"))
-	if b.m.State().ReadyCounts()["imap"] != 2 {
+	if b.m.State().ready["imap"] != 2 {
 		t.Fatal("the new agent's service does not count")
 	}
 }

@@ -46,7 +46,7 @@ func (d *draft) applyTopology(c *storev1.ApplyTopology) *storev1.Result {
 	d.orderTopology(effective, c.GetAllowBelowFloor())
 	d.activateRevision(d.nextRevision(wanted, source, c.GetRollbackTo()), effective)
 	if d.order.GetAllowBelowFloor() {
-		d.emitBelowFloor()
+		d.emit(&v1.Event{Kind: EventBelowFloorAllowed, Revision: d.revision()})
 	}
 	return &storev1.Result{Changed: true}
 }
@@ -55,17 +55,10 @@ func (d *draft) applyTopology(c *storev1.ApplyTopology) *storev1.Result {
 // topology that is already being rolled out.
 func (d *draft) allowBelowFloor(c *storev1.ApplyTopology) {
 	if c.GetAllowBelowFloor() && d.order.GetOpen() && !d.order.GetAllowBelowFloor() {
-		d.order = copyOrder(d.order)
-		d.order.AllowBelowFloor = true
+		d.editOrder().AllowBelowFloor = true
 		d.noteChange() // The result only says that the topology is the same.
-		d.emitBelowFloor()
+		d.emit(&v1.Event{Kind: EventBelowFloorAllowed, Revision: d.revision()})
 	}
-}
-
-func (d *draft) emitBelowFloor() {
-	d.emit(&v1.Event{
-		Kind: EventBelowFloorAllowed, Revision: d.revision(),
-	})
 }
 
 // nextRevision returns a topology as the next revision.

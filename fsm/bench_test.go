@@ -36,7 +36,7 @@ func crowded(b *testing.B) *testMachine {
 		}
 	}
 	r.log = nil
-	if n := r.m.State().ReadyCounts()["imap"]; n != 10_000 {
+	if n := r.m.State().ready["imap"]; n != 10_000 {
 		b.Fatalf("%d ready", n)
 	}
 	return r

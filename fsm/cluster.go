@@ -74,9 +74,8 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 	if err := checkText("reason", quotedText(c.GetReason()), maxText); err != nil {
 		return invalid(err)
 	}
-	cluster := proto.CloneOf(d.cluster)
-	cluster.Epoch = c.GetEpoch()
-	d.cluster = cluster
+	d.cluster = proto.CloneOf(d.cluster)
+	d.cluster.Epoch = c.GetEpoch()
 	for _, before := range d.nodes.list() {
 		after := record.Copy(before)
 		after.Unconfirmed = true
@@ -149,9 +148,7 @@ func (s *State) Unread(c *storev1.Command) *storev1.Result {
 			behind = append(behind, m.GetName())
 		}
 	}
-	r := unread(needs, behind)
-	r.Index, r.Epoch, r.Revision = s.index, s.cluster.GetEpoch(), s.revision()
-	return r
+	return s.complete(unread(needs, behind))
 }
 
 func unread(needs uint32, behind []string) *storev1.Result {
@@ -168,8 +165,7 @@ func (d *draft) raiseSchema() {
 	if reads <= d.cluster.GetSchema() {
 		return
 	}
-	c := proto.CloneOf(d.cluster)
-	c.Schema = reads
-	d.cluster = c
+	d.cluster = proto.CloneOf(d.cluster)
+	d.cluster.Schema = reads
 	d.emit(&v1.Event{Kind: EventClusterSchema, Message: reasons.OfEvent(EventClusterSchema, "schema", reasons.Number(reads))})
 }

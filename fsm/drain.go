@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -26,7 +27,7 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 		return refused(codeFailedPrecondition, reasons.Observes, "node", c.GetId())
 	}
 	deadline, err := d.until("a drain", c.GetDeadlineTime(), c.GetTimeout(), 0, maxDrain)
-	if err != nil {
+	if err != nil && !errors.Is(err, errNoEnd) { // The deadline is optional.
 		return invalid(fmt.Errorf("node %s: %w", c.GetId(), err))
 	}
 	old := before.GetSettings().GetDrain()
@@ -58,18 +59,16 @@ func (d *draft) undrainNode(before *v1.Node) *storev1.Result {
 	settings := copySettings(before.GetSettings())
 	settings.Drain = nil
 	result := d.setSettings(before, settings, &v1.Event{Kind: EventNodeUndrain})
-	if d.cancelDrains(d.nodes.get(before.GetId()), drain.GetCreateTime().AsTime()) {
-		result.Generation = d.nodes.get(before.GetId()).GetGeneration()
-	}
+	d.cancelDrains(d.nodes.get(before.GetId()), drain.GetCreateTime().AsTime())
+	result.Generation = d.nodes.get(before.GetId()).GetGeneration()
 	d.openOrder()
 	return result
 }
 
-// cancelDrains cancels the drains of single services that began with the node's own
-// drain. It reports whether it changed the node. For each pool in which the
-// node still has its slot, the newest replacement loses its slot and becomes a
-// stand-in. It leaves when the node is ready again.
-func (d *draft) cancelDrains(n *v1.Node, since time.Time) bool {
+// cancelDrains cancels the drains of single services that began with the node's own drain.
+// For each pool in which the node still has its slot, the newest replacement loses its slot
+// and becomes a stand-in. It leaves when the node is ready again.
+func (d *draft) cancelDrains(n *v1.Node, since time.Time) {
 	var back []*v1.Move
 	slots := map[string]bool{}
 	for _, a := range n.GetAssignments() {
@@ -90,13 +89,12 @@ func (d *draft) cancelDrains(n *v1.Node, since time.Time) bool {
 	for _, r := range floor.Refuse(d.ready, d.nodes.get, d.floors, back) {
 		back = slices.DeleteFunc(back, func(m *v1.Move) bool { return m.GetService() == r.Service })
 	}
-	changed := len(back) > 0 && d.moveNode(n, back)
+	d.moveNode(n, back)
 	for _, pool := range sortedKeys(slots) {
 		if came := d.newestReplacement(pool, n.GetId(), since); came != nil {
 			d.makeStandIn(came, pool, n.GetId())
 		}
 	}
-	return changed
 }
 
 // newestReplacement returns the node that last got a slot in a pool after the given
@@ -133,7 +131,5 @@ func (d *draft) makeStandIn(n *v1.Node, pool, back string) {
 			moves = append(moves, m)
 		}
 	}
-	if len(moves) > 0 {
-		d.moveNode(n, moves)
-	}
+	d.moveNode(n, moves)
 }

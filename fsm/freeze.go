@@ -45,9 +45,6 @@ func (d *draft) createFreeze(c *storev1.CreateFreeze) *storev1.Result {
 		return invalid(err)
 	}
 	expires, err := d.until("a freeze", f.GetExpireTime(), c.GetDuration(), minRestraint, maxFreeze)
-	if err == nil && expires == nil {
-		err = errors.New("a freeze has an end; give it one")
-	}
 	if err != nil {
 		return invalid(err)
 	}
@@ -189,10 +186,10 @@ func (d *draft) hasService(name string) bool {
 }
 
 // until returns the end of something that an operator asked for: the given
-// time, or the command's time plus within. It returns nil if neither is given.
+// time, or the command's time plus within. It returns errNoEnd if neither is given.
 func (d *draft) until(what string, at *timestamppb.Timestamp, within *durationpb.Duration, least, most time.Duration) (*timestamppb.Timestamp, error) {
 	if at == nil && within == nil {
-		return nil, nil
+		return nil, fmt.Errorf("%s %w", what, errNoEnd)
 	}
 	now := d.now()
 	var lasts time.Duration
@@ -203,7 +200,7 @@ func (d *draft) until(what string, at *timestamppb.Timestamp, within *durationpb
 		// The caller's clock may differ from the leader's.
 		lasts = at.AsTime().Sub(now)
 		if lasts <= 0 {
-			return nil, fmt.Errorf("%s that ended at %s has no effect; give a time to come", what, clock(at))
+			return nil, fmt.Errorf("%s that ended at %s has no effect; give a time to come", what, at.AsTime().Format(time.RFC3339))
 		}
 		lasts = max(lasts, least)
 		if lasts > most && lasts <= most+clockSlack {
@@ -219,8 +216,7 @@ func (d *draft) until(what string, at *timestamppb.Timestamp, within *durationpb
 	return at, nil
 }
 
-// clock writes a time for people.
-func clock(t *timestamppb.Timestamp) string { return t.AsTime().UTC().Format(time.RFC3339) }
+var errNoEnd = errors.New("has an end; give it one")
 
 // checkReason returns an error for an empty reason, because other operators
 // need it to understand the status.

@@ -73,7 +73,7 @@ func TestARenamedHostKeepsItsServicesAndCountsOnce(t *testing.T) {
 	if !record.Ready(now, "imap") || record.Ready(old, "imap") {
 		t.Errorf("after the change:\n%v\n%v", now, old)
 	}
-	if ready := b.m.State().ReadyCounts()["imap"]; ready != 1 {
+	if ready := b.m.State().ready["imap"]; ready != 1 {
 		t.Errorf("%d nodes count as ready", ready)
 	}
 	b.mustDo(&storev1.RemoveNode{Id: "node-1"})

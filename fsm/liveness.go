@@ -1,10 +1,11 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/timestamppb"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm/record"
 	"roster/proto/enum"
@@ -127,12 +128,9 @@ func (d *draft) exitSafeMode(c *storev1.ExitSafeMode) *storev1.Result {
 	if err := checkReason(c.GetReason()); err != nil {
 		return invalid(err)
 	}
-	expires, err := d.until("an override", c.GetExpireTime(), c.GetDuration(), minRestraint, maxOverride)
+	expires, err := d.until("an override", c.GetExpireTime(), cmp.Or(c.GetDuration(), durationpb.New(defaultOverride)), minRestraint, maxOverride)
 	if err != nil {
 		return invalid(err)
-	}
-	if expires == nil {
-		expires = timestamppb.New(d.now().Add(defaultOverride))
 	}
 	why := reasons.Quote(c.GetReason())
 	d.override = &v1.SafeModeOverride{ExpireTime: expires, Actor: d.env.GetCaller(), Reason: why}

@@ -54,7 +54,7 @@ func TestASlotIsGivenAndTakenWithoutTouchingTheService(t *testing.T) {
 	before := record.Assignment(b.m.State().Node("node-1"), "imap")
 	b.mustDo(b.wave(poolChange("node-1", "imap", "all", false)))
 	seated := record.Assignment(b.m.State().Node("node-1"), "imap")
-	if seated.GetStandIn() || !proto.Equal(seated.GetChangeTime(), before.GetChangeTime()) || b.m.State().ReadyCounts()["imap"] != 1 {
+	if seated.GetStandIn() || !proto.Equal(seated.GetChangeTime(), before.GetChangeTime()) || b.m.State().ready["imap"] != 1 {
 		t.Fatalf("assignment: %v", seated)
 	}
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_DOWN))

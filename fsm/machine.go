@@ -236,8 +236,9 @@ func (d *draft) do(env *storev1.Envelope) (*storev1.Result, error) {
 	if early != nil {
 		return d.complete(early), nil
 	}
-	if outdated := d.outdated(env.GetPlanBasis()); outdated != nil {
-		return d.complete(outdated), nil // The result is not stored, so that the leader can judge the request again.
+	if d.outdated(env) {
+		// The result is not stored, so that the leader can plan the request again.
+		return d.complete(refused(codeAborted, reasons.ChangedWhilePlanning)), nil
 	}
 	d.touched, d.frozen = map[string]uint32{}, nil
 	result, err := d.dispatch(env.GetCommand())
@@ -257,25 +258,19 @@ func (d *draft) do(env *storev1.Envelope) (*storev1.Result, error) {
 	return result, nil
 }
 
-// outdated returns a refusal if the facts behind the leader's decision on a
-// command have changed, or nil.
-func (d *draft) outdated(j *storev1.PlanBasis) *storev1.Result {
-	if j == nil || j.GetRevision() == d.revision() && j.GetGeneration() == d.nodes.get(commandNode(d.env.GetCommand())).GetGeneration() {
-		return nil
-	}
-	return refused(codeAborted, reasons.ChangedWhilePlanning)
-}
-
-// commandNode returns the node that such a command is about.
-func commandNode(c *storev1.Command) string {
-	return cmp.Or(c.GetActivateNode().GetId(), c.GetDrainNode().GetId())
+// outdated reports whether the topology or the command's node has changed since the leader
+// planned the command.
+func (d *draft) outdated(env *storev1.Envelope) bool {
+	basis, c := env.GetPlanBasis(), env.GetCommand()
+	node := cmp.Or(c.GetActivateNode().GetId(), c.GetDrainNode().GetId())
+	return basis != nil && (basis.GetRevision() != d.revision() || basis.GetGeneration() != d.nodes.get(node).GetGeneration())
 }
 
 // complete sets the fields that every result has. It does not change a repeated
 // result.
-func (d *draft) complete(r *storev1.Result) *storev1.Result {
+func (c *core) complete(r *storev1.Result) *storev1.Result {
 	if !r.GetRepeated() {
-		r.Index, r.Epoch, r.Revision = d.index, d.cluster.GetEpoch(), d.revision()
+		r.Index, r.Epoch, r.Revision = c.index, c.cluster.GetEpoch(), c.revision()
 	}
 	return r
 }

@@ -57,7 +57,7 @@ func (d *draft) moveAssignments(c *storev1.MoveAssignments) *storev1.Result {
 	}
 	w.keepFloors()
 	result.Parts = w.parts
-	first := map[string]bool{}
+	var rebalanced []string
 	for len(w.moves) > 0 {
 		id := w.moves[0].GetNode()
 		end := slices.IndexFunc(w.moves, func(m *v1.Move) bool { return m.GetNode() != id })
@@ -67,12 +67,12 @@ func (d *draft) moveAssignments(c *storev1.MoveAssignments) *storev1.Result {
 		if d.moveNode(d.nodes.get(id), w.moves[:end]) {
 			result.Changed = true
 			if slices.ContainsFunc(w.moves[:end], func(m *v1.Move) bool { return m.GetCause() == v1.Cause_CAUSE_REBALANCE }) {
-				first[id] = true
+				rebalanced = append(rebalanced, id)
 			}
 		}
 		w.moves = w.moves[end:]
 	}
-	d.joinCanary(first)
+	d.joinCanary(rebalanced)
 	if result.GetChanged() {
 		d.forgetDecisions()
 	}
@@ -88,12 +88,10 @@ func (w *wave) refuse(node, service string, why *v1.Reason) {
 func (d *draft) uncertainCounts(counted []*storev1.NodeBasis) map[string]string {
 	uncertain := map[string]string{}
 	for _, b := range counted {
-		n := d.nodes.get(b.GetNode())
-		if n == nil || asSeen(n, b) {
-			// A removed node is no longer counted.
-			continue
+		// A removed node is no longer counted.
+		if n := d.nodes.get(b.GetNode()); n != nil && !asSeen(n, b) {
+			addUncertainCounts(n, uncertain)
 		}
-		addUncertainCounts(n, uncertain)
 	}
 	if d.unconfirmed > 0 {
 		for _, n := range d.nodes.list() {

@@ -52,7 +52,7 @@ func TestAnAssignmentIsStartedDrainedAndStopped(t *testing.T) {
 	if d.GetWanted() != v1.Wanted_WANTED_DRAINING || d.GetDrainTimeout().AsDuration() != 42*time.Second || d.GetPool() != "all" || !d.GetChangeTime().AsTime().After(a.GetChangeTime().AsTime()) {
 		t.Fatalf("draining: %v", d)
 	}
-	if b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.m.State().ready["imap"] != 1 {
 		t.Fatal("what drains counts as ready")
 	}
 	b.mustDo(b.reports("node-1", drained, "imap"))
@@ -76,11 +76,11 @@ func TestADrainCanBeCalledOff(t *testing.T) {
 	if b.wanted("node-1", "imap") != v1.Wanted_WANTED_SERVING || record.Assignment(b.m.State().Node("node-1"), "imap").GetPool() != "all" {
 		t.Fatalf("set: %v", b.m.State().Node("node-1").GetAssignments())
 	}
-	if b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.m.State().ready["imap"] != 1 {
 		t.Fatal("it counts before its agent said that it still serves")
 	}
 	b.mustDo(b.reports("node-1", serving, "imap"))
-	if b.m.State().ReadyCounts()["imap"] != 2 {
+	if b.m.State().ready["imap"] != 2 {
 		t.Fatal("it does not count again")
 	}
 	b.wantEvent(EventAssignmentUndrain, nil)
@@ -103,7 +103,7 @@ func TestAServiceChangesItsPoolWithoutBeingTouched(t *testing.T) {
 	if after.GetPool() != "web" || !proto.Equal(after.GetChangeTime(), before.GetChangeTime()) {
 		t.Fatalf("assignment: %v", after)
 	}
-	if b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.m.State().ready["imap"] != 1 {
 		t.Fatal("it is no longer ready")
 	}
 	b.wantEvent(EventAssignmentPool, nil)
@@ -160,13 +160,13 @@ func TestNoMoveTakesAServiceUnderItsFloor(t *testing.T) {
 	}
 	// Three nodes are ready and the floor is 2, so only one of them may drain.
 	r := b.part(b.wave(drain("node-1", "imap"), drain("node-2", "imap")), reasons.FloorBlocksMove)
-	if len(r.GetParts()) != 1 || b.m.State().ReadyCounts()["imap"] != 2 {
-		t.Fatalf("ready %v after %v", b.m.State().ReadyCounts(), r)
+	if len(r.GetParts()) != 1 || b.m.State().ready["imap"] != 2 {
+		t.Fatalf("ready %v after %v", b.m.State().ready, r)
 	}
 	b.part(b.wave(drain("node-2", "imap")), reasons.FloorBlocksMove)
 	b.part(b.wave(drain("node-3", "imap")), reasons.FloorBlocksMove)
-	if b.m.State().ReadyCounts()["imap"] != 2 {
-		t.Fatalf("ready: %v", b.m.State().ReadyCounts())
+	if b.m.State().ready["imap"] != 2 {
+		t.Fatalf("ready: %v", b.m.State().ready)
 	}
 }
 
@@ -176,7 +176,7 @@ func TestNoRestartTakesAServiceUnderItsFloor(t *testing.T) {
 	b.register("node-1", grouped("imap", "jmap"))
 	b.serve("node-1", "imap")
 	b.part(b.wave(start("node-1", "jmap")), "restarts=")
-	if b.m.State().ReadyCounts()["imap"] != 1 || b.wanted("node-1", "jmap") != v1.Wanted_WANTED_UNSPECIFIED {
+	if b.m.State().ready["imap"] != 1 || b.wanted("node-1", "jmap") != v1.Wanted_WANTED_UNSPECIFIED {
 		t.Fatal("it was done")
 	}
 }
@@ -229,7 +229,7 @@ func TestNothingIsStartedOnACordonedOrSilentNode(t *testing.T) {
 	b.serve("node-1", "imap")
 	b.mustDo(&storev1.CordonNode{Id: "node-1", Cordoned: true})
 	b.part(b.wave(start("node-1", "jmap")), reasons.NodeCordoned)
-	if b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.m.State().ready["imap"] != 1 {
 		t.Fatal("a cordoned node lost what it serves")
 	}
 	b.mustDo(b.state("node-2", v1.NodeState_NODE_STATE_SUSPECT))

@@ -126,7 +126,7 @@ func TestASecondLiveAgentOfANodeIsRefused(t *testing.T) {
 	if len(after.GetReports()) != 0 || after.GetGeneration() <= before.GetGeneration() {
 		t.Fatalf("what the old agent reported still counts: %v", after)
 	}
-	if n := b.m.State().ReadyCounts()["imap"]; n != 0 {
+	if n := b.m.State().ready["imap"]; n != 0 {
 		t.Fatalf("%d ready", n)
 	}
 }
@@ -271,7 +271,7 @@ func TestMarkingANodeDownNeverChangesItsSet(t *testing.T) {
 	if after.GetGeneration() != before.GetGeneration() || len(after.GetAssignments()) != 1 {
 		t.Fatalf("its set changed: %v", after)
 	}
-	if n := b.m.State().ReadyCounts()["imap"]; n != 0 {
+	if n := b.m.State().ready["imap"]; n != 0 {
 		t.Fatalf("%d ready on a node that is down", n)
 	}
 	if after.GetAssignmentIndex() != b.index {

@@ -76,7 +76,7 @@ func TestWhatAnObservingAgentNoLongerReportsLeavesItsSet(t *testing.T) {
 		t.Fatalf("webdav: %v", record.Assignment(n, "webdav"))
 	}
 	b.mustDo(b.reports("node-1", serving))
-	if n := b.m.State().Node("node-1"); len(n.GetAssignments()) != 0 || len(b.m.State().ReadyCounts()) != 0 {
+	if n := b.m.State().Node("node-1"); len(n.GetAssignments()) != 0 || len(b.m.State().ready) != 0 {
 		t.Fatalf("set: %v", n.GetAssignments())
 	}
 	b.wantEvent(EventAssignmentStop, func(e *v1.Event) bool { return e.GetService() == "jmap" })

@@ -32,7 +32,10 @@ func (d *draft) checkParts(parts []*storev1.FloorInForce) error {
 // setPartFloors replaces the floors over parts of the nodes, and counts the ready nodes
 // of new parts. It reports whether anything changed.
 func (d *draft) setPartFloors(parts []*storev1.FloorInForce) bool {
-	before := d.partFloorsByKey()
+	before := map[string]*storev1.FloorInForce{}
+	for _, f := range d.partsNow() {
+		before[floor.KeyOf(f)] = f
+	}
 	same := len(parts) == len(before)
 	for _, f := range parts {
 		old := before[floor.KeyOf(f)]
@@ -66,16 +69,6 @@ func (d *draft) setPartFloors(parts []*storev1.FloorInForce) bool {
 	}
 	d.newPartFloors, d.hasNewPartFloors = parts, true
 	return true
-}
-
-// partFloorsByKey returns the current floors over parts of the nodes, by key. The
-// caller may change the map.
-func (d *draft) partFloorsByKey() map[string]*storev1.FloorInForce {
-	parts := map[string]*storev1.FloorInForce{}
-	for _, f := range d.partsNow() {
-		parts[floor.KeyOf(f)] = f
-	}
-	return parts
 }
 
 func (d *draft) partsNow() []*storev1.FloorInForce {

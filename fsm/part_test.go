@@ -56,8 +56,8 @@ func TestAWaveThatBreaksAFloorOverAPartIsRefused(t *testing.T) {
 	b.mustDo(tell(b.wave(), inZone("a1"), inZone("b1")))
 	for key, ready := range map[string]uint32{inA1: 2, inB1: 1} {
 		f := b.m.State().Floors()[key]
-		if f.GetFloor() != 1 || f.GetTarget() != 1 || b.m.State().ReadyCounts()[key] != ready {
-			t.Fatalf("%s: %v with %d ready", key, f, b.m.State().ReadyCounts()[key])
+		if f.GetFloor() != 1 || f.GetTarget() != 1 || b.m.State().ready[key] != ready {
+			t.Fatalf("%s: %v with %d ready", key, f, b.m.State().ready[key])
 		}
 	}
 	before := b.content()
@@ -69,7 +69,7 @@ func TestAWaveThatBreaksAFloorOverAPartIsRefused(t *testing.T) {
 	if len(r.GetParts()) != 1 {
 		t.Fatalf("both of zone a1 in one wave: %v", r)
 	}
-	if got := b.m.State().ReadyCounts()[inA1]; got != 1 {
+	if got := b.m.State().ready[inA1]; got != 1 {
 		t.Fatalf("%d are ready in a1", got)
 	}
 }
@@ -105,7 +105,7 @@ func TestAPartThatNobodyAsksForAnyMoreIsNoFloor(t *testing.T) {
 	b.serve("node-3", "imap")
 	b.mustDo(tell(b.wave(), inZone("a1"), inZone("b1")))
 	r := b.mustDo(tell(b.wave(), inZone("b1")))
-	if !r.GetChanged() || b.m.State().Floors()[inA1] != nil || b.m.State().ReadyCounts()[inA1] != 0 {
+	if !r.GetChanged() || b.m.State().Floors()[inA1] != nil || b.m.State().ready[inA1] != 0 {
 		t.Fatalf("a1 is asked for still: %v", b.m.State().Floors())
 	}
 	if r := b.mustDo(tell(b.wave(), inZone("b1"))); r.GetChanged() {
@@ -154,12 +154,12 @@ func TestANodeThatMovesHouseIsCountedWhereItIs(t *testing.T) {
 	b.serve("node-1", "imap")
 	b.mustDo(tell(b.wave(), inZone("a1"), inZone("b1")))
 	b.mustDo(&storev1.UpdateNode{Id: "node-1", Zone: proto.String("b1")})
-	if ready := b.m.State().ReadyCounts(); ready[inA1] != 0 || ready[inB1] != 1 || ready["imap"] != 1 {
+	if ready := b.m.State().ready; ready[inA1] != 0 || ready[inB1] != 1 || ready["imap"] != 1 {
 		t.Fatalf("ready: %v", ready)
 	}
 	b.wantEvent(EventFloorBroken, func(e *v1.Event) bool { return e.GetMessage().GetArgs()["part"] == "zone=a1" })
 	b.mustDo(&storev1.RemoveNode{Id: "node-1", Force: true})
-	if ready := b.m.State().ReadyCounts(); len(ready) != 0 {
+	if ready := b.m.State().ready; len(ready) != 0 {
 		t.Fatalf("ready without a node: %v", ready)
 	}
 }

@@ -27,11 +27,13 @@ func (d *draft) trackReady(before, after *v1.Node) bool {
 	changed := false
 	for _, service := range assignedServices(before, after) {
 		was, is := record.Ready(before, service), record.Ready(after, service)
+		if was && (!is || moved) {
+			d.countParts(before, service, false)
+		}
+		if is && (!was || moved) {
+			d.countParts(after, service, true)
+		}
 		if was == is {
-			if is && moved {
-				d.countParts(before, service, false)
-				d.countParts(after, service, true)
-			}
 			continue
 		}
 		changed = true
@@ -39,12 +41,6 @@ func (d *draft) trackReady(before, after *v1.Node) bool {
 			effect.Ready(after, service, is, d.now())
 		}
 		d.countReady(service, is)
-		if is {
-			d.countParts(after, service, true)
-		}
-		if was {
-			d.countParts(before, service, false)
-		}
 		d.emit(readyEvent(before, after, service, is))
 	}
 	return changed
@@ -116,8 +112,7 @@ func (d *draft) touch(key string) {
 }
 
 func readyEvent(before, after *v1.Node, service string, ready bool) *v1.Event {
-	n := after
-	n = cmp.Or(n, before)
+	n := cmp.Or(after, before)
 	e := &v1.Event{Kind: EventServiceReady, Node: n.GetId(), Service: service, Reason: reasons.New(reasons.ProbePassed)}
 	if !ready {
 		e.Kind, e.Reason = EventServiceNotReady, notReadyReason(after, service)
@@ -130,7 +125,7 @@ func readyEvent(before, after *v1.Node, service string, ready bool) *v1.Event {
 
 // notReadyReason returns why a service is not ready, from the node's record.
 func notReadyReason(n *v1.Node, service string) *v1.Reason {
-	a := record.Assignment(n, service)
+	a, r := record.Assignment(n, service), record.Report(n, service)
 	switch {
 	case n == nil:
 		return reasons.New(reasons.NodeGone)
@@ -140,19 +135,14 @@ func notReadyReason(n *v1.Node, service string) *v1.Reason {
 		return reasons.New(reasons.NotWanted)
 	case a.GetWanted() == v1.Wanted_WANTED_DRAINING:
 		return reasons.New(reasons.Draining)
+	case r == nil:
+		return reasons.New(reasons.NotReported)
+	case record.CheckFailed(r):
+		return reasons.With(reasons.New(reasons.CheckFails), reasons.Quote(r.GetDetail()))
+	case r.GetDetail() != "":
+		return reasons.Quote(r.GetDetail())
 	}
-	for _, r := range n.GetReports() {
-		if r.GetService() == service {
-			if record.CheckFailed(r) {
-				return reasons.With(reasons.New(reasons.CheckFails), reasons.Quote(r.GetDetail()))
-			}
-			if r.GetDetail() != "" {
-				return reasons.Quote(r.GetDetail())
-			}
-			return reasons.New(reasons.AgentReports, "state", enum.Word(r.GetState()))
-		}
-	}
-	return reasons.New(reasons.NotReported)
+	return reasons.New(reasons.AgentReports, "state", enum.Word(r.GetState()))
 }
 
 // settleFloors updates the floors in force after a command. It emits events for
@@ -171,10 +161,7 @@ func (d *draft) settleFloors() {
 		if !is && len(before[key].GetWhere()) > 0 {
 			continue // the topology no longer has a floor for this part
 		}
-		service := key
-		if is {
-			service = f.GetService()
-		}
+		service := cmp.Or(f.GetService(), key)
 		old, now := before[key].GetFloor(), f.GetFloor()
 		target, ready := f.GetTarget(), d.ready[key]
 		emit := func(kind string) {

@@ -56,8 +56,8 @@ func restrained(t *rapid.T, before, after *State, now time.Time) {
 
 // mirrors compares the computed fields of a state with a full recount.
 func mirrors(t *rapid.T, s *State) {
-	if want := floor.Count(s.Nodes(), s.floors); !maps.Equal(want, s.ReadyCounts()) {
-		t.Fatalf("ready counts %v, by walking %v", s.ReadyCounts(), want)
+	if want := floor.Count(s.Nodes(), s.floors); !maps.Equal(want, s.ready) {
+		t.Fatalf("ready counts %v, by walking %v", s.ready, want)
 	}
 	if s.nodeCount != len(s.Nodes()) {
 		t.Fatalf("%d nodes counted, there are %d", s.nodeCount, len(s.Nodes()))

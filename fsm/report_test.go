@@ -38,7 +38,7 @@ func served(t *testing.T, c *v1.NodeClaims, services ...string) *testMachine {
 
 func TestAReportMakesAServiceReady(t *testing.T) {
 	b := served(t, claims("imap"), "imap")
-	if n := b.m.State().ReadyCounts()["imap"]; n != 2 {
+	if n := b.m.State().ready["imap"]; n != 2 {
 		t.Fatalf("%d ready", n)
 	}
 	b.wantEvent(EventServiceReady, func(e *v1.Event) bool {
@@ -51,7 +51,7 @@ func TestAReportMakesAServiceReady(t *testing.T) {
 	bad := b.reports("node-1", failing, "imap")
 	bad.Reports[0].Detail = "connection refused"
 	b.mustDo(bad)
-	if n := b.m.State().ReadyCounts()["imap"]; n != 1 {
+	if n := b.m.State().ready["imap"]; n != 1 {
 		t.Fatalf("%d ready", n)
 	}
 	b.wantEvent(EventServiceNotReady, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "connection refused" })
@@ -116,11 +116,11 @@ func TestAfterDownAServiceIsReadyOnlyWhenReportedAgain(t *testing.T) {
 			b := served(t, claims("imap"), "imap")
 			b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_DOWN))
 			back(b)
-			if n := b.m.State().ReadyCounts()["imap"]; n != 1 || b.reported("node-1", "imap") != starting {
+			if n := b.m.State().ready["imap"]; n != 1 || b.reported("node-1", "imap") != starting {
 				t.Fatalf("%d ready before it reported", n)
 			}
 			b.mustDo(b.reports("node-1", serving, "imap"))
-			if n := b.m.State().ReadyCounts()["imap"]; n != 2 {
+			if n := b.m.State().ready["imap"]; n != 2 {
 				t.Fatalf("%d ready", n)
 			}
 		})
@@ -132,7 +132,7 @@ func TestASuspectNodeStaysReady(t *testing.T) {
 	b := served(t, claims("imap"), "imap")
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_SUSPECT))
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_UP))
-	if n := b.m.State().ReadyCounts()["imap"]; n != 2 {
+	if n := b.m.State().ready["imap"]; n != 2 {
 		t.Fatalf("%d ready", n)
 	}
 	for _, k := range b.kinds() {
@@ -151,17 +151,17 @@ func TestARestartTakesTheWholeGroupOutUntilItIsReportedAnew(t *testing.T) {
 	}
 	stale := b.reports("node-1", serving, "imap")
 	b.mustDo(b.wave(start("node-1", "jmap")))
-	if b.reported("node-1", "imap") != starting || b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.reported("node-1", "imap") != starting || b.m.State().ready["imap"] != 1 {
 		t.Fatal("imap still counts while its group restarts")
 	}
 	// The agent sent this report before it knew of the restart, so it must not
 	// make the service ready.
 	b.mustDo(stale)
-	if b.reported("node-1", "imap") != starting || b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.reported("node-1", "imap") != starting || b.m.State().ready["imap"] != 1 {
 		t.Fatal("an old report made imap ready again")
 	}
 	b.mustDo(b.reports("node-1", serving, "imap", "jmap"))
-	if got := b.m.State().ReadyCounts(); got["imap"] != 2 || got["jmap"] != 1 {
+	if got := b.m.State().ready; got["imap"] != 2 || got["jmap"] != 1 {
 		t.Fatalf("ready: %v", got)
 	}
 }
@@ -172,7 +172,7 @@ func TestLiveServicesAreNotTouchedByOthers(t *testing.T) {
 	b.register("node-1", claims("imap", "jmap"))
 	b.serve("node-1", "imap")
 	b.mustDo(b.wave(start("node-1", "jmap")))
-	if b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.m.State().ready["imap"] != 1 {
 		t.Fatal("imap stopped counting when jmap was started beside it")
 	}
 	// The service also stays ready if the agent sent its report before it got
@@ -180,7 +180,7 @@ func TestLiveServicesAreNotTouchedByOthers(t *testing.T) {
 	late := b.reports("node-1", serving, "imap")
 	late.ReportedGeneration--
 	b.mustDo(late)
-	if b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.m.State().ready["imap"] != 1 {
 		t.Fatal("imap stopped counting by a report that says it serves")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,9 +27,9 @@ const maxRecord = 8 << 20
 // Restore replaces the state with the content of a snapshot. It reads and
 // checks the whole snapshot first. After an error, the state is unchanged.
 func (m *Machine) Restore(r io.Reader) error {
-	l := &loader{limits: m.limits, requests: map[requestKey]*storev1.RequestRecord{}}
+	l := &loader{limits: m.limits, seen: map[requestKey]*storev1.RequestRecord{}}
 	if err := l.read(r); err != nil {
-		return fmt.Errorf("restore snapshot: %w", err)
+		return fmt.Errorf("restore snapshot: %w: %w", ErrSnapshot, err)
 	}
 	if err := m.replace(l); err != nil {
 		return fmt.Errorf("restore snapshot: %w", err)
@@ -48,7 +49,7 @@ func (m *Machine) replace(l *loader) error {
 	); err != nil {
 		return err
 	}
-	m.seen, m.broken = l.requests, nil
+	m.seen, m.broken = l.seen, nil
 	m.publish(l.core, txn, false)
 	return nil
 }
@@ -66,7 +67,7 @@ type loader struct {
 	freezes      []*v1.Freeze
 	tokens       []*storev1.Token
 	certificates []*v1.ExpiringCertificate
-	requests     map[requestKey]*storev1.RequestRecord
+	seen         map[requestKey]*storev1.RequestRecord
 	lastFloor    string
 	lastEvent    *v1.Event
 	// The party of the last revocation.
@@ -86,35 +87,32 @@ func (l *loader) read(r io.Reader) error {
 	for {
 		size, err := binary.ReadUvarint(buffered)
 		if err != nil {
-			return fmt.Errorf("%w: it ends after record %d: %w", ErrSnapshot, l.records, err)
+			return fmt.Errorf("it ends after record %d: %w", l.records, err)
 		}
 		if size > maxRecord {
-			return fmt.Errorf("%w: record %d has %d bytes", ErrSnapshot, l.records, size)
+			return fmt.Errorf("record %d has %d bytes", l.records, size)
 		}
-		start := len(binary.AppendUvarint(buf[:0], size))
-		if need := start + int(size); cap(buf) < need {
-			buf = make([]byte, need, 2*need)
-		}
-		buf = buf[:start+int(size)]
-		binary.PutUvarint(buf, size)
+		buf = binary.AppendUvarint(buf[:0], size) // The checksum includes the length.
+		start := len(buf)
+		buf = slices.Grow(buf, int(size))[:start+int(size)]
 		if _, err := io.ReadFull(buffered, buf[start:]); err != nil {
-			return fmt.Errorf("%w: it ends in record %d: %w", ErrSnapshot, l.records, err)
+			return fmt.Errorf("it ends in record %d: %w", l.records, err)
 		}
 		record := &storev1.SnapshotRecord{}
 		if err := proto.Unmarshal(buf[start:], record); err != nil {
-			return fmt.Errorf("%w: record %d: %w", ErrSnapshot, l.records, err)
+			return fmt.Errorf("record %d: %w", l.records, err)
 		}
 		if trailer := record.GetTrailer(); trailer != nil {
 			if err := l.finish(trailer, sum); err != nil {
 				return err
 			}
 			if _, err := buffered.ReadByte(); !errors.Is(err, io.EOF) {
-				return fmt.Errorf("%w: there is more after its trailer", ErrSnapshot)
+				return errors.New("there is more after its trailer")
 			}
 			return nil
 		}
 		if err := l.take(record); err != nil {
-			return fmt.Errorf("%w: record %d: %w", ErrSnapshot, l.records, err)
+			return fmt.Errorf("record %d: %w", l.records, err)
 		}
 		sum = crc32.Update(sum, castagnoli, buf)
 		l.records++
@@ -125,18 +123,18 @@ func (l *loader) read(r io.Reader) error {
 // the records.
 func (l *loader) finish(trailer *storev1.SnapshotTrailer, sum uint32) error {
 	if l.header == nil {
-		return fmt.Errorf("%w: it has no header", ErrSnapshot)
+		return errors.New("it has no header")
 	}
 	if trailer.GetRecords() != l.records || trailer.GetCrc32C() != sum {
-		return fmt.Errorf("%w: %w: %d records, its trailer counts %d", ErrSnapshot, ErrChecksum, l.records, trailer.GetRecords())
+		return fmt.Errorf("%w: %d records, its trailer counts %d", ErrChecksum, l.records, trailer.GetRecords())
 	}
 	if l.cluster.GetId() != l.header.GetClusterId() {
-		return fmt.Errorf("%w: its header says cluster %q, its record %q", ErrSnapshot, l.header.GetClusterId(), l.cluster.GetId())
+		return fmt.Errorf("its header says cluster %q, its record %q", l.header.GetClusterId(), l.cluster.GetId())
 	}
 	if n := len(l.topologies); n > 0 {
 		newest := l.topologies[n-1]
 		if err := recoverPanic(func() error { l.setTopology(newest, topology.Effective(newest.GetTopology())); return nil }); err != nil {
-			return fmt.Errorf("%w: %w", ErrSnapshot, err)
+			return err
 		}
 	}
 	l.nodeCount, l.ready = len(l.nodes), floor.Count(l.nodes, l.floors)

@@ -44,8 +44,8 @@ func TestARolloutInProgressIsRestoredWhole(t *testing.T) {
 	if !proto.Equal(was.RolloutOrder(), is.RolloutOrder()) || is.RolloutOrder().GetPause() == nil || len(is.RolloutOrder().GetCanary().GetNodes()) != 2 {
 		t.Errorf("the order was %v, it is %v", was.RolloutOrder(), is.RolloutOrder())
 	}
-	if is.ReadyCounts()[inA1] != 1 || is.ReadyCounts()[inB1] != 1 || is.Floors()[inB1].GetFloor() != 1 {
-		t.Errorf("ready %v, floors %v", is.ReadyCounts(), is.Floors())
+	if is.ready[inA1] != 1 || is.ready[inB1] != 1 || is.Floors()[inB1].GetFloor() != 1 {
+		t.Errorf("ready %v, floors %v", is.ready, is.Floors())
 	}
 	if len(is.Node("node-1").GetLocalData()) != 2 || len(is.parts) == 0 {
 		t.Errorf("node-1 holds %v", is.Node("node-1").GetLocalData())
@@ -54,7 +54,7 @@ func TestARolloutInProgressIsRestoredWhole(t *testing.T) {
 	// the new one.
 	b.m = other
 	b.mustDo(&storev1.UpdateNode{Id: "node-3", Zone: proto.String("a1")})
-	if ready := other.State().ReadyCounts(); ready[inA1] != 2 || ready[inB1] != 0 {
+	if ready := other.State().ready; ready[inA1] != 2 || ready[inB1] != 0 {
 		t.Errorf("ready %v", ready)
 	}
 }

@@ -2,7 +2,7 @@ package fsm
 
 import (
 	"cmp"
-	"fmt"
+	"errors"
 	"slices"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -12,13 +12,15 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// copyOrder returns a copy of an order. Its fields may be set, but the values
-// that they point to are shared and must not be changed.
-func copyOrder(o *storev1.RolloutOrder) *storev1.RolloutOrder {
-	return &storev1.RolloutOrder{
+// editOrder replaces the order with a copy and returns it. The caller may set its fields.
+// The values that they point to are shared and must not be changed.
+func (d *draft) editOrder() *storev1.RolloutOrder {
+	o := d.order
+	d.order = &storev1.RolloutOrder{
 		Order: o.GetOrder(), Open: o.GetOpen(), AllowBelowFloor: o.GetAllowBelowFloor(), Pause: o.GetPause(),
 		FromRevision: o.GetFromRevision(), StartSlots: o.GetStartSlots(), Aborting: o.GetAborting(), Canary: o.GetCanary(),
 	}
+	return d.order
 }
 
 // openOrder records an operator's order that moves services of nodes. Until its
@@ -29,8 +31,7 @@ func (d *draft) openOrder() {
 		d.order = &storev1.RolloutOrder{Order: d.index, Open: true}
 		return
 	}
-	d.order = copyOrder(d.order)
-	d.order.Order = d.index
+	d.editOrder().Order = d.index
 }
 
 // orderTopology records an operator's order to roll out a topology. It replaces
@@ -38,10 +39,11 @@ func (d *draft) openOrder() {
 // began. Callers must call it while the previous topology is still in force.
 func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
 	before := d.order
-	d.order = nil
-	d.openOrder()
-	d.order.AllowBelowFloor = allowBelowFloor
-	d.order.Canary = newCanary(effective, d.revision())
+	d.order = &storev1.RolloutOrder{Order: d.index, Open: true, AllowBelowFloor: allowBelowFloor}
+	// The first topology has no canary, because there is no earlier one to go back to.
+	if d.revision() > 0 && effective.GetPolicy().GetRollout().GetCanary() > 0 {
+		d.order.Canary = &v1.Canary{}
+	}
 	if before.GetOpen() && before.GetFromRevision() != 0 {
 		d.order.FromRevision, d.order.StartSlots = before.GetFromRevision(), before.GetStartSlots()
 		return
@@ -74,12 +76,11 @@ func (d *draft) pauseRollout(c *storev1.PauseRollout) *storev1.Result {
 	if err := checkText("reason", c.GetReason(), maxText); err != nil {
 		return invalid(err)
 	}
-	if !c.GetPaused() {
-		return d.resumeRollout(c.GetReason())
-	}
 	switch {
 	case !d.order.GetOpen():
 		return refused(codeFailedPrecondition, reasons.NoRollout)
+	case !c.GetPaused():
+		return d.resumeRollout(c.GetReason())
 	case d.order.GetPause() != nil:
 		return &storev1.Result{}
 	}
@@ -89,8 +90,7 @@ func (d *draft) pauseRollout(c *storev1.PauseRollout) *storev1.Result {
 
 // pause pauses the rollout. by is empty if Roster pauses it itself.
 func (d *draft) pause(by string, reason *v1.Reason) {
-	d.order = copyOrder(d.order)
-	d.order.Pause = &v1.Pause{Actor: by, CreateTime: d.env.GetTime(), Reason: reason}
+	d.editOrder().Pause = &v1.Pause{Actor: by, CreateTime: d.env.GetTime(), Reason: reason}
 	d.emit(&v1.Event{
 		Kind: EventRolloutPaused, Revision: d.revision(), Reason: reason,
 	})
@@ -100,14 +100,10 @@ func (d *draft) pause(by string, reason *v1.Reason) {
 // resuming means that the cause was fixed and not that the failure can be
 // ignored.
 func (d *draft) resumeRollout(reason string) *storev1.Result {
-	switch {
-	case !d.order.GetOpen():
-		return refused(codeFailedPrecondition, reasons.NoRollout)
-	case d.order.GetPause() == nil:
+	if d.order.GetPause() == nil {
 		return refused(codeFailedPrecondition, reasons.NotPaused)
 	}
-	d.order = copyOrder(d.order)
-	d.order.Pause = nil
+	d.editOrder().Pause = nil
 	if d.order.GetCanary() != nil {
 		d.order.Canary = &v1.Canary{Nodes: d.order.GetCanary().GetNodes()}
 	}
@@ -120,10 +116,7 @@ func (d *draft) abortRollout(c *storev1.AbortRollout) *storev1.Result {
 	if err := checkText("reason", c.GetReason(), maxText); err != nil {
 		return invalid(err)
 	}
-	if refusal := d.abort(reasons.Quote(c.GetReason())); refusal != nil {
-		return refusal
-	}
-	return &storev1.Result{Changed: true}
+	return d.abort(reasons.Quote(c.GetReason()))
 }
 
 // abort creates a new revision with the topology from before the rollout. Until
@@ -149,46 +142,25 @@ func (d *draft) abort(reason *v1.Reason) *storev1.Result {
 	if refusal != nil {
 		return refusal
 	}
-	before := d.revision()
-	order := copyOrder(d.order)
+	order := d.editOrder()
 	order.Order, order.Pause, order.Canary, order.Aborting = d.index, nil, nil, true
-	d.order = order
 	d.emit(&v1.Event{
-		Kind: EventRolloutAborted, Revision: before, Reason: reason,
+		Kind: EventRolloutAborted, Revision: d.revision(), Reason: reason,
 		Message: reasons.OfEvent(EventRolloutAborted, "to", reasons.Number(from)),
 	})
 	d.activateRevision(d.nextRevision(old.GetTopology(), old.GetSource(), from), effective)
-	return nil
-}
-
-// newCanary returns the canary of a new topology. It returns nil if the policy
-// has no canary, and for the first topology, which has no earlier one to go
-// back to.
-func newCanary(effective *v1.Topology, revision uint64) *v1.Canary {
-	if revision == 0 || effective.GetPolicy().GetRollout().GetCanary() == 0 {
-		return nil
-	}
-	return &v1.Canary{}
+	return &storev1.Result{Changed: true}
 }
 
 // joinCanary adds the nodes that a wave moved to the canary.
-func (d *draft) joinCanary(nodes map[string]bool) {
-	if d.order.GetCanary() == nil || len(nodes) == 0 {
-		return
-	}
-	joined := slices.Clone(d.order.GetCanary().GetNodes())
-	for id := range nodes {
-		if !slices.Contains(joined, id) {
-			joined = append(joined, id)
-		}
-	}
-	if len(joined) == len(d.order.GetCanary().GetNodes()) {
-		return
-	}
-	slices.Sort(joined)
+func (d *draft) joinCanary(nodes []string) {
 	c := d.order.GetCanary()
-	d.order = copyOrder(d.order)
-	d.order.Canary = &v1.Canary{Nodes: joined, HealthyTime: c.GetHealthyTime(), PromoteTime: c.GetPromoteTime(), Failure: c.GetFailure()}
+	if c == nil || len(nodes) == 0 {
+		return
+	}
+	nodes = slices.Concat(c.GetNodes(), nodes)
+	slices.Sort(nodes)
+	d.editOrder().Canary = &v1.Canary{Nodes: slices.Compact(nodes), HealthyTime: c.GetHealthyTime(), PromoteTime: c.GetPromoteTime(), Failure: c.GetFailure()}
 }
 
 // settleCanary records the leader's decision on the canary.
@@ -197,21 +169,20 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 		return d.otherOrder()
 	}
 	if c.GetHealthyTime() != nil && c.GetHealthyTime().CheckValid() != nil {
-		return invalid(fmt.Errorf("the canary is well since no time"))
+		return invalid(errors.New("the canary is well since no time"))
 	}
 	before := d.order.GetCanary()
 	if !d.order.GetOpen() || before == nil || d.order.GetPause() != nil {
 		return &storev1.Result{}
 	}
-	d.order = copyOrder(d.order)
 	switch {
 	case c.GetFailure() != nil:
 		failure := bounded(c.GetFailure())
-		d.order.Canary = &v1.Canary{Nodes: before.GetNodes(), Failure: failure}
+		d.editOrder().Canary = &v1.Canary{Nodes: before.GetNodes(), Failure: failure}
 		d.emit(&v1.Event{Kind: EventCanaryFailed, Revision: d.revision(), Reason: failure})
 		d.afterFailure(reasons.With(reasons.New(reasons.CanaryNotWell), failure))
 	case c.GetPassed():
-		d.order.Canary = nil
+		d.editOrder().Canary = nil
 		d.emit(&v1.Event{
 			Kind: EventCanaryPassed, Revision: d.revision(),
 			Message: reasons.OfEvent(EventCanaryPassed, "count", reasons.Number(len(before.GetNodes()))),
@@ -221,11 +192,10 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 		if bake := d.effective.GetPolicy().GetRollout().GetBake(); next.GetHealthyTime() != nil {
 			next.PromoteTime = timestamppb.New(next.GetHealthyTime().AsTime().Add(bake.AsDuration()))
 		}
-		d.order.Canary = next
 		if next.GetHealthyTime().AsTime().Equal(before.GetHealthyTime().AsTime()) && (next.GetHealthyTime() == nil) == (before.GetHealthyTime() == nil) {
-			d.order.Canary = before
 			return &storev1.Result{}
 		}
+		d.editOrder().Canary = next
 	}
 	return &storev1.Result{Changed: true}
 }
@@ -234,7 +204,7 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 // the previous topology or pauses the rollout. If it cannot go back, it pauses
 // too.
 func (d *draft) afterFailure(reason *v1.Reason) {
-	if d.effective.GetPolicy().GetRollout().GetOnFail() == v1.OnFail_ON_FAIL_REVERT && d.abort(reason) == nil {
+	if d.effective.GetPolicy().GetRollout().GetOnFail() == v1.OnFail_ON_FAIL_REVERT && d.abort(reason).GetRefusal() == nil {
 		return
 	}
 	d.pause("", reason)

@@ -192,11 +192,11 @@ func TestABelowFloorIsOnlyLetThroughWhereTheOperatorAcceptedOne(t *testing.T) {
 	b.refuse(reasons.Invalid, two)
 	repair := b.wave(drain("node-1", "imap"))
 	repair.AllowBelowFloor, repair.Nodes[0].Moves[0].Cause = true, v1.Cause_CAUSE_REPAIR
-	if r := b.do(repair); len(r.GetParts()) != 1 || b.m.State().ReadyCounts()["imap"] != 2 {
+	if r := b.do(repair); len(r.GetParts()) != 1 || b.m.State().ready["imap"] != 2 {
 		t.Fatalf("a repair broke a floor: %v", r)
 	}
 	b.mustDo(belowFloor)
-	if b.m.State().ReadyCounts()["imap"] != 1 {
+	if b.m.State().ready["imap"] != 1 {
 		t.Error("the gap was not let through")
 	}
 	b.wantEvent(EventFloorBroken, nil)

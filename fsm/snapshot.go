@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -52,14 +53,12 @@ func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
 		written += int64(n)
 		return err
 	}
-	if err := s.state.walk(write); err != nil {
-		return written, fmt.Errorf("write snapshot %d: %w", s.Index(), err)
+	err := s.state.walk(write)
+	if err == nil {
+		trailer := &storev1.SnapshotTrailer{Records: records, Crc32C: sum}
+		err = cmp.Or(write(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Trailer{Trailer: trailer}}), buffered.Flush())
 	}
-	trailer := &storev1.SnapshotTrailer{Records: records, Crc32C: sum}
-	if err := write(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Trailer{Trailer: trailer}}); err != nil {
-		return written, fmt.Errorf("write snapshot %d: %w", s.Index(), err)
-	}
-	if err := buffered.Flush(); err != nil {
+	if err != nil {
 		return written, fmt.Errorf("write snapshot %d: %w", s.Index(), err)
 	}
 	return written, nil

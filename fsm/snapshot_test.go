@@ -299,7 +299,7 @@ func TestReadyCountsSurviveARestore(t *testing.T) {
 	if err := other.Restore(bytes.NewReader(snapshotOf(t, b.m))); err != nil {
 		t.Fatal(err)
 	}
-	was, is := b.m.State().ReadyCounts(), other.State().ReadyCounts()
+	was, is := b.m.State().ready, other.State().ready
 	if len(was) == 0 || len(was) != len(is) {
 		t.Fatalf("%v and %v", was, is)
 	}

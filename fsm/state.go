@@ -183,11 +183,6 @@ func (s *State) Member(id string) *v1.Member {
 // nodes is the service's name. Callers may change the map but not the messages.
 func (s *State) Floors() map[string]*storev1.FloorInForce { return maps.Clone(s.floors) }
 
-// ReadyCounts returns the number of ready nodes for each service, and for each
-// floor over a part of the nodes. Entries with 0 are absent. Callers may change
-// the map.
-func (s *State) ReadyCounts() map[string]uint32 { return maps.Clone(s.ready) }
-
 // Events returns the first events after an index, oldest first. It returns at
 // most limit events (0 means all), but always all events of an entry. With
 // after 0, it begins at the oldest stored event. oldest is the index of the

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/proto/enum"
 	"roster/proto/naming"
@@ -69,9 +68,6 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 		return invalid(errors.New("a join token can be used 1 to 10000 times"))
 	}
 	expires, err := d.until("a join token", nil, c.GetLifetime(), minToken, maxToken)
-	if err == nil && expires == nil {
-		err = errors.New("a join token has an end; give it one")
-	}
 	if err != nil {
 		return invalid(err)
 	}
@@ -86,7 +82,7 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 		return refused(codeAlreadyExists, reasons.TokenExists, "token", id)
 	}
 	d.tokens.put(&storev1.Token{SecretHash: hash, Token: &v1.JoinToken{
-		Id: id, Kind: kind, Uses: asked.GetUses(), CreateTime: d.env.GetTime(), ExpireTime: timestamppb.New(expires.AsTime()), Actor: d.env.GetCaller(),
+		Id: id, Kind: kind, Uses: asked.GetUses(), CreateTime: d.env.GetTime(), ExpireTime: expires, Actor: d.env.GetCaller(),
 	}})
 	d.emit(&v1.Event{Kind: EventTokenCreated, Message: reasons.OfEvent(EventTokenCreated,
 		"token", id, "kind", enum.Word(kind), "count", reasons.Number(asked.GetUses()), "until", reasons.Time(expires.AsTime()))})

@@ -156,17 +156,17 @@ func (l *loader) takeRequest(r *storev1.RequestRecord) error {
 	switch {
 	case r.GetRequestId() != id.String() || len(r.GetDigest()) != 32 || r.GetResult() == nil:
 		return errors.New("it is not how results are kept")
-	case l.requests[key] != nil:
+	case l.seen[key] != nil:
 		return errors.New("its request id comes twice")
 	case r.GetResult().GetIndex() > l.index:
 		return errFuture
 	}
-	if n := l.core.requests.len(); n > 0 && l.core.requests.at(n-1).GetResult().GetIndex() > r.GetResult().GetIndex() {
+	if n := l.requests.len(); n > 0 && l.requests.at(n-1).GetResult().GetIndex() > r.GetResult().GetIndex() {
 		return errOrder
 	}
-	l.requests[key] = r
-	l.core.requests.push(r)
-	if l.core.requests.len() > l.limits.requests {
+	l.seen[key] = r
+	l.requests.push(r)
+	if l.requests.len() > l.limits.requests {
 		return errMany
 	}
 	return nil
