@@ -25,11 +25,9 @@ var tight = limits{events: 40, eventBytes: 20_000, revisions: 3, requests: 6, no
 // other and with the state.
 func orderly(t *rapid.T, s *State) {
 	o := s.RolloutOrder()
-	rest := copyOrder(o)
-	rest.Order = 0
 	switch {
 	case o == nil:
-	case !o.GetOpen() && !proto.Equal(rest, &storev1.RolloutOrder{}):
+	case !o.GetOpen() && !proto.Equal(o, &storev1.RolloutOrder{Order: o.GetOrder()}):
 		t.Fatalf("a closed order: %v", o)
 	case o.GetOrder() > s.Index(), o.GetFromRevision() > s.revision(), o.GetAborting() && (o.GetFromRevision() == 0 || o.GetCanary() != nil && reasons.Text(o.GetCanary().GetFailure()) != ""),
 		!slices.IsSorted(o.GetCanary().GetNodes()), o.GetCanary() != nil && s.Effective().GetPolicy().GetRollout().GetCanary() == 0:
