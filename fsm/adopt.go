@@ -2,12 +2,12 @@ package fsm
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
-	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
-	"roster/proto/enum"
-	"roster/proto/naming"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -32,6 +32,55 @@ func (d *draft) adoptNode(before *v1.Node, c *storev1.AdoptNode) *storev1.Result
 		Message: reasons.OfEvent(EventNodeAdopted, "joined", reasons.NumberOrEmpty(joined)),
 	})
 	return d.putNode(before, after)
+}
+
+// raiseEpoch increases the epoch after a recovery or a restore. The restored
+// state may be older than what the nodes really do. So a node gets no new
+// assignments until its agent has reported what it serves. Until then, services
+// that are ready on such a node are not taken away from other nodes.
+func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
+	switch {
+	case c.GetEpoch() <= d.cluster.GetEpoch():
+		return refused(codeAborted, reasons.StaleEpoch, "epoch", reasons.Number(d.cluster.GetEpoch()), "next", reasons.Number(c.GetEpoch()))
+	case c.GetEpoch() > maxVersion:
+		return invalid(fmt.Errorf("epoch %d is too large; at most %d", c.GetEpoch(), uint64(maxVersion)))
+	}
+	if err := checkText("reason", quotedText(c.GetReason()), maxText); err != nil {
+		return invalid(err)
+	}
+	d.cluster = proto.CloneOf(d.cluster)
+	d.cluster.Epoch = c.GetEpoch()
+	for _, before := range d.nodes.list() {
+		after := record.Copy(before)
+		after.Unconfirmed = true
+		// With a new epoch, agents accept older sets again. An agent that still
+		// holds something newer will report it again.
+		after.Ahead = nil
+		if after.GetSupersedes().GetEpoch() < c.GetEpoch() {
+			after.Supersedes = nil
+		}
+		d.putNode(before, after)
+	}
+	d.emit(&v1.Event{
+		Kind: EventEpochRaised, Reason: c.GetReason(),
+		Message: reasons.OfEvent(EventEpochRaised, "epoch", reasons.Number(c.GetEpoch())),
+	})
+	return &storev1.Result{Changed: true}
+}
+
+// confirm handles the first report of an agent after a restore. Services that
+// the node serves outside its set join the set without a slot, so that they are
+// drained in order. Assigned services that the node does not serve stay
+// assigned.
+func (d *draft) confirm(n *v1.Node) {
+	n.Unconfirmed = false
+	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
+	// Generations never decrease, even when the epoch changes.
+	n.Generation = max(n.GetGeneration(), n.GetReportedGeneration()) + 1
+	d.emit(&v1.Event{
+		Kind: EventNodeConfirmed, Node: n.GetId(),
+		Message: reasons.OfEvent(EventNodeConfirmed, "joined", reasons.NumberOrEmpty(joined)),
+	})
 }
 
 // joinServing adds the services that the agent reports as serving to the node's
@@ -65,66 +114,4 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 	slices.SortFunc(set, func(a, b *v1.Assignment) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	n.Assignments = set
 	return joined
-}
-
-// retired reports whether an operator replaced the agent of a node, and no new
-// agent has registered yet.
-func (d *draft) retired(n *v1.Node) bool {
-	return d.removed.get(removedKeyOf(n.GetId(), n.GetInstance())) != nil
-}
-
-// retire refuses the current agent of a node from now on.
-func (d *draft) retire(n *v1.Node) {
-	d.removed.put(&storev1.RemovedNode{Id: n.GetId(), Instance: n.GetInstance(), Index: d.index, RemoveTime: d.env.GetTime()})
-}
-
-// replaceNode lets a new agent take over a node and its slots. The old agent is
-// refused from now on. Its services continue to run, and count until the node
-// is down.
-func (d *draft) replaceNode(before *v1.Node, c *storev1.ReplaceNode) *storev1.Result {
-	if d.retired(before) {
-		return &storev1.Result{Generation: before.GetGeneration()}
-	}
-	if before.GetState() == v1.NodeState_NODE_STATE_UP && !c.GetForce() {
-		return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "down", "no")
-	}
-	after := record.Copy(before)
-	if after.GetState() == v1.NodeState_NODE_STATE_UP {
-		after.State, after.StateChangeTime = v1.NodeState_NODE_STATE_SUSPECT, d.env.GetTime()
-	}
-	d.retire(before)
-	d.emit(&v1.Event{Kind: EventNodeReplaced, Node: c.GetId(), Before: enum.Word(before.GetState())})
-	return d.putNode(before, after)
-}
-
-// refusedEvery is the minimum time between two events about refused agents of
-// one node.
-const refusedEvery = time.Minute
-
-// noteAgent records that an agent was refused. If the agent tries again and
-// again, only one event per refusedEvery is stored.
-func (d *draft) noteAgent(c *storev1.NoteAgent) *storev1.Result {
-	if err := cmp.Or(naming.Err(naming.NodeID(c.GetId())), checkMemberName("instance of node "+c.GetId(), c.GetInstance())); err != nil {
-		return invalid(err)
-	}
-	since := d.now().Add(-refusedEvery)
-	for i := d.events.len() - 1; i >= 0 && i >= d.events.len()-maxNotesSeen; i-- {
-		e := d.events.at(i)
-		if !e.GetTime().AsTime().After(since) {
-			break
-		}
-		if e.GetKind() == EventAgentRefused && e.GetNode() == c.GetId() {
-			return &storev1.Result{}
-		}
-	}
-	if n := d.nodes.get(c.GetId()); n != nil {
-		after := record.Copy(n)
-		after.SecondAgent = &v1.SecondAgent{Address: clip(c.GetAddress()), RefuseTime: d.env.GetTime()}
-		d.putNode(n, after)
-	}
-	d.emit(&v1.Event{
-		Kind: EventAgentRefused, Node: c.GetId(), Reason: bounded(c.GetReason()),
-		Message: reasons.OfEvent(EventAgentRefused, "instance", c.GetInstance(), "address", clip(c.GetAddress())),
-	})
-	return &storev1.Result{Changed: true}
 }

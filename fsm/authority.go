@@ -3,7 +3,6 @@ package fsm
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -120,24 +119,5 @@ func (d *draft) noteCertificate(c *storev1.NoteCertificate) *storev1.Result {
 		kind = EventCertificateRenewed
 	}
 	d.emit(&v1.Event{Kind: kind, Message: reasons.OfEvent(kind, "identity", noted.GetIdentity(), "until", reasons.Time(noted.GetExpireTime().AsTime()))})
-	return &storev1.Result{Changed: true}
-}
-
-// Kinds of the events that NoteAccess records.
-const (
-	EventSnapshotSaved = "snapshot.saved"
-	EventUserCreated   = "user.created"
-	EventAccessRefused = "access.refused"
-)
-
-// noteAccess records an event about what somebody read, got or was refused. It changes
-// nothing else.
-func (d *draft) noteAccess(c *storev1.NoteAccess) *storev1.Result {
-	switch c.GetKind() {
-	case EventSnapshotSaved, EventUserCreated, EventAccessRefused:
-	default:
-		return invalid(fmt.Errorf("%.80q is no kind of access", c.GetKind()))
-	}
-	d.emit(&v1.Event{Kind: c.GetKind(), Message: reasons.OfEvent(c.GetKind(), "address", clip(c.GetAddress()), "subject", clip(c.GetSubject()))})
 	return &storev1.Result{Changed: true}
 }

@@ -11,10 +11,6 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// Schema is the newest schema of commands and snapshots that this build reads.
-// It reads all schemas from 1. See SchemaOf for how to add one.
-const Schema = 1
-
 // MaxBatch is the maximum number of commands in one entry.
 const MaxBatch = 512
 

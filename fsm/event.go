@@ -1,103 +1,17 @@
 package fsm
 
 import (
+	"errors"
+	"fmt"
+	"sort"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
-
-// Kinds of events.
-const (
-	EventClusterInitialised  = "cluster.initialised"
-	EventTopologyApplied     = "topology.applied"
-	EventTopologyRolledBack  = "topology.rolled_back"
-	EventNodeRegistered      = "node.registered"
-	EventNodeUp              = "node.up"
-	EventNodeSuspect         = "node.suspect"
-	EventNodeDown            = "node.down"
-	EventNodeUpdated         = "node.updated"
-	EventNodeCordoned        = "node.cordoned"
-	EventNodeUncordoned      = "node.uncordoned"
-	EventNodeRemoved         = "node.removed"
-	EventAssignmentStart     = "assignment.start"
-	EventAssignmentDrain     = "assignment.drain"
-	EventAssignmentStop      = "assignment.stop"
-	EventAssignmentUndrain   = "assignment.undrain"
-	EventAssignmentPool      = "assignment.pool"
-	EventServiceReady        = "service.ready"
-	EventServiceNotReady     = "service.not_ready"
-	EventFloorReached        = "floor.reached"
-	EventFloorBroken         = "floor.broken"
-	EventFloorRestored       = "floor.restored"
-	EventMemberAdded         = "member.added"
-	EventMemberChanged       = "member.changed"
-	EventMemberRemoved       = "member.removed"
-	EventMemberDiverged      = "member.diverged"
-	EventMemberAgrees        = "member.agrees"
-	EventClusterSchema       = "cluster.schema"
-	EventEpochRaised         = "epoch.raised"
-	EventNodeDrain           = "node.drain"
-	EventNodeUndrain         = "node.undrain"
-	EventNodeDrained         = "node.drained"
-	EventNodeActivated       = "node.activated"
-	EventNodeObserving       = "node.observing"
-	EventNodeAdopted         = "node.adopted"
-	EventNodeRetried         = "node.retried"
-	EventNodeAhead           = "node.ahead"
-	EventNodeReplaced        = "node.replaced"
-	EventNodeRenamed         = "node.renamed"
-	EventNodeConfirmed       = "node.confirmed"
-	EventNodeFrozen          = "node.frozen"
-	EventNodeUnfrozen        = "node.unfrozen"
-	EventAgentRefused        = "agent.refused"
-	EventAssignmentStandIn   = "assignment.stand_in"
-	EventAssignmentReturned  = "assignment.returned"
-	EventAssignmentRemoved   = "assignment.removed"
-	EventFreezeCreated       = "freeze.created"
-	EventFreezeEnded         = "freeze.ended"
-	EventFreezeExpired       = "freeze.expired"
-	EventSafeModeEntered     = "safe_mode.entered"
-	EventSafeModeChanged     = "safe_mode.changed"
-	EventSafeModeExited      = "safe_mode.exited"
-	EventSafeModeOverridden  = "safe_mode.overridden"
-	EventPlanApproved        = "plan.approved"
-	EventPlanRejected        = "plan.rejected"
-	EventRolloutSettled      = "rollout.settled"
-	EventRolloutPaused       = "rollout.paused"
-	EventRolloutResumed      = "rollout.resumed"
-	EventRolloutAborted      = "rollout.aborted"
-	EventBelowFloorAllowed   = "rollout.below_floor_allowed"
-	EventCanaryPassed        = "canary.passed"
-	EventCanaryFailed        = "canary.failed"
-	EventAuthorityCreated    = "authority.created"
-	EventAuthorityAdded      = "authority.added"
-	EventAuthorityIssues     = "authority.issues"
-	EventAuthorityReplaced   = "authority.replaced"
-	EventAuthorityChanged    = "authority.changed"
-	EventAuthorityExported   = "authority.exported"
-	EventTokenCreated        = "token.created"
-	EventTokenRevoked        = "token.revoked"
-	EventTokenUsed           = "token.used"
-	EventTokenRefused        = "token.refused"
-	EventCertificateExpiring = "certificate.expiring"
-	EventCertificateRenewed  = "certificate.renewed"
-)
-
-// EventKinds lists every kind.
-func EventKinds() []string {
-	return append(reasons.EventKinds(),
-		EventFreezeCreated,
-		EventFreezeEnded,
-		EventFreezeExpired,
-		EventSafeModeEntered,
-		EventSafeModeChanged,
-		EventSafeModeExited,
-		EventSafeModeOverridden,
-		EventPlanApproved,
-		EventPlanRejected,
-	)
-}
 
 // eventOverhead is the assumed size of an event without its names. It includes
 // the sentences. Their real length must not decide which events are stored,
@@ -166,23 +80,82 @@ func (s *State) Later(clock time.Time) time.Time {
 	return clock
 }
 
-// operatorEvents are the kinds of events that are caused only by an operator's command or by a
-// change of the members.
-var operatorEvents = map[string]bool{
-	EventClusterInitialised: true, EventClusterSchema: true, EventEpochRaised: true,
-	EventMemberAdded: true, EventMemberChanged: true, EventMemberRemoved: true,
-	EventTopologyApplied: true, EventTopologyRolledBack: true,
-	EventNodeCordoned: true, EventNodeUncordoned: true, EventNodeRemoved: true, EventNodeDrain: true, EventNodeUndrain: true,
-	EventNodeActivated: true, EventNodeObserving: true, EventNodeAdopted: true, EventNodeRetried: true, EventNodeReplaced: true,
-	EventFreezeCreated: true, EventFreezeEnded: true, EventSafeModeExited: true, EventSafeModeOverridden: true,
-	EventPlanApproved: true, EventPlanRejected: true, EventCertificateRevoked: true, EventSnapshotSaved: true, EventUserCreated: true,
-	EventAuthorityCreated: true, EventAuthorityAdded: true, EventAuthorityIssues: true, EventAuthorityReplaced: true,
-	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true,
-	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true,
+// noteAccess records an event about what somebody read, got or was refused. It changes
+// nothing else.
+func (d *draft) noteAccess(c *storev1.NoteAccess) *storev1.Result {
+	switch c.GetKind() {
+	case EventSnapshotSaved, EventUserCreated, EventAccessRefused:
+	default:
+		return invalid(fmt.Errorf("%.80q is no kind of access", c.GetKind()))
+	}
+	d.emit(&v1.Event{Kind: c.GetKind(), Message: reasons.OfEvent(c.GetKind(), "address", clip(c.GetAddress()), "subject", clip(c.GetSubject()))})
+	return &storev1.Result{Changed: true}
 }
 
-// byOperator reports whether an event says what an operator did. An agent can also
-// update its node, but such an event has the argument claims.
-func byOperator(e *v1.Event) bool {
-	return operatorEvents[e.GetKind()] || e.GetKind() == EventNodeUpdated && e.GetMessage().GetArgs()["claims"] == ""
+// ErrCompacted says that some events after the requested index are no longer
+// stored.
+var ErrCompacted = errors.New("events after that index are no longer kept")
+
+// Events returns the first events after an index, oldest first. It returns at
+// most limit events (0 means all), but always all events of an entry. With
+// after 0, it begins at the oldest stored event. oldest is the index of the
+// oldest stored event, or 0. If events after the index were deleted, it returns
+// ErrCompacted.
+func (s *State) Events(after uint64, limit int) (events []*v1.Event, oldest uint64, err error) {
+	j := s.events
+	if oldest, err = s.keptAfter(after); err != nil {
+		return nil, oldest, err
+	}
+	from := sort.Search(j.len(), func(i int) bool { return j.at(i).GetIndex() > after })
+	for i := from; i < j.len(); i++ {
+		e := j.at(i)
+		if limit > 0 && len(events) >= limit && e.GetIndex() != events[len(events)-1].GetIndex() {
+			break
+		}
+		events = append(events, e)
+	}
+	return events, oldest, nil
+}
+
+// keptAfter returns the index of the oldest stored event. If events after the
+// given index were deleted, it returns ErrCompacted.
+func (s *State) keptAfter(after uint64) (oldest uint64, err error) {
+	if s.events.len() > 0 {
+		oldest = s.events.at(0).GetIndex()
+	}
+	if after != 0 && after < s.eventsDropped {
+		return oldest, fmt.Errorf("read events after %d: %w; the oldest is at index %d", after, ErrCompacted, oldest)
+	}
+	return oldest, nil
+}
+
+// EventsCompleteSince returns the time from which all events are still stored, or nil
+// if none was deleted yet. Of the time before, only operators' actions are stored.
+func (s *State) EventsCompleteSince() *timestamppb.Timestamp {
+	if s.eventsDropped == 0 || s.events.len() == 0 {
+		return nil
+	}
+	return s.events.at(0).GetTime()
+}
+
+// LastEvents returns the newest events after an index that keep accepts (nil
+// accepts all), newest first, at most limit. It returns ErrCompacted in the
+// same case as Events. With after 0, events about operators' actions come last.
+// They may be older than all other stored events.
+func (s *State) LastEvents(after uint64, limit int, keep func(*v1.Event) bool) (events []*v1.Event, oldest uint64, err error) {
+	if oldest, err = s.keptAfter(after); err != nil {
+		return nil, oldest, err
+	}
+	for _, j := range []journal[*v1.Event]{s.events, s.orders} {
+		for i := j.len() - 1; i >= 0 && len(events) < limit; i-- {
+			e := j.at(i)
+			if e.GetIndex() <= after {
+				break
+			}
+			if keep == nil || keep(e) {
+				events = append(events, e)
+			}
+		}
+	}
+	return events, oldest, nil
 }

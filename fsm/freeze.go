@@ -6,10 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
-
-	"google.golang.org/protobuf/types/known/durationpb"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/freeze"
 	"roster/fsm/location"
@@ -168,63 +164,12 @@ func (d *draft) scope(written string) (string, error) {
 	return written, nil
 }
 
-func (d *draft) pool(name string) *v1.Pool {
-	for _, p := range d.effective.GetPools() {
-		if p.GetName() == name {
-			return p
-		}
-	}
-	return nil
-}
-
 // hasService reports whether a pool has the service, or a node is assigned it
 // or can run it.
 func (d *draft) hasService(name string) bool {
 	return slices.Contains(topology.Placed(d.effective), name) || slices.ContainsFunc(d.nodes.list(), func(n *v1.Node) bool {
 		return record.Claim(n, name) != nil || record.Assignment(n, name) != nil
 	})
-}
-
-// until returns the end of something that an operator asked for: the given
-// time, or the command's time plus within. It returns errNoEnd if neither is given.
-func (d *draft) until(what string, at *timestamppb.Timestamp, within *durationpb.Duration, least, most time.Duration) (*timestamppb.Timestamp, error) {
-	if at == nil && within == nil {
-		return nil, fmt.Errorf("%s %w", what, errNoEnd)
-	}
-	now := d.now()
-	var lasts time.Duration
-	switch {
-	case at != nil && at.CheckValid() != nil, at == nil && within.CheckValid() != nil:
-		return nil, fmt.Errorf("the end of %s is no time", what)
-	case at != nil:
-		// The caller's clock may differ from the leader's.
-		lasts = at.AsTime().Sub(now)
-		if lasts <= 0 {
-			return nil, fmt.Errorf("%s that ended at %s has no effect; give a time to come", what, at.AsTime().Format(time.RFC3339))
-		}
-		lasts = max(lasts, least)
-		if lasts > most && lasts <= most+clockSlack {
-			lasts = most
-		}
-	default:
-		lasts = within.AsDuration()
-		at = timestamppb.New(now.Add(min(lasts, most)))
-	}
-	if lasts < least || lasts > most {
-		return nil, fmt.Errorf("%s lasts %s to %s, not %s", what, least, most, lasts)
-	}
-	return at, nil
-}
-
-var errNoEnd = errors.New("has an end; give it one")
-
-// checkReason returns an error for an empty reason, because other operators
-// need it to understand the status.
-func checkReason(reason string) error {
-	if strings.TrimSpace(reason) == "" {
-		return errors.New("there is no reason; say why, for whoever reads status")
-	}
-	return checkText("reason", reason, maxText)
 }
 
 // Freezes returns all stored freezes, sorted by id. Expired ones are included

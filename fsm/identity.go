@@ -1,10 +1,12 @@
 package fsm
 
 import (
+	"cmp"
 	"time"
 
 	"roster/fsm/record"
 	"roster/proto/enum"
+	"roster/proto/naming"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -111,4 +113,55 @@ func (d *draft) rename(old, before *v1.Node, c *storev1.RegisterNode, claims *v1
 	d.putNode(before, after) // first, so that each service always has its ready nodes
 	d.putNode(old, left)
 	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
+}
+
+// replaceNode lets a new agent take over a node and its slots. The old agent is
+// refused from now on. Its services continue to run, and count until the node
+// is down.
+func (d *draft) replaceNode(before *v1.Node, c *storev1.ReplaceNode) *storev1.Result {
+	if d.retired(before) {
+		return &storev1.Result{Generation: before.GetGeneration()}
+	}
+	if before.GetState() == v1.NodeState_NODE_STATE_UP && !c.GetForce() {
+		return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "down", "no")
+	}
+	after := record.Copy(before)
+	if after.GetState() == v1.NodeState_NODE_STATE_UP {
+		after.State, after.StateChangeTime = v1.NodeState_NODE_STATE_SUSPECT, d.env.GetTime()
+	}
+	d.retire(before)
+	d.emit(&v1.Event{Kind: EventNodeReplaced, Node: c.GetId(), Before: enum.Word(before.GetState())})
+	return d.putNode(before, after)
+}
+
+// refusedEvery is the minimum time between two events about refused agents of
+// one node.
+const refusedEvery = time.Minute
+
+// noteAgent records that an agent was refused. If the agent tries again and
+// again, only one event per refusedEvery is stored.
+func (d *draft) noteAgent(c *storev1.NoteAgent) *storev1.Result {
+	if err := cmp.Or(naming.Err(naming.NodeID(c.GetId())), checkMemberName("instance of node "+c.GetId(), c.GetInstance())); err != nil {
+		return invalid(err)
+	}
+	since := d.now().Add(-refusedEvery)
+	for i := d.events.len() - 1; i >= 0 && i >= d.events.len()-maxNotesSeen; i-- {
+		e := d.events.at(i)
+		if !e.GetTime().AsTime().After(since) {
+			break
+		}
+		if e.GetKind() == EventAgentRefused && e.GetNode() == c.GetId() {
+			return &storev1.Result{}
+		}
+	}
+	if n := d.nodes.get(c.GetId()); n != nil {
+		after := record.Copy(n)
+		after.SecondAgent = &v1.SecondAgent{Address: clip(c.GetAddress()), RefuseTime: d.env.GetTime()}
+		d.putNode(n, after)
+	}
+	d.emit(&v1.Event{
+		Kind: EventAgentRefused, Node: c.GetId(), Reason: bounded(c.GetReason()),
+		Message: reasons.OfEvent(EventAgentRefused, "instance", c.GetInstance(), "address", clip(c.GetAddress())),
+	})
+	return &storev1.Result{Changed: true}
 }

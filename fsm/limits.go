@@ -1,11 +1,14 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/proto/readable"
 	"roster/proto/reasons"
@@ -109,27 +112,6 @@ func checkText(what, text string, most int) error {
 	return nil
 }
 
-// reservedLabels are the label keys that come from other fields of the node.
-var reservedLabels = map[string]bool{"region": true, "zone": true, "id": true}
-
-func checkLabel(key, value string) error {
-	if reservedLabels[strings.ToLower(key)] {
-		return fmt.Errorf("label %q: every node has that one already; set the node's %s itself", key, strings.ToLower(key))
-	}
-	ok := key != "" && len(key) <= maxName
-	for i, c := range []byte(key) {
-		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
-		ok = ok && (letter || i > 0 && (c >= '0' && c <= '9' || strings.IndexByte("-_./", c) >= 0))
-	}
-	if !ok {
-		return fmt.Errorf("label %.80q: a label has letters, digits, `-`, `_`, `.` and `/`, begins with a letter, and has at most %d characters", key, maxName)
-	}
-	if value == "" {
-		return fmt.Errorf("label %q is empty; give it a value", key)
-	}
-	return checkText(fmt.Sprintf("value of label %q", key), value, maxLabelValue)
-}
-
 // bounded returns a reason that is small enough for a record: the reason
 // itself, or one with a shortened text.
 func bounded(r *v1.Reason) *v1.Reason {
@@ -147,3 +129,45 @@ func quotedText(r *v1.Reason) string { return r.GetArgs()["text"] }
 
 // clip shortens and cleans text from other hosts, so that it can be stored and printed.
 func clip(text string) string { return readable.Line(text, maxText) }
+
+// checkReason returns an error for an empty reason, because other operators
+// need it to understand the status.
+func checkReason(reason string) error {
+	if strings.TrimSpace(reason) == "" {
+		return errors.New("there is no reason; say why, for whoever reads status")
+	}
+	return checkText("reason", reason, maxText)
+}
+
+var errNoEnd = errors.New("has an end; give it one")
+
+// until returns the end of something that an operator asked for: the given
+// time, or the command's time plus within. It returns errNoEnd if neither is given.
+func (d *draft) until(what string, at *timestamppb.Timestamp, within *durationpb.Duration, least, most time.Duration) (*timestamppb.Timestamp, error) {
+	if at == nil && within == nil {
+		return nil, fmt.Errorf("%s %w", what, errNoEnd)
+	}
+	now := d.now()
+	var lasts time.Duration
+	switch {
+	case at != nil && at.CheckValid() != nil, at == nil && within.CheckValid() != nil:
+		return nil, fmt.Errorf("the end of %s is no time", what)
+	case at != nil:
+		// The caller's clock may differ from the leader's.
+		lasts = at.AsTime().Sub(now)
+		if lasts <= 0 {
+			return nil, fmt.Errorf("%s that ended at %s has no effect; give a time to come", what, at.AsTime().Format(time.RFC3339))
+		}
+		lasts = max(lasts, least)
+		if lasts > most && lasts <= most+clockSlack {
+			lasts = most
+		}
+	default:
+		lasts = within.AsDuration()
+		at = timestamppb.New(now.Add(min(lasts, most)))
+	}
+	if lasts < least || lasts > most {
+		return nil, fmt.Errorf("%s lasts %s to %s, not %s", what, least, most, lasts)
+	}
+	return at, nil
+}

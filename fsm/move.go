@@ -1,205 +1,126 @@
 package fsm
 
 import (
-	"fmt"
-	"slices"
+	"cmp"
 
 	"roster/fsm/effect"
-	"roster/fsm/floor"
+	"roster/fsm/eligible"
+	"roster/fsm/freeze"
 	"roster/fsm/record"
+	"roster/fsm/topology"
 	"roster/proto/reasons"
-	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// wave is a MoveAssignments command while it is being checked.
-type wave struct {
-	draft *draft
-	parts []*storev1.PartRefusal
-	moves []*v1.Move
-	// belowFloor says that the wave may break floors.
-	belowFloor bool
-	// uncertainCounts maps services to a node on which they are ready. The node has
-	// changed since the leader planned the wave, so the number of ready nodes
-	// is uncertain. The wave must not stop these services on other nodes.
-	uncertainCounts map[string]string
+// forbidden returns the reason why a move is not allowed now, or nil. A freeze,
+// the host's configuration or the state of the agent can forbid it. This applies
+// to all moves, even to repairs.
+func (d *draft) forbidden(n *v1.Node, m *v1.Move) *v1.Reason {
+	if d.frozen == nil {
+		d.frozen = d.freezes.list()
+	}
+	return freeze.Forbidden(d.frozen, n, m, d.now())
 }
 
-// moveAssignments applies a wave of moves from the leader. It refuses the whole
-// wave if the topology has changed. It refuses the moves of a node that has
-// changed since the leader planned the wave. It refuses single moves that are
-// impossible or would break a floor.
-func (d *draft) moveAssignments(c *storev1.MoveAssignments) *storev1.Result {
-	if c.GetTopologyRevision() != d.revision() {
-		return refused(codeAborted, reasons.StaleRevision, "revision", reasons.Number(d.revision()), "expected", reasons.Number(c.GetTopologyRevision()))
-	}
-	if n := max(len(c.GetNodes()), len(c.GetCounted())); n > maxNodesInWave {
-		return invalid(fmt.Errorf("%d nodes in one wave; at most %d", n, maxNodesInWave))
-	}
-	if refusal := d.admitWave(c); refusal != nil {
-		return refusal
-	}
-	result := &storev1.Result{}
-	if c.GetWithParts() && d.setPartFloors(floor.PartsUnder(d.effective, c.GetParts())) {
-		result.Changed = true
-		d.settleFloors()
-	}
-	w := &wave{draft: d, belowFloor: c.GetAllowBelowFloor(), uncertainCounts: d.uncertainCounts(c.GetCounted())}
-	named := map[string]bool{}
-	for _, part := range c.GetNodes() {
-		id := part.GetBasis().GetNode()
-		if named[id] {
-			w.refuse(id, "", reasons.New(reasons.NamedTwice, "node", clip(id)))
-			continue
-		}
-		named[id] = true
-		w.admit(part)
-	}
-	w.keepFloors()
-	result.Parts = w.parts
-	var rebalanced []string
-	for len(w.moves) > 0 {
-		id := w.moves[0].GetNode()
-		end := slices.IndexFunc(w.moves, func(m *v1.Move) bool { return m.GetNode() != id })
-		if end < 0 {
-			end = len(w.moves)
-		}
-		if d.moveNode(d.nodes.get(id), w.moves[:end]) {
-			result.Changed = true
-			if slices.ContainsFunc(w.moves[:end], func(m *v1.Move) bool { return m.GetCause() == v1.Cause_CAUSE_REBALANCE }) {
-				rebalanced = append(rebalanced, id)
-			}
-		}
-		w.moves = w.moves[end:]
-	}
-	d.joinCanary(rebalanced)
-	if result.GetChanged() {
-		d.forgetDecisions()
-	}
-	return result
-}
-
-func (w *wave) refuse(node, service string, why *v1.Reason) {
-	w.parts = append(w.parts, &storev1.PartRefusal{Node: clip(node), Service: clip(service), Message: why})
-}
-
-// uncertainCounts returns the services that are ready on a node that has changed since
-// the leader planned the wave.
-func (d *draft) uncertainCounts(counted []*storev1.NodeBasis) map[string]string {
-	uncertain := map[string]string{}
-	for _, b := range counted {
-		// A removed node is no longer counted.
-		if n := d.nodes.get(b.GetNode()); n != nil && !asSeen(n, b) {
-			addUncertainCounts(n, uncertain)
-		}
-	}
-	if d.unconfirmed > 0 {
-		for _, n := range d.nodes.list() {
-			if n.GetUnconfirmed() {
-				addUncertainCounts(n, uncertain)
-			}
-		}
-	}
-	return uncertain
-}
-
-func addUncertainCounts(n *v1.Node, uncertain map[string]string) {
-	for _, service := range assignedServices(n) {
-		if record.Ready(n, service) {
-			uncertain[service] = n.GetId()
-		}
-	}
-}
-
-func asSeen(n *v1.Node, b *storev1.NodeBasis) bool {
-	return n.GetGeneration() == b.GetGeneration() && n.GetState() == b.GetState()
-}
-
-// admit accepts the possible moves of one node, and refuses the others.
-func (w *wave) admit(part *storev1.NodeMoves) {
-	id := part.GetBasis().GetNode()
-	n := w.draft.nodes.get(id)
-	if n == nil {
-		w.refuse(id, "", reasons.New(reasons.NoNode, "node", clip(id)))
-		return
-	}
-	if !asSeen(n, part.GetBasis()) {
-		w.refuse(id, "", reasons.New(reasons.SeenDifferently, "node", id))
-		return
-	}
-	named := map[string]bool{}
-	for _, m := range part.GetMoves() {
-		why := w.draft.forbidden(n, m)
-		if why == nil {
-			why = w.draft.impossible(n, m)
-		}
-		if why == nil && w.belowFloor && m.GetCause() == v1.Cause_CAUSE_REPAIR {
-			why = reasons.New(reasons.RepairKeepsFloors)
-		}
-		if named[m.GetService()] {
-			why = reasons.New(reasons.NamedTwice, "node", id, "service", m.GetService())
-		}
-		if why != nil {
-			w.refuse(id, m.GetService(), why)
-			continue
-		}
-		named[m.GetService()] = true
-		if service, risky := w.risky(n, m); risky {
-			unconfirmed := w.draft.nodes.get(w.uncertainCounts[service]).GetUnconfirmed()
-			w.refuse(id, m.GetService(), reasons.New(reasons.CountUncertain, "service", service, "on", w.uncertainCounts[service], "unconfirmed", reasons.Flag(unconfirmed)))
-			continue
-		}
-		w.moves = append(w.moves, &v1.Move{Service: m.GetService(), Pool: m.GetPool(), Node: id, Action: m.GetAction(), Reason: bounded(m.GetReason()), Cause: m.GetCause(), StandIn: m.GetStandIn()})
-	}
-}
-
-// risky returns a service that a move would take away although its number of
-// ready nodes is uncertain.
-func (w *wave) risky(n *v1.Node, m *v1.Move) (service string, risky bool) {
-	if len(w.uncertainCounts) == 0 {
-		return "", false
-	}
-	for _, service := range append(effect.Restarts(n, m.GetService(), m.GetAction()), m.GetService()) {
-		if service == m.GetService() && m.GetAction() != v1.Action_ACTION_DRAIN && m.GetAction() != v1.Action_ACTION_STOP {
-			continue
-		}
-		if w.uncertainCounts[service] != "" && w.uncertainCounts[service] != n.GetId() && record.Ready(n, service) {
-			return service, true
-		}
-	}
-	return "", false
-}
-
-// admitWave checks the wave's floors. It refuses the whole wave if they are
-// wrong.
-func (d *draft) admitWave(c *storev1.MoveAssignments) *storev1.Result {
-	if err := d.checkParts(c.GetParts()); c.GetWithParts() && err != nil {
-		return invalid(err)
+// impossible returns the reason why a move is impossible in the node's current
+// state, or nil. It does not check floors.
+func (d *draft) impossible(n *v1.Node, m *v1.Move) *v1.Reason {
+	have := record.Assignment(n, m.GetService())
+	why := func(code string) *v1.Reason {
+		return reasons.New(code, "node", n.GetId(), "service", m.GetService(), "pool", clip(m.GetPool()), "revision", reasons.Number(d.revision()))
 	}
 	switch {
-	case !c.GetAllowBelowFloor():
-		return nil
-	case !d.order.GetOpen() || !d.order.GetAllowBelowFloor():
-		return refused(codeFailedPrecondition, reasons.NeedsAllowBelowFloor, "revision", reasons.Number(d.revision()))
-	case len(c.GetNodes()) > 1:
-		return invalid(fmt.Errorf("a wave that may break floors names %d nodes; one at a time", len(c.GetNodes())))
+	case m.GetNode() != "" && m.GetNode() != n.GetId():
+		return reasons.New(reasons.MoveOfOtherNode, "node", clip(m.GetNode()))
+	case have == nil && m.GetAction() != v1.Action_ACTION_START:
+		return why(reasons.NotAssigned)
 	}
-	return nil
+	switch m.GetAction() {
+	case v1.Action_ACTION_START:
+		switch closed := eligible.OperatorOrStateBlocks(n); {
+		case !d.poolServes(m.GetPool(), m.GetService()):
+			return why(reasons.PoolWithoutService)
+		case have != nil && have.GetWanted() == v1.Wanted_WANTED_SERVING && have.GetStandIn() != m.GetStandIn():
+			return why(reasons.ServesAlready)
+		case have != nil:
+			return nil
+		case closed != eligible.Yes:
+			return eligible.Reason{Code: closed, Node: n}.Message()
+		case record.Claim(n, m.GetService()) == nil:
+			return why(reasons.NodeCannotRun)
+		}
+		return nil
+	case v1.Action_ACTION_CHANGE_POOL:
+		switch {
+		case m.GetStandIn() && (m.GetPool() == "" || m.GetPool() == have.GetPool()):
+			// The move removes a slot. The pool may no longer exist.
+		case !d.poolServes(m.GetPool(), m.GetService()):
+			return why(reasons.PoolWithoutService)
+		}
+		if have.GetWanted() != v1.Wanted_WANTED_SERVING {
+			return why(reasons.DoesNotServe)
+		}
+		return nil
+	case v1.Action_ACTION_STOP:
+		if record.Ready(n, m.GetService()) {
+			return why(reasons.ReadySoDrain)
+		}
+		return nil
+	case v1.Action_ACTION_DRAIN, v1.Action_ACTION_UNDRAIN:
+		return nil
+	}
+	return reasons.New(reasons.UnknownValue, "value", reasons.Number(m.GetAction()))
 }
 
-// keepFloors refuses the moves that would bring a service below a floor, over
-// all nodes or over a part of them. It lets all moves through if the operator
-// allowed broken floors and the leader found no other way. Such a wave has only
-// one node.
-func (w *wave) keepFloors() {
-	if len(w.moves) == 0 || w.belowFloor {
-		return
+// moveNode applies the moves of one node, and reports whether its set changed.
+func (d *draft) moveNode(before *v1.Node, moves []*v1.Move) bool {
+	after, moved := effect.Moves(before, moves, d.at())
+	if len(moved) == 0 {
+		return false
 	}
-	type at struct{ node, service string }
-	broken := map[at]bool{}
-	for _, r := range floor.Refuse(w.draft.ready, w.draft.nodes.get, w.draft.floors, w.moves) {
-		broken[at{r.Node, r.Service}] = true
-		w.refuse(r.Node, r.Service, r.Reason)
+	for _, m := range moved {
+		d.emitMove(m.Before, m.After, m.Move)
 	}
-	w.moves = slices.DeleteFunc(w.moves, func(m *v1.Move) bool { return broken[at{m.GetNode(), m.GetService()}] })
+	d.putNode(before, after)
+	return true
+}
+
+// at returns the time, the topology and the revision for the moves of the
+// current command.
+func (d *draft) at() effect.At {
+	return effect.At{Now: d.now(), Topology: d.effective, Revision: d.revision(), Kept: func(revision uint64) *v1.Topology {
+		if old := d.topologies.get(ordered(revision)); old != nil {
+			return topology.Effective(old.GetTopology())
+		}
+		return nil
+	}}
+}
+
+func (d *draft) emitMove(have, next *v1.Assignment, m *v1.Move) {
+	e := &v1.Event{Node: m.GetNode(), Service: m.GetService(), Pool: m.GetPool(), Revision: d.revision(), Reason: m.GetReason(), Before: heldAs(have)}
+	e.Pool = cmp.Or(e.Pool, have.GetPool())
+	switch m.GetAction() {
+	case v1.Action_ACTION_START, v1.Action_ACTION_CHANGE_POOL:
+		switch {
+		case have == nil && next.GetStandIn():
+			e.Kind, e.Pool = EventAssignmentStandIn, next.GetPool()
+		case have == nil:
+			e.Kind = EventAssignmentStart
+		case next.GetStandIn():
+			e.Kind, e.Message = EventAssignmentPool, reasons.OfEvent(EventAssignmentPool, "stand_in", reasons.Flag(true), "pool", next.GetPool())
+		default:
+			e.Kind = EventAssignmentPool
+		}
+	case v1.Action_ACTION_DRAIN:
+		e.Kind = EventAssignmentDrain
+	case v1.Action_ACTION_STOP:
+		if have.GetStandIn() {
+			e.Kind, e.Pool = EventAssignmentReturned, have.GetPool()
+			break
+		}
+		e.Kind = EventAssignmentStop
+	case v1.Action_ACTION_UNDRAIN:
+		e.Kind = EventAssignmentUndrain
+	}
+	d.emit(e)
 }

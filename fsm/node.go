@@ -2,17 +2,12 @@ package fsm
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"maps"
-	"slices"
-	"strings"
-
-	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
 	"roster/fsm/record"
-	"roster/proto/naming"
+	"roster/proto/enum"
+	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -67,104 +62,55 @@ func takeEffect(n *v1.Node) {
 	}
 }
 
-// normalClaims checks an agent's claims and returns them in normal form, with
-// services sorted by name and default modes filled in.
-func normalClaims(c *v1.NodeClaims) (*v1.NodeClaims, error) {
-	if size := proto.Size(c); size > MaxClaims {
-		return nil, fmt.Errorf("the agent's claims have %d bytes; at most %d", size, MaxClaims)
+// markUp marks a node as up. If it was down, its old reports are no longer
+// reliable, because the host may have restarted. Services that served count as
+// starting until the agent reports again.
+func (d *draft) markUp(n *v1.Node) {
+	if n.GetState() == v1.NodeState_NODE_STATE_UP {
+		return
 	}
-	if err := checkPlace(c.GetRegion(), c.GetZone(), c.GetCapacity()); err != nil {
-		return nil, err
+	if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
+		n.Reports = effect.MarkStarting(n.GetReports(), func(string) bool { return true }, d.now())
+		effect.Returned(n, d.now())
 	}
-	if len(c.GetLabels()) > maxLabels {
-		return nil, fmt.Errorf("the agent claims %d labels; at most %d", len(c.GetLabels()), maxLabels)
-	}
-	for _, k := range sortedKeys(c.GetLabels()) {
-		if err := checkLabel(k, c.GetLabels()[k]); err != nil {
-			return nil, err
-		}
-	}
-	if len(c.GetServices()) > maxServices {
-		return nil, fmt.Errorf("the agent claims %d services; at most %d", len(c.GetServices()), maxServices)
-	}
-	n := &v1.NodeClaims{Region: c.GetRegion(), Zone: c.GetZone(), Labels: c.GetLabels(), Capacity: c.GetCapacity()}
-	switch n.Mode = c.GetMode(); n.Mode {
-	case v1.AgentMode_AGENT_MODE_ACT, v1.AgentMode_AGENT_MODE_OBSERVE:
-	case v1.AgentMode_AGENT_MODE_UNSPECIFIED:
-		n.Mode = v1.AgentMode_AGENT_MODE_ACT
-	default:
-		return nil, errors.New("the agent claims a mode that this build does not know; use act or observe")
-	}
-	for _, s := range c.GetServices() {
-		s, err := normalClaim(s)
-		if err != nil {
-			return nil, err
-		}
-		n.Services = append(n.Services, s)
-	}
-	slices.SortFunc(n.Services, func(a, b *v1.ServiceClaim) int { return cmp.Compare(a.GetName(), b.GetName()) })
-	for i := 1; i < len(n.Services); i++ {
-		if n.Services[i].GetName() == n.Services[i-1].GetName() {
-			return nil, fmt.Errorf("the agent claims service %s twice; configure it once", n.Services[i].GetName())
-		}
-	}
-	return n, nil
+	n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_UP, d.env.GetTime()
 }
 
-func normalClaim(s *v1.ServiceClaim) (*v1.ServiceClaim, error) {
-	if err := naming.Err(naming.Plain(s.GetName())); err != nil {
-		return nil, fmt.Errorf("claimed service: %w", err)
-	}
-	if err := cmp.Or(
-		checkText("daemon of "+s.GetName(), s.GetDaemon(), maxName),
-		checkText("driver of "+s.GetName(), s.GetDriver(), maxName),
-		checkText("storage of "+s.GetName(), s.GetStorage(), maxName),
-	); err != nil {
-		return nil, err
-	}
-	mode := s.GetChangeMode()
-	switch mode {
-	case v1.ChangeMode_CHANGE_MODE_UNSPECIFIED:
-		mode = v1.ChangeMode_CHANGE_MODE_LIVE
-	case v1.ChangeMode_CHANGE_MODE_LIVE, v1.ChangeMode_CHANGE_MODE_GATE:
-	case v1.ChangeMode_CHANGE_MODE_OVERLAP, v1.ChangeMode_CHANGE_MODE_RESTART:
-		if s.GetDaemon() == "" {
-			return nil, fmt.Errorf("service %s restarts when it changes, but names no daemon; name one", s.GetName())
+// removeNode deletes a node's record. Its agent is refused from now on, but the
+// services on the host continue to run.
+func (d *draft) removeNode(before *v1.Node, c *storev1.RemoveNode) *storev1.Result {
+	if !c.GetForce() {
+		if before.GetState() != v1.NodeState_NODE_STATE_DOWN {
+			return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "down", "no")
 		}
-	default:
-		return nil, fmt.Errorf("service %s has a change mode that this build does not know; use live, gate, overlap or restart", s.GetName())
-	}
-	if len(s.GetEndpoints()) > maxEndpoints {
-		return nil, fmt.Errorf("service %s has %d endpoints; at most %d", s.GetName(), len(s.GetEndpoints()), maxEndpoints)
-	}
-	for _, e := range s.GetEndpoints() {
-		if err := checkEndpoint(s.GetName(), e); err != nil {
-			return nil, err
+		if n := len(before.GetAssignments()); n > 0 {
+			return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "assignments", reasons.Number(n))
 		}
 	}
-	return &v1.ServiceClaim{
-		Name: s.GetName(), ChangeMode: mode, Daemon: s.GetDaemon(),
-		Storage: s.GetStorage(), LocalQueue: s.GetLocalQueue(), AlwaysOn: s.GetAlwaysOn(),
-		Endpoints: s.GetEndpoints(), Driver: s.GetDriver(), NeverStop: s.GetNeverStop(),
-	}, nil
+	d.nodes.drop(c.GetId())
+	d.nodeCount--
+	d.unconfirmed -= counts(before.GetUnconfirmed())
+	d.retire(before)
+	d.revoke(partyAgent + c.GetId())
+	d.trackReady(before, nil)
+	for _, a := range before.GetAssignments() {
+		d.emit(&v1.Event{Kind: EventAssignmentRemoved, Node: c.GetId(), Service: a.GetService(), Pool: a.GetPool(), Before: heldAs(a)})
+	}
+	d.emit(&v1.Event{
+		Kind: EventNodeRemoved, Node: c.GetId(), Before: enum.Word(before.GetState()),
+		Message: reasons.OfEvent(EventNodeRemoved, "region", before.GetRegion(), "zone", before.GetZone()),
+	})
+	d.notePlanning(before, nil)
+	return &storev1.Result{Generation: before.GetGeneration(), Changed: true}
 }
 
-func checkEndpoint(service string, e *v1.Endpoint) error {
-	if e.GetPort() == 0 || e.GetPort() > 65535 {
-		return fmt.Errorf("an endpoint of %s has port %d; use 1 to 65535", service, e.GetPort())
-	}
-	return cmp.Or(checkText("host of an endpoint of "+service, e.GetHost(), maxHost), checkText("path of an endpoint of "+service, e.GetPath(), maxPath))
+// retire refuses the current agent of a node from now on.
+func (d *draft) retire(n *v1.Node) {
+	d.removed.put(&storev1.RemovedNode{Id: n.GetId(), Instance: n.GetInstance(), Index: d.index, RemoveTime: d.env.GetTime()})
 }
 
-func checkPlace(region, zone string, capacity uint32) error {
-	if err := cmp.Or(checkText("region", region, maxName), checkText("zone", zone, maxName)); err != nil {
-		return err
-	}
-	if strings.Contains(region, "/") {
-		return fmt.Errorf("region %q has a slash, which separates a region from its zone; fix: write %q", region, strings.ReplaceAll(region, "/", "-"))
-	}
-	if capacity > maxCapacity {
-		return fmt.Errorf("capacity %d is too large; at most %d", capacity, maxCapacity)
-	}
-	return nil
+// retired reports whether an operator replaced the agent of a node, and no new
+// agent has registered yet.
+func (d *draft) retired(n *v1.Node) bool {
+	return d.removed.get(removedKeyOf(n.GetId(), n.GetInstance())) != nil
 }

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/effect"
 	"roster/fsm/record"
 	"roster/proto/enum"
 	"roster/proto/naming"
@@ -98,20 +97,6 @@ func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *sto
 	return d.putNode(nil, n)
 }
 
-// markUp marks a node as up. If it was down, its old reports are no longer
-// reliable, because the host may have restarted. Services that served count as
-// starting until the agent reports again.
-func (d *draft) markUp(n *v1.Node) {
-	if n.GetState() == v1.NodeState_NODE_STATE_UP {
-		return
-	}
-	if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
-		n.Reports = effect.MarkStarting(n.GetReports(), func(string) bool { return true }, d.now())
-		effect.Returned(n, d.now())
-	}
-	n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_UP, d.env.GetTime()
-}
-
 func (d *draft) emitRegistered(before, after *v1.Node) {
 	switch {
 	case before.GetInstance() != after.GetInstance():
@@ -137,22 +122,4 @@ func (s *State) Knows(c *storev1.RegisterNode) bool {
 	}
 	normal, err := normalClaims(c.GetClaims())
 	return err == nil && proto.Equal(n.GetClaims(), normal)
-}
-
-// Reported reports whether an agent's reports equal those in the node's record,
-// apart from counts and times. Callers must compare with the record and not
-// with the reports that they sent last: Apply can mark a service as not ready,
-// and the agent must then report again that it serves.
-func Reported(n *v1.Node, generation uint64, reports []*v1.ServiceReport) bool {
-	if n.GetReportedGeneration() != generation || len(n.GetReports()) != len(reports) {
-		return false
-	}
-	for _, r := range reports {
-		k := record.Report(n, r.GetService())
-		if k == nil || k.GetState() != r.GetState() || k.GetPid() != r.GetPid() || k.GetDetail() != clip(r.GetDetail()) ||
-			k.GetCheckFailed() != r.GetCheckFailed() || !proto.Equal(k.GetRetryTime(), r.GetRetryTime()) {
-			return false
-		}
-	}
-	return true
 }

@@ -127,3 +127,21 @@ func normalReports(reports []*v1.ServiceReport) ([]*v1.ServiceReport, error) {
 	}
 	return reports, nil
 }
+
+// Reported reports whether an agent's reports equal those in the node's record,
+// apart from counts and times. Callers must compare with the record and not
+// with the reports that they sent last: Apply can mark a service as not ready,
+// and the agent must then report again that it serves.
+func Reported(n *v1.Node, generation uint64, reports []*v1.ServiceReport) bool {
+	if n.GetReportedGeneration() != generation || len(n.GetReports()) != len(reports) {
+		return false
+	}
+	for _, r := range reports {
+		k := record.Report(n, r.GetService())
+		if k == nil || k.GetState() != r.GetState() || k.GetPid() != r.GetPid() || k.GetDetail() != clip(r.GetDetail()) ||
+			k.GetCheckFailed() != r.GetCheckFailed() || !proto.Equal(k.GetRetryTime(), r.GetRetryTime()) {
+			return false
+		}
+	}
+	return true
+}

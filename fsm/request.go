@@ -3,12 +3,14 @@ package fsm
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"time"
 
 	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/canonical"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 )
@@ -133,4 +135,11 @@ func (s *State) CheckRequestID(caller, requestID string, command *storev1.Comman
 		return refused(codeAlreadyExists, reasons.RequestIDReused, "id", requestID).GetRefusal()
 	}
 	return nil
+}
+
+// digestCommand returns a hash of a command. It shows whether two requests with
+// the same id are the same request.
+func digestCommand(c *storev1.Command) []byte {
+	sum := sha256.Sum256(canonical.Append(make([]byte, 0, 512), c.ProtoReflect()))
+	return sum[:]
 }

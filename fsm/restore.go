@@ -24,36 +24,6 @@ var ErrSnapshot = errors.New("not a whole snapshot")
 // maxRecord is the maximum size of a snapshot record, in bytes.
 const maxRecord = 8 << 20
 
-// Restore replaces the state with the content of a snapshot. It reads and
-// checks the whole snapshot first. After an error, the state is unchanged.
-func (m *Machine) Restore(r io.Reader) error {
-	l := &loader{limits: m.limits, seen: map[requestKey]*storev1.RequestRecord{}}
-	if err := l.read(r); err != nil {
-		return fmt.Errorf("restore snapshot: %w: %w", ErrSnapshot, err)
-	}
-	if err := m.replace(l); err != nil {
-		return fmt.Errorf("restore snapshot: %w", err)
-	}
-	return nil
-}
-
-// replace changes all records in one transaction of the existing database, so
-// that watches on these records are notified.
-func (m *Machine) replace(l *loader) error {
-	txn := m.db.Txn(true)
-	defer txn.Abort()
-	if err := errors.Join(
-		tableNodes.replace(txn, l.nodes), tableMembers.replace(txn, l.members), tableTopologies.replace(txn, l.topologies),
-		tableRemoved.replace(txn, l.removed), tableEvicted.replace(txn, l.evicted), tableFreezes.replace(txn, l.freezes),
-		tableTokens.replace(txn, l.tokens), tableCertificates.replace(txn, l.certificates),
-	); err != nil {
-		return err
-	}
-	m.seen, m.broken = l.seen, nil
-	m.publish(l.core, txn, false)
-	return nil
-}
-
 // loader collects the records of a snapshot while it is read.
 type loader struct {
 	core

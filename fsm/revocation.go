@@ -11,9 +11,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// EventCertificateRevoked is the kind of the event about a revocation.
-const EventCertificateRevoked = "certificate.revoked"
-
 // Prefixes of the parties whose certificates are revoked when they are removed.
 const (
 	partyAgent  = "agent/"
@@ -82,19 +79,3 @@ func (d *draft) revoke(party string) {
 }
 
 func ofMember(party string) bool { return strings.HasPrefix(party, partyMember) }
-
-func (l *loader) takeRevocation(r *v1.Revocation) error {
-	switch {
-	case r.GetParty() == "" || r.GetParty() <= l.lastRevoked:
-		return errOrder
-	case len(l.revocations) >= l.limits.revocations:
-		return errMany
-	case l.revocations == nil:
-		l.revocations = map[string]*v1.Revocation{}
-	}
-	l.revocations[r.GetParty()], l.lastRevoked = r, r.GetParty()
-	if ofMember(r.GetParty()) {
-		l.revokedMembers = append(l.revokedMembers, r)
-	}
-	return nil
-}

@@ -10,7 +10,6 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/record"
-	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -124,34 +123,6 @@ func orNil[T comparable](v T) *T {
 		return nil
 	}
 	return &v
-}
-
-// removeNode deletes a node's record. Its agent is refused from now on, but the
-// services on the host continue to run.
-func (d *draft) removeNode(before *v1.Node, c *storev1.RemoveNode) *storev1.Result {
-	if !c.GetForce() {
-		if before.GetState() != v1.NodeState_NODE_STATE_DOWN {
-			return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "down", "no")
-		}
-		if n := len(before.GetAssignments()); n > 0 {
-			return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "assignments", reasons.Number(n))
-		}
-	}
-	d.nodes.drop(c.GetId())
-	d.nodeCount--
-	d.unconfirmed -= counts(before.GetUnconfirmed())
-	d.retire(before)
-	d.revoke(partyAgent + c.GetId())
-	d.trackReady(before, nil)
-	for _, a := range before.GetAssignments() {
-		d.emit(&v1.Event{Kind: EventAssignmentRemoved, Node: c.GetId(), Service: a.GetService(), Pool: a.GetPool(), Before: heldAs(a)})
-	}
-	d.emit(&v1.Event{
-		Kind: EventNodeRemoved, Node: c.GetId(), Before: enum.Word(before.GetState()),
-		Message: reasons.OfEvent(EventNodeRemoved, "region", before.GetRegion(), "zone", before.GetZone()),
-	})
-	d.notePlanning(before, nil)
-	return &storev1.Result{Generation: before.GetGeneration(), Changed: true}
 }
 
 // retryNode ends the backoff of failed services on a node. It also tells the

@@ -23,10 +23,6 @@ const snapshotMagic = "roster snapshot"
 // Snapshot is a captured state that can be written to a file.
 type Snapshot struct{ state *State }
 
-// Snapshot captures the newest state. This takes no time, because states never
-// change; only WriteTo is slow.
-func (m *Machine) Snapshot() *Snapshot { return &Snapshot{state: m.State()} }
-
 // Index returns the Raft index of the captured state.
 func (s *Snapshot) Index() uint64 { return s.state.Index() }
 
@@ -136,13 +132,6 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Revocation{Revocation: r}})
 	}
 	return err
-}
-
-// digestCommand returns a hash of a command. It shows whether two requests with
-// the same id are the same request.
-func digestCommand(c *storev1.Command) []byte {
-	sum := sha256.Sum256(canonical.Append(make([]byte, 0, 512), c.ProtoReflect()))
-	return sum[:]
 }
 
 // Hash returns a hash of the whole state. Members at the same index and with

@@ -1,24 +1,16 @@
 package fsm
 
 import (
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"sort"
 	"sync"
 
 	"github.com/hashicorp/go-memdb"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/floor"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
-
-// ErrCompacted says that some events after the requested index are no longer
-// stored.
-var ErrCompacted = errors.New("events after that index are no longer kept")
 
 // State is the cluster's state at one Raft index. It never changes, and neither
 // do the messages in it.
@@ -57,8 +49,8 @@ type core struct {
 	// The number of nodes whose agents have not reported since a restore.
 	unconfirmed int
 
-	// State that stops or allows Roster's own moves; see liveness.go,
-	// decide.go and rollouts.go.
+	// State that stops or allows Roster's own moves; see safemode.go,
+	// approval.go and order.go.
 	safeMode  *v1.SafeMode
 	override  *v1.SafeModeOverride
 	approvals []*v1.Approval // sorted by cause, at most one for each
@@ -182,70 +174,6 @@ func (s *State) Member(id string) *v1.Member {
 // Floors returns the floors in force by floor.Key. The key of a floor over all
 // nodes is the service's name. Callers may change the map but not the messages.
 func (s *State) Floors() map[string]*storev1.FloorInForce { return maps.Clone(s.floors) }
-
-// Events returns the first events after an index, oldest first. It returns at
-// most limit events (0 means all), but always all events of an entry. With
-// after 0, it begins at the oldest stored event. oldest is the index of the
-// oldest stored event, or 0. If events after the index were deleted, it returns
-// ErrCompacted.
-func (s *State) Events(after uint64, limit int) (events []*v1.Event, oldest uint64, err error) {
-	j := s.events
-	if oldest, err = s.keptAfter(after); err != nil {
-		return nil, oldest, err
-	}
-	from := sort.Search(j.len(), func(i int) bool { return j.at(i).GetIndex() > after })
-	for i := from; i < j.len(); i++ {
-		e := j.at(i)
-		if limit > 0 && len(events) >= limit && e.GetIndex() != events[len(events)-1].GetIndex() {
-			break
-		}
-		events = append(events, e)
-	}
-	return events, oldest, nil
-}
-
-// keptAfter returns the index of the oldest stored event. If events after the
-// given index were deleted, it returns ErrCompacted.
-func (s *State) keptAfter(after uint64) (oldest uint64, err error) {
-	if s.events.len() > 0 {
-		oldest = s.events.at(0).GetIndex()
-	}
-	if after != 0 && after < s.eventsDropped {
-		return oldest, fmt.Errorf("read events after %d: %w; the oldest is at index %d", after, ErrCompacted, oldest)
-	}
-	return oldest, nil
-}
-
-// EventsCompleteSince returns the time from which all events are still stored, or nil
-// if none was deleted yet. Of the time before, only operators' actions are stored.
-func (s *State) EventsCompleteSince() *timestamppb.Timestamp {
-	if s.eventsDropped == 0 || s.events.len() == 0 {
-		return nil
-	}
-	return s.events.at(0).GetTime()
-}
-
-// LastEvents returns the newest events after an index that keep accepts (nil
-// accepts all), newest first, at most limit. It returns ErrCompacted in the
-// same case as Events. With after 0, events about operators' actions come last.
-// They may be older than all other stored events.
-func (s *State) LastEvents(after uint64, limit int, keep func(*v1.Event) bool) (events []*v1.Event, oldest uint64, err error) {
-	if oldest, err = s.keptAfter(after); err != nil {
-		return nil, oldest, err
-	}
-	for _, j := range []journal[*v1.Event]{s.events, s.orders} {
-		for i := j.len() - 1; i >= 0 && len(events) < limit; i-- {
-			e := j.at(i)
-			if e.GetIndex() <= after {
-				break
-			}
-			if keep == nil || keep(e) {
-				events = append(events, e)
-			}
-		}
-	}
-	return events, oldest, nil
-}
 
 // revision returns the number of the topology in force, or 0.
 func (c *core) revision() uint64 { return c.topology.GetRevision() }

@@ -1,6 +1,8 @@
 package topology
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	v1 "roster/proto/roster/v1"
@@ -56,4 +58,13 @@ func expandNames(names []string, at []*strictyaml.Place) ([]string, []*strictyam
 		}
 	}
 	return wide, places
+}
+
+// smtpHint explains why a service is listed twice although the file names it
+// only once.
+func smtpHint(name string) string {
+	if slices.Contains(smtpServices, name) {
+		return " (smtp stands for smtp-inbound and smtp-outbound)"
+	}
+	return ""
 }

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"fmt"
+	"slices"
 
 	v1 "roster/proto/roster/v1"
 )
@@ -104,4 +105,9 @@ func (s nodeSet) within(o nodeSet) (ids map[string]bool, listed bool) {
 		}
 	}
 	return ids, true
+}
+
+// meet reports whether the two lists have a value in common.
+func meet(a, b []string) bool {
+	return slices.ContainsFunc(a, func(value string) bool { return slices.Contains(b, value) })
 }

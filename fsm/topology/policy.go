@@ -2,16 +2,10 @@ package topology
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	"roster/proto/duration"
-	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
-	"roster/proto/strictyaml"
 )
 
 // Limits for the durations in the policy.
@@ -100,23 +94,4 @@ func (f *findings) survives(s *v1.Survives) {
 			f.Add(ruleSurvives, at.To(bound.key), fmt.Sprintf("a promise to survive the loss of %d %s cannot be checked", bound.have, bound.key), fmt.Sprintf("write %d at most", bound.most))
 		}
 	}
-}
-
-// word reports an enum value that this release does not know. It cannot come
-// from a file, but it can be in a message from a newer release.
-func (f *findings) word(value protoreflect.Enum, at path) {
-	if value.Descriptor().Values().ByNumber(value.Number()) == nil {
-		f.Add(strictyaml.RuleWord, at, fmt.Sprintf("the value %d has no name", value.Number()), "write one of "+strings.Join(enum.Words(value.Descriptor()), ", "))
-	}
-}
-
-// bounded reports a duration that is out of range. It allows one that is not set.
-func (f *findings) bounded(rule string, at path, what string, d *durationpb.Duration, least, most time.Duration) bool {
-	have := d.AsDuration()
-	if d == nil || d.CheckValid() == nil && have%time.Millisecond == 0 && have >= least && have <= most {
-		return true
-	}
-	f.Add(rule, at, fmt.Sprintf("%s takes %s to %s; %s is out of range", what, duration.Text(least), duration.Text(most), duration.Text(have)),
-		fmt.Sprintf("write one from %s to %s", duration.Text(least), duration.Text(most)))
-	return false
 }

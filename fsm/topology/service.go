@@ -61,15 +61,6 @@ func (f *findings) service(s *v1.Service, at path) {
 	f.parts(s, at.To("floors"))
 }
 
-func checkCluster(t *v1.Topology, clusterName string) findings {
-	var f findings
-	if t.GetCluster() != "" && t.GetCluster() != clusterName {
-		f.Add(ruleCluster, path{"cluster"}, fmt.Sprintf("the file is for the cluster %s, and this is %s", t.GetCluster(), clusterName),
-			"check that this is the right file; if it is, write `cluster: "+clusterName+"` or remove the line")
-	}
-	return f
-}
-
 // parts checks the further floors of a service, each of which is for a part of
 // the nodes.
 func (f *findings) parts(s *v1.Service, at path) {

@@ -8,8 +8,8 @@
 // are safe for concurrent use. They never change their arguments, and the
 // caller may change the results.
 //
-// Begin reading at Parse. The rules for valid topologies are in validate.go,
-// the defaults in defaults.go.
+// Begin reading at Parse. The checks begin in validate.go. The defaults are
+// in defaults.go.
 package topology
 
 import (
@@ -41,11 +41,6 @@ var topologyFile = &strictyaml.Schema{
 
 // Error is one fault in a topology, with its place and a fix.
 type Error = strictyaml.Error
-
-// findings are the faults that this package's rules find.
-type findings struct{ strictyaml.Findings }
-
-type path = strictyaml.Path
 
 // Parse reads a topology file. It returns all faults that it finds at once,
 // syntax faults first. Each fault is an *Error, which errors.As finds. Parse

@@ -164,20 +164,6 @@ func (m *fixer) saves(after *lossAnalysis, of v1.LossKind, keys []int) bool {
 	return true
 }
 
-// sort returns all losses of one type, such as the loss of any one zone.
-func (s *lossAnalysis) sort(of v1.LossKind) []*lossGroup {
-	switch of {
-	case v1.LossKind_LOSS_KIND_NODE:
-		return s.single()
-	case v1.LossKind_LOSS_KIND_NODES:
-		groups, _ := s.pairs(false)
-		return groups
-	case v1.LossKind_LOSS_KIND_ZONE:
-		return s.zones()
-	}
-	return s.regions()
-}
-
 // fragile returns the services that some loss of this type leaves without a ready
 // node.
 func (s *lossAnalysis) fragile(of v1.LossKind) map[string]bool {

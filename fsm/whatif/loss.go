@@ -160,15 +160,6 @@ func (s *lossAnalysis) partGone(key string, lost map[string]bool) bool {
 	})
 }
 
-// serviceLoss returns the effect of a loss on the floor with this key.
-func (c *Cluster) serviceLoss(key string, before, ready, recovered uint32) *v1.ServiceLoss {
-	f := c.Floors[key]
-	return &v1.ServiceLoss{
-		Service: f.GetService(), Part: floor.PartName(f.GetWhere()),
-		Before: before, Ready: ready, Recovered: recovered, Floor: f.GetFloor(),
-	}
-}
-
 // hasNoReadyNode reports whether a service has no ready node left. Floors over parts of
 // the nodes do not count. A service can be lost even if its floor is not in force
 // yet, so it is enough that a node was ready before.

@@ -13,12 +13,22 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
 )
 
 // mostRounds limits how often a target is computed again until it no longer
 // changes. Even a second round is rare; see package placement.
 const mostRounds = 8
+
+// Under returns the cluster as if the rollout of a topology were complete. On
+// nodes that are up, every service that the target wants is ready, and nothing
+// else is assigned. Floors that can be reached are in force. The error wraps
+// placement.ErrImpossible.
+func (c *Cluster) Under(top *v1.Topology) (*Cluster, error) {
+	settled, _, err := c.settled(topology.Effective(top))
+	return settled, err
+}
 
 // settled returns the cluster after the complete rollout of an effective
 // topology, and its target.

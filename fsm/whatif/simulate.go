@@ -167,16 +167,3 @@ func (s *simulation) stage(title string, at *Cluster, done actions) {
 	}
 	s.answer.Stages = append(s.answer.Stages, stage)
 }
-
-// floorKeys returns the keys of all floors that are in force or asked for,
-// sorted.
-func (c *Cluster) floorKeys() []string {
-	var keys []string
-	for key, f := range c.Floors {
-		if f.GetFloor() > 0 || f.GetTarget() > 0 {
-			keys = append(keys, key)
-		}
-	}
-	slices.Sort(keys)
-	return keys
-}

@@ -113,3 +113,25 @@ func figures(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, keys []s
 	}
 	return out
 }
+
+// floorKeys returns the keys of all floors that are in force or asked for,
+// sorted.
+func (c *Cluster) floorKeys() []string {
+	var keys []string
+	for key, f := range c.Floors {
+		if f.GetFloor() > 0 || f.GetTarget() > 0 {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// serviceLoss returns the effect of a loss on the floor with this key.
+func (c *Cluster) serviceLoss(key string, before, ready, recovered uint32) *v1.ServiceLoss {
+	f := c.Floors[key]
+	return &v1.ServiceLoss{
+		Service: f.GetService(), Part: floor.PartName(f.GetWhere()),
+		Before: before, Ready: ready, Recovered: recovered, Floor: f.GetFloor(),
+	}
+}

@@ -2,12 +2,11 @@ package whatif
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
-	"roster/fsm/location"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/fsm/placement"
-	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,20 +25,6 @@ const (
 	// more exist, only those that may be harmful are simulated.
 	mostWorkedOut = MostConcrete * (MostConcrete + 1) / 2
 )
-
-// SurviveOptions says which losses are examined, and who hears about the
-// progress.
-type SurviveOptions struct {
-	// Also examine the loss of every two nodes.
-	Pairs bool
-	// Called after each examined loss; may be nil.
-	Progress func(done, all int)
-	// Called before each loss and each fix. Survive stops early if it returns true,
-	// because the answer is no longer needed. It may be nil.
-	Stop func() bool
-}
-
-func (o SurviveOptions) stopped() bool { return o.Stop != nil && o.Stop() }
 
 // Survive examines every loss of a node, two nodes, a zone, a region, or members.
 // It returns nil if Stop ended it early.
@@ -84,24 +69,6 @@ func (c *Cluster) Survive(o SurviveOptions) *v1.SurviveResponse {
 	return answer
 }
 
-// lossGroup is a group of losses that are examined once, because their consequences
-// are the same.
-type lossGroup struct {
-	of         v1.LossKind
-	name       string // of a zone or region
-	nodes      []int  // the lost nodes, for one loss of the group
-	nodeGroups []int  // groups of the lost nodes; nil for a zone or region
-	count      int    // number of losses in this group
-	alike      int    // number of losses that no rule distinguishes
-	outcome
-	atOnce, after []int       // floors that the loss breaks, see broken
-	gone          []mailboxes // mailboxes that no node serves, even after failover
-	fixes         []*v1.Reason
-	shortages     []*v1.Reason // why floors stay broken
-}
-
-func (g *lossGroup) harms() bool { return len(g.atOnce)+len(g.after)+len(g.gone) > 0 }
-
 // few leaves out harmless losses if there are too many, and returns how many it
 // left out.
 func (s *lossAnalysis) few(groups []*lossGroup) (left []*lossGroup, skipped int) {
@@ -110,92 +77,6 @@ func (s *lossAnalysis) few(groups []*lossGroup) (left []*lossGroup, skipped int)
 	}
 	left = s.harmful(slices.Clone(groups))
 	return left, len(groups) - len(left)
-}
-
-// harmful returns the losses that may be fatal.
-func (s *lossAnalysis) harmful(groups []*lossGroup) []*lossGroup {
-	return slices.DeleteFunc(groups, func(g *lossGroup) bool { return s.costless(g.nodes) })
-}
-
-// look computes the consequences of losses. It returns false if it was stopped
-// early.
-func (s *lossAnalysis) look(groups []*lossGroup, o SurviveOptions) bool {
-	for i, g := range groups {
-		if o.stopped() {
-			return false
-		}
-		end, after := s.aftermath(g.nodes)
-		g.outcome = end
-		g.atOnce, g.after = s.broken(end)
-		g.shortages = s.shortages(after, g.after)
-		if g.gone = s.gone(g.nodes); len(g.gone) > 0 && after != nil {
-			serves := served(after.Nodes)
-			g.gone = slices.DeleteFunc(g.gone, func(m mailboxes) bool { return serves[m] > 0 })
-		}
-		if o.Progress != nil {
-			o.Progress(i+1, len(groups))
-		}
-	}
-	return true
-}
-
-// single returns the losses of one node.
-func (s *lossAnalysis) single() []*lossGroup {
-	var groups []*lossGroup
-	for group, members := range s.members {
-		groups = append(groups, &lossGroup{
-			of: v1.LossKind_LOSS_KIND_NODE, nodes: members[:1], nodeGroups: []int{group}, count: len(members), alike: s.sizes[s.class[group]],
-		})
-	}
-	return groups
-}
-
-// pairs returns the losses of two nodes. If harmful is true, it leaves out
-// harmless losses and returns how many.
-func (s *lossAnalysis) pairs(harmful bool) (groups []*lossGroup, skipped int) {
-	for a, first := range s.members {
-		for b := a; b < len(s.members); b++ {
-			second := s.members[b]
-			g := &lossGroup{of: v1.LossKind_LOSS_KIND_NODES, nodeGroups: []int{a, b}, nodes: []int{first[0], second[0]}, count: len(first) * len(second)}
-			if a == b {
-				if len(first) < 2 {
-					continue
-				}
-				g.nodes, g.count = first[:2], len(first)*(len(first)-1)/2
-			}
-			if g.alike = s.sizes[s.class[a]] * s.sizes[s.class[b]]; s.class[a] == s.class[b] {
-				g.alike = s.sizes[s.class[a]] * (s.sizes[s.class[a]] - 1) / 2
-			}
-			if harmful && s.costless(g.nodes) {
-				skipped++
-				continue
-			}
-			groups = append(groups, g)
-		}
-	}
-	return groups, skipped
-}
-
-func (s *lossAnalysis) zones() []*lossGroup {
-	return s.places(v1.LossKind_LOSS_KIND_ZONE, location.ZoneOf)
-}
-
-func (s *lossAnalysis) regions() []*lossGroup {
-	return s.places(v1.LossKind_LOSS_KIND_REGION, location.RegionOf)
-}
-
-// places returns the loss of each zone or region, sorted by name.
-func (s *lossAnalysis) places(of v1.LossKind, placeOf func(*v1.Node) location.Place) (groups []*lossGroup) {
-	names, nodes := location.Names(s.nodes), map[string][]int{}
-	for i, n := range s.nodes {
-		if place := placeOf(n); place != (location.Place{}) {
-			nodes[names[place]] = append(nodes[names[place]], i)
-		}
-	}
-	for _, name := range slices.SortedFunc(maps.Keys(nodes), placement.Compare) {
-		groups = append(groups, &lossGroup{of: of, name: name, nodes: nodes[name], count: 1, alike: 1})
-	}
-	return groups
 }
 
 // concretely reports whether the losses are few enough to list each one
@@ -223,58 +104,6 @@ func (s *lossAnalysis) written(groups []*lossGroup, concrete bool) []*v1.Loss {
 		return cmp.Or(cmp.Compare(a.GetKind(), b.GetKind()), slices.CompareFunc(a.GetLost(), b.GetLost(), placement.Compare))
 	})
 	return losses
-}
-
-// each calls write with the names of every loss in a group. If concrete is false,
-// it names only one of them.
-func (s *lossAnalysis) each(g *lossGroup, concrete bool, write func(lost ...string)) {
-	id := func(i int) string { return s.nodes[i].GetId() }
-	switch {
-	case len(g.nodeGroups) == 0:
-		write(g.name)
-	case !concrete && len(g.nodeGroups) == 1:
-		write(id(g.nodes[0]))
-	case !concrete:
-		write(id(min(g.nodes[0], g.nodes[1])), id(max(g.nodes[0], g.nodes[1])))
-	case len(g.nodeGroups) == 1:
-		for _, i := range s.members[g.nodeGroups[0]] {
-			write(id(i))
-		}
-	default:
-		same := g.nodeGroups[0] == g.nodeGroups[1]
-		for _, i := range s.members[g.nodeGroups[0]] {
-			for _, j := range s.members[g.nodeGroups[1]] {
-				if !same || i < j {
-					write(id(min(i, j)), id(max(i, j)))
-				}
-			}
-		}
-	}
-}
-
-// unreachable returns the mailboxes and accepted messages that a loss makes
-// unavailable. Losses of one group differ here, because each node has other data
-// on its disk.
-func (s *lossAnalysis) unreachable(g *lossGroup, lost []string) []*v1.Reason {
-	var nodes []*v1.Node
-	if len(g.nodeGroups) == 0 {
-		for _, i := range g.nodes {
-			nodes = append(nodes, s.nodes[i])
-		}
-	} else {
-		for _, n := range s.nodes {
-			if slices.Contains(lost, n.GetId()) {
-				nodes = append(nodes, n)
-			}
-		}
-	}
-	gone := slices.DeleteFunc(slices.Clone(g.gone), func(m mailboxes) bool { return m.store == record.Local })
-	for m := range served(nodes) {
-		if m.store == record.Local {
-			gone = append(gone, m)
-		}
-	}
-	return append(unreachable(gone), undelivered(nodes)...)
 }
 
 func (s *lossAnalysis) services(o outcome) []*v1.ServiceLoss {
@@ -309,4 +138,40 @@ func choose(n, k int) uint32 {
 		ways = ways * (n - k + i) / i
 	}
 	return uint32(ways)
+}
+
+// maxFatalListed limits how many fatal losses Survivability names.
+const maxFatalListed = 5
+
+// Survivability returns which losses the cluster would survive now: one node, one zone,
+// or one region. If no node names a zone or region, Survivability does not claim that
+// such a loss is survived. It does not check promises about two nodes. LossOfMembers
+// looks at the members, which change at other times.
+func (c *Cluster) Survivability() *v1.Survival {
+	s := c.survey()
+	groups := s.harmful(slices.Concat(s.single(), s.zones(), s.regions()))
+	s.look(groups, SurviveOptions{})
+	o := &v1.Survival{
+		AnyNode: len(s.nodes) > 0, AnyZone: len(s.zones()) > 0, AnyRegion: len(s.regions()) > 0,
+		Unkept: s.unkept(groups, c.Topology.GetSurvives()), Time: timestamppb.New(c.Now),
+	}
+	for _, g := range groups {
+		if !g.harms() {
+			continue
+		}
+		switch g.of {
+		case v1.LossKind_LOSS_KIND_NODE:
+			o.AnyNode = false
+		case v1.LossKind_LOSS_KIND_ZONE:
+			o.AnyZone = false
+		case v1.LossKind_LOSS_KIND_REGION:
+			o.AnyRegion = false
+		}
+		s.each(g, true, func(lost ...string) {
+			if len(o.Fatal) < maxFatalListed {
+				o.Fatal = append(o.Fatal, s.harm(g, lost))
+			}
+		})
+	}
+	return o
 }

@@ -83,15 +83,6 @@ func Offline(nodes []*v1.Node, from *v1.Topology, now time.Time) (*Cluster, erro
 	return c.Under(from)
 }
 
-// Under returns the cluster as if the rollout of a topology were complete. On
-// nodes that are up, every service that the target wants is ready, and nothing
-// else is assigned. Floors that can be reached are in force. The error wraps
-// placement.ErrImpossible.
-func (c *Cluster) Under(top *v1.Topology) (*Cluster, error) {
-	settled, _, err := c.settled(topology.Effective(top))
-	return settled, err
-}
-
 // Plan returns what applying a topology would do now. If top is nil, it returns
 // what is still to be done under the topology in force. The error wraps
 // placement.ErrImpossible.

@@ -39,3 +39,12 @@ func invalid(err error) *storev1.Result { return unfit(codeInvalidArgument, reas
 func noNode(id string) *storev1.Result {
 	return refused(codeNotFound, reasons.NoNode, "node", clip(id))
 }
+
+// complete sets the fields that every result has. It does not change a repeated
+// result.
+func (c *core) complete(r *storev1.Result) *storev1.Result {
+	if !r.GetRepeated() {
+		r.Index, r.Epoch, r.Revision = c.index, c.cluster.GetEpoch(), c.revision()
+	}
+	return r
+}

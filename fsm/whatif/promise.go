@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"google.golang.org/protobuf/types/known/timestamppb"
-
 	"roster/fsm/floor"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -132,44 +130,4 @@ func (s *lossAnalysis) harm(g *lossGroup, lost []string) *v1.Reason {
 			"ready", reasons.Number(g.recovered[i]), "floor", reasons.Number(s.floors[i])))
 	}
 	return reasons.With(r, s.unreachable(g, lost)...)
-}
-
-// labelOf has the label that names the lost place. Losses of nodes and members
-// have none.
-var labelOf = map[v1.LossKind]string{v1.LossKind_LOSS_KIND_ZONE: "zone", v1.LossKind_LOSS_KIND_REGION: "region"}
-
-// maxFatalListed limits how many fatal losses Outlook names.
-const maxFatalListed = 5
-
-// Survivability returns which losses the cluster would survive now: one node, one zone,
-// or one region. If no node names a zone or region, Survivability does not claim that
-// such a loss is survived. It does not check promises about two nodes. LossOfMembers
-// looks at the members, which change at other times.
-func (c *Cluster) Survivability() *v1.Survival {
-	s := c.survey()
-	groups := s.harmful(slices.Concat(s.single(), s.zones(), s.regions()))
-	s.look(groups, SurviveOptions{})
-	o := &v1.Survival{
-		AnyNode: len(s.nodes) > 0, AnyZone: len(s.zones()) > 0, AnyRegion: len(s.regions()) > 0,
-		Unkept: s.unkept(groups, c.Topology.GetSurvives()), Time: timestamppb.New(c.Now),
-	}
-	for _, g := range groups {
-		if !g.harms() {
-			continue
-		}
-		switch g.of {
-		case v1.LossKind_LOSS_KIND_NODE:
-			o.AnyNode = false
-		case v1.LossKind_LOSS_KIND_ZONE:
-			o.AnyZone = false
-		case v1.LossKind_LOSS_KIND_REGION:
-			o.AnyRegion = false
-		}
-		s.each(g, true, func(lost ...string) {
-			if len(o.Fatal) < maxFatalListed {
-				o.Fatal = append(o.Fatal, s.harm(g, lost))
-			}
-		})
-	}
-	return o
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -139,4 +140,17 @@ func recoverPanic(step func() error) (err error) {
 		}
 	}()
 	return step()
+}
+
+func (d *draft) pool(name string) *v1.Pool {
+	for _, p := range d.effective.GetPools() {
+		if p.GetName() == name {
+			return p
+		}
+	}
+	return nil
+}
+
+func (d *draft) poolServes(pool, service string) bool {
+	return slices.Contains(d.pool(pool).GetServices(), service)
 }

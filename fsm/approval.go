@@ -87,24 +87,6 @@ func checkMove(m *v1.Move) error {
 	return cmp.Or(naming.Err(naming.NodeID(m.GetNode())), naming.Err(naming.Plain(m.GetService())), checkText("pool", m.GetPool(), maxName))
 }
 
-// settleRollout closes the operator's order, and deletes decisions that have no
-// moves left.
-func (d *draft) settleRollout(c *storev1.SettleRollout) *storev1.Result {
-	if c.GetRevision() != d.revision() || c.GetOrder() != d.order.GetOrder() {
-		return d.otherOrder()
-	}
-	if d.order.GetPause() != nil || d.order.GetCanary() != nil {
-		return refused(codeFailedPrecondition, reasons.Unsettled, "revision", reasons.Number(d.revision()))
-	}
-	result := &storev1.Result{Changed: d.forgetDecisions(c.GetVoid()...)}
-	if d.order.GetOpen() {
-		d.order = &storev1.RolloutOrder{Order: d.order.GetOrder()}
-		d.emit(&v1.Event{Kind: EventRolloutSettled, Revision: d.revision()})
-		result.Changed = true
-	}
-	return result
-}
-
 // forgetDecisions deletes decisions whose moves are all done or impossible. It
 // also deletes the plans in void, which the leader found to be useless.
 func (d *draft) forgetDecisions(void ...string) bool {

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -11,65 +10,6 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
-
-// editOrder replaces the order with a copy and returns it. The caller may set its fields.
-// The values that they point to are shared and must not be changed.
-func (d *draft) editOrder() *storev1.RolloutOrder {
-	o := d.order
-	d.order = &storev1.RolloutOrder{
-		Order: o.GetOrder(), Open: o.GetOpen(), AllowBelowFloor: o.GetAllowBelowFloor(), Pause: o.GetPause(),
-		FromRevision: o.GetFromRevision(), StartSlots: o.GetStartSlots(), Aborting: o.GetAborting(), Canary: o.GetCanary(),
-	}
-	return d.order
-}
-
-// openOrder records an operator's order that moves services of nodes. Until its
-// moves are done, they need no approval. If another order is open, both
-// continue as one, and a pause applies to both.
-func (d *draft) openOrder() {
-	if !d.order.GetOpen() {
-		d.order = &storev1.RolloutOrder{Order: d.index, Open: true}
-		return
-	}
-	d.editOrder().Order = d.index
-}
-
-// orderTopology records an operator's order to roll out a topology. It replaces
-// an open order, but keeps the revision and the slots from which that order
-// began. Callers must call it while the previous topology is still in force.
-func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
-	before := d.order
-	d.order = &storev1.RolloutOrder{Order: d.index, Open: true, AllowBelowFloor: allowBelowFloor}
-	// The first topology has no canary, because there is no earlier one to go back to.
-	if d.revision() > 0 && effective.GetPolicy().GetRollout().GetCanary() > 0 {
-		d.order.Canary = &v1.Canary{}
-	}
-	if before.GetOpen() && before.GetFromRevision() != 0 {
-		d.order.FromRevision, d.order.StartSlots = before.GetFromRevision(), before.GetStartSlots()
-		return
-	}
-	if d.order.FromRevision = d.revision(); d.revision() > 0 {
-		d.order.StartSlots = d.slots()
-	}
-}
-
-// slots returns the current slots of all nodes, sorted by pool and node.
-func (d *draft) slots() []*v1.Slot {
-	var slots []*v1.Slot
-	for _, n := range d.nodes.list() {
-		of := map[string]bool{}
-		for _, a := range n.GetAssignments() {
-			if a.GetPool() != "" && !a.GetStandIn() && a.GetWanted() == v1.Wanted_WANTED_SERVING && !of[a.GetPool()] {
-				of[a.GetPool()] = true
-				slots = append(slots, &v1.Slot{Pool: a.GetPool(), Node: n.GetId()})
-			}
-		}
-	}
-	slices.SortFunc(slots, func(a, b *v1.Slot) int {
-		return cmp.Or(cmp.Compare(a.GetPool(), b.GetPool()), cmp.Compare(a.GetNode(), b.GetNode()))
-	})
-	return slots
-}
 
 // pauseRollout pauses or resumes the rollout in progress.
 func (d *draft) pauseRollout(c *storev1.PauseRollout) *storev1.Result {
@@ -210,11 +150,20 @@ func (d *draft) afterFailure(reason *v1.Reason) {
 	d.pause("", reason)
 }
 
-// otherOrder refuses a decision of the leader about an order that is no longer
-// the current one.
-func (d *draft) otherOrder() *storev1.Result {
-	return refused(codeAborted, reasons.StaleOrder, "order", reasons.Number(d.order.GetOrder()), "revision", reasons.Number(d.revision()))
+// settleRollout closes the operator's order, and deletes decisions that have no
+// moves left.
+func (d *draft) settleRollout(c *storev1.SettleRollout) *storev1.Result {
+	if c.GetRevision() != d.revision() || c.GetOrder() != d.order.GetOrder() {
+		return d.otherOrder()
+	}
+	if d.order.GetPause() != nil || d.order.GetCanary() != nil {
+		return refused(codeFailedPrecondition, reasons.Unsettled, "revision", reasons.Number(d.revision()))
+	}
+	result := &storev1.Result{Changed: d.forgetDecisions(c.GetVoid()...)}
+	if d.order.GetOpen() {
+		d.order = &storev1.RolloutOrder{Order: d.order.GetOrder()}
+		d.emit(&v1.Event{Kind: EventRolloutSettled, Revision: d.revision()})
+		result.Changed = true
+	}
+	return result
 }
-
-// RolloutOrder returns the operator's last order that moves services, or nil.
-func (s *State) RolloutOrder() *storev1.RolloutOrder { return s.order }

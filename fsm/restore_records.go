@@ -265,3 +265,19 @@ func (l *loader) takeToken(t *storev1.Token) error {
 	}
 	return add(&l.tokens, t, tableTokens.key, l.limits.tokens)
 }
+
+func (l *loader) takeRevocation(r *v1.Revocation) error {
+	switch {
+	case r.GetParty() == "" || r.GetParty() <= l.lastRevoked:
+		return errOrder
+	case len(l.revocations) >= l.limits.revocations:
+		return errMany
+	case l.revocations == nil:
+		l.revocations = map[string]*v1.Revocation{}
+	}
+	l.revocations[r.GetParty()], l.lastRevoked = r, r.GetParty()
+	if ofMember(r.GetParty()) {
+		l.revokedMembers = append(l.revokedMembers, r)
+	}
+	return nil
+}

@@ -1,10 +1,15 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 
 	"roster/fsm/floor"
+	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 // maxParts is the maximum number of floors over parts of the nodes. It allows a
@@ -76,4 +81,61 @@ func (d *draft) partsNow() []*storev1.FloorInForce {
 		return d.newPartFloors
 	}
 	return floor.PartsOf(d.floors)
+}
+
+// settleFloors updates the floors in force after a command. It emits events for
+// floors that were reached, broken or restored.
+func (d *draft) settleFloors() {
+	if len(d.touched) == 0 {
+		return
+	}
+	before := d.floors
+	d.floors = d.advanced()
+	if d.hasNewPartFloors {
+		d.parts = floor.PartsAmong(d.floors)
+	}
+	for _, key := range slices.Sorted(maps.Keys(d.touched)) {
+		f, is := d.floors[key]
+		if !is && len(before[key].GetWhere()) > 0 {
+			continue // the topology no longer has a floor for this part
+		}
+		service := cmp.Or(f.GetService(), key)
+		old, now := before[key].GetFloor(), f.GetFloor()
+		target, ready := f.GetTarget(), d.ready[key]
+		emit := func(kind string) {
+			d.emit(&v1.Event{Kind: kind, Service: service, Revision: d.revision(), Message: reasons.OfEvent(kind,
+				"ready", reasons.Number(ready), "floor", reasons.Number(now), "part", floor.PartName(f.GetWhere()))})
+		}
+		switch wasBroken, isBroken := d.touched[key] < old, ready < now; {
+		case isBroken && !wasBroken:
+			emit(EventFloorBroken)
+		case wasBroken && !isBroken:
+			emit(EventFloorRestored)
+		}
+		if now == target && old < now {
+			emit(EventFloorReached)
+		}
+	}
+	d.newPartFloors, d.hasNewPartFloors, d.topologyChanged, d.touched = nil, false, false, map[string]uint32{}
+}
+
+// advanced returns the floors in force after the command. If the required
+// floors are the same as before, it checks only the floors that the command
+// affected. A full check for each report would be too slow.
+func (d *draft) advanced() map[string]*storev1.FloorInForce {
+	if d.hasNewPartFloors || d.topologyChanged {
+		return floor.Advance(d.floors, d.effective, d.partsNow(), d.ready)
+	}
+	floors, own := d.floors, false
+	for key := range d.touched {
+		f := floors[key]
+		if f.GetFloor() >= f.GetTarget() || d.ready[key] < f.GetTarget() {
+			continue
+		}
+		if !own {
+			floors, own = maps.Clone(floors), true
+		}
+		floors[key] = &storev1.FloorInForce{Service: f.GetService(), Floor: f.GetTarget(), Target: f.GetTarget(), Where: f.GetWhere()}
+	}
+	return floors
 }

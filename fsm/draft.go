@@ -1,0 +1,81 @@
+package fsm
+
+import (
+	"errors"
+	"time"
+
+	"github.com/hashicorp/go-memdb"
+
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// draft is the changed state while one entry is applied.
+type draft struct {
+	core
+	base   *State
+	limits limits
+	seen   map[requestKey]*storev1.RequestRecord
+
+	nodes        staged[v1.Node]
+	members      staged[v1.Member]
+	topologies   staged[v1.TopologyRevision]
+	removed      staged[storev1.RemovedNode]
+	evicted      staged[evictedID]
+	freezes      staged[v1.Freeze]
+	tokens       staged[storev1.Token]
+	certificates staged[v1.ExpiringCertificate]
+
+	// recorded has the request results of this entry. forgotten has the results
+	// that were deleted to make room for them.
+	recorded  map[requestKey]*storev1.RequestRecord
+	forgotten []*storev1.RequestRecord
+	// readyOwned says that d.ready is a copy that this draft may change.
+	readyOwned bool
+	// ordinal is the number of events in this entry so far.
+	ordinal uint32
+	// compares says that members compare the state after this entry.
+	compares bool
+
+	// env is the envelope of the current command. touched has the floors that
+	// the command affected, by key, with the number of nodes that were ready
+	// before it. frozen caches the freezes.
+	env     *storev1.Envelope
+	touched map[string]uint32
+	frozen  []*v1.Freeze
+	// newPartFloors has the new floors over parts of the nodes. It is valid only if
+	// hasNewPartFloors is true.
+	newPartFloors    []*storev1.FloorInForce
+	hasNewPartFloors bool
+	// topologyChanged says that the current command changed the topology, and with it the
+	// floors.
+	topologyChanged bool
+}
+
+func newDraft(m *Machine, base *State, index uint64) *draft {
+	txn := base.db.Txn(false)
+	d := &draft{
+		core: base.core, base: base, limits: m.limits, seen: m.seen,
+		nodes:        tableNodes.stage(txn),
+		members:      tableMembers.stage(txn),
+		topologies:   tableTopologies.stage(txn),
+		removed:      tableRemoved.stage(txn),
+		evicted:      tableEvicted.stage(txn),
+		freezes:      tableFreezes.stage(txn),
+		tokens:       tableTokens.stage(txn),
+		certificates: tableCertificates.stage(txn),
+		recorded:     map[requestKey]*storev1.RequestRecord{},
+	}
+	d.index = index
+	return d
+}
+
+// now returns the leader's time at the current command.
+func (d *draft) now() time.Time { return d.env.GetTime().AsTime() }
+
+func (d *draft) flush(txn *memdb.Txn) error {
+	return errors.Join(
+		d.nodes.flush(txn), d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
+		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn),
+	)
+}

@@ -1,0 +1,74 @@
+package fsm
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// Schema is the newest schema of commands and snapshots that this build reads.
+// It reads all schemas from 1. See SchemaOf for how to add one.
+const Schema = 1
+
+// schemaFeature describes the changes of one schema after the first.
+type schemaFeature struct {
+	schema uint32
+	// in reports whether a command uses a feature of this schema.
+	in func(*storev1.Command) bool
+}
+
+// newerSchemas lists every schema after the first, newest first. There are none yet. A
+// new feature must not affect the state before every member can read it, so its
+// handler must check the schema of the envelope.
+var newerSchemas []schemaFeature
+
+// SchemaOf returns the lowest schema that a member must read to apply a command.
+// A leader never writes a command with a newer schema than the cluster's,
+// because a member that cannot read it would have to stop.
+func SchemaOf(c *storev1.Command) uint32 {
+	for _, l := range newerSchemas {
+		if l.in(c) {
+			return l.schema
+		}
+	}
+	return 1
+}
+
+// Unread returns the refusal of a command that some member cannot read yet, or
+// nil. The leader calls it before it writes the command. Apply raises the
+// cluster's schema as soon as the records of all members say that they can read
+// a newer one. The schema never decreases.
+func (s *State) Unread(c *storev1.Command) *storev1.Result {
+	needs, written := SchemaOf(c), s.cluster.GetSchema()
+	if written == 0 || needs <= written {
+		return nil
+	}
+	var behind []string
+	for _, m := range s.Members() {
+		if m.GetMaxSchema() < needs {
+			behind = append(behind, m.GetName())
+		}
+	}
+	return s.complete(unread(needs, behind))
+}
+
+func unread(needs uint32, behind []string) *storev1.Result {
+	return refused(codeFailedPrecondition, reasons.SchemaNotRead, "members", reasons.List(behind), "schema", reasons.Number(needs))
+}
+
+// raiseSchema raises the cluster's schema to the newest one that every member
+// can read.
+func (d *draft) raiseSchema() {
+	reads := d.limits.schema
+	for _, m := range d.members.list() {
+		reads = min(reads, m.GetMaxSchema())
+	}
+	if reads <= d.cluster.GetSchema() {
+		return
+	}
+	d.cluster = proto.CloneOf(d.cluster)
+	d.cluster.Schema = reads
+	d.emit(&v1.Event{Kind: EventClusterSchema, Message: reasons.OfEvent(EventClusterSchema, "schema", reasons.Number(reads))})
+}

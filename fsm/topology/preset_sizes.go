@@ -1,0 +1,103 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"roster/fsm/solver"
+	"roster/proto/english"
+	v1 "roster/proto/roster/v1"
+)
+
+// slotsOf divides nodes among a few pools. Each pool gets one node first. The
+// others follow by the Sainte-Laguë method: each slot goes to the pool with the
+// highest claim that can still be filled together with all earlier slots. If
+// some pool gets no node, slotsOf returns a smallest set of pools that causes
+// this.
+func slotsOf(pools []poolTemplate, nodes []*v1.Node) (counts []int, lack *shortOf) {
+	m := solver.MatchingOf(len(nodes), len(pools), func(node, pool int) bool { return canRun(nodes[node], pools[pool].services) })
+	for i := range pools {
+		if m.Grow(i, 1) != nil {
+			return nil, smallestShortage(m, len(pools))
+		}
+	}
+	full := make([]bool, len(pools))
+	for slices.Contains(full, false) {
+		best := slices.Index(full, false)
+		for i, p := range pools {
+			// This compares share/(2·count+1) without a division. If two are
+			// equal, the first pool wins.
+			if !full[i] && p.share*uint64(2*m.Got[best]+1) > pools[best].share*uint64(2*m.Got[i]+1) {
+				best = i
+			}
+		}
+		full[best] = m.Grow(best, m.Got[best]+1) != nil // later slots cannot make room again
+	}
+	return m.Got, nil
+}
+
+// canRun reports whether a node can run all of the given services.
+func canRun(n *v1.Node, services []string) bool {
+	claims := n.GetClaims().GetServices()
+	if len(claims) == 0 {
+		return true
+	}
+	for _, s := range services {
+		if !slices.ContainsFunc(claims, func(c *v1.ServiceClaim) bool { return c.GetName() == s }) {
+			return false
+		}
+	}
+	return true
+}
+
+// shortOf is a set of pools for which there are fewer suitable nodes than
+// pools.
+type shortOf struct {
+	pools []int
+	have  int
+}
+
+// smallestShortage returns a smallest set of pools with fewer suitable nodes than pools.
+// It tries all sets, because a model has only a few pools.
+func smallestShortage(m *solver.Matching, pools int) (smallest *shortOf) {
+	for bits := range 1 << pools {
+		var set []int
+		for i := range pools {
+			if bits&(1<<i) != 0 {
+				set = append(set, i)
+			}
+		}
+		if have := m.Fitting(set...); have < len(set) && (smallest == nil || len(set) < len(smallest.pools)) {
+			smallest = &shortOf{pools: set, have: have}
+		}
+	}
+	return smallest
+}
+
+// explain returns an error that says how many nodes are needed, and which
+// services they must run.
+func (s *shortOf) explain(where string, pools []poolTemplate, nodes []*v1.Node) error {
+	if len(nodes) < len(pools) {
+		return fmt.Errorf("%w: it needs %s%s, one for each of its pools %s, and there %s %d",
+			ErrTooFewNodes, english.Count(len(pools), "node"), where, poolNames(pools), english.Form(len(nodes), "is", "are"), len(nodes))
+	}
+	var names, services []string
+	for _, i := range s.pools {
+		names = append(names, pools[i].name)
+		services = append(services, strings.Join(pools[i].services, " and "))
+	}
+	return fmt.Errorf("%w: %s %s%s %s %s that %s %s, and of the %d nodes%s %d can", ErrTooFewNodes,
+		english.Form(len(names), "pool", "pools"), strings.Join(names, ", "), where,
+		english.Form(len(names), "needs", "need"),
+		english.Count(len(names), "node"), english.Form(len(names), "runs", "run"),
+		strings.Join(services, ", or "), len(nodes), where, s.have)
+}
+
+func poolNames(pools []poolTemplate) string {
+	names := make([]string, len(pools))
+	for i, p := range pools {
+		names[i] = p.name
+	}
+	return strings.Join(names, ", ")
+}
