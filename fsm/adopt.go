@@ -94,7 +94,7 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 	}
 	for _, a := range n.GetAssignments() {
 		if a.GetWanted() != v1.Wanted_WANTED_SERVING && serves(a.GetService()) {
-			back := d.serving(n, a.GetService(), a.GetPool(), reason)
+			back := d.servingAssignment(n, a.GetService(), a.GetPool(), reason)
 			back.StandIn = a.GetStandIn()
 			a = back
 			d.emitMirrored(n, a, EventAssignmentUndrain)
@@ -104,7 +104,7 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 	for _, r := range n.GetReports() {
 		// For an agent in observe mode, mirror adds them.
 		if service := r.GetService(); serves(service) && record.Assignment(n, service) == nil && !record.Observes(n) {
-			a := d.serving(n, service, "", reason)
+			a := d.servingAssignment(n, service, "", reason)
 			a.StandIn = true
 			set = append(set, a)
 			d.emitMirrored(n, a, EventAssignmentStart)

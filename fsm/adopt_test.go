@@ -60,7 +60,7 @@ func TestAnAdoptedNodesSetReplacesTheNewerOneByName(t *testing.T) {
 
 // The agent's newer set may include services that no other node serves yet.
 // They are drained in order, after others are ready.
-func TestWhatAnAdoptedNodeServesBeyondItsSetIsNotStoppedByTheWay(t *testing.T) {
+func TestAdoptionStopsNoServiceOutsideTheSet(t *testing.T) {
 	b := served(t, claims("imap", "jmap", "webdav"), "imap")
 	report := b.reports("node-1", serving, "imap", "jmap")
 	report.ReportedGeneration, report.Ahead = 77, &v1.SetVersion{Epoch: 3, Generation: 77}
@@ -76,7 +76,7 @@ func TestWhatAnAdoptedNodeServesBeyondItsSetIsNotStoppedByTheWay(t *testing.T) {
 	}
 }
 
-func TestASetFromBeyondAllReasonIsNotBelieved(t *testing.T) {
+func TestASetWithTooHighAVersionIsRefused(t *testing.T) {
 	b := served(t, claims("imap"), "imap")
 	for _, v := range []*v1.SetVersion{{Epoch: math.MaxUint64}, {Generation: math.MaxUint64}} {
 		report := b.reports("node-1", serving, "imap")
@@ -131,7 +131,7 @@ func TestANodeThatIsDownIsReplacedWithoutForce(t *testing.T) {
 	b.refuse(reasons.NodeRemoved, &storev1.RegisterNode{Id: "node-1", Instance: instance("node-1")})
 }
 
-func TestARefusedAgentIsToldOfOnceInAWhile(t *testing.T) {
+func TestEventsAboutARefusedAgentAreRateLimited(t *testing.T) {
 	b := served(t, claims("imap"), "imap")
 	for name, c := range map[string]*storev1.NoteAgent{
 		"no node": {Instance: "i"}, "an odd node": {Id: "Node 1", Instance: "i"}, "no instance": {Id: "node-1"}, "an odd instance": {Id: "node-1", Instance: "a b"},
@@ -150,7 +150,7 @@ func TestARefusedAgentIsToldOfOnceInAWhile(t *testing.T) {
 	if r := b.mustDo(&storev1.NoteAgent{Id: "node-2", Instance: "other"}); !r.GetChanged() {
 		t.Fatal("another node's was not told")
 	}
-	b.now = b.now.Add(refusedEvery)
+	b.now = b.now.Add(refusedEventInterval)
 	if r := b.mustDo(note); !r.GetChanged() {
 		t.Fatal("it is never told again")
 	}

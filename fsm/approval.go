@@ -42,7 +42,7 @@ func (d *draft) decidePlan(c *storev1.DecidePlan) *storev1.Result {
 	for _, m := range a.GetMoves() {
 		kept.Moves = append(kept.Moves, &v1.Move{
 			Service: m.GetService(), Pool: m.GetPool(), Node: m.GetNode(), Action: m.GetAction(),
-			Reason: bounded(m.GetReason()), Cause: m.GetCause(), StandIn: m.GetStandIn(),
+			Reason: boundReason(m.GetReason()), Cause: m.GetCause(), StandIn: m.GetStandIn(),
 		})
 	}
 	approvals := slices.DeleteFunc(slices.Clone(d.approvals), func(old *v1.Approval) bool { return old.GetCause() == kept.GetCause() })
@@ -61,7 +61,7 @@ func (d *draft) decidePlan(c *storev1.DecidePlan) *storev1.Result {
 }
 
 func checkApproval(a *v1.Approval) error {
-	if err := cmp.Or(checkMemberName("plan id", a.GetId()), checkText("reason", quotedText(a.GetReason()), maxText)); err != nil {
+	if err := cmp.Or(checkIdentifier("plan id", a.GetId()), checkText("reason", quotedText(a.GetReason()), maxText)); err != nil {
 		return err
 	}
 	switch {

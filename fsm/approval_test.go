@@ -12,8 +12,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// asking is like regions, with a policy for repairs and other moves.
-func asking(t *testing.T, repair, rebalance v1.Automation) *testMachine {
+// withPolicy is like regions, with a policy for repairs and other moves.
+func withPolicy(t *testing.T, repair, rebalance v1.Automation) *testMachine {
 	b := regions(t)
 	top := withFloor(withFloor(unified("imap", "jmap"), "imap", 0), "jmap", 0)
 	top.Policy = &v1.Policy{Repair: repair, Rebalance: rebalance}
@@ -40,7 +40,7 @@ func (b *testMachine) settle() *storev1.SettleRollout {
 }
 
 func TestADecisionIsKeptUntilANewerOneOfItsCause(t *testing.T) {
-	b := asking(t, approve, approve)
+	b := withPolicy(t, approve, approve)
 	b.mustDo(decision("p1", v1.Cause_CAUSE_REBALANCE, drain("node-1", "imap")))
 	b.mustDo(decision("p2", v1.Cause_CAUSE_REPAIR, drain("node-2", "imap"), drain("node-2", "jmap")))
 	a := b.m.State().Approvals()
@@ -64,7 +64,7 @@ func TestADecisionIsKeptUntilANewerOneOfItsCause(t *testing.T) {
 }
 
 func TestBadDecisionsAreRefused(t *testing.T) {
-	b := asking(t, approve, off)
+	b := withPolicy(t, approve, off)
 	change := func(f func(*v1.Approval)) *storev1.DecidePlan {
 		c := decision("p", v1.Cause_CAUSE_REPAIR, drain("node-1", "imap"))
 		f(c.GetApproval())
@@ -90,13 +90,13 @@ func TestBadDecisionsAreRefused(t *testing.T) {
 		b.refuse(reasons.Invalid, c)
 	}
 	b.refuse(reasons.NotAsked, decision("p", v1.Cause_CAUSE_REBALANCE, drain("node-1", "imap")))
-	b = asking(t, auto, auto)
+	b = withPolicy(t, auto, auto)
 	b.refuse(reasons.NotAsked, decision("p", v1.Cause_CAUSE_REPAIR, drain("node-1", "imap")))
 	initialised(t).refuse(reasons.NoTopology, decision("p", v1.Cause_CAUSE_REPAIR, drain("node-1", "imap")))
 }
 
 func TestADecisionIsForgottenWhenNothingOfItIsLeftToDo(t *testing.T) {
-	b := asking(t, approve, approve)
+	b := withPolicy(t, approve, approve)
 	b.mustDo(decision("p1", v1.Cause_CAUSE_REPAIR, drain("node-1", "imap"), stop("node-1", "imap"), drain("node-9", "imap")))
 	for _, m := range []*v1.Move{drain("node-1", "imap"), stop("node-1", "imap")} {
 		if len(b.m.State().Approvals()) != 1 {

@@ -79,8 +79,8 @@ func (d *draft) noteAuthorityExported(*storev1.NoteAuthorityExported) *storev1.R
 	return &storev1.Result{Changed: true}
 }
 
-// forgetCertificate is how long the record of a certificate that has ended is kept.
-const forgetCertificate = 30 * 24 * time.Hour
+// keepCertificate is how long the record of a certificate that has ended is kept.
+const keepCertificate = 30 * 24 * time.Hour
 
 // NotedCertificates returns the certificates that ended soon when a member noted them,
 // sorted by identity. Some have been renewed since.
@@ -97,7 +97,7 @@ func (s *State) NotedCertificate(identity string) *v1.ExpiringCertificate {
 // identity counts, since a member may have seen an older one.
 func (d *draft) noteCertificate(c *storev1.NoteCertificate) *storev1.Result {
 	noted, now := c.GetCertificate(), d.now()
-	if err := checkMemberName("identity", noted.GetIdentity()); err != nil {
+	if err := checkIdentifier("identity", noted.GetIdentity()); err != nil {
 		return invalid(err)
 	}
 	if noted.GetExpireTime().CheckValid() != nil || noted.GetWarnTime().CheckValid() != nil {
@@ -108,7 +108,7 @@ func (d *draft) noteCertificate(c *storev1.NoteCertificate) *storev1.Result {
 		return &storev1.Result{}
 	}
 	kept := d.certificates.dropFunc(func(c *v1.ExpiringCertificate) bool {
-		return now.Sub(c.GetExpireTime().AsTime()) > forgetCertificate
+		return now.Sub(c.GetExpireTime().AsTime()) > keepCertificate
 	})
 	if before == nil && kept >= d.limits.certificates {
 		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(kept), "kind", "certificates that expire")

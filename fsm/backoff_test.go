@@ -22,9 +22,9 @@ func (b *testMachine) backoff(id, service string) *v1.Backoff {
 	return nil
 }
 
-// afloat returns a machine with one node that can run imap and jmap. Both have
+// withoutFloors returns a machine with one node that can run imap and jmap. Both have
 // a floor of 0.
-func afloat(t *testing.T) *testMachine {
+func withoutFloors(t *testing.T) *testMachine {
 	b := initialised(t)
 	b.topology(withFloor(withFloor(unified("imap", "jmap"), "imap", 0), "jmap", 0))
 	b.register("node-1", claims("imap", "jmap"))
@@ -43,7 +43,7 @@ func (b *testMachine) fail(end func(string, string) *v1.Move) {
 }
 
 func TestAServiceThatIsGivenUpWhileItFailsIsABackoffOfItsNode(t *testing.T) {
-	b := afloat(t)
+	b := withoutFloors(t)
 	b.fail(stop)
 	first := b.backoff("node-1", "imap")
 	if first.GetFailures() != 1 || !first.GetLastFailureTime().AsTime().Equal(b.now.Add(-time.Second)) || !strings.Contains(reasons.Text(first.GetReason()), "port 143 is taken") {
@@ -66,7 +66,7 @@ func TestAServiceThatIsGivenUpWhileItFailsIsABackoffOfItsNode(t *testing.T) {
 }
 
 func TestOnlyWhatHadTimeToWorkAndDidNotIsABackoff(t *testing.T) {
-	b := afloat(t)
+	b := withoutFloors(t)
 	b.serve("node-1", "imap")
 	b.mustDo(b.wave(drain("node-1", "imap")))
 	b.mustDo(b.reports("node-1", drained, "imap"))
@@ -94,7 +94,7 @@ func TestOnlyWhatHadTimeToWorkAndDidNotIsABackoff(t *testing.T) {
 	}
 }
 
-func TestTheOperatorsWordEndsBackoffs(t *testing.T) {
+func TestAnOperatorsCommandEndsBackoffs(t *testing.T) {
 	for name, word := range map[string]func(b *testMachine){
 		"uncordon": func(b *testMachine) { b.mustDo(&storev1.CordonNode{Id: "node-1"}) },
 		"undrain": func(b *testMachine) {
@@ -110,7 +110,7 @@ func TestTheOperatorsWordEndsBackoffs(t *testing.T) {
 			b.mustDo(&storev1.RegisterNode{Id: "node-1", Instance: "new", Claims: claims("imap")})
 		},
 	} {
-		b := afloat(t)
+		b := withoutFloors(t)
 		b.fail(stop)
 		b.mustDo(&storev1.CordonNode{Id: "node-1", Cordoned: true})
 		if b.backoff("node-1", "imap") == nil {
@@ -125,7 +125,7 @@ func TestTheOperatorsWordEndsBackoffs(t *testing.T) {
 	}
 }
 
-func TestAReturnFromDownIsCountedAndABlipIsNot(t *testing.T) {
+func TestAReturnCountsFromDownButNotFromSuspect(t *testing.T) {
 	b := served(t, claims("imap"), "imap")
 	node := func() *v1.Node { return b.m.State().Node("node-1") }
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_SUSPECT))

@@ -9,8 +9,8 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// crowded returns a machine with 10,000 nodes that serve five services each.
-func crowded(b *testing.B) *testMachine {
+// largeCluster returns a machine with 10,000 nodes that serve five services each.
+func largeCluster(b *testing.B) *testMachine {
 	r := initialised(b)
 	r.topology(unified(allServices...))
 	for from := 0; from < 10_000; from += 500 {
@@ -45,7 +45,7 @@ func crowded(b *testing.B) *testMachine {
 // BenchmarkLabelUpdate measures label updates of single nodes among 10,000,
 // with events and request ids.
 func BenchmarkLabelUpdate(b *testing.B) {
-	r := crowded(b)
+	r := largeCluster(b)
 	for _, batch := range []int{1, 64, 512} {
 		b.Run(fmt.Sprintf("batch=%d", batch), func(b *testing.B) {
 			b.ReportAllocs()
@@ -84,7 +84,7 @@ func BenchmarkLabelUpdate(b *testing.B) {
 
 // BenchmarkReport measures reports that change which services are ready.
 func BenchmarkReport(b *testing.B) {
-	r := crowded(b)
+	r := largeCluster(b)
 	b.ReportAllocs()
 	for i := range b.N {
 		id := nodeID(i*7919%10_000 + 1)
@@ -98,7 +98,7 @@ func BenchmarkReport(b *testing.B) {
 }
 
 func BenchmarkSnapshotAndRestore(b *testing.B) {
-	r := crowded(b)
+	r := largeCluster(b)
 	var snap bytes.Buffer
 	if _, err := r.m.Snapshot().WriteTo(&snap); err != nil {
 		b.Fatal(err)

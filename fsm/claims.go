@@ -13,9 +13,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// normalClaims checks an agent's claims and returns them in normal form, with
+// normalizeClaims checks an agent's claims and returns them in normal form, with
 // services sorted by name and default modes filled in.
-func normalClaims(c *v1.NodeClaims) (*v1.NodeClaims, error) {
+func normalizeClaims(c *v1.NodeClaims) (*v1.NodeClaims, error) {
 	if size := proto.Size(c); size > MaxClaims {
 		return nil, fmt.Errorf("the agent's claims have %d bytes; at most %d", size, MaxClaims)
 	}
@@ -42,7 +42,7 @@ func normalClaims(c *v1.NodeClaims) (*v1.NodeClaims, error) {
 		return nil, errors.New("the agent claims a mode that this build does not know; use act or observe")
 	}
 	for _, s := range c.GetServices() {
-		s, err := normalClaim(s)
+		s, err := normalizeClaim(s)
 		if err != nil {
 			return nil, err
 		}
@@ -57,7 +57,7 @@ func normalClaims(c *v1.NodeClaims) (*v1.NodeClaims, error) {
 	return n, nil
 }
 
-func normalClaim(s *v1.ServiceClaim) (*v1.ServiceClaim, error) {
+func normalizeClaim(s *v1.ServiceClaim) (*v1.ServiceClaim, error) {
 	if err := naming.Err(naming.Plain(s.GetName())); err != nil {
 		return nil, fmt.Errorf("claimed service: %w", err)
 	}

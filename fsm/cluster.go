@@ -36,7 +36,7 @@ func (d *draft) initCluster(c *storev1.InitCluster) *storev1.Result {
 }
 
 func checkCluster(c *v1.Cluster) error {
-	if err := cmp.Or(checkMemberName("cluster id", c.GetId()), checkClusterName(c.GetName())); err != nil {
+	if err := cmp.Or(checkIdentifier("cluster id", c.GetId()), checkClusterName(c.GetName())); err != nil {
 		return err
 	}
 	if c.GetSchema() > Schema {

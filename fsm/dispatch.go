@@ -17,7 +17,7 @@ func (d *draft) do(env *storev1.Envelope) (*storev1.Result, error) {
 		return nil, fmt.Errorf("%w: %q, this is %q", ErrOtherCluster, env.GetClusterId(), d.cluster.GetId())
 	}
 	d.env = env
-	key, digest, early := d.lookup(env)
+	key, digest, early := d.lookupRequest(env)
 	if early != nil {
 		return d.complete(early), nil
 	}
@@ -38,7 +38,7 @@ func (d *draft) do(env *storev1.Envelope) (*storev1.Result, error) {
 	// A refusal with a text is only for the caller, because the state contains
 	// no texts.
 	if key != (requestKey{}) && result.GetRefusal().GetReason().GetText() == "" {
-		d.record(key, digest, result)
+		d.recordRequest(key, digest, result)
 	}
 	return result, nil
 }
@@ -58,7 +58,7 @@ func (d *draft) dispatch(c *storev1.Command) (*storev1.Result, error) {
 		return refused(codeFailedPrecondition, reasons.NotInitialised), nil
 	}
 	if needs := SchemaOf(c); needs > d.env.GetSchema() {
-		return unread(needs, nil), nil
+		return schemaRefusal(needs, nil), nil
 	}
 	for _, handle := range handlers {
 		if result := handle(d, c); result != nil {

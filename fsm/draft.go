@@ -17,19 +17,19 @@ type draft struct {
 	limits limits
 	seen   map[requestKey]*storev1.RequestRecord
 
-	nodes        staged[v1.Node]
-	members      staged[v1.Member]
-	topologies   staged[v1.TopologyRevision]
-	removed      staged[storev1.RemovedNode]
-	evicted      staged[evictedID]
-	freezes      staged[v1.Freeze]
-	tokens       staged[storev1.Token]
-	certificates staged[v1.ExpiringCertificate]
+	nodes        stagedTable[v1.Node]
+	members      stagedTable[v1.Member]
+	topologies   stagedTable[v1.TopologyRevision]
+	removed      stagedTable[storev1.RemovedNode]
+	evicted      stagedTable[evictedID]
+	freezes      stagedTable[v1.Freeze]
+	tokens       stagedTable[storev1.Token]
+	certificates stagedTable[v1.ExpiringCertificate]
 
-	// recorded has the request results of this entry. forgotten has the results
+	// recorded has the request results of this entry. trimmed has the results
 	// that were deleted to make room for them.
-	recorded  map[requestKey]*storev1.RequestRecord
-	forgotten []*storev1.RequestRecord
+	recorded map[requestKey]*storev1.RequestRecord
+	trimmed  []*storev1.RequestRecord
 	// readyOwned says that d.ready is a copy that this draft may change.
 	readyOwned bool
 	// ordinal is the number of events in this entry so far.

@@ -26,7 +26,7 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 	if before.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE {
 		return refused(codeFailedPrecondition, reasons.Observes, "node", c.GetId())
 	}
-	deadline, err := d.until("a drain", c.GetDeadlineTime(), c.GetTimeout(), 0, maxDrain)
+	deadline, err := d.endTime("a drain", c.GetDeadlineTime(), c.GetTimeout(), 0, maxDrain)
 	if err != nil && !errors.Is(err, errNoEnd) { // The deadline is optional.
 		return invalid(fmt.Errorf("node %s: %w", c.GetId(), err))
 	}
@@ -91,20 +91,20 @@ func (d *draft) cancelDrains(n *v1.Node, since time.Time) {
 	}
 	d.moveNode(n, back)
 	for _, pool := range sortedKeys(slots) {
-		if came := d.newestReplacement(pool, n.GetId(), since); came != nil {
-			d.makeStandIn(came, pool, n.GetId())
+		if replacement := d.newestReplacement(pool, n.GetId(), since); replacement != nil {
+			d.makeStandIn(replacement, pool, n.GetId())
 		}
 	}
 }
 
 // newestReplacement returns the node that last got a slot in a pool after the given
-// time. It ignores the node but.
-func (d *draft) newestReplacement(pool, but string, since time.Time) (newest *v1.Node) {
+// time. It ignores the node except.
+func (d *draft) newestReplacement(pool, except string, since time.Time) (newest *v1.Node) {
 	var at time.Time
 	for _, n := range d.nodes.list() {
 		for _, a := range n.GetAssignments() {
 			got := a.GetChangeTime().AsTime()
-			if n.GetId() == but || a.GetPool() != pool || a.GetStandIn() || a.GetWanted() != v1.Wanted_WANTED_SERVING || !got.After(since) {
+			if n.GetId() == except || a.GetPool() != pool || a.GetStandIn() || a.GetWanted() != v1.Wanted_WANTED_SERVING || !got.After(since) {
 				continue
 			}
 			if newest == nil || got.After(at) {

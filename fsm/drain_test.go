@@ -169,12 +169,12 @@ func TestACalledOffDrainGivesTheNodeItsSlotBack(t *testing.T) {
 		r := b.mustDo(&storev1.DrainNode{Id: "node-1"})
 		for _, service := range []string{"imap", "jmap"} {
 			frozen := c.frozen && service == "imap"
-			here, there, came := record.Assignment(b.m.State().Node("node-1"), service), record.Assignment(b.m.State().Node("node-2"), service), record.Assignment(b.m.State().Node("node-3"), service)
+			here, there, replacement := record.Assignment(b.m.State().Node("node-1"), service), record.Assignment(b.m.State().Node("node-2"), service), record.Assignment(b.m.State().Node("node-3"), service)
 			if serves := here.GetWanted() == v1.Wanted_WANTED_SERVING; serves == frozen || here.GetStandIn() || here.GetPool() != "all" {
 				t.Errorf("%s: %v", name, here)
 			}
-			if came.GetStandIn() == frozen || came.GetWanted() != v1.Wanted_WANTED_SERVING || came.GetPool() != "all" {
-				t.Errorf("%s: who came for it: %v", name, came)
+			if replacement.GetStandIn() == frozen || replacement.GetWanted() != v1.Wanted_WANTED_SERVING || replacement.GetPool() != "all" {
+				t.Errorf("%s: who came for it: %v", name, replacement)
 			}
 			if there.GetStandIn() {
 				t.Errorf("%s: who was there before: %v", name, there)

@@ -9,7 +9,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func TestWhatIsKnownNeedNotBeSaidAgain(t *testing.T) {
+func TestARepeatedRegistrationIsRecognised(t *testing.T) {
 	b := served(t, grouped("imap", "jmap"), "imap", "jmap")
 	s := b.m.State()
 	reversed := grouped("imap", "jmap")

@@ -7,7 +7,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func TestEndpointsSayWhatTheyAreGoodFor(t *testing.T) {
+func TestEndpointsHaveTheStateOfTheirService(t *testing.T) {
 	b := served(t, claims("imap", "jmap"), "imap")
 	want := func(state v1.EndpointState) {
 		t.Helper()
@@ -35,7 +35,7 @@ var errFull = errors.New("no space left on device")
 func (full) Write([]byte) (int, error) { return 0, errFull }
 
 func TestASnapshotThatCannotBeWrittenSaysSo(t *testing.T) {
-	if _, err := rich(t).m.Snapshot().WriteTo(full{}); !errors.Is(err, errFull) {
+	if _, err := withAllRecords(t).m.Snapshot().WriteTo(full{}); !errors.Is(err, errFull) {
 		t.Fatalf("%v", err)
 	}
 }

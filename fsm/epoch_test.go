@@ -11,9 +11,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// raised returns a cluster of two nodes that serve imap with a floor of 0. It
+// restoredCluster returns a cluster of two nodes that serve imap with a floor of 0. It
 // was restored from a backup in which node-1 was draining imap.
-func raised(t *testing.T) *testMachine {
+func restoredCluster(t *testing.T) *testMachine {
 	b := initialised(t)
 	b.topology(withFloor(withFloor(unified("imap", "jmap"), "imap", 0), "jmap", 0))
 	for _, id := range []string{"node-1", "node-2"} {
@@ -59,8 +59,8 @@ func TestAnAgentJoinsAndRegistersAtOnceAfterARestore(t *testing.T) {
 	b.refuse(reasons.NodeInUse, agentAt("copy", "10.0.0.3"))
 }
 
-func TestNothingIsStoppedOnANodeThatHasNotToldWhatItServes(t *testing.T) {
-	b := raised(t)
+func TestNothingIsStoppedOnAnUnconfirmedNode(t *testing.T) {
+	b := restoredCluster(t)
 	for name, m := range map[string]*v1.Move{
 		"stop": stop("node-1", "imap"), "drain": drain("node-2", "imap"), "undrain": undrain("node-1", "imap"), "start": start("node-2", "jmap"),
 	} {
@@ -71,8 +71,8 @@ func TestNothingIsStoppedOnANodeThatHasNotToldWhatItServes(t *testing.T) {
 
 // A service must not stop on one node because of another node that has not
 // reported since the restore.
-func TestANodeThatHasNotToldCountsForNoStopElsewhere(t *testing.T) {
-	b := raised(t)
+func TestAnUnconfirmedNodeAllowsNoStopElsewhere(t *testing.T) {
+	b := restoredCluster(t)
 	report := b.reports("node-1", serving, "imap")
 	b.mustDo(report)
 	b.part(b.wave(drain("node-1", "imap")), reasons.CountUncertain, "on=node-2")
@@ -81,7 +81,7 @@ func TestANodeThatHasNotToldCountsForNoStopElsewhere(t *testing.T) {
 }
 
 func TestWhatANodeReallyServesJoinsItsSetAndNothingLeavesIt(t *testing.T) {
-	b := raised(t)
+	b := restoredCluster(t)
 	// After the backup, node-1 continued to serve, started jmap and received
 	// many sets.
 	report := b.reports("node-1", serving, "imap", "jmap")
@@ -121,7 +121,7 @@ func TestWhatANodeReallyServesJoinsItsSetAndNothingLeavesIt(t *testing.T) {
 
 // An agent that registered after the backup must not get an empty set.
 func TestANewNodeWhoseAgentHoldsASetIsAskedFirst(t *testing.T) {
-	b := raised(t)
+	b := restoredCluster(t)
 	b.mustDo(&storev1.RegisterNode{Id: "node-3", Instance: "i", Claims: claims("imap"), ReportedGeneration: 12})
 	if n := b.m.State().Node("node-3"); !n.GetUnconfirmed() {
 		t.Fatalf("node: %v", n)

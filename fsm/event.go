@@ -53,10 +53,10 @@ func (d *draft) trimEvents() {
 		d.eventBytes -= eventSize(oldest)
 		d.eventsDropped = oldest.GetIndex()
 		if byOperator(oldest) {
-			d.orders.push(oldest)
+			d.audit.push(oldest)
 		}
-		if d.orders.len() > d.limits.orders {
-			d.orders.pop()
+		if d.audit.len() > d.limits.audit {
+			d.audit.pop()
 		}
 	}
 }
@@ -146,7 +146,7 @@ func (s *State) LastEvents(after uint64, limit int, keep func(*v1.Event) bool) (
 	if oldest, err = s.keptAfter(after); err != nil {
 		return nil, oldest, err
 	}
-	for _, j := range []journal[*v1.Event]{s.events, s.orders} {
+	for _, j := range []journal[*v1.Event]{s.events, s.audit} {
 		for i := j.len() - 1; i >= 0 && len(events) < limit; i-- {
 			e := j.at(i)
 			if e.GetIndex() <= after {

@@ -77,7 +77,7 @@ func TestPagesOfEventsNeverCutAnEntry(t *testing.T) {
 	}
 }
 
-func TestOldEventsAreDroppedAndSaidToBe(t *testing.T) {
+func TestReadersLearnThatOldEventsWereDropped(t *testing.T) {
 	for name, change := range map[string]func(*limits){
 		"by number": func(l *limits) { l.events = 10 },
 		"by size":   func(l *limits) { l.eventBytes = 10 * (eventOverhead + 40) },

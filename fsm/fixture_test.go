@@ -36,10 +36,10 @@ type testMachine struct {
 	// The schema of the envelopes.
 	schema uint32
 	// All entries so far.
-	log []logged
+	log []logEntry
 }
 
-type logged struct {
+type logEntry struct {
 	index uint64
 	entry []byte
 }
@@ -88,7 +88,7 @@ func (b *testMachine) apply(envelopes ...*storev1.Envelope) ([]*storev1.Result, 
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.log = append(b.log, logged{b.index, entry})
+	b.log = append(b.log, logEntry{b.index, entry})
 	return b.m.Apply(b.index, entry)
 }
 

@@ -90,7 +90,7 @@ func (d *draft) settleFloors() {
 		return
 	}
 	before := d.floors
-	d.floors = d.advanced()
+	d.floors = d.advanceFloors()
 	if d.hasNewPartFloors {
 		d.parts = floor.PartsAmong(d.floors)
 	}
@@ -119,10 +119,10 @@ func (d *draft) settleFloors() {
 	d.newPartFloors, d.hasNewPartFloors, d.topologyChanged, d.touched = nil, false, false, map[string]uint32{}
 }
 
-// advanced returns the floors in force after the command. If the required
+// advanceFloors returns the floors in force after the command. If the required
 // floors are the same as before, it checks only the floors that the command
 // affected. A full check for each report would be too slow.
-func (d *draft) advanced() map[string]*storev1.FloorInForce {
+func (d *draft) advanceFloors() map[string]*storev1.FloorInForce {
 	if d.hasNewPartFloors || d.topologyChanged {
 		return floor.Advance(d.floors, d.effective, d.partsNow(), d.ready)
 	}

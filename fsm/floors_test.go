@@ -35,9 +35,9 @@ func inZone(zone string) *storev1.FloorInForce {
 	return &storev1.FloorInForce{Service: "imap", Where: labels("zone", zone)}
 }
 
-// tell adds the floors for parts of the nodes that the leader sends with a
+// withParts adds the floors for parts of the nodes that the leader sends with a
 // wave.
-func tell(c *storev1.MoveAssignments, parts ...*storev1.FloorInForce) *storev1.MoveAssignments {
+func withParts(c *storev1.MoveAssignments, parts ...*storev1.FloorInForce) *storev1.MoveAssignments {
 	c.WithParts, c.Parts = true, parts
 	return c
 }
@@ -53,7 +53,7 @@ func TestAWaveThatBreaksAFloorOverAPartIsRefused(t *testing.T) {
 	for i := range 3 {
 		b.serve(nodeID(i+1), "imap") // two in a1, one in b1
 	}
-	b.mustDo(tell(b.wave(), inZone("a1"), inZone("b1")))
+	b.mustDo(withParts(b.wave(), inZone("a1"), inZone("b1")))
 	for key, ready := range map[string]uint32{inA1: 2, inB1: 1} {
 		f := b.m.State().Floors()[key]
 		if f.GetFloor() != 1 || f.GetTarget() != 1 || b.m.State().ready[key] != ready {
@@ -77,7 +77,7 @@ func TestAWaveThatBreaksAFloorOverAPartIsRefused(t *testing.T) {
 func TestAPartIsKeptFromTheMomentItWasFirstReached(t *testing.T) {
 	b := inZones(t, 4)
 	b.topology(perZone(1))
-	b.mustDo(tell(b.wave(start("node-1", "imap")), inZone("a1")))
+	b.mustDo(withParts(b.wave(start("node-1", "imap")), inZone("a1")))
 	if f := b.m.State().Floors()[inA1]; f.GetFloor() != 0 || f.GetTarget() != 1 {
 		t.Fatalf("before anything was ready: %v", f)
 	}
@@ -103,12 +103,12 @@ func TestAPartThatNobodyAsksForAnyMoreIsNoFloor(t *testing.T) {
 	b.topology(perZone(1))
 	b.serve("node-1", "imap")
 	b.serve("node-3", "imap")
-	b.mustDo(tell(b.wave(), inZone("a1"), inZone("b1")))
-	r := b.mustDo(tell(b.wave(), inZone("b1")))
+	b.mustDo(withParts(b.wave(), inZone("a1"), inZone("b1")))
+	r := b.mustDo(withParts(b.wave(), inZone("b1")))
 	if !r.GetChanged() || b.m.State().Floors()[inA1] != nil || b.m.State().ready[inA1] != 0 {
 		t.Fatalf("a1 is asked for still: %v", b.m.State().Floors())
 	}
-	if r := b.mustDo(tell(b.wave(), inZone("b1"))); r.GetChanged() {
+	if r := b.mustDo(withParts(b.wave(), inZone("b1"))); r.GetChanged() {
 		t.Error("the same parts again changed something")
 	}
 	b.mustDo(b.wave(drain("node-1", "imap")))
@@ -135,7 +135,7 @@ func TestAPartFollowsFromTheTopologyAtOnceWhereItNamesItsNodes(t *testing.T) {
 		t.Fatalf("the second of zone a1 was drained: %v", r)
 	}
 	// A wave cannot remove such a floor.
-	b.mustDo(tell(b.wave()))
+	b.mustDo(withParts(b.wave()))
 	if f := b.m.State().Floors()[inA1]; f.GetFloor() != 2 {
 		t.Fatalf("taken away by a wave: %v", f)
 	}
@@ -148,11 +148,11 @@ func TestAPartFollowsFromTheTopologyAtOnceWhereItNamesItsNodes(t *testing.T) {
 	}
 }
 
-func TestANodeThatMovesHouseIsCountedWhereItIs(t *testing.T) {
+func TestANodeCountsInItsNewZone(t *testing.T) {
 	b := inZones(t, 2)
 	b.topology(perZone(0))
 	b.serve("node-1", "imap")
-	b.mustDo(tell(b.wave(), inZone("a1"), inZone("b1")))
+	b.mustDo(withParts(b.wave(), inZone("a1"), inZone("b1")))
 	b.mustDo(&storev1.UpdateNode{Id: "node-1", Zone: proto.String("b1")})
 	if ready := b.m.State().ready; ready[inA1] != 0 || ready[inB1] != 1 || ready["imap"] != 1 {
 		t.Fatalf("ready: %v", ready)
@@ -173,7 +173,7 @@ func TestAWaveCannotAskForPartsThatTheTopologyDoesNot(t *testing.T) {
 		"two values":      {Service: "imap", Where: labels("zone", "a1", "b1")},
 		"no part":         {Service: "imap"},
 	} {
-		if r := b.refuse(reasons.Invalid, tell(b.wave(start("node-1", "imap")), part)); r.GetRefusal() == nil {
+		if r := b.refuse(reasons.Invalid, withParts(b.wave(start("node-1", "imap")), part)); r.GetRefusal() == nil {
 			t.Errorf("%s was taken", name)
 		}
 	}
@@ -181,7 +181,7 @@ func TestAWaveCannotAskForPartsThatTheTopologyDoesNot(t *testing.T) {
 	// ignored.
 	high := inZone("a1")
 	high.Target, high.Floor = 7, 7
-	b.mustDo(tell(b.wave(), high))
+	b.mustDo(withParts(b.wave(), high))
 	if f := b.m.State().Floors()[inA1]; f.GetTarget() != 1 || f.GetFloor() != 0 {
 		t.Errorf("the wave set the floor to %v", f)
 	}

@@ -33,14 +33,14 @@ var errScope = errors.New("fix: write all, node:ID, pool:NAME, service:NAME, reg
 // request has the same content.
 func (d *draft) createFreeze(c *storev1.CreateFreeze) *storev1.Result {
 	f := c.GetFreeze()
-	if err := cmp.Or(checkMemberName("freeze id", f.GetId()), checkReason(quotedText(f.GetReason()))); err != nil {
+	if err := cmp.Or(checkIdentifier("freeze id", f.GetId()), checkReason(quotedText(f.GetReason()))); err != nil {
 		return invalid(err)
 	}
-	scope, err := d.scope(f.GetScope())
+	scope, err := d.resolveScope(f.GetScope())
 	if err != nil {
 		return invalid(err)
 	}
-	expires, err := d.until("a freeze", f.GetExpireTime(), c.GetDuration(), minRestraint, maxFreeze)
+	expires, err := d.endTime("a freeze", f.GetExpireTime(), c.GetDuration(), minRestraint, maxFreeze)
 	if err != nil {
 		return invalid(err)
 	}
@@ -126,9 +126,9 @@ func frozenPlaces(freezes []*v1.Freeze) []location.Place {
 	return places
 }
 
-// scope returns the scope in its stored form. It returns an error if the scope
+// resolveScope returns the scope in its stored form. It returns an error if the scope
 // does not exist, because a freeze with a misspelt name would have no effect.
-func (d *draft) scope(written string) (string, error) {
+func (d *draft) resolveScope(written string) (string, error) {
 	if written == "" || written == scopeAll {
 		return scopeAll, nil
 	}

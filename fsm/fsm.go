@@ -166,7 +166,7 @@ func (m *Machine) commit(d *draft) error {
 	for _, record := range d.recorded {
 		m.seen[keyOf(record)] = record
 	}
-	for _, record := range d.forgotten {
+	for _, record := range d.trimmed {
 		delete(m.seen, keyOf(record))
 	}
 	m.publish(d.core, txn, d.compares)

@@ -15,7 +15,7 @@ import (
 )
 
 // goldenEntries returns valid entries as seeds.
-func goldenEntries(f *testing.F) []logged { return readLog(f, golden+".log") }
+func goldenEntries(f *testing.F) []logEntry { return readLog(f, golden+".log") }
 
 // goldenMachine has the state of the golden snapshot.
 var goldenMachine = sync.OnceValue(func() *Machine {
@@ -30,9 +30,9 @@ var goldenMachine = sync.OnceValue(func() *Machine {
 	return m
 })
 
-// lived returns a machine with the state of the golden snapshot. It copies no records, so
+// goldenState returns a machine with the state of the golden snapshot. It copies no records, so
 // that a fuzz target runs often.
-func lived() *Machine {
+func goldenState() *Machine {
 	m := goldenMachine()
 	return &Machine{limits: m.limits, db: m.db.Snapshot(), seen: maps.Clone(m.seen), state: m.state, changed: make(chan struct{})}
 }
@@ -45,7 +45,7 @@ func FuzzApply(f *testing.F) {
 	}
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, entry []byte) {
-		m := lived()
+		m := goldenState()
 		before := m.State()
 		if _, err := m.Apply(1000, entry); err != nil && m.State() != before {
 			t.Fatal("the state changed by a broken entry")
@@ -85,7 +85,7 @@ func FuzzCommand(f *testing.F) {
 		if proto.Unmarshal(raw, c) != nil || c.GetCommand() == nil {
 			return
 		}
-		m := lived()
+		m := goldenState()
 		for i := range uint64(2) {
 			env := &storev1.Envelope{Schema: Schema, ClusterId: clusterID, Caller: operator, Time: timestamppb.New(began), Command: c, RequestId: requestID(500 + i)}
 			entry, err := EncodeEntry([]*storev1.Envelope{env})
@@ -140,11 +140,11 @@ func FuzzEnvelope(f *testing.F) {
 // trailer. The result must be an error and the old state, or a state that can
 // be written and read again.
 func FuzzRestore(f *testing.F) {
-	snap := snapshotOf(f, lived())
+	snap := snapshotOf(f, goldenState())
 	f.Add(snap, false)
 	f.Add(snap, true)
 	f.Add(snapshotOf(f, New()), true)
-	f.Add(snapshotOf(f, rich(f).m), true)
+	f.Add(snapshotOf(f, withAllRecords(f).m), true)
 	f.Fuzz(func(t *testing.T, raw []byte, sealed bool) {
 		if sealed {
 			if raw = reseal(t, raw); raw == nil {

@@ -61,13 +61,13 @@ func (s commandGenerator) topology() *v1.Topology {
 		t.Services = append(t.Services, &v1.Service{Name: service, Floor: proto.Uint32(rapid.Uint32Range(0, 2).Draw(s.t, "floor"))})
 	}
 	if s.often() {
-		s.mind(t)
+		s.addOptions(t)
 	}
 	return t
 }
 
-// mind adds further floors, shared pools and a canary to a topology.
-func (s commandGenerator) mind(t *v1.Topology) {
+// addOptions adds further floors, shared pools and a canary to a topology.
+func (s commandGenerator) addOptions(t *v1.Topology) {
 	for i, of := range t.GetServices() {
 		if rapid.Bool().Draw(s.t, "per zone") {
 			of.Floors = append(of.Floors, &v1.Floor{Min: 1, Per: "zone"})
@@ -156,7 +156,7 @@ func (s commandGenerator) command() proto.Message {
 	case 12, 13, 14:
 		return s.failover(id)
 	case 15, 16, 17:
-		return s.steer()
+		return s.rolloutCommand()
 	default:
 		return s.wave()
 	}
@@ -206,8 +206,8 @@ func (s commandGenerator) failover(id string) proto.Message {
 	}
 }
 
-// steer returns a random command about a rollout.
-func (s commandGenerator) steer() proto.Message {
+// rolloutCommand returns a random command about a rollout.
+func (s commandGenerator) rolloutCommand() proto.Message {
 	state := s.m.State()
 	switch rapid.IntRange(0, 4).Draw(s.t, "steer") {
 	case 0, 1:
@@ -229,9 +229,9 @@ func (s commandGenerator) steer() proto.Message {
 	}
 }
 
-// asks adds the floors for parts of the nodes that a leader would send: one for
+// addParts adds the floors for parts of the nodes that a leader would send: one for
 // each value of a label.
-func (s commandGenerator) asks(c *storev1.MoveAssignments) {
+func (s commandGenerator) addParts(c *storev1.MoveAssignments) {
 	effective := s.m.State().Effective()
 	c.WithParts = true
 	for _, of := range effective.GetServices() {
@@ -259,7 +259,7 @@ func (s commandGenerator) wave() *storev1.MoveAssignments {
 	state := s.m.State()
 	c := &storev1.MoveAssignments{TopologyRevision: state.Topology().GetRevision(), Counted: []*storev1.NodeBasis{s.basis(s.node())}}
 	if rapid.Bool().Draw(s.t, "with parts") {
-		s.asks(c)
+		s.addParts(c)
 	}
 	c.AllowBelowFloor = !s.often()
 	for range rapid.IntRange(0, 3).Draw(s.t, "nodes") {

@@ -26,7 +26,7 @@ const golden = "testdata/golden/schema1"
 
 func TestTheGoldenLogAndSnapshotGiveTheHashBesideThem(t *testing.T) {
 	if *update {
-		writeGolden(t, life(t))
+		writeGolden(t, goldenLog(t))
 	}
 	raw, err := os.ReadFile(golden + ".hash")
 	if err != nil {
@@ -55,7 +55,7 @@ func TestTheGoldenLogAndSnapshotGiveTheHashBesideThem(t *testing.T) {
 	}
 }
 
-func writeGolden(t *testing.T, log []logged) {
+func writeGolden(t *testing.T, log []logEntry) {
 	t.Helper()
 	var raw []byte
 	m := New()
@@ -80,7 +80,7 @@ func writeGolden(t *testing.T, log []logged) {
 
 // readLog reads the entries of a log. Each has an index, a length and its
 // bytes.
-func readLog(t testing.TB, path string) []logged {
+func readLog(t testing.TB, path string) []logEntry {
 	t.Helper()
 	file, err := os.Open(path)
 	if err != nil {
@@ -88,7 +88,7 @@ func readLog(t testing.TB, path string) []logged {
 	}
 	defer file.Close()
 	r := bufio.NewReader(file)
-	var log []logged
+	var log []logEntry
 	for {
 		index, err := binary.ReadUvarint(r)
 		if errors.Is(err, io.EOF) {
@@ -102,7 +102,7 @@ func readLog(t testing.TB, path string) []logged {
 		if _, err := io.ReadFull(r, entry); err != nil {
 			t.Fatal(err)
 		}
-		log = append(log, logged{index, entry})
+		log = append(log, logEntry{index, entry})
 	}
 }
 

@@ -14,8 +14,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// life returns the log of a small cluster that uses every command.
-func life(t *testing.T) []logged {
+// goldenLog returns the log of a small cluster that uses every command.
+func goldenLog(t *testing.T) []logEntry {
 	b := initialised(t)
 	b.do(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "again"}})
 	for _, id := range []string{"m1", "m2", "m3"} {
@@ -72,9 +72,9 @@ func (b *testMachine) goldenTopologies() {
 	b.do(&storev1.ApplyTopology{RollbackTo: 9})
 	b.topology(withFloor(unified("imap"), "imap", 1))
 	b.mustDo(&storev1.ApplyTopology{RollbackTo: 1, AllowStop: true, AllowShortage: true})
-	judged := b.envelope(&storev1.ApplyTopology{Topology: unified("imap")})
-	judged.PlanBasis = &storev1.PlanBasis{Revision: 1}
-	b.send(judged)
+	planned := b.envelope(&storev1.ApplyTopology{Topology: unified("imap")})
+	planned.PlanBasis = &storev1.PlanBasis{Revision: 1}
+	b.send(planned)
 }
 
 func (b *testMachine) goldenWaves() {
@@ -199,7 +199,7 @@ func (b *testMachine) goldenRollouts() {
 	b.mustDo(b.settle())
 	b.do(&storev1.PauseRollout{Paused: true})
 	for i := range 4 {
-		c := keeping(record.Local, "imap", "webdav")
+		c := claimsWithStore(record.Local, "imap", "webdav")
 		c.Zone = []string{"c1", "d1"}[i%2]
 		b.register(nodeID(i+11), c)
 	}
@@ -214,26 +214,26 @@ func (b *testMachine) goldenRollouts() {
 	for _, m := range first.GetNodes()[0].GetMoves() {
 		rebalance(m)
 	}
-	b.mustDo(tell(first, inZone("c1"), inZone("d1")))
+	b.mustDo(withParts(first, inZone("c1"), inZone("d1")))
 	b.mustDo(b.reports("node-11", serving, "imap", "webdav"))
-	b.do(tell(b.wave(), &storev1.FloorInForce{Service: "imap", Where: labels("rack", "1")}))
+	b.do(withParts(b.wave(), &storev1.FloorInForce{Service: "imap", Where: labels("rack", "1")}))
 	b.do(b.settle())
-	well := b.verdict()
+	well := b.settleCanary()
 	well.HealthyTime = timestamppb.New(b.now)
 	b.mustDo(well)
 	b.mustDo(&storev1.PauseRollout{Paused: true, Reason: "lunch"})
-	b.do(b.verdict())
+	b.do(b.settleCanary())
 	b.do(b.settle())
 	b.mustDo(&storev1.PauseRollout{Reason: "after lunch"})
 	b.do(&storev1.PauseRollout{})
-	stale := b.verdict()
+	stale := b.settleCanary()
 	stale.Revision--
 	b.do(stale)
-	failed := b.verdict()
+	failed := b.settleCanary()
 	failed.Failure = reasons.Quote("node-11 is down")
 	b.mustDo(failed)
 	b.mustDo(&storev1.PauseRollout{Reason: "it was the switch"})
-	passed := b.verdict()
+	passed := b.settleCanary()
 	passed.Passed = true
 	b.mustDo(passed)
 	b.mustDo(&storev1.UpdateNode{Id: "node-12", Zone: proto.String("c1")})
@@ -255,7 +255,7 @@ func (b *testMachine) goldenRollouts() {
 	reverts.Pools = append(reverts.Pools, &v1.Pool{Name: "more", Services: []string{"webdav"}, Size: &v1.Pool_Count{Count: 1}, Shared: true})
 	reverts.Survives = &v1.Survives{Nodes: 1}
 	b.topology(reverts)
-	failed = b.verdict()
+	failed = b.settleCanary()
 	failed.Failure = reasons.Quote("webdav did not start")
 	b.mustDo(failed)
 	// The last rollout is still in progress, so that the snapshot contains all

@@ -8,7 +8,7 @@ import (
 )
 
 func TestTheHashIsOverEverything(t *testing.T) {
-	b := rich(t)
+	b := withAllRecords(t)
 	want := b.m.State().Hash()
 	for name, change := range map[string]func(*storev1.SnapshotRecord){
 		"an event's actor": func(r *storev1.SnapshotRecord) {

@@ -18,7 +18,7 @@ import (
 
 // SecondAgentLasts is how long a second agent is remembered after it was last
 // refused.
-const SecondAgentLasts = 5 * refusedEvery / 2
+const SecondAgentLasts = 5 * refusedEventInterval / 2
 
 // SecondAgent returns another running agent with the identity of a node's agent, or
 // nil.
@@ -134,17 +134,17 @@ func (d *draft) replaceNode(before *v1.Node, c *storev1.ReplaceNode) *storev1.Re
 	return d.putNode(before, after)
 }
 
-// refusedEvery is the minimum time between two events about refused agents of
+// refusedEventInterval is the minimum time between two events about refused agents of
 // one node.
-const refusedEvery = time.Minute
+const refusedEventInterval = time.Minute
 
 // noteAgent records that an agent was refused. If the agent tries again and
-// again, only one event per refusedEvery is stored.
+// again, only one event per refusedEventInterval is stored.
 func (d *draft) noteAgent(c *storev1.NoteAgent) *storev1.Result {
-	if err := cmp.Or(naming.Err(naming.NodeID(c.GetId())), checkMemberName("instance of node "+c.GetId(), c.GetInstance())); err != nil {
+	if err := cmp.Or(naming.Err(naming.NodeID(c.GetId())), checkIdentifier("instance of node "+c.GetId(), c.GetInstance())); err != nil {
 		return invalid(err)
 	}
-	since := d.now().Add(-refusedEvery)
+	since := d.now().Add(-refusedEventInterval)
 	for i := d.events.len() - 1; i >= 0 && i >= d.events.len()-maxNotesSeen; i-- {
 		e := d.events.at(i)
 		if !e.GetTime().AsTime().After(since) {
@@ -160,7 +160,7 @@ func (d *draft) noteAgent(c *storev1.NoteAgent) *storev1.Result {
 		d.putNode(n, after)
 	}
 	d.emit(&v1.Event{
-		Kind: EventAgentRefused, Node: c.GetId(), Reason: bounded(c.GetReason()),
+		Kind: EventAgentRefused, Node: c.GetId(), Reason: boundReason(c.GetReason()),
 		Message: reasons.OfEvent(EventAgentRefused, "instance", c.GetInstance(), "address", clip(c.GetAddress())),
 	})
 	return &storev1.Result{Changed: true}

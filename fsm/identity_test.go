@@ -92,7 +92,7 @@ func TestARenamedHostIsRefusedIfThereAreTooManyNodes(t *testing.T) {
 
 // The old name comes back on another host with the same folder. It must report its
 // services before it gets a set.
-func TestAnOldNameThatComesBackIsNotToldToServeNothing(t *testing.T) {
+func TestAnOldNameThatComesBackGetsNoEmptySet(t *testing.T) {
 	b := initialised(t)
 	b.mustDo(agentAt("first", "10.0.0.1"))
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_SUSPECT))

@@ -20,7 +20,7 @@ import (
 // differ. Only tests use other values.
 type limits struct {
 	events, eventBytes  int
-	orders              int
+	audit               int
 	revisions, requests int
 	nodes, members      int
 	freezes             int
@@ -32,7 +32,7 @@ type limits struct {
 }
 
 var standardLimits = limits{
-	events: 100_000, eventBytes: 64 << 20, orders: 20_000,
+	events: 100_000, eventBytes: 64 << 20, audit: 20_000,
 	revisions: 100, requests: 128 << 10,
 	nodes: 20_000, members: 32,
 	freezes: 256, revocations: 1 << 16, tokens: 1024, certificates: 20_000,
@@ -84,9 +84,9 @@ const (
 	clockSlack = 5 * time.Minute
 )
 
-// checkMemberName accepts only visible ASCII characters, so that no two names
+// checkIdentifier accepts only visible ASCII characters, so that no two names
 // look the same.
-func checkMemberName(what, name string) error {
+func checkIdentifier(what, name string) error {
 	if name == "" || len(name) > maxIdentity {
 		return fmt.Errorf("%s has %d characters; give it 1 to %d", what, len(name), maxIdentity)
 	}
@@ -112,9 +112,9 @@ func checkText(what, text string, most int) error {
 	return nil
 }
 
-// bounded returns a reason that is small enough for a record: the reason
+// boundReason returns a reason that is small enough for a record: the reason
 // itself, or one with a shortened text.
-func bounded(r *v1.Reason) *v1.Reason {
+func boundReason(r *v1.Reason) *v1.Reason {
 	if proto.Size(r) <= maxReason {
 		return r
 	}
@@ -141,9 +141,9 @@ func checkReason(reason string) error {
 
 var errNoEnd = errors.New("has an end; give it one")
 
-// until returns the end of something that an operator asked for: the given
+// endTime returns the end of something that an operator asked for: the given
 // time, or the command's time plus within. It returns errNoEnd if neither is given.
-func (d *draft) until(what string, at *timestamppb.Timestamp, within *durationpb.Duration, least, most time.Duration) (*timestamppb.Timestamp, error) {
+func (d *draft) endTime(what string, at *timestamppb.Timestamp, within *durationpb.Duration, least, most time.Duration) (*timestamppb.Timestamp, error) {
 	if at == nil && within == nil {
 		return nil, fmt.Errorf("%s %w", what, errNoEnd)
 	}

@@ -57,7 +57,7 @@ func (d *draft) setNodeState(c *storev1.NodeStateChange, result *storev1.Result)
 		d.markUp(after)
 	}
 	after.State, after.StateChangeTime = c.GetState(), d.env.GetTime()
-	d.emit(&v1.Event{Kind: kind, Node: c.GetId(), Reason: bounded(c.GetReason()), Before: enum.Word(before.GetState())})
+	d.emit(&v1.Event{Kind: kind, Node: c.GetId(), Reason: boundReason(c.GetReason()), Before: enum.Word(before.GetState())})
 	d.putNode(before, after)
 	result.Changed = true
 	return nil

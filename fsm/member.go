@@ -53,7 +53,7 @@ func (d *draft) putMember(c *storev1.PutMember) *storev1.Result {
 }
 
 func checkMember(m *v1.Member) error {
-	if err := cmp.Or(checkMemberName("member id", m.GetId()), checkMemberName("member name", m.GetName())); err != nil {
+	if err := cmp.Or(checkIdentifier("member id", m.GetId()), checkIdentifier("member name", m.GetName())); err != nil {
 		return err
 	}
 	for _, part := range []struct{ what, text string }{

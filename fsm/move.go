@@ -89,7 +89,7 @@ func (d *draft) moveNode(before *v1.Node, moves []*v1.Move) bool {
 // current command.
 func (d *draft) at() effect.At {
 	return effect.At{Now: d.now(), Topology: d.effective, Revision: d.revision(), Kept: func(revision uint64) *v1.Topology {
-		if old := d.topologies.get(ordered(revision)); old != nil {
+		if old := d.topologies.get(numberKey(revision)); old != nil {
 			return topology.Effective(old.GetTopology())
 		}
 		return nil
@@ -97,7 +97,7 @@ func (d *draft) at() effect.At {
 }
 
 func (d *draft) emitMove(have, next *v1.Assignment, m *v1.Move) {
-	e := &v1.Event{Node: m.GetNode(), Service: m.GetService(), Pool: m.GetPool(), Revision: d.revision(), Reason: m.GetReason(), Before: heldAs(have)}
+	e := &v1.Event{Node: m.GetNode(), Service: m.GetService(), Pool: m.GetPool(), Revision: d.revision(), Reason: m.GetReason(), Before: assignmentState(have)}
 	e.Pool = cmp.Or(e.Pool, have.GetPool())
 	switch m.GetAction() {
 	case v1.Action_ACTION_START, v1.Action_ACTION_CHANGE_POOL:

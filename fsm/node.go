@@ -23,8 +23,8 @@ func (d *draft) putNode(before, after *v1.Node) *storev1.Result {
 	if before != nil && before.GetClaims() != after.GetClaims() {
 		effect.KeepMailboxes(after)
 	}
-	d.nodeCount += counts(before == nil)
-	d.unconfirmed += counts(after.GetUnconfirmed()) - counts(before.GetUnconfirmed())
+	d.nodeCount += oneIf(before == nil)
+	d.unconfirmed += oneIf(after.GetUnconfirmed()) - oneIf(before.GetUnconfirmed())
 	if d.trackReady(before, after) || before.GetGeneration() != after.GetGeneration() {
 		after.AssignmentIndex = d.index
 	}
@@ -36,7 +36,7 @@ func (d *draft) putNode(before, after *v1.Node) *storev1.Result {
 	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
 }
 
-func counts(yes bool) int {
+func oneIf(yes bool) int {
 	if yes {
 		return 1
 	}
@@ -89,12 +89,12 @@ func (d *draft) removeNode(before *v1.Node, c *storev1.RemoveNode) *storev1.Resu
 	}
 	d.nodes.drop(c.GetId())
 	d.nodeCount--
-	d.unconfirmed -= counts(before.GetUnconfirmed())
+	d.unconfirmed -= oneIf(before.GetUnconfirmed())
 	d.retire(before)
 	d.revoke(partyAgent + c.GetId())
 	d.trackReady(before, nil)
 	for _, a := range before.GetAssignments() {
-		d.emit(&v1.Event{Kind: EventAssignmentRemoved, Node: c.GetId(), Service: a.GetService(), Pool: a.GetPool(), Before: heldAs(a)})
+		d.emit(&v1.Event{Kind: EventAssignmentRemoved, Node: c.GetId(), Service: a.GetService(), Pool: a.GetPool(), Before: assignmentState(a)})
 	}
 	d.emit(&v1.Event{
 		Kind: EventNodeRemoved, Node: c.GetId(), Before: enum.Word(before.GetState()),

@@ -47,7 +47,7 @@ func TestNoFieldOfAnAgentsClaimsIsForgotten(t *testing.T) {
 			}
 		}
 	}
-	if normal, err := normalClaims(claims); err != nil || !proto.Equal(normal, claims) {
+	if normal, err := normalizeClaims(claims); err != nil || !proto.Equal(normal, claims) {
 		t.Errorf("%v, %v; want %v", normal, err, claims)
 	}
 }

@@ -49,7 +49,7 @@ func (d *draft) mirror(n *v1.Node) {
 			continue
 		case v1.ServiceState_SERVICE_STATE_SERVING:
 			if a.GetWanted() != v1.Wanted_WANTED_SERVING {
-				a = d.serving(n, a.GetService(), a.GetPool(), a.GetReason())
+				a = d.servingAssignment(n, a.GetService(), a.GetPool(), a.GetReason())
 				d.emitMirrored(n, a, EventAssignmentUndrain)
 			}
 		}
@@ -57,7 +57,7 @@ func (d *draft) mirror(n *v1.Node) {
 	}
 	for _, r := range n.GetReports() {
 		if r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && record.Assignment(n, r.GetService()) == nil {
-			kept = append(kept, d.serving(n, r.GetService(), "", reasons.New(reasons.ServedAlready)))
+			kept = append(kept, d.servingAssignment(n, r.GetService(), "", reasons.New(reasons.ServedAlready)))
 		}
 	}
 	// All services get the name of the pool that an import would create for
@@ -88,8 +88,8 @@ func poolNameOf(set []*v1.Assignment) string {
 	return topology.PoolName(services)
 }
 
-// serving returns an assignment for a service that already serves.
-func (d *draft) serving(n *v1.Node, service, pool string, reason *v1.Reason) *v1.Assignment {
+// servingAssignment returns an assignment for a service that already serves.
+func (d *draft) servingAssignment(n *v1.Node, service, pool string, reason *v1.Reason) *v1.Assignment {
 	return &v1.Assignment{
 		Service: service, Node: n.GetId(), Wanted: v1.Wanted_WANTED_SERVING, Pool: pool, Reason: reason,
 		ChangeTime: d.env.GetTime(), Revision: d.revision(),
@@ -101,6 +101,6 @@ func (d *draft) serving(n *v1.Node, service, pool string, reason *v1.Reason) *v1
 func (d *draft) emitMirrored(n *v1.Node, a *v1.Assignment, kind string) {
 	d.emit(&v1.Event{
 		Kind: kind, Node: n.GetId(), Service: a.GetService(), Pool: a.GetPool(), Revision: d.revision(),
-		Reason: a.GetReason(), Before: heldAs(record.Assignment(n, a.GetService())),
+		Reason: a.GetReason(), Before: assignmentState(record.Assignment(n, a.GetService())),
 	})
 }

@@ -18,9 +18,9 @@ func observing(services ...string) *v1.NodeClaims {
 	return c
 }
 
-// watched returns a machine with a node whose agent is in observe mode and
+// withObserver returns a machine with a node whose agent is in observe mode and
 // reports the given services as serving.
-func watched(t *testing.T, services ...string) *testMachine {
+func withObserver(t *testing.T, services ...string) *testMachine {
 	b := initialised(t)
 	b.register("node-1", observing("imap", "jmap", "webdav"))
 	b.mustDo(b.reports("node-1", serving, services...))
@@ -28,7 +28,7 @@ func watched(t *testing.T, services ...string) *testMachine {
 }
 
 func TestWhatAnObservingAgentReportsIsItsSet(t *testing.T) {
-	b := watched(t, "jmap", "imap")
+	b := withObserver(t, "jmap", "imap")
 	n := b.m.State().Node("node-1")
 	if !record.Observes(n) || len(n.GetAssignments()) != 2 {
 		t.Fatalf("node: %v", n)
@@ -61,7 +61,7 @@ func TestWhatAnObservingAgentReportsIsItsSet(t *testing.T) {
 }
 
 func TestWhatAnObservingAgentNoLongerReportsLeavesItsSet(t *testing.T) {
-	b := watched(t, "imap", "jmap", "webdav")
+	b := withObserver(t, "imap", "jmap", "webdav")
 	report := b.reports("node-1", serving, "imap")
 	report.Reports = append(report.Reports,
 		&v1.ServiceReport{Service: "jmap", State: v1.ServiceState_SERVICE_STATE_STOPPED},
@@ -83,7 +83,7 @@ func TestWhatAnObservingAgentNoLongerReportsLeavesItsSet(t *testing.T) {
 }
 
 func TestNothingIsMovedOnANodeThatObserves(t *testing.T) {
-	b := watched(t, "imap", "jmap")
+	b := withObserver(t, "imap", "jmap")
 	b.topology(withFloor(unified("imap", "jmap", "webdav"), "imap", 0))
 	for name, m := range map[string]*v1.Move{
 		"start": start("node-1", "webdav"), "drain": drain("node-1", "imap"), "stop": stop("node-1", "jmap"),
@@ -97,7 +97,7 @@ func TestNothingIsMovedOnANodeThatObserves(t *testing.T) {
 }
 
 func TestActivationChangesWhatTheAgentMayDoAndNotItsSet(t *testing.T) {
-	b := watched(t, "imap")
+	b := withObserver(t, "imap")
 	before := b.m.State().Node("node-1")
 	b.refuse(reasons.NoNode, &storev1.ActivateNode{Id: "node-9"})
 	b.refuse(reasons.StaleGeneration, &storev1.ActivateNode{Id: "node-1", ExpectedGeneration: proto.Uint64(99)})

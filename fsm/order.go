@@ -71,8 +71,8 @@ func (d *draft) editOrder() *storev1.RolloutOrder {
 	return d.order
 }
 
-// otherOrder refuses a decision of the leader about an order that is no longer
+// staleOrder refuses a decision of the leader about an order that is no longer
 // the current one.
-func (d *draft) otherOrder() *storev1.Result {
+func (d *draft) staleOrder() *storev1.Result {
 	return refused(codeAborted, reasons.StaleOrder, "order", reasons.Number(d.order.GetOrder()), "revision", reasons.Number(d.revision()))
 }

@@ -42,7 +42,7 @@ func (s *State) At(t time.Time) *Past {
 	for _, n := range s.Nodes() {
 		then := &v1.Node{Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState()}
 		for _, a := range n.GetAssignments() {
-			then.Assignments = append(then.Assignments, assignmentAs(a.GetService(), heldAs(a)))
+			then.Assignments = append(then.Assignments, assignmentIn(a.GetService(), assignmentState(a)))
 			if record.Ready(n, a.GetService()) {
 				then.Reports = append(then.Reports, servingReport(a.GetService()))
 			}
@@ -54,7 +54,7 @@ func (s *State) At(t time.Time) *Past {
 	}
 	for i := s.events.len() - 1; i >= 0; i-- {
 		e := s.events.at(i)
-		undo := undoing(e)
+		undo := undoFunc(e)
 		if undo == nil {
 			continue
 		}
@@ -71,9 +71,9 @@ func (s *State) At(t time.Time) *Past {
 	return p
 }
 
-// undoing returns a function that undoes an event. It returns nil if the event changes
+// undoFunc returns a function that undoes an event. It returns nil if the event changes
 // nothing that a Past has.
-func undoing(e *v1.Event) func(*Past) {
+func undoFunc(e *v1.Event) func(*Past) {
 	switch kind := e.GetKind(); {
 	case kind == EventTopologyApplied, kind == EventTopologyRolledBack:
 		return func(p *Past) { p.Revision = e.GetRevision() - 1 }
@@ -126,7 +126,7 @@ func (p *Past) assign(node, service, before string) {
 		n.Assignments = slices.Delete(n.Assignments, i, i+1)
 	}
 	if before != "" {
-		n.Assignments = slices.Insert(n.Assignments, i, assignmentAs(service, before))
+		n.Assignments = slices.Insert(n.Assignments, i, assignmentIn(service, before))
 	}
 }
 
@@ -145,23 +145,23 @@ func servingReport(service string) *v1.ServiceReport {
 	return &v1.ServiceReport{Service: service, State: v1.ServiceState_SERVICE_STATE_SERVING}
 }
 
-const heldAsStandIn = "stand_in"
+const stateStandIn = "stand_in"
 
-// heldAs returns what a node does with an assigned service, as a word for Event.before. It
+// assignmentState returns what a node does with an assigned service, as a word for Event.before. It
 // is empty if the assignment is nil.
-func heldAs(a *v1.Assignment) string {
+func assignmentState(a *v1.Assignment) string {
 	switch {
 	case a == nil:
 		return ""
 	case a.GetStandIn() && a.GetWanted() == v1.Wanted_WANTED_SERVING:
-		return heldAsStandIn
+		return stateStandIn
 	}
 	return enum.Word(a.GetWanted())
 }
 
-// assignmentAs returns an assignment for which heldAs returns the same word.
-func assignmentAs(service, held string) *v1.Assignment {
-	a := &v1.Assignment{Service: service, Wanted: v1.Wanted_WANTED_SERVING, StandIn: held == heldAsStandIn}
+// assignmentIn returns an assignment for which assignmentState returns the same word.
+func assignmentIn(service, held string) *v1.Assignment {
+	a := &v1.Assignment{Service: service, Wanted: v1.Wanted_WANTED_SERVING, StandIn: held == stateStandIn}
 	if held == enum.Word(v1.Wanted_WANTED_DRAINING) {
 		a.Wanted = v1.Wanted_WANTED_DRAINING
 	}

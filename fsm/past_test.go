@@ -80,7 +80,7 @@ func samePast(t interface{ Fatalf(string, ...any) }, at time.Time, have *Past, w
 		}
 		for i, a := range n.GetAssignments() {
 			b := then.GetAssignments()[i]
-			if b.GetService() != a.GetService() || heldAs(b) != heldAs(a) || record.Ready(then, b.GetService()) != record.Ready(n, a.GetService()) {
+			if b.GetService() != a.GetService() || assignmentState(b) != assignmentState(a) || record.Ready(then, b.GetService()) != record.Ready(n, a.GetService()) {
 				t.Fatalf("at %v, there was %v, computed is %v", at, n, then)
 			}
 		}

@@ -66,12 +66,12 @@ func textsOf(t *v1.Topology) map[string]bool {
 // notePlanning updates the planning index if the change of a node affects
 // plans. before is nil for a new node, after for a removed one.
 func (d *draft) notePlanning(before, after *v1.Node) {
-	if before == nil || after == nil || !plannedAlike(before, after) {
+	if before == nil || after == nil || !sameForPlans(before, after) {
 		d.planningIndex = d.index
 	}
 }
 
-func plannedAlike(a, b *v1.Node) bool {
+func sameForPlans(a, b *v1.Node) bool {
 	return a.GetInstance() == b.GetInstance() && a.GetGeneration() == b.GetGeneration() && a.GetMode() == b.GetMode() &&
 		(a.GetState() == v1.NodeState_NODE_STATE_DOWN) == (b.GetState() == v1.NodeState_NODE_STATE_DOWN) &&
 		a.GetSettings().GetCordoned() == b.GetSettings().GetCordoned() &&

@@ -27,7 +27,7 @@ func TestAFieldOfANodeOutdatesPlansUnlessItIsListed(t *testing.T) {
 	for i := range fields.Len() {
 		n := &v1.Node{}
 		setField(n.ProtoReflect(), fields.Get(i))
-		if name := fields.Get(i).Name(); plannedAlike(&v1.Node{}, n) != slices.Contains(notForPlans, name) {
+		if name := fields.Get(i).Name(); sameForPlans(&v1.Node{}, n) != slices.Contains(notForPlans, name) {
 			t.Errorf("%s: if plans depend on it, compare it in plannedAlike; otherwise list it in notForPlans", name)
 		}
 	}
@@ -74,7 +74,7 @@ func setField(m protoreflect.Message, field protoreflect.FieldDescriptor) {
 	}
 }
 
-func TestOnlyLabelsThatTheTopologyDoesNotNameAreNoNewsForTheLoop(t *testing.T) {
+func TestOnlyUnusedLabelsKeepTheLoopIndex(t *testing.T) {
 	label := func(key string) *storev1.UpdateNode {
 		return &storev1.UpdateNode{Id: "node-1", SetLabels: map[string]string{key: "1"}}
 	}
@@ -84,7 +84,7 @@ func TestOnlyLabelsThatTheTopologyDoesNotNameAreNoNewsForTheLoop(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		command proto.Message
-		news    bool
+		replans bool
 	}{
 		{"a label that the topology does not name", label("bench"), false},
 		{"an end of such a label", &storev1.UpdateNode{Id: "node-1", RemoveLabels: []string{"old"}}, false},
@@ -111,15 +111,15 @@ func TestOnlyLabelsThatTheTopologyDoesNotNameAreNoNewsForTheLoop(t *testing.T) {
 				t.Fatal("nothing failed")
 			}
 			b.mustDo(c.command)
-			if got := b.m.State().LoopIndex() == b.index; got != c.news {
-				t.Errorf("news: %t, want %t", got, c.news)
+			if got := b.m.State().LoopIndex() == b.index; got != c.replans {
+				t.Errorf("replans: %t, want %t", got, c.replans)
 			}
 		})
 	}
 }
 
-// noticed checks that the loop index shows every change of a record.
-func noticed(t *rapid.T, before, after *State) {
+// checkLoopIndex checks that the loop index shows every change of a record.
+func checkLoopIndex(t *rapid.T, before, after *State) {
 	records := func(s *State) (buf []byte) {
 		_ = s.walk(func(r *storev1.SnapshotRecord) error {
 			if r.GetHeader() == nil && r.GetEvent() == nil && r.GetRequest() == nil {

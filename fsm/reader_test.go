@@ -11,7 +11,7 @@ import (
 
 // Several goroutines read states while entries are applied and a snapshot is
 // restored. The race detector finds conflicts. An old state must not change.
-func TestReadersNeverMeetTheWriter(t *testing.T) {
+func TestReadersDoNotRaceWithApply(t *testing.T) {
 	l := standardLimits
 	l.events, l.requests = 500, 100
 	b := initialisedWith(t, l)

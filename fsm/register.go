@@ -24,12 +24,12 @@ const firstGeneration = 1
 func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 	if err := cmp.Or(
 		naming.Err(naming.NodeID(c.GetId())),
-		checkMemberName("instance of node "+c.GetId(), c.GetInstance()),
+		checkIdentifier("instance of node "+c.GetId(), c.GetInstance()),
 		checkText("process of node "+c.GetId(), c.GetProcess(), maxName),
 	); err != nil {
 		return invalid(err)
 	}
-	claims, err := normalClaims(c.GetClaims())
+	claims, err := normalizeClaims(c.GetClaims())
 	if err != nil {
 		return invalid(fmt.Errorf("node %s: %w", c.GetId(), err))
 	}
@@ -120,6 +120,6 @@ func (s *State) Knows(c *storev1.RegisterNode) bool {
 		n.GetTrust() != c.GetTrust() {
 		return false
 	}
-	normal, err := normalClaims(c.GetClaims())
+	normal, err := normalizeClaims(c.GetClaims())
 	return err == nil && proto.Equal(n.GetClaims(), normal)
 }

@@ -18,12 +18,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// tight has low limits, so that a short run exceeds all of them.
-var tight = limits{events: 40, eventBytes: 20_000, revisions: 3, requests: 6, nodes: 5, members: 3, freezes: 3}
+// lowLimits has low limits, so that a short run exceeds all of them.
+var lowLimits = limits{events: 40, eventBytes: 20_000, revisions: 3, requests: 6, nodes: 5, members: 3, freezes: 3}
 
-// orderly checks that the fields of a rollout order are consistent with each
+// checkOrder checks that the fields of a rollout order are consistent with each
 // other and with the state.
-func orderly(t *rapid.T, s *State) {
+func checkOrder(t *rapid.T, s *State) {
 	o := s.RolloutOrder()
 	switch {
 	case o == nil:
@@ -37,10 +37,10 @@ func orderly(t *rapid.T, s *State) {
 	}
 }
 
-// restrained checks that a wave changed nothing that is protected: all nodes if
+// checkRestraints checks that a wave changed nothing that is protected: all nodes if
 // everything is frozen, nodes in observe mode, and nodes that have not reported
 // since a restore.
-func restrained(t *rapid.T, before, after *State, now time.Time) {
+func checkRestraints(t *rapid.T, before, after *State, now time.Time) {
 	frozen := false
 	for _, f := range before.Freezes() {
 		frozen = frozen || f.GetScope() == "all" && f.GetExpireTime().AsTime().After(now)
@@ -52,8 +52,8 @@ func restrained(t *rapid.T, before, after *State, now time.Time) {
 	}
 }
 
-// mirrors compares the computed fields of a state with a full recount.
-func mirrors(t *rapid.T, s *State) {
+// checkDerivedFields compares the computed fields of a state with a full recount.
+func checkDerivedFields(t *rapid.T, s *State) {
 	if want := floor.Count(s.Nodes(), s.floors); !maps.Equal(want, s.ready) {
 		t.Fatalf("ready counts %v, by walking %v", s.ready, want)
 	}
@@ -85,7 +85,7 @@ func mirrors(t *rapid.T, s *State) {
 	}
 	unconfirmed := 0
 	for _, n := range s.Nodes() {
-		unconfirmed += counts(n.GetUnconfirmed())
+		unconfirmed += oneIf(n.GetUnconfirmed())
 		copied := record.Copy(n)
 		takeEffect(copied)
 		if !proto.Equal(copied, n) {
@@ -103,8 +103,8 @@ func mirrors(t *rapid.T, s *State) {
 // computed counts must equal a full recount.
 func TestApplyingAndRestoringAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		applied := newMachine(tight)
-		restored := newMachine(tight)
+		applied := newMachine(lowLimits)
+		restored := newMachine(lowLimits)
 		s := commandGenerator{t, applied}
 		now := began
 		for index := range rapid.Uint64Range(10, 80).Draw(t, "entries") {
@@ -143,15 +143,15 @@ func TestApplyingAndRestoringAgree(t *testing.T) {
 			if !bytes.Equal(applied.State().Hash(), restored.State().Hash()) {
 				t.Fatalf("entry %d: the states differ", index)
 			}
-			mirrors(t, applied.State())
-			orderly(t, applied.State())
+			checkDerivedFields(t, applied.State())
+			checkOrder(t, applied.State())
 			dataStays(t, before, applied.State())
-			noticed(t, before, applied.State())
+			checkLoopIndex(t, before, applied.State())
 			if wave := envelopes[0].GetCommand().GetMoveAssignments(); len(envelopes) == 1 && wave != nil {
 				if !wave.GetAllowBelowFloor() || !before.RolloutOrder().GetAllowBelowFloor() {
 					keepsFloors(t, before, applied.State())
 				}
-				restrained(t, before, applied.State(), now.Add(-time.Second))
+				checkRestraints(t, before, applied.State(), now.Add(-time.Second))
 			}
 			if rapid.IntRange(0, 4).Draw(t, "restore") == 0 {
 				var snap, again bytes.Buffer
@@ -159,7 +159,7 @@ func TestApplyingAndRestoringAgree(t *testing.T) {
 					t.Fatal(err)
 				}
 				if rapid.Bool().Draw(t, "into a new one") {
-					restored = newMachine(tight)
+					restored = newMachine(lowLimits)
 				}
 				if err := restored.Restore(bytes.NewReader(snap.Bytes())); err != nil {
 					t.Fatal(err)

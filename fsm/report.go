@@ -36,7 +36,7 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	if c.GetReportedGeneration() < before.GetReportedGeneration() {
 		return refused(codeAborted, reasons.StaleReport, "node", c.GetId(), "generation", reasons.Number(before.GetReportedGeneration()), "reported", reasons.Number(c.GetReportedGeneration()))
 	}
-	reports, err := normalReports(c.GetReports())
+	reports, err := normalizeReports(c.GetReports())
 	if err != nil {
 		return invalid(fmt.Errorf("node %s: %w", c.GetId(), err))
 	}
@@ -54,7 +54,7 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	if !slices.EqualFunc(reports, before.GetReports(), func(a, b *v1.ServiceReport) bool { return proto.Equal(a, b) }) {
 		after.Reports = reports
 	}
-	d.reportedOf(before, after, clip(c.GetHostFreeze()), version)
+	d.recordAgentStatus(before, after, clip(c.GetHostFreeze()), version)
 	if proto.Equal(before, after) {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
@@ -74,10 +74,10 @@ func newerSet(c *storev1.ReportNode) (*v1.SetVersion, error) {
 	return &v1.SetVersion{Epoch: v.GetEpoch(), Generation: v.GetGeneration()}, nil
 }
 
-// reportedOf records what an agent reports about itself. It also updates the
+// recordAgentStatus records what an agent reports about itself. It also updates the
 // assignments if the agent is in observe mode, or if this is its first report
 // after a restore.
-func (d *draft) reportedOf(before, after *v1.Node, frozen string, ahead *v1.SetVersion) {
+func (d *draft) recordAgentStatus(before, after *v1.Node, frozen string, ahead *v1.SetVersion) {
 	id := after.GetId()
 	if after.HostFreeze = frozen; (frozen == "") != (before.GetHostFreeze() == "") {
 		e := &v1.Event{Kind: EventNodeFrozen, Node: id, Reason: reasons.Quote(frozen)}
@@ -100,8 +100,8 @@ func (d *draft) reportedOf(before, after *v1.Node, frozen string, ahead *v1.SetV
 	}
 }
 
-// normalReports checks reports and returns them sorted by service.
-func normalReports(reports []*v1.ServiceReport) ([]*v1.ServiceReport, error) {
+// normalizeReports checks reports and returns them sorted by service.
+func normalizeReports(reports []*v1.ServiceReport) ([]*v1.ServiceReport, error) {
 	if len(reports) > maxServices {
 		return nil, fmt.Errorf("%d services are reported; at most %d", len(reports), maxServices)
 	}

@@ -100,7 +100,7 @@ func TestAnOlderReportThanTheStoredOneIsRefused(t *testing.T) {
 	b.mustDo(b.reports("node-1", drained, "imap"))
 	b.refuse(reasons.StaleReport, old)
 	if b.reported("node-1", "imap") != drained {
-		t.Fatal("old news counted")
+		t.Fatal("an old report counted")
 	}
 }
 

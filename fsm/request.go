@@ -26,10 +26,10 @@ func keyOf(r *storev1.RequestRecord) requestKey {
 	return requestKey{r.GetCaller(), id}
 }
 
-// aheadOfTime is how far the time in a request id may be ahead of the cluster's
+// maxRequestIDAhead is how far the time in a request id may be ahead of the cluster's
 // time. After an id from the far future was evicted, every later id of the same
 // caller would be refused as too old.
-const aheadOfTime = 24 * time.Hour
+const maxRequestIDAhead = 24 * time.Hour
 
 // parseRequestID reads a UUIDv7 (RFC 9562) in its usual form.
 func parseRequestID(s string) (uuid.UUID, error) {
@@ -43,10 +43,10 @@ func parseRequestID(s string) (uuid.UUID, error) {
 	return id, nil
 }
 
-// lookup finds the earlier result of a request. If it returns a result, the
+// lookupRequest finds the earlier result of a request. If it returns a result, the
 // command must not be applied. If it returns a zero key, the result must not be
 // stored.
-func (d *draft) lookup(env *storev1.Envelope) (requestKey, []byte, *storev1.Result) {
+func (d *draft) lookupRequest(env *storev1.Envelope) (requestKey, []byte, *storev1.Result) {
 	if env.GetRequestId() == "" || d.cluster == nil {
 		return requestKey{}, nil, nil
 	}
@@ -75,13 +75,13 @@ func refuseNewID(text string, id uuid.UUID, evicted *evictedID, now time.Time) *
 	if evicted != nil && id.String() <= evicted.id {
 		return refused(codeOutOfRange, reasons.RequestIDTooOld, "id", text)
 	}
-	if time.Unix(id.Time().UnixTime()).Sub(now) > aheadOfTime {
+	if time.Unix(id.Time().UnixTime()).Sub(now) > maxRequestIDAhead {
 		return refused(codeInvalidArgument, reasons.RequestIDAhead, "id", text, "time", reasons.Time(now))
 	}
 	return nil
 }
 
-func (d *draft) record(key requestKey, digest []byte, result *storev1.Result) {
+func (d *draft) recordRequest(key requestKey, digest []byte, result *storev1.Result) {
 	record := &storev1.RequestRecord{Caller: key.caller, RequestId: key.id.String(), Digest: digest, Result: result}
 	d.recorded[key] = record
 	d.requests.push(record)
@@ -93,7 +93,7 @@ func (d *draft) trimRequests() {
 	for d.requests.len() > d.limits.requests {
 		oldest := d.requests.at(0)
 		d.requests.pop()
-		d.forgotten = append(d.forgotten, oldest)
+		d.trimmed = append(d.trimmed, oldest)
 		if e := d.evicted.get(oldest.GetCaller()); e == nil || oldest.GetRequestId() > e.id {
 			d.evicted.put(&evictedID{oldest.GetCaller(), oldest.GetRequestId()})
 		}

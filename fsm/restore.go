@@ -110,7 +110,7 @@ func (l *loader) finish(trailer *storev1.SnapshotTrailer, sum uint32) error {
 	l.nodeCount, l.ready = len(l.nodes), floor.Count(l.nodes, l.floors)
 	l.parts = floor.PartsAmong(l.floors)
 	for _, n := range l.nodes {
-		l.unconfirmed += counts(n.GetUnconfirmed())
+		l.unconfirmed += oneIf(n.GetUnconfirmed())
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func (l *loader) take(record *storev1.SnapshotRecord) error {
 	case *storev1.SnapshotRecord_Token:
 		return l.takeToken(r.Token)
 	case *storev1.SnapshotRecord_ExpiringCertificate:
-		return add(&l.certificates, r.ExpiringCertificate, tableCertificates.key, l.limits.certificates)
+		return appendSorted(&l.certificates, r.ExpiringCertificate, tableCertificates.key, l.limits.certificates)
 	case *storev1.SnapshotRecord_Revocation:
 		return l.takeRevocation(r.Revocation)
 	}

@@ -53,9 +53,9 @@ func (l *loader) takeCluster(c *v1.Cluster) error {
 	return nil
 }
 
-// add adds a record to those of its kind. They are sorted by key, and there are at most as
+// appendSorted adds a record to those of its kind. They are sorted by key, and there are at most as
 // many as given.
-func add[T any](rows *[]*T, row *T, key func(*T) string, most int) error {
+func appendSorted[T any](rows *[]*T, row *T, key func(*T) string, most int) error {
 	if n := len(*rows); key(row) == "" || n > 0 && key((*rows)[n-1]) >= key(row) {
 		return errOrder
 	}
@@ -69,7 +69,7 @@ func (l *loader) takeMember(m *v1.Member) error {
 	if m.GetIndex() > l.index {
 		return errFuture
 	}
-	return add(&l.members, m, tableMembers.key, l.limits.members)
+	return appendSorted(&l.members, m, tableMembers.key, l.limits.members)
 }
 
 func (l *loader) takeTopology(t *v1.TopologyRevision) error {
@@ -82,7 +82,7 @@ func (l *loader) takeTopology(t *v1.TopologyRevision) error {
 	if t.GetTopology() == nil {
 		return errors.New("it is empty")
 	}
-	return add(&l.topologies, t, tableTopologies.key, l.limits.revisions)
+	return appendSorted(&l.topologies, t, tableTopologies.key, l.limits.revisions)
 }
 
 func (l *loader) takeNode(n *v1.Node) error {
@@ -99,19 +99,19 @@ func (l *loader) takeNode(n *v1.Node) error {
 		}
 	}
 	if err := errors.Join(
-		increasing("assignment", n.GetAssignments(), (*v1.Assignment).GetService),
-		increasing("backoff", n.GetBackoffs(), (*v1.Backoff).GetService),
-		increasing("data", n.GetLocalData(), func(service string) string { return service }),
-		increasing("report", n.GetReports(), (*v1.ServiceReport).GetService),
+		checkSorted("assignment", n.GetAssignments(), (*v1.Assignment).GetService),
+		checkSorted("backoff", n.GetBackoffs(), (*v1.Backoff).GetService),
+		checkSorted("data", n.GetLocalData(), func(service string) string { return service }),
+		checkSorted("report", n.GetReports(), (*v1.ServiceReport).GetService),
 	); err != nil {
 		return err
 	}
-	return add(&l.nodes, n, tableNodes.key, l.limits.nodes)
+	return appendSorted(&l.nodes, n, tableNodes.key, l.limits.nodes)
 }
 
-// increasing returns an error unless the parts of a node's record are sorted by
+// checkSorted returns an error unless the parts of a node's record are sorted by
 // service and each service appears once.
-func increasing[T any](what string, parts []T, service func(T) string) error {
+func checkSorted[T any](what string, parts []T, service func(T) string) error {
 	for i, part := range parts {
 		if i > 0 && service(parts[i-1]) >= service(part) {
 			return fmt.Errorf("%s of %s: %w", what, service(part), errOrder)
@@ -127,7 +127,7 @@ func (l *loader) takeRemoved(r *storev1.RemovedNode) error {
 	if r.GetIndex() > l.index {
 		return errFuture
 	}
-	return add(&l.removed, r, tableRemoved.key, math.MaxInt)
+	return appendSorted(&l.removed, r, tableRemoved.key, math.MaxInt)
 }
 
 func (l *loader) takeFloor(f *storev1.FloorInForce) error {
@@ -184,11 +184,11 @@ func (l *loader) takeEvent(e *v1.Event) error {
 		l.events.push(e)
 		l.eventBytes += eventSize(e)
 	case byOperator(e):
-		l.orders.push(e)
+		l.audit.push(e)
 	default:
 		return errors.New("it was dropped before")
 	}
-	if l.events.len() > l.limits.events || l.eventBytes > l.limits.eventBytes || l.orders.len() > l.limits.orders {
+	if l.events.len() > l.limits.events || l.eventBytes > l.limits.eventBytes || l.audit.len() > l.limits.audit {
 		return errMany
 	}
 	return nil
@@ -198,7 +198,7 @@ func (l *loader) takeFreeze(f *v1.Freeze) error {
 	if f.GetScope() == "" || f.GetExpireTime().CheckValid() != nil {
 		return errors.New("a freeze without scope or end")
 	}
-	return add(&l.freezes, f, tableFreezes.key, l.limits.freezes)
+	return appendSorted(&l.freezes, f, tableFreezes.key, l.limits.freezes)
 }
 
 func (l *loader) takeSafeMode(h *v1.SafeMode) error {
@@ -263,7 +263,7 @@ func (l *loader) takeToken(t *storev1.Token) error {
 	if tokenKey(t) != TokenID(t.GetSecretHash()) || t.GetToken().GetUsed() > t.GetToken().GetUses() {
 		return errors.New("the join token has another id, or was used too often")
 	}
-	return add(&l.tokens, t, tableTokens.key, l.limits.tokens)
+	return appendSorted(&l.tokens, t, tableTokens.key, l.limits.tokens)
 }
 
 func (l *loader) takeRevocation(r *v1.Revocation) error {

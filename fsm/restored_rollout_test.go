@@ -16,7 +16,7 @@ import (
 // floors for parts of the nodes, and mailboxes on a node's disk.
 func inProgress(t testing.TB) *testMachine {
 	b := inZones(t, 4)
-	onDisk := keeping(record.Local, allServices...)
+	onDisk := claimsWithStore(record.Local, allServices...)
 	onDisk.Zone = "a1"
 	b.register("node-1", onDisk)
 	b.topology(unified("imap"))
@@ -27,7 +27,7 @@ func inProgress(t testing.TB) *testMachine {
 	}
 	top.Policy = &v1.Policy{Rollout: &v1.RolloutPolicy{Canary: 2}}
 	b.topology(top)
-	b.mustDo(tell(b.wave(rebalance(start("node-3", "imap")), rebalance(start("node-1", "jmap"))), inZone("a1"), inZone("b1")))
+	b.mustDo(withParts(b.wave(rebalance(start("node-3", "imap")), rebalance(start("node-1", "jmap"))), inZone("a1"), inZone("b1")))
 	b.mustDo(b.reports("node-3", serving, "imap"))
 	b.mustDo(b.reports("node-1", serving, "imap", "jmap"))
 	b.mustDo(&storev1.PauseRollout{Paused: true, Reason: "lunch"})

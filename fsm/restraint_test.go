@@ -12,10 +12,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// bound returns a machine with freezes, safe mode, an override, approvals and a
+// withRestraints returns a machine with freezes, safe mode, an override, approvals and a
 // rollout order, and with nodes in every condition.
-func bound(t *testing.T) *testMachine {
-	b := asking(t, approve, approve)
+func withRestraints(t *testing.T) *testMachine {
+	b := withPolicy(t, approve, approve)
 	b.mustDo(decision("p1", v1.Cause_CAUSE_REBALANCE, standIn("node-1", "imap"), drain("node-1", "jmap")))
 	b.mustDo(decision("p2", v1.Cause_CAUSE_REPAIR, drain("node-2", "imap")))
 	b.mustDo(freezeOf("f1", "node:node-1", 3*time.Hour))
@@ -32,7 +32,7 @@ func bound(t *testing.T) *testMachine {
 }
 
 func TestRestraintsAreRestored(t *testing.T) {
-	b := bound(t)
+	b := withRestraints(t)
 	raw := snapshotOf(t, b.m)
 	other := New()
 	_, watch := other.State().FreezesAndWatch()
@@ -67,7 +67,7 @@ func TestRestraintsAreRestored(t *testing.T) {
 }
 
 func TestTheHashIsOverEveryRestraint(t *testing.T) {
-	b := bound(t)
+	b := withRestraints(t)
 	last := b.m.State().Hash()
 	for _, c := range []proto.Message{
 		freezeOf("f3", "all", time.Hour), &storev1.DeleteFreezes{Id: "f1"}, enterSafeMode(5, true), exitSafeMode("r"), &storev1.ExitSafeMode{Reason: "r"},
@@ -83,7 +83,7 @@ func TestTheHashIsOverEveryRestraint(t *testing.T) {
 }
 
 func TestARestraintThatNoBuildWroteIsRefused(t *testing.T) {
-	b := bound(t)
+	b := withRestraints(t)
 	type list = []*storev1.SnapshotRecord
 	find := func(l list, has func(*storev1.SnapshotRecord) bool) int {
 		for i, r := range l {

@@ -26,15 +26,15 @@ func refused(code uint32, reason string, args ...string) *storev1.Result {
 	return &storev1.Result{Refusal: &storev1.Refusal{Code: code, Reason: reasons.New(reason, args...)}}
 }
 
-// unfit returns a refusal for a command that is malformed and can never
+// malformed returns a refusal for a command that is malformed and can never
 // succeed. The text is only for the caller. It is not stored, because other
 // builds may have another wording.
-func unfit(code uint32, reason string, err error) *storev1.Result {
+func malformed(code uint32, reason string, err error) *storev1.Result {
 	return &storev1.Result{Refusal: &storev1.Refusal{Code: code, Reason: &v1.Reason{Code: reason, Text: err.Error()}}}
 }
 
-// invalid returns the most common kind of unfit.
-func invalid(err error) *storev1.Result { return unfit(codeInvalidArgument, reasons.Invalid, err) }
+// invalid returns the most common kind of malformed.
+func invalid(err error) *storev1.Result { return malformed(codeInvalidArgument, reasons.Invalid, err) }
 
 func noNode(id string) *storev1.Result {
 	return refused(codeNotFound, reasons.NoNode, "node", clip(id))

@@ -74,7 +74,7 @@ func (d *draft) abort(reason *v1.Reason) *storev1.Result {
 	case from == d.revision():
 		return refused(codeFailedPrecondition, reasons.NothingBefore, "revision", reasons.Number(from))
 	}
-	old := d.topologies.get(ordered(from))
+	old := d.topologies.get(numberKey(from))
 	if old == nil {
 		return refused(codeFailedPrecondition, reasons.RevisionNotKept, "revision", reasons.Number(from))
 	}
@@ -106,7 +106,7 @@ func (d *draft) joinCanary(nodes []string) {
 // settleCanary records the leader's decision on the canary.
 func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 	if c.GetRevision() != d.revision() || c.GetOrder() != d.order.GetOrder() {
-		return d.otherOrder()
+		return d.staleOrder()
 	}
 	if c.GetHealthyTime() != nil && c.GetHealthyTime().CheckValid() != nil {
 		return invalid(errors.New("the canary is well since no time"))
@@ -117,10 +117,10 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 	}
 	switch {
 	case c.GetFailure() != nil:
-		failure := bounded(c.GetFailure())
+		failure := boundReason(c.GetFailure())
 		d.editOrder().Canary = &v1.Canary{Nodes: before.GetNodes(), Failure: failure}
 		d.emit(&v1.Event{Kind: EventCanaryFailed, Revision: d.revision(), Reason: failure})
-		d.afterFailure(reasons.With(reasons.New(reasons.CanaryNotWell), failure))
+		d.handleCanaryFailure(reasons.With(reasons.New(reasons.CanaryNotWell), failure))
 	case c.GetPassed():
 		d.editOrder().Canary = nil
 		d.emit(&v1.Event{
@@ -140,10 +140,10 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-// afterFailure does what the policy says about a failed canary: it goes back to
+// handleCanaryFailure does what the policy says about a failed canary: it goes back to
 // the previous topology or pauses the rollout. If it cannot go back, it pauses
 // too.
-func (d *draft) afterFailure(reason *v1.Reason) {
+func (d *draft) handleCanaryFailure(reason *v1.Reason) {
 	if d.effective.GetPolicy().GetRollout().GetOnFail() == v1.OnFail_ON_FAIL_REVERT && d.abort(reason).GetRefusal() == nil {
 		return
 	}
@@ -154,7 +154,7 @@ func (d *draft) afterFailure(reason *v1.Reason) {
 // moves left.
 func (d *draft) settleRollout(c *storev1.SettleRollout) *storev1.Result {
 	if c.GetRevision() != d.revision() || c.GetOrder() != d.order.GetOrder() {
-		return d.otherOrder()
+		return d.staleOrder()
 	}
 	if d.order.GetPause() != nil || d.order.GetCanary() != nil {
 		return refused(codeFailedPrecondition, reasons.Unsettled, "revision", reasons.Number(d.revision()))

@@ -15,9 +15,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// rolling returns a machine with four nodes. Revision 1 is rolled out on two of
+// withRollout returns a machine with four nodes. Revision 1 is rolled out on two of
 // them. Revision 2, with two services on all nodes, is ordered.
-func rolling(t testing.TB) *testMachine {
+func withRollout(t testing.TB) *testMachine {
 	b := initialised(t)
 	b.nodes(4)
 	first := unified("imap")
@@ -30,17 +30,17 @@ func rolling(t testing.TB) *testMachine {
 	return b
 }
 
-// canaried is like rolling, but the last topology begins with one node of each
+// withCanary is like rolling, but the last topology begins with one node of each
 // pool.
-func canaried(t testing.TB, onFail v1.OnFail) *testMachine {
-	b := rolling(t)
+func withCanary(t testing.TB, onFail v1.OnFail) *testMachine {
+	b := withRollout(t)
 	top := withFloor(unified("imap", "jmap"), "imap", 1)
 	top.Policy = &v1.Policy{Rollout: &v1.RolloutPolicy{Canary: 1, Bake: durationpb.New(time.Minute), OnFail: onFail}}
 	b.topology(top)
 	return b
 }
 
-func (b *testMachine) verdict() *storev1.SettleCanary {
+func (b *testMachine) settleCanary() *storev1.SettleCanary {
 	return &storev1.SettleCanary{Revision: b.m.State().Topology().GetRevision(), Order: b.m.State().RolloutOrder().GetOrder()}
 }
 
@@ -50,7 +50,7 @@ func rebalance(m *v1.Move) *v1.Move {
 }
 
 func TestAnOrderRemembersWhereItBegan(t *testing.T) {
-	b := rolling(t)
+	b := withRollout(t)
 	want := []*v1.Slot{{Pool: "all", Node: "node-1"}, {Pool: "all", Node: "node-2"}}
 	began := func() {
 		t.Helper()
@@ -97,7 +97,7 @@ func TestTheFirstTopologyBeginsNowhere(t *testing.T) {
 }
 
 func TestARolloutWaitsFromPauseToResume(t *testing.T) {
-	b := rolling(t)
+	b := withRollout(t)
 	b.refuse(reasons.NotPaused, &storev1.PauseRollout{})
 	b.mustDo(&storev1.PauseRollout{Paused: true, Reason: "lunch"})
 	p := b.m.State().RolloutOrder().GetPause()
@@ -133,7 +133,7 @@ func TestARolloutWaitsFromPauseToResume(t *testing.T) {
 }
 
 func TestAnAbortGoesBackToTheRevisionAndTheSlotsThatItBeganWith(t *testing.T) {
-	b := rolling(t)
+	b := withRollout(t)
 	b.mustDo(b.wave(start("node-3", "imap"), start("node-3", "jmap")))
 	start := b.m.State().RolloutOrder().GetStartSlots()
 	b.mustDo(&storev1.PauseRollout{Paused: true, Reason: "odd"})
@@ -173,7 +173,7 @@ func TestAnAbortOfWhatIsNotKeptIsRefused(t *testing.T) {
 }
 
 func TestABelowFloorIsOnlyLetThroughWhereTheOperatorAcceptedOne(t *testing.T) {
-	b := rolling(t)
+	b := withRollout(t)
 	belowFloor := b.wave(rebalance(drain("node-1", "imap")))
 	belowFloor.AllowBelowFloor = true
 	b.refuse(reasons.NeedsAllowBelowFloor, belowFloor)
@@ -208,7 +208,7 @@ func TestABelowFloorIsOnlyLetThroughWhereTheOperatorAcceptedOne(t *testing.T) {
 }
 
 func TestACanaryIsWhatAWaveMovedFirst(t *testing.T) {
-	b := canaried(t, 0)
+	b := withCanary(t, 0)
 	if c := b.m.State().RolloutOrder().GetCanary(); c == nil || len(c.GetNodes()) != 0 {
 		t.Fatalf("it begins with %v", c)
 	}
@@ -242,9 +242,9 @@ func TestACanaryIsWhatAWaveMovedFirst(t *testing.T) {
 }
 
 func TestACanaryThatStaysWellLetsTheRestFollow(t *testing.T) {
-	b := canaried(t, 0)
+	b := withCanary(t, 0)
 	b.mustDo(b.wave(rebalance(start("node-3", "imap"))))
-	well := b.verdict()
+	well := b.settleCanary()
 	well.HealthyTime = timestamppb.New(b.now)
 	b.mustDo(well)
 	c := b.m.State().RolloutOrder().GetCanary()
@@ -252,35 +252,35 @@ func TestACanaryThatStaysWellLetsTheRestFollow(t *testing.T) {
 		t.Fatalf("well, until %v: %v", c.GetPromoteTime().AsTime(), c)
 	}
 	if r := b.mustDo(well); r.GetChanged() {
-		t.Error("no news is taken for news")
+		t.Error("the same decision changed something")
 	}
-	b.mustDo(b.verdict())
+	b.mustDo(b.settleCanary())
 	if c := b.m.State().RolloutOrder().GetCanary(); c.GetHealthyTime() != nil || c.GetPromoteTime() != nil || len(c.GetNodes()) != 1 {
 		t.Fatalf("no longer well: %v", c)
 	}
-	stale := b.verdict()
+	stale := b.settleCanary()
 	stale.Order--
 	b.refuse(reasons.StaleOrder, stale)
-	never := b.verdict()
+	never := b.settleCanary()
 	never.HealthyTime = &timestamppb.Timestamp{Nanos: -1}
 	b.refuse(reasons.Invalid, never)
-	passed := b.verdict()
+	passed := b.settleCanary()
 	passed.Passed = true
 	b.mustDo(passed)
 	if o := b.m.State().RolloutOrder(); o.GetCanary() != nil || o.GetPause() != nil || !o.GetOpen() {
 		t.Fatalf("the order in force: %v", o)
 	}
 	b.wantEvent(EventCanaryPassed, nil)
-	if r := b.mustDo(b.verdict()); r.GetChanged() {
-		t.Error("a canary that is over was judged")
+	if r := b.mustDo(b.settleCanary()); r.GetChanged() {
+		t.Error("a canary that is over was checked")
 	}
 	b.mustDo(b.settle())
 }
 
 func TestACanaryThatFailsWaitsForTheOperator(t *testing.T) {
-	b := canaried(t, v1.OnFail_ON_FAIL_PAUSE)
+	b := withCanary(t, v1.OnFail_ON_FAIL_PAUSE)
 	b.mustDo(b.wave(rebalance(start("node-3", "imap"))))
-	failed := b.verdict()
+	failed := b.settleCanary()
 	failed.Failure = reasons.Quote("node-3 is down")
 	b.mustDo(failed)
 	o := b.m.State().RolloutOrder()
@@ -289,8 +289,8 @@ func TestACanaryThatFailsWaitsForTheOperator(t *testing.T) {
 	}
 	b.wantEvent(EventCanaryFailed, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "node-3 is down" })
 	b.wantEvent(EventRolloutPaused, nil)
-	if r := b.mustDo(b.verdict()); r.GetChanged() {
-		t.Error("a canary was judged while its rollout is paused")
+	if r := b.mustDo(b.settleCanary()); r.GetChanged() {
+		t.Error("a canary was checked while its rollout is paused")
 	}
 	// After a resume, the canary is tested again, because the cause was fixed.
 	b.mustDo(&storev1.PauseRollout{Reason: "fixed"})
@@ -299,9 +299,9 @@ func TestACanaryThatFailsWaitsForTheOperator(t *testing.T) {
 	}
 }
 
-func TestACanaryThatFailsIsWalkedBackWherePolicySaysSo(t *testing.T) {
-	b := canaried(t, v1.OnFail_ON_FAIL_REVERT)
-	failed := b.verdict()
+func TestAFailedCanaryIsRevertedIfThePolicySaysSo(t *testing.T) {
+	b := withCanary(t, v1.OnFail_ON_FAIL_REVERT)
+	failed := b.settleCanary()
 	failed.Failure = reasons.Quote("imap did not start on node-3")
 	b.mustDo(failed)
 	s := b.m.State()
@@ -319,7 +319,7 @@ func TestACanaryThatFailsWithNoWayBackWaits(t *testing.T) {
 	top := unified("imap", "jmap")
 	top.Policy = &v1.Policy{Rollout: &v1.RolloutPolicy{Canary: 1, OnFail: v1.OnFail_ON_FAIL_REVERT}}
 	b.topology(top)
-	failed := b.verdict()
+	failed := b.settleCanary()
 	failed.Failure = reasons.Quote("node-2 is down")
 	b.mustDo(failed)
 	if o := b.m.State().RolloutOrder(); o.GetAborting() || o.GetPause() == nil || b.m.State().Topology().GetRevision() != 2 {

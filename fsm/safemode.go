@@ -22,14 +22,14 @@ func (d *draft) updateSafeMode(c *storev1.SafeModeChange, result *storev1.Result
 	case is == nil && d.safeMode == nil:
 		return nil
 	case is == nil:
-		d.leaveSafeMode(bounded(c.GetReason()))
+		d.leaveSafeMode(boundReason(c.GetReason()))
 		result.Changed = true
 		return nil
 	case d.override.GetExpireTime().AsTime().After(d.now()):
 		return reasons.New(reasons.SafeModeOverridden, "actor", d.override.GetActor(), "until", reasons.Time(d.override.GetExpireTime().AsTime()))
 	}
 	next := &v1.SafeMode{
-		StartTime: d.env.GetTime(), Reason: bounded(is.GetReason()), Slow: is.GetSlow(),
+		StartTime: d.env.GetTime(), Reason: boundReason(is.GetReason()), Slow: is.GetSlow(),
 		SilentNodes: firstNames(is.GetSilentNodes()), SilentNodeCount: is.GetSilentNodeCount(),
 		FailingNodes: firstNames(is.GetFailingNodes()), FailingNodeCount: is.GetFailingNodeCount(),
 		RegisteredNodeCount: is.GetRegisteredNodeCount(),
@@ -72,7 +72,7 @@ func (d *draft) exitSafeMode(c *storev1.ExitSafeMode) *storev1.Result {
 	if err := checkReason(c.GetReason()); err != nil {
 		return invalid(err)
 	}
-	expires, err := d.until("an override", c.GetExpireTime(), cmp.Or(c.GetDuration(), durationpb.New(defaultOverride)), minRestraint, maxOverride)
+	expires, err := d.endTime("an override", c.GetExpireTime(), cmp.Or(c.GetDuration(), durationpb.New(defaultOverride)), minRestraint, maxOverride)
 	if err != nil {
 		return invalid(err)
 	}

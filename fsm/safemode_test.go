@@ -40,7 +40,7 @@ func TestSafeModeBeginsChangesAndEnds(t *testing.T) {
 	}
 	events := len(b.kinds())
 	if r := b.mustDo(enterSafeMode(4, false, "node-1")); r.GetChanged() {
-		t.Fatal("the same judgement again changed something")
+		t.Fatal("the same decision again changed something")
 	}
 	b.mustDo(enterSafeMode(5, false, "node-1", "node-2"))
 	if h := b.m.State().SafeMode(); h.GetSilentNodeCount() != 5 || !h.GetStartTime().AsTime().Equal(began.AsTime()) || len(b.kinds()) != events {
@@ -56,7 +56,7 @@ func TestSafeModeBeginsChangesAndEnds(t *testing.T) {
 		t.Fatal("safe mode ended twice")
 	}
 	if r := b.mustDo(&storev1.SetNodeStates{}); r.GetChanged() || b.m.State().SafeMode() != nil {
-		t.Fatal("no judgement changed something")
+		t.Fatal("no decision changed something")
 	}
 }
 

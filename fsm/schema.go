@@ -51,10 +51,10 @@ func (s *State) Unread(c *storev1.Command) *storev1.Result {
 			behind = append(behind, m.GetName())
 		}
 	}
-	return s.complete(unread(needs, behind))
+	return s.complete(schemaRefusal(needs, behind))
 }
 
-func unread(needs uint32, behind []string) *storev1.Result {
+func schemaRefusal(needs uint32, behind []string) *storev1.Result {
 	return refused(codeFailedPrecondition, reasons.SchemaNotRead, "members", reasons.List(behind), "schema", reasons.Number(needs))
 }
 

@@ -30,9 +30,9 @@ func TestANewSchemaIsWrittenOnceEveryMemberReadsIt(t *testing.T) {
 	drain := &storev1.DrainNode{Id: "node-1", Drained: true}
 	// The leader refuses to write the command, and names the member that cannot
 	// read it.
-	told := b.m.State().Unread(wrap(drain)).GetRefusal()
-	if told.GetReason().GetCode() != reasons.SchemaNotRead || !strings.Contains(reasons.Text(told.GetReason()), "name-m2") || strings.Contains(reasons.Text(told.GetReason()), "name-m1") {
-		t.Errorf("told %v", told)
+	refusal := b.m.State().Unread(wrap(drain)).GetRefusal()
+	if refusal.GetReason().GetCode() != reasons.SchemaNotRead || !strings.Contains(reasons.Text(refusal.GetReason()), "name-m2") || strings.Contains(reasons.Text(refusal.GetReason()), "name-m1") {
+		t.Errorf("told %v", refusal)
 	}
 	// If the command is in the log anyway, every member refuses it.
 	b.refuse(reasons.SchemaNotRead, drain)

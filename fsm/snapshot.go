@@ -98,7 +98,7 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 	for i := range s.requests.len() {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Request{Request: s.requests.at(i)}})
 	}
-	for _, j := range []journal[*v1.Event]{s.orders, s.events} {
+	for _, j := range []journal[*v1.Event]{s.audit, s.events} {
 		for i := range j.len() {
 			put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Event{Event: j.at(i)}})
 		}

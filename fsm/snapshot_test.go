@@ -13,8 +13,8 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// rich returns a machine that has every kind of record.
-func rich(t testing.TB) *testMachine {
+// withAllRecords returns a machine that has every kind of record.
+func withAllRecords(t testing.TB) *testMachine {
 	l := standardLimits
 	l.requests, l.events = 4, 60
 	b := initialisedWith(t, l)
@@ -76,7 +76,7 @@ func records(t testing.TB, raw []byte) []*storev1.SnapshotRecord {
 func seal(t testing.TB, records []*storev1.SnapshotRecord) []byte {
 	t.Helper()
 	var out []byte
-	add := func(r *storev1.SnapshotRecord) {
+	appendSorted := func(r *storev1.SnapshotRecord) {
 		raw, err := proto.Marshal(r)
 		if err != nil {
 			t.Fatal(err)
@@ -84,16 +84,16 @@ func seal(t testing.TB, records []*storev1.SnapshotRecord) []byte {
 		out = append(binary.AppendUvarint(out, uint64(len(raw))), raw...)
 	}
 	for _, r := range records {
-		add(r)
+		appendSorted(r)
 	}
-	add(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Trailer{Trailer: &storev1.SnapshotTrailer{
+	appendSorted(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Trailer{Trailer: &storev1.SnapshotTrailer{
 		Records: uint64(len(records)), Crc32C: crc32.Checksum(out, castagnoli),
 	}}})
 	return out
 }
 
 func TestARestoredMachineIsTheSame(t *testing.T) {
-	b := rich(t)
+	b := withAllRecords(t)
 	raw := snapshotOf(t, b.m)
 	other := newMachine(b.m.limits)
 	if err := other.Restore(bytes.NewReader(raw)); err != nil {
@@ -139,7 +139,7 @@ func TestAnEmptyMachineCanBeSnapshot(t *testing.T) {
 }
 
 func TestASnapshotIsOfTheMomentItWasTaken(t *testing.T) {
-	b := rich(t)
+	b := withAllRecords(t)
 	snap, want := b.m.Snapshot(), b.m.State().Hash()
 	b.topology(unified("webdav"))
 	b.register("node-30", claims())
@@ -173,7 +173,7 @@ func mustNotRestore(t *testing.T, m *Machine, name string, raw []byte) {
 }
 
 func TestATornSnapshotIsRefused(t *testing.T) {
-	b := rich(t)
+	b := withAllRecords(t)
 	raw := snapshotOf(t, b.m)
 	m := newMachine(b.m.limits)
 	for n := range raw {
@@ -186,7 +186,7 @@ func TestATornSnapshotIsRefused(t *testing.T) {
 }
 
 func TestAFlippedByteInASnapshotIsFound(t *testing.T) {
-	b := rich(t)
+	b := withAllRecords(t)
 	raw := snapshotOf(t, b.m)
 	m := newMachine(b.m.limits)
 	for n := range raw {
@@ -197,7 +197,7 @@ func TestAFlippedByteInASnapshotIsFound(t *testing.T) {
 }
 
 func TestASnapshotThatNoBuildWroteIsRefused(t *testing.T) {
-	b := rich(t)
+	b := withAllRecords(t)
 	type list = []*storev1.SnapshotRecord
 	at := func(l list, holds func(*storev1.SnapshotRecord) bool) int {
 		for i, r := range l {
@@ -294,7 +294,7 @@ func TestASnapshotThatNoBuildWroteIsRefused(t *testing.T) {
 }
 
 func TestReadyCountsSurviveARestore(t *testing.T) {
-	b := rich(t)
+	b := withAllRecords(t)
 	other := newMachine(b.m.limits)
 	if err := other.Restore(bytes.NewReader(snapshotOf(t, b.m))); err != nil {
 		t.Fatal(err)

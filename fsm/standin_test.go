@@ -20,8 +20,8 @@ func poolChange(node, service, pool string, borrowed bool) *v1.Move {
 	return &v1.Move{Node: node, Service: service, Pool: pool, Action: v1.Action_ACTION_CHANGE_POOL, StandIn: borrowed, Reason: reasons.Quote("it goes on")}
 }
 
-func TestAStandInBeginsAndIsGivenBack(t *testing.T) {
-	b := afloat(t)
+func TestAStandInStartsAndEnds(t *testing.T) {
+	b := withoutFloors(t)
 	b.mustDo(b.wave(standIn("node-1", "imap")))
 	a := record.Assignment(b.m.State().Node("node-1"), "imap")
 	if !a.GetStandIn() || a.GetPool() != "all" {
@@ -48,14 +48,14 @@ func TestAStandInBeginsAndIsGivenBack(t *testing.T) {
 // Neither affects the running service, and both also work on a node that is
 // down.
 func TestASlotIsGivenAndTakenWithoutTouchingTheService(t *testing.T) {
-	b := afloat(t)
+	b := withoutFloors(t)
 	b.mustDo(b.wave(standIn("node-1", "imap")))
 	b.mustDo(b.reports("node-1", serving, "imap"))
 	before := record.Assignment(b.m.State().Node("node-1"), "imap")
 	b.mustDo(b.wave(poolChange("node-1", "imap", "all", false)))
-	seated := record.Assignment(b.m.State().Node("node-1"), "imap")
-	if seated.GetStandIn() || !proto.Equal(seated.GetChangeTime(), before.GetChangeTime()) || b.m.State().ready["imap"] != 1 {
-		t.Fatalf("assignment: %v", seated)
+	withSlot := record.Assignment(b.m.State().Node("node-1"), "imap")
+	if withSlot.GetStandIn() || !proto.Equal(withSlot.GetChangeTime(), before.GetChangeTime()) || b.m.State().ready["imap"] != 1 {
+		t.Fatalf("assignment: %v", withSlot)
 	}
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_DOWN))
 	b.mustDo(b.wave(poolChange("node-1", "imap", "", true)))

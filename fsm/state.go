@@ -66,9 +66,9 @@ type core struct {
 	eventBytes int
 	// Index of the newest deleted event.
 	eventsDropped uint64
-	// orders has the events about operators' actions that are no longer in
+	// audit has the events about operators' actions that are no longer in
 	// events.
-	orders   journal[*v1.Event]
+	audit    journal[*v1.Event]
 	requests journal[*storev1.RequestRecord]
 }
 
@@ -86,7 +86,7 @@ func (s *State) Effective() *v1.Topology { return s.effective }
 
 // Revision returns a stored revision of the topology, or nil.
 func (s *State) Revision(n uint64) *v1.TopologyRevision {
-	return tableTopologies.find(s.db.Txn(false), ordered(n))
+	return tableTopologies.find(s.db.Txn(false), numberKey(n))
 }
 
 // Revisions returns the stored revisions, newest first.

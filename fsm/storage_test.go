@@ -9,8 +9,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// keeping returns claims of services whose mailboxes are in the given store.
-func keeping(store string, services ...string) *v1.NodeClaims {
+// claimsWithStore returns claims of services whose mailboxes are in the given store.
+func claimsWithStore(store string, services ...string) *v1.NodeClaims {
 	c := claims(services...)
 	for _, s := range c.Services {
 		s.Storage = store
@@ -18,7 +18,7 @@ func keeping(store string, services ...string) *v1.NodeClaims {
 	return c
 }
 
-func (b *testMachine) holds(id string, want ...string) {
+func (b *testMachine) wantLocalData(id string, want ...string) {
 	b.t.Helper()
 	if got := b.m.State().Node(id).GetLocalData(); !slices.Equal(got, want) {
 		b.t.Fatalf("%s has the mailboxes of %v, not %v", id, got, want)
@@ -27,26 +27,26 @@ func (b *testMachine) holds(id string, want ...string) {
 
 func TestANodeHasTheMailboxesOfWhatWasReadyThereWithLocalStorage(t *testing.T) {
 	b := initialised(t)
-	b.register("node-1", keeping(record.Local, "imap"))
-	b.register("node-2", keeping("files", "imap"))
+	b.register("node-1", claimsWithStore(record.Local, "imap"))
+	b.register("node-2", claimsWithStore("files", "imap"))
 	b.topology(unified("imap"))
 	b.mustDo(b.wave(start("node-1", "imap")))
-	b.holds("node-1")
+	b.wantLocalData("node-1")
 	before := b.m.State().PlanningIndex()
 	b.mustDo(b.reports("node-1", serving, "imap"))
-	b.holds("node-1", "imap")
+	b.wantLocalData("node-1", "imap")
 	if after := b.m.State().PlanningIndex(); after == before {
 		t.Error("a plan does not rely on where mailboxes are")
 	}
 	b.serve("node-2", "imap")
-	b.holds("node-2")
+	b.wantLocalData("node-2")
 	// The record stays, even if the service stops or the agent's claims change.
 	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_DOWN))
 	b.mustDo(&storev1.RegisterNode{Id: "node-1", Instance: "another", Claims: claims("imap")})
-	b.holds("node-1", "imap")
+	b.wantLocalData("node-1", "imap")
 	b.mustDo(&storev1.RemoveNode{Id: "node-1", Force: true})
 	b.mustDo(&storev1.RegisterNode{Id: "node-1", Instance: "third", Claims: claims("imap")})
-	b.holds("node-1")
+	b.wantLocalData("node-1")
 }
 
 func TestWhatIsReadyHasItsMailboxesThereOnceItsAgentSaysSo(t *testing.T) {
@@ -54,9 +54,9 @@ func TestWhatIsReadyHasItsMailboxesThereOnceItsAgentSaysSo(t *testing.T) {
 	b.nodes(2)
 	b.topology(unified("imap"))
 	b.serve("node-1", "imap")
-	b.holds("node-1")
-	b.register("node-1", keeping(record.Local, "imap"))
-	b.register("node-2", keeping(record.Local, "imap"))
-	b.holds("node-1", "imap")
-	b.holds("node-2")
+	b.wantLocalData("node-1")
+	b.register("node-1", claimsWithStore(record.Local, "imap"))
+	b.register("node-2", claimsWithStore(record.Local, "imap"))
+	b.wantLocalData("node-1", "imap")
+	b.wantLocalData("node-2")
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestWhatBecameOfARequestIsKnownToItsCallerAlone(t *testing.T) {
+func TestOnlyTheCallerFindsAStoredResult(t *testing.T) {
 	b := initialised(t)
 	b.nodes(1)
 	b.send(b.request(requestID(1), operator, "7"))

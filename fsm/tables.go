@@ -44,12 +44,14 @@ const (
 // evictedID is the newest deleted request id of a caller.
 type evictedID struct{ caller, id string }
 
-// keyed is a database index over a string key of the record.
-type keyed[T any] func(*T) string
+// keyIndexer is a database index over a string key of the record.
+type keyIndexer[T any] func(*T) string
 
-func (k keyed[T]) FromObject(obj any) (bool, []byte, error) { return true, []byte(k(obj.(*T))), nil }
+func (k keyIndexer[T]) FromObject(obj any) (bool, []byte, error) {
+	return true, []byte(k(obj.(*T))), nil
+}
 
-func (k keyed[T]) FromArgs(args ...any) ([]byte, error) {
+func (k keyIndexer[T]) FromArgs(args ...any) ([]byte, error) {
 	if len(args) == 1 {
 		if key, ok := args[0].(string); ok {
 			return []byte(key), nil
@@ -58,10 +60,10 @@ func (k keyed[T]) FromArgs(args ...any) ([]byte, error) {
 	return nil, fmt.Errorf("want one string, got %d arguments", len(args))
 }
 
-// ordered returns a key for a number. Keys sort in the same order as numbers.
-func ordered(n uint64) string { return string(binary.BigEndian.AppendUint64(nil, n)) }
+// numberKey returns a key for a number. Keys sort in the same order as numbers.
+func numberKey(n uint64) string { return string(binary.BigEndian.AppendUint64(nil, n)) }
 
-func topologyKey(t *v1.TopologyRevision) string { return ordered(t.GetRevision()) }
+func topologyKey(t *v1.TopologyRevision) string { return numberKey(t.GetRevision()) }
 func removedKey(r *storev1.RemovedNode) string  { return removedKeyOf(r.GetId(), r.GetInstance()) }
 func removedKeyOf(id, instance string) string   { return id + "\x00" + instance }
 func tokenKey(t *storev1.Token) string          { return t.GetToken().GetId() }
@@ -80,10 +82,10 @@ func newDB() *memdb.MemDB {
 }
 
 func (t table[T]) schema() *memdb.TableSchema {
-	indexes := map[string]*memdb.IndexSchema{byID: {Name: byID, Unique: true, Indexer: keyed[T](t.key)}}
+	indexes := map[string]*memdb.IndexSchema{byID: {Name: byID, Unique: true, Indexer: keyIndexer[T](t.key)}}
 	if t.index != nil {
-		key := func(row *T) string { return ordered(t.index(row)) }
-		indexes[byIndex] = &memdb.IndexSchema{Name: byIndex, Indexer: keyed[T](key)}
+		key := func(row *T) string { return numberKey(t.index(row)) }
+		indexes[byIndex] = &memdb.IndexSchema{Name: byIndex, Indexer: keyIndexer[T](key)}
 	}
 	return &memdb.TableSchema{Name: t.name, Indexes: indexes}
 }
@@ -111,7 +113,7 @@ func (t table[T]) changedAfter(txn *memdb.Txn, index uint64) []*T {
 	if index == math.MaxUint64 {
 		return nil
 	}
-	return collect[T](must(txn.LowerBound(t.name, byIndex, ordered(index+1))))
+	return collect[T](must(txn.LowerBound(t.name, byIndex, numberKey(index+1))))
 }
 
 func collect[T any](it memdb.ResultIterator) (rows []*T) {
@@ -134,33 +136,33 @@ func (t table[T]) replace(txn *memdb.Txn, rows []*T) error {
 	return nil
 }
 
-// staged is a table with the changes of the entry that is being applied. The
+// stagedTable is a table with the changes of the entry that is being applied. The
 // changes are stored separately and written together at the end. That is much
 // faster than reads from a transaction with pending writes.
-type staged[T any] struct {
+type stagedTable[T any] struct {
 	table table[T]
 	base  *memdb.Txn
 	// Changed records by key. nil means that the record was deleted.
 	rows map[string]*T
 }
 
-func (t table[T]) stage(base *memdb.Txn) staged[T] {
-	return staged[T]{table: t, base: base, rows: map[string]*T{}}
+func (t table[T]) stage(base *memdb.Txn) stagedTable[T] {
+	return stagedTable[T]{table: t, base: base, rows: map[string]*T{}}
 }
 
-func (s *staged[T]) get(key string) *T {
+func (s *stagedTable[T]) get(key string) *T {
 	if row, ok := s.rows[key]; ok {
 		return row
 	}
 	return s.table.find(s.base, key)
 }
 
-func (s *staged[T]) put(row *T) { s.rows[s.table.key(row)] = row }
+func (s *stagedTable[T]) put(row *T) { s.rows[s.table.key(row)] = row }
 
-func (s *staged[T]) drop(key string) { s.rows[key] = nil }
+func (s *stagedTable[T]) drop(key string) { s.rows[key] = nil }
 
 // list returns all records with the staged changes, sorted by key.
-func (s *staged[T]) list() []*T {
+func (s *stagedTable[T]) list() []*T {
 	rows := s.table.all(s.base)
 	if len(s.rows) == 0 {
 		return rows
@@ -179,7 +181,7 @@ func (s *staged[T]) list() []*T {
 }
 
 // dropFunc deletes the records for which del returns true. It returns how many are left.
-func (s *staged[T]) dropFunc(del func(*T) bool) (left int) {
+func (s *stagedTable[T]) dropFunc(del func(*T) bool) (left int) {
 	for _, row := range s.list() {
 		if del(row) {
 			s.drop(s.table.key(row))
@@ -191,7 +193,7 @@ func (s *staged[T]) dropFunc(del func(*T) bool) (left int) {
 }
 
 // flush writes the staged changes to the database.
-func (s *staged[T]) flush(txn *memdb.Txn) error {
+func (s *stagedTable[T]) flush(txn *memdb.Txn) error {
 	for _, k := range slices.Sorted(maps.Keys(s.rows)) {
 		row := s.rows[k]
 		if row != nil {

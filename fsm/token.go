@@ -67,7 +67,7 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	case asked.GetUses() == 0 || asked.GetUses() > maxTokenUses:
 		return invalid(errors.New("a join token can be used 1 to 10000 times"))
 	}
-	expires, err := d.until("a join token", nil, c.GetLifetime(), minToken, maxToken)
+	expires, err := d.endTime("a join token", nil, c.GetLifetime(), minToken, maxToken)
 	if err != nil {
 		return invalid(err)
 	}
@@ -102,7 +102,7 @@ func (d *draft) deleteToken(c *storev1.DeleteToken) *storev1.Result {
 // both accept the last use. A token for agents gives nobody the name of a live one.
 func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 	agent := c.GetKind() == v1.TokenKind_TOKEN_KIND_AGENT
-	err := checkMemberName("name", c.GetName())
+	err := checkIdentifier("name", c.GetName())
 	if agent {
 		err = naming.Err(naming.NodeID(c.GetName()))
 	}
@@ -132,7 +132,7 @@ func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 // noteTokenRefused records that a join token was refused. The refusal itself needs no
 // entry in the log, so that a stranger cannot fill it.
 func (d *draft) noteTokenRefused(c *storev1.NoteTokenRefused) *storev1.Result {
-	d.emit(&v1.Event{Kind: EventTokenRefused, Reason: bounded(c.GetReason()), Message: reasons.OfEvent(EventTokenRefused,
+	d.emit(&v1.Event{Kind: EventTokenRefused, Reason: boundReason(c.GetReason()), Message: reasons.OfEvent(EventTokenRefused,
 		"address", clip(c.GetAddress()), "name", clip(c.GetName()))})
 	return &storev1.Result{Changed: true}
 }

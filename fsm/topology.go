@@ -24,7 +24,7 @@ func (d *draft) applyTopology(c *storev1.ApplyTopology) *storev1.Result {
 	}
 	wanted, source := c.GetTopology(), c.GetSource()
 	if c.GetRollbackTo() != 0 {
-		old := d.topologies.get(ordered(c.GetRollbackTo()))
+		old := d.topologies.get(numberKey(c.GetRollbackTo()))
 		if old == nil {
 			return refused(codeNotFound, reasons.RevisionNotKept, "revision", reasons.Number(c.GetRollbackTo()))
 		}
@@ -78,10 +78,10 @@ func checkTopology(t *v1.Topology, source []byte, cluster string) *storev1.Resul
 		return invalid(fmt.Errorf("the topology is larger than %d bytes; name nodes by label or by range", maxSource))
 	}
 	if err := recoverPanic(func() error { return topology.Validate(t) }); err != nil {
-		return faulty(codeInvalidArgument, reasons.Invalid, err)
+		return stepRefusal(codeInvalidArgument, reasons.Invalid, err)
 	}
 	if err := recoverPanic(func() error { return topology.CheckCluster(t, cluster) }); err != nil {
-		return faulty(codeInvalidArgument, reasons.WrongCluster, err)
+		return stepRefusal(codeInvalidArgument, reasons.WrongCluster, err)
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func checkTopology(t *v1.Topology, source []byte, cluster string) *storev1.Resul
 // effectiveOf returns a topology with all defaults filled in.
 func effectiveOf(t *v1.Topology) (effective *v1.Topology, refusal *storev1.Result) {
 	if err := recoverPanic(func() error { effective = topology.Effective(t); return nil }); err != nil {
-		return nil, faulty(codeInternal, reasons.Internal, err)
+		return nil, stepRefusal(codeInternal, reasons.Internal, err)
 	}
 	return effective, nil
 }
@@ -106,7 +106,7 @@ func (d *draft) activateRevision(t *v1.TopologyRevision, effective *v1.Topology)
 	d.setPartFloors(floor.PartsUnder(effective, floor.PartsOf(d.floors)))
 	d.topologies.put(t)
 	if keep := uint64(d.limits.revisions); t.GetRevision() > keep {
-		d.topologies.drop(ordered(t.GetRevision() - keep))
+		d.topologies.drop(numberKey(t.GetRevision() - keep))
 	}
 	event := &v1.Event{
 		Kind: EventTopologyApplied, Revision: t.GetRevision(),
@@ -122,12 +122,12 @@ func (d *draft) activateRevision(t *v1.TopologyRevision, effective *v1.Topology)
 // errPlanner says that a validation or planning step panicked.
 var errPlanner = errors.New("this topology makes the planner fail, which is a fault of Roster; report it with the file")
 
-// faulty returns the refusal for an error of such a step.
-func faulty(code uint32, reason string, err error) *storev1.Result {
+// stepRefusal returns the refusal for an error of such a step.
+func stepRefusal(code uint32, reason string, err error) *storev1.Result {
 	if errors.Is(err, errPlanner) {
 		code, reason = codeInternal, reasons.Internal
 	}
-	return unfit(code, reason, err)
+	return malformed(code, reason, err)
 }
 
 // recoverPanic runs a validation or planning step and returns errPlanner if it

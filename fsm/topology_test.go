@@ -102,7 +102,7 @@ func TestAPlanOutlivesWhatOnlyDecidesWhenMovesAreMade(t *testing.T) {
 	}
 }
 
-func TestACommandThatWasJudgedOnAnotherStateIsRefusedAndMayBeJudgedAgain(t *testing.T) {
+func TestACommandPlannedOnAnotherStateIsRefusedAndMayBePlannedAgain(t *testing.T) {
 	b := initialised(t)
 	b.register("node-1", observing("imap"))
 	b.topology(unified("imap"))
@@ -114,11 +114,11 @@ func TestACommandThatWasJudgedOnAnotherStateIsRefusedAndMayBeJudgedAgain(t *test
 	generation := b.m.State().Node("node-1").GetGeneration()
 	for _, other := range []*storev1.PlanBasis{{Revision: 7, Generation: generation}, {Revision: 1, Generation: generation + 1}, {Revision: 1}} {
 		if r := ask(other); r.GetRefusal().GetReason().GetCode() != reasons.ChangedWhilePlanning {
-			t.Fatalf("judged on %v, it says %v", other, r)
+			t.Fatalf("planned on %v, it says %v", other, r)
 		}
 	}
 	if r := ask(&storev1.PlanBasis{Revision: 1, Generation: generation}); !r.GetChanged() || r.GetRepeated() {
-		t.Fatalf("judged again, it is not done: %v", r)
+		t.Fatalf("planned again, it is not done: %v", r)
 	}
 	// The command was applied already, so the leader's basis no longer
 	// matters.
@@ -194,7 +194,7 @@ func TestARaisedFloorIsInForceOnceItWasReached(t *testing.T) {
 
 // A planner that panics on some topology must not stop every member.
 func TestAPanicOfAPureStepIsAnError(t *testing.T) {
-	r := faulty(codeInvalidArgument, reasons.Invalid, recoverPanic(func() error { panic("no") }))
+	r := stepRefusal(codeInvalidArgument, reasons.Invalid, recoverPanic(func() error { panic("no") }))
 	if r.GetRefusal().GetReason().GetCode() != reasons.Internal || r.GetRefusal().GetCode() != codeInternal {
 		t.Fatalf("refusal: %v", r)
 	}

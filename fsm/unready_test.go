@@ -22,9 +22,9 @@ func (b *testMachine) unready(id, service string, want time.Time) {
 // last returns the time of the last command.
 func (b *testMachine) last() time.Time { return b.now.Add(-time.Second) }
 
-// again reports that a service is starting, with the current time as the time
+// reportStarting reports that a service is starting, with the current time as the time
 // of the change.
-func (b *testMachine) again(id, service string) {
+func (b *testMachine) reportStarting(id, service string) {
 	report := b.reports(id, starting, service)
 	report.Reports[0].ChangeTime = timestamppb.New(b.now)
 	b.mustDo(report)
@@ -33,29 +33,29 @@ func (b *testMachine) again(id, service string) {
 func TestAServiceThatWasReadyIsNotSinceItStoppedHoweverOftenItsAgentStartsIt(t *testing.T) {
 	b := served(t, claims("imap"), "imap")
 	b.unready("node-1", "imap", time.Time{})
-	b.again("node-1", "imap")
+	b.reportStarting("node-1", "imap")
 	crashed := b.last()
 	for range 5 {
 		b.now = b.now.Add(7 * time.Second)
-		b.again("node-1", "imap")
+		b.reportStarting("node-1", "imap")
 		b.mustDo(b.reports("node-1", failing, "imap"))
 		b.unready("node-1", "imap", crashed)
 	}
 	b.mustDo(b.reports("node-1", serving, "imap"))
 	b.unready("node-1", "imap", time.Time{})
-	b.again("node-1", "imap")
+	b.reportStarting("node-1", "imap")
 	b.unready("node-1", "imap", b.last())
 	b.unready("node-2", "imap", time.Time{})
 	// If a service was never ready, its unready time is not set.
 	b.register("node-3", claims("imap"))
 	b.mustDo(b.wave(start("node-3", "imap")))
-	b.again("node-3", "imap")
+	b.reportStarting("node-3", "imap")
 	b.unready("node-3", "imap", time.Time{})
 }
 
 func TestItStaysKnownSinceWhenAServiceIsNotReadyWhereItsSlotChanges(t *testing.T) {
 	b := served(t, claims("imap"), "imap")
-	b.again("node-1", "imap")
+	b.reportStarting("node-1", "imap")
 	crashed := b.last()
 	b.mustDo(b.wave(poolChange("node-1", "imap", "all", true)))
 	b.unready("node-1", "imap", crashed)
@@ -93,13 +93,13 @@ func TestARestartThatRosterOrderedIsNoted(t *testing.T) {
 }
 
 func TestAServiceThatIsGivenUpWhileItCrashesIsABackoffOfItsNode(t *testing.T) {
-	b := afloat(t)
+	b := withoutFloors(t)
 	b.serve("node-1", "imap")
 	for range 4 {
-		b.again("node-1", "imap")
+		b.reportStarting("node-1", "imap")
 		b.now = b.now.Add(5 * time.Second)
 	}
-	b.again("node-1", "imap")
+	b.reportStarting("node-1", "imap")
 	b.mustDo(b.wave(stop("node-1", "imap")))
 	if got := b.backoff("node-1", "imap"); got.GetFailures() != 1 || reasons.Key(got.GetReason()) != "SERVICE_NOT_READY node=node-1 service=imap since=2026-03-01T12:00:05Z" {
 		t.Fatalf("backoff: %v", got)

@@ -110,7 +110,7 @@ func TestChangedNodesAreThoseAfterAnIndex(t *testing.T) {
 	}
 }
 
-func TestWhoeverAWatchWakesFindsTheNewerState(t *testing.T) {
+func TestAWokenWatcherFindsTheNewerState(t *testing.T) {
 	b := initialised(t)
 	b.nodes(1)
 	var missed atomic.Int64

@@ -89,7 +89,7 @@ func (d *draft) uncertainCounts(counted []*storev1.NodeBasis) map[string]string 
 	uncertain := map[string]string{}
 	for _, b := range counted {
 		// A removed node is no longer counted.
-		if n := d.nodes.get(b.GetNode()); n != nil && !asSeen(n, b) {
+		if n := d.nodes.get(b.GetNode()); n != nil && !matchesBasis(n, b) {
 			addUncertainCounts(n, uncertain)
 		}
 	}
@@ -111,7 +111,7 @@ func addUncertainCounts(n *v1.Node, uncertain map[string]string) {
 	}
 }
 
-func asSeen(n *v1.Node, b *storev1.NodeBasis) bool {
+func matchesBasis(n *v1.Node, b *storev1.NodeBasis) bool {
 	return n.GetGeneration() == b.GetGeneration() && n.GetState() == b.GetState()
 }
 
@@ -123,7 +123,7 @@ func (w *wave) admit(part *storev1.NodeMoves) {
 		w.refuse(id, "", reasons.New(reasons.NoNode, "node", clip(id)))
 		return
 	}
-	if !asSeen(n, part.GetBasis()) {
+	if !matchesBasis(n, part.GetBasis()) {
 		w.refuse(id, "", reasons.New(reasons.SeenDifferently, "node", id))
 		return
 	}
@@ -144,18 +144,18 @@ func (w *wave) admit(part *storev1.NodeMoves) {
 			continue
 		}
 		named[m.GetService()] = true
-		if service, risky := w.risky(n, m); risky {
+		if service, risky := w.uncertainLoss(n, m); risky {
 			unconfirmed := w.draft.nodes.get(w.uncertainCounts[service]).GetUnconfirmed()
 			w.refuse(id, m.GetService(), reasons.New(reasons.CountUncertain, "service", service, "on", w.uncertainCounts[service], "unconfirmed", reasons.Flag(unconfirmed)))
 			continue
 		}
-		w.moves = append(w.moves, &v1.Move{Service: m.GetService(), Pool: m.GetPool(), Node: id, Action: m.GetAction(), Reason: bounded(m.GetReason()), Cause: m.GetCause(), StandIn: m.GetStandIn()})
+		w.moves = append(w.moves, &v1.Move{Service: m.GetService(), Pool: m.GetPool(), Node: id, Action: m.GetAction(), Reason: boundReason(m.GetReason()), Cause: m.GetCause(), StandIn: m.GetStandIn()})
 	}
 }
 
-// risky returns a service that a move would take away although its number of
+// uncertainLoss returns a service that a move would take away although its number of
 // ready nodes is uncertain.
-func (w *wave) risky(n *v1.Node, m *v1.Move) (service string, risky bool) {
+func (w *wave) uncertainLoss(n *v1.Node, m *v1.Move) (service string, risky bool) {
 	if len(w.uncertainCounts) == 0 {
 		return "", false
 	}

@@ -199,7 +199,7 @@ func TestWhatRestsOnANodeThatChangedIsNotTakenAway(t *testing.T) {
 	b.mustDo(c)
 }
 
-func TestMovesThatMakeNoSenseAreRefused(t *testing.T) {
+func TestImpossibleMovesAreRefused(t *testing.T) {
 	b := initialised(t)
 	b.topology(unified("imap", "jmap"))
 	b.register("node-1", claims("imap"))

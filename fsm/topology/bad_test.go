@@ -158,7 +158,7 @@ func TestEveryRuleInTheCodeIsInTheReference(t *testing.T) {
 	}
 }
 
-func TestAllFaultsOfMeaningAreToldAtOnce(t *testing.T) {
+func TestAllSemanticFaultsAreReportedAtOnce(t *testing.T) {
 	err := readBad("many.yaml", badFiles(t)["many-faults-at-once.yaml"])
 	var all strictyaml.Errors
 	if !errors.As(err, &all) {

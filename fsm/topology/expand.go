@@ -30,9 +30,9 @@ func expandServices(t *v1.Topology, at *strictyaml.Place) {
 			continue
 		}
 		for _, name := range smtpServices {
-			twin := proto.CloneOf(s)
-			twin.Name = name
-			services, items = append(services, twin), append(items, entries.Items[i])
+			entry := proto.CloneOf(s)
+			entry.Name = name
+			services, items = append(services, entry), append(items, entries.Items[i])
 		}
 	}
 	if len(services) > 0 {

@@ -19,7 +19,7 @@ func (f *findings) checkAllPools(t *v1.Topology, sets []nodeSet) {
 		}
 		for j, other := range t.GetPools() {
 			_, weighted := other.GetSize().(*v1.Pool_Weight)
-			if i == j || other.GetShared() || sets[i].apart(sets[j]) {
+			if i == j || other.GetShared() || sets[i].disjoint(sets[j]) {
 				continue
 			}
 			const fix = "keep one of them, or give both a `where` with values that no node can have together"
@@ -36,8 +36,8 @@ func (f *findings) checkAllPools(t *v1.Topology, sets []nodeSet) {
 // unbounded means that a pool has no upper limit.
 const unbounded = 1 << 30
 
-// wanted returns how many nodes a pool needs to be complete.
-func wanted(pool *v1.Pool) int {
+// minNodes returns how many nodes a pool needs to be complete.
+func minNodes(pool *v1.Pool) int {
 	if size, ok := pool.GetSize().(*v1.Pool_Count); ok {
 		return int(size.Count)
 	}
@@ -51,7 +51,7 @@ func wanted(pool *v1.Pool) int {
 func (f *findings) checkFeasible(t *v1.Topology, sets []nodeSet) {
 	before := len(f.Findings)
 	for i, pool := range t.GetPools() {
-		set, need := sets[i], wanted(pool)
+		set, need := sets[i], minNodes(pool)
 		if !set.listed || len(set.ids) >= max(need, 1) {
 			continue
 		}
@@ -67,30 +67,30 @@ func (f *findings) checkFeasible(t *v1.Topology, sets []nodeSet) {
 		return
 	}
 	f.checkNamedNodes(t, sets)
-	f.floors(t, sets)
+	f.checkFloors(t, sets)
 }
 
-// floors reports floors that are higher than the number of nodes that the
+// checkFloors reports floors that are higher than the number of nodes that the
 // service's pools can ever have. It checks floors over all nodes and over parts
 // of them.
-func (f *findings) floors(t *v1.Topology, sets []nodeSet) {
+func (f *findings) checkFloors(t *v1.Topology, sets []nodeSet) {
 	for i, s := range t.GetServices() {
 		at := path{"services"}.Item(i)
-		if most := mostOf(t, sets, s.GetName(), nil); int(s.GetFloor()) > most {
+		if most := maxNodesOf(t, sets, s.GetName(), nil); int(s.GetFloor()) > most {
 			f.Add(ruleFloorHolds, at.To("floor"), fmt.Sprintf("a floor of %d for %s can never hold: its pools have %d nodes at most", s.GetFloor(), s.GetName(), most), "lower the floor, or give its pools more nodes")
 		}
 		for j, floor := range s.GetFloors() {
-			if most := mostOf(t, sets, s.GetName(), floor.GetWhere()); int(floor.GetMin()) > most {
+			if most := maxNodesOf(t, sets, s.GetName(), floor.GetWhere()); int(floor.GetMin()) > most {
 				f.Add(rulePartHolds, at.To("floors").Item(j).To("min"), fmt.Sprintf("a floor of %d for %s%s can never hold: its pools have %d nodes at most there", floor.GetMin(), s.GetName(), inPart(floor), most), "lower the min, or give its pools more nodes there")
 			}
 		}
 	}
 }
 
-// mostOf returns the maximum number of nodes with the given labels that all
+// maxNodesOf returns the maximum number of nodes with the given labels that all
 // pools of a service can have. It uses only ids, counts and labels from the
 // file.
-func mostOf(t *v1.Topology, sets []nodeSet, service string, where map[string]*v1.LabelValues) int {
+func maxNodesOf(t *v1.Topology, sets []nodeSet, service string, where map[string]*v1.LabelValues) int {
 	part := nodeSet{where: where}
 	if ids, ok := where["id"]; ok {
 		part.listed, part.ids = true, make(map[string]bool)
@@ -100,14 +100,14 @@ func mostOf(t *v1.Topology, sets []nodeSet, service string, where map[string]*v1
 	}
 	most, named, unlisted := 0, make(map[string]bool), false
 	for j, pool := range t.GetPools() {
-		if !slices.Contains(pool.GetServices(), service) || sets[j].apart(part) {
+		if !slices.Contains(pool.GetServices(), service) || sets[j].disjoint(part) {
 			continue
 		}
 		size := unbounded
 		if count, ok := pool.GetSize().(*v1.Pool_Count); ok {
 			size = int(count.Count)
 		}
-		ids, listed := sets[j].within(part)
+		ids, listed := sets[j].intersect(part)
 		if unlisted = unlisted || !listed; listed {
 			size = min(size, len(ids))
 			for id := range ids {
@@ -138,26 +138,26 @@ func (f *findings) checkNamedNodes(t *v1.Topology, sets []nodeSet) {
 		if !sets[i].listed || pool.GetShared() {
 			continue
 		}
-		rivals := m.Grow(i, wanted(pool))
-		if rivals == nil {
+		competing := m.Grow(i, minNodes(pool))
+		if competing == nil {
 			continue
 		}
-		slices.Sort(rivals)
-		names := make([]string, 0, len(rivals))
+		slices.Sort(competing)
+		names := make([]string, 0, len(competing))
 		need := 0
-		for _, p := range rivals {
+		for _, p := range competing {
 			names = append(names, t.GetPools()[p].GetName())
-			need += wanted(t.GetPools()[p])
+			need += minNodes(t.GetPools()[p])
 		}
-		f.Add(ruleFewForAll, path{"pools"}.Item(i).To("nodes"), fmt.Sprintf("pools %s want %d nodes and can have only the %d that they name together", strings.Join(names, ", "), need, m.Fitting(rivals...)), "name more nodes, or want fewer")
+		f.Add(ruleFewForAll, path{"pools"}.Item(i).To("nodes"), fmt.Sprintf("pools %s want %d nodes and can have only the %d that they name together", strings.Join(names, ", "), need, m.Fitting(competing...)), "name more nodes, or want fewer")
 		return
 	}
 }
 
-// requires reports two conflicts: a pool's `where` excludes all nodes that may
+// checkRequires reports two conflicts: a pool's `where` excludes all nodes that may
 // serve one of its services, or two services of a pool require different values
 // of a label.
-func (f *findings) requires(t *v1.Topology) {
+func (f *findings) checkRequires(t *v1.Topology) {
 	services := map[string]*v1.Service{}
 	for _, s := range t.GetServices() {
 		services[s.GetName()] = s
@@ -167,13 +167,13 @@ func (f *findings) requires(t *v1.Topology) {
 			labels := services[name].GetRequires()
 			for _, key := range slices.Sorted(maps.Keys(labels)) {
 				asked := labels[key].GetValues()
-				if have := pool.GetWhere()[key].GetValues(); len(have) > 0 && !meet(have, asked) {
+				if have := pool.GetWhere()[key].GetValues(); len(have) > 0 && !overlap(have, asked) {
 					f.AddKey(ruleRequires, path{"pools"}.Item(i).To("where").To(key),
 						fmt.Sprintf("pool %s takes nodes with %s %s, and %s requires %s", pool.GetName(), english.Quote(key), strings.Join(have, ", "), name, strings.Join(asked, ", ")),
 						"let them have a value in common, or take one of them away")
 				}
 				for _, other := range pool.GetServices()[:at] {
-					if also := services[other].GetRequires()[key].GetValues(); len(also) > 0 && !meet(also, asked) {
+					if also := services[other].GetRequires()[key].GetValues(); len(also) > 0 && !overlap(also, asked) {
 						f.Add(ruleRequires, path{"pools"}.Item(i).To("services"),
 							fmt.Sprintf("no node can serve all of pool %s: %s requires %s %s, and %s %s", pool.GetName(), other, english.Quote(key), strings.Join(also, ", "), name, strings.Join(asked, ", ")),
 							"put them into pools of their own, or let them have a value in common")

@@ -66,16 +66,16 @@ func (f *findings) labels(labels map[string]*v1.LabelValues, at path) {
 	}
 }
 
-// word reports an enum value that this release does not know. It cannot come
+// enumValue reports an enum value that this release does not know. It cannot come
 // from a file, but it can be in a message from a newer release.
-func (f *findings) word(value protoreflect.Enum, at path) {
+func (f *findings) enumValue(value protoreflect.Enum, at path) {
 	if value.Descriptor().Values().ByNumber(value.Number()) == nil {
 		f.Add(strictyaml.RuleWord, at, fmt.Sprintf("the value %d has no name", value.Number()), "write one of "+strings.Join(enum.Words(value.Descriptor()), ", "))
 	}
 }
 
-// bounded reports a duration that is out of range. It allows one that is not set.
-func (f *findings) bounded(rule string, at path, what string, d *durationpb.Duration, least, most time.Duration) bool {
+// duration reports a duration that is out of range. It allows one that is not set.
+func (f *findings) duration(rule string, at path, what string, d *durationpb.Duration, least, most time.Duration) bool {
 	have := d.AsDuration()
 	if d == nil || d.CheckValid() == nil && have%time.Millisecond == 0 && have >= least && have <= most {
 		return true

@@ -35,7 +35,7 @@ func Model(t *v1.Topology) string {
 		return unified
 	}
 	shape := shapeOf(pools)
-	for _, b := range blueprints {
+	for _, b := range modelTemplates {
 		if b.model == geographic {
 			continue
 		}
@@ -70,7 +70,7 @@ func boundToRegion(p *v1.Pool) bool {
 // isUnified reports whether a pool has every service that the preset unified has.
 func isUnified(p *v1.Pool) bool {
 	names, _ := expandNames(p.GetServices(), nil)
-	return !slices.ContainsFunc(blueprints[0].pools[0].services, func(service string) bool { return !slices.Contains(names, service) })
+	return !slices.ContainsFunc(modelTemplates[0].pools[0].services, func(service string) bool { return !slices.Contains(names, service) })
 }
 
 // isGeographic reports whether each pool belongs to one region, and the regions

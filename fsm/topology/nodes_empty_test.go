@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAnEmptyListOfNodesIsToldWhatItNeeds(t *testing.T) {
+func TestAnEmptyListOfNodesIsRefusedWithAFix(t *testing.T) {
 	for text, fix := range map[string]string{
 		"": "at least one node", "# nothing\n": "at least one node", "\n\n": "at least one node", "---\n": "at least one node", "[]\n": "at least one",
 		"- {id: node-1}\n---\n- {id: node-2}\n": "one list of nodes in one file",

@@ -77,21 +77,21 @@ func (f *findings) ids(patterns []string, at path, budget *int, singly map[strin
 	return all
 }
 
-// apart reports whether no node can ever be in both sets.
-func (s nodeSet) apart(o nodeSet) bool {
+// disjoint reports whether no node can ever be in both sets.
+func (s nodeSet) disjoint(o nodeSet) bool {
 	for key, values := range s.where {
 		other, both := o.where[key]
-		if both && !meet(values.GetValues(), other.GetValues()) {
+		if both && !overlap(values.GetValues(), other.GetValues()) {
 			return true
 		}
 	}
-	ids, listed := s.within(o)
+	ids, listed := s.intersect(o)
 	return listed && len(ids) == 0
 }
 
-// within returns the listed nodes that are in both sets. listed is false if
+// intersect returns the listed nodes that are in both sets. listed is false if
 // neither set has a list.
-func (s nodeSet) within(o nodeSet) (ids map[string]bool, listed bool) {
+func (s nodeSet) intersect(o nodeSet) (ids map[string]bool, listed bool) {
 	if !s.listed {
 		s, o = o, s
 	}
@@ -107,7 +107,7 @@ func (s nodeSet) within(o nodeSet) (ids map[string]bool, listed bool) {
 	return ids, true
 }
 
-// meet reports whether the two lists have a value in common.
-func meet(a, b []string) bool {
+// overlap reports whether the two lists have a value in common.
+func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(value string) bool { return slices.Contains(b, value) })
 }

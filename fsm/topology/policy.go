@@ -36,15 +36,15 @@ func (f *findings) policy(p *v1.Policy) {
 	}
 	share("max_moving", p.GetMaxMoving())
 	share("safe_mode_above", p.GetSafeModeAbove())
-	f.word(p.GetRepair(), at.To("repair"))
-	f.word(p.GetRebalance(), at.To("rebalance"))
-	sound := f.bounded(ruleDownAfter, at.To("down_after"), "down_after (at least three heartbeats of 2s)", p.GetDownAfter(), minDownAfter, maxDownAfter)
-	if f.bounded(ruleReplaceAfter, at.To("replace_after"), "replace_after", p.GetReplaceAfter(), minDownAfter, maxReplaceAfter) && sound {
+	f.enumValue(p.GetRepair(), at.To("repair"))
+	f.enumValue(p.GetRebalance(), at.To("rebalance"))
+	valid := f.duration(ruleDownAfter, at.To("down_after"), "down_after (at least three heartbeats of 2s)", p.GetDownAfter(), minDownAfter, maxDownAfter)
+	if f.duration(ruleReplaceAfter, at.To("replace_after"), "replace_after", p.GetReplaceAfter(), minDownAfter, maxReplaceAfter) && valid {
 		f.replaceAfterDown(p, at)
 	}
-	f.bounded(ruleReturnAfter, at.To("return_after"), "return_after", p.GetReturnAfter(), minReturnAfter, maxReturnAfter)
-	f.bounded(ruleSafeModeMax, at.To("safe_mode_max"), "safe_mode_max", p.GetSafeModeMax(), minSafeModeMax, maxSafeModeMax)
-	f.bounded(ruleDrainDelay, at.To("drain_delay"), "drain_delay", p.GetDrainDelay(), 0, maxDrainDelay)
+	f.duration(ruleReturnAfter, at.To("return_after"), "return_after", p.GetReturnAfter(), minReturnAfter, maxReturnAfter)
+	f.duration(ruleSafeModeMax, at.To("safe_mode_max"), "safe_mode_max", p.GetSafeModeMax(), minSafeModeMax, maxSafeModeMax)
+	f.duration(ruleDrainDelay, at.To("drain_delay"), "drain_delay", p.GetDrainDelay(), 0, maxDrainDelay)
 	if r := p.GetRollout(); r != nil {
 		f.rollout(r, at.To("rollout"))
 	}
@@ -74,8 +74,8 @@ func (f *findings) rollout(r *v1.RolloutPolicy, at path) {
 	if r.GetCanary() > maxCanary {
 		f.Add(ruleCanary, at.To("canary"), fmt.Sprintf("a canary of %d nodes in each pool is out of range", r.GetCanary()), fmt.Sprintf("write one from 0 to %d; 1 is usual, 0 is none", maxCanary))
 	}
-	f.bounded(ruleBake, at.To("bake"), "bake", r.GetBake(), minBake, maxBake)
-	f.word(r.GetOnFail(), at.To("on_fail"))
+	f.duration(ruleBake, at.To("bake"), "bake", r.GetBake(), minBake, maxBake)
+	f.enumValue(r.GetOnFail(), at.To("on_fail"))
 }
 
 // survives checks the promised losses. Higher numbers are refused. With

@@ -73,14 +73,14 @@ func (f *findings) poolServices(t *v1.Topology, pool *v1.Pool, at path) {
 			continue
 		}
 		if f.name(name, at.Item(i)) {
-			f.known(t, name, at.Item(i))
+			f.knownService(t, name, at.Item(i))
 		}
 	}
 }
 
-// known reports a service that is neither known nor declared. It is usually a
+// knownService reports a service that is neither known nor declared. It is usually a
 // spelling mistake and not a new service.
-func (f *findings) known(t *v1.Topology, name string, at path) {
+func (f *findings) knownService(t *v1.Topology, name string, at path) {
 	known := KnownServices()
 	if slices.Contains(known, name) || slices.ContainsFunc(t.GetServices(), func(s *v1.Service) bool { return s.GetName() == name }) {
 		return

@@ -55,8 +55,8 @@ const (
 	geographic      = "geographic"
 )
 
-// blueprints are the models, in the order in which they are shown.
-var blueprints = []modelTemplate{
+// modelTemplates are the models, in the order in which they are shown.
+var modelTemplates = []modelTemplate{
 	{
 		model: unified, about: "Unified: one pool, and every node serves everything.",
 		pools: []poolTemplate{{"everything", []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}, 1}}, size: byAll,
@@ -81,15 +81,15 @@ var blueprints = []modelTemplate{
 
 // Models returns the names of the models that Preset supports.
 func Models() []string {
-	names := make([]string, len(blueprints))
-	for i, b := range blueprints {
+	names := make([]string, len(modelTemplates))
+	for i, b := range modelTemplates {
 		names[i] = b.model
 	}
 	return names
 }
 
-func blueprintOf(model string) (modelTemplate, error) {
-	for _, b := range blueprints {
+func templateOf(model string) (modelTemplate, error) {
+	for _, b := range modelTemplates {
 		if b.model == model {
 			return b, nil
 		}
@@ -107,13 +107,13 @@ func blueprintOf(model string) (modelTemplate, error) {
 // claims and regions, not on their order. The caller may change it. Errors are
 // ErrUnknownModel and ErrTooFewNodes.
 func Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
-	b, err := blueprintOf(model)
+	b, err := templateOf(model)
 	if err != nil {
 		return nil, err
 	}
 	t := &v1.Topology{Name: model}
 	if model == geographic {
-		t.Pools, err = regional(nodes)
+		t.Pools, err = geographicPools(nodes)
 	} else {
 		t.Pools, err = b.fill(nodes)
 	}

@@ -20,26 +20,26 @@ var regionMixes = [][]poolTemplate{
 	{{"files", []string{"webdav"}, 2}, {"jmap", []string{"jmap"}, 1}, {"mail", smtpServices, 1}},
 }
 
-// mostRegions is the maximum number of regions whose pools fit into a file.
-const mostRegions = 85
+// maxRegions is the maximum number of regions whose pools fit into a file.
+const maxRegions = 85
 
-// regional returns the pools of a geographic topology. It assigns the sets of
+// geographicPools returns the pools of a geographic topology. It assigns the sets of
 // pools to the regions in the order of the regions' names. If a set does not
 // fit its region, it tries the other orders and uses the first that fits.
-func regional(nodes []*v1.Node) ([]*v1.Pool, error) {
+func geographicPools(nodes []*v1.Node) ([]*v1.Pool, error) {
 	regions := regionsOf(nodes)
 	switch {
 	case len(regions) < 2:
 		// Even two regions have all sets of pools.
 		return nil, fmt.Errorf("%w: it needs %s at least, one for each of its pools, in 2 regions or more, and %s",
-			ErrTooFewNodes, english.Count(len(slices.Concat(regionMixes...)), "node"), oneRegion(len(nodes), regions))
-	case len(regions) > mostRegions:
-		return nil, fmt.Errorf("the nodes are in %d regions, and a file has room for the pools of %d\n  fix: write it for some of them", len(regions), mostRegions)
+			ErrTooFewNodes, english.Count(len(slices.Concat(regionMixes...)), "node"), describeRegions(len(nodes), regions))
+	case len(regions) > maxRegions:
+		return nil, fmt.Errorf("the nodes are in %d regions, and a file has room for the pools of %d\n  fix: write it for some of them", len(regions), maxRegions)
 	}
 	var first error
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		for _, mixes := range mixesOf(order, len(regions)) {
-			pools, err := inOrder(mixes, regions)
+			pools, err := poolsOfRegions(mixes, regions)
 			if err == nil {
 				return pools, nil
 			}
@@ -49,7 +49,7 @@ func regional(nodes []*v1.Node) ([]*v1.Pool, error) {
 	return nil, first
 }
 
-func oneRegion(nodes int, regions []regionNodes) string {
+func describeRegions(nodes int, regions []regionNodes) string {
 	switch {
 	case nodes == 0:
 		return "there are 0"
@@ -135,13 +135,13 @@ func mixesOf(order []int, regions int) [][][]poolTemplate {
 	return [][][]poolTemplate{mixes}
 }
 
-func inOrder(mixes [][]poolTemplate, regions []regionNodes) ([]*v1.Pool, error) {
+func poolsOfRegions(mixes [][]poolTemplate, regions []regionNodes) ([]*v1.Pool, error) {
 	var pools []*v1.Pool
 	for i, region := range regions {
 		counts, lack := slotsOf(mixes[i], region.nodes)
 		if lack != nil {
 			return nil, fmt.Errorf("%w\n  fix: %s, one for each pool: %s", lack.explain(" in region "+region.name, mixes[i], region.nodes),
-				english.Count(len(slices.Concat(mixes...)), "node")+" in all", needs(regions, mixes))
+				english.Count(len(slices.Concat(mixes...)), "node")+" in all", describeNeeds(regions, mixes))
 		}
 		for j, m := range mixes[i] {
 			pool := &v1.Pool{Size: &v1.Pool_Count{Count: uint32(counts[j])}}
@@ -153,8 +153,8 @@ func inOrder(mixes [][]poolTemplate, regions []regionNodes) ([]*v1.Pool, error) 
 	return pools, nil
 }
 
-// needs returns how many nodes each region needs, as text.
-func needs(regions []regionNodes, mixes [][]poolTemplate) string {
+// describeNeeds returns how many nodes each region needs, as text.
+func describeNeeds(regions []regionNodes, mixes [][]poolTemplate) string {
 	var parts []string
 	for i, region := range regions {
 		parts = append(parts, fmt.Sprintf("%d in region %s", len(mixes[i]), region.name))

@@ -15,7 +15,7 @@ import (
 // highest claim that can still be filled together with all earlier slots. If
 // some pool gets no node, slotsOf returns a smallest set of pools that causes
 // this.
-func slotsOf(pools []poolTemplate, nodes []*v1.Node) (counts []int, lack *shortOf) {
+func slotsOf(pools []poolTemplate, nodes []*v1.Node) (counts []int, lack *shortage) {
 	m := solver.MatchingOf(len(nodes), len(pools), func(node, pool int) bool { return canRun(nodes[node], pools[pool].services) })
 	for i := range pools {
 		if m.Grow(i, 1) != nil {
@@ -51,16 +51,16 @@ func canRun(n *v1.Node, services []string) bool {
 	return true
 }
 
-// shortOf is a set of pools for which there are fewer suitable nodes than
+// shortage is a set of pools for which there are fewer suitable nodes than
 // pools.
-type shortOf struct {
+type shortage struct {
 	pools []int
 	have  int
 }
 
 // smallestShortage returns a smallest set of pools with fewer suitable nodes than pools.
 // It tries all sets, because a model has only a few pools.
-func smallestShortage(m *solver.Matching, pools int) (smallest *shortOf) {
+func smallestShortage(m *solver.Matching, pools int) (smallest *shortage) {
 	for bits := range 1 << pools {
 		var set []int
 		for i := range pools {
@@ -69,7 +69,7 @@ func smallestShortage(m *solver.Matching, pools int) (smallest *shortOf) {
 			}
 		}
 		if have := m.Fitting(set...); have < len(set) && (smallest == nil || len(set) < len(smallest.pools)) {
-			smallest = &shortOf{pools: set, have: have}
+			smallest = &shortage{pools: set, have: have}
 		}
 	}
 	return smallest
@@ -77,7 +77,7 @@ func smallestShortage(m *solver.Matching, pools int) (smallest *shortOf) {
 
 // explain returns an error that says how many nodes are needed, and which
 // services they must run.
-func (s *shortOf) explain(where string, pools []poolTemplate, nodes []*v1.Node) error {
+func (s *shortage) explain(where string, pools []poolTemplate, nodes []*v1.Node) error {
 	if len(nodes) < len(pools) {
 		return fmt.Errorf("%w: it needs %s%s, one for each of its pools %s, and there %s %d",
 			ErrTooFewNodes, english.Count(len(pools), "node"), where, poolNames(pools), english.Form(len(nodes), "is", "are"), len(nodes))

@@ -18,7 +18,7 @@ func PresetSource(model string, nodes []*v1.Node, assumed bool) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
-	b, err := blueprintOf(model)
+	b, err := templateOf(model)
 	if err != nil {
 		return nil, err
 	}

@@ -56,7 +56,7 @@ func (f *findings) service(s *v1.Service, at path) {
 	if s.GetFloor() > maxNodes {
 		f.Add(ruleFloor, at.To("floor"), fmt.Sprintf("a floor of %d is out of range", s.GetFloor()), fmt.Sprintf("write one from 0 to %d", maxNodes))
 	}
-	f.bounded(ruleDrain, at.To("drain_timeout"), "a drain", s.GetDrainTimeout(), minDrain, maxDrain)
+	f.duration(ruleDrain, at.To("drain_timeout"), "a drain", s.GetDrainTimeout(), minDrain, maxDrain)
 	f.labels(s.GetRequires(), at.To("requires"))
 	f.parts(s, at.To("floors"))
 }

@@ -61,7 +61,7 @@ func validate(t *v1.Topology) findings {
 		// repeat those.
 		f.checkAllPools(t, sets)
 		f.checkFeasible(t, sets)
-		f.requires(t)
+		f.checkRequires(t)
 	}
 	return f
 }

@@ -8,9 +8,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// estate returns a cluster of n nodes in nine zones and three regions. It has
+// largeCluster returns a cluster of n nodes in nine zones and three regions. It has
 // five pools, each spread over the zones.
-func estate(t testing.TB, n int) *Cluster {
+func largeCluster(t testing.TB, n int) *Cluster {
 	t.Helper()
 	var nodes []*v1.Node
 	claims := &v1.NodeClaims{}
@@ -41,12 +41,12 @@ pools:
 	return c
 }
 
-// BenchmarkSurvive examines all losses. Clusters of at most MostPaired nodes
+// BenchmarkSurvive examines all losses. Clusters of at most maxPaired nodes
 // include the loss of every two nodes.
 func BenchmarkSurvive(b *testing.B) {
 	for _, nodes := range []int{10, 64, 100, 1000, 10_000} {
 		b.Run(fmt.Sprintf("%d nodes", nodes), func(b *testing.B) {
-			c, looked := estate(b, nodes), 0
+			c, looked := largeCluster(b, nodes), 0
 			b.ReportAllocs()
 			for b.Loop() {
 				c.Survive(SurviveOptions{Pairs: true, Progress: func(_, all int) { looked = all }})
@@ -56,10 +56,10 @@ func BenchmarkSurvive(b *testing.B) {
 	}
 }
 
-func BenchmarkOutlook(b *testing.B) {
+func BenchmarkSurvivability(b *testing.B) {
 	for _, nodes := range []int{10, 1000, 10_000} {
 		b.Run(fmt.Sprintf("%d nodes", nodes), func(b *testing.B) {
-			c := estate(b, nodes)
+			c := largeCluster(b, nodes)
 			b.ReportAllocs()
 			for b.Loop() {
 				c.Survivability()
@@ -71,7 +71,7 @@ func BenchmarkOutlook(b *testing.B) {
 func BenchmarkSimulate(b *testing.B) {
 	for _, nodes := range []int{10, 1000, 10_000} {
 		b.Run(fmt.Sprintf("region of %d nodes", nodes), func(b *testing.B) {
-			c := estate(b, nodes)
+			c := largeCluster(b, nodes)
 			b.ReportAllocs()
 			for b.Loop() {
 				if _, err := c.Simulate([]string{"region:a"}, true); err != nil {

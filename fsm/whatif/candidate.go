@@ -16,8 +16,8 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// mostMore limits by how much a fix may enlarge a pool.
-const mostMore = 8
+// maxPoolGrowth limits by how much a fix may enlarge a pool.
+const maxPoolGrowth = 8
 
 // candidate is a change that may make a loss survivable.
 type candidate struct {
@@ -40,7 +40,7 @@ func (m *fixer) candidates(g *lossGroup, keys []int) []candidate {
 		}
 	}
 	all := slices.Concat(m.automatic(), m.spread(g, services), m.enlarge(services), m.elsewhere(services))
-	if extra, like, place := m.oneMore(services, g.of); extra != nil {
+	if extra, like, place := m.extraNode(services, g.kind); extra != nil {
 		fix := func(more ...*v1.Reason) *v1.Reason {
 			return reasons.With(reasons.New(reasons.FixAddNode, "node", like, "place", place), more...)
 		}
@@ -63,7 +63,7 @@ func (m *fixer) automatic() []candidate {
 // spread proposes to spread a pool over the places that can be lost, such as
 // zones.
 func (m *fixer) spread(g *lossGroup, services []string) []candidate {
-	label := labelOf[g.of]
+	label := labelOf[g.kind]
 	if label == "" {
 		return nil
 	}
@@ -87,7 +87,7 @@ func (m *fixer) spread(g *lossGroup, services []string) []candidate {
 // enlarge proposes larger pools.
 func (m *fixer) enlarge(services []string) []candidate {
 	var all []candidate
-	for more := uint32(1); more <= mostMore; more++ {
+	for more := uint32(1); more <= maxPoolGrowth; more++ {
 		for i, p := range m.pools(services) {
 			switch size := p.GetSize().(type) {
 			case *v1.Pool_Count:
@@ -123,18 +123,18 @@ func (m *fixer) pools(services []string) []*v1.Pool {
 // elsewhere proposes a new pool with the services, where none of them is ready
 // now: in another region, in another zone, or on another node.
 func (m *fixer) elsewhere(services []string) []candidate {
-	carriers := m.servingNodes(services)
+	servers := m.servingNodes(services)
 	var all []candidate
 	for _, label := range []string{"region", "zone"} {
-		taken, free := m.values(label, carriers)
+		taken, free := m.values(label, servers)
 		if len(taken) > 0 && len(free) > 0 {
 			where := m.properties(services)
 			where[label] = &v1.LabelValues{Values: free}
-			all = append(all, m.another(label+"="+strings.Join(taken, "|"), &v1.Pool{Services: services, Where: where})...)
+			all = append(all, m.newPools(label+"="+strings.Join(taken, "|"), &v1.Pool{Services: services, Where: where})...)
 		}
 	}
-	if ids := slices.SortedFunc(maps.Keys(carriers), placement.Compare); len(ids) > 0 && len(ids) <= mostNamed {
-		all = append(all, m.another("", &v1.Pool{Services: services, Where: m.properties(services), Exclude: ids})...)
+	if ids := slices.SortedFunc(maps.Keys(servers), placement.Compare); len(ids) > 0 && len(ids) <= maxNamed {
+		all = append(all, m.newPools("", &v1.Pool{Services: services, Where: m.properties(services), Exclude: ids})...)
 	}
 	return all
 }
@@ -155,9 +155,9 @@ func (m *fixer) properties(services []string) map[string]*v1.LabelValues {
 	return properties
 }
 
-// another proposes a pool of one node: first with a node of its own, then with a
+// newPools proposes a pool of one node: first with a node of its own, then with a
 // shared one.
-func (m *fixer) another(outside string, like *v1.Pool) []candidate {
+func (m *fixer) newPools(outside string, like *v1.Pool) []candidate {
 	name := like.GetServices()[0] + "-elsewhere"
 	for slices.ContainsFunc(m.s.c.Topology.GetPools(), func(p *v1.Pool) bool { return p.GetName() == name }) {
 		name += "-2"
@@ -177,22 +177,22 @@ func (m *fixer) another(outside string, like *v1.Pool) []candidate {
 
 // servingNodes returns the nodes where one of the services is ready.
 func (m *fixer) servingNodes(services []string) map[string]*v1.Node {
-	carriers := map[string]*v1.Node{}
+	servers := map[string]*v1.Node{}
 	for _, n := range m.s.nodes {
 		if slices.ContainsFunc(services, func(s string) bool { return record.Ready(n, s) }) {
-			carriers[n.GetId()] = n
+			servers[n.GetId()] = n
 		}
 	}
-	return carriers
+	return servers
 }
 
-// values returns the values of a label that carriers have, and the values that
+// values returns the values of a label that servers have, and the values that
 // only other nodes have.
-func (m *fixer) values(label string, carriers map[string]*v1.Node) (taken, free []string) {
+func (m *fixer) values(label string, servers map[string]*v1.Node) (taken, free []string) {
 	all := map[string]bool{}
 	for _, n := range m.s.nodes {
 		if value, there := location.Label(n, label); there {
-			all[value] = all[value] || carriers[n.GetId()] != nil
+			all[value] = all[value] || servers[n.GetId()] != nil
 		}
 	}
 	for _, value := range slices.SortedFunc(maps.Keys(all), placement.Compare) {
@@ -205,15 +205,15 @@ func (m *fixer) values(label string, carriers map[string]*v1.Node) (taken, free 
 	return taken, free
 }
 
-// oneMore returns a new node that is a copy of a node that serves now. If a zone
+// extraNode returns a new node that is a copy of a node that serves now. If a zone
 // or region can be lost, the new node is in another one. oneMore returns nil if
 // no other zone or region exists.
-func (m *fixer) oneMore(services []string, of v1.LossKind) (extra *v1.Node, as, place string) {
-	carriers := m.servingNodes(services)
-	if len(carriers) == 0 {
+func (m *fixer) extraNode(services []string, of v1.LossKind) (extra *v1.Node, as, place string) {
+	servers := m.servingNodes(services)
+	if len(servers) == 0 {
 		return nil, "", ""
 	}
-	like := carriers[slices.MinFunc(slices.Collect(maps.Keys(carriers)), placement.Compare)]
+	like := servers[slices.MinFunc(slices.Collect(maps.Keys(servers)), placement.Compare)]
 	extra = proto.CloneOf(like)
 	extra.Id, extra.Assignments, extra.Reports, extra.LocalData = "one-more", nil, nil, nil
 	label := labelOf[of]

@@ -37,17 +37,17 @@ func (c *Cluster) classes(nodes []*v1.Node) (of []int, members [][]int) {
 // rules has everything by which placement, rollout and the safe mode guard
 // distinguish nodes.
 type rules struct {
-	labels   []string // labels whose values matter
-	wheres   []map[string]*v1.LabelValues
-	lists    []map[string]bool // ids that a pool lists or excludes
-	scopes   []string          // scopes of freezes
-	policy   *v1.Policy
-	now      time.Time
-	favoured map[string]string // by node: pools in which an abort gives it back its slot
+	labels    []string // labels whose values matter
+	wheres    []map[string]*v1.LabelValues
+	lists     []map[string]bool // ids that a pool lists or excludes
+	scopes    []string          // scopes of freezes
+	policy    *v1.Policy
+	now       time.Time
+	preferred map[string]string // by node: pools in which an abort gives it back its slot
 }
 
 func (c *Cluster) rules() *rules {
-	r := &rules{policy: c.Topology.GetPolicy(), now: c.Now, favoured: map[string]string{}}
+	r := &rules{policy: c.Topology.GetPolicy(), now: c.Now, preferred: map[string]string{}}
 	for _, p := range c.Topology.GetPools() {
 		for _, key := range p.GetSpread() {
 			// Ids are unique, so spreading over them has no effect.
@@ -75,7 +75,7 @@ func (c *Cluster) rules() *rules {
 		r.scopes = append(r.scopes, f.GetScope())
 	}
 	for _, s := range c.Prefer {
-		r.favoured[s.GetNode()] += s.GetPool() + ","
+		r.preferred[s.GetNode()] += s.GetPool() + ","
 	}
 	slices.Sort(r.labels)
 	r.labels = slices.Compact(r.labels)
@@ -100,43 +100,43 @@ func listOf(patterns []string) map[string]bool {
 // into a class of its own, and then each loss of a node would be simulated.
 func (r *rules) key(n *v1.Node) string {
 	var b strings.Builder
-	say := func(parts ...any) {
+	write := func(parts ...any) {
 		for _, p := range parts {
 			fmt.Fprint(&b, p, "\x00")
 		}
 	}
-	say(n.GetRegion(), n.GetZone(), n.GetCapacity(), n.GetState(), n.GetMode(), r.favoured[n.GetId()])
-	say(n.GetSettings().GetCordoned(), n.GetSettings().GetDrain() != nil, n.GetHostFreeze() != "", n.GetAhead() != nil, n.GetUnconfirmed(), n.GetLocalData())
+	write(n.GetRegion(), n.GetZone(), n.GetCapacity(), n.GetState(), n.GetMode(), r.preferred[n.GetId()])
+	write(n.GetSettings().GetCordoned(), n.GetSettings().GetDrain() != nil, n.GetHostFreeze() != "", n.GetAhead() != nil, n.GetUnconfirmed(), n.GetLocalData())
 	if n.GetState() != v1.NodeState_NODE_STATE_UP {
-		say(n.GetStateChangeTime().AsTime().UnixNano())
+		write(n.GetStateChangeTime().AsTime().UnixNano())
 	}
 	if n.GetReturnTime() != nil && !record.StableAfterReturn(n, r.policy, r.now) {
-		say(n.GetReturnTime().AsTime().UnixNano(), n.GetFlaps())
+		write(n.GetReturnTime().AsTime().UnixNano(), n.GetFlaps())
 	}
 	for _, key := range r.labels {
 		value, there := location.Label(n, key)
-		say(value, there)
+		write(value, there)
 	}
 	for _, where := range r.wheres {
 		if len(where) > 0 {
-			say(location.Matches(n, where))
+			write(location.Matches(n, where))
 		}
 	}
 	for _, list := range r.lists {
-		say(list[n.GetId()])
+		write(list[n.GetId()])
 	}
 	for _, scope := range r.scopes {
-		say(freeze.Covers(scope, n, nil))
+		write(freeze.Covers(scope, n, nil))
 	}
 	for _, claim := range n.GetClaims().GetServices() {
 		b.WriteString(claim.GetName())
 		if claim.GetDaemon() != "" || claim.GetStorage() != "" || claim.GetAlwaysOn() || claim.GetNeverStop() {
-			say(claim.GetChangeMode(), claim.GetDaemon(), claim.GetStorage(), claim.GetAlwaysOn(), claim.GetNeverStop())
+			write(claim.GetChangeMode(), claim.GetDaemon(), claim.GetStorage(), claim.GetAlwaysOn(), claim.GetNeverStop())
 		}
 		b.WriteByte(0)
 	}
 	for _, t := range n.GetBackoffs() {
-		say(t.GetService(), t.GetFailures(), t.GetLastFailureTime().AsTime().UnixNano())
+		write(t.GetService(), t.GetFailures(), t.GetLastFailureTime().AsTime().UnixNano())
 	}
 	r.set(&b, n)
 	return b.String()

@@ -53,7 +53,7 @@ services:
 		{"an agent that observes", true, func(n *v1.Node) { n.Mode = v1.AgentMode_AGENT_MODE_OBSERVE }},
 		{"a freeze file", true, func(n *v1.Node) { n.HostFreeze = "work" }},
 		{"an agent that is ahead", true, func(n *v1.Node) { n.Ahead = &v1.SetVersion{} }},
-		{"an agent that has not told", true, func(n *v1.Node) { n.Unconfirmed = true }},
+		{"an agent that has not result", true, func(n *v1.Node) { n.Unconfirmed = true }},
 		{"that it is suspect", true, func(n *v1.Node) { n.State = v1.NodeState_NODE_STATE_SUSPECT }},
 		{"since when it is up", false, func(n *v1.Node) { n.StateChangeTime = stamp(-time.Minute) }},
 		{"that it came back long ago", false, func(n *v1.Node) { n.ReturnTime, n.Flaps = stamp(-2*calm), 1 }},

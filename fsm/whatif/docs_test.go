@@ -16,19 +16,19 @@ func TestTheTablesInTheDocsAreTrue(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := example(t, "geographic")
-	s := c.survey()
+	s := c.newLossAnalysis()
 	r := c.Survive(SurviveOptions{Pairs: true})
 	fixes := map[string]string{}
 	for _, l := range r.GetFatalAtOnce() {
 		fixes[nameOf(l.GetKind().String(), l.GetLost())] = strings.Join(reasons.Texts(l.GetFixes()), "; ")
 	}
-	figures := map[string]string{"nothing": cells(s.ready, s.ready)}
+	readyCounts := map[string]string{"nothing": cells(s.ready, s.ready)}
 	for _, l := range r.GetLosses() {
 		var ready, recovered []uint32
 		for _, service := range l.GetServices() {
 			ready, recovered = append(ready, service.GetReady()), append(recovered, service.GetRecovered())
 		}
-		figures[nameOf(l.GetKind().String(), l.GetLost())] = cells(ready, recovered)
+		readyCounts[nameOf(l.GetKind().String(), l.GetLost())] = cells(ready, recovered)
 	}
 	rows := 0
 	for _, row := range strings.Split(string(text), "\n") {
@@ -40,10 +40,10 @@ func TestTheTablesInTheDocsAreTrue(t *testing.T) {
 				t.Errorf("%s: the page has %q, and it is %q", name, got, fixes[name])
 			}
 		}
-		if len(parts) == 6 && figures[name] != "" {
+		if len(parts) == 6 && readyCounts[name] != "" {
 			rows++
-			if got := strings.TrimSuffix(strings.Join(parts[1:], " | "), " |"); got != figures[name] {
-				t.Errorf("%s: the page has %s, and it is %s", name, got, figures[name])
+			if got := strings.TrimSuffix(strings.Join(parts[1:], " | "), " |"); got != readyCounts[name] {
+				t.Errorf("%s: the page has %s, and it is %s", name, got, readyCounts[name])
 			}
 		}
 	}

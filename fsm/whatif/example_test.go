@@ -56,7 +56,7 @@ func lost(losses []*v1.Loss) []string {
 	return out
 }
 
-func TestTheGeographicExampleSurvivesAnyNodeAndNotTheLossOfBothCarriers(t *testing.T) {
+func TestTheGeographicExampleSurvivesAnyNodeButNotBothNodesOfAService(t *testing.T) {
 	r := example(t, "geographic").Survive(SurviveOptions{Pairs: true})
 	want := []string{
 		"nodes node-1 node-4: FIX_ADD_POOL place=region=a|b services=imap shared=true yaml={name: imap-elsewhere, services: [imap], count: 1, where: {region: c}, shared: true}",
@@ -79,12 +79,12 @@ func TestTheGeographicExampleSurvivesAnyNodeAndNotTheLossOfBothCarriers(t *testi
 	}
 	for _, l := range r.GetLosses() {
 		if l.GetKind() == v1.LossKind_LOSS_KIND_REGION && l.GetLost()[0] == "c" {
-			figures := ""
+			readyCounts := ""
 			for _, s := range l.GetServices() {
-				figures += fmt.Sprintf("%s %d %d %d, ", s.GetService(), s.GetReady(), s.GetRecovered(), s.GetFloor())
+				readyCounts += fmt.Sprintf("%s %d %d %d, ", s.GetService(), s.GetReady(), s.GetRecovered(), s.GetFloor())
 			}
-			if figures != "imap 2 2 1, jmap 1 1 1, smtp-inbound 2 2 1, smtp-outbound 2 2 1, webdav 0 1 1, " {
-				t.Errorf("without region c: %s", figures)
+			if readyCounts != "imap 2 2 1, jmap 1 1 1, smtp-inbound 2 2 1, smtp-outbound 2 2 1, webdav 0 1 1, " {
+				t.Errorf("without region c: %s", readyCounts)
 			}
 		}
 	}
@@ -121,7 +121,7 @@ func TestNoFixLeavesAnotherPoolShort(t *testing.T) {
 	}
 }
 
-func TestAServiceThatNobodyMayRepairFixesByThatWord(t *testing.T) {
+func TestAFixProposesAutomaticRepair(t *testing.T) {
 	c := offline(t, `name: files
 pools:
   - {name: files, services: [webdav], count: 2}
@@ -147,9 +147,9 @@ func TestAStartThatAFloorHoldsUpIsNotTakenAsDone(t *testing.T) {
 	if got := lost(r.GetFatal()); len(got) != 2 || !strings.HasPrefix(got[0], "node node-1: ") || r.GetFatal()[0].GetServices()[1].GetRecovered() != 0 {
 		t.Errorf("%v", r.GetFatal())
 	}
-	if told, err := c.Simulate([]string{"node-1"}, false); err != nil ||
-		!slices.Contains(reasons.Keys(told.GetStages()[1].GetWaiting()), "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-2 ready=1 restarts=imap service=webdav") {
-		t.Errorf("%v, %v", told, err)
+	if result, err := c.Simulate([]string{"node-1"}, false); err != nil ||
+		!slices.Contains(reasons.Keys(result.GetStages()[1].GetWaiting()), "FLOOR_BLOCKS_MOVE action=start floor=1 node=node-2 ready=1 restarts=imap service=webdav") {
+		t.Errorf("%v, %v", result, err)
 	}
 }
 
@@ -187,7 +187,7 @@ func TestEachNumberOfMembersIsALoss(t *testing.T) {
 	}
 }
 
-func TestAnOutlookSaysWhatAnyNodeZoneOrRegionCosts(t *testing.T) {
+func TestSurvivabilityCoversAnyNodeZoneOrRegion(t *testing.T) {
 	o := example(t, "geographic").Survivability()
 	want := []string{"LOSS_NOT_SURVIVED place=zone=c1 (SERVICE_LOST services=webdav)", "LOSS_NOT_SURVIVED place=region=c (SERVICE_LOST services=webdav)"}
 	if !o.GetAnyNode() || o.GetAnyZone() || o.GetAnyRegion() || !slices.Equal(reasons.Keys(o.GetFatal()), want) {
@@ -199,7 +199,7 @@ func TestAnOutlookSaysWhatAnyNodeZoneOrRegionCosts(t *testing.T) {
 	}
 }
 
-func TestPromisesAreJudgedAsIfTheTopologyWereSettled(t *testing.T) {
+func TestPromisesAreCheckedAsIfTheTopologyWereSettled(t *testing.T) {
 	for name, want := range map[string]string{
 		"":           "",
 		"nodes: 1":   "",
@@ -217,7 +217,7 @@ func TestPromisesAreJudgedAsIfTheTopologyWereSettled(t *testing.T) {
 		c := example(t, "unified")
 		c.Members = []*v1.Member{{Id: "1", Name: "m1", Voter: true}, {Id: "2", Name: "m2", Voter: true}}
 		before := proto.CloneOf(&v1.ListNodesResponse{Nodes: c.Nodes})
-		unkept, err := c.Unkept(top)
+		unkept, err := c.BrokenPromises(top)
 		if got := strings.Join(reasons.Keys(unkept), "\n"); err != nil || got != want {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
@@ -245,7 +245,7 @@ func TestAPromiseThatIsInForceIsHeldAgainstWhatIsTrueNow(t *testing.T) {
 func TestAPromiseAboutPlacesThatNobodyNamesIsNotKept(t *testing.T) {
 	c := offline(t, "name: x\npools:\n  - {name: x, services: [imap], all: true}\nsurvives: {zones: 1, regions: 1}\n", []byte(`[{id: "node-[1-3]"}]`))
 	want := []string{"PROMISE_WITHOUT_PLACES count=1 label=zone promise=zones", "PROMISE_WITHOUT_PLACES count=1 label=region promise=regions"}
-	if unkept, err := c.Unkept(c.Topology); err != nil || !slices.Equal(reasons.Keys(unkept), want) {
+	if unkept, err := c.BrokenPromises(c.Topology); err != nil || !slices.Equal(reasons.Keys(unkept), want) {
 		t.Errorf("%v, %v", unkept, err)
 	}
 }
@@ -269,9 +269,9 @@ func TestOfTooManyKindsTheHarmlessAreLeftOut(t *testing.T) {
 	}
 }
 
-func TestBeforeANodeRegistersNothingIsPromisedInVain(t *testing.T) {
+func TestNoPromiseIsBrokenBeforeANodeRegisters(t *testing.T) {
 	c := &Cluster{Now: midday}
-	unkept, err := c.Unkept(&v1.Topology{Survives: &v1.Survives{Nodes: 1, Zones: 1}})
+	unkept, err := c.BrokenPromises(&v1.Topology{Survives: &v1.Survives{Nodes: 1, Zones: 1}})
 	if err != nil || len(unkept) > 0 {
 		t.Errorf("%v, %v", unkept, err)
 	}
@@ -326,7 +326,7 @@ func TestFatalLossesAreListedOneByOneUpToAThousand(t *testing.T) {
 		if n == 64 {
 			want = [2]int{64, 2016}
 		}
-		if got != want || (len(r.GetLeftOut()) != 0) != (n > MostPaired) {
+		if got != want || (len(r.GetLeftOut()) != 0) != (n > maxPaired) {
 			t.Errorf("%d nodes: %v are fatal, want %v; left out: %v", n, got, want, r.GetLeftOut())
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mostTried limits how many harmful losses are simulated to test a fix. A fix
+// maxTried limits how many harmful losses are simulated to test a fix. A fix
 // that leaves more of them is rejected.
-const mostTried = 200
+const maxTried = 200
 
 // fixer searches for changes that make losses survivable. It tests each change on
 // a hypothetical cluster, by examining the losses again.
@@ -89,13 +89,13 @@ func sharedStore(gone []mailboxes) *v1.Reason {
 // search returns the smallest change that protects some services from every loss
 // of the same type. It returns nil if no candidate does.
 func (m *fixer) search(g *lossGroup, keys []int) *v1.Reason {
-	asked := fmt.Sprint(g.of, keys)
+	asked := fmt.Sprint(g.kind, keys)
 	if found, known := m.found[asked]; known {
 		return found
 	}
 	m.found[asked] = nil
 	for _, c := range m.candidates(g, keys) {
-		if after := m.try(c); after != nil && m.saves(after, g.of, keys) {
+		if after := m.try(c); after != nil && m.protects(after, g.kind, keys) {
 			m.found[asked] = c.fix
 			return c.fix
 		}
@@ -113,7 +113,7 @@ func (m *fixer) try(c candidate) *lossAnalysis {
 	m.tried[asked] = nil
 	top := proto.CloneOf(m.s.c.Topology)
 	c.change(top)
-	if !sound(top) {
+	if !validWithoutPolicy(top) {
 		return nil
 	}
 	as := *m.s.c
@@ -122,22 +122,22 @@ func (m *fixer) try(c candidate) *lossAnalysis {
 	if err != nil || len(target.Shortages) > m.short {
 		return nil
 	}
-	m.tried[asked] = settled.survey()
+	m.tried[asked] = settled.newLossAnalysis()
 	return m.tried[asked]
 }
 
-// sound reports whether the changed topology is valid. It ignores the policy,
+// validWithoutPolicy reports whether the changed topology is valid. It ignores the policy,
 // which no fix makes invalid: the durations in force may be shorter than a file
 // may ask for.
-func sound(top *v1.Topology) bool {
-	judged := proto.CloneOf(top)
-	judged.Policy = nil
-	return topology.Validate(judged) == nil
+func validWithoutPolicy(top *v1.Topology) bool {
+	checked := proto.CloneOf(top)
+	checked.Policy = nil
+	return topology.Validate(checked) == nil
 }
 
-// saves reports whether a change protects the services from every loss of this
+// protects reports whether a change protects the services from every loss of this
 // type, and makes no other service fragile.
-func (m *fixer) saves(after *lossAnalysis, of v1.LossKind, keys []int) bool {
+func (m *fixer) protects(after *lossAnalysis, of v1.LossKind, keys []int) bool {
 	saved := map[string]bool{}
 	for _, key := range keys {
 		saved[m.s.keys[key]] = true
@@ -149,11 +149,11 @@ func (m *fixer) saves(after *lossAnalysis, of v1.LossKind, keys []int) bool {
 		}
 	}
 	tried := 0
-	for _, g := range after.sort(of) {
+	for _, g := range after.ofKind(of) {
 		if after.harmless(g.nodes) {
 			continue
 		}
-		if tried++; tried > mostTried {
+		if tried++; tried > maxTried {
 			return false
 		}
 		_, broken := after.broken(after.outcome(g.nodes))
@@ -168,7 +168,7 @@ func (m *fixer) saves(after *lossAnalysis, of v1.LossKind, keys []int) bool {
 // node.
 func (s *lossAnalysis) fragile(of v1.LossKind) map[string]bool {
 	fragile := map[string]bool{}
-	for _, g := range s.sort(of) {
+	for _, g := range s.ofKind(of) {
 		for key, ready := range s.atOnce(g.nodes) {
 			if s.hasNoReadyNode(key, ready) {
 				fragile[s.keys[key]] = true

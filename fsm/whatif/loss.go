@@ -29,7 +29,7 @@ type lossAnalysis struct {
 	sizes []int // number of nodes in each class
 }
 
-func (c *Cluster) survey() *lossAnalysis {
+func (c *Cluster) newLossAnalysis() *lossAnalysis {
 	s := &lossAnalysis{c: c, nodes: slices.Clone(c.Nodes), keys: c.floorKeys()}
 	slices.SortFunc(s.nodes, func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
 	s.group()
@@ -38,7 +38,7 @@ func (c *Cluster) survey() *lossAnalysis {
 		place[key] = i
 		s.floors = append(s.floors, c.Floors[key].GetFloor())
 	}
-	s.ready, s.served = figures(c.Nodes, c.Floors, s.keys), served(c.Nodes)
+	s.ready, s.served = readyCounts(c.Nodes, c.Floors, s.keys), served(c.Nodes)
 	s.serves = make([][]int, len(s.nodes))
 	for _, members := range s.members {
 		var serves []int // the same for all nodes of the group
@@ -64,7 +64,7 @@ func (s *lossAnalysis) group() {
 	for _, m := range members {
 		s.sizes = append(s.sizes, len(m))
 	}
-	if len(s.nodes) > MostConcrete {
+	if len(s.nodes) > maxConcrete {
 		s.of, s.members = of, members
 		for class := range members {
 			s.class = append(s.class, class)
@@ -98,10 +98,10 @@ type outcome struct {
 	void []bool
 }
 
-// aftermath computes the consequences of a loss. Roster first replaces services when the
+// simulateLoss computes the consequences of a loss. Roster first replaces services when the
 // nodes are down. After replace_after, it gives their slots to other nodes. It also returns
 // the cluster at the end, or nil if nothing happened.
-func (s *lossAnalysis) aftermath(lost []int) (outcome, *Cluster) {
+func (s *lossAnalysis) simulateLoss(lost []int) (outcome, *Cluster) {
 	o := outcome{ready: s.atOnce(lost), void: make([]bool, len(s.keys))}
 	o.recovered = o.ready
 	if len(lost) == 0 {
@@ -112,15 +112,15 @@ func (s *lossAnalysis) aftermath(lost []int) (outcome, *Cluster) {
 		names[s.nodes[i].GetId()] = true
 	}
 	policy := s.c.Topology.GetPolicy()
-	after, err := s.c.later(policy.GetDownAfter().AsDuration()).without(names).actFast()
+	after, err := s.c.later(policy.GetDownAfter().AsDuration()).withNodesDown(names).actFast()
 	if err == nil {
-		after, err = after.later(policy.GetReplaceAfter().AsDuration()).judged().actFast()
+		after, err = after.later(policy.GetReplaceAfter().AsDuration()).withSafeModeUpdated().actFast()
 	}
 	if err != nil {
 		// Placement fails only without a topology in force. Then nothing is repaired.
 		return o, nil
 	}
-	o.recovered = figures(after.Nodes, s.c.Floors, s.keys)
+	o.recovered = readyCounts(after.Nodes, s.c.Floors, s.keys)
 	for i, key := range s.keys {
 		o.void[i] = after.Floors[key] == nil || s.partGone(key, names)
 	}
@@ -128,7 +128,7 @@ func (s *lossAnalysis) aftermath(lost []int) (outcome, *Cluster) {
 }
 
 func (s *lossAnalysis) outcome(lost []int) outcome {
-	o, _ := s.aftermath(lost)
+	o, _ := s.simulateLoss(lost)
 	return o
 }
 

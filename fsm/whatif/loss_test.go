@@ -40,7 +40,7 @@ survives: {nodes: 2, zones: 1}
 	if unkept := reasons.Keys(r.GetUnkept()); len(unkept) != 2 || !strings.HasPrefix(unkept[1], "PROMISE_BROKEN count=1 promise=zones (LOSS_NOT_SURVIVED place=zone=c1 (SERVICE_LOST services=pop3)") {
 		t.Errorf("%q", unkept)
 	}
-	if unkept, err := c.Unkept(c.Topology); err != nil || !slices.Equal(reasons.Keys(unkept), reasons.Keys(r.GetUnkept())) {
+	if unkept, err := c.BrokenPromises(c.Topology); err != nil || !slices.Equal(reasons.Keys(unkept), reasons.Keys(r.GetUnkept())) {
 		t.Errorf("%q, %v", unkept, err)
 	}
 	if o := c.Survivability(); !o.GetAnyNode() || o.GetAnyZone() {
@@ -55,12 +55,12 @@ pools:
 services:
   - {name: imap, floor: 1, floors: [{min: 1, per: zone}]}
 `, topology.ExampleNodes())
-	told, err := c.Simulate([]string{"zone:a1"}, false)
+	result, err := c.Simulate([]string{"zone:a1"}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	all := c.Survive(SurviveOptions{}).GetLosses()
-	for _, services := range [][]string{partsOf(all[0]), partsOf(told.GetLoss()), partsOf(told.GetStages()[1])} {
+	for _, services := range [][]string{partsOf(all[0]), partsOf(result.GetLoss()), partsOf(result.GetStages()[1])} {
 		if !slices.Equal(services[:3], []string{"imap", "imap region=a,zone=a1", "imap region=a,zone=a2"}) {
 			t.Errorf("%q", services)
 		}
@@ -117,11 +117,11 @@ func TestWhatIsLostSaysOfWhatKindItIs(t *testing.T) {
 		"zone:c1,zone:a1":                 "UNSPECIFIED zone:a1 zone:c1",
 		"node-3,zone:c1,region:b,zone:c1": "UNSPECIFIED region:b zone:c1 node:node-3",
 	} {
-		told, err := c.Simulate(strings.Split(fail, ","), false)
+		result, err := c.Simulate(strings.Split(fail, ","), false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := told.GetLoss().GetKind().String()[10:] + " " + strings.Join(told.GetLoss().GetLost(), " "); got != want {
+		if got := result.GetLoss().GetKind().String()[10:] + " " + strings.Join(result.GetLoss().GetLost(), " "); got != want {
 			t.Errorf("%s: %s, want %s", fail, got, want)
 		}
 	}
@@ -129,7 +129,7 @@ func TestWhatIsLostSaysOfWhatKindItIs(t *testing.T) {
 
 // In an offline cluster, no service really started. Explain must therefore not
 // say since when it serves.
-func TestOnPaperNothingIsServingSinceAMoment(t *testing.T) {
+func TestHypotheticalAssignmentsHaveNoChangeTime(t *testing.T) {
 	r, err := example(t, "geographic").Explain("imap", "node-1")
 	if err != nil || reasons.Key(r.GetPresent()) != "SERVICE_ON_NODE node=node-1 pool=a-imap service=imap state=serving wanted=serving" {
 		t.Errorf("%v, %v", r, err)

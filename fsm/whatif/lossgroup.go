@@ -13,7 +13,7 @@ import (
 // lossGroup is a group of losses that are examined once, because their consequences
 // are the same.
 type lossGroup struct {
-	of         v1.LossKind
+	kind       v1.LossKind
 	name       string // of a zone or region
 	nodes      []int  // the lost nodes, for one loss of the group
 	nodeGroups []int  // groups of the lost nodes; nil for a zone or region
@@ -26,14 +26,14 @@ type lossGroup struct {
 	shortages     []*v1.Reason // why floors stay broken
 }
 
-func (g *lossGroup) harms() bool { return len(g.atOnce)+len(g.after)+len(g.gone) > 0 }
+func (g *lossGroup) fatal() bool { return len(g.atOnce)+len(g.after)+len(g.gone) > 0 }
 
 // labelOf has the label that names the lost place. Losses of nodes and members
 // have none.
 var labelOf = map[v1.LossKind]string{v1.LossKind_LOSS_KIND_ZONE: "zone", v1.LossKind_LOSS_KIND_REGION: "region"}
 
-// sort returns all losses of one type, such as the loss of any one zone.
-func (s *lossAnalysis) sort(of v1.LossKind) []*lossGroup {
+// ofKind returns all losses of one type, such as the loss of any one zone.
+func (s *lossAnalysis) ofKind(of v1.LossKind) []*lossGroup {
 	switch of {
 	case v1.LossKind_LOSS_KIND_NODE:
 		return s.single()
@@ -51,7 +51,7 @@ func (s *lossAnalysis) single() []*lossGroup {
 	var groups []*lossGroup
 	for group, members := range s.members {
 		groups = append(groups, &lossGroup{
-			of: v1.LossKind_LOSS_KIND_NODE, nodes: members[:1], nodeGroups: []int{group}, count: len(members), alike: s.sizes[s.class[group]],
+			kind: v1.LossKind_LOSS_KIND_NODE, nodes: members[:1], nodeGroups: []int{group}, count: len(members), alike: s.sizes[s.class[group]],
 		})
 	}
 	return groups
@@ -63,7 +63,7 @@ func (s *lossAnalysis) pairs(harmful bool) (groups []*lossGroup, skipped int) {
 	for a, first := range s.members {
 		for b := a; b < len(s.members); b++ {
 			second := s.members[b]
-			g := &lossGroup{of: v1.LossKind_LOSS_KIND_NODES, nodeGroups: []int{a, b}, nodes: []int{first[0], second[0]}, count: len(first) * len(second)}
+			g := &lossGroup{kind: v1.LossKind_LOSS_KIND_NODES, nodeGroups: []int{a, b}, nodes: []int{first[0], second[0]}, count: len(first) * len(second)}
 			if a == b {
 				if len(first) < 2 {
 					continue
@@ -100,7 +100,7 @@ func (s *lossAnalysis) places(of v1.LossKind, placeOf func(*v1.Node) location.Pl
 		}
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(nodes), placement.Compare) {
-		groups = append(groups, &lossGroup{of: of, name: name, nodes: nodes[name], count: 1, alike: 1})
+		groups = append(groups, &lossGroup{kind: of, name: name, nodes: nodes[name], count: 1, alike: 1})
 	}
 	return groups
 }
@@ -124,14 +124,14 @@ type SurviveOptions struct {
 
 func (o SurviveOptions) stopped() bool { return o.Stop != nil && o.Stop() }
 
-// look computes the consequences of losses. It returns false if it was stopped
+// examine computes the consequences of losses. It returns false if it was stopped
 // early.
-func (s *lossAnalysis) look(groups []*lossGroup, o SurviveOptions) bool {
+func (s *lossAnalysis) examine(groups []*lossGroup, o SurviveOptions) bool {
 	for i, g := range groups {
 		if o.stopped() {
 			return false
 		}
-		end, after := s.aftermath(g.nodes)
+		end, after := s.simulateLoss(g.nodes)
 		g.outcome = end
 		g.atOnce, g.after = s.broken(end)
 		g.shortages = s.shortages(after, g.after)

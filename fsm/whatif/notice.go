@@ -15,10 +15,10 @@ import (
 // notices returns what an operator should know about a plan but need not consent
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
-	notices = slices.Concat(stay(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target))
+	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target))
 	for _, p := range effective.GetPools() {
-		if strangers := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(strangers) > 0 {
-			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", strangers, c.Nodes))
+		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
+			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", unregistered, c.Nodes))
 		}
 		if p.GetWhere()["region"] == nil {
 			for _, zone := range p.GetWhere()["zone"].GetValues() {

@@ -46,14 +46,14 @@ func TestAPlanTellsWhatIsUnknownAndWhatEnds(t *testing.T) {
 	if got, want := strings.Join(short, "\n"), "NODES_NOT_REGISTERED key=nodes nodes=node-33 pool=imap similar=node-3"; got != want {
 		t.Errorf("short: %s, not %s", got, want)
 	}
-	told := strings.Join(reasons.Keys(plan.GetNotices()), "\n")
+	result := strings.Join(reasons.Keys(plan.GetNotices()), "\n")
 	for _, want := range []string{
 		"NODES_NOT_REGISTERED key=exclude nodes=node-44 pool=imap",
 		"SPREAD_LABEL_MISSING label=rack pool=imap",
 		"SERVICE_ENDS service=webdav",
 	} {
-		if !strings.Contains(told, want) {
-			t.Errorf("%q is not told:\n%s", want, told)
+		if !strings.Contains(result, want) {
+			t.Errorf("%q is not result:\n%s", want, result)
 		}
 	}
 }

@@ -9,15 +9,15 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mostJudged is the largest number of node groups for which a promise about two
+// maxPairGroups is the largest number of node groups for which a promise about two
 // nodes is checked.
-const mostJudged = 1000
+const maxPairGroups = 1000
 
-// Unkept lists the promises in a topology's `survives` that it does not keep,
+// BrokenPromises lists the promises in a topology's `survives` that it does not keep,
 // each with a fatal loss and a fix. It assumes that the rollout of the topology
 // is complete on today's nodes, whatever is in progress now. The error wraps
 // placement.ErrImpossible.
-func (c *Cluster) Unkept(top *v1.Topology) ([]*v1.Reason, error) {
+func (c *Cluster) BrokenPromises(top *v1.Topology) ([]*v1.Reason, error) {
 	if top.GetSurvives() == nil || len(c.Nodes) == 0 {
 		// Before the first node registers, no loss can be survived. This is not a
 		// mistake in the topology.
@@ -27,11 +27,11 @@ func (c *Cluster) Unkept(top *v1.Topology) ([]*v1.Reason, error) {
 	if err != nil {
 		return nil, fmt.Errorf("survive: %w", err)
 	}
-	s := settled.survey()
+	s := settled.newLossAnalysis()
 	promised := top.GetSurvives()
 	groups := s.harmful(s.promised(promised))
-	s.look(groups, SurviveOptions{})
-	return s.unkept(groups, promised), nil
+	s.examine(groups, SurviveOptions{})
+	return s.brokenPromises(groups, promised), nil
 }
 
 // promised returns the losses that the promises cover. It may leave out harmless
@@ -41,7 +41,7 @@ func (s *lossAnalysis) promised(p *v1.Survives) []*lossGroup {
 	if p.GetNodes() > 0 {
 		groups = append(groups, s.single()...)
 	}
-	if p.GetNodes() > 1 && len(s.members) <= mostJudged {
+	if p.GetNodes() > 1 && len(s.members) <= maxPairGroups {
 		pairs, _ := s.pairs(true)
 		groups = append(groups, pairs...)
 	}
@@ -54,15 +54,15 @@ func (s *lossAnalysis) promised(p *v1.Survives) []*lossGroup {
 	return groups
 }
 
-// unkept returns the promises that the examined losses break.
-func (s *lossAnalysis) unkept(groups []*lossGroup, p *v1.Survives) []*v1.Reason {
-	var unkept []*v1.Reason
-	judge := func(promise string, n uint32, of ...v1.LossKind) {
+// brokenPromises returns the promises that the examined losses break.
+func (s *lossAnalysis) brokenPromises(groups []*lossGroup, p *v1.Survives) []*v1.Reason {
+	var broken []*v1.Reason
+	check := func(promise string, n uint32, of ...v1.LossKind) {
 		if n == 0 {
 			return
 		}
-		if label := labelOf[of[0]]; label != "" && len(s.sort(of[0])) == 0 {
-			unkept = append(unkept, reasons.New(reasons.PromiseWithoutPlaces, "promise", promise, "count", reasons.Number(n), "label", label))
+		if label := labelOf[of[0]]; label != "" && len(s.ofKind(of[0])) == 0 {
+			broken = append(broken, reasons.New(reasons.PromiseWithoutPlaces, "promise", promise, "count", reasons.Number(n), "label", label))
 			return
 		}
 		if worst, lost, more := s.worst(groups, of); worst != nil {
@@ -70,24 +70,24 @@ func (s *lossAnalysis) unkept(groups []*lossGroup, p *v1.Survives) []*v1.Reason 
 			if worst.fixes == nil {
 				worst.fixes = s.fixer().fixes(worst)
 			}
-			unkept = append(unkept, reasons.With(reasons.With(r, s.harm(worst, lost)), worst.fixes...))
+			broken = append(broken, reasons.With(reasons.With(r, s.lossReason(worst, lost)), worst.fixes...))
 		}
 	}
 	if nodes := p.GetNodes(); nodes > 1 {
-		judge("nodes", nodes, v1.LossKind_LOSS_KIND_NODE, v1.LossKind_LOSS_KIND_NODES)
-		if len(s.members) > mostJudged {
-			unkept = append(unkept, reasons.New(reasons.PromiseNotChecked, "promise", "nodes", "count", reasons.Number(nodes),
-				"kinds", reasons.Number(len(s.members)), "most", reasons.Number(mostJudged)))
+		check("nodes", nodes, v1.LossKind_LOSS_KIND_NODE, v1.LossKind_LOSS_KIND_NODES)
+		if len(s.members) > maxPairGroups {
+			broken = append(broken, reasons.New(reasons.PromiseNotChecked, "promise", "nodes", "count", reasons.Number(nodes),
+				"kinds", reasons.Number(len(s.members)), "most", reasons.Number(maxPairGroups)))
 		}
 	} else {
-		judge("nodes", nodes, v1.LossKind_LOSS_KIND_NODE)
+		check("nodes", nodes, v1.LossKind_LOSS_KIND_NODE)
 	}
-	judge("zones", p.GetZones(), v1.LossKind_LOSS_KIND_ZONE)
-	judge("regions", p.GetRegions(), v1.LossKind_LOSS_KIND_REGION)
-	if r := votersOf(s.c.Members).unkept(p); r != nil {
-		unkept = append(unkept, r)
+	check("zones", p.GetZones(), v1.LossKind_LOSS_KIND_ZONE)
+	check("regions", p.GetRegions(), v1.LossKind_LOSS_KIND_REGION)
+	if r := votersOf(s.c.Members).brokenPromise(p); r != nil {
+		broken = append(broken, r)
 	}
-	return unkept
+	return broken
 }
 
 // worst returns the fatal loss of the fewest nodes, the name of one such loss,
@@ -95,7 +95,7 @@ func (s *lossAnalysis) unkept(groups []*lossGroup, p *v1.Survives) []*v1.Reason 
 func (s *lossAnalysis) worst(groups []*lossGroup, of []v1.LossKind) (worst *lossGroup, name []string, others int) {
 	others = -1
 	for _, g := range groups {
-		if !g.harms() || !slices.Contains(of, g.of) {
+		if !g.fatal() || !slices.Contains(of, g.kind) {
 			continue
 		}
 		others += g.count
@@ -108,10 +108,10 @@ func (s *lossAnalysis) worst(groups []*lossGroup, of []v1.LossKind) (worst *loss
 	return worst, name, others
 }
 
-// harm returns a reason that lists the consequences of a loss.
-func (s *lossAnalysis) harm(g *lossGroup, lost []string) *v1.Reason {
+// lossReason returns a reason that lists the consequences of a loss.
+func (s *lossAnalysis) lossReason(g *lossGroup, lost []string) *v1.Reason {
 	r := reasons.New(reasons.LossNotSurvived, "nodes", reasons.List(lost))
-	if label := labelOf[g.of]; label != "" {
+	if label := labelOf[g.kind]; label != "" {
 		r = reasons.New(reasons.LossNotSurvived, "place", label+"="+g.name)
 	}
 	var gone []string

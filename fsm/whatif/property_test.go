@@ -177,16 +177,16 @@ func TestWhatIsRecoveredIsWhatASimulationReaches(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawCluster(t, true)
 		before := proto.CloneOf(&v1.ListNodesResponse{Nodes: c.Nodes})
-		s := c.survey()
+		s := c.newLossAnalysis()
 		for _, k := range drawKinds(t, s, 3) {
 			lost := s.names(k.nodes)
-			told, err := c.Simulate(lost, false)
+			result, err := c.Simulate(lost, false)
 			if err != nil {
 				t.Fatal(err)
 			}
 			worked := &v1.Loss{Services: s.services(s.outcome(k.nodes))}
-			if shown := (&v1.Loss{Services: told.GetLoss().GetServices()}); !proto.Equal(worked, shown) {
-				t.Fatalf("without %v: worked out %v, simulated %v, of\n%s", lost, worked, told, c.print())
+			if shown := (&v1.Loss{Services: result.GetLoss().GetServices()}); !proto.Equal(worked, shown) {
+				t.Fatalf("without %v: worked out %v, simulated %v, of\n%s", lost, worked, result, c.print())
 			}
 		}
 		if !proto.Equal(before, &v1.ListNodesResponse{Nodes: c.Nodes}) {
@@ -205,7 +205,7 @@ func TestNodesThatNoRuleTellsApartAreLostAlike(t *testing.T) {
 				t.Skip("floors over parts")
 			}
 		}
-		s := c.survey()
+		s := c.newLossAnalysis()
 		_, classes := c.classes(s.nodes)
 		one := func(class int) int {
 			return classes[class][rapid.IntRange(0, len(classes[class])-1).Draw(t, "one of them")]
@@ -225,18 +225,18 @@ func TestNodesThatNoRuleTellsApartAreLostAlike(t *testing.T) {
 func TestALossOfNothingChangesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawCluster(t, false)
-		told, err := c.Simulate(nil, true)
+		result, err := c.Simulate(nil, true)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, stage := range told.GetStages() {
+		for _, stage := range result.GetStages() {
 			if len(stage.GetWaves()) > 0 {
 				t.Fatalf("%v, of\n%s", stage, c.print())
 			}
 		}
-		for _, s := range told.GetLoss().GetServices() {
+		for _, s := range result.GetLoss().GetServices() {
 			if s.GetReady() != s.GetRecovered() {
-				t.Fatalf("%v", told)
+				t.Fatalf("%v", result)
 			}
 		}
 	})
@@ -287,31 +287,31 @@ func TestWhenEverybodyIsBackAsManyAreReadyAsBefore(t *testing.T) {
 				t.Skip("what stands in may help to reach it")
 			}
 		}
-		s := c.survey()
+		s := c.newLossAnalysis()
 		for _, k := range drawKinds(t, s, 2) {
-			told, err := c.Simulate(s.names(k.nodes), true)
+			result, err := c.Simulate(s.names(k.nodes), true)
 			if err != nil {
 				t.Fatal(err)
 			}
-			last := told.GetStages()[len(told.GetStages())-1]
+			last := result.GetStages()[len(result.GetStages())-1]
 			for i, service := range last.GetServices() {
 				if len(reasons.Keys(last.GetWaiting())) == 0 && service.GetReady() != s.ready[i] && service.GetPart() == "" {
-					t.Fatalf("without %v for a while: %v, before %d, of\n%s\n%v", s.names(k.nodes), service, s.ready[i], c.print(), told)
+					t.Fatalf("without %v for a while: %v, before %d, of\n%s\n%v", s.names(k.nodes), service, s.ready[i], c.print(), result)
 				}
 			}
 		}
 	})
 }
 
-func TestAnOutlookFindsExactlyWhatASurveyFinds(t *testing.T) {
+func TestSurvivabilityAgreesWithAFullAnalysis(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawCluster(t, true)
-		s := c.survey()
+		s := c.newLossAnalysis()
 		kinds := slices.Concat(s.single(), s.zones(), s.regions())
-		s.look(kinds, SurviveOptions{})
+		s.examine(kinds, SurviveOptions{})
 		fatal := map[v1.LossKind]bool{}
 		for _, k := range kinds {
-			fatal[k.of] = fatal[k.of] || k.harms()
+			fatal[k.kind] = fatal[k.kind] || k.fatal()
 		}
 		if o := c.Survivability(); o.GetAnyNode() == fatal[v1.LossKind_LOSS_KIND_NODE] || o.GetAnyZone() == fatal[v1.LossKind_LOSS_KIND_ZONE] ||
 			o.GetAnyRegion() == fatal[v1.LossKind_LOSS_KIND_REGION] {
@@ -325,7 +325,7 @@ func TestTheOrderOfTheNodesTellsNothing(t *testing.T) {
 		c := drawCluster(t, true)
 		other := *c
 		other.Nodes = rapid.Permutation(c.Nodes).Draw(t, "order")
-		a, b := c.survey(), other.survey()
+		a, b := c.newLossAnalysis(), other.newLossAnalysis()
 		for _, k := range drawKinds(t, a, 3) {
 			if x, y := a.outcome(k.nodes), b.outcome(k.nodes); !slices.Equal(x.ready, y.ready) || !slices.Equal(x.recovered, y.recovered) {
 				t.Fatalf("without %v: %v, or %v\n%s", a.names(k.nodes), x, y, c.print())
@@ -345,9 +345,9 @@ func TestEveryFixThatIsNamedWorks(t *testing.T) {
 	fixes := 0
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawCluster(t, false)
-		s := c.survey()
+		s := c.newLossAnalysis()
 		kinds := drawKinds(t, s, 2)
-		s.look(kinds, SurviveOptions{})
+		s.examine(kinds, SurviveOptions{})
 		m := s.fixer()
 		for _, k := range kinds {
 			broken := slices.Concat(k.atOnce, k.after)
@@ -366,18 +366,18 @@ func TestEveryFixThatIsNamedWorks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			then := fixed.survey()
-			for _, like := range then.sort(k.of) {
-				told, err := fixed.Simulate(then.names(like.nodes), false)
+			then := fixed.newLossAnalysis()
+			for _, like := range then.ofKind(k.kind) {
+				result, err := fixed.Simulate(then.names(like.nodes), false)
 				if err != nil {
 					t.Fatal(err)
 				}
 				for _, key := range broken {
-					i := slices.IndexFunc(told.GetLoss().GetServices(), func(l *v1.ServiceLoss) bool { return floor.Key(l.GetService(), l.GetPart()) == s.keys[key] })
+					i := slices.IndexFunc(result.GetLoss().GetServices(), func(l *v1.ServiceLoss) bool { return floor.Key(l.GetService(), l.GetPart()) == s.keys[key] })
 					if i < 0 || voided(like, then, i) {
 						continue
 					}
-					if l := told.GetLoss().GetServices()[i]; l.GetReady() == 0 && l.GetBefore()+l.GetFloor() > 0 && l.GetPart() == "" || l.GetRecovered() < l.GetFloor() {
+					if l := result.GetLoss().GetServices()[i]; l.GetReady() == 0 && l.GetBefore()+l.GetFloor() > 0 && l.GetPart() == "" || l.GetRecovered() < l.GetFloor() {
 						t.Fatalf("%q for %v: without %v: %v, of\n%s", found, s.names(k.nodes), then.names(like.nodes), l, fixed.print())
 					}
 				}

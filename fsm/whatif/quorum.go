@@ -40,8 +40,8 @@ func votersOf(members []*v1.Member) voters {
 // tolerates returns how many answering members may be lost without losing the quorum.
 func (e voters) tolerates() int { return max(0, e.answering-e.needed()) }
 
-// unkept returns the promise about members if it is not kept, or nil.
-func (e voters) unkept(p *v1.Survives) *v1.Reason {
+// brokenPromise returns the promise about members if it is not kept, or nil.
+func (e voters) brokenPromise(p *v1.Survives) *v1.Reason {
 	if len(e.voters) == 0 || e.tolerates() >= int(p.GetMembers()) {
 		return nil
 	}
@@ -55,9 +55,9 @@ func (e voters) unkept(p *v1.Survives) *v1.Reason {
 
 // LossOfMembers returns how many answering members may be lost at the same time, and the
 // promise about members if it is not kept.
-func LossOfMembers(members []*v1.Member, promised *v1.Survives) (tolerated uint32, unkept *v1.Reason) {
+func LossOfMembers(members []*v1.Member, promised *v1.Survives) (tolerated uint32, broken *v1.Reason) {
 	e := votersOf(members)
-	return uint32(e.tolerates()), e.unkept(promised)
+	return uint32(e.tolerates()), e.brokenPromise(promised)
 }
 
 // without returns how many voters still answer after some members are lost, and

@@ -23,23 +23,23 @@ var (
 	ErrUnknownKind   = errors.New("this cannot be lost")
 )
 
-// subject is everything that one simulation loses.
-type subject struct {
+// lossSet is everything that one simulation loses.
+type lossSet struct {
 	kind    v1.LossKind // UNSPECIFIED if the kinds differ
-	lost    []named
+	lost    []lostItem
 	nodes   map[string]bool
 	members map[string]bool // by id
 }
 
-// named is one thing that is lost.
-type named struct{ kind, name string }
+// lostItem is one thing that is lost.
+type lostItem struct{ kind, name string }
 
 // kindWords lists the kinds of things that can be lost, the widest first.
 var kindWords = []string{"region", "zone", "member", "node"}
 
 // names returns the names of everything that is lost. If the kinds differ, each
 // name begins with its kind, such as `zone:a1`.
-func (s *subject) names() []string {
+func (s *lossSet) names() []string {
 	var names []string
 	for _, l := range s.lost {
 		if s.kind == v1.LossKind_LOSS_KIND_UNSPECIFIED {
@@ -51,12 +51,12 @@ func (s *subject) names() []string {
 }
 
 // resolve parses the names of everything to lose.
-func (c *Cluster) resolve(fail []string) (subject, error) {
-	s := subject{nodes: map[string]bool{}, members: map[string]bool{}}
+func (c *Cluster) resolve(fail []string) (lossSet, error) {
+	s := lossSet{nodes: map[string]bool{}, members: map[string]bool{}}
 	for i, word := range fail {
 		kind, err := s.add(c, word)
 		if err != nil {
-			return subject{}, fmt.Errorf("lose %q: %w", word, err)
+			return lossSet{}, fmt.Errorf("lose %q: %w", word, err)
 		}
 		switch {
 		case i == 0:
@@ -65,7 +65,7 @@ func (c *Cluster) resolve(fail []string) (subject, error) {
 			s.kind = v1.LossKind_LOSS_KIND_UNSPECIFIED
 		}
 	}
-	slices.SortFunc(s.lost, func(a, b named) int {
+	slices.SortFunc(s.lost, func(a, b lostItem) int {
 		return cmp.Or(slices.Index(kindWords, a.kind)-slices.Index(kindWords, b.kind), placement.Compare(a.name, b.name))
 	})
 	s.lost = slices.Compact(s.lost)
@@ -78,7 +78,7 @@ func (c *Cluster) resolve(fail []string) (subject, error) {
 	return s, nil
 }
 
-func (s *subject) add(c *Cluster, word string) (v1.LossKind, error) {
+func (s *lossSet) add(c *Cluster, word string) (v1.LossKind, error) {
 	kind, name, prefixed := strings.Cut(word, ":")
 	if !prefixed {
 		kind, name = "node", word
@@ -92,7 +92,7 @@ func (s *subject) add(c *Cluster, word string) (v1.LossKind, error) {
 		if !slices.Contains(ids, name) {
 			return 0, unknown(ErrUnknownNode, "nodes", name, ids)
 		}
-		s.nodes[name], s.lost = true, append(s.lost, named{kind, name})
+		s.nodes[name], s.lost = true, append(s.lost, lostItem{kind, name})
 		return v1.LossKind_LOSS_KIND_NODE, nil
 	case "zone":
 		return v1.LossKind_LOSS_KIND_ZONE, s.addPlace(c.Nodes, word, location.Zones(c.Nodes), ErrUnknownZone)
@@ -102,7 +102,7 @@ func (s *subject) add(c *Cluster, word string) (v1.LossKind, error) {
 		var names []string
 		for _, m := range c.Members {
 			if m.GetName() == name || m.GetId() == name {
-				s.members[m.GetId()], s.lost = true, append(s.lost, named{kind, memberName(m)})
+				s.members[m.GetId()], s.lost = true, append(s.lost, lostItem{kind, memberName(m)})
 				return v1.LossKind_LOSS_KIND_MEMBERS, nil
 			}
 			names = append(names, memberName(m))
@@ -112,7 +112,7 @@ func (s *subject) add(c *Cluster, word string) (v1.LossKind, error) {
 	return 0, fmt.Errorf("%w: write node:ID, zone:NAME, region:NAME or member:NAME", ErrUnknownKind)
 }
 
-func (s *subject) addPlace(nodes []*v1.Node, word string, known []location.Place, sentinel error) error {
+func (s *lossSet) addPlace(nodes []*v1.Node, word string, known []location.Place, sentinel error) error {
 	names := location.Names(nodes)
 	kind, name, _ := strings.Cut(word, ":")
 	place, err := location.Resolve(word, known)
@@ -131,18 +131,18 @@ func (s *subject) addPlace(nodes []*v1.Node, word string, known []location.Place
 			s.nodes[n.GetId()] = true
 		}
 	}
-	s.lost = append(s.lost, named{kind, names[place]})
+	s.lost = append(s.lost, lostItem{kind, names[place]})
 	return nil
 }
 
-// mostNamed limits how many names a message lists.
-const mostNamed = 12
+// maxNamed limits how many names a message lists.
+const maxNamed = 12
 
 func unknown(sentinel error, what, name string, names []string) error {
 	slices.SortFunc(names, placement.Compare)
 	fix := "there are no " + what
 	if len(names) > 0 {
-		fix = "there are " + english.Some(names, mostNamed)
+		fix = "there are " + english.Some(names, maxNamed)
 	}
 	if near, ok := spelling.Nearest(name, names); ok {
 		fix = fmt.Sprintf("did you mean %s? %s", near, fix)

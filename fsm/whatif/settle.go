@@ -17,9 +17,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mostRounds limits how often a target is computed again until it no longer
+// maxRounds limits how often a target is computed again until it no longer
 // changes. Even a second round is rare; see package placement.
-const mostRounds = 8
+const maxRounds = 8
 
 // Under returns the cluster as if the rollout of a topology were complete. On
 // nodes that are up, every service that the target wants is ready, and nothing
@@ -37,15 +37,15 @@ func (c *Cluster) settled(effective *v1.Topology) (*Cluster, *placement.Target, 
 	s.Topology, s.Prefer, s.Restraints = effective, nil, rollout.Restraints{}
 	s.Floors = nil
 	before := &placement.Target{}
-	for range mostRounds {
+	for range maxRounds {
 		target, err := s.place(effective)
 		if err != nil {
 			return nil, nil, err
 		}
-		s.Nodes = s.carriedOut(target)
+		s.Nodes = s.nodesAtTarget(target)
 		s.Floors = floor.Advance(s.Floors, effective, floor.PartFloors(effective, target.Wanted(effective), s.Nodes), nil)
 		s.Floors = floor.Advance(s.Floors, effective, floor.PartsOf(s.Floors), floor.Count(s.Nodes, s.Floors))
-		if sameSpots(before, target) {
+		if sameTarget(before, target) {
 			break
 		}
 		before = target
@@ -53,16 +53,16 @@ func (c *Cluster) settled(effective *v1.Topology) (*Cluster, *placement.Target, 
 	return &s, before, nil
 }
 
-func sameSpots(a, b *placement.Target) bool {
+func sameTarget(a, b *placement.Target) bool {
 	return slices.EqualFunc(a.Slots, b.Slots, func(x, y *v1.Slot) bool { return x.GetPool() == y.GetPool() && x.GetNode() == y.GetNode() }) &&
 		slices.EqualFunc(a.StandIns, b.StandIns, func(x, y *v1.StandIn) bool { return x.GetService() == y.GetService() && x.GetNode() == y.GetNode() })
 }
 
-// carriedOut returns the nodes with exactly the services that the target wants
+// nodesAtTarget returns the nodes with exactly the services that the target wants
 // there. On live nodes, these services have been ready for so long that nothing
 // waits for them. Their assignments have no change time, because no real change
 // happened. Nodes that need no change keep their records.
-func (c *Cluster) carriedOut(target *placement.Target) []*v1.Node {
+func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 	long := timestamppb.New(c.Now.Add(-longAgo))
 	wanted, standIns := target.Wanted(c.Topology), target.StandInServices()
 	nodes := make([]*v1.Node, len(c.Nodes))

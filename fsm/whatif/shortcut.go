@@ -66,7 +66,7 @@ func (c *Cluster) reached(target *placement.Target) (nodes []*v1.Node, certain b
 			}
 			continue
 		}
-		moves, certain := towards(n, slots, standIns)
+		moves, certain := movesToTarget(n, slots, standIns)
 		if !certain {
 			return nil, false
 		}
@@ -87,10 +87,10 @@ func (c *Cluster) reached(target *placement.Target) (nodes []*v1.Node, certain b
 	return nodes, true
 }
 
-// towards lists the moves that give a live node its slots and stand-ins. certain
+// movesToTarget lists the moves that give a live node its slots and stand-ins. certain
 // is false if a service there must end or is not ready, or if a start affects
 // another service.
-func towards(n *v1.Node, slots, standIns map[string]string) (moves []*v1.Move, certain bool) {
+func movesToTarget(n *v1.Node, slots, standIns map[string]string) (moves []*v1.Move, certain bool) {
 	for _, a := range n.GetAssignments() {
 		pool, isStandIn := slots[a.GetService()], false
 		if pool == "" {

@@ -14,9 +14,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mostReturns limits the rounds after lost nodes return. Each round waits until
+// maxReturnRounds limits the rounds after lost nodes return. Each round waits until
 // the returned nodes may be relied on again.
-const mostReturns = 16
+const maxReturnRounds = 16
 
 // Simulate shows, move by move, what follows from a loss. fail names what is
 // lost: `node-3`, `node:node-3`, `zone:a1`, `region:b`, `member:m2`. If
@@ -53,7 +53,7 @@ func (c *Cluster) Simulate(fail []string, withReturn bool) (*v1.SimulateResponse
 type simulation struct {
 	begin   *Cluster
 	now     *Cluster
-	subject subject
+	subject lossSet
 	policy  *v1.Policy
 	keys    []string
 	before  []uint32
@@ -65,7 +65,7 @@ type simulation struct {
 func (s *simulation) lose() {
 	gone := *s.begin
 	gone.Nodes = slices.DeleteFunc(slices.Clone(s.begin.Nodes), func(n *v1.Node) bool { return s.subject.nodes[n.GetId()] })
-	s.before, s.ready = figures(s.begin.Nodes, s.begin.Floors, s.keys), figures(gone.Nodes, s.begin.Floors, s.keys)
+	s.before, s.ready = readyCounts(s.begin.Nodes, s.begin.Floors, s.keys), readyCounts(gone.Nodes, s.begin.Floors, s.keys)
 	var waiting []*v1.Reason
 	if names := slices.SortedFunc(maps.Keys(s.subject.nodes), placement.Compare); len(names) > 0 {
 		waiting = append(waiting, reasons.New(reasons.NodesSilent, "nodes", reasons.List(names), "duration", reasons.Duration(s.policy.GetDownAfter().AsDuration())))
@@ -76,12 +76,12 @@ func (s *simulation) lose() {
 
 // fail adds the stages in which Roster reacts to the loss.
 func (s *simulation) fail() error {
-	s.now = s.begin.later(s.policy.GetDownAfter().AsDuration()).without(s.subject.nodes)
+	s.now = s.begin.later(s.policy.GetDownAfter().AsDuration()).withNodesDown(s.subject.nodes)
 	s.answer.SafeMode = s.now.Restraints.SafeMode.GetReason()
 	if err := s.act(reasons.StageAfterDown); err != nil {
 		return err
 	}
-	s.now = s.now.later(s.policy.GetReplaceAfter().AsDuration()).judged()
+	s.now = s.now.later(s.policy.GetReplaceAfter().AsDuration()).withSafeModeUpdated()
 	return s.act(reasons.StageAfterReplace)
 }
 
@@ -97,7 +97,7 @@ func (s *simulation) addStagesWithoutQuorum(why *v1.Reason) {
 // conclude adds the ready nodes right after the loss and at its end, and the data
 // that is out of reach.
 func (s *simulation) conclude() {
-	recovered := figures(s.now.Nodes, s.begin.Floors, s.keys)
+	recovered := readyCounts(s.now.Nodes, s.begin.Floors, s.keys)
 	for i, key := range s.keys {
 		s.answer.Loss.Services = append(s.answer.Loss.Services, s.begin.serviceLoss(key, s.before[i], s.ready[i], recovered[i]))
 	}
@@ -113,9 +113,9 @@ func (s *simulation) comeBack() error {
 		// Without a quorum, no node was marked down.
 		at.Nodes = s.begin.Nodes
 	}
-	s.now = at.with(s.subject.nodes)
+	s.now = at.withNodesUp(s.subject.nodes)
 	done, when := actions{}, s.now.Now
-	for range mostReturns {
+	for range maxReturnRounds {
 		after, did, err := s.now.act()
 		if err != nil {
 			return err
@@ -161,7 +161,7 @@ func (s *simulation) act(title string) error {
 
 func (s *simulation) stage(title string, at *Cluster, done actions) {
 	stage := &v1.Stage{Title: reasons.New(title), Elapsed: durationpb.New(at.Now.Sub(s.begin.Now)), Waves: done.waves, Waiting: done.waiting}
-	ready := figures(at.Nodes, s.begin.Floors, s.keys)
+	ready := readyCounts(at.Nodes, s.begin.Floors, s.keys)
 	for i, key := range s.keys {
 		stage.Services = append(stage.Services, s.begin.serviceLoss(key, s.before[i], ready[i], ready[i]))
 	}

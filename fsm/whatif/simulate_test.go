@@ -52,7 +52,7 @@ func same(t *testing.T, got, want string) {
 	}
 }
 
-func TestALossIsToldStageByStage(t *testing.T) {
+func TestALossIsSimulatedStageByStage(t *testing.T) {
 	got, r := simulated(t, example(t, "geographic"), true, "node-8", "node-7")
 	same(t, got, `STAGE_AT_ONCE, 0s: imap 2 jmap 2 smtp-inbound 3 smtp-outbound 3 webdav 0
   waits: NODES_SILENT duration=10s nodes=node-7,node-8

@@ -21,25 +21,25 @@ func (c *Cluster) later(d time.Duration) *Cluster {
 	return &l
 }
 
-// without returns the cluster after some nodes were marked down, with safe mode
+// withNodesDown returns the cluster after some nodes were marked down, with safe mode
 // updated.
-func (c *Cluster) without(lost map[string]bool) *Cluster {
+func (c *Cluster) withNodesDown(lost map[string]bool) *Cluster {
 	return c.editNodes(lost, func(n *v1.Node) {
 		if n.GetState() != v1.NodeState_NODE_STATE_DOWN {
 			effect.Down(n, c.Now)
 		}
-	}).judged()
+	}).withSafeModeUpdated()
 }
 
-// with returns the cluster after nodes that were down are heard again. They serve
+// withNodesUp returns the cluster after nodes that were down are heard again. They serve
 // everything that they were told to, because their agents kept the services
 // running or started them again.
-func (c *Cluster) with(back map[string]bool) *Cluster {
+func (c *Cluster) withNodesUp(back map[string]bool) *Cluster {
 	return c.editNodes(back, func(n *v1.Node) {
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 			effect.Returned(n, c.Now)
 		}
-	}).judged()
+	}).withSafeModeUpdated()
 }
 
 // editNodes returns the cluster with some nodes changed. edit gets a shallow copy of each.
@@ -55,8 +55,8 @@ func (c *Cluster) editNodes(ids map[string]bool, edit func(*v1.Node)) *Cluster {
 	return &edited
 }
 
-// judged returns the cluster with safe mode updated by the guard.
-func (c *Cluster) judged() *Cluster {
+// withSafeModeUpdated returns the cluster with safe mode updated by the guard.
+func (c *Cluster) withSafeModeUpdated() *Cluster {
 	down := map[string]bool{}
 	for _, n := range c.Nodes {
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
@@ -85,7 +85,7 @@ type actions struct {
 // target again after each rollout, until no more moves follow.
 func (c *Cluster) act() (*Cluster, actions, error) {
 	after, done := *c, actions{}
-	for range mostRounds {
+	for range maxRounds {
 		target, err := after.place(after.Topology)
 		if err != nil {
 			return nil, actions{}, fmt.Errorf("place: %w", err)
@@ -104,8 +104,8 @@ func (c *Cluster) act() (*Cluster, actions, error) {
 	return &after, done, nil
 }
 
-// figures returns the number of ready nodes for each floor, in the order of keys.
-func figures(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, keys []string) []uint32 {
+// readyCounts returns the number of ready nodes for each floor, in the order of keys.
+func readyCounts(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, keys []string) []uint32 {
 	counts := floor.Count(nodes, floors)
 	out := make([]uint32, len(keys))
 	for i, key := range keys {

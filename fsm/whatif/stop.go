@@ -47,7 +47,7 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 	if names := slices.SortedFunc(maps.Keys(unmatched), placement.Compare); len(names) > 0 {
 		return StopCheck{}, fmt.Errorf("check a stop of %s: %w", strings.Join(names, ", "), ErrUnknownNode)
 	}
-	check := judge(floor.Count(nodes, floors), floor.Count(left, floors), floors)
+	check := checkFloors(floor.Count(nodes, floors), floor.Count(left, floors), floors)
 	alone := unreachable(missing(served(nodes), served(left)))
 	if len(alone) > 0 && !allowed && check.OK {
 		check.OK, check.Reasons = false, nil // kept floors do not explain why the nodes must not stop
@@ -56,7 +56,7 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 	return check, nil
 }
 
-func judge(before, after map[string]uint32, floors map[string]*storev1.FloorInForce) StopCheck {
+func checkFloors(before, after map[string]uint32, floors map[string]*storev1.FloorInForce) StopCheck {
 	check := StopCheck{OK: true, Ready: map[string]uint32{}}
 	keys := slices.Collect(maps.Keys(floors))
 	for service := range before {
@@ -73,16 +73,16 @@ func judge(before, after map[string]uint32, floors map[string]*storev1.FloorInFo
 		} else {
 			service = floors[key].GetService()
 		}
-		say := func(code string, more ...string) *v1.Reason {
+		reason := func(code string, more ...string) *v1.Reason {
 			return reasons.New(code, append(more, "service", service, "part", part, "ready", reasons.Number(after[key]), "floor", reasons.Number(least))...)
 		}
 		switch {
 		case after[key] >= least:
-			kept = append(kept, say(reasons.StopKeepsFloor))
+			kept = append(kept, reason(reasons.StopKeepsFloor))
 		case before[key] < least:
-			broken = append(broken, say(reasons.StopUnderFloor, "before", reasons.Number(before[key])))
+			broken = append(broken, reason(reasons.StopUnderFloor, "before", reasons.Number(before[key])))
 		default:
-			broken = append(broken, say(reasons.StopBreaksFloor))
+			broken = append(broken, reason(reasons.StopBreaksFloor))
 		}
 	}
 	check.Reasons = kept

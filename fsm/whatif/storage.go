@@ -101,8 +101,8 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 	return unreachable(missing(served(c.Nodes), after))
 }
 
-// stay lists the mailboxes that keep a service on nodes without a slot for it.
-func stay(target *placement.Target) []*v1.Reason {
+// retainedMailboxes lists the mailboxes that keep a service on nodes without a slot for it.
+func retainedMailboxes(target *placement.Target) []*v1.Reason {
 	var there []mailboxes
 	for _, x := range target.StandIns {
 		if x.GetReason().GetCode() == reasons.StandInHasMailboxes {

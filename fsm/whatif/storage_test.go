@@ -63,16 +63,16 @@ func TestALossNamesTheMailboxesThatExistThereOnly(t *testing.T) {
 			t.Errorf("%s is not among\n%s", want, strings.Join(fatal, "\n"))
 		}
 	}
-	told, err := c.Simulate([]string{"node-2"}, false)
-	if err != nil || strings.Join(reasons.Keys(told.GetLoss().GetUnreachable()), "; ") != "DATA_ON_NODES nodes=node-2 services=imap" {
-		t.Errorf("%v, %v", told.GetLoss(), err)
+	result, err := c.Simulate([]string{"node-2"}, false)
+	if err != nil || strings.Join(reasons.Keys(result.GetLoss().GetUnreachable()), "; ") != "DATA_ON_NODES nodes=node-2 services=imap" {
+		t.Errorf("%v, %v", result.GetLoss(), err)
 	}
 	for i := range c.Nodes[1].GetReports() {
 		c.Nodes[1].Reports[i].QueuedMessages = proto.Uint32(12)
 	}
-	told, err = c.Simulate([]string{"node-2"}, false)
-	if want := "DATA_ON_NODES nodes=node-2 services=imap; LEFT_ON_NODE messages=12 node=node-2"; err != nil || strings.Join(reasons.Keys(told.GetLoss().GetUnreachable()), "; ") != want {
-		t.Errorf("%v, %v, want %s", told.GetLoss(), err, want)
+	result, err = c.Simulate([]string{"node-2"}, false)
+	if want := "DATA_ON_NODES nodes=node-2 services=imap; LEFT_ON_NODE messages=12 node=node-2"; err != nil || strings.Join(reasons.Keys(result.GetLoss().GetUnreachable()), "; ") != want {
+		t.Errorf("%v, %v, want %s", result.GetLoss(), err, want)
 	}
 	if c.Survivability().GetAnyNode() {
 		t.Error("it is said to survive the loss of any node")
@@ -88,10 +88,10 @@ func TestAPlanNamesMailboxesThatExistOnSomeNodesOnlyAndLeavesThemThere(t *testin
 	elsewhere := strings.Replace(onDisks, "{name: mail, services: [imap], count: 2, where: {region: a}}", "{name: other, services: [imap], count: 2, where: {region: c}}", 1)
 	regions := func(n *v1.Node) string { return "files-" + n.GetRegion() }
 	for name, row := range map[string]struct {
-		of   func(*v1.Node) string
-		next string
-		told string
-		ends bool // the service ends, which needs consent
+		of     func(*v1.Node) string
+		next   string
+		result string
+		ends   bool // the service ends, which needs consent
 	}{
 		"the same":                       {local, onDisks, "", false},
 		"a node less":                    {local, fewer, "DATA_ON_NODES nodes=node-2 services=imap", false},
@@ -105,11 +105,11 @@ func TestAPlanNamesMailboxesThatExistOnSomeNodesOnlyAndLeavesThemThere(t *testin
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := slices.DeleteFunc(reasons.Keys(plan.GetNotices()), func(key string) bool {
+		result := slices.DeleteFunc(reasons.Keys(plan.GetNotices()), func(key string) bool {
 			return !strings.HasPrefix(key, reasons.DataOnNodes) && !strings.HasPrefix(key, reasons.StoreNotServed)
 		})
-		if got := strings.Join(told, "; "); got != row.told || row.ends != slices.Contains(plan.GetNeeds(), NeedAllowStop) {
-			t.Errorf("%s: %q, needs %v, want %q", name, got, plan.GetNeeds(), row.told)
+		if got := strings.Join(result, "; "); got != row.result || row.ends != slices.Contains(plan.GetNeeds(), NeedAllowStop) {
+			t.Errorf("%s: %q, needs %v, want %q", name, got, plan.GetNeeds(), row.result)
 		}
 		for _, w := range plan.GetWaves() {
 			for _, m := range w.GetMoves() {
@@ -161,7 +161,7 @@ func TestAPromiseIsNotKeptWhereMailboxesAreOnOneDisk(t *testing.T) {
 		record.Local: "PROMISE_BROKEN count=1 more=1 promise=nodes (LOSS_NOT_SURVIVED nodes=node-1 (DATA_ON_NODES nodes=node-1 services=imap); FIX_STORAGE services=imap)",
 	} {
 		c := storing(t, src, func(*v1.Node) string { return store })
-		got, err := c.Unkept(parsed(t, src))
+		got, err := c.BrokenPromises(parsed(t, src))
 		if err != nil || strings.Join(reasons.Keys(got), "\n") != want {
 			t.Errorf("%s: %v, %v", store, reasons.Keys(got), err)
 		}
@@ -190,10 +190,10 @@ pools:
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := slices.DeleteFunc(reasons.Keys(plan.GetNotices()), func(key string) bool {
+		result := slices.DeleteFunc(reasons.Keys(plan.GetNotices()), func(key string) bool {
 			return !strings.HasPrefix(key, reasons.AlsoSends) && !strings.HasPrefix(key, "ALWAYS_ON")
 		})
-		if got := strings.Join(told, "; "); got != want {
+		if got := strings.Join(result, "; "); got != want {
 			t.Errorf("%s\ngives %q, want %q", next, got, want)
 		}
 	}

@@ -31,7 +31,7 @@ var update = flag.Bool("update", false, "write what happens into the stories")
 //
 // The results must match exactly. To write new results, run
 // `go test ./fsm/whatif -run Stories -update`.
-func TestStoriesComeTrueToTheLetter(t *testing.T) {
+func TestStoriesGiveTheirRecordedResults(t *testing.T) {
 	files, err := filepath.Glob("testdata/stories/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatal(err, files)
@@ -42,7 +42,7 @@ func TestStoriesComeTrueToTheLetter(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := tell(t, string(want))
+			got := runStory(t, string(want))
 			if got == string(want) {
 				return
 			}
@@ -73,7 +73,7 @@ func TestEveryTransitionAndEveryLossOfTheExamplesHasItsStory(t *testing.T) {
 		next := topology.Examples()[(i+1)%len(topology.Examples())]
 		names = append(names, "restarting-"+from+"-to-"+next, from+"-loses-a-node", from+"-loses-a-zone", from+"-loses-a-region")
 	}
-	for _, name := range append(names, "ten-nodes-become-twenty", "drain", "flap", "too-few-nodes", "conflict", "borrowing-and-giving-back") {
+	for _, name := range append(names, "ten-nodes-become-twenty", "drain", "flap", "too-few-nodes", "conflict", "stand-ins-start-and-end") {
 		if _, err := os.Stat(filepath.Join("testdata", "stories", name+".txt")); err != nil {
 			t.Error(err)
 		}
@@ -88,8 +88,8 @@ type story struct {
 	out        page
 }
 
-// tell runs the events of a story and returns its text with the actual results.
-func tell(t *testing.T, text string) string {
+// runStory runs the events of a story and returns its text with the actual results.
+func runStory(t *testing.T, text string) string {
 	s := &story{t: t, topologies: map[string][]byte{}}
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	for i := 0; i < len(lines); {
@@ -115,38 +115,38 @@ func tell(t *testing.T, text string) string {
 // event carries out one line that the author wrote.
 func (s *story) event(words []string, block string) {
 	s.t.Helper()
-	what, rest := words[0], words[1:]
+	what, runResult := words[0], words[1:]
 	switch {
 	case what == "nodes":
-		s.w = newWorld(s.t, s.nodes(rest, block))
+		s.w = newWorld(s.t, s.nodes(runResult, block))
 		return
 	case what == "topology":
-		s.topologies[rest[0]] = []byte(block)
+		s.topologies[runResult[0]] = []byte(block)
 		return
 	case what == "begin":
-		s.force(s.topology(rest[0]))
+		s.force(s.topology(runResult[0]))
 		s.w.run()
 		s.out.serving(s.w)
 		return
 	case what == "apply":
-		s.order(rest)
+		s.order(runResult)
 		return
 	case what == "fail":
-		s.w.fail(s.ids(rest))
+		s.w.fail(s.ids(runResult))
 		s.out.answers(s.w)
 		return
 	case words[len(words)-1] == "passes" || words[len(words)-1] == "pass":
 		s.w.pass(s.duration(what))
 	case what == "return":
-		s.w.comeBack(s.ids(rest))
+		s.w.comeBack(s.ids(runResult))
 	case what == "break" || what == "fix":
-		for _, id := range s.ids(rest[1:]) {
-			s.w.works(id, rest[0], what == "fix")
+		for _, id := range s.ids(runResult[1:]) {
+			s.w.works(id, runResult[0], what == "fix")
 		}
 	case what == "add":
-		s.w.add(s.nodes(rest, block))
+		s.w.add(s.nodes(runResult, block))
 	case what == "drain" || what == "undrain" || what == "cordon" || what == "uncordon":
-		for _, id := range s.ids(rest) {
+		for _, id := range s.ids(runResult) {
 			s.w.set(id, what)
 		}
 	default:
@@ -159,19 +159,19 @@ func (s *story) event(words []string, block string) {
 func (s *story) actFast() {
 	s.t.Helper()
 	before := s.w.ready()
-	plan, err := s.w.announced(nil)
+	plan, err := s.w.plan(nil)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	done := s.w.run()
 	s.w.mustBeAsAnnounced(plan, before, done)
-	s.tell(done)
+	s.printResult(done)
 	if len(done.waves) > 0 {
 		s.out.serving(s.w)
 	}
 }
 
-func (s *story) tell(done rest) {
+func (s *story) printResult(done runResult) {
 	if s.w.safeMode != nil {
 		s.out.say(1, "safe mode: %s", reasons.Key(s.w.safeMode.GetReason()))
 	}
@@ -186,12 +186,12 @@ func (s *story) order(words []string) {
 	s.t.Helper()
 	top := s.topology(words[0])
 	before := s.w.ready()
-	plan, err := s.w.announced(top)
+	plan, err := s.w.plan(top)
 	if err != nil {
 		s.out.say(1, "refused: %v", err)
 		return
 	}
-	s.out.announced(plan)
+	s.out.plan(plan)
 	s.out.conflicts(plan.GetConflicts())
 	switch {
 	case len(plan.GetBelowFloor()) > 0 && !slices.Contains(words, "allow-below-floor"):
@@ -208,7 +208,7 @@ func (s *story) order(words []string) {
 	}
 	done := s.w.run()
 	s.w.mustBeAsAnnounced(plan, before, done)
-	s.tell(done)
+	s.printResult(done)
 	s.out.serving(s.w)
 }
 

@@ -51,7 +51,7 @@ func (w *world) ready() map[string]int {
 func (w *world) answering() map[string]int {
 	return w.counts(func(n *v1.Node, service string) bool {
 		state := w.reported(n, service)
-		return w.lit(n.GetId()) && (state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING)
+		return w.running(n.GetId()) && (state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING)
 	})
 }
 
@@ -63,16 +63,16 @@ func (w *world) inForce() map[string]int {
 	return out
 }
 
-// announced returns the plan for the cluster now, under a new topology. If top is
+// plan returns the plan for the cluster now, under a new topology. If top is
 // nil, it uses the topology in force.
-func (w *world) announced(top *v1.Topology) (*v1.Plan, error) {
+func (w *world) plan(top *v1.Topology) (*v1.Plan, error) {
 	w.advance()
 	return w.hypothetical().Plan(top)
 }
 
 // mustBeAsAnnounced compares the waves that happened with the plan. While a
 // canary waits for time to pass, the later waves have not happened yet.
-func (w *world) mustBeAsAnnounced(plan *v1.Plan, before map[string]int, happened rest) {
+func (w *world) mustBeAsAnnounced(plan *v1.Plan, before map[string]int, happened runResult) {
 	w.t.Helper()
 	waits := w.canary != nil
 	if len(plan.GetWaves()) < len(happened.waves) || len(plan.GetWaves()) > len(happened.waves) && !waits {

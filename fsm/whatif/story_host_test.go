@@ -91,7 +91,7 @@ func (w *world) settle() bool {
 		for _, a := range n.GetAssignments() {
 			state := w.reported(n, a.GetService())
 			switch {
-			case w.dark[n.GetId()]:
+			case w.poweredOff[n.GetId()]:
 			case a.GetWanted() == v1.Wanted_WANTED_DRAINING && state == v1.ServiceState_SERVICE_STATE_DRAINING:
 				w.report(n, a.GetService(), v1.ServiceState_SERVICE_STATE_DRAINED)
 				changed = true
@@ -141,7 +141,7 @@ func (w *world) report(n *v1.Node, service string, state v1.ServiceState) {
 func (w *world) fail(ids []string) {
 	for _, id := range ids {
 		n := w.node(id)
-		w.dark[id] = true
+		w.poweredOff[id] = true
 		n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_SUSPECT, w.stamp()
 	}
 }
@@ -150,7 +150,7 @@ func (w *world) fail(ids []string) {
 func (w *world) comeBack(ids []string) {
 	for _, id := range ids {
 		n := w.node(id)
-		delete(w.dark, id)
+		delete(w.poweredOff, id)
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 			if last := n.GetReturnTime(); last == nil || w.now.Sub(last.AsTime()) > time.Hour {
 				n.Flaps = 0
@@ -166,7 +166,7 @@ func (w *world) comeBack(ids []string) {
 // pass lets time go by, and marks nodes down that have been silent for too long.
 func (w *world) pass(d time.Duration) {
 	w.now = w.now.Add(d)
-	for _, id := range slices.Sorted(maps.Keys(w.dark)) {
+	for _, id := range slices.Sorted(maps.Keys(w.poweredOff)) {
 		n := w.node(id)
 		if n.GetState() == v1.NodeState_NODE_STATE_SUSPECT && w.now.Sub(n.GetStateChangeTime().AsTime()) >= w.top.GetPolicy().GetDownAfter().AsDuration() {
 			n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_DOWN, w.stamp()

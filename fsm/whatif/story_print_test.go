@@ -26,7 +26,7 @@ func actionWord(a v1.Action) string {
 }
 
 // happened adds the waves that followed from an event.
-func (p *page) happened(done rest) {
+func (p *page) happened(done runResult) {
 	if len(done.waves) == 0 {
 		p.say(1, "nothing moves")
 	}
@@ -98,8 +98,8 @@ func (p *page) answers(w *world) {
 	p.say(1, "answer: %s", strings.Join(out, ", "))
 }
 
-// announced adds the summary of a plan before it is carried out.
-func (p *page) announced(plan *v1.Plan) {
+// plan adds the summary of a plan before it is carried out.
+func (p *page) plan(plan *v1.Plan) {
 	if len(plan.GetWaves()) == 0 {
 		p.say(1, "plan: nothing to do")
 		return

@@ -36,15 +36,15 @@ type world struct {
 	canary                *v1.Canary
 	pause                 *v1.Pause
 	// Nodes that failed, and services that do not work on a node.
-	dark   map[string]bool
-	broken map[[2]string]bool
+	poweredOff map[string]bool
+	broken     map[[2]string]bool
 }
 
 // noon is the time at which every story begins.
 var noon = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 
 func newWorld(t *testing.T, nodes []*v1.Node) *world {
-	w := &world{t: t, now: noon, floors: map[string]*storev1.FloorInForce{}, dark: map[string]bool{}, broken: map[[2]string]bool{}}
+	w := &world{t: t, now: noon, floors: map[string]*storev1.FloorInForce{}, poweredOff: map[string]bool{}, broken: map[[2]string]bool{}}
 	w.add(nodes)
 	return w
 }
@@ -70,8 +70,8 @@ func (w *world) node(id string) *v1.Node {
 	return nil
 }
 
-// lit reports whether a host is running.
-func (w *world) lit(id string) bool { return !w.dark[id] }
+// running reports whether a host is running.
+func (w *world) running(id string) bool { return !w.poweredOff[id] }
 
 func (w *world) place() *placement.Target {
 	w.t.Helper()
@@ -104,7 +104,7 @@ func (w *world) view() rollout.View {
 	w.advance()
 	return rollout.View{
 		Now: w.now, Revision: w.revision, Topology: w.top, Target: target, Nodes: w.nodes, Floors: w.floors,
-		Heard: w.lit, Restraints: w.restraints(),
+		Heard: w.running, Restraints: w.restraints(),
 	}
 }
 
@@ -112,20 +112,20 @@ func (w *world) restraints() rollout.Restraints {
 	return rollout.Restraints{SafeMode: w.safeMode, Open: w.open, AllowBelowFloor: w.allowBelowFloor, Canary: w.canary, Pause: w.pause}
 }
 
-// judgeCanary updates the canary, and reports whether the rollout can now
+// checkCanary updates the canary, and reports whether the rollout can now
 // continue or was paused.
-func (w *world) judgeCanary(v rollout.View) bool {
-	said := rollout.EvaluateCanary(v)
+func (w *world) checkCanary(v rollout.View) bool {
+	decision := rollout.EvaluateCanary(v)
 	switch {
-	case said == nil:
+	case decision == nil:
 		return false
-	case reasons.Key(said.GetFailure()) != "":
-		w.canary = &v1.Canary{Nodes: w.canary.GetNodes(), Failure: said.GetFailure()}
-		w.pause = &v1.Pause{CreateTime: w.stamp(), Reason: said.GetFailure()}
-	case said.GetPassed():
+	case reasons.Key(decision.GetFailure()) != "":
+		w.canary = &v1.Canary{Nodes: w.canary.GetNodes(), Failure: decision.GetFailure()}
+		w.pause = &v1.Pause{CreateTime: w.stamp(), Reason: decision.GetFailure()}
+	case decision.GetPassed():
 		w.canary = nil
 	default:
-		w.canary = &v1.Canary{Nodes: w.canary.GetNodes(), HealthyTime: said.GetHealthyTime()}
+		w.canary = &v1.Canary{Nodes: w.canary.GetNodes(), HealthyTime: decision.GetHealthyTime()}
 		return false
 	}
 	return true
@@ -139,24 +139,24 @@ type wave struct {
 	floors             map[string]int
 }
 
-// rest is the result of a run: its waves, and the state in which nothing more
+// runResult is the result of a run: its waves, and the state in which nothing more
 // happens.
-type rest struct {
+type runResult struct {
 	waves   []wave
 	target  *placement.Target
 	waiting []string
 }
 
 // run lets the leader act until nothing more happens at this time.
-func (w *world) run() rest {
+func (w *world) run() runResult {
 	w.t.Helper()
 	w.advance()
-	var done rest
+	var done runResult
 	for range 200 {
 		v := w.view()
 		step := rollout.Next(v)
 		if len(step.Moves) == 0 {
-			if w.settle() || w.judgeCanary(v) {
+			if w.settle() || w.checkCanary(v) {
 				continue
 			}
 			done.target, done.waiting = v.Target, reasons.Keys(step.Waiting)
@@ -233,7 +233,7 @@ func (w *world) join(moves []*v1.Move) {
 
 func (w *world) guard() {
 	change := safemode.Decide(safemode.View{
-		Nodes: w.nodes, Silent: func(id string) bool { return w.dark[id] }, SafeMode: w.safeMode, Policy: w.top.GetPolicy(), Now: w.now,
+		Nodes: w.nodes, Silent: func(id string) bool { return w.poweredOff[id] }, SafeMode: w.safeMode, Policy: w.top.GetPolicy(), Now: w.now,
 	})
 	if change != nil {
 		w.safeMode = change.GetSafeMode()

@@ -12,41 +12,41 @@ import (
 )
 
 const (
-	// MostConcrete is the largest number of nodes for which every loss is examined
+	// maxConcrete is the largest number of nodes for which every loss is examined
 	// and listed separately. In larger clusters, nodes that no rule distinguishes
 	// are examined once.
-	MostConcrete = 64
-	// MostPaired is the largest number of nodes for which the loss of two nodes is
+	maxConcrete = 64
+	// maxPaired is the largest number of nodes for which the loss of two nodes is
 	// examined.
-	MostPaired = 1000
-	// MostFatal is the largest number of fatal losses that are listed separately.
-	MostFatal = 1000
-	// mostWorkedOut is the largest number of loss groups that are all simulated. If
+	maxPaired = 1000
+	// maxFatal is the largest number of fatal losses that are listed separately.
+	maxFatal = 1000
+	// maxSimulated is the largest number of loss groups that are all simulated. If
 	// more exist, only those that may be harmful are simulated.
-	mostWorkedOut = MostConcrete * (MostConcrete + 1) / 2
+	maxSimulated = maxConcrete * (maxConcrete + 1) / 2
 )
 
 // Survive examines every loss of a node, two nodes, a zone, a region, or members.
 // It returns nil if Stop ended it early.
 func (c *Cluster) Survive(o SurviveOptions) *v1.SurviveResponse {
-	s := c.survey()
+	s := c.newLossAnalysis()
 	answer := &v1.SurviveResponse{}
-	groups, skipped := s.few(slices.Concat(s.single(), s.zones(), s.regions()))
+	groups, skipped := s.limitGroups(slices.Concat(s.single(), s.zones(), s.regions()))
 	switch {
 	case !o.Pairs:
-	case len(s.nodes) > MostPaired:
-		answer.LeftOut = append(answer.LeftOut, reasons.New(reasons.PairsLeftOut, "most", reasons.Number(MostPaired), "count", reasons.Number(len(s.nodes))))
+	case len(s.nodes) > maxPaired:
+		answer.LeftOut = append(answer.LeftOut, reasons.New(reasons.PairsLeftOut, "most", reasons.Number(maxPaired), "count", reasons.Number(len(s.nodes))))
 	default:
-		pairs, harmless := s.pairs(len(s.members)*(len(s.members)+1)/2 > mostWorkedOut)
+		pairs, harmless := s.pairs(len(s.members)*(len(s.members)+1)/2 > maxSimulated)
 		groups, skipped = append(groups, pairs...), skipped+harmless
 	}
 	if skipped > 0 {
 		answer.LeftOut = append(answer.LeftOut, reasons.New(reasons.HarmlessLossesLeftOut, "count", reasons.Number(skipped)))
 	}
-	if !s.look(groups, o) {
+	if !s.examine(groups, o) {
 		return nil
 	}
-	answer.Unkept = s.unkept(groups, c.Topology.GetSurvives())
+	answer.Unkept = s.brokenPromises(groups, c.Topology.GetSurvives())
 	m := s.fixer()
 	var fatalAtOnce, fatal []*lossGroup
 	for _, g := range groups {
@@ -56,47 +56,47 @@ func (c *Cluster) Survive(o SurviveOptions) *v1.SurviveResponse {
 		if len(g.after)+len(g.gone) > 0 {
 			fatal = append(fatal, g)
 		}
-		if g.harms() {
+		if g.fatal() {
 			if o.stopped() {
 				return nil
 			}
 			g.fixes = m.fixes(g)
 		}
 	}
-	answer.Losses = append(s.written(groups, len(s.nodes) <= MostConcrete), s.lostMembers()...)
-	answer.FatalAtOnce = s.written(fatalAtOnce, concretely(fatalAtOnce))
-	answer.Fatal = s.written(fatal, concretely(fatal))
+	answer.Losses = append(s.listLosses(groups, len(s.nodes) <= maxConcrete), s.lostMembers()...)
+	answer.FatalAtOnce = s.listLosses(fatalAtOnce, fewEnoughToList(fatalAtOnce))
+	answer.Fatal = s.listLosses(fatal, fewEnoughToList(fatal))
 	return answer
 }
 
-// few leaves out harmless losses if there are too many, and returns how many it
+// limitGroups leaves out harmless losses if there are too many, and returns how many it
 // left out.
-func (s *lossAnalysis) few(groups []*lossGroup) (left []*lossGroup, skipped int) {
-	if len(groups) <= mostWorkedOut {
+func (s *lossAnalysis) limitGroups(groups []*lossGroup) (left []*lossGroup, skipped int) {
+	if len(groups) <= maxSimulated {
 		return groups, 0
 	}
 	left = s.harmful(slices.Clone(groups))
 	return left, len(groups) - len(left)
 }
 
-// concretely reports whether the losses are few enough to list each one
+// fewEnoughToList reports whether the losses are few enough to list each one
 // separately.
-func concretely(groups []*lossGroup) bool {
+func fewEnoughToList(groups []*lossGroup) bool {
 	n := 0
 	for _, g := range groups {
 		n += g.count
 	}
-	return n <= MostFatal
+	return n <= maxFatal
 }
 
-// written converts losses for the answer, sorted by kind and name. If concrete is
+// listLosses converts losses for the answer, sorted by kind and name. If concrete is
 // true, it lists each loss. Otherwise it lists one for each group.
-func (s *lossAnalysis) written(groups []*lossGroup, concrete bool) []*v1.Loss {
+func (s *lossAnalysis) listLosses(groups []*lossGroup, concrete bool) []*v1.Loss {
 	var losses []*v1.Loss
 	for _, g := range groups {
 		services := s.services(g.outcome)
 		write := func(lost ...string) {
-			losses = append(losses, &v1.Loss{Kind: g.of, Lost: lost, Services: services, Fixes: g.fixes, Shortages: g.shortages, Unreachable: s.unreachable(g, lost), Alike: uint32(g.alike), Quorum: true})
+			losses = append(losses, &v1.Loss{Kind: g.kind, Lost: lost, Services: services, Fixes: g.fixes, Shortages: g.shortages, Unreachable: s.unreachable(g, lost), Alike: uint32(g.alike), Quorum: true})
 		}
 		s.each(g, concrete, write)
 	}
@@ -148,18 +148,18 @@ const maxFatalListed = 5
 // such a loss is survived. It does not check promises about two nodes. LossOfMembers
 // looks at the members, which change at other times.
 func (c *Cluster) Survivability() *v1.Survival {
-	s := c.survey()
+	s := c.newLossAnalysis()
 	groups := s.harmful(slices.Concat(s.single(), s.zones(), s.regions()))
-	s.look(groups, SurviveOptions{})
+	s.examine(groups, SurviveOptions{})
 	o := &v1.Survival{
 		AnyNode: len(s.nodes) > 0, AnyZone: len(s.zones()) > 0, AnyRegion: len(s.regions()) > 0,
-		Unkept: s.unkept(groups, c.Topology.GetSurvives()), Time: timestamppb.New(c.Now),
+		Unkept: s.brokenPromises(groups, c.Topology.GetSurvives()), Time: timestamppb.New(c.Now),
 	}
 	for _, g := range groups {
-		if !g.harms() {
+		if !g.fatal() {
 			continue
 		}
-		switch g.of {
+		switch g.kind {
 		case v1.LossKind_LOSS_KIND_NODE:
 			o.AnyNode = false
 		case v1.LossKind_LOSS_KIND_ZONE:
@@ -169,7 +169,7 @@ func (c *Cluster) Survivability() *v1.Survival {
 		}
 		s.each(g, true, func(lost ...string) {
 			if len(o.Fatal) < maxFatalListed {
-				o.Fatal = append(o.Fatal, s.harm(g, lost))
+				o.Fatal = append(o.Fatal, s.lossReason(g, lost))
 			}
 		})
 	}

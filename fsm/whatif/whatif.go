@@ -105,7 +105,7 @@ func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	plan.Notices = c.notices(effective, target)
 	plan.Conflicts = placement.Conflicts(seen)
 	plan.Basis, plan.Needs = c.basis(effective), c.needs(effective, target, plan)
-	if plan.Unkept, err = c.Unkept(effective); err != nil {
+	if plan.Unkept, err = c.BrokenPromises(effective); err != nil {
 		return nil, err
 	}
 	return plan, nil
