@@ -82,8 +82,8 @@ func (d *draft) noteAuthorityExported(*storev1.NoteAuthorityExported) *storev1.R
 // keepCertificate is how long the record of a certificate that has ended is kept.
 const keepCertificate = 30 * 24 * time.Hour
 
-// NotedCertificates returns the certificates that ended soon when a member noted them,
-// sorted by identity. Some have been renewed since.
+// NotedCertificates returns the certificates that were about to expire when a member saw
+// them, sorted by identity. Some have been renewed since.
 func (s *State) NotedCertificates() []*v1.ExpiringCertificate {
 	return tableCertificates.all(s.db.Txn(false))
 }

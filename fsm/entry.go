@@ -57,7 +57,7 @@ func EncodeEntry(envelopes []*storev1.Envelope) ([]byte, error) {
 	return raw, nil
 }
 
-// CheckEntry reports whether an entry has the bytes that the leader wrote.
+// CheckEntry returns an error unless an entry has the bytes that the leader wrote.
 func CheckEntry(raw []byte) error {
 	var entry storev1.Entry
 	if err := proto.Unmarshal(raw, &entry); err != nil {

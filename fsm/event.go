@@ -80,8 +80,8 @@ func (s *State) Later(clock time.Time) time.Time {
 	return clock
 }
 
-// noteAccess records an event about what somebody read, got or was refused. It changes
-// nothing else.
+// noteAccess records an event: a snapshot was saved, a user was created, or a call was
+// refused. It changes nothing else.
 func (d *draft) noteAccess(c *storev1.NoteAccess) *storev1.Result {
 	switch c.GetKind() {
 	case EventSnapshotSaved, EventUserCreated, EventAccessRefused:

@@ -16,8 +16,7 @@ import (
 // the same identity. Only the random id that each process chooses differs. It also
 // differs after a restart.
 
-// SecondAgentLasts is how long a second agent is remembered after it was last
-// refused.
+// SecondAgentLasts is how long a second agent is remembered after it was last refused.
 const SecondAgentLasts = 5 * refusedEventInterval / 2
 
 // SecondAgent returns another running agent with the identity of a node's agent, or
@@ -35,8 +34,8 @@ func otherAgent(n *v1.Node, c *storev1.RegisterNode) bool {
 	return n.GetInstance() != c.GetInstance() || n.GetProcess() != c.GetProcess()
 }
 
-// live reports whether an agent has the node now. After a restore, nobody knows that until
-// the agent has reported.
+// live reports whether the node has a connected agent. After a restore, that is unknown
+// until the agent has reported.
 func live(n *v1.Node) bool {
 	return n.GetState() == v1.NodeState_NODE_STATE_UP && !n.GetUnconfirmed()
 }

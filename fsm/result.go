@@ -33,7 +33,7 @@ func malformed(code uint32, reason string, err error) *storev1.Result {
 	return &storev1.Result{Refusal: &storev1.Refusal{Code: code, Reason: &v1.Reason{Code: reason, Text: err.Error()}}}
 }
 
-// invalid returns the most common kind of malformed.
+// invalid returns the refusal for a command with an invalid argument.
 func invalid(err error) *storev1.Result { return malformed(codeInvalidArgument, reasons.Invalid, err) }
 
 func noNode(id string) *storev1.Result {

@@ -9,7 +9,7 @@ import (
 )
 
 // Schema is the newest schema of commands and snapshots that this build reads.
-// It reads all schemas from 1. See SchemaOf for how to add one.
+// It reads all schemas from 1. See newerSchemas for how to add one.
 const Schema = 1
 
 // schemaFeature describes the changes of one schema after the first.

@@ -59,7 +59,7 @@ type core struct {
 	authorities *storev1.Authorities
 
 	revocations map[string]*v1.Revocation // by party
-	// revokedMembers are those of members, in the same order every time.
+	// revokedMembers has the revocations of members, sorted by party.
 	revokedMembers []*v1.Revocation
 
 	events     journal[*v1.Event]

@@ -99,7 +99,7 @@ func (d *draft) deleteToken(c *storev1.DeleteToken) *storev1.Result {
 }
 
 // useToken counts a use. All members apply it in the same order, so two of them cannot
-// both accept the last use. A token for agents gives nobody the name of a live one.
+// both accept the last use. An agent cannot use a token to get the id of a live node.
 func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 	agent := c.GetKind() == v1.TokenKind_TOKEN_KIND_AGENT
 	err := checkIdentifier("name", c.GetName())
@@ -130,7 +130,7 @@ func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 }
 
 // noteTokenRefused records that a join token was refused. The refusal itself needs no
-// entry in the log, so that a stranger cannot fill it.
+// entry in the log, so that an unknown caller cannot fill it.
 func (d *draft) noteTokenRefused(c *storev1.NoteTokenRefused) *storev1.Result {
 	d.emit(&v1.Event{Kind: EventTokenRefused, Reason: boundReason(c.GetReason()), Message: reasons.OfEvent(EventTokenRefused,
 		"address", clip(c.GetAddress()), "name", clip(c.GetName()))})

@@ -110,8 +110,8 @@ func (s *lossAnalysis) harmful(groups []*lossGroup) []*lossGroup {
 	return slices.DeleteFunc(groups, func(g *lossGroup) bool { return s.costless(g.nodes) })
 }
 
-// SurviveOptions says which losses are examined, and who hears about the
-// progress.
+// SurviveOptions says which losses are examined, and how progress is
+// reported.
 type SurviveOptions struct {
 	// Also examine the loss of every two nodes.
 	Pairs bool

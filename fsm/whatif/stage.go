@@ -31,8 +31,8 @@ func (c *Cluster) withNodesDown(lost map[string]bool) *Cluster {
 	}).withSafeModeUpdated()
 }
 
-// withNodesUp returns the cluster after nodes that were down are heard again. They serve
-// everything that they were told to, because their agents kept the services
+// withNodesUp returns the cluster after nodes that were down have returned. They serve
+// all their assignments, because their agents kept the services
 // running or started them again.
 func (c *Cluster) withNodesUp(back map[string]bool) *Cluster {
 	return c.editNodes(back, func(n *v1.Node) {
