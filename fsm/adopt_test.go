@@ -68,7 +68,7 @@ func TestAdoptionStopsNoServiceOutsideTheSet(t *testing.T) {
 	b.mustDo(&storev1.AdoptNode{Id: "node-1"})
 	n := b.m.State().Node("node-1")
 	jmap := record.Assignment(n, "jmap")
-	if len(n.GetAssignments()) != 2 || !jmap.GetStandIn() || jmap.GetWanted() != v1.Wanted_WANTED_SERVING || reasons.Text(jmap.GetReason()) == "" || !record.Ready(n, "jmap") {
+	if len(n.GetAssignments()) != 2 || !jmap.GetStandIn() || jmap.GetWanted() != v1.Wanted_WANTED_SERVING || jmap.GetReason().GetCode() != reasons.ServedWhenAdopted || !record.Ready(n, "jmap") {
 		t.Fatalf("its set: %v", n.GetAssignments())
 	}
 	if n.GetGeneration() != 78 {
@@ -141,7 +141,7 @@ func TestEventsAboutARefusedAgentAreRateLimited(t *testing.T) {
 	}
 	note := &storev1.NoteAgent{Id: "node-1", Instance: "other", Reason: reasons.Quote(strings.Repeat("a", 2*maxReason))}
 	b.mustDo(note)
-	if e := b.wantEvent(EventAgentRefused, nil); e.GetNode() != "node-1" || !strings.Contains(reasons.Text(e.GetMessage()), "other") || len(reasons.Text(e.GetReason())) != maxText {
+	if e := b.wantEvent(EventAgentRefused, nil); e.GetNode() != "node-1" || e.GetMessage().GetArgs()["instance"] != "other" || len(quotedText(e.GetReason())) != maxText {
 		t.Fatalf("event: %v", e)
 	}
 	if r := b.mustDo(note); r.GetChanged() {

@@ -44,10 +44,10 @@ func TestADecisionIsKeptUntilANewerOneOfItsCause(t *testing.T) {
 	b.mustDo(decision("p1", v1.Cause_CAUSE_REBALANCE, drain("node-1", "imap")))
 	b.mustDo(decision("p2", v1.Cause_CAUSE_REPAIR, drain("node-2", "imap"), drain("node-2", "jmap")))
 	a := b.m.State().Approvals()
-	if len(a) != 2 || a[0].GetCause() != v1.Cause_CAUSE_REBALANCE || a[1].GetId() != "p2" || a[1].GetActor() != operator || a[1].GetDecideTime() == nil || reasons.Text(a[1].GetReason()) != "go" || len(a[1].GetMoves()) != 2 {
+	if len(a) != 2 || a[0].GetCause() != v1.Cause_CAUSE_REBALANCE || a[1].GetId() != "p2" || a[1].GetActor() != operator || a[1].GetDecideTime() == nil || !quotes(a[1].GetReason(), "go") || len(a[1].GetMoves()) != 2 {
 		t.Fatalf("approvals: %v", a)
 	}
-	if e := b.wantEvent(EventPlanApproved, func(e *v1.Event) bool { return strings.Contains(reasons.Text(e.GetMessage()), "p2") }); reasons.Text(e.GetReason()) != "go" || e.GetActor() != operator {
+	if e := b.wantEvent(EventPlanApproved, func(e *v1.Event) bool { return e.GetMessage().GetArgs()["plan"] == "p2" }); !quotes(e.GetReason(), "go") || e.GetActor() != operator {
 		t.Fatalf("event: %v", e)
 	}
 	no := decision("p3", v1.Cause_CAUSE_REPAIR, drain("node-2", "imap"))

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -46,7 +45,7 @@ func TestAServiceThatIsGivenUpWhileItFailsIsABackoffOfItsNode(t *testing.T) {
 	b := withoutFloors(t)
 	b.fail(stop)
 	first := b.backoff("node-1", "imap")
-	if first.GetFailures() != 1 || !first.GetLastFailureTime().AsTime().Equal(b.now.Add(-time.Second)) || !strings.Contains(reasons.Text(first.GetReason()), "port 143 is taken") {
+	if first.GetFailures() != 1 || !first.GetLastFailureTime().AsTime().Equal(b.now.Add(-time.Second)) || !quotesDetail(first.GetReason(), reasons.ServiceFails, "port 143 is taken") {
 		t.Fatalf("backoff: %v", first)
 	}
 	b.fail(drain)
@@ -81,7 +80,7 @@ func TestOnlyWhatHadTimeToWorkAndDidNotIsABackoff(t *testing.T) {
 	b.mustDo(b.reports("node-1", starting, "imap"))
 	b.now = b.now.Add(record.StartDeadline)
 	b.mustDo(b.wave(stop("node-1", "imap")))
-	if got := b.backoff("node-1", "imap"); got.GetFailures() != 1 || !strings.Contains(reasons.Text(got.GetReason()), "did not become ready") {
+	if got := b.backoff("node-1", "imap"); got.GetFailures() != 1 || got.GetReason().GetCode() != reasons.ServiceStartLate {
 		t.Fatalf("backoff: %v", got)
 	}
 	// If the node is down, it is not known whether the service failed.

@@ -27,13 +27,13 @@ func TestADrainIsAnOrderThatIsKeptInTheRecord(t *testing.T) {
 	b := regions(t)
 	b.mustDo(drainOf("node-1", time.Hour))
 	drained := b.m.State().Node("node-1").GetSettings().GetDrain()
-	if drained.GetActor() != operator || reasons.Text(drained.GetReason()) != "new disk" || !drained.GetDeadlineTime().AsTime().Equal(drained.GetCreateTime().AsTime().Add(time.Hour)) {
+	if drained.GetActor() != operator || !quotes(drained.GetReason(), "new disk") || !drained.GetDeadlineTime().AsTime().Equal(drained.GetCreateTime().AsTime().Add(time.Hour)) {
 		t.Fatalf("drain: %v", drained)
 	}
 	if o := b.m.State().RolloutOrder(); !o.GetOpen() || o.GetOrder() != b.index {
 		t.Fatalf("it opened no order: %v", o)
 	}
-	b.wantEvent(EventNodeDrain, func(e *v1.Event) bool { return e.GetNode() == "node-1" && reasons.Text(e.GetReason()) == "new disk" })
+	b.wantEvent(EventNodeDrain, func(e *v1.Event) bool { return e.GetNode() == "node-1" && quotes(e.GetReason(), "new disk") })
 	if len(b.m.State().Node("node-1").GetAssignments()) != 2 {
 		t.Fatal("it took something away at once")
 	}

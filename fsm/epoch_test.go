@@ -41,7 +41,7 @@ func TestARaisedEpochAsksEveryNodeFirst(t *testing.T) {
 			t.Errorf("node: %v", n)
 		}
 	}
-	if e := b.wantEvent(EventEpochRaised, nil); reasons.Text(e.GetReason()) != "restored from Monday" {
+	if e := b.wantEvent(EventEpochRaised, nil); !quotes(e.GetReason(), "restored from Monday") {
 		t.Fatalf("event: %v", e)
 	}
 }
@@ -95,7 +95,7 @@ func TestWhatANodeReallyServesJoinsItsSetAndNothingLeavesIt(t *testing.T) {
 	if imap.GetWanted() != v1.Wanted_WANTED_SERVING || imap.GetStandIn() || imap.GetPool() != "all" {
 		t.Errorf("what it serves would be stopped: %v", imap)
 	}
-	if jmap.GetWanted() != v1.Wanted_WANTED_SERVING || !jmap.GetStandIn() || jmap.GetPool() != "" || reasons.Text(jmap.GetReason()) != "it served when the cluster was restored" {
+	if jmap.GetWanted() != v1.Wanted_WANTED_SERVING || !jmap.GetStandIn() || jmap.GetPool() != "" || jmap.GetReason().GetCode() != reasons.ServedAtRestore {
 		t.Errorf("what it serves beside its set: %v", jmap)
 	}
 	if !record.Ready(n, "imap") || !record.Ready(n, "jmap") {

@@ -26,7 +26,7 @@ func TestEventsSayWhoAndWhyAndCanBeResumed(t *testing.T) {
 		t.Fatalf("%v, oldest %d, %v", events, oldest, err)
 	}
 	e := events[0]
-	if e.GetActor() != operator || e.GetRequestId() != requestID(1) || reasons.Text(e.GetReason()) != "new disk" || e.GetIndex() != b.index || e.GetOrdinal() != 0 || e.GetTime() == nil || reasons.Text(e.GetMessage()) == "" {
+	if e.GetActor() != operator || e.GetRequestId() != requestID(1) || !quotes(e.GetReason(), "new disk") || e.GetIndex() != b.index || e.GetOrdinal() != 0 || e.GetTime() == nil || reasons.Text(e.GetMessage()) == "" {
 		t.Fatalf("event: %v", e)
 	}
 	if events, _, _ := b.m.State().Events(b.index, 0); len(events) != 0 {
@@ -181,7 +181,7 @@ func TestAgentsCannotPushOutWhatOperatorsDid(t *testing.T) {
 	}
 	for name, s := range map[string]*State{"before": b.m.State(), "restored": restored.State()} {
 		events, _, err := s.LastEvents(0, 1000, func(e *v1.Event) bool { return e.GetKind() == EventNodeCordoned })
-		if err != nil || len(events) != 1 || reasons.Text(events[0].GetReason()) != "new disk" {
+		if err != nil || len(events) != 1 || !quotes(events[0].GetReason(), "new disk") {
 			t.Errorf("%s: %v, %v", name, events, err)
 		}
 		if all, _, err := s.LastEvents(0, 1000, nil); err != nil || len(all) > l.events+5 {

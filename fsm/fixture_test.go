@@ -9,7 +9,6 @@ import (
 
 	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/canonical"
@@ -61,22 +60,16 @@ func initialisedWith(t testing.TB, l limits) *testMachine {
 // envelope returns a command in an envelope, as a leader writes it.
 func (b *testMachine) envelope(command proto.Message) *storev1.Envelope {
 	return &storev1.Envelope{
-		Schema: b.schema, ClusterId: clusterID, Caller: operator, Time: timestamppb.New(b.now), Command: wrap(command),
+		Schema: b.schema, ClusterId: clusterID, Caller: operator, Time: timestamppb.New(b.now), Command: Command(command),
 	}
 }
 
-// wrap sets the field of Command that has the command's type.
-func wrap(command proto.Message) *storev1.Command {
-	c := &storev1.Command{}
-	m := c.ProtoReflect()
-	fields := m.Descriptor().Fields()
-	for i := range fields.Len() {
-		if fields.Get(i).Message().FullName() == command.ProtoReflect().Descriptor().FullName() {
-			m.Set(fields.Get(i), protoreflect.ValueOfMessage(command.ProtoReflect()))
-			return c
-		}
-	}
-	panic(fmt.Sprintf("%T is no command", command))
+// quotes reports whether a reason is the given text of an operator or an agent.
+func quotes(r *v1.Reason, text string) bool { return proto.Equal(r, reasons.Quote(text)) }
+
+// quotesDetail reports whether a reason has a code, and the given text as its only detail.
+func quotesDetail(r *v1.Reason, code, text string) bool {
+	return r.GetCode() == code && len(r.GetDetails()) == 1 && quotes(r.GetDetails()[0], text)
 }
 
 // apply applies envelopes in one entry, one second after the previous entry.

@@ -37,7 +37,7 @@ func TestAFreezeIsKeptWithWhoAndWhyAndUntilWhen(t *testing.T) {
 	b := regions(t)
 	b.mustDo(freezeOf("f1", "", time.Hour))
 	f := b.m.State().Freezes()[0]
-	if f.GetScope() != "all" || f.GetActor() != operator || reasons.Text(f.GetReason()) != "a disk is copied" || !f.GetExpireTime().AsTime().Equal(f.GetCreateTime().AsTime().Add(time.Hour)) {
+	if f.GetScope() != "all" || f.GetActor() != operator || !quotes(f.GetReason(), "a disk is copied") || !f.GetExpireTime().AsTime().Equal(f.GetCreateTime().AsTime().Add(time.Hour)) {
 		t.Fatalf("freeze: %v", f)
 	}
 	e := b.wantEvent(EventFreezeCreated, nil)
@@ -46,7 +46,7 @@ func TestAFreezeIsKeptWithWhoAndWhyAndUntilWhen(t *testing.T) {
 	}
 	at := timestamppb.New(b.now.Add(time.Minute))
 	b.mustDo(&storev1.CreateFreeze{Freeze: &v1.Freeze{Id: "f2", Scope: "node:node-1", Reason: reasons.Quote("r"), ExpireTime: at}})
-	if e := b.wantEvent(EventFreezeCreated, func(e *v1.Event) bool { return e.GetNode() == "node-1" }); reasons.Text(e.GetReason()) != "r" {
+	if e := b.wantEvent(EventFreezeCreated, func(e *v1.Event) bool { return e.GetNode() == "node-1" }); !quotes(e.GetReason(), "r") {
 		t.Fatalf("event: %v", e)
 	}
 }
@@ -220,7 +220,7 @@ func TestNothingFrozenIsMovedRepairIncluded(t *testing.T) {
 			if refused := len(r.GetParts()) == 1; refused != covers(m) || refused == r.GetChanged() {
 				t.Errorf("%s while %s is frozen: %v", name, scope, r)
 			}
-			if covers(m) && !strings.Contains(reasons.Text(r.GetParts()[0].GetMessage()), "frozen until") {
+			if covers(m) && r.GetParts()[0].GetMessage().GetCode() != reasons.Frozen {
 				t.Errorf("it does not say so: %v", r)
 			}
 		}

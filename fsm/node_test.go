@@ -214,18 +214,18 @@ func TestACordonIsSetAndEnded(t *testing.T) {
 	b.nodes(1)
 	b.mustDo(&storev1.CordonNode{Id: "node-1", Cordoned: true, Reason: "new disk"})
 	s := b.m.State().Node("node-1").GetSettings()
-	if !s.GetCordoned() || reasons.Text(s.GetCordonReason()) != "new disk" {
+	if !s.GetCordoned() || !quotes(s.GetCordonReason(), "new disk") {
 		t.Fatalf("settings: %v", s)
 	}
 	if r := b.mustDo(&storev1.CordonNode{Id: "node-1", Cordoned: true, Reason: "new disk"}); r.GetChanged() {
 		t.Fatal("cordoning twice changed something")
 	}
 	b.mustDo(&storev1.CordonNode{Id: "node-1", Reason: "done"})
-	if s := b.m.State().Node("node-1").GetSettings(); s.GetCordoned() || reasons.Text(s.GetCordonReason()) != "" {
+	if s := b.m.State().Node("node-1").GetSettings(); s.GetCordoned() || s.GetCordonReason() != nil {
 		t.Fatalf("settings: %v", s)
 	}
 	b.refuse(reasons.NoNode, &storev1.CordonNode{Id: "node-9", Cordoned: true})
-	b.wantEvent(EventNodeCordoned, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "new disk" })
+	b.wantEvent(EventNodeCordoned, func(e *v1.Event) bool { return quotes(e.GetReason(), "new disk") })
 	b.wantEvent(EventNodeUncordoned, nil)
 }
 
@@ -253,7 +253,7 @@ func TestLivenessIsRecordedForTheSameAgentOnly(t *testing.T) {
 		t.Fatal("states are wrong")
 	}
 	b.wantEvent(EventNodeDown, func(e *v1.Event) bool {
-		return e.GetNode() == "node-2" && reasons.Text(e.GetReason()) == "silent for 10s"
+		return e.GetNode() == "node-2" && quotes(e.GetReason(), "silent for 10s")
 	})
 	if r := b.mustDo(b.state("node-2", v1.NodeState_NODE_STATE_DOWN)); r.GetChanged() {
 		t.Fatal("down twice changed something")

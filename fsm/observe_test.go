@@ -34,7 +34,7 @@ func TestWhatAnObservingAgentReportsIsItsSet(t *testing.T) {
 		t.Fatalf("node: %v", n)
 	}
 	for _, a := range n.GetAssignments() {
-		if a.GetPool() != "imap-jmap" || a.GetWanted() != v1.Wanted_WANTED_SERVING || reasons.Text(a.GetReason()) != "it served already" || a.GetStandIn() || a.GetNode() != "node-1" {
+		if a.GetPool() != "imap-jmap" || a.GetWanted() != v1.Wanted_WANTED_SERVING || a.GetReason().GetCode() != reasons.ServedAlready || a.GetStandIn() || a.GetNode() != "node-1" {
 			t.Errorf("assignment: %v", a)
 		}
 		if !record.Ready(n, a.GetService()) {
@@ -178,7 +178,7 @@ func TestAHostsFreezeFileShowsInItsRecord(t *testing.T) {
 	if n := b.m.State().Node("node-1"); n.GetHostFreeze() != "maintenance until noon" || !record.Ready(n, "imap") {
 		t.Fatalf("node: %v", n)
 	}
-	b.wantEvent(EventNodeFrozen, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "maintenance until noon" })
+	b.wantEvent(EventNodeFrozen, func(e *v1.Event) bool { return quotes(e.GetReason(), "maintenance until noon") })
 	b.part(b.wave(drain("node-1", "imap")), reasons.NodeFrozenByHost)
 	b.now = b.now.Add(time.Minute)
 	b.mustDo(b.reports("node-1", serving, "imap"))

@@ -22,9 +22,9 @@ func TestEventsTellEveryPastState(t *testing.T) {
 		states := map[time.Time]*State{}
 		for index := range rapid.Uint64Range(10, 80).Draw(t, "entries") {
 			index++
-			command := wrap(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example"}})
+			command := Command(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example"}})
 			if index > 1 {
-				command = wrap(generator.command())
+				command = Command(generator.command())
 			}
 			entry, err := EncodeEntry([]*storev1.Envelope{{Schema: Schema, ClusterId: clusterID, Caller: operator, Time: timestamppb.New(now), Command: command}})
 			if err != nil {

@@ -13,7 +13,6 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/record"
-	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,10 +28,10 @@ func checkOrder(t *rapid.T, s *State) {
 	case o == nil:
 	case !o.GetOpen() && !proto.Equal(o, &storev1.RolloutOrder{Order: o.GetOrder()}):
 		t.Fatalf("a closed order: %v", o)
-	case o.GetOrder() > s.Index(), o.GetFromRevision() > s.revision(), o.GetAborting() && (o.GetFromRevision() == 0 || o.GetCanary() != nil && reasons.Text(o.GetCanary().GetFailure()) != ""),
+	case o.GetOrder() > s.Index(), o.GetFromRevision() > s.revision(), o.GetAborting() && (o.GetFromRevision() == 0 || o.GetCanary() != nil && o.GetCanary().GetFailure() != nil),
 		!slices.IsSorted(o.GetCanary().GetNodes()), o.GetCanary() != nil && s.Effective().GetPolicy().GetRollout().GetCanary() == 0:
 		t.Fatalf("the order in force, of revision %d: %v", s.revision(), o)
-	case reasons.Text(o.GetCanary().GetFailure()) != "" && o.GetPause() == nil:
+	case o.GetCanary().GetFailure() != nil && o.GetPause() == nil:
 		t.Fatalf("a canary failed, and its rollout goes on: %v", o)
 	}
 }
@@ -115,7 +114,7 @@ func TestApplyingAndRestoringAgree(t *testing.T) {
 				if index > 1 {
 					command = s.command()
 				}
-				env := &storev1.Envelope{Schema: Schema, ClusterId: clusterID, Caller: rapid.SampledFrom([]string{"ada", "bob"}).Draw(t, "caller"), Time: timestamppb.New(now), Command: wrap(command)}
+				env := &storev1.Envelope{Schema: Schema, ClusterId: clusterID, Caller: rapid.SampledFrom([]string{"ada", "bob"}).Draw(t, "caller"), Time: timestamppb.New(now), Command: Command(command)}
 				if rapid.Bool().Draw(t, "with id") {
 					env.RequestId = requestID(rapid.Uint64Range(index, index+3).Draw(t, "id"))
 				}

@@ -54,7 +54,7 @@ func TestAReportMakesAServiceReady(t *testing.T) {
 	if n := b.m.State().ready["imap"]; n != 1 {
 		t.Fatalf("%d ready", n)
 	}
-	b.wantEvent(EventServiceNotReady, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "connection refused" })
+	b.wantEvent(EventServiceNotReady, func(e *v1.Event) bool { return quotes(e.GetReason(), "connection refused") })
 	if got := Assignments(b.m.State().Node("node-2")); len(got.GetReady()) != 1 || got.GetGeneration() != b.m.State().Node("node-2").GetGeneration() {
 		t.Fatalf("the set of node-2: %v", got)
 	}

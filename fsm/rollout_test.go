@@ -101,10 +101,10 @@ func TestARolloutWaitsFromPauseToResume(t *testing.T) {
 	b.refuse(reasons.NotPaused, &storev1.PauseRollout{})
 	b.mustDo(&storev1.PauseRollout{Paused: true, Reason: "lunch"})
 	p := b.m.State().RolloutOrder().GetPause()
-	if p.GetActor() != operator || reasons.Text(p.GetReason()) != "lunch" || !p.GetCreateTime().AsTime().Equal(b.now.Add(-time.Second)) {
+	if p.GetActor() != operator || !quotes(p.GetReason(), "lunch") || !p.GetCreateTime().AsTime().Equal(b.now.Add(-time.Second)) {
 		t.Fatalf("paused: %v", p)
 	}
-	b.wantEvent(EventRolloutPaused, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "lunch" && e.GetRevision() == 2 })
+	b.wantEvent(EventRolloutPaused, func(e *v1.Event) bool { return quotes(e.GetReason(), "lunch") && e.GetRevision() == 2 })
 	if r := b.mustDo(&storev1.PauseRollout{Paused: true, Reason: "tea"}); r.GetChanged() || b.m.State().RolloutOrder().GetPause() != p {
 		t.Error("the first word does not count")
 	}
@@ -115,7 +115,7 @@ func TestARolloutWaitsFromPauseToResume(t *testing.T) {
 		t.Error("a drain ended the pause")
 	}
 	b.mustDo(&storev1.PauseRollout{Reason: "on"})
-	b.wantEvent(EventRolloutResumed, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "on" })
+	b.wantEvent(EventRolloutResumed, func(e *v1.Event) bool { return quotes(e.GetReason(), "on") })
 	if b.m.State().RolloutOrder().GetPause() != nil {
 		t.Error("it is paused still")
 	}
@@ -150,7 +150,7 @@ func TestAnAbortGoesBackToTheRevisionAndTheSlotsThatItBeganWith(t *testing.T) {
 	if !slices.Equal(o.GetStartSlots(), start) {
 		t.Fatalf("it goes back to slots %v, it began with %v", o.GetStartSlots(), start)
 	}
-	b.wantEvent(EventRolloutAborted, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "it is worse" && e.GetRevision() == 2 })
+	b.wantEvent(EventRolloutAborted, func(e *v1.Event) bool { return quotes(e.GetReason(), "it is worse") && e.GetRevision() == 2 })
 	b.wantEvent(EventTopologyRolledBack, nil)
 	b.refuse(reasons.Aborting, &storev1.AbortRollout{})
 	b.mustDo(b.settle())
@@ -284,17 +284,17 @@ func TestACanaryThatFailsWaitsForTheOperator(t *testing.T) {
 	failed.Failure = reasons.Quote("node-3 is down")
 	b.mustDo(failed)
 	o := b.m.State().RolloutOrder()
-	if o.GetPause().GetActor() != "" || reasons.Text(o.GetPause().GetReason()) != "the canary failed: node-3 is down" || reasons.Text(o.GetCanary().GetFailure()) != "node-3 is down" {
+	if o.GetPause().GetActor() != "" || !quotesDetail(o.GetPause().GetReason(), reasons.CanaryNotWell, "node-3 is down") || !quotes(o.GetCanary().GetFailure(), "node-3 is down") {
 		t.Fatalf("the order in force: %v", o)
 	}
-	b.wantEvent(EventCanaryFailed, func(e *v1.Event) bool { return reasons.Text(e.GetReason()) == "node-3 is down" })
+	b.wantEvent(EventCanaryFailed, func(e *v1.Event) bool { return quotes(e.GetReason(), "node-3 is down") })
 	b.wantEvent(EventRolloutPaused, nil)
 	if r := b.mustDo(b.settleCanary()); r.GetChanged() {
 		t.Error("a canary was checked while its rollout is paused")
 	}
 	// After a resume, the canary is tested again, because the cause was fixed.
 	b.mustDo(&storev1.PauseRollout{Reason: "fixed"})
-	if o := b.m.State().RolloutOrder(); o.GetPause() != nil || reasons.Text(o.GetCanary().GetFailure()) != "" || !slices.Equal(o.GetCanary().GetNodes(), []string{"node-3"}) {
+	if o := b.m.State().RolloutOrder(); o.GetPause() != nil || o.GetCanary().GetFailure() != nil || !slices.Equal(o.GetCanary().GetNodes(), []string{"node-3"}) {
 		t.Fatalf("the order in force: %v", o)
 	}
 }
@@ -309,7 +309,9 @@ func TestAFailedCanaryIsRevertedIfThePolicySaysSo(t *testing.T) {
 		t.Fatalf("revision %v, order %v", s.Topology().GetRollbackOf(), s.RolloutOrder())
 	}
 	b.wantEvent(EventCanaryFailed, nil)
-	b.wantEvent(EventRolloutAborted, func(e *v1.Event) bool { return strings.Contains(reasons.Text(e.GetReason()), "imap did not start") })
+	b.wantEvent(EventRolloutAborted, func(e *v1.Event) bool {
+		return quotesDetail(e.GetReason(), reasons.CanaryNotWell, "imap did not start on node-3")
+	})
 }
 
 func TestACanaryThatFailsWithNoWayBackWaits(t *testing.T) {

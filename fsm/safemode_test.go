@@ -49,7 +49,7 @@ func TestSafeModeBeginsChangesAndEnds(t *testing.T) {
 	b.mustDo(enterSafeMode(5, true, "node-1", "node-2"))
 	b.wantEvent(EventSafeModeChanged, nil)
 	b.mustDo(exitSafeMode("they were heard"))
-	if e := b.wantEvent(EventSafeModeExited, nil); b.m.State().SafeMode() != nil || reasons.Text(e.GetReason()) != "they were heard" {
+	if e := b.wantEvent(EventSafeModeExited, nil); b.m.State().SafeMode() != nil || !quotes(e.GetReason(), "they were heard") {
 		t.Fatalf("event: %v", e)
 	}
 	if r := b.mustDo(exitSafeMode("again")); r.GetChanged() {
@@ -69,8 +69,8 @@ func TestSafeModeIsKeptWithinBounds(t *testing.T) {
 	c := enterSafeMode(300, false, names...)
 	c.SafeMode.SafeMode.Reason = reasons.Quote(strings.Repeat("a", maxReason))
 	b.mustDo(c)
-	if h := b.m.State().SafeMode(); len(h.GetSilentNodes()) != maxSilent || len(reasons.Text(h.GetReason())) != maxText {
-		t.Fatalf("%d names, a reason of %d bytes", len(h.GetSilentNodes()), len(reasons.Text(h.GetReason())))
+	if h := b.m.State().SafeMode(); len(h.GetSilentNodes()) != maxSilent || len(quotedText(h.GetReason())) != maxText {
+		t.Fatalf("%d names, a reason of %d bytes", len(h.GetSilentNodes()), len(quotedText(h.GetReason())))
 	}
 }
 
@@ -79,7 +79,7 @@ func TestAnOverrideEndsAndPreventsSafeMode(t *testing.T) {
 	b.mustDo(enterSafeMode(4, false))
 	b.mustDo(&storev1.ExitSafeMode{Reason: "the room burns", Duration: durationpb.New(10 * time.Minute)})
 	o := b.m.State().SafeModeOverride()
-	if b.m.State().SafeMode() != nil || o.GetActor() != operator || reasons.Text(o.GetReason()) != "the room burns" {
+	if b.m.State().SafeMode() != nil || o.GetActor() != operator || !quotes(o.GetReason(), "the room burns") {
 		t.Fatalf("safe mode %v, override %v", b.m.State().SafeMode(), o)
 	}
 	b.wantEvent(EventSafeModeOverridden, nil)

@@ -76,7 +76,7 @@ func records(t testing.TB, raw []byte) []*storev1.SnapshotRecord {
 func seal(t testing.TB, records []*storev1.SnapshotRecord) []byte {
 	t.Helper()
 	var out []byte
-	appendSorted := func(r *storev1.SnapshotRecord) {
+	add := func(r *storev1.SnapshotRecord) {
 		raw, err := proto.Marshal(r)
 		if err != nil {
 			t.Fatal(err)
@@ -84,9 +84,9 @@ func seal(t testing.TB, records []*storev1.SnapshotRecord) []byte {
 		out = append(binary.AppendUvarint(out, uint64(len(raw))), raw...)
 	}
 	for _, r := range records {
-		appendSorted(r)
+		add(r)
 	}
-	appendSorted(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Trailer{Trailer: &storev1.SnapshotTrailer{
+	add(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Trailer{Trailer: &storev1.SnapshotTrailer{
 		Records: uint64(len(records)), Crc32C: crc32.Checksum(out, castagnoli),
 	}}})
 	return out

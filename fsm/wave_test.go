@@ -44,7 +44,7 @@ func TestAnAssignmentIsStartedDrainedAndStopped(t *testing.T) {
 	b.serve("node-2", "imap")
 	n := b.m.State().Node("node-1")
 	a := record.Assignment(n, "imap")
-	if a.GetWanted() != v1.Wanted_WANTED_SERVING || a.GetPool() != "all" || a.GetRevision() != 1 || a.GetNode() != "node-1" || reasons.Text(a.GetReason()) != "its slot" {
+	if a.GetWanted() != v1.Wanted_WANTED_SERVING || a.GetPool() != "all" || a.GetRevision() != 1 || a.GetNode() != "node-1" || !quotes(a.GetReason(), "its slot") {
 		t.Fatalf("assignment: %v", a)
 	}
 	b.mustDo(b.wave(drain("node-1", "imap")))

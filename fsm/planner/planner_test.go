@@ -133,7 +133,7 @@ func TestWhatRosterWouldDoIsProposedWithWhatWasDecidedOfIt(t *testing.T) {
 		m.do(&storev1.Command{Command: &storev1.Command_DecidePlan{DecidePlan: &storev1.DecidePlan{Approval: proto.CloneOf(decision)}}})
 	}
 	decide()
-	if p := proposed(v1.PlanState_PLAN_STATE_REJECTED); p.GetActor() != "ann" || reasons.Text(p.GetReason()) != "not now" {
+	if p := proposed(v1.PlanState_PLAN_STATE_REJECTED); p.GetActor() != "ann" || reasons.Key(p.GetReason()) != reasons.Key(reasons.Quote("not now")) {
 		t.Fatalf("after a rejection: %v", p)
 	}
 	decision.Rejected = false

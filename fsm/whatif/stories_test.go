@@ -115,38 +115,38 @@ func runStory(t *testing.T, text string) string {
 // event carries out one line that the author wrote.
 func (s *story) event(words []string, block string) {
 	s.t.Helper()
-	what, runResult := words[0], words[1:]
+	what, args := words[0], words[1:]
 	switch {
 	case what == "nodes":
-		s.w = newWorld(s.t, s.nodes(runResult, block))
+		s.w = newWorld(s.t, s.nodes(args, block))
 		return
 	case what == "topology":
-		s.topologies[runResult[0]] = []byte(block)
+		s.topologies[args[0]] = []byte(block)
 		return
 	case what == "begin":
-		s.force(s.topology(runResult[0]))
+		s.force(s.topology(args[0]))
 		s.w.run()
 		s.out.serving(s.w)
 		return
 	case what == "apply":
-		s.order(runResult)
+		s.order(args)
 		return
 	case what == "fail":
-		s.w.fail(s.ids(runResult))
+		s.w.fail(s.ids(args))
 		s.out.answers(s.w)
 		return
 	case words[len(words)-1] == "passes" || words[len(words)-1] == "pass":
 		s.w.pass(s.duration(what))
 	case what == "return":
-		s.w.comeBack(s.ids(runResult))
+		s.w.comeBack(s.ids(args))
 	case what == "break" || what == "fix":
-		for _, id := range s.ids(runResult[1:]) {
-			s.w.works(id, runResult[0], what == "fix")
+		for _, id := range s.ids(args[1:]) {
+			s.w.works(id, args[0], what == "fix")
 		}
 	case what == "add":
-		s.w.add(s.nodes(runResult, block))
+		s.w.add(s.nodes(args, block))
 	case what == "drain" || what == "undrain" || what == "cordon" || what == "uncordon":
-		for _, id := range s.ids(runResult) {
+		for _, id := range s.ids(args) {
 			s.w.set(id, what)
 		}
 	default:
