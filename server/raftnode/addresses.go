@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
 	"github.com/hashicorp/raft"
 )
 
@@ -57,14 +56,7 @@ func (n *Node) RunID() string { return n.run }
 // no records until the leader connects to it. The leader cannot connect if this member
 // has a new address.
 func (n *Node) KeepPeers(peers map[string]string) error {
-	content, err := json.MarshalIndent(peers, "", "  ")
-	if err != nil {
-		return fmt.Errorf("encode peers: %w", err)
-	}
-	if err := renameio.WriteFile(filepath.Join(n.cfg.Dir, peersName), append(content, '\n'), 0o600); err != nil {
-		return fmt.Errorf("write peers: %w", err)
-	}
-	return nil
+	return wrap("write peers", writeJSON(filepath.Join(n.cfg.Dir, peersName), peers))
 }
 
 // KeptPeers returns the addresses that KeepPeers stored, by member id.

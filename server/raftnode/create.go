@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -38,11 +38,8 @@ type InitOptions struct {
 // done once per cluster. Further members join.
 func Init(dir string, o InitOptions) (Identity, error) {
 	o.Profile = cmp.Or(o.Profile, v1.TimingProfile_TIMING_PROFILE_LAN)
-	if o.MemberID == "" {
-		o.MemberID = NewMemberID()
-	}
 	identity := Identity{
-		ID: o.MemberID, Name: o.MemberName, ClusterID: newClusterID(), ClusterName: o.ClusterName,
+		ID: cmp.Or(o.MemberID, NewMemberID()), Name: o.MemberName, ClusterID: uuid.NewString(), ClusterName: o.ClusterName,
 		RaftAddress: o.RaftAddress, Address: o.Address, Profile: o.Profile, RoundTripMS: o.RoundTripMS,
 		Epoch: epochAfter(0, time.Now()),
 	}
@@ -58,24 +55,8 @@ func Init(dir string, o InitOptions) (Identity, error) {
 // rehearse applies the cluster's first commands to a temporary state machine. If that
 // refuses them, for example because of a name, Init fails before it writes anything.
 func rehearse(identity Identity) error {
-	envelopes := firstCommands(identity, identity.record(""))
-	for _, e := range envelopes {
-		e.Schema, e.ClusterId, e.Time = fsm.Schema, identity.ClusterID, timestamppb.New(time.Unix(0, 0))
-	}
-	entry, err := fsm.EncodeEntry(envelopes)
-	if err != nil {
-		return err
-	}
-	results, err := fsm.New().Apply(1, entry)
-	if err != nil {
-		return err
-	}
-	for _, result := range results {
-		if refusal := result.GetRefusal(); refusal != nil {
-			return errors.New(reasons.Text(refusal.GetReason()))
-		}
-	}
-	return nil
+	_, err := applyOffline(fsm.New(), 1, identity.ClusterID, time.Unix(0, 0), firstCommands(identity, identity.record("")))
+	return err
 }
 
 // PrepareJoin creates the directory of a member that joins a cluster. The member gets
@@ -84,32 +65,33 @@ func PrepareJoin(dir string, identity Identity) error {
 	if err := identity.Validate(); err != nil {
 		return fmt.Errorf("prepare to join: %w", err)
 	}
-	if err := create(dir, identity, func(boltStore, raft.SnapshotStore, Identity) error { return nil }); err != nil {
-		return fmt.Errorf("prepare to join: %w", err)
-	}
-	return nil
+	err := create(dir, identity, func(logStore, raft.SnapshotStore, Identity) error { return nil })
+	return wrap("prepare to join", err)
 }
 
 // create creates a member's directory with its log. If the log is missing later, the
 // member has lost its votes, and must not start with an empty log. The identity is
 // written last, so a directory that has one is complete.
-func create(dir string, identity Identity, fill func(boltStore, raft.SnapshotStore, Identity) error) (err error) {
-	lock, err := claim(dir)
+func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStore, Identity) error) (err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return fmt.Errorf("make data directory: %w", err)
+	}
+	lock, err := lockDir(dir)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, lock.release()) }()
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	if err := refuseUsed(dir); err != nil {
+		return err
+	}
 	log, err := openLog(dir)
 	if err != nil {
 		return err
 	}
-	err = func() error {
-		snapshots, err := openSnapshots(dir, hclog.NewNullLogger())
-		if err != nil {
-			return err
-		}
-		return fill(log, snapshots, identity)
-	}()
+	snapshots, err := openSnapshots(dir, hclog.NewNullLogger())
+	if err == nil {
+		err = fill(log, snapshots, identity)
+	}
 	if err := errors.Join(err, log.Close()); err != nil {
 		return err
 	}
@@ -120,13 +102,9 @@ func create(dir string, identity Identity, fill func(boltStore, raft.SnapshotSto
 }
 
 // bootstrap writes the Raft configuration as the first entry of the log.
-func bootstrap(log boltStore, snapshots raft.SnapshotStore, identity Identity) (err error) {
-	transport := offlineTransport(identity)
-	defer func() { err = errors.Join(err, transport.Close()) }()
-	if err := raft.BootstrapCluster(offline(identity), log, log, snapshots, transport, alone(identity)); err != nil {
-		return fmt.Errorf("write the first configuration: %w", err)
-	}
-	return nil
+func bootstrap(log logStore, snapshots raft.SnapshotStore, identity Identity) error {
+	err := raft.BootstrapCluster(offline(identity), log, log, snapshots, offlineTransport(identity), alone(identity))
+	return wrap("write the first configuration", err)
 }
 
 // alone returns the configuration of a group with one member.
@@ -147,6 +125,7 @@ func offline(identity Identity) *raft.Config {
 }
 
 // offlineTransport returns a transport without connections. Raft only reads its address.
+// It need not be closed.
 func offlineTransport(identity Identity) *raft.InmemTransport {
 	_, transport := raft.NewInmemTransport(raft.ServerAddress(identity.RaftAddress))
 	return transport

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"roster/fsm"
+	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -161,10 +162,10 @@ func TestProfilesKeepTheirProportions(t *testing.T) {
 		}
 		text := strings.Join([]string{got.heartbeat.String(), got.election.String(), got.lease.String(), got.commit.String()}, " ")
 		if text != test.want {
-			t.Errorf("%s, round trip %d ms: %s, want %s", ProfileName(test.profile), test.roundTrip, text, test.want)
+			t.Errorf("%s, round trip %d ms: %s, want %s", enum.Word(test.profile), test.roundTrip, text, test.want)
 		}
-		if back, err := ParseProfile(ProfileName(test.profile)); err != nil || back != test.profile {
-			t.Errorf("profile %s reads back as %v (%v)", ProfileName(test.profile), back, err)
+		if back, err := ParseProfile(enum.Word(test.profile)); err != nil || back != test.profile {
+			t.Errorf("profile %s reads back as %v (%v)", enum.Word(test.profile), back, err)
 		}
 	}
 }

@@ -21,12 +21,9 @@ const (
 	recoveringName = "recovering"
 )
 
-// dirLock is the lock of a process on a data directory. The kernel releases it when
-// the process ends, even after a crash.
-type dirLock struct{ file *os.File }
-
 // lockDir locks a directory. It returns an error if another process has locked it.
-func lockDir(dir string) (*dirLock, error) {
+// The lock ends when the file is closed or the process ends, even after a crash.
+func lockDir(dir string) (*os.File, error) {
 	path := filepath.Join(dir, lockName)
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -43,7 +40,7 @@ func lockDir(dir string) (*dirLock, error) {
 	if err := file.Truncate(0); err == nil {
 		_, _ = fmt.Fprintf(file, "%d\n", os.Getpid())
 	}
-	return &dirLock{file: file}, nil
+	return file, nil
 }
 
 // holder returns the process id in the lock file, as text for an error. The text is
@@ -56,24 +53,8 @@ func holder(file *os.File) string {
 	return fmt.Sprintf(" (process %d)", pid)
 }
 
-func (l *dirLock) release() error { return l.file.Close() }
-
-// claim creates and locks the directory of a new member. It refuses a directory that
-// may have a member's data, so that nothing is overwritten.
-func claim(dir string) (*dirLock, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make data directory: %w", err)
-	}
-	lock, err := lockDir(dir)
-	if err != nil {
-		return nil, err
-	}
-	if err := refuseUsed(dir); err != nil {
-		return nil, errors.Join(err, lock.release())
-	}
-	return lock, nil
-}
-
+// refuseUsed returns an error if a directory may have a member's data, so that nothing
+// is overwritten.
 func refuseUsed(dir string) error {
 	if identity, err := Load(dir); err == nil {
 		return fmt.Errorf("%s: %w: it holds member %s (%s) of cluster %s; init, join and restore are done once",

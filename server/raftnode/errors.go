@@ -78,18 +78,11 @@ func fromRaft(doing string, err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case refusedByRaft(err):
+	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress), errors.Is(err, raft.ErrEnqueueTimeout):
 		return fmt.Errorf("%s: %w (%w)", doing, ErrNotLeader, err)
 	default:
 		return fmt.Errorf("%s: %w: %w", doing, ErrUnknownOutcome, err)
 	}
-}
-
-// refusedByRaft reports whether raft refused an operation before it wrote anything.
-func refusedByRaft(err error) bool {
-	return errors.Is(err, raft.ErrNotLeader) ||
-		errors.Is(err, raft.ErrLeadershipTransferInProgress) ||
-		errors.Is(err, raft.ErrEnqueueTimeout)
 }
 
 // ErrAbandoned is the error that Run returns after Abandon.
@@ -98,3 +91,11 @@ var ErrAbandoned = errors.New("this member was cut off on purpose")
 // Abandon stops Run as if the process had died. This member does not transfer its
 // leadership, and does not tell the other members.
 func (n *Node) Abandon() { n.stop(ErrAbandoned) }
+
+// wrap adds to an error what was being done. It returns nil if err is nil.
+func wrap(doing string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", doing, err)
+}

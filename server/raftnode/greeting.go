@@ -174,10 +174,7 @@ func bounded(conn net.Conn, bound time.Duration, do func() error) error {
 	if err := do(); err != nil {
 		return fmt.Errorf("greet: %w", err)
 	}
-	if err := conn.SetDeadline(time.Time{}); err != nil {
-		return fmt.Errorf("greet: %w", err)
-	}
-	return nil
+	return wrap("greet", conn.SetDeadline(time.Time{}))
 }
 
 func writeLine(conn net.Conn, words ...string) error {

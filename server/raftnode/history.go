@@ -2,7 +2,6 @@ package raftnode
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -27,26 +26,35 @@ func epochAfter(before uint64, now time.Time) uint64 {
 // member of the new history.
 func beginHistory(machine *fsm.Machine, last uint64, self *v1.Member, epoch uint64, reason string, now time.Time) ([]byte, error) {
 	state := machine.State()
-	var envelopes []*storev1.Envelope
-	for _, command := range firstOfHistory(state.Members(), self, epoch, reason) {
-		envelopes = append(envelopes, &storev1.Envelope{
-			Schema: fsm.Schema, ClusterId: state.Cluster().GetId(), Time: timestamppb.New(now), Command: command,
-		})
+	entry, err := applyOffline(machine, last+1, state.Cluster().GetId(), now, firstOfHistory(state.Members(), self, epoch, reason))
+	return entry, wrap("begin a new history", err)
+}
+
+// applyOffline applies envelopes as one entry to a machine that raft does not run, and
+// returns the entry. A refused command is an error.
+func applyOffline(machine *fsm.Machine, index uint64, cluster string, now time.Time, envelopes []*storev1.Envelope) ([]byte, error) {
+	for _, e := range envelopes {
+		e.Schema, e.ClusterId, e.Time = fsm.Schema, cluster, timestamppb.New(now)
 	}
 	entry, err := fsm.EncodeEntry(envelopes)
 	if err != nil {
 		return nil, err
 	}
-	results, err := machine.Apply(last+1, entry)
+	results, err := machine.Apply(index, entry)
 	if err != nil {
-		return nil, fmt.Errorf("begin a new history: %w", err)
+		return nil, err
 	}
+	return entry, firstRefusal(results)
+}
+
+// firstRefusal returns the reason of the first refused command as an error, or nil.
+func firstRefusal(results []*storev1.Result) error {
 	for _, result := range results {
 		if refusal := result.GetRefusal(); refusal != nil {
-			return nil, fmt.Errorf("begin a new history: %w", errors.New(reasons.Text(refusal.GetReason())))
+			return errors.New(reasons.Text(refusal.GetReason()))
 		}
 	}
-	return entry, nil
+	return nil
 }
 
 // firstOfHistory returns the commands that leave one member in the cluster, and raise
@@ -54,44 +62,30 @@ func beginHistory(machine *fsm.Machine, last uint64, self *v1.Member, epoch uint
 // same name or address. If self is new, all old members except one are removed first.
 // If that one has the name or an address of self, it gets other ones. Then self is
 // added, and the last old member is removed.
-func firstOfHistory(old []*v1.Member, self *v1.Member, epoch uint64, reason string) []*storev1.Command {
-	commands := []*storev1.Command{fsm.Command(&storev1.RaiseEpoch{Epoch: epoch, Reason: reasons.Quote(reason)})}
-	put := func(m *v1.Member) {
-		commands = append(commands, fsm.Command(&storev1.PutMember{Member: m}))
+func firstOfHistory(old []*v1.Member, self *v1.Member, epoch uint64, reason string) (envelopes []*storev1.Envelope) {
+	add := func(c *storev1.Command) { envelopes = append(envelopes, &storev1.Envelope{Command: c}) }
+	add(fsm.Command(&storev1.RaiseEpoch{Epoch: epoch, Reason: reasons.Quote(reason)}))
+	var last *v1.Member // nil if self is one of the old members
+	if len(old) > 0 && !slices.ContainsFunc(old, func(m *v1.Member) bool { return m.GetId() == self.GetId() }) {
+		last = old[max(0, slices.IndexFunc(old, func(m *v1.Member) bool { return !clash(m, self) }))]
 	}
-	remove := func(m *v1.Member) {
-		commands = append(commands, fsm.Command(&storev1.RemoveMember{Id: m.GetId()}))
-	}
-	known := slices.ContainsFunc(old, func(m *v1.Member) bool { return m.GetId() == self.GetId() })
-	others := slices.DeleteFunc(slices.Clone(old), func(m *v1.Member) bool { return m.GetId() == self.GetId() })
-	if known {
-		// The others are removed first: this member may have taken the address of one of
-		// them.
-		for _, m := range others {
-			remove(m)
+	// The others are removed first, since self may have taken the address of one of them.
+	for _, m := range old {
+		if m != last && m.GetId() != self.GetId() {
+			add(fsm.Command(&storev1.RemoveMember{Id: m.GetId()}))
 		}
-		others = nil
 	}
-	if len(others) > 0 {
-		stays := max(0, slices.IndexFunc(others, func(m *v1.Member) bool { return !clash(m, self) }))
-		last := others[stays]
-		for _, m := range slices.Delete(others, stays, stays+1) {
-			remove(m)
-		}
-		if clash(last, self) {
-			renamed := proto.CloneOf(last)
-			renamed.Name, renamed.MaxSchema = "forgotten-"+last.GetId(), self.GetMaxSchema()
-			renamed.RaftAddress, renamed.Address = "forgotten.invalid:1", "forgotten.invalid:2"
-			put(renamed)
-			last = renamed
-		}
-		others = []*v1.Member{last}
+	if last != nil && clash(last, self) {
+		renamed := proto.CloneOf(last)
+		renamed.Name, renamed.MaxSchema = "forgotten-"+last.GetId(), self.GetMaxSchema()
+		renamed.RaftAddress, renamed.Address = "forgotten.invalid:1", "forgotten.invalid:2"
+		add(fsm.Command(&storev1.PutMember{Member: renamed}))
 	}
-	put(self)
-	for _, m := range others {
-		remove(m)
+	add(fsm.Command(&storev1.PutMember{Member: self}))
+	if last != nil {
+		add(fsm.Command(&storev1.RemoveMember{Id: last.GetId()}))
 	}
-	return commands
+	return envelopes
 }
 
 // clash reports whether two members have the same name or address. They cannot be in

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 
 	"github.com/google/renameio/v2"
-	"github.com/google/uuid"
 
 	"roster/fsm"
+	"roster/proto/enum"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -93,8 +93,6 @@ func NewMemberID() string {
 	return hex.EncodeToString(b[:])
 }
 
-func newClusterID() string { return uuid.NewString() }
-
 // Validate reports everything that is wrong with an identity.
 func (i Identity) Validate() error {
 	var faults []error
@@ -134,19 +132,24 @@ func (i Identity) record(version string) *v1.Member {
 func (i Identity) write(dir string) error {
 	file := identityFile{
 		Format: identityFormat, ID: i.ID, Name: i.Name, ClusterID: i.ClusterID, ClusterName: i.ClusterName,
-		RaftAddress: i.RaftAddress, Address: i.Address, Profile: ProfileName(i.Profile), RoundTripMS: i.RoundTripMS,
+		RaftAddress: i.RaftAddress, Address: i.Address, Profile: enum.Word(i.Profile), RoundTripMS: i.RoundTripMS,
 		Certificates: i.Certificates, Epoch: i.Epoch, Replaces: i.Replaces,
 		Refused: i.Refused, Removed: i.Removed,
 	}
 	file.Checksum = file.sum()
-	content, err := json.MarshalIndent(file, "", "  ")
-	if err != nil {
-		return fmt.Errorf("encode member: %w", err)
-	}
-	if err := renameio.WriteFile(filepath.Join(dir, identityName), append(content, '\n'), 0o600); err != nil {
+	if err := writeJSON(filepath.Join(dir, identityName), file); err != nil {
 		return fmt.Errorf("write member: %w", err)
 	}
 	return syncDir(dir)
+}
+
+// writeJSON replaces a file atomically.
+func writeJSON(path string, value any) error {
+	content, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+	return renameio.WriteFile(path, append(content, '\n'), 0o600)
 }
 
 // amend changes the member's file while the member runs.

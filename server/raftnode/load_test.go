@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/google/uuid"
 )
 
 func TestAMissingFileIsNamedWithTheWayBack(t *testing.T) {
@@ -26,7 +28,7 @@ func TestAMissingFileIsNamedWithTheWayBack(t *testing.T) {
 	})
 	t.Run("member.json of another cluster", func(t *testing.T) {
 		other := m.identity
-		other.ClusterID = newClusterID()
+		other.ClusterID = uuid.NewString()
 		must(t, other.write(m.dir))
 		defer func() { must(t, m.identity.write(m.dir)) }()
 		clone := *m

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"roster/fsm"
-
 	"github.com/hashicorp/raft"
+
+	"roster/fsm"
 )
 
 // Node is one member of the Raft group. Open creates it, and Run runs it.
@@ -19,10 +19,8 @@ type Node struct {
 	cfg    Config
 	timing timing
 
-	lock      *dirLock
-	log       boltStore
-	snapshots raft.SnapshotStore
-	listener  net.Listener
+	dataFiles
+	listener net.Listener
 
 	watch      *diskWatch
 	replica    *replica
@@ -82,24 +80,14 @@ type Node struct {
 	entries atomic.Uint64
 }
 
+// closeFiles closes the Raft port and the files, and unlocks the directory.
 func (n *Node) closeFiles() error {
-	var faults []error
 	if n.listener != nil {
 		if err := n.listener.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
-			faults = append(faults, fmt.Errorf("close raft port: %w", err))
+			return errors.Join(fmt.Errorf("close raft port: %w", err), n.release())
 		}
 	}
-	if n.log != nil {
-		if err := n.log.Close(); err != nil {
-			faults = append(faults, fmt.Errorf("close log: %w", err))
-		}
-	}
-	if n.lock != nil {
-		if err := n.lock.release(); err != nil {
-			faults = append(faults, fmt.Errorf("release data directory: %w", err))
-		}
-	}
-	return errors.Join(faults...)
+	return n.release()
 }
 
 // Close releases everything that Open opened. It is only for nodes that never run.

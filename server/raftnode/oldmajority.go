@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,29 +27,23 @@ func refuseIfOldMajorityAnswers(cluster *v1.Cluster, old []*v1.Member, ready int
 	if len(answering) == 0 || len(answering)+ready < needed {
 		return nil
 	}
-	names := make([]string, len(answering))
-	for i, m := range answering {
-		names[i] = fmt.Sprintf("%s at %s", cmp.Or(m.GetName(), m.GetId()), m.GetRaftAddress())
-	}
 	also := ""
 	if ready > 0 {
 		also = "; with this one they can decide"
 	}
 	return fmt.Errorf("%w: %d of %d members of cluster %s answer (%s)%s. What they acknowledged would be lost. Nothing was changed. Fix: %s",
-		ErrBesideMajority, len(answering), len(old)+ready, cluster.GetName(), strings.Join(names, ", "), also, fix)
+		ErrBesideMajority, len(answering), len(old)+ready, cluster.GetName(), strings.Join(answering, ", "), also, fix)
 }
 
-// answeringOf returns the members that answer at their Raft ports.
-func answeringOf(cluster *v1.Cluster, members []*v1.Member) []*v1.Member {
-	var answering []*v1.Member
-	for i, answers := range parallel.Ask(members, func(m *v1.Member) bool {
-		return answersWithCertificate(m.GetRaftAddress(), cluster.GetName()) || answersPlainly(m.GetRaftAddress(), cluster)
-	}) {
-		if answers {
-			answering = append(answering, members[i])
+// answeringOf returns name and address of each member that answers at its Raft port.
+func answeringOf(cluster *v1.Cluster, members []*v1.Member) []string {
+	names := parallel.Ask(members, func(m *v1.Member) string {
+		if answersWithCertificate(m.GetRaftAddress(), cluster.GetName()) || answersPlainly(m.GetRaftAddress(), cluster) {
+			return fmt.Sprintf("%s at %s", cmp.Or(m.GetName(), m.GetId()), m.GetRaftAddress())
 		}
-	}
-	return answering
+		return ""
+	})
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
 // answersWithCertificate reports whether a member of the cluster shows its certificate

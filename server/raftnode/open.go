@@ -3,8 +3,6 @@ package raftnode
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/hashicorp/raft"
 )
@@ -67,17 +65,7 @@ func (n *Node) openFiles() (err error) {
 	if err := n.SetAddresses(Addresses{Raft: n.cfg.Identity.RaftAddress, API: n.cfg.Identity.Address}); err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(n.cfg.Dir, logName)); err != nil {
-		// An empty log would not have the votes that this member gave.
-		return damaged(n.cfg.Dir, logName, err)
-	}
-	if n.log, err = openLog(n.cfg.Dir); err != nil {
-		return err
-	}
-	if n.snapshots, err = openSnapshots(n.cfg.Dir, newRaftLog(n.cfg.Logger)); err != nil {
-		return err
-	}
-	if err := checkSnapshots(n.cfg.Dir, n.log, n.snapshots); err != nil {
+	if err := n.openStores(n.cfg.Dir, newRaftLog(n.cfg.Logger)); err != nil {
 		return err
 	}
 	inner := logStore(n.log)

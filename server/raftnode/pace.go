@@ -83,8 +83,7 @@ func (p *pace) lately(now time.Time) (changes int, slowest time.Duration) {
 // FittingProfile returns the flags of `roster server` for timeouts that are twice as long
 // as the longest pause that was measured, and longer than those of lan.
 func FittingProfile(slowest time.Duration) string {
-	relaxed := 500 * time.Millisecond
-	if 2*slowest <= relaxed {
+	if 2*slowest <= relaxedHeartbeat {
 		return "--profile relaxed"
 	}
 	// The profile wan waits for ten round trips.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -81,12 +80,10 @@ func (n *Node) proposeFirstCommands(r *leadership) error {
 	if err != nil {
 		return fmt.Errorf("found the cluster: %w", err)
 	}
-	for _, result := range results {
-		if refusal := result.GetRefusal(); refusal != nil {
-			err := fmt.Errorf("%w: the cluster's first commands were refused: %s", ErrBroken, reasons.Text(refusal.GetReason()))
-			n.stop(err)
-			return err
-		}
+	if err := firstRefusal(results); err != nil {
+		err = fmt.Errorf("%w: the cluster's first commands were refused: %w", ErrBroken, err)
+		n.stop(err)
+		return err
 	}
 	return nil
 }

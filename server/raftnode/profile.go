@@ -1,6 +1,7 @@
 package raftnode
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"syscall"
@@ -8,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -28,7 +30,7 @@ func timingOf(profile v1.TimingProfile, roundTripMS uint32) (timing, error) {
 	case v1.TimingProfile_TIMING_PROFILE_LAN:
 		return proportional(lanHeartbeat), nil
 	case v1.TimingProfile_TIMING_PROFILE_RELAXED:
-		return proportional(500 * time.Millisecond), nil
+		return proportional(relaxedHeartbeat), nil
 	case v1.TimingProfile_TIMING_PROFILE_WAN:
 		if roundTripMS == 0 || roundTripMS > longestRoundTrip {
 			return timing{}, fmt.Errorf("the wan profile needs the worst round trip between members, 1 to %d ms, not %d", longestRoundTrip, roundTripMS)
@@ -46,6 +48,8 @@ func timingOf(profile v1.TimingProfile, roundTripMS uint32) (timing, error) {
 // then.
 const lanHeartbeat = 250 * time.Millisecond
 
+const relaxedHeartbeat = 500 * time.Millisecond
+
 // proportional returns the timing for a heartbeat timeout. The lease has the same
 // length: if a leader gave up before the others would elect a new one, that would only
 // cause an extra election. Reads do not rely on the lease, see ReadIndex.
@@ -53,26 +57,12 @@ func proportional(heartbeat time.Duration) timing {
 	return timing{heartbeat: heartbeat, election: heartbeat, lease: heartbeat, commit: heartbeat * 2 / 25}
 }
 
-// ProfileName returns the name of a profile: lan, wan or relaxed.
-func ProfileName(profile v1.TimingProfile) string {
-	switch profile {
-	case v1.TimingProfile_TIMING_PROFILE_LAN:
-		return "lan"
-	case v1.TimingProfile_TIMING_PROFILE_WAN:
-		return "wan"
-	case v1.TimingProfile_TIMING_PROFILE_RELAXED:
-		return "relaxed"
-	default:
-		return "unspecified"
-	}
-}
-
 // ParseProfile returns the profile with a name.
 func ParseProfile(name string) (v1.TimingProfile, error) {
 	for _, profile := range []v1.TimingProfile{
 		v1.TimingProfile_TIMING_PROFILE_LAN, v1.TimingProfile_TIMING_PROFILE_WAN, v1.TimingProfile_TIMING_PROFILE_RELAXED,
 	} {
-		if ProfileName(profile) == name {
+		if enum.Word(profile) == name {
 			return profile, nil
 		}
 	}
@@ -93,10 +83,7 @@ func (t timing) dialer() *net.Dialer {
 			err := raw.Control(func(fd uintptr) {
 				failed = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(2*gone/time.Millisecond))
 			})
-			if err != nil {
-				return err
-			}
-			return failed
+			return cmp.Or(err, failed)
 		},
 	}
 }

@@ -41,13 +41,11 @@ type Survivor struct {
 // Recovery is the open directory of a stopped member that will continue alone. Only
 // one goroutine may use it.
 type Recovery struct {
-	survivor  Survivor
-	dir       string
-	lock      *dirLock
-	log       boltStore
-	snapshots raft.SnapshotStore
-	machine   *fsm.Machine
-	latest    time.Time
+	dataFiles
+	survivor Survivor
+	dir      string
+	machine  *fsm.Machine
+	latest   time.Time
 }
 
 // OpenRecovery opens the directory of a stopped member and reads all of it. It changes
@@ -69,16 +67,7 @@ func openRecovery(dir string, beside func(*v1.Cluster, []*v1.Member, int, string
 			err = errors.Join(fmt.Errorf("recover: %w", unrecoverable(err)), r.Close())
 		}
 	}()
-	if _, err := os.Stat(filepath.Join(dir, logName)); err != nil {
-		return nil, damaged(dir, logName, err)
-	}
-	if r.log, err = openLog(dir); err != nil {
-		return nil, err
-	}
-	if r.snapshots, err = openSnapshots(dir, hclog.NewNullLogger()); err != nil {
-		return nil, err
-	}
-	if err := checkSnapshots(dir, r.log, r.snapshots); err != nil {
+	if err := r.openStores(dir, hclog.NewNullLogger()); err != nil {
 		return nil, err
 	}
 	var found replayed
@@ -153,15 +142,8 @@ func (r *Recovery) Survivor() Survivor { return r.survivor }
 // the addresses if new ones are given. Every entry that the member has counts as
 // committed, even if a majority never had it. After an interrupted recovery the member
 // does not start until Recover has succeeded.
-func (r *Recovery) Recover(now time.Time, at Addresses) (Identity, error) {
-	identity, err := r.recover(now, at)
-	if err != nil {
-		return Identity{}, fmt.Errorf("recover: %w", unrecoverable(err))
-	}
-	return identity, nil
-}
-
-func (r *Recovery) recover(now time.Time, at Addresses) (_ Identity, err error) {
+func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) {
+	defer func() { err = wrap("recover", unrecoverable(err)) }()
 	identity, before := r.survivor.Identity, r.survivor
 	identity.Epoch, identity.Replaces, identity.Refused = epochAfter(before.Before, now), "", 0
 	identity = identity.At(at)
@@ -183,12 +165,10 @@ func (r *Recovery) recover(now time.Time, at Addresses) (_ Identity, err error) 
 	if err := syncDir(r.dir); err != nil {
 		return Identity{}, err
 	}
-	transport := offlineTransport(identity)
-	defer func() { err = errors.Join(err, transport.Close()) }()
 	fresh := &replica{machine: fsm.New(), stop: func(error) {}, dir: r.dir}
 	amended := &amendedLog{LogStore: r.log, last: raft.Log{Index: before.LastIndex + 1, Term: before.LastTerm, Type: raft.LogCommand, Data: entry}}
 	err = guarded(func() error {
-		return raft.RecoverCluster(offline(identity), fresh, amended, r.log, r.snapshots, transport, alone(identity))
+		return raft.RecoverCluster(offline(identity), fresh, amended, r.log, r.snapshots, offlineTransport(identity), alone(identity))
 	})
 	if err != nil {
 		return Identity{}, fresh.explain(err)
@@ -205,13 +185,7 @@ func (r *Recovery) recover(now time.Time, at Addresses) (_ Identity, err error) 
 func (r *Recovery) path(name string) string { return filepath.Join(r.dir, name) }
 
 // Close releases the directory.
-func (r *Recovery) Close() error {
-	var faults []error
-	if r.log != nil {
-		faults = append(faults, r.log.Close())
-	}
-	return errors.Join(append(faults, r.lock.release())...)
-}
+func (r *Recovery) Close() error { return r.release() }
 
 // recoveryInterrupted reports whether a recovery was interrupted in a directory.
 func recoveryInterrupted(dir string) bool {
@@ -222,8 +196,7 @@ func recoveryInterrupted(dir string) bool {
 // unrecoverable replaces the instruction in the error about a damaged file. The usual
 // one needs the other members, which are lost in a recovery.
 func unrecoverable(err error) error {
-	var d *damage
-	if errors.As(err, &d) {
+	if d, ok := errors.AsType[*damage](err); ok {
 		d.fix = "recover another member that survived, or make a new one from a saved snapshot: `roster member restore`"
 	}
 	return err

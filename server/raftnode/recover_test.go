@@ -211,7 +211,7 @@ func TestADamagedSurvivorIsNotRecovered(t *testing.T) {
 			wantError(t, err, ErrDamaged, "recover another member that survived", "roster member restore")
 			lock, err := lockDir(m.dir)
 			must(t, err) // it was released
-			must(t, lock.release())
+			must(t, lock.Close())
 		})
 	}
 }

@@ -178,10 +178,7 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	if _, err := s.state.WriteTo(sink); err != nil {
 		return errors.Join(fmt.Errorf("write snapshot: %w", err), sink.Cancel())
 	}
-	if err := sink.Close(); err != nil {
-		return fmt.Errorf("close snapshot: %w", err)
-	}
-	return nil
+	return wrap("close snapshot", sink.Close())
 }
 
 // Release implements raft.FSMSnapshot. The state needs no release.

@@ -1,6 +1,7 @@
 package raftnode
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -61,9 +62,6 @@ func Restore(dir, from string, o RestoreOptions) (*Restored, error) {
 	if o.Now.IsZero() {
 		o.Now = time.Now()
 	}
-	if o.MemberID == "" {
-		o.MemberID = NewMemberID()
-	}
 	if err := refuseFull(dir); err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
@@ -75,7 +73,7 @@ func Restore(dir, from string, o RestoreOptions) (*Restored, error) {
 	cluster := state.Cluster()
 	restored := &Restored{
 		Identity: Identity{
-			ID: o.MemberID, Name: o.MemberName, ClusterID: cluster.GetId(), ClusterName: cluster.GetName(),
+			ID: cmp.Or(o.MemberID, NewMemberID()), Name: o.MemberName, ClusterID: cluster.GetId(), ClusterName: cluster.GetName(),
 			RaftAddress: o.RaftAddress, Address: o.Address, Profile: cluster.GetProfile(), RoundTripMS: cluster.GetRoundTripMs(),
 			Epoch: epochAfter(cluster.GetEpoch(), o.Now),
 		},
@@ -93,15 +91,12 @@ func Restore(dir, from string, o RestoreOptions) (*Restored, error) {
 	if err := refuseIfOldMajorityAnswers(cluster, old, 0, "to add a member, run `roster join`; to go back to the saved state all the same, stop those members first"); err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
-	now := o.Now
-	if now.Before(restored.Saved) {
-		now = restored.Saved // the cluster's time never goes back
-	}
+	now := state.Later(o.Now) // the cluster's time never goes back
 	reason := fmt.Sprintf("the cluster was restored on member %s from a snapshot of index %d", o.MemberName, restored.Index)
 	if _, err := beginHistory(machine, restored.Index, restored.record(o.Version), restored.Epoch, reason, now); err != nil {
 		return nil, fmt.Errorf("restore %s: %w", from, err)
 	}
-	err = create(dir, restored.Identity, func(log boltStore, snapshots raft.SnapshotStore, identity Identity) error {
+	err = create(dir, restored.Identity, func(log logStore, snapshots raft.SnapshotStore, identity Identity) error {
 		return seed(log, snapshots, identity, machine.Snapshot())
 	})
 	if err != nil {
@@ -140,20 +135,15 @@ func readSaved(path string) (_ *fsm.Machine, err error) {
 
 // seed writes a state as the only snapshot of a new log, with this member as the only
 // voter.
-func seed(log boltStore, snapshots raft.SnapshotStore, identity Identity, state *fsm.Snapshot) (err error) {
-	transport := offlineTransport(identity)
-	defer func() { err = errors.Join(err, transport.Close()) }()
-	sink, err := snapshots.Create(raft.SnapshotVersionMax, state.Index(), firstTerm, alone(identity), 1, transport)
+func seed(log logStore, snapshots raft.SnapshotStore, identity Identity, state *fsm.Snapshot) error {
+	sink, err := snapshots.Create(raft.SnapshotVersionMax, state.Index(), firstTerm, alone(identity), 1, offlineTransport(identity))
 	if err != nil {
 		return fmt.Errorf("create snapshot: %w", err)
 	}
 	if err := (snapshot{state: state}).Persist(sink); err != nil {
 		return err
 	}
-	if err := log.SetUint64(keyCurrentTerm, firstTerm); err != nil {
-		return fmt.Errorf("write the term: %w", err)
-	}
-	return nil
+	return wrap("write the term", log.SetUint64(keyCurrentTerm, firstTerm))
 }
 
 // refuseFull returns an error if a directory has any files. Otherwise an operator in

@@ -36,16 +36,45 @@ type logStore interface {
 	raft.StableStore
 }
 
-// boltStore is a logStore in a file.
-type boltStore interface {
-	logStore
-	Close() error
+// dataFiles are the open files of a data directory.
+type dataFiles struct {
+	lock      *os.File
+	log       *raftboltdb.BoltStore
+	snapshots raft.SnapshotStore
+}
+
+// openStores opens the log and the snapshots of an existing member, and checks that
+// neither is missing. The caller has locked the directory.
+func (f *dataFiles) openStores(dir string, logger hclog.Logger) (err error) {
+	if _, err := os.Stat(filepath.Join(dir, logName)); err != nil {
+		// An empty log would not have the votes that this member gave.
+		return damaged(dir, logName, err)
+	}
+	if f.log, err = openLog(dir); err != nil {
+		return err
+	}
+	if f.snapshots, err = openSnapshots(dir, logger); err != nil {
+		return err
+	}
+	return checkSnapshots(dir, f.log, f.snapshots)
+}
+
+// release closes the log, and then unlocks the directory.
+func (f *dataFiles) release() error {
+	var faults []error
+	if f.log != nil {
+		faults = append(faults, wrap("close log", f.log.Close()))
+	}
+	if f.lock != nil {
+		faults = append(faults, wrap("release data directory", f.lock.Close()))
+	}
+	return errors.Join(faults...)
 }
 
 // openLog opens the log's file, or creates it. The pages of the file have no
 // checksums, and a damaged one makes bbolt panic. openLog then returns an error with
 // an instruction.
-func openLog(dir string) (boltStore, error) {
+func openLog(dir string) (*raftboltdb.BoltStore, error) {
 	path := filepath.Join(dir, logName)
 	if err := checkPages(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, damaged(dir, logName, err)
@@ -112,10 +141,7 @@ func syncDir(dir string) (err error) {
 		return fmt.Errorf("sync directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	if err := d.Sync(); err != nil {
-		return fmt.Errorf("sync directory: %w", err)
-	}
-	return nil
+	return wrap("sync directory", d.Sync())
 }
 
 // rejoin returns the instruction for a member whose files cannot be used any more. The

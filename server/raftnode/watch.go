@@ -182,10 +182,7 @@ func (w *diskWatch) writeProbe(now time.Time) (err error) {
 	if _, err := file.WriteAt(text, 0); err != nil {
 		return fmt.Errorf("write probe: %w", err)
 	}
-	if err := file.Sync(); err != nil {
-		return fmt.Errorf("sync probe: %w", err)
-	}
-	return nil
+	return wrap("sync probe", file.Sync())
 }
 
 // readProbe returns what the newest probe in a directory says. Missing numbers are 0.
