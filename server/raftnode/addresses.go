@@ -8,8 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-
-	"github.com/hashicorp/raft"
 )
 
 // Addresses are the host:port addresses at which others reach a member.
@@ -75,19 +73,14 @@ func (n *Node) KeptPeers() (map[string]string, error) {
 	return peers, nil
 }
 
-// ServerAddr implements raft.ServerAddressProvider.
-func (r resolver) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
-	if ask := r.node.cfg.ResolvePeer; ask != nil {
-		if address := ask(string(id)); address != "" {
-			return raft.ServerAddress(address), nil
+// raftAddress returns the newest known address of a member, or else the one in raft's
+// configuration.
+func (n *Node) raftAddress(id string) (address string, ok bool) {
+	if n.cfg.ResolvePeer != nil {
+		if address := n.cfg.ResolvePeer(id); address != "" {
+			return address, true
 		}
 	}
-	if server, ok := r.node.server(string(id)); ok {
-		return raft.ServerAddress(server.Address), nil
-	}
-	return "", fmt.Errorf("%w: %s has no address", ErrUnknownMember, id)
+	server, ok := n.server(id)
+	return server.Address, ok
 }
-
-// resolver returns a member's address whenever raft dials it. This is the newest
-// known one, or else the one in raft's configuration.
-type resolver struct{ node *Node }

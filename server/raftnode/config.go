@@ -12,8 +12,6 @@ import (
 	"roster/fsm"
 	"roster/proto/loopback"
 	v1 "roster/proto/roster/v1"
-
-	"github.com/hashicorp/raft"
 )
 
 // Config configures a Node.
@@ -72,9 +70,7 @@ type Config struct {
 	// Memory replaces the network. Nil: TCP.
 	Memory *Memory
 
-	// transport replaces the network, and wrapStore wraps the log's store. Both are
-	// for tests.
-	transport func(raft.ServerID) raft.Transport
+	// wrapStore lets tests wrap the log's store.
 	wrapStore func(logStore) logStore
 }
 
@@ -88,10 +84,6 @@ const (
 // withDefaults replaces zero values by their defaults.
 func (c Config) withDefaults() Config {
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
-	if memory := c.Memory; memory != nil {
-		address := c.Identity.RaftAddress
-		c.transport = func(raft.ServerID) raft.Transport { return memory.attach(address) }
-	}
 	c.Bind = cmp.Or(c.Bind, c.Identity.RaftAddress)
 	if c.Profile == v1.TimingProfile_TIMING_PROFILE_UNSPECIFIED {
 		c.Profile, c.RoundTripMS = c.Identity.Profile, c.Identity.RoundTripMS
@@ -117,9 +109,7 @@ func (c Config) Validate() error {
 	if c.Machine == nil {
 		fault("no state machine is given")
 	}
-	if err := c.Identity.Validate(); err != nil {
-		faults = append(faults, err)
-	}
+	faults = append(faults, c.Identity.Validate())
 	if _, err := timingOf(c.Profile, c.RoundTripMS); err != nil {
 		faults = append(faults, err)
 	}

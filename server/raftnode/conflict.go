@@ -1,11 +1,8 @@
 package raftnode
 
 import (
-	"maps"
 	"net"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
 // A recovery or a restore starts a new history for a cluster that lost its quorum.
@@ -76,9 +73,6 @@ func (n *Node) recordConflict(c Conflict) {
 	n.conflicts.Lock()
 	defer n.conflicts.Unlock()
 	now := time.Now()
-	if n.conflicts.seen == nil {
-		n.conflicts.seen = map[Conflict]time.Time{}
-	}
 	if last, known := n.conflicts.seen[c]; !known || now.Sub(last) > c.kept() {
 		what := "a member of another history of this cluster is refused; this one goes on. Fix: stop it, move its data folder away and run `roster join` there"
 		switch {
@@ -104,25 +98,4 @@ func (n *Node) Conflicts() (all []Conflict) {
 		all = append(all, c)
 	}
 	return all
-}
-
-// A member's disk can go back to an older state: somebody restored a snapshot of the
-// virtual machine, or the disk does not keep what it confirmed. The member then lacks
-// committed entries. A leader that knows this sends them again. But if that leader had
-// died, too, the cluster could have lost acknowledged writes, so an operator must know.
-
-// storedEntries returns up to which index each member has confirmed the committed
-// entries.
-func (n *Node) storedEntries() map[raft.ServerID]uint64 {
-	if n.transport == nil {
-		return nil // the member is starting
-	}
-	n.transport.mu.Lock()
-	defer n.transport.mu.Unlock()
-	return maps.Clone(n.transport.told)
-}
-
-// lostEntries records that a member lacks entries that it had confirmed.
-func (n *Node) lostEntries(peer memberHistory, address string, entries uint64) {
-	n.recordConflict(Conflict{Member: peer.member, Address: address, Lost: entries})
 }

@@ -1,6 +1,8 @@
 package raftnode
 
 import (
+	"maps"
+	"slices"
 	"time"
 )
 
@@ -34,14 +36,10 @@ func (n *Node) Unanswered() map[string]time.Duration {
 
 func (n *Node) unanswered() map[string]time.Duration {
 	silent := n.transport.silent(n.raft().CurrentTerm(), time.Now())
-	known := map[string]bool{}
-	for _, s := range n.Servers() {
-		known[s.ID] = true
-	}
-	for id := range silent {
-		if !known[id] || id == n.cfg.Identity.ID {
-			delete(silent, id) // it was removed, or it is this member
-		}
-	}
+	servers := n.Servers()
+	maps.DeleteFunc(silent, func(id string, _ time.Duration) bool {
+		removed := !slices.ContainsFunc(servers, func(s Server) bool { return s.ID == id })
+		return removed || id == n.cfg.Identity.ID
+	})
 	return silent
 }

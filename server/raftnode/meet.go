@@ -1,6 +1,7 @@
 package raftnode
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,60 +39,43 @@ func (n *Node) meet(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-tick.C:
-			if address, err := (resolver{n}).ServerAddr(raft.ServerID(n.cfg.Identity.ID)); err == nil {
-				_, _ = n.askOne(string(address), askingWord) // askOne acts on the answer
-			}
+			n.askOne(n.cfg.Identity.ID, askingWord)
 		}
 	}
 }
 
-// askAll asks every member of the group, including this one. It returns the lineages of
-// those of the same history that answered.
+// askAll calls askOne for every member of the group, including this one.
 func (n *Node) askAll(word string) []memberHistory {
-	peers := parallel.Ask(n.Servers(), func(s Server) memberHistory {
-		address, err := resolver{n}.ServerAddr(raft.ServerID(s.ID))
-		if err != nil {
-			return memberHistory{}
-		}
-		peer, err := n.askOne(string(address), word)
-		if err != nil {
-			return memberHistory{}
-		}
-		return peer
-	})
-	return slices.DeleteFunc(peers, func(peer memberHistory) bool { return peer == memberHistory{} })
+	return parallel.Ask(n.Servers(), func(s Server) memberHistory { return n.askOne(s.ID, word) })
 }
 
-// askOne asks which member answers at an address, and acts on what the answer says
-// about this member.
-func (n *Node) askOne(address, word string) (memberHistory, error) {
-	conn, peer, err := n.stream.connect(address, handshakeWait, word)
-	if conn != nil {
-		_ = conn.Close() // only the greeting was needed
+// askOne asks who answers at a member's address, and acts on what the answer says about
+// this member. The result is empty unless a member of the same history answers.
+func (n *Node) askOne(id, word string) memberHistory {
+	address, ok := n.raftAddress(id)
+	if !ok {
+		return memberHistory{}
 	}
-	own := n.cfg.Identity
+	peer, err := n.stream.identify(address, handshakeWait, word)
 	switch {
-	case word == greetingWord && err != nil:
-		n.handleRefusal(address, err)
-	case err == nil && peer.member == own.ID && peer.run != n.run:
+	case err != nil:
+		if word == greetingWord {
+			n.handleRefusal(address, err)
+		}
+		return memberHistory{}
+	case peer.member == n.cfg.Identity.ID && peer.run != n.run:
 		n.stop(n.twice())
-	case err == nil:
+	default:
 		n.refuseEpoch(peer.refused)
 	}
-	return peer, err
+	return peer
 }
 
 // othersWork reports whether another member of this history has a leader.
 func (n *Node) othersWork() bool {
-	if n.stream == nil {
-		return false
-	}
-	for _, peer := range n.askAll(askingWord) {
-		if peer.member != n.cfg.Identity.ID && peer.works != 0 {
-			return true
-		}
-	}
-	return false
+	return n.stream != nil && slices.ContainsFunc(n.askAll(askingWord), func(peer memberHistory) bool {
+		return peer.member != n.cfg.Identity.ID && peer.works != 0
+	})
 }
 
 // lives reports whether a member has an address, as far as this member knows. An
@@ -99,8 +83,7 @@ func (n *Node) othersWork() bool {
 func (n *Node) lives(member, address string) bool {
 	known := false
 	for _, s := range n.Servers() {
-		at, err := resolver{n}.ServerAddr(raft.ServerID(s.ID))
-		if err != nil || string(at) != address {
+		if at, ok := n.raftAddress(s.ID); !ok || at != address {
 			continue
 		}
 		if s.ID == member {
@@ -126,12 +109,6 @@ func (n *Node) refuse(conn net.Conn, peer memberHistory) error {
 	return fmt.Errorf("member %s: %w", peer.member, errTwice)
 }
 
-// refusedTwice records a second process of a member. That process has confirmed that it
-// ends.
-func (n *Node) refusedTwice(peer memberHistory, from net.Addr) {
-	n.recordConflict(Conflict{Member: peer.member, Address: hostOf(from)})
-}
-
 // runsElsewhere reports whether another process than the caller answers at the address
 // of the caller's member. That process is then the member, and the caller uses a copy
 // of its data folder.
@@ -142,12 +119,8 @@ func (n *Node) runsElsewhere(peer memberHistory) bool {
 	if known, _ := n.runs.Load(peer.member); known == peer.run {
 		return false
 	}
-	address, err := resolver{n}.ServerAddr(raft.ServerID(peer.member))
-	if err == nil {
-		conn, there, err := n.stream.connect(string(address), handshakeWait, askingWord)
-		if conn != nil {
-			_ = conn.Close() // only the greeting was needed
-		}
+	if address, ok := n.raftAddress(peer.member); ok {
+		there, err := n.stream.identify(address, handshakeWait, askingWord)
 		if err == nil && there.member == peer.member && there.run != peer.run {
 			return true
 		}
@@ -158,13 +131,10 @@ func (n *Node) runsElsewhere(peer memberHistory) bool {
 
 // twice returns the error for a process if another one answers at its member's address.
 func (n *Node) twice() error {
-	address, err := resolver{n}.ServerAddr(raft.ServerID(n.cfg.Identity.ID))
-	if err != nil {
-		address = raft.ServerAddress(n.cfg.Identity.RaftAddress)
-	}
+	address, _ := n.raftAddress(n.cfg.Identity.ID)
 	return fmt.Errorf("%w: member %s (%s) runs already, and answers at %s. %s is a copy of its data folder, and both would vote. "+
 		"Fix: to make a further member here, move %[5]s away and run `roster join` with a name and addresses of its own; to move the member here, stop the other process first",
-		ErrTwice, n.cfg.Identity.Name, n.cfg.Identity.ID, address, n.cfg.Dir)
+		ErrTwice, n.cfg.Identity.Name, n.cfg.Identity.ID, cmp.Or(address, n.cfg.Identity.RaftAddress), n.cfg.Dir)
 }
 
 // handleRefusal handles the reason why another member refused this one. It stops this
@@ -216,4 +186,67 @@ func (n *Node) handleOlderHistory(peer memberHistory, from net.Addr) {
 		return
 	}
 	n.recordConflict(Conflict{Member: peer.member, Address: hostOf(from), Epoch: peer.epoch})
+}
+
+// streamLayer is the Raft port as raft's network transport uses it.
+type streamLayer struct {
+	*stream
+	node *Node
+}
+
+// ServerAddr implements raft.ServerAddressProvider. Raft calls it for each dial.
+func (l streamLayer) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
+	if address, ok := l.node.raftAddress(string(id)); ok {
+		return raft.ServerAddress(address), nil
+	}
+	return "", fmt.Errorf("%w: %s has no address", ErrUnknownMember, id)
+}
+
+// Dial implements raft.StreamLayer. It also reports a member that lost entries.
+//
+// A member's disk can go back to an older state: somebody restored a snapshot of the
+// virtual machine, or the disk does not keep what it confirmed. The member then lacks
+// committed entries. A leader that knows this sends them again. But if that leader had
+// died, too, the cluster could have lost acknowledged writes, so an operator must know.
+func (l streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	n, address := l.node, string(target)
+	stored := n.transport.commitIndexes() // before the peer says what it has
+	conn, peer, err := l.connect(address, timeout, greetingWord)
+	if err != nil {
+		n.handleRefusal(address, err)
+		return nil, err
+	}
+	if !n.lives(peer.member, address) {
+		_ = conn.Close() // its acknowledgements would count for another member
+		return nil, fmt.Errorf("dial member at %s: member %s answers there, which has another address", address, peer.member)
+	}
+	if had := stored[raft.ServerID(peer.member)]; peer.last != 0 && peer.last < had {
+		n.recordConflict(Conflict{Member: peer.member, Address: address, Lost: had - peer.last})
+	}
+	return conn, nil
+}
+
+// sendGreeting greets on a dialled connection, and returns which member answered.
+func (n *Node) sendGreeting(conn net.Conn, timeout time.Duration, word string) (memberHistory, error) {
+	peer, err := n.lineage().greet(conn, timeout, word)
+	// Check this first: only the member itself may say why it refuses this one.
+	if other := n.speaksFor(conn, peer.member); other != nil && peer.member != "" {
+		return peer, other
+	}
+	return peer, err
+}
+
+// answerGreeting answers on an accepted connection. If the member only asked who
+// answers, the connection is not used any further.
+func (n *Node) answerGreeting(conn net.Conn) (asked bool, err error) {
+	peer, asked, err := n.lineage().answer(conn, handshakeWait, func(peer memberHistory) error {
+		return n.refuse(conn, peer)
+	})
+	if errors.Is(err, errTwice) { // that process has confirmed that it ends
+		n.recordConflict(Conflict{Member: peer.member, Address: hostOf(conn.RemoteAddr())})
+	}
+	if other, ok := errors.AsType[*otherHistoryError](err); ok && !asked && other.ahead() {
+		n.handleOlderHistory(peer, conn.RemoteAddr())
+	}
+	return asked, err
 }

@@ -3,6 +3,7 @@ package raftnode
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -21,6 +22,7 @@ func Open(cfg Config) (_ *Node, err error) {
 		watch: newDiskWatch(cfg.Dir, cfg.DiskBound), run: NewMemberID(),
 	}
 	n.watch.committed, n.watch.works = n.CommitIndex, n.works.times
+	n.conflicts.seen = map[Conflict]time.Time{}
 	n.replica = &replica{machine: cfg.Machine, stop: n.stop, dir: cfg.Dir}
 	if n.timing, err = timingOf(cfg.Profile, cfg.RoundTripMS); err != nil {
 		return nil, err
@@ -33,7 +35,7 @@ func Open(cfg Config) (_ *Node, err error) {
 	if err := n.openFiles(); err != nil {
 		return nil, err
 	}
-	if n.listener = cfg.Listener; n.listener == nil && cfg.transport == nil {
+	if n.listener = cfg.Listener; n.listener == nil && cfg.Memory == nil {
 		if n.listener, err = listen(cfg.Bind); err != nil {
 			return nil, err
 		}

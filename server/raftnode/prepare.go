@@ -106,25 +106,17 @@ func (n *Node) Self() *v1.Member {
 
 // RunAt returns the run id of the process that answers for a member at a raft address.
 // It is empty if no process of that member answers.
-func (n *Node) RunAt(ctx context.Context, member, address string) (run string) {
+func (n *Node) RunAt(ctx context.Context, member, address string) string {
 	if n.running(ctx) != nil || n.stream == nil {
 		return ""
 	}
-	answer := make(chan string, 1)
-	_ = n.wait(ctx, "try raft address", func() error {
-		conn, peer, err := n.stream.connect(address, addressWait, askingWord)
-		if err == nil {
-			_ = conn.Close() // only the greeting was needed
-		}
-		if err == nil && peer.member == member {
-			answer <- peer.run
-		}
-		close(answer)
-		return nil
-	}) // if ctx ends first, there is no answer
-	select {
-	case run = <-answer:
-	default:
+	var peer memberHistory // after an error, the call may still write it
+	err := n.wait(ctx, "try raft address", func() (err error) {
+		peer, err = n.stream.identify(address, addressWait, askingWord)
+		return err
+	})
+	if err != nil || peer.member != member {
+		return ""
 	}
-	return run
+	return peer.run
 }

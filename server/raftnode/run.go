@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"sync"
 	"time"
-
-	"roster/server/accept"
 
 	"github.com/hashicorp/raft"
 )
@@ -44,12 +41,12 @@ func (n *Node) Run(ctx context.Context) error {
 	defer close(quit)
 
 	n.began = time.Now()
-	link := n.openLink()
+	n.openTransport()
 	n.transport.stands, n.transport.briefly, n.transport.diskSlow = n.mayRequestVotes, n.briefly, n.DiskSlow
-	if err := n.start(link.transport, notices); err != nil {
+	if err := n.start(notices); err != nil {
 		close(n.done)
 		close(n.gone)
-		return errors.Join(err, link.close(), n.closeFiles())
+		return errors.Join(err, n.transport.Close(), n.closeFiles())
 	}
 	loops, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -62,7 +59,7 @@ func (n *Node) Run(ctx context.Context) error {
 	case <-ctx.Done():
 	case reason = <-n.fatal:
 	}
-	ended := n.shutDown(link, cancel, &running, reason == nil)
+	ended := n.shutDown(cancel, &running, reason == nil)
 	close(n.gone)
 	if !ended {
 		// Something hangs, for example because of a dead disk. Closing the files would
@@ -75,56 +72,40 @@ func (n *Node) Run(ctx context.Context) error {
 	return errors.Join(reason, n.closeFiles())
 }
 
-// link connects raft to the other members. stream is nil if they do not use sockets.
-type link struct {
-	transport raft.Transport
-	stream    *stream
-}
-
-func (n *Node) openLink() link {
-	if n.cfg.transport != nil {
-		n.transport = newAckTrackingTransport(n.cfg.transport(raft.ServerID(n.cfg.Identity.ID)), n.leads)
-		return link{transport: n.transport}
+// openTransport connects this member to the others. Closing the transport also closes
+// the port and all connections.
+func (n *Node) openTransport() {
+	if n.cfg.Memory != nil {
+		n.transport = newAckTrackingTransport(n.cfg.Memory.attach(n.cfg.Identity.RaftAddress), n.leads)
+		return
 	}
-	s := newStream(n.cfg, n.listener, n)
+	n.stream = newStream(n.cfg, n.listener, n.timing.dialer(), n)
+	n.stream.loops.Go(n.stream.acceptLoop) // it needs n.stream as soon as a member calls
+	layer := streamLayer{stream: n.stream, node: n}
 	n.transport = newAckTrackingTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: s,
+		Stream: layer,
 		// Send one message at a time. With more, an error of a follower's disk can stop
 		// the replication to it permanently. Group commit makes up for the lower speed.
 		MaxRPCsInFlight:         1,
 		MaxPool:                 connsPerPeer,
 		Timeout:                 rpcWait,
-		ServerAddressProvider:   resolver{n},
+		ServerAddressProvider:   layer,
 		Logger:                  newRaftLog(n.cfg.Logger),
 		MsgpackUseNewTimeFormat: true,
 	}), n.leads)
 	n.transport.renewal = renewal{after: n.timing.gone(), closeOld: func(id raft.ServerID, made time.Time) {
-		if address, err := (resolver{n}).ServerAddr(id); err == nil {
-			s.closeOld(string(address), made)
+		if address, ok := n.raftAddress(string(id)); ok {
+			n.stream.closeOld(address, made)
 		}
 	}}
-	return link{stream: s, transport: n.transport}
-}
-
-// close closes the port and all connections. The transport closes the stream too,
-// which may be closed twice.
-func (l link) close() error {
-	var err error
-	if closer, ok := l.transport.(raft.WithClose); ok {
-		err = closer.Close()
-	}
-	if l.stream != nil {
-		_ = l.stream.Close()
-	}
-	return err
 }
 
 // start starts raft. Raft reads the snapshot and the log in this goroutine, and
 // panics if it cannot read them.
-func (n *Node) start(transport raft.Transport, notices chan<- bool) error {
+func (n *Node) start(notices chan<- bool) error {
 	var r *raft.Raft
 	err := guarded(func() (err error) {
-		r, err = raft.NewRaft(n.raftConfig(notices), n.replica, n.cache, n.store, n.snapshots, transport)
+		r, err = raft.NewRaft(n.raftConfig(notices), n.replica, n.cache, n.store, n.snapshots, n.transport)
 		return err
 	})
 	if err != nil {
@@ -191,7 +172,7 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 }
 
 // shutDown stops everything. It returns false if something did not stop in time.
-func (n *Node) shutDown(link link, cancel func(), running *sync.WaitGroup, graceful bool) bool {
+func (n *Node) shutDown(cancel func(), running *sync.WaitGroup, graceful bool) bool {
 	close(n.done)
 	answerAll(n.queue.close(), ErrStopping)
 	if graceful {
@@ -206,7 +187,7 @@ func (n *Node) shutDown(link link, cancel func(), running *sync.WaitGroup, grace
 	// heartbeats, and the others would not elect a new leader. Without connections,
 	// raft notices that it has lost the leadership, and answers the waiting calls.
 	// After Shutdown it would not answer them.
-	_ = link.close()
+	_ = n.transport.Close()
 	n.within(n.calls.Wait)
 	return n.within(func() {
 		_ = n.raft().Shutdown().Error()
@@ -242,21 +223,6 @@ func (n *Node) within(f func()) bool {
 	case <-bound.C:
 		return false
 	}
-}
-
-func newStream(cfg Config, listener net.Listener, n *Node) *stream {
-	s := &stream{
-		lineage: n.lineage, refuse: n.refuse, speaksFor: n.speaksFor, refusedTwice: n.refusedTwice, outlived: n.handleOlderHistory,
-		stored: n.storedEntries, lost: n.lostEntries, lives: n.lives, turnedAway: n.handleRefusal,
-		listener: accept.New(listener, cfg.Logger), advertised: cfg.Identity.RaftAddress,
-		server: cfg.ServerTLS, client: cfg.ClientTLS, verify: cfg.VerifyPeer, logger: cfg.Logger, dialer: n.timing.dialer(),
-		accepted: make(chan net.Conn), conns: map[net.Conn]destination{},
-	}
-	s.closing, s.close = context.WithCancel(context.Background())
-	n.stream = s // a member may call at once, and then this is needed
-	s.loops.Add(1)
-	go s.acceptLoop()
-	return s
 }
 
 // handOver transfers the leadership of a member that stops. Otherwise the group would have

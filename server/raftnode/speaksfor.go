@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 
 	"roster/client/identity"
@@ -53,24 +54,18 @@ func (n *Node) Recheck(check func(chain []*x509.Certificate) error) {
 		return
 	}
 	n.stream.listener.Recheck(check)
-	for conn, to := range n.stream.dialed() {
+	for conn, to := range n.stream.connections() {
 		if len(to.chain) > 0 && check(to.chain) != nil {
 			_ = conn.Close() // raft dials again, and the handshake says what is wrong
 		}
 	}
 }
 
-// dialed returns the open connections that this member made.
-func (s *stream) dialed() map[net.Conn]destination {
+// connections returns the open connections. Only dialled ones have a destination.
+func (s *stream) connections() map[net.Conn]destination {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := map[net.Conn]destination{}
-	for conn, to := range s.conns {
-		if to.address != "" {
-			out[conn] = to
-		}
-	}
-	return out
+	return maps.Clone(s.conns)
 }
 
 // chainOf returns the certificates that the other side has shown, leaf first.

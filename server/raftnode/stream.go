@@ -14,9 +14,6 @@ import (
 
 	"roster/proto/loopback"
 	"roster/proto/pause"
-
-	"github.com/hashicorp/raft"
-
 	"roster/server/accept"
 	"roster/server/loglimit"
 )
@@ -34,24 +31,9 @@ type stream struct {
 	advertised     string
 	server, client *tls.Config
 	verify         func(tls.ConnectionState) error
-	// lineage returns this member's own lineage. refuse returns further reasons to refuse
-	// a member. refusedTwice handles second processes of a member, outlived handles
-	// members of older histories, and turnedAway handles the reason why a dial failed.
-	lineage                func() memberHistory
-	refuse                 func(conn net.Conn, peer memberHistory) error
-	refusedTwice, outlived func(peer memberHistory, from net.Addr)
-	// speaksFor returns an error if the certificate on a connection belongs to another
-	// member.
-	speaksFor func(conn net.Conn, member string) error
-	// stored returns which entries each member has confirmed. lost handles a member that
-	// does not have them any more.
-	stored func() map[raft.ServerID]uint64
-	lost   func(peer memberHistory, address string, entries uint64)
-	// lives reports whether a member has an address.
-	lives      func(member, address string) bool
-	turnedAway func(address string, err error)
-	logger     *slog.Logger
-	dialer     *net.Dialer
+	greeter        greeter
+	logger         *slog.Logger
+	dialer         *net.Dialer
 
 	// refused limits how often the log reports refused connections of one address.
 	refused loglimit.Limiter
@@ -66,7 +48,21 @@ type stream struct {
 	conns map[net.Conn]destination
 }
 
-var _ raft.StreamLayer = (*stream)(nil)
+// greeter exchanges greetings on a new connection, and decides whether it may be used.
+type greeter interface {
+	sendGreeting(conn net.Conn, timeout time.Duration, word string) (peer memberHistory, err error)
+	answerGreeting(conn net.Conn) (asked bool, err error)
+}
+
+func newStream(cfg Config, listener net.Listener, dialer *net.Dialer, greeter greeter) *stream {
+	s := &stream{
+		listener: accept.New(listener, cfg.Logger), advertised: cfg.Identity.RaftAddress, greeter: greeter,
+		server: cfg.ServerTLS, client: cfg.ClientTLS, verify: cfg.VerifyPeer, logger: cfg.Logger, dialer: dialer,
+		accepted: make(chan net.Conn), conns: map[net.Conn]destination{},
+	}
+	s.closing, s.close = context.WithCancel(context.Background())
+	return s
+}
 
 // listen opens the Raft port.
 func listen(address string) (net.Listener, error) {
@@ -81,7 +77,6 @@ func listen(address string) (net.Listener, error) {
 }
 
 func (s *stream) acceptLoop() {
-	defer s.loops.Done()
 	for {
 		conn, err := s.listener.Accept()
 		if err != nil {
@@ -92,11 +87,7 @@ func (s *stream) acceptLoop() {
 			pause.For(s.closing, 50*time.Millisecond) // perhaps the process has no free file descriptor
 			continue
 		}
-		s.loops.Add(1)
-		go func() {
-			defer s.loops.Done()
-			s.admit(conn)
-		}()
+		s.loops.Go(func() { s.admit(conn) })
 	}
 }
 
@@ -106,7 +97,7 @@ func (s *stream) admit(conn net.Conn) {
 	proven, err := s.prove(tracked, s.server, tls.Server)
 	if err == nil {
 		var asked bool
-		if asked, err = s.greeted(proven); asked && err == nil {
+		if asked, err = s.greeter.answerGreeting(proven); asked && err == nil {
 			_ = proven.Close() // the peer has its answer
 			return
 		}
@@ -124,22 +115,6 @@ func (s *stream) admit(conn net.Conn) {
 	case <-s.closing.Done():
 		_ = proven.Close()
 	}
-}
-
-// greeted answers a member's greeting. If the member only asked who answers, the
-// connection is not used any further.
-func (s *stream) greeted(conn net.Conn) (asked bool, err error) {
-	peer, asked, err := s.lineage().answer(conn, handshakeWait, func(peer memberHistory) error {
-		return s.refuse(conn, peer)
-	})
-	if errors.Is(err, errTwice) {
-		s.refusedTwice(peer, conn.RemoteAddr())
-	}
-	var other *otherHistoryError
-	if !asked && errors.As(err, &other) && other.ahead() {
-		s.outlived(peer, conn.RemoteAddr())
-	}
-	return asked, err
 }
 
 // prove does the TLS handshake, and checks that the peer is a member.
@@ -171,22 +146,13 @@ func (s *stream) Accept() (net.Conn, error) {
 	}
 }
 
-// Dial connects to another member.
-func (s *stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	stored := s.stored() // before the peer says what it has
-	conn, peer, err := s.connect(string(address), timeout, greetingWord)
-	if err != nil {
-		s.turnedAway(string(address), err)
-		return nil, err
+// identify returns which member answers at an address.
+func (s *stream) identify(address string, timeout time.Duration, word string) (memberHistory, error) {
+	conn, peer, err := s.connect(address, timeout, word)
+	if err == nil {
+		_ = conn.Close() // only the greeting was needed
 	}
-	if !s.lives(peer.member, string(address)) {
-		_ = conn.Close() // its acknowledgements would count for another member
-		return nil, fmt.Errorf("dial member at %s: member %s answers there, which has another address", address, peer.member)
-	}
-	if had := stored[raft.ServerID(peer.member)]; peer.last != 0 && peer.last < had {
-		s.lost(peer, string(address), had-peer.last)
-	}
-	return conn, nil
+	return peer, err
 }
 
 // connect connects to another member, and returns which member answered.
@@ -203,11 +169,7 @@ func (s *stream) connect(address string, timeout time.Duration, word string) (_ 
 	tracked := s.track(conn)
 	proven, err := s.prove(tracked, s.client, tls.Client)
 	if err == nil {
-		peer, err = s.lineage().greet(proven, min(timeout, handshakeWait), word)
-		// Check this first: only the member itself may say why it refuses this one.
-		if other := s.speaksFor(proven, peer.member); other != nil && peer.member != "" {
-			err = other
-		}
+		peer, err = s.greeter.sendGreeting(proven, min(timeout, handshakeWait), word)
 	}
 	if err != nil {
 		_ = tracked.Close()

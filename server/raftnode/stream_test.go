@@ -11,13 +11,14 @@ import (
 	"math/big"
 	"net"
 	"net/url"
-	"roster/proto/loopback"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"roster/proto/loopback"
 )
 
 // authority signs certificates that have a role in their URI.
@@ -147,9 +148,9 @@ func (d *dialed) Addr() net.Addr                                           { ret
 func TestPlainConnectionsStayOnLoopback(t *testing.T) {
 	listener, err := listen("127.0.0.1:0")
 	must(t, err)
-	s := newStream(Config{Logger: slog.New(slog.DiscardHandler)}, listener, &Node{})
+	s := newStream(Config{Logger: slog.New(slog.DiscardHandler)}, listener, &net.Dialer{}, nil)
 	defer func() { must(t, s.Close()) }()
-	_, err = s.Dial("192.0.2.1:7", time.Second)
+	_, _, err = s.connect("192.0.2.1:7", time.Second, greetingWord)
 	wantError(t, err, ErrNotLoopback)
 	for address, want := range map[string]bool{
 		"127.0.0.1:1": true, "[::1]:1": true, "localhost:1": true, "192.0.2.1:1": false, "example.org:1": false, "0.0.0.0:1": false, "": false,

@@ -3,6 +3,7 @@ package raftnode
 import (
 	"errors"
 	"io"
+	"maps"
 	"sync"
 	"time"
 
@@ -170,7 +171,7 @@ func (w *ackTrackingTransport) refuseHeartbeats() {
 }
 
 // AppendEntriesPipeline implements raft.Transport. It always fails, since messages
-// are sent one at a time, see openLink.
+// are sent one at a time, see openTransport.
 func (w *ackTrackingTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
@@ -188,12 +189,7 @@ func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.Serv
 		resp.Term, resp.Granted = args.Term, false
 		return nil
 	}
-	w.ask(id, args.Term)
-	err := w.renewal.promptly(id, func() error { return t.RequestPreVote(id, target, args, resp) })
-	if err == nil {
-		w.hear(id)
-	}
-	return err
+	return w.askForVote(id, args.Term, func() error { return t.RequestPreVote(id, target, args, resp) })
 }
 
 var errDiskSlow = errors.New("the disk of this member is too slow to lead")
@@ -285,12 +281,7 @@ func (w *ackTrackingTransport) RequestVote(id raft.ServerID, target raft.ServerA
 	if !w.hasMet() {
 		return errNotMet
 	}
-	w.ask(id, args.Term)
-	err := w.renewal.promptly(id, func() error { return w.Transport.RequestVote(id, target, args, resp) })
-	if err == nil {
-		w.hear(id)
-	}
-	return err
+	return w.askForVote(id, args.Term, func() error { return w.Transport.RequestVote(id, target, args, resp) })
 }
 
 // InstallSnapshot implements raft.Transport. Its answer also shows that the member is
@@ -303,4 +294,21 @@ func (w *ackTrackingTransport) InstallSnapshot(id raft.ServerID, target raft.Ser
 	}
 	w.hear(id)
 	return nil
+}
+
+// commitIndexes returns the result of knows for all members.
+func (w *ackTrackingTransport) commitIndexes() map[raft.ServerID]uint64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return maps.Clone(w.told)
+}
+
+// askForVote sends a vote request or a pre-vote request.
+func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, send func() error) error {
+	w.ask(id, term)
+	err := w.renewal.promptly(id, send)
+	if err == nil {
+		w.hear(id)
+	}
+	return err
 }

@@ -2,53 +2,24 @@ package raftnode
 
 import (
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
-// network connects members in virtual time. It uses raft's own transport in memory,
-// and can cut members off. Real sockets would stop the virtual clock.
+// network connects the members of a cluster in memory. Real sockets would stop the
+// virtual clock.
 type network struct {
-	mu    sync.Mutex
-	ports map[raft.ServerAddress]*raft.InmemTransport
-	cut   map[raft.ServerAddress]bool
-}
-
-func newNetwork() *network {
-	return &network{ports: map[raft.ServerAddress]*raft.InmemTransport{}, cut: map[raft.ServerAddress]bool{}}
-}
-
-// attach creates a member's port, and connects it with all members that are not cut
-// off.
-func (n *network) attach(address raft.ServerAddress) raft.Transport {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	_, port := raft.NewInmemTransport(address)
-	n.ports[address] = port
-	n.wire()
-	return port
+	memory   *Memory
+	cluster  *testCluster
+	isolated map[string]bool
 }
 
 // isolate cuts a member off, or connects it again.
 func (n *network) isolate(address string, cut bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.cut[raft.ServerAddress(address)] = cut
-	n.wire()
-}
-
-func (n *network) wire() {
-	for a, from := range n.ports {
-		for b, to := range n.ports {
-			if a == b || n.cut[a] || n.cut[b] {
-				from.Disconnect(b)
-			} else {
-				from.Connect(b, to)
-			}
-		}
+	n.isolated[address] = cut
+	for _, m := range n.cluster.members {
+		other := m.identity.RaftAddress
+		n.memory.Cut(address, other, cut || n.isolated[other])
 	}
 }
 
@@ -56,11 +27,9 @@ func (n *network) wire() {
 // sockets. It must be called in a bubble of testing/synctest.
 func newVirtualCluster(t *testing.T, size int, adjust func(*Config)) (*testCluster, *network) {
 	t.Helper()
-	net := newNetwork()
+	memory := NewMemory()
 	c := &testCluster{t: t, adjust: func(cfg *Config) {
-		cfg.transport = func(raft.ServerID) raft.Transport {
-			return net.attach(raft.ServerAddress(cfg.Identity.RaftAddress))
-		}
+		cfg.Memory = memory
 		if adjust != nil {
 			adjust(cfg)
 		}
@@ -73,7 +42,7 @@ func newVirtualCluster(t *testing.T, size int, adjust func(*Config)) (*testClust
 	for len(c.members) < size {
 		c.join()
 	}
-	return c, net
+	return c, &network{memory: memory, cluster: c, isolated: map[string]bool{}}
 }
 
 // lost waits until a member is not the leader any more.
