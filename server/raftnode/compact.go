@@ -13,24 +13,18 @@ const compactCheck = time.Second
 
 // compact takes a snapshot whenever the log grew by LogBytes, until ctx ends. Raft
 // itself counts only entries, and one entry can have several megabytes.
-func (n *Node) compact(ctx context.Context) {
-	ticker := time.NewTicker(compactCheck)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+func (n *Node) compact(ctx context.Context) error {
+	return every(ctx, compactCheck, func() error {
 		if n.store.written.Load() < n.cfg.LogBytes {
-			continue
+			return nil
 		}
 		n.store.written.Store(0)
 		if err := n.shorten(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 			n.cfg.Logger.Warn("the log was not shortened; it is tried again", "error", err)
 			n.store.written.Store(n.cfg.LogBytes)
 		}
-	}
+		return nil
+	})
 }
 
 // shorten takes a snapshot and keeps only as many entries as fit into LogBytes.

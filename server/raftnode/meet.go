@@ -32,16 +32,10 @@ func (n *Node) meet(ctx context.Context) error {
 	n.askAll(greetingWord)
 	late.Stop()
 	n.transport.meetDone()
-	tick := time.NewTicker(meetEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-			n.askOne(n.cfg.Identity.ID, askingWord)
-		}
-	}
+	return every(ctx, meetEvery, func() error {
+		n.askOne(n.cfg.Identity.ID, askingWord)
+		return nil
+	})
 }
 
 // askAll calls askOne for every member of the group, including this one.

@@ -225,12 +225,13 @@ func (n *Node) Voters() []string {
 	return ids
 }
 
-// now returns the leader's time. It is the time of the leader's clock, but it never
-// goes back behind the last applied or the last returned time. If the clock of an
-// earlier leader was ahead, the time continues from there, and runs a tenth slower
-// until this clock has caught up. If it stopped instead, no timeout would end until
-// then.
-func (n *Node) now() time.Time {
+// Time returns the time that a command would get now. The leader must use it to compare
+// the current time with records, since its own clock may differ.
+//
+// It never goes back behind the last applied or the last returned time. If the clock of
+// an earlier leader was ahead, the time continues from there, and runs a tenth slower
+// until this clock has caught up. If it stopped instead, no timeout would end until then.
+func (n *Node) Time() time.Time {
 	applied := n.replica.latest()
 	n.clock.Lock()
 	defer n.clock.Unlock()
@@ -262,3 +263,19 @@ func (n *Node) schema() uint32 {
 // silence returns how long a leader must be missing before this member acts on it. An
 // election takes less time.
 func (n *Node) silence() time.Duration { return max(2*time.Second, removedAfter*n.timing.election) }
+
+// every calls f at an interval, until ctx ends or f returns an error.
+func every(ctx context.Context, interval time.Duration, f func() error) error {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+			if err := f(); err != nil {
+				return err
+			}
+		}
+	}
+}

@@ -23,21 +23,15 @@ var errStarting = errors.New("leadership is not ready")
 func (n *Node) prepareLeadership(ctx context.Context) {
 	for {
 		current, changed := n.leadership.now()
+		var retry <-chan time.Time
 		if current != nil {
-			err := n.makeReady(current)
-			if err != nil && current.ctx.Err() == nil {
+			if err := n.makeReady(current); err != nil && current.ctx.Err() == nil {
 				n.cfg.Logger.Debug("leadership is not ready yet", "error", err)
-				select {
-				case <-time.After(accessionPause):
-					continue
-				case <-ctx.Done():
-					return
-				case <-changed:
-					continue
-				}
+				retry = time.After(accessionPause)
 			}
 		}
 		select {
+		case <-retry:
 		case <-changed:
 		case <-ctx.Done():
 			return

@@ -53,7 +53,13 @@ func (n *Node) Propose(ctx context.Context, envelopes []*storev1.Envelope) ([]*s
 	if err != nil {
 		return nil, err
 	}
-	return n.proposeReadable(ctx, current, envelopes)
+	// Refuse commands that some member cannot read yet. In the log, they would stop it.
+	refused, readable := sift(envelopes, n.cfg.Machine.State().Unread)
+	written, err := n.propose(ctx, current, readable)
+	if err != nil || len(readable) == len(envelopes) {
+		return written, err
+	}
+	return merge(refused, written), nil
 }
 
 // propose is like Propose, but does not wait until the leadership is ready.
@@ -153,7 +159,7 @@ func (n *Node) commit(calls []*call, done func()) {
 // encode puts calls into an entry. It copies their envelopes, since a caller that
 // gave up may use its own again.
 func (n *Node) encode(calls []*call) ([]byte, error) {
-	now := timestamppb.New(n.now())
+	now := timestamppb.New(n.Time())
 	schema := n.schema()
 	var envelopes []*storev1.Envelope
 	for _, c := range calls {
@@ -166,10 +172,6 @@ func (n *Node) encode(calls []*call) ([]byte, error) {
 	}
 	return fsm.EncodeEntry(envelopes)
 }
-
-// Time returns the time that a command would get now. The leader must use it to
-// compare the current time with records, since its own clock may differ.
-func (n *Node) Time() time.Time { return n.now() }
 
 // answer returns to each caller the results of its own commands.
 func (n *Node) answer(calls []*call, future raft.ApplyFuture) {
@@ -194,21 +196,6 @@ func answerAll(calls []*call, err error) {
 	for _, c := range calls {
 		c.fail(err)
 	}
-}
-
-// proposeReadable is like propose, but accepts commands of any schema. It refuses a
-// command that some member cannot read yet. In the log, that command would stop the
-// member.
-func (n *Node) proposeReadable(ctx context.Context, r *leadership, envelopes []*storev1.Envelope) ([]*storev1.Result, error) {
-	results, readable := sift(envelopes, n.cfg.Machine.State().Unread)
-	if len(readable) == len(envelopes) {
-		return n.propose(ctx, r, envelopes)
-	}
-	written, err := n.propose(ctx, r, readable)
-	if err != nil {
-		return nil, err
-	}
-	return merge(results, written), nil
 }
 
 // sift separates the refused commands from the rest. Each refusal has the index of

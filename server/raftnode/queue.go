@@ -98,12 +98,5 @@ func (q *queue) close() []*call {
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()
-	var all []*call
-	for {
-		some := q.take(math.MaxInt, math.MaxInt)
-		if len(some) == 0 {
-			return all
-		}
-		all = append(all, some...)
-	}
+	return q.take(math.MaxInt, math.MaxInt)
 }

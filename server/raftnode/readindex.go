@@ -140,18 +140,14 @@ func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
 			return nil
 		}
 		// Raft does not report when one of its own entries is done, so check again.
-		again := time.NewTimer(n.timing.commit / 2)
 		select {
 		case <-changed:
-		case <-again.C:
+		case <-time.After(n.timing.commit / 2):
 		case <-ctx.Done():
-			again.Stop()
 			return fmt.Errorf("wait for entry %d (at %d): %w", index, n.replica.index(), ctx.Err())
 		case <-n.done:
-			again.Stop()
 			return ErrStopping
 		}
-		again.Stop()
 	}
 }
 

@@ -17,15 +17,8 @@ const removedAfter = 10
 // not report this. A leader that removed itself shuts raft down, and a follower only
 // gets no more messages.
 func (n *Node) superviseMembership(ctx context.Context) error {
-	tick := time.NewTicker(n.timing.election)
-	defer tick.Stop()
-	begun, told := time.Now(), false
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+	begun, warned := time.Now(), false
+	return every(ctx, n.timing.election, func() error {
 		ended := n.raft().State() == raft.Shutdown
 		if n.stopped() { // this may have shut down raft
 			return nil
@@ -47,14 +40,15 @@ func (n *Node) superviseMembership(ctx context.Context) error {
 			return Removed(n.cfg.Identity, n.cfg.Dir)
 		case n.store.belonged.Load():
 			return n.removed()
-		case !told:
+		case !warned:
 			// After a restart, the member does not know whether it was removed or has
 			// not been added yet.
-			told = true
+			warned = true
 			n.cfg.Logger.Warn("this member is not in the newest configuration that it knows, and no leader speaks to it: " +
 				"either it was removed, or it has not been added yet. Fix: run `roster join` again with the same folder; it says which")
 		}
-	}
+		return nil
+	})
 }
 
 // removed stores that this member was removed, so that it does not start again.
@@ -138,10 +132,8 @@ func (n *Node) entriesAfter(r *leadership, known, last uint64) (*raft.AppendEntr
 
 // pause waits for farewellPause. It returns false if ctx ends or this member stops.
 func (n *Node) pause(ctx context.Context) bool {
-	timer := time.NewTimer(farewellPause)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(farewellPause):
 		return true
 	case <-ctx.Done():
 		return false

@@ -195,41 +195,31 @@ const (
 // timeOfEntry reads the time of an entry's last envelope without decoding the rest.
 // All envelopes of an entry have the same time.
 func timeOfEntry(entry []byte) (time.Time, bool) {
-	item, ok := lastBytes(entry, fieldEntryItems)
-	if !ok {
-		return time.Time{}, false
-	}
-	envelope, ok := lastBytes(item, fieldItemEnvelope)
-	if !ok {
-		return time.Time{}, false
-	}
-	raw, ok := lastBytes(envelope, fieldEnvelopeTime)
-	if !ok {
-		return time.Time{}, false
-	}
+	item := lastBytes(entry, fieldEntryItems)
+	envelope := lastBytes(item, fieldItemEnvelope)
+	raw := lastBytes(envelope, fieldEnvelopeTime)
 	var t timestamppb.Timestamp
-	if proto.Unmarshal(raw, &t) != nil || !t.IsValid() {
+	if raw == nil || proto.Unmarshal(raw, &t) != nil || !t.IsValid() {
 		return time.Time{}, false
 	}
 	return t.AsTime(), true
 }
 
-// lastBytes finds the last occurrence of a field of type bytes.
-func lastBytes(message []byte, field protowire.Number) (found []byte, ok bool) {
+// lastBytes returns the last occurrence of a field of type bytes, or nil.
+func lastBytes(message []byte, field protowire.Number) (found []byte) {
 	for len(message) > 0 {
 		number, kind, n := protowire.ConsumeTag(message)
 		if n < 0 {
-			return nil, false
+			return nil
 		}
 		message = message[n:]
 		if n = protowire.ConsumeFieldValue(number, kind, message); n < 0 {
-			return nil, false
+			return nil
 		}
 		if number == field && kind == protowire.BytesType {
 			found, _ = protowire.ConsumeBytes(message)
-			ok = true
 		}
 		message = message[n:]
 	}
-	return found, ok
+	return found
 }

@@ -161,8 +161,7 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 	running.Go(func() { n.commitLoop(ctx) })
 	running.Go(func() { n.readLoop(ctx) })
 	running.Go(func() { n.prepareLeadership(ctx) })
-	running.Go(func() { n.compact(ctx) })
-	for _, loop := range []func(context.Context) error{n.watch.run, n.watch.probe, n.superviseMembership, n.checkCluster, n.meet} {
+	for _, loop := range []func(context.Context) error{n.compact, n.watch.run, n.watch.probe, n.superviseMembership, n.checkCluster, n.meet} {
 		running.Go(func() {
 			if err := loop(ctx); err != nil {
 				n.stop(err)
@@ -215,12 +214,10 @@ func (n *Node) within(f func()) bool {
 		defer close(ended)
 		f()
 	}()
-	bound := time.NewTimer(n.cfg.StopBound)
-	defer bound.Stop()
 	select {
 	case <-ended:
 		return true
-	case <-bound.C:
+	case <-time.After(n.cfg.StopBound):
 		return false
 	}
 }

@@ -39,8 +39,7 @@ type diskWatch struct {
 	works func() []period
 
 	mu      sync.Mutex
-	running map[uint64]diskWrite
-	next    uint64
+	running map[*diskWrite]bool
 	// ticks is the clock of the watch. It stops while the process is suspended, so a
 	// suspension does not look like a hung disk.
 	ticks uint64
@@ -55,7 +54,7 @@ type diskWrite struct {
 }
 
 func newDiskWatch(dir string, bound time.Duration) *diskWatch {
-	return &diskWatch{dir: dir, bound: bound, running: map[uint64]diskWrite{}, failed: map[string]int{}}
+	return &diskWatch{dir: dir, bound: bound, running: map[*diskWrite]bool{}, failed: map[string]int{}}
 }
 
 // begin records that a write began. The returned function records its end, and
@@ -63,13 +62,12 @@ func newDiskWatch(dir string, bound time.Duration) *diskWatch {
 func (w *diskWatch) begin(what string) func(error) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	id := w.next
-	w.next++
-	w.running[id] = diskWrite{what: what, begun: w.ticks}
+	write := &diskWrite{what: what, begun: w.ticks}
+	w.running[write] = true
 	return func(err error) error {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		delete(w.running, id)
+		delete(w.running, write)
 		if err == nil {
 			w.failed[what] = 0
 			return nil
@@ -106,7 +104,7 @@ func (w *diskWatch) tick() error {
 // longer returns what a write that takes longer than some ticks is about. It is empty if
 // there is none. The caller holds the lock.
 func (w *diskWatch) longer(ticks uint64) string {
-	for _, write := range w.running {
+	for write := range w.running {
 		if w.ticks-write.begun > ticks {
 			return write.what
 		}
@@ -127,36 +125,16 @@ func (n *Node) DiskSlow() bool { return n.watch.slow() }
 
 // run checks the writes until ctx ends or a write hangs.
 func (w *diskWatch) run(ctx context.Context) error {
-	tick := time.NewTicker(max(w.bound/ticksPerBound, time.Millisecond))
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-			if err := w.tick(); err != nil {
-				return err
-			}
-		}
-	}
+	return every(ctx, max(w.bound/ticksPerBound, time.Millisecond), w.tick)
 }
 
 // probe writes a small file regularly. So a member that has nothing else to write
 // also notices a hung disk.
 func (w *diskWatch) probe(ctx context.Context) error {
-	tick := time.NewTicker(max(w.bound/4, 10*time.Millisecond))
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case now := <-tick.C:
-			end := w.begin("a probe write")
-			if err := end(w.writeProbe(now)); err != nil {
-				return err
-			}
-		}
-	}
+	return every(ctx, max(w.bound/4, 10*time.Millisecond), func() error {
+		end := w.begin("a probe write")
+		return end(w.writeProbe(time.Now()))
+	})
 }
 
 func (w *diskWatch) writeProbe(now time.Time) (err error) {
