@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log"
 	"log/slog"
 	"slices"
 	"time"
@@ -19,16 +17,15 @@ import (
 // raftLog writes raft's log messages to slog, at lower levels. Raft logs many routine
 // events at info, which are only useful for debugging.
 type raftLog struct {
+	// Logger does nothing. It has the methods that raft does not call.
+	hclog.Logger
 	logger *slog.Logger
 	name   string
-	args   []any
 	limit  *loglimit.Limiter
 }
 
-var _ hclog.Logger = (*raftLog)(nil)
-
 func newRaftLog(logger *slog.Logger) *raftLog {
-	return &raftLog{logger: logger, name: "raft", limit: &loglimit.Limiter{Every: sayAgain}}
+	return &raftLog{Logger: hclog.NewNullLogger(), logger: logger, name: "raft", limit: &loglimit.Limiter{Every: sayAgain}}
 }
 
 // levels maps raft's log levels to slog's.
@@ -74,11 +71,10 @@ func daily(msg string, args []any) bool {
 // plain converts arguments that hclog would format itself to text: hclog.Format
 // values, errors, and Stringers such as states and addresses.
 func plain(args []any) []any {
-	out := make([]any, len(args))
+	out := slices.Clone(args)
 	for i, arg := range args {
 		switch v := arg.(type) {
 		case hclog.Format:
-			out[i] = v
 			if len(v) > 0 {
 				if format, ok := v[0].(string); ok {
 					out[i] = fmt.Sprintf(format, v[1:]...)
@@ -88,8 +84,6 @@ func plain(args []any) []any {
 			out[i] = v.Error()
 		case fmt.Stringer:
 			out[i] = v.String()
-		default:
-			out[i] = v
 		}
 	}
 	return out
@@ -101,43 +95,12 @@ func (l *raftLog) Info(msg string, args ...any)  { l.Log(hclog.Info, msg, args..
 func (l *raftLog) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...) }
 func (l *raftLog) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
-func (l *raftLog) enabled(level hclog.Level) bool {
-	return l.logger.Enabled(context.Background(), levels[level])
-}
-
-func (l *raftLog) IsTrace() bool { return l.enabled(hclog.Trace) }
-func (l *raftLog) IsDebug() bool { return l.enabled(hclog.Debug) }
-func (l *raftLog) IsInfo() bool  { return l.enabled(hclog.Info) }
-func (l *raftLog) IsWarn() bool  { return l.enabled(hclog.Warn) }
-func (l *raftLog) IsError() bool { return l.enabled(hclog.Error) }
-
-func (l *raftLog) ImpliedArgs() []any { return l.args }
-
 func (l *raftLog) With(args ...any) hclog.Logger {
-	return &raftLog{logger: l.logger.With(plain(args)...), name: l.name, args: append(append([]any{}, l.args...), args...), limit: l.limit}
+	return &raftLog{Logger: l.Logger, logger: l.logger.With(plain(args)...), name: l.name, limit: l.limit}
 }
-
-func (l *raftLog) Name() string { return l.name }
 
 func (l *raftLog) Named(name string) hclog.Logger {
-	return &raftLog{logger: l.logger, name: l.name + "." + name, args: l.args, limit: l.limit}
-}
-
-func (l *raftLog) ResetNamed(name string) hclog.Logger {
-	return &raftLog{logger: l.logger, name: name, args: l.args, limit: l.limit}
-}
-
-// SetLevel does nothing. The handler of slog has its own level.
-func (l *raftLog) SetLevel(hclog.Level) {}
-
-func (l *raftLog) GetLevel() hclog.Level { return hclog.NoLevel }
-
-func (l *raftLog) StandardLogger(*hclog.StandardLoggerOptions) *log.Logger {
-	return slog.NewLogLogger(l.logger.Handler(), slog.LevelDebug)
-}
-
-func (l *raftLog) StandardWriter(*hclog.StandardLoggerOptions) io.Writer {
-	return l.StandardLogger(nil).Writer()
+	return &raftLog{Logger: l.Logger, logger: l.logger, name: l.name + "." + name, limit: l.limit}
 }
 
 // sayAgain is how long a repeated message is not logged again. Raft repeats some

@@ -28,9 +28,6 @@ func TestRaftsMessagesReachTheLogReadably(t *testing.T) {
 	if strings.Contains(got, "not at this level") {
 		t.Error(got)
 	}
-	if logger.IsDebug() || !logger.IsWarn() {
-		t.Error("levels are not those of the handler")
-	}
 }
 
 func TestWhatEveryNewMemberGoesThroughIsNoWarning(t *testing.T) {
