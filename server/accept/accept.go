@@ -10,12 +10,13 @@
 package accept
 
 import (
+	"cmp"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"log/slog"
 	"net"
 	"net/netip"
-	"slices"
 	"sync"
 	"time"
 
@@ -52,7 +53,7 @@ type Listener struct {
 // New bounds the connections of a port.
 func New(port net.Listener, log *slog.Logger) *Listener {
 	return &Listener{
-		Listener: port, log: log, known: map[string]bool{},
+		Listener: port, log: cmp.Or(log, slog.New(slog.DiscardHandler)), known: map[string]bool{},
 		bySource: newPlaces(perSource), unknown: newPlaces(strangers), byCaller: newPlaces(perCaller),
 	}
 }
@@ -83,14 +84,24 @@ func (l *Listener) evict(c *Conn, kind, whose string) {
 	if c == nil {
 		return
 	}
-	if l.log != nil && l.notes.Allow(kind+whose, time.Now()) {
+	if l.notes.Allow(kind+whose, time.Now()) {
 		l.log.Warn("too many connections: the newest ones close the oldest ones", "port", l.Addr().String(), kind, whose)
 	}
 	_ = c.Close() // an error changes nothing
 }
 
-// proven counts a connection for its caller from now on, and no longer for its source.
-func (l *Listener) proven(c *Conn, caller string, chain []*x509.Certificate) {
+// Proven records the proven identity of a connection's peer, and the certificates that
+// prove it. The connection then counts for its caller, and no longer for its source.
+// Proven does nothing for connections of other listeners, which tests use.
+func Proven(conn net.Conn, caller string, chain []*x509.Certificate) {
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	c, ok := conn.(*Conn)
+	if !ok {
+		return
+	}
+	l := c.port
 	l.mu.Lock()
 	if c.caller == caller {
 		l.mu.Unlock()
@@ -120,26 +131,16 @@ func (l *Listener) Recheck(check func(chain []*x509.Certificate) error) {
 			continue
 		}
 		if err := check(c.chain); err != nil {
-			if l.log != nil {
-				l.log.Warn("connection closed: its certificate is no longer accepted", "port", l.Addr().String(), "caller", c.caller, "peer", c.RemoteAddr().String(), "err", err)
-			}
+			l.log.Warn("connection closed: its certificate is no longer accepted", "port", l.Addr().String(), "caller", c.caller, "peer", c.RemoteAddr().String(), "err", err)
 			_ = c.Close() // an error changes nothing
 		}
 	}
 }
 
-// leave removes a connection from all counts.
-func (l *Listener) leave(c *Conn) {
-	l.bySource.leave(c.source, c)
-	l.unknown.leave("", c)
-	l.byCaller.leave(c.caller, c)
-}
-
 // Subject returns the key under which repeated errors of a source are logged once. The
 // text of a network error has the ports of the connection, which differ each time.
 func Subject(address net.Addr, err error) string {
-	var network *net.OpError
-	if errors.As(err, &network) {
+	if network, ok := errors.AsType[*net.OpError](err); ok {
 		err = network.Err
 	}
 	return Source(address) + " " + err.Error()
@@ -159,37 +160,4 @@ func Source(address net.Addr) string {
 		}
 	}
 	return ip.String()
-}
-
-// places are the open connections of each key, oldest first.
-type places struct {
-	most int
-	open map[string][]*Conn
-}
-
-func newPlaces(most int) places { return places{most: most, open: map[string][]*Conn{}} }
-
-// take adds a connection, and returns the one that must be closed to make room for it,
-// or nil.
-func (p *places) take(whose string, c *Conn) (excess *Conn) {
-	taken := p.open[whose]
-	if len(taken) >= p.most {
-		excess = taken[0]
-		taken = slices.Delete(taken, 0, 1)
-	}
-	p.open[whose] = append(taken, c)
-	return excess
-}
-
-// leave removes a connection if it is there.
-func (p *places) leave(whose string, c *Conn) {
-	taken := p.open[whose]
-	i := slices.Index(taken, c)
-	switch {
-	case i < 0:
-	case len(taken) == 1:
-		delete(p.open, whose)
-	default:
-		p.open[whose] = slices.Delete(taken, i, i+1)
-	}
 }

@@ -1,9 +1,9 @@
 package accept
 
 import (
-	"crypto/tls"
 	"crypto/x509"
 	"net"
+	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -17,8 +17,7 @@ const (
 	secondLook = 100 * time.Millisecond
 )
 
-// Conn is a connection of a Listener. This file and accept.go call each other: a Listener
-// closes connections, and a closed connection gives its place back.
+// Conn is a connection of a Listener.
 type Conn struct {
 	net.Conn
 	port   *Listener
@@ -67,13 +66,42 @@ func (c *Conn) Close() error {
 	return c.Conn.Close()
 }
 
-// Proven records the proven identity of a connection's peer, and the certificates that
-// prove it. It does nothing for connections of other listeners, which tests use.
-func Proven(conn net.Conn, caller string, chain []*x509.Certificate) {
-	if secure, ok := conn.(*tls.Conn); ok {
-		conn = secure.NetConn()
+// leave removes a connection from all counts.
+func (l *Listener) leave(c *Conn) {
+	l.bySource.leave(c.source, c)
+	l.unknown.leave("", c)
+	l.byCaller.leave(c.caller, c)
+}
+
+// places are the open connections of each key, oldest first.
+type places struct {
+	most int
+	open map[string][]*Conn
+}
+
+func newPlaces(most int) places { return places{most: most, open: map[string][]*Conn{}} }
+
+// take adds a connection, and returns the one that must be closed to make room for it,
+// or nil.
+func (p *places) take(whose string, c *Conn) (excess *Conn) {
+	taken := p.open[whose]
+	if len(taken) >= p.most {
+		excess = taken[0]
+		taken = slices.Delete(taken, 0, 1)
 	}
-	if c, ok := conn.(*Conn); ok {
-		c.port.proven(c, caller, chain)
+	p.open[whose] = append(taken, c)
+	return excess
+}
+
+// leave removes a connection if it is there.
+func (p *places) leave(whose string, c *Conn) {
+	taken := p.open[whose]
+	i := slices.Index(taken, c)
+	switch {
+	case i < 0:
+	case len(taken) == 1:
+		delete(p.open, whose)
+	default:
+		p.open[whose] = slices.Delete(taken, i, i+1)
 	}
 }

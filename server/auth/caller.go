@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"crypto/tls"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -9,6 +10,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"roster/client/identity"
+	"roster/server/accept"
 	"roster/server/problem"
 )
 
@@ -32,10 +34,8 @@ func Caller(ctx context.Context) identity.Identity {
 // CertificateBegin returns when the caller's certificate began. It is zero for a caller
 // without one.
 func CertificateBegin(ctx context.Context) time.Time {
-	if p, ok := peer.FromContext(ctx); ok {
-		if info, ok := p.AuthInfo.(credentials.TLSInfo); ok && len(info.State.PeerCertificates) > 0 {
-			return info.State.PeerCertificates[0].NotBefore
-		}
+	if state, _ := tlsState(ctx); len(state.PeerCertificates) > 0 {
+		return state.PeerCertificates[0].NotBefore
 	}
 	return time.Time{}
 }
@@ -43,11 +43,10 @@ func CertificateBegin(ctx context.Context) time.Time {
 // NodeOf returns the node of an agent. An agent may only see its own node. ok is
 // false for all other callers.
 func NodeOf(ctx context.Context) (node string, ok bool) {
-	c, _ := ctx.Value(callerKey{}).(caller)
-	if c.identity.Role != identity.Agent {
-		return "", false
+	if who := Caller(ctx); who.Role == identity.Agent {
+		return who.Name, true
 	}
-	return c.identity.Name, true
+	return "", false
 }
 
 // CheckMember returns an error if the caller may not act as a member. Without
@@ -81,4 +80,34 @@ func CheckNode(ctx context.Context, node string) error {
 	}
 	return problem.New(codes.PermissionDenied, problem.WrongRole,
 		"%s may not speak for node %q: its role is %s, needed is agent", c.identity, node, c.identity.Role)
+}
+
+// tlsState returns the TLS state of a call's connection, or false if it has no TLS.
+func tlsState(ctx context.Context) (tls.ConnectionState, bool) {
+	p, _ := peer.FromContext(ctx)
+	if p == nil {
+		return tls.ConnectionState{}, false
+	}
+	info, ok := p.AuthInfo.(credentials.TLSInfo)
+	return info.State, ok
+}
+
+// SourceOf returns the address that a call comes from, without the port. It is the
+// network for IPv6. So a limit for each source holds for a whole host.
+func SourceOf(ctx context.Context) string {
+	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
+		return accept.Source(p.Addr)
+	}
+	return ""
+}
+
+func peerAddress(ctx context.Context) string {
+	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
+		return p.Addr.String()
+	}
+	return ""
+}
+
+func unauthenticated(why string) error {
+	return problem.New(codes.Unauthenticated, problem.Unauthenticated, "%s", why)
 }

@@ -5,8 +5,6 @@ import (
 	"sync"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/tap"
 
@@ -57,15 +55,11 @@ func (c *calls) end(name string) {
 // before Unary sees the call. Without this bound, one bad mail host could use up the memory
 // of all members.
 func (g *Guard) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
-	p, _ := peer.FromContext(ctx)
-	if p == nil {
-		return ctx, nil
-	}
-	info, ok := p.AuthInfo.(credentials.TLSInfo)
+	state, ok := tlsState(ctx)
 	if !ok {
 		return ctx, nil
 	}
-	who, err := identity.FromTLS(info.State)
+	who, err := identity.FromTLS(state)
 	if err != nil || who.Role != identity.Agent {
 		return ctx, nil // see strangerConn, and begin
 	}

@@ -11,7 +11,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
@@ -19,7 +18,6 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	v1 "roster/proto/roster/v1"
-	"roster/server/accept"
 	"roster/server/loglimit"
 	"roster/server/problem"
 )
@@ -85,9 +83,7 @@ type Guard struct {
 
 // New returns a Guard.
 func New(config Config) *Guard {
-	g := &Guard{config: config, log: config.Logger}
-	g.log = cmp.Or(g.log, slog.New(slog.DiscardHandler))
-	return g
+	return &Guard{config: config, log: cmp.Or(config.Logger, slog.New(slog.DiscardHandler))}
 }
 
 // Unary is a grpc.UnaryServerInterceptor. It must be the first one.
@@ -150,10 +146,9 @@ func (g *Guard) admit(ctx context.Context, method string) (_ context.Context, en
 		if code := status.Code(err); g.config.Refused != nil && (code == codes.PermissionDenied || code == codes.Unauthenticated) {
 			g.config.Refused(who, method, SourceOf(ctx))
 		}
-		if !g.denied.Allow(method+" "+who.String()+" "+SourceOf(ctx), time.Now()) {
-			return nil, nil, err
+		if g.denied.Allow(method+" "+who.String()+" "+SourceOf(ctx), time.Now()) {
+			g.log.WarnContext(ctx, "call denied", "method", method, "caller", who.String(), "peer", peerAddress(ctx), "err", client.Sentence(err))
 		}
-		g.log.WarnContext(ctx, "call denied", "method", method, "caller", who.String(), "peer", peerAddress(ctx), "err", client.Sentence(err))
 		return nil, nil, err
 	}
 	return context.WithValue(ctx, callerKey{}, caller{identity: who, proven: g.config.Secure}), end, nil
@@ -164,12 +159,8 @@ const joining identity.Role = "joining"
 
 // joins reports whether a caller without a certificate wants to use a join token.
 func (g *Guard) joins(ctx context.Context, method string) bool {
-	p, _ := peer.FromContext(ctx)
-	if p == nil || g.config.Inner || method != v1.CertificateService_Join_FullMethodName {
-		return false
-	}
-	info, ok := p.AuthInfo.(credentials.TLSInfo)
-	return ok && len(info.State.PeerCertificates) == 0
+	state, ok := tlsState(ctx)
+	return ok && len(state.PeerCertificates) == 0 && !g.config.Inner && method == v1.CertificateService_Join_FullMethodName
 }
 
 // identify returns the caller's identity.
@@ -187,16 +178,16 @@ func (g *Guard) identify(ctx context.Context) (identity.Identity, error) {
 		}
 		return identity.Identity{Cluster: g.config.ClusterName, Role: identity.Admin, Name: LocalUser}, nil
 	}
-	info, ok := p.AuthInfo.(credentials.TLSInfo)
+	state, ok := tlsState(ctx)
 	if !ok {
 		return identity.Identity{}, unauthenticated("the connection has no TLS: show a certificate of this cluster")
 	}
-	who, err := identity.FromTLS(info.State)
+	who, err := identity.FromTLS(state)
 	if err != nil {
 		return identity.Identity{}, unauthenticated(err.Error())
 	}
 	if g.config.RevokedAt != nil {
-		if err := identity.CheckRevoked(info.State.PeerCertificates[0], g.config.RevokedAt); err != nil {
+		if err := identity.CheckRevoked(state.PeerCertificates[0], g.config.RevokedAt); err != nil {
 			return who, problem.New(codes.Unauthenticated, problem.Revoked, "%s", err)
 		}
 	}
@@ -245,26 +236,6 @@ func (g *Guard) rightCluster(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-func unauthenticated(why string) error {
-	return problem.New(codes.Unauthenticated, problem.Unauthenticated, "%s", why)
-}
-
-// SourceOf returns the address that a call comes from, without the port. It is the
-// network for IPv6. So a limit for each source holds for a whole host.
-func SourceOf(ctx context.Context) string {
-	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
-		return accept.Source(p.Addr)
-	}
-	return ""
-}
-
-func peerAddress(ctx context.Context) string {
-	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
-		return p.Addr.String()
-	}
-	return ""
 }
 
 // fromLoopback reports whether a connection comes from this machine over IP.

@@ -21,8 +21,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	"roster/client/identity"
 	"roster/fsm"
 	"roster/proto/pause"
@@ -168,25 +166,6 @@ func TrustHash(a *storev1.Authorities) uint32 {
 	}
 	trusted := Trusted(a)
 	return identity.TrustHash(trusted, trusted[a.GetIssuer()])
-}
-
-// newAuthority creates an authority for a cluster. The first result has its sealed key.
-func newAuthority(cluster string, unsealKey []byte) (*storev1.Authority, *identity.Authority, error) {
-	made, err := identity.NewAuthority(cluster, 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	sealed, err := seal(made, unsealKey)
-	return sealed, made, err
-}
-
-// alone returns the record of a cluster with one authority.
-func alone(a *storev1.Authority, validity time.Duration) *storev1.Authorities {
-	return &storev1.Authorities{Authorities: []*storev1.Authority{a}, Validity: durationpb.New(validity)}
-}
-
-func wrongKey(err error) error {
-	return fmt.Errorf("the authority's key cannot be unsealed with the file %s in the data folder, which is not of this cluster: %w", unsealFile, err)
 }
 
 // Hosts returns the host names and IP addresses of a member's addresses, without ports.

@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"crypto/cipher"
 	"crypto/pbkdf2"
 	"crypto/rand"
 	"crypto/sha256"
@@ -8,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 
-	"roster/client/identity"
 	storev1 "roster/proto/roster/store/v1"
 )
 
@@ -42,11 +42,7 @@ func (s *Signer) Export(passphrase string) ([]byte, error) {
 		Rounds: rounds, Salt: make([]byte, 16),
 	}
 	_, _ = rand.Read(file.Salt) // it never returns an error
-	derived, err := pbkdf2.Key(sha256.New, passphrase, file.Salt, file.Rounds, unsealSize)
-	if err != nil {
-		return nil, err
-	}
-	box, err := boxOf(derived)
+	box, err := file.box(passphrase)
 	if err != nil {
 		return nil, err
 	}
@@ -62,11 +58,7 @@ func Recover(dir string, a *storev1.Authorities, content []byte, passphrase, clu
 	if err := json.Unmarshal(content, &file); err != nil || file.Rounds <= 0 || file.Rounds > 100*rounds {
 		return errors.New("it is not a recovery file: `roster ca export` writes one")
 	}
-	derived, err := pbkdf2.Key(sha256.New, passphrase, file.Salt, file.Rounds, unsealSize)
-	if err != nil {
-		return err
-	}
-	box, err := boxOf(derived)
+	box, err := file.box(passphrase)
 	if err != nil {
 		return err
 	}
@@ -80,13 +72,11 @@ func Recover(dir string, a *storev1.Authorities, content []byte, passphrase, clu
 	return writeFirst(dir, a, unsealKey, cluster, member, hosts)
 }
 
-// writeFirst writes what the only member of a cluster needs.
-func writeFirst(dir string, a *storev1.Authorities, unsealKey []byte, cluster, member string, hosts []string) error {
-	if err := WriteUnsealKey(dir, unsealKey); err != nil {
-		return err
+// box returns the cipher whose key is derived from a passphrase.
+func (f recoveryFile) box(passphrase string) (cipher.AEAD, error) {
+	key, err := pbkdf2.Key(sha256.New, passphrase, f.Salt, f.Rounds, unsealSize)
+	if err != nil {
+		return nil, err
 	}
-	return errors.Join(
-		writeCertificate(dir, a, unsealKey, identity.Identity{Cluster: cluster, Role: identity.Member, Name: member}, hosts),
-		writeCertificate(AdminFolder(dir), a, unsealKey, identity.Identity{Cluster: cluster, Role: identity.Admin, Name: "admin"}, nil),
-	)
+	return boxOf(key)
 }

@@ -83,7 +83,7 @@ func unseal(a *storev1.Authority, unsealKey []byte) (*identity.Authority, error)
 	}
 	key, err := box.Open(nil, nil, a.GetSealedKey(), a.GetCertificate())
 	if err != nil {
-		return nil, wrongKey(err)
+		return nil, fmt.Errorf("the authority's key cannot be unsealed with the file %s in the data folder, which is not of this cluster: %w", unsealFile, err)
 	}
 	return identity.ParseAuthority(a.GetCertificate(), key)
 }
@@ -95,4 +95,14 @@ func boxOf(key []byte) (cipher.AEAD, error) {
 		return nil, err
 	}
 	return cipher.NewGCMWithRandomNonce(block)
+}
+
+// newAuthority creates an authority for a cluster. The first result has its sealed key.
+func newAuthority(cluster string, unsealKey []byte) (*storev1.Authority, *identity.Authority, error) {
+	made, err := identity.NewAuthority(cluster, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	sealed, err := seal(made, unsealKey)
+	return sealed, made, err
 }

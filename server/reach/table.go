@@ -6,7 +6,6 @@
 package reach
 
 import (
-	"maps"
 	"sync"
 	"time"
 )
@@ -84,12 +83,11 @@ func (t *Table) Of(by string, now time.Time) map[string]time.Duration {
 // By returns which members cannot reach a member, and for how long. The time during which
 // the member itself was away does not count.
 func (t *Table) By(member string, now time.Time) map[string]time.Duration {
-	valid := t.valid(now)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	out := map[string]time.Duration{}
-	for by, unreached := range valid {
-		if since, ok := unreached[member]; ok && by != member {
+	for by, r := range t.reports {
+		if since, ok := r.unreached[member]; ok && by != member && r.valid(now) {
 			if t.back[member].After(since) {
 				since = t.back[member]
 			}
@@ -114,10 +112,11 @@ func (t *Table) Unreached(member string, voters []string, now time.Time) bool {
 // count returns how many voters reach a member. A voter without a valid report counts
 // as reaching it, unless certain is true.
 func (t *Table) count(member string, voters []string, now time.Time, certain bool) (reach int) {
-	valid := t.valid(now)
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, voter := range voters {
-		unreached, known := valid[voter]
-		_, missed := unreached[member]
+		known := t.reports[voter].valid(now)
+		_, missed := t.reports[voter].unreached[member]
 		if voter == member || known && !missed || !known && !certain {
 			reach++
 		}
@@ -125,15 +124,5 @@ func (t *Table) count(member string, voters []string, now time.Time, certain boo
 	return reach
 }
 
-// valid returns the reports that still count.
-func (t *Table) valid(now time.Time) map[string]map[string]time.Time {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	out := map[string]map[string]time.Time{}
-	for by, r := range t.reports {
-		if now.Sub(r.at) <= reportLasts {
-			out[by] = maps.Clone(r.unreached)
-		}
-	}
-	return out
-}
+// valid reports whether a report still counts. A missing report does not.
+func (r report) valid(now time.Time) bool { return !r.at.IsZero() && now.Sub(r.at) <= reportLasts }

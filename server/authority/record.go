@@ -1,0 +1,83 @@
+package authority
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/google/renameio/v2"
+	"google.golang.org/protobuf/proto"
+
+	"roster/client/identity"
+	storev1 "roster/proto/roster/store/v1"
+)
+
+// newFile has the authority of a new cluster, with its sealed key, until the first
+// leader has written it to the replicated state.
+const newFile = "authority.new"
+
+// Unrecorded returns the authority that Create made, if it may not be in the replicated
+// state yet, and nil otherwise.
+func Unrecorded(dir string) (*storev1.Authorities, error) {
+	return readRecord(filepath.Join(dir, newFile))
+}
+
+// Recorded deletes the file with the new authority, which is in the replicated state now.
+func Recorded(dir string) error { return os.Remove(filepath.Join(dir, newFile)) }
+
+// newestFile has the newest record of the authorities that this member has seen, with their
+// sealed keys. A member that starts does not know which entries of its log are committed until
+// there is a leader. Until then, its state may have an old record, or none.
+const newestFile = "authorities"
+
+// Newest returns the newest record that this member has seen, in its state or before its
+// last start. It is nil if there is none.
+func (s *Signer) Newest() (*storev1.Authorities, error) {
+	now := s.Machine.State().Authorities()
+	kept, err := readRecord(filepath.Join(s.Dir, newestFile))
+	if err != nil {
+		return now, err
+	}
+	if kept.GetIndex() > now.GetIndex() {
+		return kept, nil
+	}
+	return now, nil
+}
+
+// Keep stores a record for the next start.
+func (s *Signer) Keep(a *storev1.Authorities) error {
+	path := filepath.Join(s.Dir, newestFile)
+	if err := writeRecord(path, a); err != nil {
+		return err
+	}
+	return identity.KeepOwner(s.Dir, path)
+}
+
+func writeRecord(path string, a *storev1.Authorities) error {
+	content, err := proto.Marshal(a)
+	if err != nil {
+		return fmt.Errorf("encode authority: %w", err)
+	}
+	if err := renameio.WriteFile(path, content, 0o600); err != nil {
+		return fmt.Errorf("write authority: %w", err)
+	}
+	return nil
+}
+
+// readRecord returns nil if there is no file.
+func readRecord(path string) (*storev1.Authorities, error) {
+	content, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read authority: %w", err)
+	}
+	a := &storev1.Authorities{}
+	if err := proto.Unmarshal(content, a); err != nil {
+		return nil, fmt.Errorf("read authority in %s: %w", path, err)
+	}
+	return a, nil
+}
