@@ -40,6 +40,9 @@ func Open(cfg Config) (_ *Node, err error) {
 			return nil, err
 		}
 	}
+	if cfg.Memory == nil {
+		n.stream = newStream(cfg, n.listener, n.timing.dialer(), n)
+	}
 	return n, nil
 }
 

@@ -79,8 +79,7 @@ func (n *Node) openTransport() {
 		n.transport = newAckTrackingTransport(n.cfg.Memory.attach(n.cfg.Identity.RaftAddress), n.leads)
 		return
 	}
-	n.stream = newStream(n.cfg, n.listener, n.timing.dialer(), n)
-	n.stream.loops.Go(n.stream.acceptLoop) // it needs n.stream as soon as a member calls
+	n.stream.loops.Go(n.stream.acceptLoop)
 	layer := streamLayer{stream: n.stream, node: n}
 	n.transport = newAckTrackingTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: layer,

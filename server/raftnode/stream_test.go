@@ -1,6 +1,7 @@
 package raftnode
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -18,6 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"roster/fsm"
 	"roster/proto/loopback"
 )
 
@@ -169,4 +171,24 @@ func TestCertificatesNeedAQuestionWhoIsAMember(t *testing.T) {
 	wantError(t, cfg.Validate(), nil, "who is a member")
 	cfg.ClientTLS = nil
 	wantError(t, cfg.Validate(), nil, "both directions")
+}
+
+// A member calls Recheck from another goroutine while Run starts. So Run must not set
+// the stream.
+func TestRecheckDoesNotRaceWithTheStart(t *testing.T) {
+	c := newCluster(t, nil)
+	m := c.members[0]
+	must(t, m.halt())
+	node, err := Open(Config{Dir: m.dir, Identity: m.identity, Machine: fsm.New()})
+	must(t, err)
+	before := node.stream
+	ctx, stop := context.WithCancel(t.Context())
+	stop()
+	ended := make(chan error)
+	go func() { ended <- node.Run(ctx) }()
+	node.Recheck(func([]*x509.Certificate) error { return nil })
+	must(t, <-ended)
+	if node.stream != before {
+		t.Error("Run set the stream that Recheck reads without a lock")
+	}
 }
