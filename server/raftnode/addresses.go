@@ -1,25 +1,20 @@
 package raftnode
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	v1 "roster/proto/roster/v1"
 )
 
 // Addresses are the host:port addresses at which others reach a member.
 type Addresses struct {
 	// Other members dial Raft. Agents, clients and other members dial API.
 	Raft, API string
-}
-
-// At returns the identity with new addresses. An empty address keeps the old one.
-func (i Identity) At(a Addresses) Identity {
-	i.RaftAddress, i.Address = cmp.Or(a.Raft, i.RaftAddress), cmp.Or(a.API, i.Address)
-	return i
 }
 
 // Addresses returns this member's own addresses.
@@ -83,4 +78,9 @@ func (n *Node) raftAddress(id string) (address string, ok bool) {
 	}
 	server, ok := n.server(id)
 	return server.Address, ok
+}
+
+// Self returns the record that this member should have in the state.
+func (n *Node) Self() *v1.Member {
+	return n.cfg.Identity.At(n.Addresses()).record(n.cfg.Version)
 }

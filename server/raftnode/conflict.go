@@ -5,47 +5,6 @@ import (
 	"time"
 )
 
-// A recovery or a restore starts a new history for a cluster that lost its quorum.
-// Members of the old history that come back must then stop. But an operator may recover
-// one member by mistake while the others still have a majority. The majority then
-// continues, and refuses the new history.
-
-// refuseEpoch stores an epoch that began while this history still had a majority. After
-// a restart, perhaps no other member can tell it.
-func (n *Node) refuseEpoch(epoch uint64) {
-	if epoch <= n.refused.Load() {
-		return
-	}
-	n.refused.Store(epoch)
-	if err := n.amend(func(i *Identity) { i.Refused = max(i.Refused, epoch) }); err != nil {
-		n.cfg.Logger.Warn("the refused epoch was not noted in the member's file", "error", err)
-	}
-}
-
-// confirmed reports whether the other history has had a leader for long enough. A
-// member whose host was suspended may claim so for a moment, although its cluster was
-// recovered meanwhile. A member that has just started does not wait: no agent follows
-// it yet.
-func (n *Node) confirmed(worked bool, now time.Time) bool {
-	n.conflicts.Lock()
-	defer n.conflicts.Unlock()
-	switch {
-	case !worked:
-		n.conflicts.worked = time.Time{}
-		return false
-	case n.conflicts.worked.IsZero():
-		n.conflicts.worked = now
-	}
-	return now.Sub(n.began) < 2*n.silence() || now.Sub(n.conflicts.worked) >= 2*n.silence()
-}
-
-func hostOf(a net.Addr) string {
-	if host, _, err := net.SplitHostPort(a.String()); err == nil {
-		return host
-	}
-	return a.String()
-}
-
 // Conflict is a process that this member refuses to talk to, or a member that lost data.
 type Conflict struct {
 	// Member is the id that the process gives.
@@ -98,4 +57,11 @@ func (n *Node) Conflicts() (all []Conflict) {
 		all = append(all, c)
 	}
 	return all
+}
+
+func hostOf(a net.Addr) string {
+	if host, _, err := net.SplitHostPort(a.String()); err == nil {
+		return host
+	}
+	return a.String()
 }

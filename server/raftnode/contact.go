@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // contact is when a member last answered this one. The term is the newest one in
@@ -42,4 +44,38 @@ func (n *Node) unanswered() map[string]time.Duration {
 		return removed || id == n.cfg.Identity.ID
 	})
 	return silent
+}
+
+// ask records that this member sends a message to another one in a term.
+func (w *ackTrackingTransport) ask(id raft.ServerID, term uint64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if c, ok := w.contacts[id]; !ok || c.term < term {
+		w.contacts[id] = contact{term: term, at: time.Now()}
+	}
+}
+
+// hear records that a member answered, even if it refused.
+func (w *ackTrackingTransport) hear(id raft.ServerID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	c, now := w.contacts[id], time.Now()
+	w.pace.answered(now.Sub(c.at), now)
+	c.at = now
+	w.contacts[id] = c
+	w.release(id)
+}
+
+// silent returns for how long each member has not answered. It leaves out members
+// that got their last message in an earlier term.
+func (w *ackTrackingTransport) silent(term uint64, now time.Time) map[string]time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	out := make(map[string]time.Duration, len(w.contacts))
+	for id, c := range w.contacts {
+		if c.term >= term { // a pre-vote request has the next term
+			out[string(id)] = max(0, now.Sub(c.at))
+		}
+	}
+	return out
 }

@@ -73,3 +73,31 @@ func refuseUsed(dir string) error {
 	}
 	return nil
 }
+
+// refuseFull returns an error if a directory has any files. Otherwise an operator in
+// a hurry could mix the files of two members.
+func refuseFull(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("look into data directory: %w", err)
+	}
+	for _, entry := range entries {
+		if entry.Name() == lockName {
+			continue
+		}
+		if err := refuseUsed(dir); err != nil {
+			return err
+		}
+		return fmt.Errorf("%s: %w: %s is in it; name a new or an empty one", dir, ErrUsed, entry.Name())
+	}
+	return nil
+}
+
+// recoveryInterrupted reports whether a recovery was interrupted in a directory.
+func recoveryInterrupted(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, recoveringName))
+	return err == nil
+}

@@ -1,18 +1,13 @@
 package raftnode
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"path/filepath"
-
-	"github.com/google/renameio/v2"
 
 	"roster/fsm"
-	"roster/proto/enum"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -51,40 +46,6 @@ type Identity struct {
 	// Removed means that the member was removed from its cluster.
 	Removed bool
 }
-
-// identityFile is the content of member.json. The profile is stored as a word.
-type identityFile struct {
-	Format      int    `json:"format"`
-	ID          string `json:"id"`
-	Name        string `json:"name"`
-	ClusterID   string `json:"cluster_id"`
-	ClusterName string `json:"cluster_name"`
-	RaftAddress string `json:"raft_address"`
-	Address     string `json:"address"`
-	Profile     string `json:"profile"`
-	RoundTripMS uint32 `json:"round_trip_ms,omitempty"`
-	// An operator deletes this to run the cluster without certificates on purpose.
-	Certificates bool   `json:"certificates,omitempty"`
-	Epoch        uint64 `json:"epoch,omitempty"`
-	Replaces     string `json:"replaces,omitempty"`
-	Refused      uint64 `json:"refused_epoch,omitempty"`
-	Removed      bool   `json:"removed,omitempty"`
-	// Checksum covers all other fields except Certificates.
-	Checksum string `json:"checksum"`
-}
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// sum returns the checksum of the file. Another id or epoch would be valid text, but the
-// member could then not take part in its group.
-func (f identityFile) sum() string {
-	f.Certificates, f.Checksum = false, ""
-	text, _ := json.Marshal(f) // texts and numbers can always be encoded
-	return fmt.Sprintf("%08x", crc32.Checksum(text, castagnoli))
-}
-
-// identityFormat is the format of member.json that this program writes.
-const identityFormat = 1
 
 // NewMemberID makes a random member id.
 func NewMemberID() string {
@@ -128,41 +89,8 @@ func (i Identity) record(version string) *v1.Member {
 	}
 }
 
-// write replaces member.json as a whole, so that a crash never leaves a partial file.
-func (i Identity) write(dir string) error {
-	file := identityFile{
-		Format: identityFormat, ID: i.ID, Name: i.Name, ClusterID: i.ClusterID, ClusterName: i.ClusterName,
-		RaftAddress: i.RaftAddress, Address: i.Address, Profile: enum.Word(i.Profile), RoundTripMS: i.RoundTripMS,
-		Certificates: i.Certificates, Epoch: i.Epoch, Replaces: i.Replaces,
-		Refused: i.Refused, Removed: i.Removed,
-	}
-	file.Checksum = file.sum()
-	if err := writeJSON(filepath.Join(dir, identityName), file); err != nil {
-		return fmt.Errorf("write member: %w", err)
-	}
-	return syncDir(dir)
-}
-
-// writeJSON replaces a file atomically.
-func writeJSON(path string, value any) error {
-	content, err := json.MarshalIndent(value, "", "  ")
-	if err != nil {
-		return err
-	}
-	return renameio.WriteFile(path, append(content, '\n'), 0o600)
-}
-
-// amend changes the member's file while the member runs.
-func (n *Node) amend(change func(*Identity)) error {
-	n.identityFile.Lock()
-	defer n.identityFile.Unlock()
-	kept, err := Load(n.cfg.Dir)
-	if err != nil {
-		return err
-	}
-	before := kept
-	if change(&kept); kept == before {
-		return nil
-	}
-	return kept.write(n.cfg.Dir)
+// At returns the identity with new addresses. An empty address keeps the old one.
+func (i Identity) At(a Addresses) Identity {
+	i.RaftAddress, i.Address = cmp.Or(a.Raft, i.RaftAddress), cmp.Or(a.API, i.Address)
+	return i
 }

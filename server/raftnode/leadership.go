@@ -239,3 +239,12 @@ func (n *Node) mayRequestVotes() bool {
 	}
 	return time.Since(heard) >= n.silence()
 }
+
+// leading returns the current leadership when it is ready, for a call from outside
+// this package.
+func (n *Node) leading(ctx context.Context) (*leadership, error) {
+	if err := n.running(ctx); err != nil {
+		return nil, err
+	}
+	return n.readyLeadership(ctx)
+}

@@ -2,7 +2,6 @@ package raftnode
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/hashicorp/raft"
@@ -89,22 +88,8 @@ func (n *Node) change(ctx context.Context, doing string, start func() raft.Futur
 	return fromRaft(doing, err)
 }
 
-// Snapshot writes a snapshot, and returns its last index and its size. If the last
-// snapshot has everything, Snapshot returns the values of that one.
-func (n *Node) Snapshot(ctx context.Context) (index uint64, size int64, err error) {
-	if err := n.running(ctx); err != nil {
-		return 0, 0, err
-	}
-	err = n.wait(ctx, "write snapshot", func() error { return n.raft().Snapshot().Error() })
-	if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		return 0, 0, fmt.Errorf("write snapshot: %w", err)
-	}
-	kept, err := n.snapshots.List()
-	if err != nil {
-		return 0, 0, fmt.Errorf("list snapshots: %w", err)
-	}
-	if len(kept) == 0 {
-		return 0, 0, errors.New("write snapshot: there is nothing to write yet")
-	}
-	return kept[0].Index, kept[0].Size, nil
+// CaughtUp reports whether a member has nearly all committed entries. Only the leader
+// knows this.
+func (n *Node) CaughtUp(id string) bool {
+	return n.transport.knows(id)+appendAtOnce/16 >= n.CommitIndex()
 }

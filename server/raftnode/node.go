@@ -2,7 +2,6 @@ package raftnode
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -10,8 +9,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"roster/fsm"
 )
 
 // Node is one member of the Raft group. Open creates it, and Run runs it.
@@ -80,35 +77,9 @@ type Node struct {
 	entries atomic.Uint64
 }
 
-// closeFiles closes the Raft port and the files, and unlocks the directory.
-func (n *Node) closeFiles() error {
-	if n.listener != nil {
-		if err := n.listener.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
-			return errors.Join(fmt.Errorf("close raft port: %w", err), n.release())
-		}
-	}
-	return n.release()
-}
-
-// Close releases everything that Open opened. It is only for nodes that never run.
-func (n *Node) Close() error {
-	if !n.ran.CompareAndSwap(false, true) {
-		return nil
-	}
-	close(n.done)
-	close(n.gone)
-	return n.closeFiles()
-}
-
 // Started returns a channel that is closed when this member has read its own state
 // from the disk and takes part in the group.
 func (n *Node) Started() <-chan struct{} { return n.started }
-
-// RememberCertificates records in the data directory that the member runs with
-// certificates. The record is permanent.
-func (n *Node) RememberCertificates() error {
-	return n.amend(func(i *Identity) { i.Certificates = true })
-}
 
 // Identity returns the identity that this member was opened with.
 func (n *Node) Identity() Identity { return n.cfg.Identity }
@@ -223,41 +194,6 @@ func (n *Node) Voters() []string {
 		}
 	}
 	return ids
-}
-
-// Time returns the time that a command would get now. The leader must use it to compare
-// the current time with records, since its own clock may differ.
-//
-// It never goes back behind the last applied or the last returned time. If the clock of
-// an earlier leader was ahead, the time continues from there, and runs a tenth slower
-// until this clock has caught up. If it stopped instead, no timeout would end until then.
-func (n *Node) Time() time.Time {
-	applied := n.replica.latest()
-	n.clock.Lock()
-	defer n.clock.Unlock()
-	read := n.cfg.Now()
-	switch last := n.clock.last; {
-	case last.Before(applied):
-		n.clock.last = applied
-	case !last.IsZero():
-		gone := max(0, read.Sub(n.clock.at))
-		n.clock.last = last.Add(gone - gone/10)
-	}
-	n.clock.at = read
-	// Round removes the monotonic part, which continues when the clock is set back.
-	if own := read.Round(0); own.After(n.clock.last) {
-		n.clock.last = own
-	}
-	return n.clock.last
-}
-
-// schema returns the schema version that the leader writes, on which the cluster has
-// agreed. The state machine raises it when every member can read a newer one.
-func (n *Node) schema() uint32 {
-	if agreed := n.cfg.Machine.State().Cluster().GetSchema(); agreed != 0 {
-		return min(agreed, fsm.Schema)
-	}
-	return fsm.Schema
 }
 
 // silence returns how long a leader must be missing before this member acts on it. An

@@ -192,12 +192,6 @@ func (n *Node) answer(calls []*call, future raft.ApplyFuture) {
 	}
 }
 
-func answerAll(calls []*call, err error) {
-	for _, c := range calls {
-		c.fail(err)
-	}
-}
-
 // sift separates the refused commands from the rest. Each refusal has the index of
 // its command, and the other results are nil.
 func sift(envelopes []*storev1.Envelope, refuse func(*storev1.Command) *storev1.Result) (refused []*storev1.Result, rest []*storev1.Envelope) {
@@ -218,4 +212,39 @@ func merge(refused, rest []*storev1.Result) []*storev1.Result {
 		}
 	}
 	return refused
+}
+
+// Time returns the time that a command would get now. The leader must use it to compare
+// the current time with records, since its own clock may differ.
+//
+// It never goes back behind the last applied or the last returned time. If the clock of
+// an earlier leader was ahead, the time continues from there, and runs a tenth slower
+// until this clock has caught up. If it stopped instead, no timeout would end until then.
+func (n *Node) Time() time.Time {
+	applied := n.replica.latest()
+	n.clock.Lock()
+	defer n.clock.Unlock()
+	read := n.cfg.Now()
+	switch last := n.clock.last; {
+	case last.Before(applied):
+		n.clock.last = applied
+	case !last.IsZero():
+		gone := max(0, read.Sub(n.clock.at))
+		n.clock.last = last.Add(gone - gone/10)
+	}
+	n.clock.at = read
+	// Round removes the monotonic part, which continues when the clock is set back.
+	if own := read.Round(0); own.After(n.clock.last) {
+		n.clock.last = own
+	}
+	return n.clock.last
+}
+
+// schema returns the schema version that the leader writes, on which the cluster has
+// agreed. The state machine raises it when every member can read a newer one.
+func (n *Node) schema() uint32 {
+	if agreed := n.cfg.Machine.State().Cluster().GetSchema(); agreed != 0 {
+		return min(agreed, fsm.Schema)
+	}
+	return fsm.Schema
 }

@@ -100,3 +100,9 @@ func (q *queue) close() []*call {
 	q.mu.Unlock()
 	return q.take(math.MaxInt, math.MaxInt)
 }
+
+func answerAll(calls []*call, err error) {
+	for _, c := range calls {
+		c.fail(err)
+	}
+}

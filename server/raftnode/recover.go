@@ -187,12 +187,6 @@ func (r *Recovery) path(name string) string { return filepath.Join(r.dir, name) 
 // Close releases the directory.
 func (r *Recovery) Close() error { return r.release() }
 
-// recoveryInterrupted reports whether a recovery was interrupted in a directory.
-func recoveryInterrupted(dir string) bool {
-	_, err := os.Lstat(filepath.Join(dir, recoveringName))
-	return err == nil
-}
-
 // unrecoverable replaces the instruction in the error about a damaged file. The usual
 // one needs the other members, which are lost in a recovery.
 func unrecoverable(err error) error {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"slices"
 	"time"
@@ -144,26 +143,4 @@ func seed(log logStore, snapshots raft.SnapshotStore, identity Identity, state *
 		return err
 	}
 	return wrap("write the term", log.SetUint64(keyCurrentTerm, firstTerm))
-}
-
-// refuseFull returns an error if a directory has any files. Otherwise an operator in
-// a hurry could mix the files of two members.
-func refuseFull(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("look into data directory: %w", err)
-	}
-	for _, entry := range entries {
-		if entry.Name() == lockName {
-			continue
-		}
-		if err := refuseUsed(dir); err != nil {
-			return err
-		}
-		return fmt.Errorf("%s: %w: %s is in it; name a new or an empty one", dir, ErrUsed, entry.Name())
-	}
-	return nil
 }

@@ -2,8 +2,6 @@ package raftnode
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -19,58 +17,9 @@ const (
 	appendAtOnce = 64
 	// connsPerPeer is how many connections to each other member are kept open.
 	connsPerPeer = 4
-	// addressWait bounds one attempt to reach an address.
-	addressWait = time.Second
 	// snapshotCheck is how often raft checks whether it must take a snapshot.
 	snapshotCheck = 30 * time.Second
 )
-
-// Run takes part in the group until ctx ends or this member must stop. When ctx ends,
-// Run transfers the leadership, stops and returns nil. Otherwise it returns an error
-// that says why the member cannot continue, and what to do. The process should then
-// end, since some goroutines may hang forever after ErrDisk.
-func (n *Node) Run(ctx context.Context) error {
-	if !n.ran.CompareAndSwap(false, true) {
-		return errors.New("raft member: run twice, or after close")
-	}
-	quit := make(chan struct{})
-	notices := make(chan bool)
-	var drained sync.WaitGroup
-	drained.Go(func() { n.leadership.drain(notices, quit) })
-	defer drained.Wait()
-	defer close(quit)
-
-	n.began = time.Now()
-	n.openTransport()
-	n.transport.stands, n.transport.briefly, n.transport.diskSlow = n.mayRequestVotes, n.briefly, n.DiskSlow
-	if err := n.start(notices); err != nil {
-		close(n.done)
-		close(n.gone)
-		return errors.Join(err, n.transport.Close(), n.closeFiles())
-	}
-	loops, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	var running sync.WaitGroup
-	n.startLoops(loops, &running)
-	close(n.started)
-
-	var reason error
-	select {
-	case <-ctx.Done():
-	case reason = <-n.fatal:
-	}
-	ended := n.shutDown(cancel, &running, reason == nil)
-	close(n.gone)
-	if !ended {
-		// Something hangs, for example because of a dead disk. Closing the files would
-		// hang too. The kernel closes them when the process ends.
-		if reason == nil {
-			reason = fmt.Errorf("%w: this member could not stop in time: end the process", ErrDisk)
-		}
-		return reason
-	}
-	return errors.Join(reason, n.closeFiles())
-}
 
 // openTransport connects this member to the others. Closing the transport also closes
 // the port and all connections.

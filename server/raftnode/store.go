@@ -1,13 +1,11 @@
 package raftnode
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -15,6 +13,8 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
+
+	"roster/server/raftnode/boltcheck"
 )
 
 const (
@@ -76,7 +76,7 @@ func (f *dataFiles) release() error {
 // an instruction.
 func openLog(dir string) (*raftboltdb.BoltStore, error) {
 	path := filepath.Join(dir, logName)
-	if err := checkPages(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := boltcheck.File(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, damaged(dir, logName, err)
 	}
 	var store *raftboltdb.BoltStore
@@ -105,25 +105,6 @@ func openLog(dir string) (*raftboltdb.BoltStore, error) {
 	}
 }
 
-// damage is an ErrDamaged with the path, the cause and an instruction.
-type damage struct {
-	path  string
-	cause error
-	fix   string
-}
-
-func damaged(dir, file string, err error) error {
-	return &damage{path: filepath.Join(dir, file), cause: err, fix: rejoin(dir)}
-}
-
-// Error returns the path, the cause and the instruction.
-func (d *damage) Error() string {
-	return fmt.Sprintf("%s: %s: %s. Fix: %s", ErrDamaged, d.path, d.cause, d.fix)
-}
-
-// Unwrap returns ErrDamaged and the cause.
-func (d *damage) Unwrap() []error { return []error{ErrDamaged, d.cause} }
-
 // openSnapshots opens the folder of snapshots.
 func openSnapshots(dir string, logger hclog.Logger) (raft.SnapshotStore, error) {
 	store, err := raft.NewFileSnapshotStoreWithLogger(dir, snapshotsKept, logger)
@@ -131,6 +112,23 @@ func openSnapshots(dir string, logger hclog.Logger) (raft.SnapshotStore, error) 
 		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
 	return store, nil
+}
+
+// checkSnapshots returns an error if the first entries of a log are gone and no
+// snapshot replaces them.
+func checkSnapshots(dir string, log raft.LogStore, snapshots raft.SnapshotStore) error {
+	kept, err := snapshots.List()
+	if err != nil {
+		return damaged(dir, snapshotsName, err)
+	}
+	first, err := log.FirstIndex()
+	if err != nil {
+		return damaged(dir, logName, err)
+	}
+	if first > 1 && len(kept) == 0 {
+		return damaged(dir, snapshotsName, fmt.Errorf("no snapshot is there, and %s begins with entry %d", logName, first))
+	}
+	return nil
 }
 
 // syncDir writes the names in a directory to the disk, so that they survive a power
@@ -142,29 +140,6 @@ func syncDir(dir string) (err error) {
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 	return wrap("sync directory", d.Sync())
-}
-
-// rejoin returns the instruction for a member whose files cannot be used any more. The
-// operator keeps the folder: if this was the only member, no other copy exists.
-func rejoin(dir string) string {
-	me := identityFile{ID: "ID"}
-	if content, err := os.ReadFile(filepath.Join(dir, identityName)); err == nil {
-		_ = json.Unmarshal(content, &me) // if it cannot be read, the text says ID
-	}
-	return fmt.Sprintf("if the cluster has other members, run `roster member remove %s` on one of them, move %s away, and run `roster join` here; "+
-		"if this was the only member, restore a saved snapshot with `roster member restore`", me.ID, dir)
-}
-
-// guarded runs f. If f panics, or reads a missing page of a mapped file, guarded
-// returns an error.
-func guarded(f func() error) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("reading it failed: %v", p)
-		}
-	}()
-	return f()
 }
 
 // edgeStore also returns the entry just before the log, which is the last one of a

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"sync"
 	"syscall"
@@ -234,3 +235,18 @@ type advertisedAddr string
 
 func (advertisedAddr) Network() string  { return "tcp" }
 func (a advertisedAddr) String() string { return string(a) }
+
+// connections returns the open connections. Only dialled ones have a destination.
+func (s *stream) connections() map[net.Conn]destination {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.conns)
+}
+
+// chainOf returns the certificates that the other side has shown, leaf first.
+func chainOf(conn net.Conn) []*x509.Certificate {
+	if secure, ok := conn.(*tls.Conn); ok {
+		return secure.ConnectionState().PeerCertificates
+	}
+	return nil
+}

@@ -77,23 +77,3 @@ func (n *Node) briefly(doing string, call func() error) error {
 	defer cancel()
 	return n.wait(ctx, doing, call)
 }
-
-// TimeoutNow implements raft.Transport. It asks a member to stand for election at once.
-func (w *ackTrackingTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return w.briefly("ask a member to lead", func() error { return w.Transport.TimeoutNow(id, target, args, resp) })
-}
-
-// CaughtUp reports whether a member has nearly all committed entries. Only the leader
-// knows this.
-func (n *Node) CaughtUp(id string) bool {
-	return n.transport.knows(id)+appendAtOnce/16 >= n.CommitIndex()
-}
-
-// leading returns the current leadership when it is ready, for a call from outside
-// this package.
-func (n *Node) leading(ctx context.Context) (*leadership, error) {
-	if err := n.running(ctx); err != nil {
-		return nil, err
-	}
-	return n.readyLeadership(ctx)
-}

@@ -3,7 +3,6 @@ package raftnode
 import (
 	"errors"
 	"io"
-	"maps"
 	"sync"
 	"time"
 
@@ -60,8 +59,6 @@ type ackTrackingTransport struct {
 	briefly func(doing string, call func() error) error
 }
 
-type acceptance struct{ term, asked uint64 }
-
 var (
 	_ raft.WithPreVote = (*ackTrackingTransport)(nil)
 	_ raft.WithClose   = (*ackTrackingTransport)(nil)
@@ -72,50 +69,6 @@ func newAckTrackingTransport(t raft.Transport, leads func(raft.ServerID) <-chan 
 		Transport: t, accepted: map[raft.ServerID]acceptance{}, told: map[raft.ServerID]uint64{}, contacts: map[raft.ServerID]contact{},
 		busy: map[raft.ServerID]time.Time{}, heard: map[raft.ServerID]chan struct{}{}, leads: leads, closed: make(chan struct{}), met: make(chan struct{}),
 	}
-}
-
-// now returns the current moment. It is after all earlier messages, and before all
-// later ones.
-func (w *ackTrackingTransport) now() uint64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.clock++
-	return w.clock
-}
-
-func (w *ackTrackingTransport) note(id raft.ServerID, a acceptance) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if before := w.accepted[id]; a.term > before.term || a.term == before.term && a.asked > before.asked {
-		w.accepted[id] = a
-	}
-}
-
-// acceptedSince returns how many of the members accepted this one as the leader of a
-// term, in answers to messages that were sent after a moment.
-func (w *ackTrackingTransport) acceptedSince(moment, term uint64, ids []string) int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	count := 0
-	for _, id := range ids {
-		if a := w.accepted[raft.ServerID(id)]; a.term == term && a.asked > moment {
-			count++
-		}
-	}
-	return count
-}
-
-func (w *ackTrackingTransport) tell(id raft.ServerID, commit uint64) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.told[id] = max(w.told[id], commit)
-}
-
-// knows returns the index up to which a member has the committed entries.
-func (w *ackTrackingTransport) knows(id string) uint64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.told[raft.ServerID(id)]
 }
 
 // AppendEntries implements raft.Transport. Heartbeats are such messages too. A leader
@@ -176,6 +129,23 @@ func (w *ackTrackingTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerA
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
+// InstallSnapshot implements raft.Transport. Its answer also shows that the member is
+// alive.
+func (w *ackTrackingTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	err := w.whileBusy(id, func() error { return w.Transport.InstallSnapshot(id, target, args, resp, data) })
+	if err != nil {
+		w.untilHeard(id)
+		return err
+	}
+	w.hear(id)
+	return nil
+}
+
+// TimeoutNow implements raft.Transport. It asks a member to stand for election at once.
+func (w *ackTrackingTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return w.briefly("ask a member to lead", func() error { return w.Transport.TimeoutNow(id, target, args, resp) })
+}
+
 // RequestPreVote implements raft.WithPreVote.
 func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	t, ok := w.Transport.(raft.WithPreVote)
@@ -192,9 +162,23 @@ func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.Serv
 	return w.askForVote(id, args.Term, func() error { return t.RequestPreVote(id, target, args, resp) })
 }
 
-var errDiskSlow = errors.New("the disk of this member is too slow to lead")
+// RequestVote implements raft.Transport.
+func (w *ackTrackingTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	if !w.hasMet() {
+		return errNotMet
+	}
+	return w.askForVote(id, args.Term, func() error { return w.Transport.RequestVote(id, target, args, resp) })
+}
 
-var errNotMet = errors.New("this member has not spoken with the others yet")
+// askForVote sends a vote request or a pre-vote request.
+func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, send func() error) error {
+	w.ask(id, term)
+	err := w.renewal.promptly(id, send)
+	if err == nil {
+		w.hear(id)
+	}
+	return err
+}
 
 func (w *ackTrackingTransport) meetDone() { w.meeting.Do(func() { close(w.met) }) }
 
@@ -218,97 +202,6 @@ func (w *ackTrackingTransport) Close() error {
 	return nil
 }
 
-// whileBusy sends entries or a snapshot to a member.
-func (w *ackTrackingTransport) whileBusy(id raft.ServerID, send func() error) error {
-	w.mu.Lock()
-	w.busy[id] = time.Now()
-	w.mu.Unlock()
-	defer func() {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		delete(w.busy, id)
-	}()
-	return send()
-}
+var errDiskSlow = errors.New("the disk of this member is too slow to lead")
 
-// busyFor returns for how long a member has not answered the entries or the snapshot that
-// it got last. It is 0 if it has answered.
-func (w *ackTrackingTransport) busyFor(id string) time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if since, busy := w.busy[raft.ServerID(id)]; busy {
-		return time.Since(since)
-	}
-	return 0
-}
-
-// ask records that this member sends a message to another one in a term.
-func (w *ackTrackingTransport) ask(id raft.ServerID, term uint64) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if c, ok := w.contacts[id]; !ok || c.term < term {
-		w.contacts[id] = contact{term: term, at: time.Now()}
-	}
-}
-
-// hear records that a member answered, even if it refused.
-func (w *ackTrackingTransport) hear(id raft.ServerID) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	c, now := w.contacts[id], time.Now()
-	w.pace.answered(now.Sub(c.at), now)
-	c.at = now
-	w.contacts[id] = c
-	w.release(id)
-}
-
-// silent returns for how long each member has not answered. It leaves out members
-// that got their last message in an earlier term.
-func (w *ackTrackingTransport) silent(term uint64, now time.Time) map[string]time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	out := make(map[string]time.Duration, len(w.contacts))
-	for id, c := range w.contacts {
-		if c.term >= term { // a pre-vote request has the next term
-			out[string(id)] = max(0, now.Sub(c.at))
-		}
-	}
-	return out
-}
-
-// RequestVote implements raft.Transport.
-func (w *ackTrackingTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if !w.hasMet() {
-		return errNotMet
-	}
-	return w.askForVote(id, args.Term, func() error { return w.Transport.RequestVote(id, target, args, resp) })
-}
-
-// InstallSnapshot implements raft.Transport. Its answer also shows that the member is
-// alive.
-func (w *ackTrackingTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	err := w.whileBusy(id, func() error { return w.Transport.InstallSnapshot(id, target, args, resp, data) })
-	if err != nil {
-		w.untilHeard(id)
-		return err
-	}
-	w.hear(id)
-	return nil
-}
-
-// commitIndexes returns the result of knows for all members.
-func (w *ackTrackingTransport) commitIndexes() map[raft.ServerID]uint64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return maps.Clone(w.told)
-}
-
-// askForVote sends a vote request or a pre-vote request.
-func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, send func() error) error {
-	w.ask(id, term)
-	err := w.renewal.promptly(id, send)
-	if err == nil {
-		w.hear(id)
-	}
-	return err
-}
+var errNotMet = errors.New("this member has not spoken with the others yet")

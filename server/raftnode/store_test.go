@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"roster/server/raftnode/boltcheck"
 )
 
 // TestNoSpoiltLogEndsTheProcess damages a real log in many ways. openLog must refuse
@@ -27,7 +29,7 @@ func TestNoSpoiltLogEndsTheProcess(t *testing.T) {
 	must(t, log.Close())
 	whole, err := os.ReadFile(path)
 	must(t, err)
-	must(t, checkPages(path))
+	must(t, boltcheck.File(path))
 	// The rest of the file was never used, so damage there would have no effect.
 	whole = bytes.TrimRight(whole, "\x00")
 	whole = append(whole, make([]byte, 4096-len(whole)%4096)...)

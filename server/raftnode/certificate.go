@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 
 	"roster/client/identity"
@@ -59,19 +58,4 @@ func (n *Node) Recheck(check func(chain []*x509.Certificate) error) {
 			_ = conn.Close() // raft dials again, and the handshake says what is wrong
 		}
 	}
-}
-
-// connections returns the open connections. Only dialled ones have a destination.
-func (s *stream) connections() map[net.Conn]destination {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return maps.Clone(s.conns)
-}
-
-// chainOf returns the certificates that the other side has shown, leaf first.
-func chainOf(conn net.Conn) []*x509.Certificate {
-	if secure, ok := conn.(*tls.Conn); ok {
-		return secure.ConnectionState().PeerCertificates
-	}
-	return nil
 }

@@ -3,6 +3,7 @@ package raftnode
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -50,4 +51,24 @@ func (n *Node) entriesWithin(bytes uint64) (count uint64) {
 		count++
 	}
 	return count
+}
+
+// Snapshot writes a snapshot, and returns its last index and its size. If the last
+// snapshot has everything, Snapshot returns the values of that one.
+func (n *Node) Snapshot(ctx context.Context) (index uint64, size int64, err error) {
+	if err := n.running(ctx); err != nil {
+		return 0, 0, err
+	}
+	err = n.wait(ctx, "write snapshot", func() error { return n.raft().Snapshot().Error() })
+	if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
+		return 0, 0, fmt.Errorf("write snapshot: %w", err)
+	}
+	kept, err := n.snapshots.List()
+	if err != nil {
+		return 0, 0, fmt.Errorf("list snapshots: %w", err)
+	}
+	if len(kept) == 0 {
+		return 0, 0, errors.New("write snapshot: there is nothing to write yet")
+	}
+	return kept[0].Index, kept[0].Size, nil
 }

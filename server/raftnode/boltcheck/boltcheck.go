@@ -1,4 +1,8 @@
-package raftnode
+// Package boltcheck checks the structure of a bbolt file. When bbolt opens a file, it reads
+// the whole tree to find the free pages. It does this in its own goroutine, and panics
+// there if a page is damaged. This would end the process without an instruction for
+// the operator. A file that passes this check does not cause such a panic.
+package boltcheck
 
 import (
 	"bytes"
@@ -29,10 +33,7 @@ const (
 
 var order = binary.NativeEndian
 
-// pages checks the structure of a bbolt file. When bbolt opens a file, it reads the
-// whole tree to find the free pages. It does this in its own goroutine, and panics
-// there if a page is damaged. This would end the process without an instruction for
-// the operator. A file that passes this check does not cause such a panic.
+// pages reads the pages of one file.
 type pages struct {
 	file     *os.File
 	size     int64
@@ -42,8 +43,8 @@ type pages struct {
 	seen map[uint64]bool
 }
 
-// checkPages returns an error if a bbolt file is damaged.
-func checkPages(path string) (err error) {
+// File returns an error if a bbolt file is damaged.
+func File(path string) (err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return err

@@ -92,25 +92,3 @@ func firstCommands(identity Identity, self *v1.Member) []*storev1.Envelope {
 		{Command: fsm.Command(&storev1.PutMember{Member: self})},
 	}
 }
-
-// Self returns the record that this member should have in the state.
-func (n *Node) Self() *v1.Member {
-	return n.cfg.Identity.At(n.Addresses()).record(n.cfg.Version)
-}
-
-// RunAt returns the run id of the process that answers for a member at a raft address.
-// It is empty if no process of that member answers.
-func (n *Node) RunAt(ctx context.Context, member, address string) string {
-	if n.running(ctx) != nil || n.stream == nil {
-		return ""
-	}
-	var peer memberHistory // after an error, the call may still write it
-	err := n.wait(ctx, "try raft address", func() (err error) {
-		peer, err = n.stream.identify(address, addressWait, askingWord)
-		return err
-	})
-	if err != nil || peer.member != member {
-		return ""
-	}
-	return peer.run
-}

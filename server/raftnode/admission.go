@@ -1,0 +1,165 @@
+package raftnode
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"roster/fsm"
+	v1 "roster/proto/roster/v1"
+)
+
+// streamLayer is the Raft port as raft's network transport uses it.
+type streamLayer struct {
+	*stream
+	node *Node
+}
+
+// ServerAddr implements raft.ServerAddressProvider. Raft calls it for each dial.
+func (l streamLayer) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
+	if address, ok := l.node.raftAddress(string(id)); ok {
+		return raft.ServerAddress(address), nil
+	}
+	return "", fmt.Errorf("%w: %s has no address", ErrUnknownMember, id)
+}
+
+// Dial implements raft.StreamLayer. It also reports a member that lost entries.
+//
+// A member's disk can go back to an older state: somebody restored a snapshot of the
+// virtual machine, or the disk does not keep what it confirmed. The member then lacks
+// committed entries. A leader that knows this sends them again. But if that leader had
+// died, too, the cluster could have lost acknowledged writes, so an operator must know.
+func (l streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	n, address := l.node, string(target)
+	stored := n.transport.commitIndexes() // before the peer says what it has
+	conn, peer, err := l.connect(address, timeout, greetingWord)
+	if err != nil {
+		n.handleRefusal(address, err)
+		return nil, err
+	}
+	if !n.lives(peer.member, address) {
+		_ = conn.Close() // its acknowledgements would count for another member
+		return nil, fmt.Errorf("dial member at %s: member %s answers there, which has another address", address, peer.member)
+	}
+	if had := stored[raft.ServerID(peer.member)]; peer.last != 0 && peer.last < had {
+		n.recordConflict(Conflict{Member: peer.member, Address: address, Lost: had - peer.last})
+	}
+	return conn, nil
+}
+
+// lives reports whether a member has an address, as far as this member knows. An
+// address that belongs to no known member may be its new one.
+func (n *Node) lives(member, address string) bool {
+	known := false
+	for _, s := range n.Servers() {
+		if at, ok := n.raftAddress(s.ID); !ok || at != address {
+			continue
+		}
+		if s.ID == member {
+			return true
+		}
+		known = true
+	}
+	return !known
+}
+
+// sendGreeting greets on a dialled connection, and returns which member answered.
+func (n *Node) sendGreeting(conn net.Conn, timeout time.Duration, word string) (memberHistory, error) {
+	peer, err := n.lineage().greet(conn, timeout, word)
+	// Check this first: only the member itself may say why it refuses this one.
+	if other := n.speaksFor(conn, peer.member); other != nil && peer.member != "" {
+		return peer, other
+	}
+	return peer, err
+}
+
+// answerGreeting answers on an accepted connection. If the member only asked who
+// answers, the connection is not used any further.
+func (n *Node) answerGreeting(conn net.Conn) (asked bool, err error) {
+	peer, asked, err := n.lineage().answer(conn, handshakeWait, func(peer memberHistory) error {
+		return n.refuse(conn, peer)
+	})
+	if errors.Is(err, errTwice) { // that process has confirmed that it ends
+		n.recordConflict(Conflict{Member: peer.member, Address: hostOf(conn.RemoteAddr())})
+	}
+	if other, ok := errors.AsType[*otherHistoryError](err); ok && !asked && other.ahead() {
+		n.handleOlderHistory(peer, conn.RemoteAddr())
+	}
+	return asked, err
+}
+
+// refuse returns a reason not to talk to a member of the same history.
+func (n *Node) refuse(conn net.Conn, peer memberHistory) error {
+	if n.wasRemoved(peer.member) {
+		return fmt.Errorf("member %s: %w", peer.member, errRemovedMember)
+	}
+	if err := n.speaksFor(conn, peer.member); err != nil {
+		return err
+	}
+	if !n.runsElsewhere(peer) {
+		n.refuseEpoch(peer.refused) // this member may become the leader
+		return nil
+	}
+	return fmt.Errorf("member %s: %w", peer.member, errTwice)
+}
+
+// wasRemoved reports whether a member that connects was removed from the group. It is
+// not enough that the configuration lacks the member: this member may lag.
+func (n *Node) wasRemoved(member string) bool {
+	state := n.cfg.Machine.State()
+	if _, in := n.server(member); in || state.Member(member) != nil {
+		return false
+	}
+	found, _, err := state.LastEvents(0, 1, func(e *v1.Event) bool {
+		return e.GetKind() == fsm.EventMemberRemoved && e.GetMember() == member
+	})
+	return err == nil && len(found) > 0
+}
+
+// runsElsewhere reports whether another process than the caller answers at the address
+// of the caller's member. That process is then the member, and the caller uses a copy
+// of its data folder.
+func (n *Node) runsElsewhere(peer memberHistory) bool {
+	if peer.member == n.cfg.Identity.ID {
+		return peer.run != n.run
+	}
+	if known, _ := n.runs.Load(peer.member); known == peer.run {
+		return false
+	}
+	if address, ok := n.raftAddress(peer.member); ok {
+		there, err := n.stream.identify(address, handshakeWait, askingWord)
+		if err == nil && there.member == peer.member && there.run != peer.run {
+			return true
+		}
+	}
+	n.runs.Store(peer.member, peer.run)
+	return false
+}
+
+// lineage returns this member's own lineage. Its epoch is 0 until it is known.
+func (n *Node) lineage() memberHistory {
+	return memberHistory{
+		cluster: n.cfg.Identity.ClusterID, epoch: n.epoch.Load(), member: n.cfg.Identity.ID,
+		run: n.run, works: n.worksSince(), refused: n.refused.Load(), last: n.lastEntry(),
+	}
+}
+
+// lastEntry returns the index of the newest entry that this member has. The leader may
+// connect while raft still reads its files, and asks only then. So the files must answer.
+func (n *Node) lastEntry() uint64 {
+	if r := n.raft(); r != nil {
+		return r.LastIndex()
+	}
+	last, logged := n.store.LastIndex()
+	kept, listed := n.snapshots.List()
+	switch {
+	case logged != nil || listed != nil:
+		return 0 // raft finds the same fault, and the member stops
+	case len(kept) > 0:
+		return max(last, kept[0].Index)
+	}
+	return last
+}

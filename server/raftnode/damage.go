@@ -1,0 +1,59 @@
+package raftnode
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+)
+
+// damage is an ErrDamaged with the path, the cause and an instruction.
+type damage struct {
+	path  string
+	cause error
+	fix   string
+}
+
+func damaged(dir, file string, err error) error {
+	return &damage{path: filepath.Join(dir, file), cause: err, fix: rejoin(dir)}
+}
+
+// Error returns the path, the cause and the instruction.
+func (d *damage) Error() string {
+	return fmt.Sprintf("%s: %s: %s. Fix: %s", ErrDamaged, d.path, d.cause, d.fix)
+}
+
+// Unwrap returns ErrDamaged and the cause.
+func (d *damage) Unwrap() []error { return []error{ErrDamaged, d.cause} }
+
+// wrongIdentity returns the error for a member's log whose member.json is missing or
+// wrong.
+func wrongIdentity(dir, why string) error {
+	return &damage{path: filepath.Join(dir, identityName), cause: errors.New(why),
+		fix: "copy " + identityName + " back from a backup of this folder; it rarely changes. Without one: " + rejoin(dir)}
+}
+
+// rejoin returns the instruction for a member whose files cannot be used any more. The
+// operator keeps the folder: if this was the only member, no other copy exists.
+func rejoin(dir string) string {
+	me := identityFile{ID: "ID"}
+	if content, err := os.ReadFile(filepath.Join(dir, identityName)); err == nil {
+		_ = json.Unmarshal(content, &me) // if it cannot be read, the text says ID
+	}
+	return fmt.Sprintf("if the cluster has other members, run `roster member remove %s` on one of them, move %s away, and run `roster join` here; "+
+		"if this was the only member, restore a saved snapshot with `roster member restore`", me.ID, dir)
+}
+
+// guarded runs f. If f panics, or reads a missing page of a mapped file, guarded
+// returns an error.
+func guarded(f func() error) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("reading it failed: %v", p)
+		}
+	}()
+	return f()
+}

@@ -1,0 +1,160 @@
+package raftnode
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/google/renameio/v2"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
+
+	"roster/proto/enum"
+)
+
+// identityFormat is the format of member.json that this program writes.
+const identityFormat = 1
+
+// identityFile is the content of member.json. The profile is stored as a word.
+type identityFile struct {
+	Format      int    `json:"format"`
+	ID          string `json:"id"`
+	Name        string `json:"name"`
+	ClusterID   string `json:"cluster_id"`
+	ClusterName string `json:"cluster_name"`
+	RaftAddress string `json:"raft_address"`
+	Address     string `json:"address"`
+	Profile     string `json:"profile"`
+	RoundTripMS uint32 `json:"round_trip_ms,omitempty"`
+	// An operator deletes this to run the cluster without certificates on purpose.
+	Certificates bool   `json:"certificates,omitempty"`
+	Epoch        uint64 `json:"epoch,omitempty"`
+	Replaces     string `json:"replaces,omitempty"`
+	Refused      uint64 `json:"refused_epoch,omitempty"`
+	Removed      bool   `json:"removed,omitempty"`
+	// Checksum covers all other fields except Certificates.
+	Checksum string `json:"checksum"`
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// sum returns the checksum of the file. Another id or epoch would be valid text, but the
+// member could then not take part in its group.
+func (f identityFile) sum() string {
+	f.Certificates, f.Checksum = false, ""
+	text, _ := json.Marshal(f) // texts and numbers can always be encoded
+	return fmt.Sprintf("%08x", crc32.Checksum(text, castagnoli))
+}
+
+// Load reads the identity of the member in a data directory.
+func Load(dir string) (Identity, error) {
+	path := filepath.Join(dir, identityName)
+	content, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) && everRan(dir) {
+		return Identity{}, wrongIdentity(dir, "it is missing, and "+logName+" beside it is the log of a member")
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return Identity{}, fmt.Errorf("%s: %w: run `roster init` for the first member of a cluster, `roster join` for a further one", dir, ErrNoMember)
+	}
+	if err != nil {
+		return Identity{}, fmt.Errorf("read member: %w", err)
+	}
+	var file identityFile
+	if err := json.Unmarshal(content, &file); err != nil {
+		return Identity{}, damaged(dir, identityName, err)
+	}
+	if file.Format != identityFormat {
+		return Identity{}, fmt.Errorf("read %s: format %d is not known to this version of roster: use a newer one", path, file.Format)
+	}
+	if file.Checksum != file.sum() {
+		return Identity{}, wrongIdentity(dir, "its checksum does not fit: the disk damaged it, or somebody changed it")
+	}
+	profile, err := ParseProfile(file.Profile)
+	if err != nil {
+		return Identity{}, fmt.Errorf("read %s: %w", path, err)
+	}
+	identity := Identity{
+		ID: file.ID, Name: file.Name, ClusterID: file.ClusterID, ClusterName: file.ClusterName,
+		RaftAddress: file.RaftAddress, Address: file.Address, Profile: profile, RoundTripMS: file.RoundTripMS,
+		Certificates: file.Certificates, Epoch: file.Epoch, Replaces: file.Replaces,
+		Refused: file.Refused, Removed: file.Removed,
+	}
+	if err := identity.Validate(); err != nil {
+		return Identity{}, fmt.Errorf("read %s: %w", path, err)
+	}
+	return identity, nil
+}
+
+// everRan reports whether a folder has the log of a member that took part in a group.
+// If init, join or restore did not finish, the folder has no log, or a log from before
+// the first election.
+func everRan(dir string) bool {
+	path := filepath.Join(dir, logName)
+	if _, err := os.Stat(path); err != nil {
+		return false
+	}
+	var term uint64
+	err := guarded(func() (err error) {
+		log, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: time.Second}})
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, log.Close()) }()
+		term, err = log.GetUint64(keyCurrentTerm)
+		if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+			return nil
+		}
+		return err
+	})
+	return err != nil || term > firstTerm
+}
+
+// RememberCertificates records in the data directory that the member runs with
+// certificates. The record is permanent.
+func (n *Node) RememberCertificates() error {
+	return n.amend(func(i *Identity) { i.Certificates = true })
+}
+
+// amend changes the member's file while the member runs.
+func (n *Node) amend(change func(*Identity)) error {
+	n.identityFile.Lock()
+	defer n.identityFile.Unlock()
+	kept, err := Load(n.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	before := kept
+	if change(&kept); kept == before {
+		return nil
+	}
+	return kept.write(n.cfg.Dir)
+}
+
+// write replaces member.json as a whole, so that a crash never leaves a partial file.
+func (i Identity) write(dir string) error {
+	file := identityFile{
+		Format: identityFormat, ID: i.ID, Name: i.Name, ClusterID: i.ClusterID, ClusterName: i.ClusterName,
+		RaftAddress: i.RaftAddress, Address: i.Address, Profile: enum.Word(i.Profile), RoundTripMS: i.RoundTripMS,
+		Certificates: i.Certificates, Epoch: i.Epoch, Replaces: i.Replaces,
+		Refused: i.Refused, Removed: i.Removed,
+	}
+	file.Checksum = file.sum()
+	if err := writeJSON(filepath.Join(dir, identityName), file); err != nil {
+		return fmt.Errorf("write member: %w", err)
+	}
+	return syncDir(dir)
+}
+
+// writeJSON replaces a file atomically.
+func writeJSON(path string, value any) error {
+	content, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+	return renameio.WriteFile(path, append(content, '\n'), 0o600)
+}
