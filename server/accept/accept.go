@@ -27,10 +27,10 @@ const (
 	// perSource is how many unproven connections one address may have. Many agents may
 	// connect to a member from one address at the same time.
 	perSource = 512
-	// strangers is how many unproven connections there may be from all unknown addresses
+	// unknownSources is how many unproven connections there may be from all unknown addresses
 	// together. An address is known once a caller has proven its identity from it. Known
 	// addresses, such as those of members, do not count here.
-	strangers = 4096
+	unknownSources = 4096
 	// perCaller is how many connections one certificate may hold.
 	perCaller = 256
 	// addresses is how many proven addresses are remembered.
@@ -40,13 +40,13 @@ const (
 // Listener is a port that bounds its connections.
 type Listener struct {
 	net.Listener
-	log   *slog.Logger
-	notes loglimit.Limiter
+	log      *slog.Logger
+	warnings loglimit.Limiter
 
 	mu       sync.Mutex
-	bySource places
-	unknown  places // under one key
-	byCaller places
+	bySource connLimit
+	unknown  connLimit // under one key
+	byCaller connLimit
 	known    map[string]bool
 }
 
@@ -54,7 +54,7 @@ type Listener struct {
 func New(port net.Listener, log *slog.Logger) *Listener {
 	return &Listener{
 		Listener: port, log: cmp.Or(log, slog.New(slog.DiscardHandler)), known: map[string]bool{},
-		bySource: newPlaces(perSource), unknown: newPlaces(strangers), byCaller: newPlaces(perCaller),
+		bySource: newConnLimit(perSource), unknown: newConnLimit(unknownSources), byCaller: newConnLimit(perCaller),
 	}
 }
 
@@ -65,14 +65,14 @@ func (l *Listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &Conn{Conn: raw, port: l, source: Source(raw.RemoteAddr())}
-	c.silence = sync.OnceValue(func() *time.Timer { return time.AfterFunc(silence, c.silent) })
+	c.firstByteTimer = sync.OnceValue(func() *time.Timer { return time.AfterFunc(firstByteTimeout, c.closeIfSilent) })
 	l.mu.Lock()
-	excess := l.bySource.take(c.source, c)
+	excess := l.bySource.add(c.source, c)
 	// A busy mail host may need more than a second to begin its handshake. The server
 	// bounds that too, but not as strictly.
-	c.heard.Store(l.known[c.source])
+	c.timerDone.Store(l.known[c.source])
 	if excess == nil && !l.known[c.source] {
-		excess = l.unknown.take("", c)
+		excess = l.unknown.add("", c)
 	}
 	l.mu.Unlock()
 	l.evict(excess, "source", c.source)
@@ -80,12 +80,12 @@ func (l *Listener) Accept() (net.Conn, error) {
 }
 
 // evict closes a connection to make room for a newer one.
-func (l *Listener) evict(c *Conn, kind, whose string) {
+func (l *Listener) evict(c *Conn, kind, key string) {
 	if c == nil {
 		return
 	}
-	if l.notes.Allow(kind+whose, time.Now()) {
-		l.log.Warn("too many connections: the newest ones close the oldest ones", "port", l.Addr().String(), kind, whose)
+	if l.warnings.Allow(kind+key, time.Now()) {
+		l.log.Warn("too many connections: the newest ones close the oldest ones", "port", l.Addr().String(), kind, key)
 	}
 	_ = c.Close() // an error changes nothing
 }
@@ -107,9 +107,9 @@ func Proven(conn net.Conn, caller string, chain []*x509.Certificate) {
 		l.mu.Unlock()
 		return
 	}
-	l.leave(c)
+	l.remove(c)
 	c.caller, c.chain = caller, chain
-	excess := l.byCaller.take(caller, c)
+	excess := l.byCaller.add(caller, c)
 	if len(l.known) >= addresses {
 		clear(l.known)
 	}

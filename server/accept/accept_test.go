@@ -110,7 +110,7 @@ func TestTheNewestConnectionOfASourceClosesItsOldestOne(t *testing.T) {
 	wantClosed(t, clients, false, true, true, false, false)
 }
 
-func TestStrangersFromManyAddressesLeaveRoomForThoseThatHaveProvenThemselves(t *testing.T) {
+func TestUnknownSourcesLeaveRoomForKnownOnes(t *testing.T) {
 	p := open(t, func(l *Listener) { l.unknown.most = 1 })
 	var clients []net.Conn
 	for i := range 4 {
@@ -160,7 +160,7 @@ func TestAKnownHostMayBeginItsHandshakeLate(t *testing.T) {
 	Proven(server, "one", nil)
 	late, reads := p.dial()
 	go func() { _, _ = reads.Read(make([]byte, 1)) }()
-	time.Sleep(silence + 2*secondLook)
+	time.Sleep(firstByteTimeout + 2*recheckDelay)
 	wantClosed(t, []net.Conn{late}, false)
 }
 
@@ -169,7 +169,7 @@ func TestAConnectionThatNobodyReadsYetIsNotSilent(t *testing.T) {
 	t.Parallel()
 	p := open(t, func(*Listener) {})
 	client, server := p.dial()
-	time.Sleep(silence + 2*secondLook)
+	time.Sleep(firstByteTimeout + 2*recheckDelay)
 	speaks(t, client, server)
 }
 

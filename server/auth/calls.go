@@ -61,7 +61,7 @@ func (g *Guard) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	}
 	who, err := identity.FromTLS(state)
 	if err != nil || who.Role != identity.Agent {
-		return ctx, nil // see strangerConn, and begin
+		return ctx, nil // see anonymousConn, and begin
 	}
 	if !g.requested.begin(who.Name, agentRequests) {
 		return ctx, status.Errorf(codes.ResourceExhausted, "%s has %d calls open on this member, as many as an agent may have", who, agentRequests)

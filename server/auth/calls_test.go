@@ -16,7 +16,7 @@ import (
 )
 
 func TestOneCertificateHasABoundedNumberOfCallsOpen(t *testing.T) {
-	w := newWorld(t, true)
+	w := newTestServer(t, true)
 	// A member may have any number of calls open.
 	watch := func(ctx context.Context) error {
 		stream, err := healthv1.NewHealthClient(w.as(t, identity.Agent, "node-1")).Watch(ctx, &healthv1.HealthCheckRequest{})
@@ -47,7 +47,7 @@ func TestOneCertificateHasABoundedNumberOfCallsOpen(t *testing.T) {
 }
 
 func TestAnAgentCannotBeginManyRequestsThatItNeverFinishes(t *testing.T) {
-	w := newWorld(t, true)
+	w := newTestServer(t, true)
 	conn := w.as(t, identity.Agent, "node-1")
 	ctx, leave := context.WithCancel(within(t))
 	defer leave()

@@ -29,10 +29,10 @@ func Credentials(config *tls.Config, log *slog.Logger, refused func(who identity
 		}
 		return choose(hello)
 	}
-	return &watched{credentials.NewTLS(config), log, &loglimit.Limiter{}, refused}
+	return &loggingCredentials{credentials.NewTLS(config), log, &loglimit.Limiter{}, refused}
 }
 
-type watched struct {
+type loggingCredentials struct {
 	credentials.TransportCredentials
 	log *slog.Logger
 	// denied limits how often the log reports denied connections of one address.
@@ -42,7 +42,7 @@ type watched struct {
 
 // ServerHandshake does the handshake, and tells the port which caller has proven its
 // identity.
-func (w *watched) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (w *loggingCredentials) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	slot := &slotConn{Conn: conn}
 	secured, info, err := w.TransportCredentials.ServerHandshake(slot)
 	slot.end()
@@ -57,13 +57,13 @@ func (w *watched) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo
 		if who, err := identity.FromTLS(info.State); err == nil {
 			accept.Proven(conn, who.URI(), info.State.PeerCertificates)
 		} else {
-			secured = limitStranger(secured)
+			secured = limitAnonymous(secured)
 		}
 	}
 	return secured, info, err
 }
 
 // Clone returns a copy that shares the log and its limit.
-func (w *watched) Clone() credentials.TransportCredentials {
-	return &watched{w.TransportCredentials.Clone(), w.log, w.denied, w.refused}
+func (w *loggingCredentials) Clone() credentials.TransportCredentials {
+	return &loggingCredentials{w.TransportCredentials.Clone(), w.log, w.denied, w.refused}
 }

@@ -12,11 +12,11 @@ import (
 	"roster/client/identity"
 )
 
-// computing bounds how many TLS handshakes compute at the same time, over all servers
+// handshakeSlots bounds how many TLS handshakes compute at the same time, over all servers
 // of the process. When a member stops, thousands of agents connect to the others at
 // once. Without this bound, heartbeats between members would wait until most of those
 // handshakes are done, since Go runs goroutines in turn.
-var computing = slots{free: max(1, runtime.NumCPU()/2)}
+var handshakeSlots = slots{free: max(1, runtime.NumCPU()/2)}
 
 // rank is the order in which handshakes get a slot. Users and members never wait for
 // agents that reconnect. An agent's handshake that has begun continues before others
@@ -44,8 +44,8 @@ type slots struct {
 	waiting [ranks][]chan struct{}
 }
 
-// take waits for a slot. It returns false if a new agent has waited too long.
-func (s *slots) take(r rank) bool {
+// acquire waits for a slot. It returns false if a new agent has waited too long.
+func (s *slots) acquire(r rank) bool {
 	s.mu.Lock()
 	if s.free > 0 {
 		s.free--
@@ -74,9 +74,9 @@ func (s *slots) take(r rank) bool {
 	return false
 }
 
-// give frees a slot, or passes it on. Of a rank, the newest handshake gets it, since the
+// release frees a slot, or passes it on. Of a rank, the newest handshake gets it, since the
 // callers of old ones may have given up.
-func (s *slots) give() {
+func (s *slots) release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for r, waiting := range s.waiting {
@@ -103,7 +103,7 @@ func (c *slotConn) begin(hello *tls.ClientHelloInfo) error {
 	if hello.ServerName == identity.AgentServerName {
 		c.rank = newAgent
 	}
-	if !computing.take(c.rank) {
+	if !handshakeSlots.acquire(c.rank) {
 		return errBusy
 	}
 	c.holds = true
@@ -117,15 +117,15 @@ func (c *slotConn) begin(hello *tls.ClientHelloInfo) error {
 func (c *slotConn) end() {
 	if c.holds {
 		c.holds = false
-		computing.give()
+		handshakeSlots.release()
 	}
 }
 
 // Read frees the slot while it waits.
 func (c *slotConn) Read(p []byte) (int, error) {
 	if c.holds {
-		computing.give()
-		defer computing.take(c.rank)
+		handshakeSlots.release()
+		defer handshakeSlots.acquire(c.rank)
 	}
 	return c.Conn.Read(p)
 }

@@ -28,9 +28,9 @@ func TestAnOperatorsHandshakeDoesNotWaitForThoseOfAgents(t *testing.T) {
 		creds := Credentials(server, slog.New(slog.DiscardHandler), nil)
 		agent, operator := clientOf(t, certificate(t, authority, identity.Agent)), clientOf(t, certificate(t, authority, identity.Operator))
 
-		all := computing.free
+		all := handshakeSlots.free
 		for range all {
-			computing.take(notAgent)
+			handshakeSlots.acquire(notAgent)
 		}
 		callers := []string{"agent 1", "agent 2", "operator", "agent 3", "agent 4"}
 		answered, served := make(chan string, len(callers)), make(chan error, len(callers))
@@ -52,14 +52,14 @@ func TestAnOperatorsHandshakeDoesNotWaitForThoseOfAgents(t *testing.T) {
 			}()
 			synctest.Wait() // it waits for a slot
 		}
-		computing.give()
+		handshakeSlots.release()
 		for range callers {
 			if err := <-served; err != nil {
 				t.Error(err)
 			}
 		}
 		for range all - 1 {
-			computing.give()
+			handshakeSlots.release()
 		}
 		for _, want := range []string{"operator", "agent 4", "agent 3", "agent 2", "agent 1"} {
 			if got := <-answered; got != want {
@@ -83,10 +83,10 @@ func (c *answeringConn) Write(p []byte) (int, error) {
 func TestAnAgentThatWaitsTooLongForASlotGetsNone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s slots
-		if s.take(newAgent) {
+		if s.acquire(newAgent) {
 			t.Error("it got a slot, and there is none")
 		}
-		if s.give(); s.free != 1 {
+		if s.release(); s.free != 1 {
 			t.Error("the next free slot went to an agent that has gone")
 		}
 	})

@@ -106,7 +106,7 @@ func TestANameThatIsNotExactlyInTheTableIsDenied(t *testing.T) {
 }
 
 // The web page offers only what its caller may do.
-func TestACallerIsToldWhatItMayDo(t *testing.T) {
+func TestAllowedCallsFollowTheRole(t *testing.T) {
 	const read, pause, apply = "ClusterService/GetStatus", "RolloutService/PauseRollout", "TopologyService/ApplyTopology"
 	for _, c := range []struct {
 		who  caller

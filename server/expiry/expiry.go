@@ -26,15 +26,15 @@ import (
 )
 
 const (
-	// early is how long before its end Roster warns of a certificate that does not renew
+	// warnBefore is how long before its end Roster warns of a certificate that does not renew
 	// itself.
-	early = 30 * 24 * time.Hour
-	// every is how often a Watcher looks at the certificates that it has seen.
-	every = 30 * time.Second
-	// most is how many certificates a Watcher remembers.
-	most = 50_000
-	// shown is how long status names a certificate after its end.
-	shown = 7 * 24 * time.Hour
+	warnBefore = 30 * 24 * time.Hour
+	// checkInterval is how often a Watcher looks at the certificates that it has seen.
+	checkInterval = 30 * time.Second
+	// maxCertificates is how many certificates a Watcher remembers.
+	maxCertificates = 50_000
+	// showAfterEnd is how long status names a certificate after its end.
+	showAfterEnd = 7 * 24 * time.Hour
 )
 
 // Watcher remembers the newest certificate of each identity.
@@ -49,12 +49,12 @@ type Watcher struct {
 
 	mu   sync.Mutex
 	seen map[string]*x509.Certificate
-	news chan struct{}
+	wake chan struct{}
 }
 
 // NewWatcher returns a Watcher.
 func NewWatcher(machine *fsm.Machine, log *slog.Logger) *Watcher {
-	return &Watcher{Machine: machine, Logger: log, seen: map[string]*x509.Certificate{}, news: make(chan struct{}, 1)}
+	return &Watcher{Machine: machine, Logger: log, seen: map[string]*x509.Certificate{}, wake: make(chan struct{}, 1)}
 }
 
 // See remembers a certificate. It waits for nothing.
@@ -69,14 +69,14 @@ func (w *Watcher) See(c *x509.Certificate) {
 	}
 	w.mu.Lock()
 	before := w.seen[name]
-	newer := before == nil && len(w.seen) < most || before != nil && c.NotAfter.After(before.NotAfter)
+	newer := before == nil && len(w.seen) < maxCertificates || before != nil && c.NotAfter.After(before.NotAfter)
 	if newer {
 		w.seen[name] = c
 	}
 	w.mu.Unlock()
 	if newer {
 		select {
-		case w.news <- struct{}{}:
+		case w.wake <- struct{}{}:
 		default:
 		}
 	}
@@ -91,7 +91,7 @@ func fingerprint(c *x509.Certificate) string {
 func record(name string, c *x509.Certificate, own []*x509.Certificate) *v1.ExpiringCertificate {
 	ours := slices.ContainsFunc(own, func(a *x509.Certificate) bool { return c.CheckSignatureFrom(a) == nil })
 	who, _ := identity.Parse(name) // an authority has no identity
-	life, warn := c.NotAfter.Sub(c.NotBefore), early
+	life, warn := c.NotAfter.Sub(c.NotBefore), warnBefore
 	renews := ours && (who.Role == identity.Member || who.Role == identity.Agent)
 	switch {
 	case renews:
@@ -99,14 +99,14 @@ func record(name string, c *x509.Certificate, own []*x509.Certificate) *v1.Expir
 		warn = life / 4
 	case ours && who.Role.IsUser():
 		// A user's certificate is renewed when a command uses it.
-		warn = min(early, life/3)
+		warn = min(warnBefore, life/3)
 	}
 	return &v1.ExpiringCertificate{Identity: name, ExpireTime: timestamppb.New(c.NotAfter), WarnTime: timestamppb.New(c.NotAfter.Add(-warn)), Renews: renews}
 }
 
 // Run records certificates that end soon, until ctx ends.
 func (w *Watcher) Run(ctx context.Context) error {
-	ticker := time.NewTicker(every)
+	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	for {
 		for _, c := range w.due(time.Now()) {
@@ -122,7 +122,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
-		case <-w.news:
+		case <-w.wake:
 			// Thousands of agents may connect at once. Look at their certificates together.
 			pause.For(ctx, time.Second)
 		}
@@ -145,13 +145,13 @@ func (w *Watcher) due(now time.Time) (due []*v1.ExpiringCertificate) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for name, seen := range w.seen {
-		if seen.NotAfter.Sub(now) > early && state.NotedCertificate(name) == nil && seen.NotAfter.Sub(now) > seen.NotAfter.Sub(seen.NotBefore)/3 {
+		if seen.NotAfter.Sub(now) > warnBefore && state.NotedCertificate(name) == nil && seen.NotAfter.Sub(now) > seen.NotAfter.Sub(seen.NotBefore)/3 {
 			continue // no rule warns so early
 		}
 		c := record(name, seen, own)
 		noted := state.NotedCertificate(c.GetIdentity())
 		newer := noted == nil || c.GetExpireTime().AsTime().After(noted.GetExpireTime().AsTime())
-		if newer && (noted != nil || now.After(c.GetWarnTime().AsTime())) && now.Before(c.GetExpireTime().AsTime().Add(shown)) {
+		if newer && (noted != nil || now.After(c.GetWarnTime().AsTime())) && now.Before(c.GetExpireTime().AsTime().Add(showAfterEnd)) {
 			due = append(due, c)
 		}
 	}
@@ -162,7 +162,7 @@ func (w *Watcher) due(now time.Time) (due []*v1.ExpiringCertificate) {
 // Nodes and members that were removed do not count.
 func Soon(state *fsm.State, now time.Time) (soon []*v1.ExpiringCertificate) {
 	for _, c := range state.NotedCertificates() {
-		if now.After(c.GetWarnTime().AsTime()) && now.Before(c.GetExpireTime().AsTime().Add(shown)) && exists(state, c.GetIdentity()) {
+		if now.After(c.GetWarnTime().AsTime()) && now.Before(c.GetExpireTime().AsTime().Add(showAfterEnd)) && exists(state, c.GetIdentity()) {
 			soon = append(soon, c)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// usual is the time between two messages about one subject, if the limiter has no other.
-	usual = time.Minute
+	// defaultInterval is the time between two messages about one subject, if the limiter has no other.
+	defaultInterval = time.Minute
 	// subjects is how many subjects are remembered. Further subjects get no message, since
 	// an unknown caller may create any number of them.
 	subjects = 1024
@@ -31,7 +31,7 @@ type Limiter struct {
 func (l *Limiter) Allow(subject string, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	every := cmp.Or(l.Every, usual)
+	every := cmp.Or(l.Every, defaultInterval)
 	if last, ok := l.last[subject]; ok && now.Sub(last) < every {
 		return false
 	}

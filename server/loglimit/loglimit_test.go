@@ -36,7 +36,7 @@ func TestManySubjectsAreBounded(t *testing.T) {
 	if allowed != subjects || len(l.last) != subjects {
 		t.Errorf("%d subjects were allowed, and %d are remembered", allowed, len(l.last))
 	}
-	if !l.Allow("new", now.Add(usual)) {
+	if !l.Allow("new", now.Add(defaultInterval)) {
 		t.Error("old subjects leave no room for new ones")
 	}
 }

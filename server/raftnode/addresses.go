@@ -26,7 +26,7 @@ func (n *Node) SetAddresses(a Addresses) error {
 	if err := errors.Join(checkAddress("raft address", a.Raft), checkAddress("address", a.API)); err != nil {
 		return err
 	}
-	if err := n.amend(func(kept *Identity) { kept.RaftAddress, kept.Address = a.Raft, a.API }); err != nil {
+	if err := n.updateMemberFile(func(kept *Identity) { kept.RaftAddress, kept.Address = a.Raft, a.API }); err != nil {
 		return err
 	}
 	n.addresses.Store(&a)

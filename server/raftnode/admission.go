@@ -40,19 +40,19 @@ func (l streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net
 		n.handleRefusal(address, err)
 		return nil, err
 	}
-	if !n.lives(peer.member, address) {
+	if !n.mayHaveAddress(peer.member, address) {
 		_ = conn.Close() // its acknowledgements would count for another member
 		return nil, fmt.Errorf("dial member at %s: member %s answers there, which has another address", address, peer.member)
 	}
-	if had := stored[raft.ServerID(peer.member)]; peer.last != 0 && peer.last < had {
-		n.recordConflict(Conflict{Member: peer.member, Address: address, Lost: had - peer.last})
+	if had := stored[raft.ServerID(peer.member)]; peer.lastIndex != 0 && peer.lastIndex < had {
+		n.recordConflict(Conflict{Member: peer.member, Address: address, Lost: had - peer.lastIndex})
 	}
 	return conn, nil
 }
 
-// lives reports whether a member has an address, as far as this member knows. An
+// mayHaveAddress reports whether a member has an address, as far as this member knows. An
 // address that belongs to no known member may be its new one.
-func (n *Node) lives(member, address string) bool {
+func (n *Node) mayHaveAddress(member, address string) bool {
 	known := false
 	for _, s := range n.Servers() {
 		if at, ok := n.raftAddress(s.ID); !ok || at != address {
@@ -67,10 +67,10 @@ func (n *Node) lives(member, address string) bool {
 }
 
 // sendGreeting greets on a dialled connection, and returns which member answered.
-func (n *Node) sendGreeting(conn net.Conn, timeout time.Duration, word string) (memberHistory, error) {
-	peer, err := n.lineage().greet(conn, timeout, word)
+func (n *Node) sendGreeting(conn net.Conn, timeout time.Duration, word string) (greeting, error) {
+	peer, err := n.ownGreeting().greet(conn, timeout, word)
 	// Check this first: only the member itself may say why it refuses this one.
-	if other := n.speaksFor(conn, peer.member); other != nil && peer.member != "" {
+	if other := n.checkCertificate(conn, peer.member); other != nil && peer.member != "" {
 		return peer, other
 	}
 	return peer, err
@@ -79,10 +79,10 @@ func (n *Node) sendGreeting(conn net.Conn, timeout time.Duration, word string) (
 // answerGreeting answers on an accepted connection. If the member only asked who
 // answers, the connection is not used any further.
 func (n *Node) answerGreeting(conn net.Conn) (asked bool, err error) {
-	peer, asked, err := n.lineage().answer(conn, handshakeWait, func(peer memberHistory) error {
-		return n.refuse(conn, peer)
+	peer, asked, err := n.ownGreeting().answer(conn, handshakeWait, func(peer greeting) error {
+		return n.checkPeer(conn, peer)
 	})
-	if errors.Is(err, errTwice) { // that process has confirmed that it ends
+	if errors.Is(err, errDuplicate) { // that process has confirmed that it ends
 		n.recordConflict(Conflict{Member: peer.member, Address: hostOf(conn.RemoteAddr())})
 	}
 	if other, ok := errors.AsType[*otherHistoryError](err); ok && !asked && other.ahead() {
@@ -91,19 +91,19 @@ func (n *Node) answerGreeting(conn net.Conn) (asked bool, err error) {
 	return asked, err
 }
 
-// refuse returns a reason not to talk to a member of the same history.
-func (n *Node) refuse(conn net.Conn, peer memberHistory) error {
+// checkPeer returns a reason not to talk to a member of the same history.
+func (n *Node) checkPeer(conn net.Conn, peer greeting) error {
 	if n.wasRemoved(peer.member) {
 		return fmt.Errorf("member %s: %w", peer.member, errRemovedMember)
 	}
-	if err := n.speaksFor(conn, peer.member); err != nil {
+	if err := n.checkCertificate(conn, peer.member); err != nil {
 		return err
 	}
 	if !n.runsElsewhere(peer) {
-		n.refuseEpoch(peer.refused) // this member may become the leader
+		n.refuseEpoch(peer.refusedEpoch) // this member may become the leader
 		return nil
 	}
-	return fmt.Errorf("member %s: %w", peer.member, errTwice)
+	return fmt.Errorf("member %s: %w", peer.member, errDuplicate)
 }
 
 // wasRemoved reports whether a member that connects was removed from the group. It is
@@ -122,7 +122,7 @@ func (n *Node) wasRemoved(member string) bool {
 // runsElsewhere reports whether another process than the caller answers at the address
 // of the caller's member. That process is then the member, and the caller uses a copy
 // of its data folder.
-func (n *Node) runsElsewhere(peer memberHistory) bool {
+func (n *Node) runsElsewhere(peer greeting) bool {
 	if peer.member == n.cfg.Identity.ID {
 		return peer.run != n.run
 	}
@@ -139,11 +139,11 @@ func (n *Node) runsElsewhere(peer memberHistory) bool {
 	return false
 }
 
-// lineage returns this member's own lineage. Its epoch is 0 until it is known.
-func (n *Node) lineage() memberHistory {
-	return memberHistory{
+// ownGreeting returns this member's own lineage. Its epoch is 0 until it is known.
+func (n *Node) ownGreeting() greeting {
+	return greeting{
 		cluster: n.cfg.Identity.ClusterID, epoch: n.epoch.Load(), member: n.cfg.Identity.ID,
-		run: n.run, works: n.worksSince(), refused: n.refused.Load(), last: n.lastEntry(),
+		run: n.run, leaderSince: n.leaderSince(), refusedEpoch: n.refusedEpoch.Load(), lastIndex: n.lastEntry(),
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 
 // Each connection starts a handshake and then sends nothing more, so it lasts as long
 // as an unknown client can make it.
-func TestStrangersDoNotKeepMembersFromElectingALeader(t *testing.T) {
+func TestAnonymousConnectionsDoNotPreventAnElection(t *testing.T) {
 	ca := newAuthority(t)
 	c := newClusterOf(t, 3, ca.secureMember)
 	leader := c.leader()

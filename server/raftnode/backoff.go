@@ -15,18 +15,18 @@ func heartbeat(args *raft.AppendEntriesRequest) bool {
 	return args.PrevLogEntry == 0 && args.PrevLogTerm == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0
 }
 
-// untilHeard waits until a member answers any message, until this member no longer
+// waitForAnswer waits until a member answers any message, until this member no longer
 // leads it, or until the transport is closed.
-func (w *ackTrackingTransport) untilHeard(id raft.ServerID) {
-	over := w.leads(id)
+func (w *ackTrackingTransport) waitForAnswer(id raft.ServerID) {
+	over := w.leadershipEnded(id)
 	if over == nil {
 		return
 	}
 	w.mu.Lock()
-	heard := w.heard[id]
+	heard := w.waiters[id]
 	if heard == nil {
 		heard = make(chan struct{})
-		w.heard[id] = heard
+		w.waiters[id] = heard
 	}
 	w.mu.Unlock()
 	select {
@@ -36,11 +36,11 @@ func (w *ackTrackingTransport) untilHeard(id raft.ServerID) {
 	}
 }
 
-// release ends the waits for a member. The caller holds mu.
-func (w *ackTrackingTransport) release(id raft.ServerID) {
-	if heard := w.heard[id]; heard != nil {
+// wakeWaiters ends the waits for a member. The caller holds mu.
+func (w *ackTrackingTransport) wakeWaiters(id raft.ServerID) {
+	if heard := w.waiters[id]; heard != nil {
 		close(heard)
-		delete(w.heard, id)
+		delete(w.waiters, id)
 	}
 }
 
@@ -48,12 +48,12 @@ func (w *ackTrackingTransport) release(id raft.ServerID) {
 func (w *ackTrackingTransport) forget(id raft.ServerID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.release(id)
+	w.wakeWaiters(id)
 }
 
-// leads returns a channel that is closed when this member stops leading. It is nil if
+// leadershipEnded returns a channel that is closed when this member stops leading. It is nil if
 // this member does not lead, or if the other one is not in the group.
-func (n *Node) leads(id raft.ServerID) <-chan struct{} {
+func (n *Node) leadershipEnded(id raft.ServerID) <-chan struct{} {
 	current, _ := n.leadership.now()
 	if _, in := n.server(string(id)); current == nil || !in {
 		return nil

@@ -2,22 +2,22 @@ package raftnode
 
 import "sync"
 
-// calls counts the goroutines that wait for raft's answers. Unlike with a
+// callGroup counts the goroutines that wait for raft's answers. Unlike with a
 // sync.WaitGroup, new goroutines may start while Wait is running.
-type calls struct {
+type callGroup struct {
 	mu      sync.Mutex
 	running int
 	idle    *sync.Cond
 }
 
-func newCalls() *calls {
-	c := &calls{}
+func newCallGroup() *callGroup {
+	c := &callGroup{}
 	c.idle = sync.NewCond(&c.mu)
 	return c
 }
 
 // Go runs f in a goroutine.
-func (c *calls) Go(f func()) {
+func (c *callGroup) Go(f func()) {
 	c.mu.Lock()
 	c.running++
 	c.mu.Unlock()
@@ -34,7 +34,7 @@ func (c *calls) Go(f func()) {
 }
 
 // Wait waits until no goroutine is running.
-func (c *calls) Wait() {
+func (c *callGroup) Wait() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.running > 0 {

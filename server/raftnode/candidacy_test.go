@@ -17,7 +17,7 @@ func TestAnUnreachedMemberLetsOthersGoFirstButNotForEver(t *testing.T) {
 		if n.mayRequestVotes() {
 			t.Error("a member that others do not reach stands for election at once")
 		}
-		time.Sleep(n.silence())
+		time.Sleep(n.leaderlessTimeout())
 		if !n.mayRequestVotes() {
 			t.Error("a member that others do not reach never stands for election")
 		}

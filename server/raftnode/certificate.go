@@ -14,9 +14,9 @@ import (
 // the greeting names.
 var errOtherMember = errors.New("its certificate belongs to another member")
 
-// speaksFor returns an error unless the certificate on a connection belongs to the
+// checkCertificate returns an error unless the certificate on a connection belongs to the
 // member that the greeting names.
-func (n *Node) speaksFor(conn net.Conn, member string) error {
+func (n *Node) checkCertificate(conn net.Conn, member string) error {
 	secure, ok := conn.(*tls.Conn)
 	if !ok {
 		return nil // without certificates, every process on this machine may speak for any member

@@ -18,9 +18,9 @@ type Conflict struct {
 	Lost uint64
 }
 
-// kept returns how long a conflict is reported after it was last seen. Refused processes
+// retention returns how long a conflict is reported after it was last seen. Refused processes
 // call again and again, but a loss is seen once.
-func (c Conflict) kept() time.Duration {
+func (c Conflict) retention() time.Duration {
 	if c.Lost > 0 {
 		return time.Hour
 	}
@@ -32,7 +32,7 @@ func (n *Node) recordConflict(c Conflict) {
 	n.conflicts.Lock()
 	defer n.conflicts.Unlock()
 	now := time.Now()
-	if last, known := n.conflicts.seen[c]; !known || now.Sub(last) > c.kept() {
+	if last, known := n.conflicts.seen[c]; !known || now.Sub(last) > c.retention() {
 		what := "a member of another history of this cluster is refused; this one goes on. Fix: stop it, move its data folder away and run `roster join` there"
 		switch {
 		case c.Lost > 0:
@@ -50,7 +50,7 @@ func (n *Node) Conflicts() (all []Conflict) {
 	n.conflicts.Lock()
 	defer n.conflicts.Unlock()
 	for c, last := range n.conflicts.seen {
-		if time.Since(last) > c.kept() {
+		if time.Since(last) > c.retention() {
 			delete(n.conflicts.seen, c)
 			continue
 		}

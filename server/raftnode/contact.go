@@ -46,8 +46,8 @@ func (n *Node) unanswered() map[string]time.Duration {
 	return silent
 }
 
-// ask records that this member sends a message to another one in a term.
-func (w *ackTrackingTransport) ask(id raft.ServerID, term uint64) {
+// recordRequest records that this member sends a message to another one in a term.
+func (w *ackTrackingTransport) recordRequest(id raft.ServerID, term uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if c, ok := w.contacts[id]; !ok || c.term < term {
@@ -55,15 +55,15 @@ func (w *ackTrackingTransport) ask(id raft.ServerID, term uint64) {
 	}
 }
 
-// hear records that a member answered, even if it refused.
-func (w *ackTrackingTransport) hear(id raft.ServerID) {
+// recordAnswer records that a member answered, even if it refused.
+func (w *ackTrackingTransport) recordAnswer(id raft.ServerID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	c, now := w.contacts[id], time.Now()
-	w.pace.answered(now.Sub(c.at), now)
+	w.stability.recordPause(now.Sub(c.at), now)
 	c.at = now
 	w.contacts[id] = c
-	w.release(id)
+	w.wakeWaiters(id)
 }
 
 // silent returns for how long each member has not answered. It leaves out members

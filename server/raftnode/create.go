@@ -43,7 +43,7 @@ func Init(dir string, o InitOptions) (Identity, error) {
 		RaftAddress: o.RaftAddress, Address: o.Address, Profile: o.Profile, RoundTripMS: o.RoundTripMS,
 		Epoch: epochAfter(0, time.Now()),
 	}
-	if err := errors.Join(identity.Validate(), rehearse(identity)); err != nil {
+	if err := errors.Join(identity.Validate(), checkFirstCommands(identity)); err != nil {
 		return Identity{}, fmt.Errorf("init: %w", err)
 	}
 	if err := create(dir, identity, bootstrap); err != nil {
@@ -52,9 +52,9 @@ func Init(dir string, o InitOptions) (Identity, error) {
 	return identity, nil
 }
 
-// rehearse applies the cluster's first commands to a temporary state machine. If that
+// checkFirstCommands applies the cluster's first commands to a temporary state machine. If that
 // refuses them, for example because of a name, Init fails before it writes anything.
-func rehearse(identity Identity) error {
+func checkFirstCommands(identity Identity) error {
 	_, err := applyOffline(fsm.New(), 1, identity.ClusterID, time.Unix(0, 0), firstCommands(identity, identity.record("")))
 	return err
 }
@@ -103,12 +103,12 @@ func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStor
 
 // bootstrap writes the Raft configuration as the first entry of the log.
 func bootstrap(log logStore, snapshots raft.SnapshotStore, identity Identity) error {
-	err := raft.BootstrapCluster(offline(identity), log, log, snapshots, offlineTransport(identity), alone(identity))
+	err := raft.BootstrapCluster(offlineConfig(identity), log, log, snapshots, offlineTransport(identity), singleVoter(identity))
 	return wrap("write the first configuration", err)
 }
 
-// alone returns the configuration of a group with one member.
-func alone(identity Identity) raft.Configuration {
+// singleVoter returns the configuration of a group with one member.
+func singleVoter(identity Identity) raft.Configuration {
 	return raft.Configuration{Servers: []raft.Server{{
 		Suffrage: raft.Voter,
 		ID:       raft.ServerID(identity.ID),
@@ -116,8 +116,8 @@ func alone(identity Identity) raft.Configuration {
 	}}}
 }
 
-// offline returns a raft.Config for functions of raft that only write files.
-func offline(identity Identity) *raft.Config {
+// offlineConfig returns a raft.Config for functions of raft that only write files.
+func offlineConfig(identity Identity) *raft.Config {
 	conf := raft.DefaultConfig()
 	conf.LocalID = raft.ServerID(identity.ID)
 	conf.Logger = hclog.NewNullLogger()

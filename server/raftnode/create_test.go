@@ -47,7 +47,7 @@ func TestAnInitThatDidNotEndIsNotTakenForAMember(t *testing.T) {
 }
 
 func TestInitRefusesWhatTheClusterWouldRefuseLater(t *testing.T) {
-	for name, spoil := range map[string]func(*InitOptions){
+	for name, corrupt := range map[string]func(*InitOptions){
 		"no cluster name":        func(o *InitOptions) { o.ClusterName = "" },
 		"bad cluster name":       func(o *InitOptions) { o.ClusterName = "Über uns" },
 		"no member name":         func(o *InitOptions) { o.MemberName = "" },
@@ -60,7 +60,7 @@ func TestInitRefusesWhatTheClusterWouldRefuseLater(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "m")
 			o := initOptions(t)
-			spoil(&o)
+			corrupt(&o)
 			if _, err := Init(dir, o); err == nil {
 				t.Error("it was accepted")
 			}
@@ -130,7 +130,7 @@ func TestWithoutCertificatesOnlyLoopbackIsAccepted(t *testing.T) {
 	wantError(t, err, ErrNotLoopback, "roster certs")
 }
 
-func TestAPortInUseIsSaid(t *testing.T) {
+func TestAPortInUseIsReported(t *testing.T) {
 	c := newCluster(t, nil)
 	c.leader()
 	dir := filepath.Join(t.TempDir(), "m")

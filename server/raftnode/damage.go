@@ -9,29 +9,29 @@ import (
 	"runtime/debug"
 )
 
-// damage is an ErrDamaged with the path, the cause and an instruction.
-type damage struct {
+// damageError is an ErrDamaged with the path, the cause and an instruction.
+type damageError struct {
 	path  string
 	cause error
 	fix   string
 }
 
 func damaged(dir, file string, err error) error {
-	return &damage{path: filepath.Join(dir, file), cause: err, fix: rejoin(dir)}
+	return &damageError{path: filepath.Join(dir, file), cause: err, fix: rejoin(dir)}
 }
 
 // Error returns the path, the cause and the instruction.
-func (d *damage) Error() string {
+func (d *damageError) Error() string {
 	return fmt.Sprintf("%s: %s: %s. Fix: %s", ErrDamaged, d.path, d.cause, d.fix)
 }
 
 // Unwrap returns ErrDamaged and the cause.
-func (d *damage) Unwrap() []error { return []error{ErrDamaged, d.cause} }
+func (d *damageError) Unwrap() []error { return []error{ErrDamaged, d.cause} }
 
 // wrongIdentity returns the error for a member's log whose member.json is missing or
 // wrong.
 func wrongIdentity(dir, why string) error {
-	return &damage{path: filepath.Join(dir, identityName), cause: errors.New(why),
+	return &damageError{path: filepath.Join(dir, identityName), cause: errors.New(why),
 		fix: "copy " + identityName + " back from a backup of this folder; it rarely changes. Without one: " + rejoin(dir)}
 }
 
@@ -46,9 +46,9 @@ func rejoin(dir string) string {
 		"if this was the only member, restore a saved snapshot with `roster member restore`", me.ID, dir)
 }
 
-// guarded runs f. If f panics, or reads a missing page of a mapped file, guarded
+// catchPanic runs f. If f panics, or reads a missing page of a mapped file, guarded
 // returns an error.
-func guarded(f func() error) (err error) {
+func catchPanic(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {

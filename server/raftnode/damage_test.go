@@ -12,9 +12,9 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// damagedAfter stops a member, and lets spoil change its directory. It returns the
+// damagedAfter stops a member, and lets corrupt change its directory. It returns the
 // error of the next start.
-func damagedAfter(t *testing.T, spoil func(t *testing.T, dir string)) error {
+func damagedAfter(t *testing.T, corrupt func(t *testing.T, dir string)) error {
 	t.Helper()
 	c := newCluster(t, nil)
 	for _, value := range []string{"1", "2", "3"} {
@@ -24,7 +24,7 @@ func damagedAfter(t *testing.T, spoil func(t *testing.T, dir string)) error {
 	if err := m.halt(); err != nil {
 		t.Fatal(err)
 	}
-	spoil(t, m.dir)
+	corrupt(t, m.dir)
 	if err := m.tryStart(); err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func damagedAfter(t *testing.T, spoil func(t *testing.T, dir string)) error {
 
 func TestATornLogGivesAnInstruction(t *testing.T) {
 	log := func(dir string) string { return filepath.Join(dir, logName) }
-	for name, spoil := range map[string]func(t *testing.T, dir string){
+	for name, corrupt := range map[string]func(t *testing.T, dir string){
 		"cut to 3 pages":  func(t *testing.T, dir string) { must(t, os.Truncate(log(dir), 3*4096)) },
 		"cut in a page":   func(t *testing.T, dir string) { must(t, os.Truncate(log(dir), 5*4096+17)) },
 		"cut to one page": func(t *testing.T, dir string) { must(t, os.Truncate(log(dir), 4096)) },
@@ -47,7 +47,7 @@ func TestATornLogGivesAnInstruction(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			wantError(t, damagedAfter(t, spoil), ErrDamaged, logName, "roster join", "roster member remove")
+			wantError(t, damagedAfter(t, corrupt), ErrDamaged, logName, "roster join", "roster member remove")
 		})
 	}
 }
@@ -127,7 +127,7 @@ func TestNothingIsAppliedAfterABrokenEntry(t *testing.T) {
 	broken := node.raft().Apply([]byte("no entry"), 0)
 	_ = node.raft().Apply([]byte("no entry either"), 0)
 	wantError(t, m.end(), ErrBroken)
-	if answer, ok := broken.Response().(applied); !ok || answer.err == nil {
+	if answer, ok := broken.Response().(applyResult); !ok || answer.err == nil {
 		t.Errorf("the broken entry was answered with %v", broken.Response())
 	}
 	if after := m.machine.State().Index(); after != before {

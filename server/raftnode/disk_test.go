@@ -112,7 +112,7 @@ func TestOneFailedWriteIsNoReasonToStop(t *testing.T) {
 	wantError(t, w.begin("a write")(eio), ErrDisk, "a write failed 3 times")
 }
 
-func TestASuspendedProcessDoesNotBlameItsDisk(t *testing.T) {
+func TestASuspensionIsNotAHungDisk(t *testing.T) {
 	w := newDiskWatch(t.TempDir(), time.Second)
 	end := w.begin("a write")
 	// It does not matter how long the process was suspended, since the watch counts

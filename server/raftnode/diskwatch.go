@@ -34,9 +34,9 @@ type diskWatch struct {
 	// committed returns the last index that is known to be committed. The probe file
 	// stores it for an operator who must recover this member alone. Nil: it stores 0.
 	committed func() uint64
-	// works returns when the group had a leader. The probe file keeps that for the next
+	// periods returns when the group had a leader. The probe file keeps that for the next
 	// process. Nil: it stores no periods.
-	works func() []period
+	periods func() []period
 
 	mu      sync.Mutex
 	running map[*diskWrite]bool
@@ -93,7 +93,7 @@ func (w *diskWatch) tick() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ticks++
-	if what := w.longer(ticksPerBound); what != "" {
+	if what := w.slowerThan(ticksPerBound); what != "" {
 		return fmt.Errorf("%w: %s in %s has not ended for more than %s. This member stops so that another one can lead. "+
 			"Fix: look at the disk (dmesg, mount options, remote storage), then start this member again; its data is kept",
 			ErrDisk, what, w.dir, w.bound)
@@ -101,9 +101,9 @@ func (w *diskWatch) tick() error {
 	return nil
 }
 
-// longer returns what a write that takes longer than some ticks is about. It is empty if
+// slowerThan returns what a write that takes longer than some ticks is about. It is empty if
 // there is none. The caller holds the lock.
-func (w *diskWatch) longer(ticks uint64) string {
+func (w *diskWatch) slowerThan(ticks uint64) string {
 	for write := range w.running {
 		if w.ticks-write.begun > ticks {
 			return write.what
@@ -116,7 +116,7 @@ func (w *diskWatch) longer(ticks uint64) string {
 func (w *diskWatch) slow() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.longer(ticksUntilSlow) != ""
+	return w.slowerThan(ticksUntilSlow) != ""
 }
 
 // DiskSlow reports whether a write to the disk takes so long that another member should
@@ -143,8 +143,8 @@ func (w *diskWatch) writeProbe(now time.Time) (err error) {
 		committed = w.committed()
 	}
 	periods := make([]period, periodsKept)
-	if w.works != nil {
-		copy(periods, w.works())
+	if w.periods != nil {
+		copy(periods, w.periods())
 	}
 	// The text always has the same length, so that it replaces the previous text
 	// completely.

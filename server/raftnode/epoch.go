@@ -15,10 +15,10 @@ import (
 // handleOlderHistory handles a call from a member of an older history. This member stops if it
 // was recovered or restored while the others had a majority, and if it is still alone:
 // nobody needs its history, and agents must not follow it.
-func (n *Node) handleOlderHistory(peer memberHistory, from net.Addr) {
+func (n *Node) handleOlderHistory(peer greeting, from net.Addr) {
 	own := n.epoch.Load()
-	worked := peer.works != 0 && (peer.works < own || peer.refused >= own)
-	if n.confirmed(worked, time.Now()) && len(n.Servers()) == 1 {
+	worked := peer.leaderSince != 0 && (peer.leaderSince < own || peer.refusedEpoch >= own)
+	if n.oldLeaderConfirmed(worked, time.Now()) && len(n.Servers()) == 1 {
 		n.stop(fmt.Errorf("%w: member %s was recovered or restored while the others of cluster %s worked; they go on in epoch %d, and this one is refused. "+
 			"Fix: move %s away and run `roster join`. (Where the history of this member shall win all the same: stop all others first, then start this one)",
 			ErrBesideMajority, n.cfg.Identity.Name, n.cfg.Identity.ClusterName, peer.epoch, n.cfg.Dir))
@@ -27,11 +27,11 @@ func (n *Node) handleOlderHistory(peer memberHistory, from net.Addr) {
 	n.recordConflict(Conflict{Member: peer.member, Address: hostOf(from), Epoch: peer.epoch})
 }
 
-// confirmed reports whether the other history has had a leader for long enough. A
+// oldLeaderConfirmed reports whether the other history has had a leader for long enough. A
 // member whose host was suspended may claim so for a moment, although its cluster was
 // recovered meanwhile. A member that has just started does not wait: no agent follows
 // it yet.
-func (n *Node) confirmed(worked bool, now time.Time) bool {
+func (n *Node) oldLeaderConfirmed(worked bool, now time.Time) bool {
 	n.conflicts.Lock()
 	defer n.conflicts.Unlock()
 	switch {
@@ -41,17 +41,17 @@ func (n *Node) confirmed(worked bool, now time.Time) bool {
 	case n.conflicts.worked.IsZero():
 		n.conflicts.worked = now
 	}
-	return now.Sub(n.began) < 2*n.silence() || now.Sub(n.conflicts.worked) >= 2*n.silence()
+	return now.Sub(n.began) < 2*n.leaderlessTimeout() || now.Sub(n.conflicts.worked) >= 2*n.leaderlessTimeout()
 }
 
 // refuseEpoch stores an epoch that began while this history still had a majority. After
 // a restart, perhaps no other member can tell it.
 func (n *Node) refuseEpoch(epoch uint64) {
-	if epoch <= n.refused.Load() {
+	if epoch <= n.refusedEpoch.Load() {
 		return
 	}
-	n.refused.Store(epoch)
-	if err := n.amend(func(i *Identity) { i.Refused = max(i.Refused, epoch) }); err != nil {
+	n.refusedEpoch.Store(epoch)
+	if err := n.updateMemberFile(func(i *Identity) { i.Refused = max(i.Refused, epoch) }); err != nil {
 		n.cfg.Logger.Warn("the refused epoch was not noted in the member's file", "error", err)
 	}
 }
@@ -69,7 +69,7 @@ func (n *Node) checkCluster(ctx context.Context) error {
 			return wrongIdentity(n.cfg.Dir, fmt.Sprintf("it is of another cluster, %s, than %s beside it", n.cfg.Identity.ClusterName, logName))
 		case n.epoch.Load() == 0:
 			n.epoch.Store(cluster.GetEpoch())
-			if err := n.amend(func(i *Identity) { i.Epoch = cluster.GetEpoch() }); err != nil {
+			if err := n.updateMemberFile(func(i *Identity) { i.Epoch = cluster.GetEpoch() }); err != nil {
 				n.cfg.Logger.Warn("the epoch was not noted in the member's file", "error", err)
 			}
 			return nil

@@ -17,9 +17,9 @@ import (
 // majority, and would overwrite the new history. So the greeting contains the cluster
 // and its epoch, and members talk only if both are the same.
 
-// memberHistory describes a member in a greeting. The cluster and the epoch must be the same
+// greeting describes a member in a greeting. The cluster and the epoch must be the same
 // on both sides. The rest says which process of which member it is.
-type memberHistory struct {
+type greeting struct {
 	cluster string
 	// epoch is the epoch of the member's history. Zero: it is not known yet.
 	epoch  uint64
@@ -27,13 +27,13 @@ type memberHistory struct {
 	// run is a random id that each process chooses when it starts. Processes that use
 	// copies of one data folder have the same member id, but different run ids.
 	run string
-	// works is the time since when its group has had a leader, in milliseconds since 1970.
+	// leaderSince is the time since when its group has had a leader, in milliseconds since 1970.
 	// Zero: it has no leader.
-	works uint64
-	// refused is the newest epoch that began while this history still had a majority.
-	refused uint64
-	// last is the index of the newest entry that the member has. Zero: it is not known yet.
-	last uint64
+	leaderSince uint64
+	// refusedEpoch is the newest epoch that began while this history still had a majority.
+	refusedEpoch uint64
+	// lastIndex is the index of the newest entry that the member has. Zero: it is not known yet.
+	lastIndex uint64
 }
 
 const (
@@ -54,8 +54,8 @@ const (
 // errRemovedMember is the answer to a member that was removed from the group.
 var errRemovedMember = errors.New("it was removed from the cluster")
 
-// errTwice is the answer to a process if another process runs as the same member.
-var errTwice = errors.New("another process runs as the same member")
+// errDuplicate is the answer to a process if another process runs as the same member.
+var errDuplicate = errors.New("another process runs as the same member")
 
 // errEnded means that the calling process ended after its greeting. Its member has a
 // newer process.
@@ -63,7 +63,7 @@ var errEnded = errors.New("the process that called has ended")
 
 // otherHistoryError means that a peer has another history, or belongs to another
 // cluster.
-type otherHistoryError struct{ own, peer memberHistory }
+type otherHistoryError struct{ own, peer greeting }
 
 // Error describes the difference.
 func (e *otherHistoryError) Error() string {
@@ -83,8 +83,8 @@ func (e *otherHistoryError) ahead() bool {
 	return e.own.cluster == e.peer.cluster && e.own.epoch > e.peer.epoch
 }
 
-// with returns an error if two members may not talk to each other.
-func (h memberHistory) with(peer memberHistory) error {
+// checkSameHistory returns an error if two members may not talk to each other.
+func (h greeting) checkSameHistory(peer greeting) error {
 	if h.cluster != peer.cluster || h.epoch != peer.epoch && h.epoch != 0 && peer.epoch != 0 {
 		return &otherHistoryError{own: h, peer: peer}
 	}
@@ -92,8 +92,8 @@ func (h memberHistory) with(peer memberHistory) error {
 }
 
 // greet sends the greeting on a dialled connection, and returns which member answered.
-func (h memberHistory) greet(conn net.Conn, bound time.Duration, word string) (peer memberHistory, err error) {
-	err = bounded(conn, bound, func() error {
+func (h greeting) greet(conn net.Conn, bound time.Duration, word string) (peer greeting, err error) {
+	err = withDeadline(conn, bound, func() error {
 		if err := writeLine(conn, h.words(word)...); err != nil {
 			return err
 		}
@@ -102,9 +102,9 @@ func (h memberHistory) greet(conn net.Conn, bound time.Duration, word string) (p
 			return err
 		}
 		if len(line) == 0 {
-			return errNoMember
+			return errBadGreeting
 		}
-		if peer, _, err = parseHistory(line[1:]); err != nil {
+		if peer, _, err = parseGreeting(line[1:]); err != nil {
 			return err
 		}
 		switch line[0] {
@@ -112,9 +112,9 @@ func (h memberHistory) greet(conn net.Conn, bound time.Duration, word string) (p
 			return errRemovedMember
 		case twiceWord:
 			_ = writeLine(conn, endingWord) // the caller stops this process in any case
-			return errTwice
+			return errDuplicate
 		}
-		if err := h.with(peer); err != nil || line[0] == welcomeWord {
+		if err := h.checkSameHistory(peer); err != nil || line[0] == welcomeWord {
 			return err
 		}
 		return errors.New("it does not want to speak to this member")
@@ -125,18 +125,18 @@ func (h memberHistory) greet(conn net.Conn, bound time.Duration, word string) (p
 // answer replies to the greeting on an accepted connection: welcome, or why not. It
 // returns which member dialled, and whether it only asked who answers. The function
 // refuse may return further reasons to refuse a member of the same history.
-func (h memberHistory) answer(conn net.Conn, bound time.Duration, refuse func(peer memberHistory) error) (peer memberHistory, asked bool, err error) {
-	err = bounded(conn, bound, func() error {
+func (h greeting) answer(conn net.Conn, bound time.Duration, refuse func(peer greeting) error) (peer greeting, asked bool, err error) {
+	err = withDeadline(conn, bound, func() error {
 		line, err := readLine(conn)
 		if err != nil {
 			return err
 		}
 		var word string
-		if peer, word, err = parseHistory(line); err != nil {
+		if peer, word, err = parseGreeting(line); err != nil {
 			return err
 		}
 		asked = word == askingWord
-		refused := h.with(peer)
+		refused := h.checkSameHistory(peer)
 		if refused == nil && !asked {
 			refused = refuse(peer)
 		}
@@ -146,14 +146,14 @@ func (h memberHistory) answer(conn net.Conn, bound time.Duration, refuse func(pe
 			verdict = welcomeWord
 		case errors.Is(refused, errRemovedMember):
 			verdict = removedWord
-		case errors.Is(refused, errTwice):
+		case errors.Is(refused, errDuplicate):
 			verdict = twiceWord
 		}
 		err = writeLine(conn, append([]string{verdict}, h.words(greetingWord)...)...)
 		if verdict == twiceWord {
 			// This process may have been suspended since the greeting was sent. The calling
 			// process may have ended meanwhile, and its member may have been restarted.
-			if line, unheard := readLine(conn); unheard != nil || !slices.Equal(line, []string{endingWord}) {
+			if line, readErr := readLine(conn); readErr != nil || !slices.Equal(line, []string{endingWord}) {
 				return fmt.Errorf("member %s: %w", peer.member, errEnded)
 			}
 		}
@@ -162,12 +162,12 @@ func (h memberHistory) answer(conn net.Conn, bound time.Duration, refuse func(pe
 	return peer, asked, err
 }
 
-func (h memberHistory) words(first string) []string {
-	return []string{first, h.cluster, fmt.Sprint(h.epoch), h.member, h.run, fmt.Sprint(h.works), fmt.Sprint(h.refused), fmt.Sprint(h.last)}
+func (h greeting) words(first string) []string {
+	return []string{first, h.cluster, fmt.Sprint(h.epoch), h.member, h.run, fmt.Sprint(h.leaderSince), fmt.Sprint(h.refusedEpoch), fmt.Sprint(h.lastIndex)}
 }
 
-// bounded runs do, and limits the time for reading and writing on the connection.
-func bounded(conn net.Conn, bound time.Duration, do func() error) error {
+// withDeadline runs do, and limits the time for reading and writing on the connection.
+func withDeadline(conn net.Conn, bound time.Duration, do func() error) error {
 	if err := conn.SetDeadline(time.Now().Add(bound)); err != nil {
 		return fmt.Errorf("greet: %w", err)
 	}
@@ -197,19 +197,19 @@ func readLine(conn net.Conn) ([]string, error) {
 	return nil, errors.New("its first line is too long: it is no member")
 }
 
-var errNoMember = errors.New("it does not begin as a member does")
+var errBadGreeting = errors.New("it does not begin as a member does")
 
-func parseHistory(line []string) (h memberHistory, word string, err error) {
+func parseGreeting(line []string) (h greeting, word string, err error) {
 	if len(line) != 8 || line[0] != greetingWord && line[0] != askingWord {
-		return h, "", errNoMember
+		return h, "", errBadGreeting
 	}
 	h.cluster, h.member, h.run = line[1], line[3], line[4]
 	for _, number := range []struct {
 		to   *uint64
 		text string
-	}{{&h.epoch, line[2]}, {&h.works, line[5]}, {&h.refused, line[6]}, {&h.last, line[7]}} {
+	}{{&h.epoch, line[2]}, {&h.leaderSince, line[5]}, {&h.refusedEpoch, line[6]}, {&h.lastIndex, line[7]}} {
 		if *number.to, err = strconv.ParseUint(number.text, 10, 64); err != nil {
-			return h, "", errNoMember
+			return h, "", errBadGreeting
 		}
 	}
 	return h, line[0], nil

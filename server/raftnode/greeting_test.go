@@ -13,14 +13,14 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// met lets two members with these lineages greet each other.
-func met(t *testing.T, dials, accepts memberHistory) (dialed, accepted error) {
+// exchangeGreetings lets two members with these lineages greet each other.
+func exchangeGreetings(t *testing.T, dials, accepts greeting) (dialed, accepted error) {
 	t.Helper()
 	a, b := net.Pipe()
 	defer func() { _, _ = a.Close(), b.Close() }()
 	answered := make(chan error, 1)
 	go func() {
-		_, _, err := accepts.answer(b, patience, func(peer memberHistory) error {
+		_, _, err := accepts.answer(b, patience, func(peer greeting) error {
 			if peer.member == "gone" {
 				return fmt.Errorf("%s: %w", peer.member, errRemovedMember)
 			}
@@ -33,21 +33,21 @@ func met(t *testing.T, dials, accepts memberHistory) (dialed, accepted error) {
 }
 
 func TestOnlyMembersOfOneHistorySpeak(t *testing.T) {
-	own := memberHistory{cluster: "c", epoch: 5, member: "m", run: "r"}
+	own := greeting{cluster: "c", epoch: 5, member: "m", run: "r"}
 	for name, test := range map[string]struct {
-		peer       memberHistory
+		peer       greeting
 		ok, behind bool
 	}{
-		"the same":                       {peer: memberHistory{cluster: "c", epoch: 5, member: "n", run: "s"}, ok: true},
-		"one that does not know yet":     {peer: memberHistory{cluster: "c", member: "n", run: "s"}, ok: true},
-		"a newer history":                {peer: memberHistory{cluster: "c", epoch: 6, member: "n", run: "s"}, behind: true},
-		"an older history":               {peer: memberHistory{cluster: "c", epoch: 4, member: "n", run: "s"}},
-		"another cluster":                {peer: memberHistory{cluster: "d", epoch: 5, member: "n", run: "s"}},
-		"another cluster, later":         {peer: memberHistory{cluster: "d", epoch: 6, member: "n", run: "s"}},
-		"another cluster, not known yet": {peer: memberHistory{cluster: "d", member: "n", run: "s"}},
+		"the same":                       {peer: greeting{cluster: "c", epoch: 5, member: "n", run: "s"}, ok: true},
+		"one that does not know yet":     {peer: greeting{cluster: "c", member: "n", run: "s"}, ok: true},
+		"a newer history":                {peer: greeting{cluster: "c", epoch: 6, member: "n", run: "s"}, behind: true},
+		"an older history":               {peer: greeting{cluster: "c", epoch: 4, member: "n", run: "s"}},
+		"another cluster":                {peer: greeting{cluster: "d", epoch: 5, member: "n", run: "s"}},
+		"another cluster, later":         {peer: greeting{cluster: "d", epoch: 6, member: "n", run: "s"}},
+		"another cluster, not known yet": {peer: greeting{cluster: "d", member: "n", run: "s"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dialed, accepted := met(t, own, test.peer)
+			dialed, accepted := exchangeGreetings(t, own, test.peer)
 			if (dialed == nil) != test.ok || (accepted == nil) != test.ok {
 				t.Errorf("dialled: %v, accepted: %v", dialed, accepted)
 			}
@@ -62,12 +62,12 @@ func TestOnlyMembersOfOneHistorySpeak(t *testing.T) {
 // A member that was suspended may read greetings of processes that have ended
 // meanwhile.
 func TestASecondProcessCountsOnlyIfItAnswersAgain(t *testing.T) {
-	accepts, dials := memberHistory{cluster: "c", epoch: 5, member: "m", run: "r"}, memberHistory{cluster: "c", epoch: 5, member: "n", run: "s"}
+	accepts, dials := greeting{cluster: "c", epoch: 5, member: "m", run: "r"}, greeting{cluster: "c", epoch: 5, member: "n", run: "s"}
 	for name, test := range map[string]struct {
 		call func(conn net.Conn)
 		want error
 	}{
-		"it runs": {func(conn net.Conn) { _, _ = dials.greet(conn, patience, greetingWord) }, errTwice},
+		"it runs": {func(conn net.Conn) { _, _ = dials.greet(conn, patience, greetingWord) }, errDuplicate},
 		"it has ended": {func(conn net.Conn) {
 			_ = writeLine(conn, dials.words(greetingWord)...)
 			_, _ = readLine(conn)
@@ -82,15 +82,15 @@ func TestASecondProcessCountsOnlyIfItAnswersAgain(t *testing.T) {
 			a, b := net.Pipe()
 			defer func() { _, _ = a.Close(), b.Close() }()
 			go test.call(a)
-			if _, _, err := accepts.answer(b, patience, func(memberHistory) error { return errTwice }); !errors.Is(err, test.want) {
+			if _, _, err := accepts.answer(b, patience, func(greeting) error { return errDuplicate }); !errors.Is(err, test.want) {
 				t.Errorf("%v, not %v", err, test.want)
 			}
 		})
 	}
 }
 
-func TestARemovedMemberIsToldSoWhenItComesBack(t *testing.T) {
-	dialed, accepted := met(t, memberHistory{cluster: "c", epoch: 5, member: "gone", run: "s"}, memberHistory{cluster: "c", epoch: 5, member: "m", run: "r"})
+func TestARemovedMemberStopsWhenItComesBack(t *testing.T) {
+	dialed, accepted := exchangeGreetings(t, greeting{cluster: "c", epoch: 5, member: "gone", run: "s"}, greeting{cluster: "c", epoch: 5, member: "m", run: "r"})
 	wantError(t, dialed, errRemovedMember)
 	wantError(t, accepted, errRemovedMember, "gone")
 
@@ -130,9 +130,9 @@ func putMember(i Identity) *storev1.Envelope {
 	return &storev1.Envelope{Command: &storev1.Command{Command: &storev1.Command_PutMember{PutMember: &storev1.PutMember{Member: i.record("")}}}}
 }
 
-func TestWhoeverBeginsOtherwiseIsNoMember(t *testing.T) {
-	own := memberHistory{cluster: "c", epoch: 5, member: "m", run: "r"}
-	nobody := func(memberHistory) error { return nil }
+func TestAMalformedGreetingIsRefused(t *testing.T) {
+	own := greeting{cluster: "c", epoch: 5, member: "m", run: "r"}
+	nobody := func(greeting) error { return nil }
 	for name, said := range map[string]string{
 		"a browser":     "GET / HTTP/1.1\r\nHost: x\r\n\r\n",
 		"gRPC":          "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
@@ -161,7 +161,7 @@ func TestWhoeverBeginsOtherwiseIsNoMember(t *testing.T) {
 	}
 }
 
-func TestMembersMadeBeforeEpochsWereKeptSpeakByTheirStates(t *testing.T) {
+func TestAMemberFileWithoutAnEpochUsesThatOfTheState(t *testing.T) {
 	c := newClusterOf(t, 3, nil)
 	c.write("k", "1")
 	for _, m := range c.members {
@@ -177,7 +177,7 @@ func TestMembersMadeBeforeEpochsWereKeptSpeakByTheirStates(t *testing.T) {
 		must(t, m.node.WaitApplied(ctxFor(t), last))
 		eventually(t, "the epoch is kept", func() bool {
 			kept, err := Load(m.dir)
-			return err == nil && kept.Epoch != 0 && kept.Epoch == m.node.lineage().epoch
+			return err == nil && kept.Epoch != 0 && kept.Epoch == m.node.ownGreeting().epoch
 		})
 	}
 }

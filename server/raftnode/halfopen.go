@@ -15,8 +15,8 @@ import (
 // elected, or could not stay the leader, for that long. So if one request gets no
 // answer in time, all connections to that member that are at least as old are closed.
 
-// renewal closes old connections to members.
-type renewal struct {
+// halfOpenGuard closes old connections to members.
+type halfOpenGuard struct {
 	// after is how long a request may take if every member answers it at once. It is
 	// longer than an election and than a lease.
 	after time.Duration
@@ -24,9 +24,9 @@ type renewal struct {
 	closeOld func(id raft.ServerID, made time.Time)
 }
 
-// promptly makes a call that every member answers at once: a heartbeat or a vote
+// call makes a call that every member answers at once: a heartbeat or a vote
 // request. It repeats the call if the connection was closed because of its age.
-func (r renewal) promptly(id raft.ServerID, call func() error) error {
+func (r halfOpenGuard) call(id raft.ServerID, call func() error) error {
 	if r.closeOld == nil {
 		return call() // this transport has no connections
 	}

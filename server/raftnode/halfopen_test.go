@@ -78,12 +78,12 @@ func TestOneSilentConnectionEndsAllThatAreAsOld(t *testing.T) {
 			must(t, transport.Close())
 		}()
 		w := newAckTrackingTransport(transport, nil)
-		w.renewal = renewal{after: time.Second, closeOld: func(id raft.ServerID, made time.Time) { p.closeOld(string(id), made) }}
+		w.halfOpen = halfOpenGuard{after: time.Second, closeOld: func(id raft.ServerID, made time.Time) { p.closeOld(string(id), made) }}
 		ask := func() error {
 			return w.RequestPreVote("m", "m", &raft.RequestPreVoteRequest{Term: 1}, &raft.RequestPreVoteResponse{})
 		}
 		answer := func(rpc raft.RPC) { rpc.Respond(&raft.RequestPreVoteResponse{Term: 1}, nil) }
-		w.meetDone()
+		w.allowVoting()
 
 		// The pool is full of connections.
 		answers := make(chan error, connsPerPeer)

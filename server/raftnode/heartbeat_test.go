@@ -7,16 +7,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// heartbeats is a transport that hands heartbeats to raft, as raft.NetworkTransport does.
-type heartbeats struct {
+// heartbeatTransport is a transport that hands heartbeats to raft, as raft.NetworkTransport does.
+type heartbeatTransport struct {
 	raft.Transport
 	handle func(raft.RPC)
 }
 
-func (h *heartbeats) SetHeartbeatHandler(handle func(raft.RPC)) { h.handle = handle }
+func (h *heartbeatTransport) SetHeartbeatHandler(handle func(raft.RPC)) { h.handle = handle }
 
 func TestAHeartbeatAfterTheShutdownDoesNotReachRaft(t *testing.T) {
-	port := &heartbeats{}
+	port := &heartbeatTransport{}
 	w := newAckTrackingTransport(port, nil)
 	handled := 0
 	w.SetHeartbeatHandler(func(rpc raft.RPC) {

@@ -20,25 +20,25 @@ type leaderPeriods struct {
 	// earlier are the periods before the latest one, oldest first.
 	earlier     []period
 	since, last time.Time
-	// now means that the latest period has not ended.
-	now bool
+	// ongoing means that the latest period has not ended.
+	ongoing bool
 }
 
-// note records whether the group has a leader now. It reports whether the period
+// record records whether the group has a leader now. It reports whether the period
 // continues: the group may have no leader for as long as patience.
-func (w *leaderPeriods) note(leader bool, now time.Time, patience time.Duration) bool {
+func (w *leaderPeriods) record(leader bool, now time.Time, patience time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
-	case leader && (!w.now || now.Sub(w.last) > patience): // the process may have been suspended
+	case leader && (!w.ongoing || now.Sub(w.last) > patience): // the process may have been suspended
 		w.earlier = w.all()
-		w.since, w.last, w.now = now, now, true
+		w.since, w.last, w.ongoing = now, now, true
 	case leader:
 		w.last = now
 	case now.Sub(w.last) > patience:
-		w.now = false
+		w.ongoing = false
 	}
-	return w.now
+	return w.ongoing
 }
 
 // all returns the periods, oldest first. The caller holds mu.
@@ -56,21 +56,21 @@ func (w *leaderPeriods) times() []period {
 	return w.all()
 }
 
-// through reports whether the group had a leader when an epoch began, and kept one for
+// covers reports whether the group had a leader when an epoch began, and kept one for
 // a while after it.
-func (w *leaderPeriods) through(epoch uint64, while time.Duration) bool {
+func (w *leaderPeriods) covers(epoch uint64, while time.Duration) bool {
 	return slices.ContainsFunc(w.times(), func(p period) bool {
 		return p.since < epoch && epoch+uint64(while.Milliseconds()) <= p.last //nolint:gosec // it is positive
 	})
 }
 
-// worksSince returns the time since when the group has had a leader, in milliseconds
+// leaderSince returns the time since when the group has had a leader, in milliseconds
 // since 1970. It is 0 if the group has had no leader for a while.
-func (n *Node) worksSince() uint64 {
+func (n *Node) leaderSince() uint64 {
 	_, leader := n.Leader()
-	if !n.works.note(leader, time.Now(), n.silence()) {
+	if !n.periods.record(leader, time.Now(), n.leaderlessTimeout()) {
 		return 0
 	}
-	periods := n.works.times()
+	periods := n.periods.times()
 	return periods[len(periods)-1].since
 }

@@ -7,18 +7,18 @@ import (
 
 // A suspended member does not see what happens. Meanwhile, its group may lose its
 // quorum and be recovered.
-func TestAGroupWorksOnlySinceItsMemberWentOn(t *testing.T) {
+func TestASuspensionBeginsANewLeaderPeriod(t *testing.T) {
 	const patience = 2 * time.Second
 	var w leaderPeriods
 	begun := time.Now()
 	for i := range 3 {
-		w.note(true, begun.Add(time.Duration(i)*time.Second), patience)
+		w.record(true, begun.Add(time.Duration(i)*time.Second), patience)
 	}
 	if !w.since.Equal(begun) {
 		t.Errorf("it works since %s, not since %s", w.since, begun)
 	}
 	resumed := begun.Add(time.Hour)
-	w.note(true, resumed, patience)
+	w.record(true, resumed, patience)
 	if !w.since.Equal(resumed) {
 		t.Errorf("after an hour in which it was suspended, it works since %s", w.since)
 	}
@@ -30,13 +30,13 @@ func TestPeriodsWithALeaderOutlastRestarts(t *testing.T) {
 		var w leaderPeriods
 		_, w.earlier = readProbe(dir)
 		for i := range 3 {
-			w.note(true, begun.Add(time.Duration(restart)*time.Hour+time.Duration(i)*time.Second), time.Minute)
+			w.record(true, begun.Add(time.Duration(restart)*time.Hour+time.Duration(i)*time.Second), time.Minute)
 		}
 		probe := newDiskWatch(dir, 0)
-		probe.works = w.times
+		probe.periods = w.times
 		must(t, probe.writeProbe(begun))
 		epoch := uint64(begun.Add(time.Second).UnixMilli()) //nolint:gosec // a time of this century
-		if !w.through(epoch, time.Second) || w.through(epoch, time.Minute) {
+		if !w.covers(epoch, time.Second) || w.covers(epoch, time.Minute) {
 			t.Errorf("after %d restarts it remembers %v", restart, w.times())
 		}
 	}
@@ -53,12 +53,12 @@ func TestARecoveredMemberIsNotEndedByOneThatWasSuspended(t *testing.T) {
 		{time.Second, true, true}, // it has just started
 		{time.Second, false, false},
 		{time.Hour, true, false},
-		{time.Hour + n.silence(), true, false},
-		{time.Hour + n.silence() + time.Second, false, false}, // the break restarted the wait
+		{time.Hour + n.leaderlessTimeout(), true, false},
+		{time.Hour + n.leaderlessTimeout() + time.Second, false, false}, // the break restarted the wait
 		{2 * time.Hour, true, false},
-		{2*time.Hour + 2*n.silence(), true, true},
+		{2*time.Hour + 2*n.leaderlessTimeout(), true, true},
 	} {
-		if got := n.confirmed(step.worked, begun.Add(step.after)); got != step.want {
+		if got := n.oldLeaderConfirmed(step.worked, begun.Add(step.after)); got != step.want {
 			t.Errorf("after %s: %t", step.after, got)
 		}
 	}

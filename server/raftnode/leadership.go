@@ -237,13 +237,13 @@ func (n *Node) mayRequestVotes() bool {
 	if r := n.raft(); r != nil && r.LastContact().After(heard) {
 		heard = r.LastContact()
 	}
-	return time.Since(heard) >= n.silence()
+	return time.Since(heard) >= n.leaderlessTimeout()
 }
 
 // leading returns the current leadership when it is ready, for a call from outside
 // this package.
 func (n *Node) leading(ctx context.Context) (*leadership, error) {
-	if err := n.running(ctx); err != nil {
+	if err := n.waitStarted(ctx); err != nil {
 		return nil, err
 	}
 	return n.readyLeadership(ctx)

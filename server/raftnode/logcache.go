@@ -14,8 +14,8 @@ const (
 	recentBytes   = 16 << 20
 )
 
-// recentLog is a raft.LogStore that also keeps the newest entries in memory.
-type recentLog struct {
+// logCache is a raft.LogStore that also keeps the newest entries in memory.
+type logCache struct {
 	raft.LogStore
 
 	mu sync.RWMutex
@@ -25,7 +25,7 @@ type recentLog struct {
 }
 
 // StoreLogs implements raft.LogStore.
-func (r *recentLog) StoreLogs(logs []*raft.Log) error {
+func (r *logCache) StoreLogs(logs []*raft.Log) error {
 	if err := r.LogStore.StoreLogs(logs); err != nil {
 		return err // the entries in memory are still the stored ones
 	}
@@ -46,10 +46,10 @@ func (r *recentLog) StoreLogs(logs []*raft.Log) error {
 }
 
 // StoreLog implements raft.LogStore.
-func (r *recentLog) StoreLog(log *raft.Log) error { return r.StoreLogs([]*raft.Log{log}) }
+func (r *logCache) StoreLog(log *raft.Log) error { return r.StoreLogs([]*raft.Log{log}) }
 
 // GetLog implements raft.LogStore.
-func (r *recentLog) GetLog(index uint64, log *raft.Log) error {
+func (r *logCache) GetLog(index uint64, log *raft.Log) error {
 	if found := r.find(index); found != nil {
 		*log = *found
 		return nil
@@ -57,7 +57,7 @@ func (r *recentLog) GetLog(index uint64, log *raft.Log) error {
 	return r.LogStore.GetLog(index, log)
 }
 
-func (r *recentLog) find(index uint64) *raft.Log {
+func (r *logCache) find(index uint64) *raft.Log {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	if len(r.entries) == 0 || index < r.entries[0].Index || index-r.entries[0].Index >= uint64(len(r.entries)) {
@@ -67,7 +67,7 @@ func (r *recentLog) find(index uint64) *raft.Log {
 }
 
 // DeleteRange implements raft.LogStore.
-func (r *recentLog) DeleteRange(first, last uint64) error {
+func (r *logCache) DeleteRange(first, last uint64) error {
 	r.mu.Lock()
 	r.entries, r.bytes = nil, 0
 	r.mu.Unlock()

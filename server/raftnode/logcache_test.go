@@ -10,7 +10,7 @@ import (
 )
 
 func TestEntriesInMemoryAreBoundedByTheirBytes(t *testing.T) {
-	r := &recentLog{LogStore: raft.NewInmemStore()}
+	r := &logCache{LogStore: raft.NewInmemStore()}
 	const each = 1 << 20
 	for i := range uint64(100) {
 		must(t, r.StoreLog(&raft.Log{Index: i + 1, Data: make([]byte, each)}))

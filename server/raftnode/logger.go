@@ -25,7 +25,7 @@ type raftLog struct {
 }
 
 func newRaftLog(logger *slog.Logger) *raftLog {
-	return &raftLog{Logger: hclog.NewNullLogger(), logger: logger, name: "raft", limit: &loglimit.Limiter{Every: sayAgain}}
+	return &raftLog{Logger: hclog.NewNullLogger(), logger: logger, name: "raft", limit: &loglimit.Limiter{Every: repeatInterval}}
 }
 
 // levels maps raft's log levels to slog's.
@@ -39,7 +39,7 @@ var levels = map[hclog.Level]slog.Level{
 
 func (l *raftLog) Log(level hclog.Level, msg string, args ...any) {
 	to := levels[level]
-	if daily(msg, args) {
+	if routineWarning(msg, args) {
 		to = slog.LevelDebug
 	}
 	if !l.logger.Enabled(context.Background(), to) {
@@ -51,11 +51,11 @@ func (l *raftLog) Log(level hclog.Level, msg string, args ...any) {
 	l.logger.Log(context.Background(), to, l.name+": "+msg, plain(args)...)
 }
 
-// daily reports whether a warning describes a normal event in the life of a new
+// routineWarning reports whether a warning describes a normal event in the life of a new
 // member. Its log is still empty when the leader first offers the newest entry. It
 // also does not know the records of the others yet, so raft uses the addresses in its
 // configuration.
-func daily(msg string, args []any) bool {
+func routineWarning(msg string, args []any) bool {
 	switch msg {
 	case "unable to get address for server, using fallback address":
 		return true
@@ -103,13 +103,13 @@ func (l *raftLog) Named(name string) hclog.Logger {
 	return &raftLog{Logger: l.Logger, logger: l.logger, name: l.name + "." + name, limit: l.limit}
 }
 
-// sayAgain is how long a repeated message is not logged again. Raft repeats some
+// repeatInterval is how long a repeated message is not logged again. Raft repeats some
 // messages for as long as a member is away.
-const sayAgain = 10 * time.Second
+const repeatInterval = 10 * time.Second
 
-// naming lists the arguments in which raft's messages name another member. Raft writes
+// peerKeys lists the arguments in which raft's messages name another member. Raft writes
 // such messages many times a second, for example if a member does not answer.
-var naming = []any{"peer", "target", "from", "candidate", "server-id"}
+var peerKeys = []any{"peer", "target", "from", "candidate", "server-id"}
 
 // repeated lists the messages that raft writes just as often and that name no member.
 var repeated = []string{"Election timeout reached, restarting election", "heartbeat timeout reached, starting election"}
@@ -118,7 +118,7 @@ var repeated = []string{"Election timeout reached, restarting election", "heartb
 func repeats(msg string, args []any) (subject string, often bool) {
 	subject, often = msg, slices.Contains(repeated, msg)
 	for i := 0; i+1 < len(args); i += 2 {
-		if slices.Contains(naming, args[i]) {
+		if slices.Contains(peerKeys, args[i]) {
 			subject, often = subject+fmt.Sprint(" ", args[i+1]), true
 		}
 	}

@@ -30,7 +30,7 @@ func TestRaftsMessagesReachTheLogReadably(t *testing.T) {
 	}
 }
 
-func TestWhatEveryNewMemberGoesThroughIsNoWarning(t *testing.T) {
+func TestRoutineEventsOfANewMemberAreNotWarnings(t *testing.T) {
 	var out bytes.Buffer
 	logger := newRaftLog(slog.New(slog.NewTextHandler(&out, nil)))
 	logger.Warn("failed to get previous log", "previous-index", 7, "error", raft.ErrLogNotFound)
@@ -59,7 +59,7 @@ func TestAMemberThatIsAwayDoesNotFillTheLog(t *testing.T) {
 			logger.Error("failed to heartbeat to", "peer", raft.ServerAddress("b:1"), "error", errors.New("refused"))
 		}
 		lines(2) // one for each member
-		time.Sleep(sayAgain)
+		time.Sleep(repeatInterval)
 		logger.Error("failed to heartbeat to", "peer", raft.ServerAddress("a:1"), "error", errors.New("refused"))
 		lines(3)
 		logger.Error("something else")

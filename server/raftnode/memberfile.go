@@ -99,7 +99,7 @@ func everRan(dir string) bool {
 		return false
 	}
 	var term uint64
-	err := guarded(func() (err error) {
+	err := catchPanic(func() (err error) {
 		log, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: time.Second}})
 		if err != nil {
 			return err
@@ -117,11 +117,11 @@ func everRan(dir string) bool {
 // RememberCertificates records in the data directory that the member runs with
 // certificates. The record is permanent.
 func (n *Node) RememberCertificates() error {
-	return n.amend(func(i *Identity) { i.Certificates = true })
+	return n.updateMemberFile(func(i *Identity) { i.Certificates = true })
 }
 
-// amend changes the member's file while the member runs.
-func (n *Node) amend(change func(*Identity)) error {
+// updateMemberFile changes the member's file while the member runs.
+func (n *Node) updateMemberFile(change func(*Identity)) error {
 	n.identityFile.Lock()
 	defer n.identityFile.Unlock()
 	kept, err := Load(n.cfg.Dir)

@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 )
 
-func TestAMissingFileIsNamedWithTheWayBack(t *testing.T) {
+func TestAMissingFileGivesAnInstruction(t *testing.T) {
 	c := newCluster(t, func(cfg *Config) { cfg.SnapshotThreshold = 1 })
 	for range 10 {
 		c.write("k", "1")

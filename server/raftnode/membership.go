@@ -91,5 +91,5 @@ func (n *Node) change(ctx context.Context, doing string, start func() raft.Futur
 // CaughtUp reports whether a member has nearly all committed entries. Only the leader
 // knows this.
 func (n *Node) CaughtUp(id string) bool {
-	return n.transport.knows(id)+appendAtOnce/16 >= n.CommitIndex()
+	return n.transport.commitIndex(id)+appendAtOnce/16 >= n.CommitIndex()
 }

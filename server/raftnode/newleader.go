@@ -11,8 +11,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// accessionPause is the pause between two attempts to make a new leader ready.
-const accessionPause = 20 * time.Millisecond
+// readyRetryPause is the pause between two attempts to make a new leader ready.
+const readyRetryPause = 20 * time.Millisecond
 
 // errStarting means that this member was elected leader, but is not ready yet.
 var errStarting = errors.New("leadership is not ready")
@@ -27,7 +27,7 @@ func (n *Node) prepareLeadership(ctx context.Context) {
 		if current != nil {
 			if err := n.makeReady(current); err != nil && current.ctx.Err() == nil {
 				n.cfg.Logger.Debug("leadership is not ready yet", "error", err)
-				retry = time.After(accessionPause)
+				retry = time.After(readyRetryPause)
 			}
 		}
 		select {

@@ -26,7 +26,7 @@ type Node struct {
 	reads      chan chan readAnswer
 	store      *watchedStore
 	transport  *ackTrackingTransport
-	cache      *recentLog
+	cache      *logCache
 
 	// node is set before started is closed.
 	node    atomic.Pointer[raft.Raft]
@@ -37,9 +37,9 @@ type Node struct {
 	ran        atomic.Bool
 	// fatal receives the first reason to stop.
 	fatal chan error
-	calls *calls
-	// places limits how many entries are created or committed at the same time.
-	places chan struct{}
+	calls *callGroup
+	// inFlight limits how many entries are created or committed at the same time.
+	inFlight chan struct{}
 
 	clock struct {
 		sync.Mutex
@@ -49,14 +49,14 @@ type Node struct {
 	}
 	// epoch is the epoch of the member's data, 0 while it is not known. The member does
 	// not follow newer epochs up to refused.
-	epoch, refused atomic.Uint64
+	epoch, refusedEpoch atomic.Uint64
 	// identityFile is held while the member's file is changed.
 	identityFile sync.Mutex
 	// run is a random id of this process.
 	run string
 	// stream is nil if members do not talk over sockets.
-	stream *stream
-	works  leaderPeriods
+	stream  *stream
+	periods leaderPeriods
 	// runs has the run id of each member that called, by member id.
 	runs      sync.Map
 	conflicts struct {
@@ -129,8 +129,8 @@ func (n *Node) stopped() bool {
 	}
 }
 
-// running waits until raft runs. It returns at once after that.
-func (n *Node) running(ctx context.Context) error {
+// waitStarted waits until raft runs. It returns at once after that.
+func (n *Node) waitStarted(ctx context.Context) error {
 	if n.stopped() {
 		return ErrStopping
 	}
@@ -196,9 +196,11 @@ func (n *Node) Voters() []string {
 	return ids
 }
 
-// silence returns how long a leader must be missing before this member acts on it. An
+// leaderlessTimeout returns how long a leader must be missing before this member acts on it. An
 // election takes less time.
-func (n *Node) silence() time.Duration { return max(2*time.Second, removedAfter*n.timing.election) }
+func (n *Node) leaderlessTimeout() time.Duration {
+	return max(2*time.Second, removedAfter*n.timing.election)
+}
 
 // every calls f at an interval, until ctx ends or f returns an error.
 func every(ctx context.Context, interval time.Duration, f func() error) error {

@@ -15,14 +15,14 @@ import (
 	"roster/server/parallel"
 )
 
-// besideWait bounds how long one old member may take to answer.
-const besideWait = 2 * time.Second
+// oldMemberWait bounds how long one old member may take to answer.
+const oldMemberWait = 2 * time.Second
 
 // refuseIfOldMajorityAnswers returns an error if enough old members of a cluster answer to form a
 // majority: a new history would lose what they acknowledged. ready is 1 if this
 // member can start again and vote. The others then need one answer less.
 func refuseIfOldMajorityAnswers(cluster *v1.Cluster, old []*v1.Member, ready int, fix string) error {
-	answering := answeringOf(cluster, old)
+	answering := answeringMembers(cluster, old)
 	needed := (len(old)+ready)/2 + 1
 	if len(answering) == 0 || len(answering)+ready < needed {
 		return nil
@@ -35,10 +35,10 @@ func refuseIfOldMajorityAnswers(cluster *v1.Cluster, old []*v1.Member, ready int
 		ErrBesideMajority, len(answering), len(old)+ready, cluster.GetName(), strings.Join(answering, ", "), also, fix)
 }
 
-// answeringOf returns name and address of each member that answers at its Raft port.
-func answeringOf(cluster *v1.Cluster, members []*v1.Member) []string {
+// answeringMembers returns name and address of each member that answers at its Raft port.
+func answeringMembers(cluster *v1.Cluster, members []*v1.Member) []string {
 	names := parallel.Ask(members, func(m *v1.Member) string {
-		if answersWithCertificate(m.GetRaftAddress(), cluster.GetName()) || answersPlainly(m.GetRaftAddress(), cluster) {
+		if answersWithCertificate(m.GetRaftAddress(), cluster.GetName()) || answersWithoutTLS(m.GetRaftAddress(), cluster) {
 			return fmt.Sprintf("%s at %s", cmp.Or(m.GetName(), m.GetId()), m.GetRaftAddress())
 		}
 		return ""
@@ -51,7 +51,7 @@ func answeringOf(cluster *v1.Cluster, members []*v1.Member) []string {
 // here. A false certificate can only prevent a recovery, and the error names its
 // address.
 func answersWithCertificate(address, cluster string) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), besideWait)
+	ctx, cancel := context.WithTimeout(context.Background(), oldMemberWait)
 	defer cancel()
 	member := false
 	dialer := tls.Dialer{Config: &tls.Config{
@@ -69,14 +69,14 @@ func answersWithCertificate(address, cluster string) bool {
 	return member
 }
 
-// answersPlainly reports whether a member without certificates answers at an address.
-func answersPlainly(address string, cluster *v1.Cluster) bool {
-	conn, err := net.DialTimeout("tcp", address, besideWait)
+// answersWithoutTLS reports whether a member without certificates answers at an address.
+func answersWithoutTLS(address string, cluster *v1.Cluster) bool {
+	conn, err := net.DialTimeout("tcp", address, oldMemberWait)
 	if err != nil {
 		return false
 	}
 	defer func() { _ = conn.Close() }() // only the greeting was needed
-	asks := memberHistory{cluster: cluster.GetId(), epoch: cluster.GetEpoch(), member: "recovery", run: NewMemberID()}
-	peer, _ := asks.greet(conn, besideWait, askingWord) // a member of another epoch counts too
+	asks := greeting{cluster: cluster.GetId(), epoch: cluster.GetEpoch(), member: "recovery", run: NewMemberID()}
+	peer, _ := asks.greet(conn, oldMemberWait, askingWord) // a member of another epoch counts too
 	return peer.cluster == cluster.GetId()
 }

@@ -41,9 +41,9 @@ func TestNoMemberIsRecoveredOrRestoredWhileTheOthersWork(t *testing.T) {
 	}
 }
 
-// recoveredUnasked recovers a member without asking whether the others still work, as
+// recoverWithoutCheck recovers a member without asking whether the others still work, as
 // if its host could not reach them.
-func (m *testMember) recoveredUnasked() {
+func (m *testMember) recoverWithoutCheck() {
 	m.t.Helper()
 	r, err := openRecovery(m.dir, func(*v1.Cluster, []*v1.Member, int, string) error { return nil })
 	must(m.t, err)
@@ -54,44 +54,44 @@ func (m *testMember) recoveredUnasked() {
 func TestAMajorityServesOnBesideARecoveredMember(t *testing.T) {
 	c := newClusterOf(t, 3, nil)
 	c.register("node-1")
-	stranger := c.follower()
-	must(t, stranger.halt())
-	stranger.recoveredUnasked()
-	stranger.start()
-	wantError(t, stranger.end(), ErrBesideMajority, stranger.dir, "roster join")
+	recovered := c.follower()
+	must(t, recovered.halt())
+	recovered.recoverWithoutCheck()
+	recovered.start()
+	wantError(t, recovered.end(), ErrBesideMajority, recovered.dir, "roster join")
 	c.register("node-2")
 
 	// The member starts again and again, and the others restart meanwhile.
 	for _, m := range c.live() {
 		must(t, m.halt())
-		stranger.start()
+		recovered.start()
 		m.start()
 		c.register("after-" + m.identity.Name)
-		wantError(t, stranger.end(), ErrBesideMajority)
+		wantError(t, recovered.end(), ErrBesideMajority)
 	}
 }
 
 func TestAMajorityThatRestartsServesOnBesideARecoveredMemberThatItNeverMet(t *testing.T) {
 	c := newClusterOf(t, 3, nil)
 	c.register("node-1")
-	stranger := c.follower()
-	must(t, stranger.halt())
-	stranger.recoveredUnasked()
-	begun, others := stranger.identity.Epoch, c.live()
+	recovered := c.follower()
+	must(t, recovered.halt())
+	recovered.recoverWithoutCheck()
+	begun, others := recovered.identity.Epoch, c.live()
 	for _, m := range others {
 		must(t, m.halt())
 		// The probe files say that the group had a leader for another minute, and again later:
 		// it has already restarted once.
 		probe, minute := newDiskWatch(m.dir, 0), uint64(time.Minute.Milliseconds())
-		probe.works = func() []period { return []period{{begun - 1, begun + minute}, {begun + 2*minute, begun + 3*minute}} }
+		probe.periods = func() []period { return []period{{begun - 1, begun + minute}, {begun + 2*minute, begun + 3*minute}} }
 		must(t, probe.writeProbe(time.Now()))
 	}
-	stranger.start()
+	recovered.start()
 	for _, m := range others {
 		m.start()
 	}
 	c.register("node-2")
-	wantError(t, stranger.end(), ErrBesideMajority)
+	wantError(t, recovered.end(), ErrBesideMajority)
 }
 
 // An operator may choose the recovered member's history, and stop the others first.
@@ -100,7 +100,7 @@ func TestOneOldMemberDoesNotEndTheHistoryThatWasChosen(t *testing.T) {
 	c.register("node-1")
 	chosen := c.follower()
 	must(t, chosen.halt())
-	chosen.recoveredUnasked()
+	chosen.recoverWithoutCheck()
 	chosen.start()
 	wantError(t, chosen.end(), ErrBesideMajority)
 	var old *testMember
@@ -116,12 +116,12 @@ func TestOneOldMemberDoesNotEndTheHistoryThatWasChosen(t *testing.T) {
 		must(t, m.halt())
 	}
 	chosen.start()
-	alone := &testCluster{t: t, members: []*testMember{chosen}}
-	alone.register("node-2")
+	singleVoter := &testCluster{t: t, members: []*testMember{chosen}}
+	singleVoter.register("node-2")
 	old.start() // as after a reboot of its host
 	eventually(t, "they met", func() bool { return len(chosen.node.Conflicts()) > 0 || len(chosen.ended) > 0 })
 	if len(chosen.ended) > 0 {
 		t.Fatal("the member that was chosen has ended")
 	}
-	alone.register("node-3")
+	singleVoter.register("node-3")
 }

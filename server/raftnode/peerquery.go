@@ -11,41 +11,41 @@ import (
 	"roster/server/parallel"
 )
 
-// meetEvery is how often a member asks which process answers at its own address.
-const meetEvery = 2 * time.Second
+// selfQueryInterval is how often a member asks which process answers at its own address.
+const selfQueryInterval = 2 * time.Second
 
-// meet lets a starting member talk to all others once before it asks for votes. Their
+// queryPeers lets a starting member talk to all others once before it asks for votes. Their
 // answers say whether it was removed, whether its cluster continued without it, and
 // whether another process runs as the same member. After that, it regularly asks which
 // process answers at its own address, since two copies may have started at the same
 // time.
-func (n *Node) meet(ctx context.Context) error {
-	defer n.transport.meetDone()
+func (n *Node) queryPeers(ctx context.Context) error {
+	defer n.transport.allowVoting()
 	if n.stream == nil {
 		return nil
 	}
 	// Members that do not answer must not delay the election of a leader.
-	late := time.AfterFunc(2*n.stream.dialer.Timeout, n.transport.meetDone)
+	late := time.AfterFunc(2*n.stream.dialer.Timeout, n.transport.allowVoting)
 	n.askAll(greetingWord)
 	late.Stop()
-	n.transport.meetDone()
-	return every(ctx, meetEvery, func() error {
+	n.transport.allowVoting()
+	return every(ctx, selfQueryInterval, func() error {
 		n.askOne(n.cfg.Identity.ID, askingWord)
 		return nil
 	})
 }
 
 // askAll calls askOne for every member of the group, including this one.
-func (n *Node) askAll(word string) []memberHistory {
-	return parallel.Ask(n.Servers(), func(s Server) memberHistory { return n.askOne(s.ID, word) })
+func (n *Node) askAll(word string) []greeting {
+	return parallel.Ask(n.Servers(), func(s Server) greeting { return n.askOne(s.ID, word) })
 }
 
 // askOne asks who answers at a member's address, and acts on what the answer says about
 // this member. The result is empty unless a member of the same history answers.
-func (n *Node) askOne(id, word string) memberHistory {
+func (n *Node) askOne(id, word string) greeting {
 	address, ok := n.raftAddress(id)
 	if !ok {
-		return memberHistory{}
+		return greeting{}
 	}
 	peer, err := n.stream.identify(address, handshakeWait, word)
 	switch {
@@ -53,24 +53,24 @@ func (n *Node) askOne(id, word string) memberHistory {
 		if word == greetingWord {
 			n.handleRefusal(address, err)
 		}
-		return memberHistory{}
+		return greeting{}
 	case peer.member == n.cfg.Identity.ID && peer.run != n.run:
-		n.stop(n.twice())
+		n.stop(n.duplicateError())
 	default:
-		n.refuseEpoch(peer.refused)
+		n.refuseEpoch(peer.refusedEpoch)
 	}
 	return peer
 }
 
-// othersWork reports whether another member of this history has a leader.
-func (n *Node) othersWork() bool {
-	return n.stream != nil && slices.ContainsFunc(n.askAll(askingWord), func(peer memberHistory) bool {
-		return peer.member != n.cfg.Identity.ID && peer.works != 0
+// othersHaveLeader reports whether another member of this history has a leader.
+func (n *Node) othersHaveLeader() bool {
+	return n.stream != nil && slices.ContainsFunc(n.askAll(askingWord), func(peer greeting) bool {
+		return peer.member != n.cfg.Identity.ID && peer.leaderSince != 0
 	})
 }
 
-// twice returns the error for a process if another one answers at its member's address.
-func (n *Node) twice() error {
+// duplicateError returns the error for a process if another one answers at its member's address.
+func (n *Node) duplicateError() error {
 	address, _ := n.raftAddress(n.cfg.Identity.ID)
 	return fmt.Errorf("%w: member %s (%s) runs already, and answers at %s. %s is a copy of its data folder, and both would vote. "+
 		"Fix: to make a further member here, move %[5]s away and run `roster join` with a name and addresses of its own; to move the member here, stop the other process first",
@@ -84,9 +84,9 @@ func (n *Node) handleRefusal(address string, err error) {
 	var e *otherHistoryError
 	switch {
 	case errors.Is(err, errRemovedMember):
-		n.stop(n.removed())
-	case errors.Is(err, errTwice):
-		n.stop(n.twice())
+		n.stop(n.markRemoved())
+	case errors.Is(err, errDuplicate):
+		n.stop(n.duplicateError())
 	case errors.As(err, &e) && e.behind():
 		if n.ownHistoryContinues(e.peer) {
 			n.recordConflict(Conflict{Member: e.peer.member, Address: address, Epoch: e.peer.epoch})
@@ -101,16 +101,16 @@ func (n *Node) handleRefusal(address string, err error) {
 // ownHistoryContinues reports whether this member's history continues although a newer one began.
 // It does if a majority works in it, or did so when the newer one began. All members
 // may have restarted since then.
-func (n *Node) ownHistoryContinues(newer memberHistory) bool {
-	if newer.epoch <= n.refused.Load() {
+func (n *Node) ownHistoryContinues(newer greeting) bool {
+	if newer.epoch <= n.refusedEpoch.Load() {
 		return true
 	}
-	since := n.worksSince()
-	if since != 0 && since < newer.epoch || n.works.through(newer.epoch, 2*n.silence()) {
+	since := n.leaderSince()
+	if since != 0 && since < newer.epoch || n.periods.covers(newer.epoch, 2*n.leaderlessTimeout()) {
 		n.refuseEpoch(newer.epoch)
 		return true
 	}
-	return since != 0 || n.othersWork()
+	return since != 0 || n.othersHaveLeader()
 }
 
 // addressWait bounds one attempt to reach an address.
@@ -119,10 +119,10 @@ const addressWait = time.Second
 // RunAt returns the run id of the process that answers for a member at a raft address.
 // It is empty if no process of that member answers.
 func (n *Node) RunAt(ctx context.Context, member, address string) string {
-	if n.running(ctx) != nil || n.stream == nil {
+	if n.waitStarted(ctx) != nil || n.stream == nil {
 		return ""
 	}
-	var peer memberHistory // after an error, the call may still write it
+	var peer greeting // after an error, the call may still write it
 	err := n.wait(ctx, "try raft address", func() (err error) {
 		peer, err = n.stream.identify(address, addressWait, askingWord)
 		return err

@@ -73,7 +73,7 @@ func ParseProfile(name string) (v1.TimingProfile, error) {
 // gone. The kernel needs minutes to notice, and raft needs ten seconds. For that long,
 // a member whose host came back would get nothing.
 func (t timing) dialer() *net.Dialer {
-	gone := t.gone()
+	gone := t.connectionTimeout()
 	return &net.Dialer{
 		Timeout: gone,
 		Control: func(_, _ string, raw syscall.RawConn) error {
@@ -88,5 +88,5 @@ func (t timing) dialer() *net.Dialer {
 	}
 }
 
-// gone returns how long this member waits for an answer before it closes a connection.
-func (t timing) gone() time.Duration { return max(time.Second, 2*t.heartbeat) }
+// connectionTimeout returns how long this member waits for an answer before it closes a connection.
+func (t timing) connectionTimeout() time.Duration { return max(time.Second, 2*t.heartbeat) }

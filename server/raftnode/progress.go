@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-type acceptance struct{ term, asked uint64 }
+type ack struct{ term, sent uint64 }
 
 // now returns the current moment. It is after all earlier messages, and before all
 // later ones.
@@ -18,46 +18,46 @@ func (w *ackTrackingTransport) now() uint64 {
 	return w.clock
 }
 
-func (w *ackTrackingTransport) note(id raft.ServerID, a acceptance) {
+func (w *ackTrackingTransport) recordAck(id raft.ServerID, a ack) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if before := w.accepted[id]; a.term > before.term || a.term == before.term && a.asked > before.asked {
-		w.accepted[id] = a
+	if before := w.acks[id]; a.term > before.term || a.term == before.term && a.sent > before.sent {
+		w.acks[id] = a
 	}
 }
 
-// acceptedSince returns how many of the members accepted this one as the leader of a
+// acksSince returns how many of the members accepted this one as the leader of a
 // term, in answers to messages that were sent after a moment.
-func (w *ackTrackingTransport) acceptedSince(moment, term uint64, ids []string) int {
+func (w *ackTrackingTransport) acksSince(moment, term uint64, ids []string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	count := 0
 	for _, id := range ids {
-		if a := w.accepted[raft.ServerID(id)]; a.term == term && a.asked > moment {
+		if a := w.acks[raft.ServerID(id)]; a.term == term && a.sent > moment {
 			count++
 		}
 	}
 	return count
 }
 
-func (w *ackTrackingTransport) tell(id raft.ServerID, commit uint64) {
+func (w *ackTrackingTransport) recordCommit(id raft.ServerID, commit uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.told[id] = max(w.told[id], commit)
+	w.committed[id] = max(w.committed[id], commit)
 }
 
-// knows returns the index up to which a member has the committed entries.
-func (w *ackTrackingTransport) knows(id string) uint64 {
+// commitIndex returns the index up to which a member has the committed entries.
+func (w *ackTrackingTransport) commitIndex(id string) uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.told[raft.ServerID(id)]
+	return w.committed[raft.ServerID(id)]
 }
 
 // commitIndexes returns the result of knows for all members.
 func (w *ackTrackingTransport) commitIndexes() map[raft.ServerID]uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return maps.Clone(w.told)
+	return maps.Clone(w.committed)
 }
 
 // whileBusy sends entries or a snapshot to a member.

@@ -38,7 +38,7 @@ const (
 // other error, they are not done and never will be. A refused command is not an
 // error: its Result says why it was refused.
 func (n *Node) Propose(ctx context.Context, envelopes []*storev1.Envelope) ([]*storev1.Result, error) {
-	if err := n.running(ctx); err != nil {
+	if err := n.waitStarted(ctx); err != nil {
 		return nil, err
 	}
 	for _, envelope := range envelopes {
@@ -54,7 +54,7 @@ func (n *Node) Propose(ctx context.Context, envelopes []*storev1.Envelope) ([]*s
 		return nil, err
 	}
 	// Refuse commands that some member cannot read yet. In the log, they would stop it.
-	refused, readable := sift(envelopes, n.cfg.Machine.State().Unread)
+	refused, readable := splitRefused(envelopes, n.cfg.Machine.State().Unread)
 	written, err := n.propose(ctx, current, readable)
 	if err != nil || len(readable) == len(envelopes) {
 		return written, err
@@ -107,16 +107,16 @@ func (n *Node) commitLoop(ctx context.Context) {
 		}
 		for {
 			select {
-			case n.places <- struct{}{}:
+			case n.inFlight <- struct{}{}:
 			case <-ctx.Done():
 				return
 			}
 			calls := n.queue.take(fsm.MaxBatch, entrySize)
 			if len(calls) == 0 {
-				<-n.places
+				<-n.inFlight
 				break
 			}
-			n.commit(calls, func() { <-n.places })
+			n.commit(calls, func() { <-n.inFlight })
 		}
 	}
 }
@@ -175,7 +175,7 @@ func (n *Node) encode(calls []*call) ([]byte, error) {
 
 // answer returns to each caller the results of its own commands.
 func (n *Node) answer(calls []*call, future raft.ApplyFuture) {
-	response, _ := future.Response().(applied)
+	response, _ := future.Response().(applyResult)
 	if response.err != nil {
 		answerAll(calls, fmt.Errorf("propose: %w: %w", ErrUnknownOutcome, response.err))
 		return
@@ -192,9 +192,9 @@ func (n *Node) answer(calls []*call, future raft.ApplyFuture) {
 	}
 }
 
-// sift separates the refused commands from the rest. Each refusal has the index of
+// splitRefused separates the refused commands from the rest. Each refusal has the index of
 // its command, and the other results are nil.
-func sift(envelopes []*storev1.Envelope, refuse func(*storev1.Command) *storev1.Result) (refused []*storev1.Result, rest []*storev1.Envelope) {
+func splitRefused(envelopes []*storev1.Envelope, refuse func(*storev1.Command) *storev1.Result) (refused []*storev1.Result, rest []*storev1.Envelope) {
 	refused = make([]*storev1.Result, len(envelopes))
 	for i, e := range envelopes {
 		if refused[i] = refuse(e.GetCommand()); refused[i] == nil {

@@ -112,7 +112,7 @@ func TestWaitingWritesShareEntries(t *testing.T) {
 	propose()
 	eventually(t, "the first write hangs in the store", func() bool { return g.waiting() == 1 })
 	propose()
-	eventually(t, "the second has its place", func() bool { return len(m.node.places) == 2 && m.node.queue.length() == 0 })
+	eventually(t, "the second has its place", func() bool { return len(m.node.inFlight) == 2 && m.node.queue.length() == 0 })
 	for range callers - 2 {
 		propose()
 	}
@@ -203,7 +203,7 @@ func TestAnEntryHoldsNoMoreThanItMay(t *testing.T) {
 	}
 }
 
-func TestWhoGivesUpInTheQueueKnowsThatNothingIsDone(t *testing.T) {
+func TestAProposalCancelledInTheQueueIsNotWritten(t *testing.T) {
 	gates := map[string]*gate{}
 	c := newCluster(t, gated(gates))
 	m := c.leader()
@@ -222,7 +222,7 @@ func TestWhoGivesUpInTheQueueKnowsThatNothingIsDone(t *testing.T) {
 	propose(early, "on-its-way", ErrUnknownOutcome, nil)
 	eventually(t, "it hangs in the store", func() bool { return g.waiting() == 1 })
 	propose(context.Background(), "second", nil, ErrUnknownOutcome)
-	eventually(t, "the second has its place", func() bool { return len(m.node.places) == 2 && m.node.queue.length() == 0 })
+	eventually(t, "the second has its place", func() bool { return len(m.node.inFlight) == 2 && m.node.queue.length() == 0 })
 	propose(early, "queued", context.Canceled, ErrUnknownOutcome)
 	eventually(t, "the third waits", func() bool { return m.node.queue.length() == 1 })
 	cancelEarly()
@@ -260,26 +260,26 @@ func TestAWriteOfALeaderThatIsCutOffHasAnUnknownOutcome(t *testing.T) {
 	})
 }
 
-// clockOf is a clock that a test sets.
-type clockOf struct {
+// fakeClock is a clock that a test sets.
+type fakeClock struct {
 	mu sync.Mutex
 	t  time.Time
 }
 
-func (c *clockOf) now() time.Time {
+func (c *fakeClock) now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.t
 }
 
-func (c *clockOf) add(d time.Duration) {
+func (c *fakeClock) add(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.t = c.t.Add(d)
 }
 
 func TestTheLeadersTimeNeverGoesBack(t *testing.T) {
-	clock := &clockOf{t: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)}
+	clock := &fakeClock{t: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)}
 	c := newCluster(t, func(cfg *Config) { cfg.Now, cfg.SnapshotThreshold = clock.now, 1 })
 	m := c.members[0]
 	c.write("k", "1")
@@ -323,7 +323,7 @@ func TestTheLeadersTimeNeverGoesBack(t *testing.T) {
 // If a leader's clock is behind the last written time, the time continues from there.
 // If it stopped instead, no deadline would pass until the clock has caught up.
 func TestTheLeadersTimeGoesOnWhereItsClockIsBehind(t *testing.T) {
-	clock := &clockOf{t: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)}
+	clock := &fakeClock{t: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)}
 	c := newCluster(t, func(cfg *Config) { cfg.Now = clock.now })
 	m := c.members[0]
 	clock.add(time.Hour)

@@ -41,10 +41,10 @@ func Open(cfg Config) (_ *Node, err error) {
 	n := &Node{
 		cfg: cfg, leadership: newLeadershipState(), queue: newQueue(), reads: make(chan chan readAnswer),
 		started: make(chan struct{}), done: make(chan struct{}), gone: make(chan struct{}), fatal: make(chan error, 1),
-		calls: newCalls(), places: make(chan struct{}, entriesInFlight),
+		calls: newCallGroup(), inFlight: make(chan struct{}, entriesInFlight),
 		watch: newDiskWatch(cfg.Dir, cfg.DiskBound), run: NewMemberID(),
 	}
-	n.watch.committed, n.watch.works = n.CommitIndex, n.works.times
+	n.watch.committed, n.watch.periods = n.CommitIndex, n.periods.times
 	n.conflicts.seen = map[Conflict]time.Time{}
 	n.replica = &replica{machine: cfg.Machine, stop: n.stop, dir: cfg.Dir}
 	if n.timing, err = timingOf(cfg.Profile, cfg.RoundTripMS); err != nil {
@@ -88,8 +88,8 @@ func (n *Node) openFiles() (err error) {
 			n.cfg.Dir, kept.ID, kept.ClusterID, n.cfg.Identity.ID, n.cfg.Identity.ClusterID)
 	}
 	n.epoch.Store(kept.Epoch)
-	n.refused.Store(kept.Refused)
-	_, n.works.earlier = readProbe(n.cfg.Dir)
+	n.refusedEpoch.Store(kept.Refused)
+	_, n.periods.earlier = readProbe(n.cfg.Dir)
 	if err := n.SetAddresses(Addresses{Raft: n.cfg.Identity.RaftAddress, API: n.cfg.Identity.Address}); err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (n *Node) openFiles() (err error) {
 		inner = n.cfg.wrapStore(inner)
 	}
 	n.store = &watchedStore{inner: inner, watch: n.watch, dir: n.cfg.Dir, me: raft.ServerID(n.cfg.Identity.ID)}
-	n.cache = &recentLog{LogStore: &edgeStore{LogStore: n.store, snapshots: n.snapshots}}
+	n.cache = &logCache{LogStore: &edgeStore{LogStore: n.store, snapshots: n.snapshots}}
 	return nil
 }
 
@@ -122,7 +122,7 @@ func (n *Node) Run(ctx context.Context) error {
 
 	n.began = time.Now()
 	n.openTransport()
-	n.transport.stands, n.transport.briefly, n.transport.diskSlow = n.mayRequestVotes, n.briefly, n.DiskSlow
+	n.transport.mayRequestVotes, n.transport.withinElection, n.transport.diskSlow = n.mayRequestVotes, n.withinElection, n.DiskSlow
 	if err := n.start(notices); err != nil {
 		close(n.done)
 		close(n.gone)

@@ -20,7 +20,7 @@ type readAnswer struct {
 // can return one. Calls that wait at the same time share one verification, which
 // starts after all of them.
 func (n *Node) ReadIndex(ctx context.Context) (index, term uint64, err error) {
-	if err := n.running(ctx); err != nil {
+	if err := n.waitStarted(ctx); err != nil {
 		return 0, 0, err
 	}
 	answer := make(chan readAnswer, 1)
@@ -83,7 +83,7 @@ func (n *Node) verify(ctx context.Context) (index, term uint64, err error) {
 		return 0, 0, n.notLeader()
 	}
 	commit, noted := n.raft().CommitIndex(), n.transport.now()
-	if err := n.accepted(current, noted); err != nil {
+	if err := n.waitForMajority(current, noted); err != nil {
 		return 0, 0, fmt.Errorf("read index: %w (%w)", ErrNotLeader, err)
 	}
 	if n.raft().CurrentTerm() != term {
@@ -92,10 +92,10 @@ func (n *Node) verify(ctx context.Context) (index, term uint64, err error) {
 	return n.lastCommand(commit), term, nil
 }
 
-// accepted waits until a majority has accepted this member as the leader, in answers
+// waitForMajority waits until a majority has accepted this member as the leader, in answers
 // to messages that were sent after a moment. It may block, for example because of a
 // hung disk. It returns an error when the leadership ends.
-func (n *Node) accepted(r *leadership, moment uint64) error {
+func (n *Node) waitForMajority(r *leadership, moment uint64) error {
 	for {
 		// VerifyLeader makes raft send messages at once, and fails if the leadership is
 		// lost. But raft also counts answers to earlier messages, see ackTrackingTransport.
@@ -103,7 +103,7 @@ func (n *Node) accepted(r *leadership, moment uint64) error {
 			return err
 		}
 		voters := n.Voters()
-		votes := n.transport.acceptedSince(moment, r.term, voters)
+		votes := n.transport.acksSince(moment, r.term, voters)
 		if slices.Contains(voters, n.cfg.Identity.ID) {
 			votes++ // its own
 		}
@@ -131,7 +131,7 @@ func (n *Node) lastCommand(index uint64) uint64 {
 // WaitApplied waits until this member's state machine has applied everything up to an
 // index. The entry at that index may be one of raft's own.
 func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
-	if err := n.running(ctx); err != nil {
+	if err := n.waitStarted(ctx); err != nil {
 		return err
 	}
 	for {

@@ -111,7 +111,7 @@ func TestAnOldAnswerIsNoVote(t *testing.T) {
 	w := newAckTrackingTransport(nil, nil)
 	before := w.now()
 	asked := w.now()
-	w.note("b", acceptance{term: 3, asked: asked})
+	w.recordAck("b", ack{term: 3, sent: asked})
 	voters := []string{"a", "b", "c"}
 	for _, test := range []struct {
 		what         string
@@ -122,12 +122,12 @@ func TestAnOldAnswerIsNoVote(t *testing.T) {
 		{"asked before the read began", asked, 3, 0},
 		{"asked in another term", before, 4, 0},
 	} {
-		if got := w.acceptedSince(test.moment, test.term, voters); got != test.want {
+		if got := w.acksSince(test.moment, test.term, voters); got != test.want {
 			t.Errorf("%s: %d votes, want %d", test.what, got, test.want)
 		}
 	}
-	w.note("b", acceptance{term: 3, asked: before})
-	if w.acceptedSince(before, 3, voters) != 1 {
+	w.recordAck("b", ack{term: 3, sent: before})
+	if w.acksSince(before, 3, voters) != 1 {
 		t.Error("an answer that came late undid a newer one")
 	}
 }

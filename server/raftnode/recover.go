@@ -54,7 +54,7 @@ func OpenRecovery(dir string) (*Recovery, error) {
 	return openRecovery(dir, refuseIfOldMajorityAnswers)
 }
 
-func openRecovery(dir string, beside func(*v1.Cluster, []*v1.Member, int, string) error) (_ *Recovery, err error) {
+func openRecovery(dir string, checkOldMajority func(*v1.Cluster, []*v1.Member, int, string) error) (_ *Recovery, err error) {
 	r := &Recovery{dir: dir}
 	if r.survivor.Identity, err = Load(dir); err != nil {
 		return nil, fmt.Errorf("recover: %w", unrecoverable(err))
@@ -70,9 +70,9 @@ func openRecovery(dir string, beside func(*v1.Cluster, []*v1.Member, int, string
 	if err := r.openStores(dir, hclog.NewNullLogger()); err != nil {
 		return nil, err
 	}
-	var found replayed
+	var found replayResult
 	r.machine = fsm.New()
-	err = guarded(func() (err error) { found, err = replay(r.machine, r.log, r.snapshots); return err })
+	err = catchPanic(func() (err error) { found, err = replay(r.machine, r.log, r.snapshots); return err })
 	switch {
 	case errors.Is(err, fsm.ErrSchema):
 		return nil, fmt.Errorf("%w: run the version of roster that this member ran", err)
@@ -80,19 +80,19 @@ func openRecovery(dir string, beside func(*v1.Cluster, []*v1.Member, int, string
 		return nil, damaged(dir, "", err)
 	}
 	r.latest = found.latest
-	if err := r.judge(found); err != nil {
+	if err := r.describeSurvivor(found); err != nil {
 		return nil, err
 	}
 	ready := 0
 	if r.survivor.Voter && !recoveryInterrupted(dir) {
 		ready = 1
 	}
-	return r, beside(r.machine.State().Cluster(), voters(r.survivor.Others, found.group.Servers), ready,
+	return r, checkOldMajority(r.machine.State().Cluster(), voters(r.survivor.Others, found.group.Servers), ready,
 		fmt.Sprintf("start this member again: `roster server --data %s`", dir))
 }
 
-// judge fills in the survivor. It returns an error if a recovery makes no sense.
-func (r *Recovery) judge(found replayed) error {
+// describeSurvivor fills in the survivor. It returns an error if a recovery makes no sense.
+func (r *Recovery) describeSurvivor(found replayResult) error {
 	me, state := &r.survivor, r.machine.State()
 	i := slices.IndexFunc(found.group.Servers, func(s raft.Server) bool { return string(s.ID) == me.ID })
 	switch {
@@ -167,8 +167,8 @@ func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) 
 	}
 	fresh := &replica{machine: fsm.New(), stop: func(error) {}, dir: r.dir}
 	amended := &amendedLog{LogStore: r.log, last: raft.Log{Index: before.LastIndex + 1, Term: before.LastTerm, Type: raft.LogCommand, Data: entry}}
-	err = guarded(func() error {
-		return raft.RecoverCluster(offline(identity), fresh, amended, r.log, r.snapshots, offlineTransport(identity), alone(identity))
+	err = catchPanic(func() error {
+		return raft.RecoverCluster(offlineConfig(identity), fresh, amended, r.log, r.snapshots, offlineTransport(identity), singleVoter(identity))
 	})
 	if err != nil {
 		return Identity{}, fresh.explain(err)
@@ -190,7 +190,7 @@ func (r *Recovery) Close() error { return r.release() }
 // unrecoverable replaces the instruction in the error about a damaged file. The usual
 // one needs the other members, which are lost in a recovery.
 func unrecoverable(err error) error {
-	if d, ok := errors.AsType[*damage](err); ok {
+	if d, ok := errors.AsType[*damageError](err); ok {
 		d.fix = "recover another member that survived, or make a new one from a saved snapshot: `roster member restore`"
 	}
 	return err

@@ -55,7 +55,7 @@ func TestASurvivorGoesOnAloneWithEverythingThatItHas(t *testing.T) {
 				t.Errorf("it was told to have %+v", found)
 			}
 			slices.Sort(nodes)
-			goesOn(t, survivor.dir, before, nodes)
+			wantClusterOfOne(t, survivor.dir, before, nodes)
 		})
 	}
 }
@@ -68,7 +68,7 @@ func TestARunningMemberIsNotRecovered(t *testing.T) {
 	c.write("k", "2")
 }
 
-func TestEntriesThatNobodyAcknowledgedAreTold(t *testing.T) {
+func TestRecoveryReportsUnacknowledgedEntries(t *testing.T) {
 	c := newClusterOf(t, 3, func(cfg *Config) { cfg.DiskBound = 400 * time.Millisecond }) // a probe every 100 ms
 	last := c.write("k", "1")
 	leader := c.leader()
@@ -103,7 +103,7 @@ func TestOldMembersThatComeBackAreTurnedAway(t *testing.T) {
 	c.catchUp(survivor)
 	var others []*testMember
 	for _, m := range c.live() {
-		eventually(t, "it knows its epoch", func() bool { return m.node.lineage().epoch != 0 })
+		eventually(t, "it knows its epoch", func() bool { return m.node.ownGreeting().epoch != 0 })
 	}
 	for _, m := range c.live() {
 		m.kill()
@@ -113,8 +113,8 @@ func TestOldMembersThatComeBackAreTurnedAway(t *testing.T) {
 	}
 	survivor.recovered()
 	survivor.start()
-	alone := &testCluster{t: t, members: []*testMember{survivor}}
-	alone.register("node-2")
+	singleVoter := &testCluster{t: t, members: []*testMember{survivor}}
+	singleVoter.register("node-2")
 	term := survivor.node.Term()
 	// They are a majority of the old group, and can elect a leader.
 	for _, m := range others {
@@ -123,7 +123,7 @@ func TestOldMembersThatComeBackAreTurnedAway(t *testing.T) {
 	for _, m := range others {
 		wantError(t, m.end(), ErrSuperseded, "roster join", m.dir)
 	}
-	alone.register("node-3")
+	singleVoter.register("node-3")
 	if got := nodesOf(survivor.machine); !slices.Equal(got, []string{"node-1", "node-2", "node-3"}) {
 		t.Errorf("the recovered cluster has nodes %v", got)
 	}
@@ -158,8 +158,8 @@ func TestARecoveryThatBrokeOffIsRunAgainBeforeTheMemberStarts(t *testing.T) {
 		}
 	}
 	survivor.start()
-	alone := &testCluster{t: t, members: []*testMember{survivor}}
-	alone.register("node-2")
+	singleVoter := &testCluster{t: t, members: []*testMember{survivor}}
+	singleVoter.register("node-2")
 	if got := nodesOf(survivor.machine); !slices.Equal(got, []string{"node-1", "node-2"}) {
 		t.Errorf("nodes %v", got)
 	}
@@ -189,7 +189,7 @@ func TestARecoveryThatWouldHelpNobodyIsRefused(t *testing.T) {
 }
 
 func TestADamagedSurvivorIsNotRecovered(t *testing.T) {
-	for name, spoil := range map[string]func(t *testing.T, dir string){
+	for name, corrupt := range map[string]func(t *testing.T, dir string){
 		"a flipped entry": func(t *testing.T, dir string) { flipInLog(t, dir) },
 		"a torn log":      func(t *testing.T, dir string) { must(t, os.Truncate(filepath.Join(dir, logName), 3*4096)) },
 		"no log":          func(t *testing.T, dir string) { must(t, os.Remove(filepath.Join(dir, logName))) },
@@ -206,7 +206,7 @@ func TestADamagedSurvivorIsNotRecovered(t *testing.T) {
 			for _, m := range c.live() {
 				m.kill()
 			}
-			spoil(t, m.dir)
+			corrupt(t, m.dir)
 			_, err := OpenRecovery(m.dir)
 			wantError(t, err, ErrDamaged, "recover another member that survived", "roster member restore")
 			lock, err := lockDir(m.dir)

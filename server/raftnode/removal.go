@@ -24,22 +24,22 @@ func (n *Node) superviseMembership(ctx context.Context) error {
 			return nil
 		}
 		if ended {
-			return n.removed()
+			return n.markRemoved()
 		}
-		n.worksSince()
+		n.leaderSince()
 		_, in := n.server(n.cfg.Identity.ID)
 		if in {
-			n.store.belonged.Store(true)
+			n.store.wasMember.Store(true)
 		}
 		switch {
 		case in, len(n.Servers()) == 0:
-		case time.Since(begun) < n.silence() || time.Since(n.raft().LastContact()) < n.silence():
-		case n.store.belonged.Load() && n.CommitIndex() < n.store.left.Load():
+		case time.Since(begun) < n.leaderlessTimeout() || time.Since(n.raft().LastContact()) < n.leaderlessTimeout():
+		case n.store.wasMember.Load() && n.CommitIndex() < n.store.removalIndex.Load():
 			// That entry is not committed, and the next leader may replace it. So the member may
 			// start again.
 			return Removed(n.cfg.Identity, n.cfg.Dir)
-		case n.store.belonged.Load():
-			return n.removed()
+		case n.store.wasMember.Load():
+			return n.markRemoved()
 		case !warned:
 			// After a restart, the member does not know whether it was removed or has
 			// not been added yet.
@@ -51,9 +51,9 @@ func (n *Node) superviseMembership(ctx context.Context) error {
 	})
 }
 
-// removed stores that this member was removed, so that it does not start again.
-func (n *Node) removed() error {
-	if err := n.amend(func(i *Identity) { i.Removed = true }); err != nil {
+// markRemoved stores that this member was removed, so that it does not start again.
+func (n *Node) markRemoved() error {
+	if err := n.updateMemberFile(func(i *Identity) { i.Removed = true }); err != nil {
 		n.cfg.Logger.Warn("the removal was not noted in the member's file", "error", err)
 	}
 	return Removed(n.cfg.Identity, n.cfg.Dir)
@@ -66,21 +66,21 @@ func Removed(i Identity, dir string) error {
 }
 
 const (
-	// farewellWait limits how long the leader waits until a member that is being
+	// removalWait limits how long the leader waits until a member that is being
 	// removed has all committed entries. It also limits the wait until that member has
 	// the entry that removes it.
-	farewellWait = time.Second
-	// farewellPause is the pause before the next attempt.
-	farewellPause = 20 * time.Millisecond
+	removalWait = time.Second
+	// removalRetryPause is the pause before the next attempt.
+	removalRetryPause = 20 * time.Millisecond
 )
 
 // waitCaughtUp waits until a member that is being removed has all committed entries. After
 // that, it only lacks the entry that removes it.
 func (n *Node) waitCaughtUp(ctx context.Context, id string) {
-	ctx, cancel := context.WithTimeout(ctx, farewellWait)
+	ctx, cancel := context.WithTimeout(ctx, removalWait)
 	defer cancel()
 	commit := n.raft().CommitIndex()
-	for n.transport.knows(id) < commit && n.pause(ctx) {
+	for n.transport.commitIndex(id) < commit && n.pause(ctx) {
 	}
 }
 
@@ -89,10 +89,10 @@ func (n *Node) waitCaughtUp(ctx context.Context, id string) {
 // votes forever. The message is safe: like every leader, this one sends only
 // committed entries that nobody can change.
 func (n *Node) sendRemovalEntry(ctx context.Context, r *leadership, server Server, removal uint64) {
-	ctx, cancel := context.WithTimeout(ctx, farewellWait)
+	ctx, cancel := context.WithTimeout(ctx, removalWait)
 	defer cancel()
 	for {
-		known := min(n.transport.knows(server.ID), removal-1)
+		known := min(n.transport.commitIndex(server.ID), removal-1)
 		request, ok := n.entriesAfter(r, known, removal)
 		if !ok {
 			return
@@ -130,10 +130,10 @@ func (n *Node) entriesAfter(r *leadership, known, last uint64) (*raft.AppendEntr
 	return request, true
 }
 
-// pause waits for farewellPause. It returns false if ctx ends or this member stops.
+// pause waits for removalRetryPause. It returns false if ctx ends or this member stops.
 func (n *Node) pause(ctx context.Context) bool {
 	select {
-	case <-time.After(farewellPause):
+	case <-time.After(removalRetryPause):
 		return true
 	case <-ctx.Done():
 		return false

@@ -17,23 +17,23 @@ func TestARemovalThatWasNeverCommittedIsNotForGood(t *testing.T) {
 		for _, m := range c.members {
 			must(t, m.node.WaitApplied(ctxFor(t), index))
 		}
-		leader, told := c.leader(), c.follower()
+		leader, removed := c.leader(), c.follower()
 		for _, m := range c.members {
-			if m != leader && m != told {
+			if m != leader && m != removed {
 				net.isolate(m.identity.RaftAddress, true)
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := leader.node.Remove(ctx, told.identity.ID); err == nil {
+		if err := leader.node.Remove(ctx, removed.identity.ID); err == nil {
 			t.Fatal("two of five removed a member")
 		}
 		leader.kill()
-		wantError(t, told.end(), ErrRemoved)
+		wantError(t, removed.end(), ErrRemoved)
 		for _, m := range c.live() {
 			net.isolate(m.identity.RaftAddress, false)
 		}
-		told.start()
-		must(t, told.node.WaitApplied(ctxFor(t), c.write("k", "2")))
+		removed.start()
+		must(t, removed.node.WaitApplied(ctxFor(t), c.write("k", "2")))
 	})
 }

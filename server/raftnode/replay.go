@@ -10,8 +10,8 @@ import (
 	"roster/fsm"
 )
 
-// replayed describes the end of a member's files.
-type replayed struct {
+// replayResult describes the end of a member's files.
+type replayResult struct {
 	// snapshot is the index of the snapshot that was read. Zero: there was none.
 	snapshot    uint64
 	index, term uint64
@@ -23,7 +23,7 @@ type replayed struct {
 
 // replay applies the files of a stopped member to a machine. It treats every entry as
 // committed.
-func replay(machine *fsm.Machine, log raft.LogStore, snapshots raft.SnapshotStore) (replayed, error) {
+func replay(machine *fsm.Machine, log raft.LogStore, snapshots raft.SnapshotStore) (replayResult, error) {
 	found, err := replaySnapshot(machine, snapshots)
 	if err != nil {
 		return found, err
@@ -54,7 +54,7 @@ func replay(machine *fsm.Machine, log raft.LogStore, snapshots raft.SnapshotStor
 }
 
 // replaySnapshot restores the newest snapshot that is not damaged, as raft does.
-func replaySnapshot(machine *fsm.Machine, snapshots raft.SnapshotStore) (found replayed, err error) {
+func replaySnapshot(machine *fsm.Machine, snapshots raft.SnapshotStore) (found replayResult, err error) {
 	kept, err := snapshots.List()
 	if err != nil {
 		return found, fmt.Errorf("list snapshots: %w", err)
@@ -66,7 +66,7 @@ func replaySnapshot(machine *fsm.Machine, snapshots raft.SnapshotStore) (found r
 			err = errors.Join(machine.Restore(source), source.Close())
 		}
 		if err == nil {
-			return replayed{
+			return replayResult{
 				snapshot: one.Index, index: one.Index, term: one.Term, group: one.Configuration, latest: machine.State().Time(),
 			}, nil
 		}

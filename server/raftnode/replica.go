@@ -30,15 +30,15 @@ type replica struct {
 	newest time.Time
 	// armed is set when raft runs. unread is the error of the last restore, and failed
 	// is how many restores have failed in a row.
-	armed  bool
-	unread error
-	failed int
+	armed      bool
+	restoreErr error
+	failed     int
 }
 
 var _ raft.FSM = (*replica)(nil)
 
-// applied is the result of one entry.
-type applied struct {
+// applyResult is the result of one entry.
+type applyResult struct {
 	results []*storev1.Result
 	err     error
 }
@@ -46,17 +46,17 @@ type applied struct {
 // Apply implements raft.FSM.
 func (r *replica) Apply(entry *raft.Log) any {
 	if err := r.failure(); err != nil {
-		return applied{err: err}
+		return applyResult{err: err}
 	}
 	results, err := r.machine.Apply(entry.Index, entry.Data)
 	if err != nil {
-		return applied{err: r.fail(fmt.Errorf("%w at entry %d: %w. Nothing further is applied here, nothing is lost on the other members. Fix: %s",
+		return applyResult{err: r.fail(fmt.Errorf("%w at entry %d: %w. Nothing further is applied here, nothing is lost on the other members. Fix: %s",
 			ErrBroken, entry.Index, err, fixBroken(r.dir, err)))}
 	}
 	if t, ok := timeOfEntry(entry.Data); ok {
-		r.see(t)
+		r.recordTime(t)
 	}
-	return applied{results: results}
+	return applyResult{results: results}
 }
 
 func fixBroken(dir string, err error) string {
@@ -80,15 +80,15 @@ func (r *replica) Restore(source io.ReadCloser) error {
 	if err := r.failure(); err != nil {
 		return err
 	}
-	if err := r.restored(r.machine.Restore(source)); err != nil {
+	if err := r.recordRestore(r.machine.Restore(source)); err != nil {
 		return err
 	}
 	state := r.machine.State()
 	if created := state.Cluster().GetCreateTime(); created.IsValid() {
-		r.see(created.AsTime())
+		r.recordTime(created.AsTime())
 	}
 	if events, _, err := state.LastEvents(0, 1, nil); err == nil && len(events) > 0 {
-		r.see(events[len(events)-1].GetTime().AsTime())
+		r.recordTime(events[len(events)-1].GetTime().AsTime())
 	}
 	return nil
 }
@@ -98,9 +98,9 @@ func (r *replica) Restore(source io.ReadCloser) error {
 // forever.
 const restoresInARow = 3
 
-func (r *replica) restored(err error) error {
+func (r *replica) recordRestore(err error) error {
 	r.mu.Lock()
-	r.unread = err
+	r.restoreErr = err
 	if err == nil {
 		r.failed = 0
 		r.mu.Unlock()
@@ -131,8 +131,8 @@ func (r *replica) explain(err error) error {
 	switch {
 	case r.broken != nil:
 		return r.broken
-	case errors.Is(r.unread, fsm.ErrSchema):
-		return fmt.Errorf("%w: %w. Fix: %s", ErrBroken, r.unread, fixBroken(r.dir, r.unread))
+	case errors.Is(r.restoreErr, fsm.ErrSchema):
+		return fmt.Errorf("%w: %w. Fix: %s", ErrBroken, r.restoreErr, fixBroken(r.dir, r.restoreErr))
 	default:
 		return err
 	}
@@ -155,7 +155,7 @@ func (r *replica) fail(err error) error {
 // index returns the index of the last applied command.
 func (r *replica) index() uint64 { return r.machine.State().Index() }
 
-func (r *replica) see(t time.Time) {
+func (r *replica) recordTime(t time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if t.After(r.newest) {

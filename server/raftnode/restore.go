@@ -135,7 +135,7 @@ func readSaved(path string) (_ *fsm.Machine, err error) {
 // seed writes a state as the only snapshot of a new log, with this member as the only
 // voter.
 func seed(log logStore, snapshots raft.SnapshotStore, identity Identity, state *fsm.Snapshot) error {
-	sink, err := snapshots.Create(raft.SnapshotVersionMax, state.Index(), firstTerm, alone(identity), 1, offlineTransport(identity))
+	sink, err := snapshots.Create(raft.SnapshotVersionMax, state.Index(), firstTerm, singleVoter(identity), 1, offlineTransport(identity))
 	if err != nil {
 		return fmt.Errorf("create snapshot: %w", err)
 	}

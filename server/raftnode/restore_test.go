@@ -88,12 +88,12 @@ func TestASavedSnapshotGoesOnAsAClusterOfOne(t *testing.T) {
 	if kept != restored.Identity {
 		t.Errorf("kept %+v, told %+v", kept, restored.Identity)
 	}
-	goesOn(t, dir, before, []string{"node-1", "node-2"})
+	wantClusterOfOne(t, dir, before, []string{"node-1", "node-2"})
 }
 
-// goesOn starts the only member of a new history. It checks that the state is the old
+// wantClusterOfOne starts the only member of a new history. It checks that the state is the old
 // one, and lets another member join.
-func goesOn(t *testing.T, dir string, before *fsm.State, nodes []string) *testCluster {
+func wantClusterOfOne(t *testing.T, dir string, before *fsm.State, nodes []string) *testCluster {
 	t.Helper()
 	identity, err := Load(dir)
 	must(t, err)
@@ -224,7 +224,7 @@ func TestARestoreWantsAnEmptyFolder(t *testing.T) {
 	must(t, err)
 }
 
-func TestWhoeverIsInTheWayOfTheOneMemberIsForgotten(t *testing.T) {
+func TestANewHistoryRemovesAllOtherMembers(t *testing.T) {
 	member := func(id, name, raft, address string) *v1.Member {
 		return &v1.Member{Id: id, Name: name, RaftAddress: raft, Address: address, MaxSchema: fsm.Schema}
 	}

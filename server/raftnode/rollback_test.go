@@ -21,7 +21,7 @@ func TestAMemberWhoseDiskWentBackIsNamedAndCatchesUp(t *testing.T) {
 	m.start()
 	index := c.write("k", "2")
 	eventually(t, "the leader knows that the member has the entry", func() bool {
-		return c.leader().node.transport.knows(m.identity.ID) >= index
+		return c.leader().node.transport.commitIndex(m.identity.ID) >= index
 	})
 	if all := c.leader().node.Conflicts(); len(all) > 0 {
 		t.Errorf("after a normal restart, there are conflicts: %v", all)
@@ -47,7 +47,7 @@ func TestAMemberThatStartsSaysWhichEntriesItHas(t *testing.T) {
 	must(t, m.halt())
 	node, err := Open(Config{Dir: m.dir, Identity: m.identity, Machine: fsm.New()})
 	must(t, err)
-	if last := node.lineage().last; last < index {
+	if last := node.ownGreeting().lastIndex; last < index {
 		t.Errorf("it says that its newest entry is %d, and it has %d", last, index)
 	}
 	must(t, node.Close())

@@ -25,7 +25,7 @@ const (
 // the port and all connections.
 func (n *Node) openTransport() {
 	if n.cfg.Memory != nil {
-		n.transport = newAckTrackingTransport(n.cfg.Memory.attach(n.cfg.Identity.RaftAddress), n.leads)
+		n.transport = newAckTrackingTransport(n.cfg.Memory.attach(n.cfg.Identity.RaftAddress), n.leadershipEnded)
 		return
 	}
 	n.stream.loops.Go(n.stream.acceptLoop)
@@ -40,8 +40,8 @@ func (n *Node) openTransport() {
 		ServerAddressProvider:   layer,
 		Logger:                  newRaftLog(n.cfg.Logger),
 		MsgpackUseNewTimeFormat: true,
-	}), n.leads)
-	n.transport.renewal = renewal{after: n.timing.gone(), closeOld: func(id raft.ServerID, made time.Time) {
+	}), n.leadershipEnded)
+	n.transport.halfOpen = halfOpenGuard{after: n.timing.connectionTimeout(), closeOld: func(id raft.ServerID, made time.Time) {
 		if address, ok := n.raftAddress(string(id)); ok {
 			n.stream.closeOld(address, made)
 		}
@@ -52,7 +52,7 @@ func (n *Node) openTransport() {
 // panics if it cannot read them.
 func (n *Node) start(notices chan<- bool) error {
 	var r *raft.Raft
-	err := guarded(func() (err error) {
+	err := catchPanic(func() (err error) {
 		r, err = raft.NewRaft(n.raftConfig(notices), n.replica, n.cache, n.store, n.snapshots, n.transport)
 		return err
 	})
@@ -98,7 +98,7 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 			case <-observations:
 				leader, known := n.Leader()
 				if known {
-					n.transport.pace.leads(n.Term(), time.Now())
+					n.transport.stability.recordLeader(n.Term(), time.Now())
 				}
 				n.leadership.announce(leader)
 			case <-ctx.Done():
@@ -109,7 +109,7 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 	running.Go(func() { n.commitLoop(ctx) })
 	running.Go(func() { n.readLoop(ctx) })
 	running.Go(func() { n.prepareLeadership(ctx) })
-	for _, loop := range []func(context.Context) error{n.compact, n.watch.run, n.watch.probe, n.superviseMembership, n.checkCluster, n.meet} {
+	for _, loop := range []func(context.Context) error{n.compact, n.watch.run, n.watch.probe, n.superviseMembership, n.checkCluster, n.queryPeers} {
 		running.Go(func() {
 			if err := loop(ctx); err != nil {
 				n.stop(err)
@@ -125,7 +125,7 @@ func (n *Node) shutDown(cancel func(), running *sync.WaitGroup, graceful bool) b
 	if graceful {
 		// Entries that are being committed get their results before the leadership is
 		// transferred.
-		n.within(n.settle)
+		n.withinStopBound(n.waitForCommits)
 		n.handOver()
 	}
 	n.leadership.close()
@@ -135,28 +135,28 @@ func (n *Node) shutDown(cancel func(), running *sync.WaitGroup, graceful bool) b
 	// raft notices that it has lost the leadership, and answers the waiting calls.
 	// After Shutdown it would not answer them.
 	_ = n.transport.Close()
-	n.within(n.calls.Wait)
-	return n.within(func() {
+	n.withinStopBound(n.calls.Wait)
+	return n.withinStopBound(func() {
 		_ = n.raft().Shutdown().Error()
 		n.transport.refuseHeartbeats()
 		running.Wait()
 	})
 }
 
-// settle waits until no entry is being committed.
-func (n *Node) settle() {
+// waitForCommits waits until no entry is being committed.
+func (n *Node) waitForCommits() {
 	for range entriesInFlight {
 		select {
-		case n.places <- struct{}{}:
+		case n.inFlight <- struct{}{}:
 		case <-n.gone:
 			return
 		}
 	}
 }
 
-// within waits until f returns, but no longer than StopBound. It reports whether f
+// withinStopBound waits until f returns, but no longer than StopBound. It reports whether f
 // returned.
-func (n *Node) within(f func()) bool {
+func (n *Node) withinStopBound(f func()) bool {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -176,7 +176,7 @@ func (n *Node) handOver() {
 	if n.raft().State() != raft.Leader || len(n.Voters()) < 2 {
 		return
 	}
-	n.within(func() {
+	n.withinStopBound(func() {
 		if err := n.transfer(""); err != nil {
 			n.cfg.Logger.Info("leadership was not handed over; another member will be elected", "error", err)
 		}

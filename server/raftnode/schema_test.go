@@ -11,7 +11,7 @@ func TestACommandThatSomeMemberCannotReadIsNotWritten(t *testing.T) {
 	drain := &storev1.Command{Command: &storev1.Command_DrainNode{DrainNode: &storev1.DrainNode{}}}
 	cordon := &storev1.Command{Command: &storev1.Command_CordonNode{CordonNode: &storev1.CordonNode{}}}
 	no := &storev1.Result{Refusal: &storev1.Refusal{Code: 9}}
-	refused, rest := sift([]*storev1.Envelope{{Command: cordon}, {Command: drain}, {Command: cordon}}, func(c *storev1.Command) *storev1.Result {
+	refused, rest := splitRefused([]*storev1.Envelope{{Command: cordon}, {Command: drain}, {Command: cordon}}, func(c *storev1.Command) *storev1.Result {
 		if c.GetDrainNode() != nil {
 			return no
 		}

@@ -56,7 +56,7 @@ func (n *Node) entriesWithin(bytes uint64) (count uint64) {
 // Snapshot writes a snapshot, and returns its last index and its size. If the last
 // snapshot has everything, Snapshot returns the values of that one.
 func (n *Node) Snapshot(ctx context.Context) (index uint64, size int64, err error) {
-	if err := n.running(ctx); err != nil {
+	if err := n.waitStarted(ctx); err != nil {
 		return 0, 0, err
 	}
 	err = n.wait(ctx, "write snapshot", func() error { return n.raft().Snapshot().Error() })

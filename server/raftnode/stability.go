@@ -14,8 +14,8 @@ const Lately = 10 * time.Minute
 // silence does not show how quickly members answer.
 const away = 3 * time.Second
 
-// pace is what a member measured about its group lately.
-type pace struct {
+// stability is what a member measured about its group lately.
+type stability struct {
 	mu sync.Mutex
 	// changes are the times at which another term got a leader.
 	changes []time.Time
@@ -26,8 +26,8 @@ type pace struct {
 	began   time.Time
 }
 
-// leads records that a term has a leader. The first known leader is not a change.
-func (p *pace) leads(term uint64, now time.Time) {
+// recordLeader records that a term has a leader. The first known leader is not a change.
+func (p *stability) recordLeader(term uint64, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.term != 0 && term > p.term {
@@ -36,25 +36,25 @@ func (p *pace) leads(term uint64, now time.Time) {
 	p.term = max(p.term, term)
 }
 
-func (p *pace) recent(now time.Time) []time.Time {
+func (p *stability) recent(now time.Time) []time.Time {
 	for len(p.changes) > 0 && now.Sub(p.changes[0]) > Lately {
 		p.changes = p.changes[1:]
 	}
 	return p.changes
 }
 
-// answered records the pause between two answers of a member.
-func (p *pace) answered(pause time.Duration, now time.Time) {
+// recordPause records the pause between two answers of a member.
+func (p *stability) recordPause(pause time.Duration, now time.Time) {
 	if pause > away {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.turn(now)
+	p.rotate(now)
 	p.slowest[0] = max(p.slowest[0], pause)
 }
 
-func (p *pace) turn(now time.Time) {
+func (p *stability) rotate(now time.Time) {
 	if gone := now.Sub(p.began); gone > Lately/2 {
 		p.slowest[1], p.slowest[0], p.began = p.slowest[0], 0, now
 		if gone > Lately {
@@ -70,13 +70,13 @@ func (n *Node) Pace() (changes int, slowest time.Duration) {
 	if n.raft() == nil {
 		return 0, 0
 	}
-	return n.transport.pace.lately(time.Now())
+	return n.transport.stability.summary(time.Now())
 }
 
-func (p *pace) lately(now time.Time) (changes int, slowest time.Duration) {
+func (p *stability) summary(now time.Time) (changes int, slowest time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.turn(now)
+	p.rotate(now)
 	return len(p.recent(now)), max(p.slowest[0], p.slowest[1])
 }
 

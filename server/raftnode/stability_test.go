@@ -6,16 +6,16 @@ import (
 )
 
 func TestPaceCountsWhatHappenedLately(t *testing.T) {
-	var p pace
+	var p stability
 	now := time.Now()
 	for i, age := range []time.Duration{time.Hour, 20 * time.Minute, 9 * time.Minute, time.Minute, 0} {
 		at := now.Add(-age)
-		p.leads(uint64(i+1), at)
-		p.leads(uint64(i+1), at) // the same leader, reported again
-		p.answered(age/1000+time.Millisecond, at)
+		p.recordLeader(uint64(i+1), at)
+		p.recordLeader(uint64(i+1), at) // the same leader, reported again
+		p.recordPause(age/1000+time.Millisecond, at)
 	}
-	p.answered(time.Minute, now) // a member that came back
-	if changes, slowest := p.lately(now); changes != 3 || slowest != 541*time.Millisecond {
+	p.recordPause(time.Minute, now) // a member that came back
+	if changes, slowest := p.summary(now); changes != 3 || slowest != 541*time.Millisecond {
 		t.Errorf("%d changes, and the longest pause was %s", changes, slowest)
 	}
 }

@@ -80,7 +80,7 @@ func openLog(dir string) (*raftboltdb.BoltStore, error) {
 		return nil, damaged(dir, logName, err)
 	}
 	var store *raftboltdb.BoltStore
-	err := guarded(func() (err error) {
+	err := catchPanic(func() (err error) {
 		store, err = raftboltdb.New(raftboltdb.Options{
 			Path:                    path,
 			MsgpackUseNewTimeFormat: true,

@@ -12,10 +12,10 @@ import (
 	"roster/server/raftnode/boltcheck"
 )
 
-// TestNoSpoiltLogEndsTheProcess damages a real log in many ways. openLog must refuse
+// TestADamagedLogNeverEndsTheProcess damages a real log in many ways. openLog must refuse
 // it, or must read it without a panic in another goroutine. bbolt checks the file in
 // such a goroutine, where nobody can recover from a panic.
-func TestNoSpoiltLogEndsTheProcess(t *testing.T) {
+func TestADamagedLogNeverEndsTheProcess(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, logName)
 	log, err := openLog(dir)
@@ -34,9 +34,9 @@ func TestNoSpoiltLogEndsTheProcess(t *testing.T) {
 	whole = bytes.TrimRight(whole, "\x00")
 	whole = append(whole, make([]byte, 4096-len(whole)%4096)...)
 
-	const spoilt, fewest = 150, 40
+	const corrupted, fewest = 150, 40
 	refused := 0
-	for seed := range uint64(spoilt) {
+	for seed := range uint64(corrupted) {
 		random := rand.New(rand.NewPCG(seed, 4))
 		content := append([]byte{}, whole...)
 		for range 1 + random.IntN(4) {
@@ -55,12 +55,12 @@ func TestNoSpoiltLogEndsTheProcess(t *testing.T) {
 			continue
 		}
 		for index := uint64(0); index <= 401; index++ {
-			_ = guarded(func() error { return log.GetLog(index, &raft.Log{}) })
+			_ = catchPanic(func() error { return log.GetLog(index, &raft.Log{}) })
 		}
-		must(t, guarded(log.Close))
+		must(t, catchPanic(log.Close))
 	}
-	t.Logf("%d of %d spoilt logs were refused", refused, spoilt)
+	t.Logf("%d of %d corrupted logs were refused", refused, corrupted)
 	if refused < fewest {
-		t.Errorf("only %d of %d spoilt logs were refused", refused, spoilt)
+		t.Errorf("only %d of %d corrupted logs were refused", refused, corrupted)
 	}
 }

@@ -51,7 +51,7 @@ type stream struct {
 
 // greeter exchanges greetings on a new connection, and decides whether it may be used.
 type greeter interface {
-	sendGreeting(conn net.Conn, timeout time.Duration, word string) (peer memberHistory, err error)
+	sendGreeting(conn net.Conn, timeout time.Duration, word string) (peer greeting, err error)
 	answerGreeting(conn net.Conn) (asked bool, err error)
 }
 
@@ -95,7 +95,7 @@ func (s *stream) acceptLoop() {
 // admit accepts a connection after its peer has proved its identity.
 func (s *stream) admit(conn net.Conn) {
 	tracked := s.track(conn)
-	proven, err := s.prove(tracked, s.server, tls.Server)
+	proven, err := s.handshake(tracked, s.server, tls.Server)
 	if err == nil {
 		var asked bool
 		if asked, err = s.greeter.answerGreeting(proven); asked && err == nil {
@@ -118,8 +118,8 @@ func (s *stream) admit(conn net.Conn) {
 	}
 }
 
-// prove does the TLS handshake, and checks that the peer is a member.
-func (s *stream) prove(conn net.Conn, config *tls.Config, side func(net.Conn, *tls.Config) *tls.Conn) (net.Conn, error) {
+// handshake does the TLS handshake, and checks that the peer is a member.
+func (s *stream) handshake(conn net.Conn, config *tls.Config, side func(net.Conn, *tls.Config) *tls.Conn) (net.Conn, error) {
 	if config == nil {
 		return conn, nil
 	}
@@ -148,7 +148,7 @@ func (s *stream) Accept() (net.Conn, error) {
 }
 
 // identify returns which member answers at an address.
-func (s *stream) identify(address string, timeout time.Duration, word string) (memberHistory, error) {
+func (s *stream) identify(address string, timeout time.Duration, word string) (greeting, error) {
 	conn, peer, err := s.connect(address, timeout, word)
 	if err == nil {
 		_ = conn.Close() // only the greeting was needed
@@ -157,7 +157,7 @@ func (s *stream) identify(address string, timeout time.Duration, word string) (m
 }
 
 // connect connects to another member, and returns which member answered.
-func (s *stream) connect(address string, timeout time.Duration, word string) (_ net.Conn, peer memberHistory, err error) {
+func (s *stream) connect(address string, timeout time.Duration, word string) (_ net.Conn, peer greeting, err error) {
 	if s.client == nil && !loopback.Address(address) {
 		return nil, peer, fmt.Errorf("dial member at %s: %w", address, ErrNotLoopback)
 	}
@@ -168,7 +168,7 @@ func (s *stream) connect(address string, timeout time.Duration, word string) (_ 
 		return nil, peer, fmt.Errorf("dial member at %s: %w", address, err)
 	}
 	tracked := s.track(conn)
-	proven, err := s.prove(tracked, s.client, tls.Client)
+	proven, err := s.handshake(tracked, s.client, tls.Client)
 	if err == nil {
 		peer, err = s.greeter.sendGreeting(proven, min(timeout, handshakeWait), word)
 	}

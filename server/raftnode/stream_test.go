@@ -97,14 +97,14 @@ func TestTheRaftPortAcceptsMembersOnly(t *testing.T) {
 	c.leader()
 	address := c.members[0].identity.RaftAddress
 	term := c.members[0].node.Term()
-	stranger := newAuthority(t)
+	otherCA := newAuthority(t)
 	for name, dial := range map[string]func() (net.Conn, error){
 		"plain": func() (net.Conn, error) { return net.Dial("tcp", address) },
 		"an agent": func() (net.Conn, error) {
 			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{ca.issue("agent", "x")}}) //nolint:gosec // a test's client
 		},
 		"another authority's member": func() (net.Conn, error) {
-			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{stranger.issue("member", "m1")}}) //nolint:gosec // a test's client
+			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{otherCA.issue("member", "m1")}}) //nolint:gosec // a test's client
 		},
 		"no certificate": func() (net.Conn, error) {
 			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // a test's client
@@ -116,7 +116,7 @@ func TestTheRaftPortAcceptsMembersOnly(t *testing.T) {
 				return // refused in the handshake
 			}
 			// An attacker may know the greeting.
-			_, _ = c.members[0].node.lineage().greet(conn, 2*time.Second, greetingWord)
+			_, _ = c.members[0].node.ownGreeting().greet(conn, 2*time.Second, greetingWord)
 			layer := &dialed{conn: conn}
 			transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 				Stream: layer, MaxPool: 1, Timeout: 2 * time.Second, Logger: hclog.NewNullLogger(),
@@ -127,12 +127,12 @@ func TestTheRaftPortAcceptsMembersOnly(t *testing.T) {
 				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("x"), Addr: []byte("127.0.0.1:1")}, Term: term + 100,
 			}, &answer)
 			if err == nil {
-				t.Errorf("raft answered a stranger: %+v", answer)
+				t.Errorf("raft answered an unknown client: %+v", answer)
 			}
 		})
 	}
 	if now := c.members[0].node.Term(); now != term {
-		t.Errorf("a stranger moved the term from %d to %d", term, now)
+		t.Errorf("an unknown client moved the term from %d to %d", term, now)
 	}
 	c.write("k", "1")
 }
@@ -163,7 +163,7 @@ func TestPlainConnectionsStayOnLoopback(t *testing.T) {
 	}
 }
 
-func TestCertificatesNeedAQuestionWhoIsAMember(t *testing.T) {
+func TestTLSNeedsVerifyPeer(t *testing.T) {
 	ca := newAuthority(t)
 	cfg := Config{Dir: "x"}
 	ca.secure(&cfg, ca.issue("member", "m1"))

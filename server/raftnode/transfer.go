@@ -61,7 +61,7 @@ func (n *Node) successor(id string) (best Server, err error) {
 			err = fmt.Errorf("%w: member %s has no vote yet", ErrNotHandedOver, s.ID)
 		case silent[s.ID] >= n.timing.election || n.transport.busyFor(s.ID) >= n.timing.election:
 			err = fmt.Errorf("%w: member %s does not answer in time", ErrNotHandedOver, s.ID)
-		case best.ID == "" || n.transport.knows(s.ID) > n.transport.knows(best.ID):
+		case best.ID == "" || n.transport.commitIndex(s.ID) > n.transport.commitIndex(best.ID):
 			best = s
 		}
 	}
@@ -71,8 +71,8 @@ func (n *Node) successor(id string) (best Server, err error) {
 	return best, nil
 }
 
-// briefly runs a call, but does not wait longer for it than an election takes.
-func (n *Node) briefly(doing string, call func() error) error {
+// withinElection runs a call, but does not wait longer for it than an election takes.
+func (n *Node) withinElection(doing string, call func() error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), n.timing.election)
 	defer cancel()
 	return n.wait(ctx, doing, call)

@@ -18,45 +18,45 @@ import (
 // answers to messages that were sent after the read began.
 type ackTrackingTransport struct {
 	raft.Transport
-	pace    pace
-	renewal renewal
+	stability stability
+	halfOpen  halfOpenGuard
 
 	mu sync.Mutex
 	// clock counts the sent messages, to order them.
-	clock    uint64
-	accepted map[raft.ServerID]acceptance
-	// told is the index up to which each member has the committed entries, and knows
+	clock uint64
+	acks  map[raft.ServerID]ack
+	// committed is the index up to which each member has the committed entries, and knows
 	// that they are committed.
-	told map[raft.ServerID]uint64
+	committed map[raft.ServerID]uint64
 	// contacts holds when each member last answered.
 	contacts map[raft.ServerID]contact
 	// busy is when a member got entries or a snapshot that it has not answered yet.
 	busy map[raft.ServerID]time.Time
-	// heard has a channel for each member that a call waits for. The next answer of that
+	// waiters has a channel for each member that a call waits for. The next answer of that
 	// member closes it.
-	heard map[raft.ServerID]chan struct{}
+	waiters map[raft.ServerID]chan struct{}
 
-	// leads returns a channel that is closed when this member stops leading another one.
+	// leadershipEnded returns a channel that is closed when this member stops leading another one.
 	// It is nil if this member does not lead that one.
-	leads  func(id raft.ServerID) <-chan struct{}
-	closed chan struct{}
-	close  sync.Once
-	// met is closed once this member has talked to the others. Before that, it asks no
+	leadershipEnded func(id raft.ServerID) <-chan struct{}
+	closed          chan struct{}
+	close           sync.Once
+	// votingAllowed is closed once this member has talked to the others. Before that, it asks no
 	// member for a vote.
-	met     chan struct{}
-	meeting sync.Once
+	votingAllowed chan struct{}
+	allowOnce     sync.Once
 
 	// handling is locked for reading while raft handles a heartbeat. refuses is set when
 	// it may handle no further one.
 	handling sync.RWMutex
 	refuses  bool
 
-	// stands reports whether this member may ask for votes. Nil: it may.
-	stands func() bool
+	// mayRequestVotes reports whether this member may ask for votes. Nil: it may.
+	mayRequestVotes func() bool
 	// diskSlow reports whether this member's disk is too slow to lead. Nil: it is not.
 	diskSlow func() bool
-	// briefly runs a call, but does not wait longer for it than an election takes.
-	briefly func(doing string, call func() error) error
+	// withinElection runs a call, but does not wait longer for it than an election takes.
+	withinElection func(doing string, call func() error) error
 }
 
 var (
@@ -66,8 +66,8 @@ var (
 
 func newAckTrackingTransport(t raft.Transport, leads func(raft.ServerID) <-chan struct{}) *ackTrackingTransport {
 	return &ackTrackingTransport{
-		Transport: t, accepted: map[raft.ServerID]acceptance{}, told: map[raft.ServerID]uint64{}, contacts: map[raft.ServerID]contact{},
-		busy: map[raft.ServerID]time.Time{}, heard: map[raft.ServerID]chan struct{}{}, leads: leads, closed: make(chan struct{}), met: make(chan struct{}),
+		Transport: t, acks: map[raft.ServerID]ack{}, committed: map[raft.ServerID]uint64{}, contacts: map[raft.ServerID]contact{},
+		busy: map[raft.ServerID]time.Time{}, waiters: map[raft.ServerID]chan struct{}{}, leadershipEnded: leads, closed: make(chan struct{}), votingAllowed: make(chan struct{}),
 	}
 }
 
@@ -79,24 +79,24 @@ func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.Serve
 		return errDiskSlow
 	}
 	term, asked := args.Term, w.now()
-	w.ask(id, term)
+	w.recordRequest(id, term)
 	commit := min(args.LeaderCommitIndex, args.PrevLogEntry+uint64(len(args.Entries)))
 	send := func() error { return w.Transport.AppendEntries(id, target, args, resp) }
 	var err error
 	if heartbeat(args) {
-		err = w.renewal.promptly(id, send)
+		err = w.halfOpen.call(id, send)
 	} else {
 		err = w.whileBusy(id, send)
 	}
 	switch {
 	case err == nil:
-		w.hear(id)
+		w.recordAnswer(id)
 	case !heartbeat(args):
-		w.untilHeard(id)
+		w.waitForAnswer(id)
 	}
 	if err == nil && resp.Success {
-		w.note(id, acceptance{term: term, asked: asked})
-		w.tell(id, commit)
+		w.recordAck(id, ack{term: term, sent: asked})
+		w.recordCommit(id, commit)
 	}
 	return err
 }
@@ -134,16 +134,16 @@ func (w *ackTrackingTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerA
 func (w *ackTrackingTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	err := w.whileBusy(id, func() error { return w.Transport.InstallSnapshot(id, target, args, resp, data) })
 	if err != nil {
-		w.untilHeard(id)
+		w.waitForAnswer(id)
 		return err
 	}
-	w.hear(id)
+	w.recordAnswer(id)
 	return nil
 }
 
 // TimeoutNow implements raft.Transport. It asks a member to stand for election at once.
 func (w *ackTrackingTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return w.briefly("ask a member to lead", func() error { return w.Transport.TimeoutNow(id, target, args, resp) })
+	return w.withinElection("ask a member to lead", func() error { return w.Transport.TimeoutNow(id, target, args, resp) })
 }
 
 // RequestPreVote implements raft.WithPreVote.
@@ -152,10 +152,10 @@ func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.Serv
 	if !ok {
 		return errors.New("the transport knows no pre-vote")
 	}
-	if !w.hasMet() {
-		return errNotMet
+	if !w.waitUntilVotingAllowed() {
+		return errPeersNotQueried
 	}
-	if w.stands != nil && !w.stands() {
+	if w.mayRequestVotes != nil && !w.mayRequestVotes() {
 		resp.Term, resp.Granted = args.Term, false
 		return nil
 	}
@@ -164,29 +164,29 @@ func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.Serv
 
 // RequestVote implements raft.Transport.
 func (w *ackTrackingTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if !w.hasMet() {
-		return errNotMet
+	if !w.waitUntilVotingAllowed() {
+		return errPeersNotQueried
 	}
 	return w.askForVote(id, args.Term, func() error { return w.Transport.RequestVote(id, target, args, resp) })
 }
 
 // askForVote sends a vote request or a pre-vote request.
 func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, send func() error) error {
-	w.ask(id, term)
-	err := w.renewal.promptly(id, send)
+	w.recordRequest(id, term)
+	err := w.halfOpen.call(id, send)
 	if err == nil {
-		w.hear(id)
+		w.recordAnswer(id)
 	}
 	return err
 }
 
-func (w *ackTrackingTransport) meetDone() { w.meeting.Do(func() { close(w.met) }) }
+func (w *ackTrackingTransport) allowVoting() { w.allowOnce.Do(func() { close(w.votingAllowed) }) }
 
-// hasMet waits until this member has talked to the others. It returns false if the
+// waitUntilVotingAllowed waits until this member has talked to the others. It returns false if the
 // transport is closed first.
-func (w *ackTrackingTransport) hasMet() bool {
+func (w *ackTrackingTransport) waitUntilVotingAllowed() bool {
 	select {
-	case <-w.met:
+	case <-w.votingAllowed:
 		return true
 	case <-w.closed:
 		return false
@@ -204,4 +204,4 @@ func (w *ackTrackingTransport) Close() error {
 
 var errDiskSlow = errors.New("the disk of this member is too slow to lead")
 
-var errNotMet = errors.New("this member has not spoken with the others yet")
+var errPeersNotQueried = errors.New("this member has not spoken with the others yet")

@@ -22,11 +22,11 @@ type watchedStore struct {
 	dir  string
 	// me is this member's id. belonged is set when a configuration with this member
 	// was stored.
-	me       raft.ServerID
-	belonged atomic.Bool
-	// left is the index of the newest stored configuration if this member is not in it.
+	me        raft.ServerID
+	wasMember atomic.Bool
+	// removalIndex is the index of the newest stored configuration if this member is not in it.
 	// Zero: it is.
-	left atomic.Uint64
+	removalIndex atomic.Uint64
 	// written counts the bytes of entries since the log was shortened.
 	written atomic.Uint64
 }
@@ -37,7 +37,7 @@ func (s *watchedStore) arm(stop func(error)) { s.stop.Store(&stop) }
 
 func (s *watchedStore) write(what string, f func() error) error {
 	end := s.watch.begin(what)
-	err := guarded(f)
+	err := catchPanic(f)
 	fatal := end(err)
 	if stop := s.stop.Load(); fatal != nil && stop != nil {
 		(*stop)(fatal)
@@ -49,7 +49,7 @@ func (s *watchedStore) write(what string, f func() error) error {
 // without an instruction for the operator. So read makes the member stop, and ends
 // only the calling goroutine.
 func (s *watchedStore) read(f func() error) error {
-	err := guarded(f)
+	err := catchPanic(f)
 	if err == nil || errors.Is(err, raft.ErrLogNotFound) || err.Error() == "not found" {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *watchedStore) read(f func() error) error {
 
 // peek reads an entry for a caller outside raft. An error does not stop the member.
 func (s *watchedStore) peek(index uint64, log *raft.Log) error {
-	return guarded(func() error { return s.inner.GetLog(index, log) })
+	return catchPanic(func() error { return s.inner.GetLog(index, log) })
 }
 
 func (s *watchedStore) FirstIndex() (index uint64, err error) {
@@ -100,10 +100,10 @@ func (s *watchedStore) StoreLogs(logs []*raft.Log) error {
 			continue
 		}
 		if slices.ContainsFunc(raft.DecodeConfiguration(log.Data).Servers, func(server raft.Server) bool { return server.ID == s.me }) {
-			s.belonged.Store(true)
-			s.left.Store(0)
+			s.wasMember.Store(true)
+			s.removalIndex.Store(0)
 		} else {
-			s.left.Store(log.Index)
+			s.removalIndex.Store(log.Index)
 		}
 	}
 	return s.write("a write to the log", func() error { return s.inner.StoreLogs(logs) })

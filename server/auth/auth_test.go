@@ -82,20 +82,20 @@ func (l *lines) String() string {
 	return l.b.String()
 }
 
-// world is a cluster with one member that only checks its callers.
-type world struct {
+// testServer is a cluster with one member that only checks its callers.
+type testServer struct {
 	authority *identity.Authority
 	address   string
 	log       *lines
 }
 
-func newWorld(t *testing.T, secure bool) *world {
+func newTestServer(t *testing.T, secure bool) *testServer {
 	t.Helper()
 	a, err := identity.NewAuthority("c", 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{authority: a, log: &lines{}}
+	w := &testServer{authority: a, log: &lines{}}
 	log := slog.New(slog.NewTextHandler(w.log, nil))
 	guard := auth.New(auth.Config{ClusterName: "c", ClusterID: func() string { return "id-1" }, Secure: secure, Logger: log})
 	options := []grpc.ServerOption{grpc.InTapHandle(guard.Tap), grpc.ChainUnaryInterceptor(guard.Unary), grpc.ChainStreamInterceptor(guard.Stream)}
@@ -130,7 +130,7 @@ func newWorld(t *testing.T, secure bool) *world {
 	return w
 }
 
-func (w *world) files(t *testing.T, role identity.Role, name string) identity.Files {
+func (w *testServer) files(t *testing.T, role identity.Role, name string) identity.Files {
 	t.Helper()
 	dir := t.TempDir()
 	f := identity.Files{CA: filepath.Join(dir, "ca"), Cert: filepath.Join(dir, "cert"), Key: filepath.Join(dir, "key")}
@@ -148,7 +148,7 @@ func (w *world) files(t *testing.T, role identity.Role, name string) identity.Fi
 }
 
 // as returns a connection with a caller's certificate. If role is empty, it has none.
-func (w *world) as(t *testing.T, role identity.Role, name string) *grpc.ClientConn {
+func (w *testServer) as(t *testing.T, role identity.Role, name string) *grpc.ClientConn {
 	t.Helper()
 	creds := insecure.NewCredentials()
 	if role != "" {
@@ -188,8 +188,8 @@ func session(t *testing.T, conn *grpc.ClientConn, node string) (*v1.Welcome, err
 	return m.GetWelcome(), err
 }
 
-func TestCallersComeThroughOrAreToldWhatTheyLack(t *testing.T) {
-	w := newWorld(t, true)
+func TestARefusalNamesTheMissingRole(t *testing.T) {
+	w := newTestServer(t, true)
 	write := func(conn *grpc.ClientConn) error {
 		_, err := v1.NewNodeServiceClient(conn).CordonNode(within(t), &v1.CordonNodeRequest{})
 		return err
@@ -244,7 +244,7 @@ func TestCallersComeThroughOrAreToldWhatTheyLack(t *testing.T) {
 }
 
 func TestAnAgentSpeaksForItsOwnNodeOnly(t *testing.T) {
-	w := newWorld(t, true)
+	w := newTestServer(t, true)
 	conn := w.as(t, identity.Agent, "n1")
 	if hello, err := session(t, conn, "n1"); err != nil || hello.GetCluster() != "n1" || hello.GetEpoch() != 1 {
 		t.Errorf("own node: %v, %v", hello, err)
@@ -257,8 +257,8 @@ func TestAnAgentSpeaksForItsOwnNodeOnly(t *testing.T) {
 	}
 }
 
-func TestWhoShowsNoCertificateOrAForeignOneDoesNotConnect(t *testing.T) {
-	w := newWorld(t, true)
+func TestAMissingOrForeignCertificateIsRefused(t *testing.T) {
+	w := newTestServer(t, true)
 	plain := w.as(t, "", "")
 	_, err := v1.NewNodeServiceClient(plain).GetNode(within(t), &v1.GetNodeRequest{})
 	if status.Code(err) != codes.Unavailable {
@@ -288,7 +288,7 @@ func TestWhoShowsNoCertificateOrAForeignOneDoesNotConnect(t *testing.T) {
 }
 
 func TestACallForAnotherClusterIsRefused(t *testing.T) {
-	w := newWorld(t, true)
+	w := newTestServer(t, true)
 	conn := w.as(t, identity.Admin, "x")
 	for _, tt := range []struct {
 		ids  []string
@@ -311,8 +311,8 @@ func TestACallForAnotherClusterIsRefused(t *testing.T) {
 	}
 }
 
-func TestHealthAndReflectionAnswerWhoeverIsOfTheCluster(t *testing.T) {
-	w := newWorld(t, true)
+func TestHealthAndReflectionAnswerEveryRole(t *testing.T) {
+	w := newTestServer(t, true)
 	for _, role := range identity.Roles() {
 		conn := w.as(t, role, "x")
 		if _, err := healthv1.NewHealthClient(conn).Check(within(t), &healthv1.HealthCheckRequest{}); err != nil {
@@ -332,7 +332,7 @@ func TestHealthAndReflectionAnswerWhoeverIsOfTheCluster(t *testing.T) {
 }
 
 func TestWithoutCertificatesLoopbackIsTheLocalUserAndAgentsAreBelieved(t *testing.T) {
-	w := newWorld(t, false)
+	w := newTestServer(t, false)
 	conn := w.as(t, "", "")
 	_, err := v1.NewNodeServiceClient(conn).CordonNode(within(t), &v1.CordonNodeRequest{})
 	if client.Sentence(err) != "roster://c/admin/local" {
@@ -354,7 +354,7 @@ func from(addr net.Addr, info credentials.AuthInfo) context.Context {
 	return peer.NewContext(context.Background(), &peer.Peer{Addr: addr, AuthInfo: info})
 }
 
-func TestWhatIsNotProvenIsTurnedAway(t *testing.T) {
+func TestUnauthenticatedCallsAreRefused(t *testing.T) {
 	loopback := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1}
 	away := &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 1}
 	const read = v1.NodeService_GetNode_FullMethodName
@@ -385,7 +385,7 @@ func TestWhatIsNotProvenIsTurnedAway(t *testing.T) {
 	}
 }
 
-func TestOutsideOfACallNobodyCalls(t *testing.T) {
+func TestAnUnguardedContextHasNoCaller(t *testing.T) {
 	ctx := context.Background()
 	if !auth.Caller(ctx).IsZero() {
 		t.Error("there is a caller")

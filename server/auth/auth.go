@@ -1,3 +1,17 @@
+// Package auth decides who may call which method on a member's API port. It has one
+// table with the allowed roles of each method. Its interceptors check every call
+// before anything else runs, also before a call is forwarded to the leader.
+//
+// A method that is not in the table is denied. The caller's identity comes from its
+// verified certificate. The interceptors store it in the context, where handlers read
+// it with Caller. An agent may act only for its own node. A handler that gets a
+// node's name from an agent must call CheckNode.
+//
+// Without certificates, only loopback addresses are allowed. Every caller is then the
+// user "local", who may do everything, and agents may act for any node.
+//
+// The package must not know what the methods do. Start reading at Guard. A Guard is
+// safe for concurrent use.
 package auth
 
 import (
@@ -106,25 +120,25 @@ func (g *Guard) Stream(srv any, stream grpc.ServerStream, info *grpc.StreamServe
 		return err
 	}
 	defer end()
-	return handler(srv, &admitted{stream, ctx, func(req any) error { return g.checkLeader(Caller(ctx), info.FullMethod, req) }})
+	return handler(srv, &guardedStream{stream, ctx, func(req any) error { return g.checkLeader(Caller(ctx), info.FullMethod, req) }})
 }
 
-// admitted is a stream whose context has the caller's identity.
-type admitted struct {
+// guardedStream is a stream whose context has the caller's identity.
+type guardedStream struct {
 	grpc.ServerStream
 	ctx   context.Context
 	check func(req any) error
 }
 
 // RecvMsg also checks the request.
-func (a *admitted) RecvMsg(m any) error {
+func (a *guardedStream) RecvMsg(m any) error {
 	if err := a.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
 	return a.check(m)
 }
 
-func (a *admitted) Context() context.Context { return a.ctx }
+func (a *guardedStream) Context() context.Context { return a.ctx }
 
 // admit decides about one call. The function end must be called when the call is over.
 // A refused caller gets the reason, and the local log gets it at most once a minute.
@@ -135,7 +149,7 @@ func (g *Guard) admit(ctx context.Context, method string) (_ context.Context, en
 	who, err := g.identify(ctx)
 	if g.joins(ctx, method) {
 		// The join token in the request says whether the caller may do this.
-		who, err = identity.Identity{Cluster: g.config.ClusterName, Role: joining, Name: SourceOf(ctx)}, g.rightCluster(ctx)
+		who, err = identity.Identity{Cluster: g.config.ClusterName, Role: joining, Name: SourceOf(ctx)}, g.checkClusterID(ctx)
 	} else if err == nil {
 		err = g.authorise(ctx, method, who)
 	}
@@ -170,7 +184,7 @@ func (g *Guard) identify(ctx context.Context) (identity.Identity, error) {
 		return identity.Identity{}, unauthenticated("it is not known where the call comes from")
 	}
 	if g.config.Inner && g.config.Secure {
-		return named(ctx)
+		return forwardedIdentity(ctx)
 	}
 	if !g.config.Secure {
 		if !g.config.Inner && !fromLoopback(p.Addr) {
@@ -194,8 +208,8 @@ func (g *Guard) identify(ctx context.Context) (identity.Identity, error) {
 	return who, nil
 }
 
-// named returns the identity that the HTTP port has sent.
-func named(ctx context.Context) (identity.Identity, error) {
+// forwardedIdentity returns the identity that the HTTP port has sent.
+func forwardedIdentity(ctx context.Context) (identity.Identity, error) {
 	uris := metadata.ValueFromIncomingContext(ctx, CallerKey)
 	if len(uris) != 1 {
 		return identity.Identity{}, unauthenticated("it is not known who calls")
@@ -218,12 +232,12 @@ func (g *Guard) authorise(ctx context.Context, method string, who identity.Ident
 			return err
 		}
 	}
-	return g.rightCluster(ctx)
+	return g.checkClusterID(ctx)
 }
 
-// rightCluster returns an error if the call is for another cluster id. It accepts a
+// checkClusterID returns an error if the call is for another cluster id. It accepts a
 // call without an id, and any call while this member does not know its own id.
-func (g *Guard) rightCluster(ctx context.Context) error {
+func (g *Guard) checkClusterID(ctx context.Context) error {
 	meant := metadata.ValueFromIncomingContext(ctx, client.ClusterIDKey)
 	if len(meant) == 0 || g.config.ClusterID == nil {
 		return nil
