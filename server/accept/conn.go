@@ -73,7 +73,7 @@ func (l *Listener) remove(c *Conn) {
 	l.byCaller.remove(c.caller, c)
 }
 
-// connLimit are the open connections of each key, oldest first.
+// connLimit bounds the open connections of each key. It keeps them oldest first.
 type connLimit struct {
 	most int
 	open map[string][]*Conn

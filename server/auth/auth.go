@@ -57,7 +57,7 @@ type Config struct {
 	// Inner means that only the member's own HTTP port calls the server, in memory.
 	// The HTTP port has checked the caller, and names it under CallerKey.
 	Inner bool
-	// Refused is told who was refused what, and from which source. It must not block. It
+	// Refused receives the caller, the subject and the source of each refusal. It must not block. It
 	// may be nil.
 	Refused func(who identity.Identity, what, source string)
 	// Logger receives the refused calls. Nil: they are not logged.
@@ -91,7 +91,7 @@ type Guard struct {
 	log    *slog.Logger
 	// denied limits how often the log reports the same denied call of one caller.
 	denied loglimit.Limiter
-	// open counts the calls that were admitted, requested also those before.
+	// open counts admitted calls. requested counts the calls of agents from their headers on.
 	open, requested calls
 }
 

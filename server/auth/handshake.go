@@ -18,7 +18,7 @@ import (
 // Credentials returns the TLS credentials of the API port. They log every refused
 // caller, since the caller itself gets only a TLS alert.
 //
-// refused is told who was refused what, and from which source. It may be nil.
+// refused receives the caller, the subject and the source of each refusal. It may be nil.
 func Credentials(config *tls.Config, log *slog.Logger, refused func(who identity.Identity, what, source string)) credentials.TransportCredentials {
 	config = config.Clone()
 	choose := config.GetConfigForClient

@@ -74,9 +74,9 @@ func (s *Signer) Sign(ctx context.Context, r Request) (*v1.Certificate, error) {
 	return s.signNow(ctx, r, s.Machine.State().Authorities())
 }
 
-// SignOwn issues a certificate for this member itself. If the members have no leader, it
-// uses the newest authority that it has seen: after all members were off for so long that their certificates
-// ended, they need new ones to elect a leader.
+// SignOwn issues a certificate for this member itself. Without a leader, it uses the
+// newest authority that it has seen. If the certificates of all members have ended, the
+// members need new ones before they can elect a leader.
 func (s *Signer) SignOwn(ctx context.Context, r Request) (*v1.Certificate, error) {
 	limited, cancel := context.WithTimeout(ctx, freshWithin)
 	defer cancel()

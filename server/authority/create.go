@@ -33,7 +33,8 @@ func Create(dir, cluster, member string, validity time.Duration, hosts ...string
 	return writeFirst(dir, authorities, unsealKey, cluster, member, hosts)
 }
 
-// writeFirst writes what the only member of a cluster needs.
+// writeFirst writes the unseal key, and the certificates of the first member and an
+// admin.
 func writeFirst(dir string, a *storev1.Authorities, unsealKey []byte, cluster, member string, hosts []string) error {
 	if err := WriteUnsealKey(dir, unsealKey); err != nil {
 		return err

@@ -18,7 +18,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// unsealFile has the key that unseals the authority's key. Whoever has it and a
+// unsealFile has the key that unseals the authority's key. Anyone with it and a
 // snapshot can issue certificates.
 const unsealFile = "unseal.key"
 

@@ -50,8 +50,8 @@ func (l streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net
 	return conn, nil
 }
 
-// mayHaveAddress reports whether a member has an address, as far as this member knows. An
-// address that belongs to no known member may be its new one.
+// mayHaveAddress reports whether an address can belong to a member. An address of no
+// known member may be its new one.
 func (n *Node) mayHaveAddress(member, address string) bool {
 	known := false
 	for _, s := range n.Servers() {
@@ -139,7 +139,7 @@ func (n *Node) runsElsewhere(peer greeting) bool {
 	return false
 }
 
-// ownGreeting returns this member's own lineage. Its epoch is 0 until it is known.
+// ownGreeting returns this member's greeting. Its epoch is 0 until it is known.
 func (n *Node) ownGreeting() greeting {
 	return greeting{
 		cluster: n.cfg.Identity.ClusterID, epoch: n.epoch.Load(), member: n.cfg.Identity.ID,

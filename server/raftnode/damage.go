@@ -46,7 +46,7 @@ func rejoin(dir string) string {
 		"if this was the only member, restore a saved snapshot with `roster member restore`", me.ID, dir)
 }
 
-// catchPanic runs f. If f panics, or reads a missing page of a mapped file, guarded
+// catchPanic runs f. If f panics, or reads a missing page of a mapped file, catchPanic
 // returns an error.
 func catchPanic(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))

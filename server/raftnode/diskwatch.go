@@ -101,8 +101,8 @@ func (w *diskWatch) tick() error {
 	return nil
 }
 
-// slowerThan returns what a write that takes longer than some ticks is about. It is empty if
-// there is none. The caller holds the lock.
+// slowerThan describes a write that has run for more than a number of ticks. The result
+// is empty if there is none. The caller holds mu.
 func (w *diskWatch) slowerThan(ticks uint64) string {
 	for write := range w.running {
 		if w.ticks-write.begun > ticks {

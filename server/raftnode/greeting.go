@@ -17,8 +17,8 @@ import (
 // majority, and would overwrite the new history. So the greeting contains the cluster
 // and its epoch, and members talk only if both are the same.
 
-// greeting describes a member in a greeting. The cluster and the epoch must be the same
-// on both sides. The rest says which process of which member it is.
+// greeting is what a member says about itself. The cluster and the epoch must be the
+// same on both sides. The other fields describe the process.
 type greeting struct {
 	cluster string
 	// epoch is the epoch of the member's history. Zero: it is not known yet.

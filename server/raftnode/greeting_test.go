@@ -13,7 +13,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// exchangeGreetings lets two members with these lineages greet each other.
+// exchangeGreetings lets two members greet each other.
 func exchangeGreetings(t *testing.T, dials, accepts greeting) (dialed, accepted error) {
 	t.Helper()
 	a, b := net.Pipe()

@@ -24,7 +24,7 @@ type halfOpenGuard struct {
 	closeOld func(id raft.ServerID, made time.Time)
 }
 
-// call makes a call that every member answers at once: a heartbeat or a vote
+// call sends a request that every member answers at once: a heartbeat or a vote
 // request. It repeats the call if the connection was closed because of its age.
 func (r halfOpenGuard) call(id raft.ServerID, call func() error) error {
 	if r.closeOld == nil {

@@ -24,7 +24,7 @@ type leaderPeriods struct {
 	ongoing bool
 }
 
-// record records whether the group has a leader now. It reports whether the period
+// record stores whether the group has a leader now. It reports whether the period
 // continues: the group may have no leader for as long as patience.
 func (w *leaderPeriods) record(leader bool, now time.Time, patience time.Duration) bool {
 	w.mu.Lock()
@@ -57,7 +57,7 @@ func (w *leaderPeriods) times() []period {
 }
 
 // covers reports whether the group had a leader when an epoch began, and kept one for
-// a while after it.
+// the given time after that.
 func (w *leaderPeriods) covers(epoch uint64, while time.Duration) bool {
 	return slices.ContainsFunc(w.times(), func(p period) bool {
 		return p.since < epoch && epoch+uint64(while.Milliseconds()) <= p.last //nolint:gosec // it is positive

@@ -48,7 +48,7 @@ type Node struct {
 		last, at time.Time
 	}
 	// epoch is the epoch of the member's data, 0 while it is not known. The member does
-	// not follow newer epochs up to refused.
+	// not follow newer epochs up to refusedEpoch.
 	epoch, refusedEpoch atomic.Uint64
 	// identityFile is held while the member's file is changed.
 	identityFile sync.Mutex

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// ack is the term and the moment of sending of a message that a member accepted.
 type ack struct{ term, sent uint64 }
 
 // now returns the current moment. It is after all earlier messages, and before all
@@ -53,7 +54,7 @@ func (w *ackTrackingTransport) commitIndex(id string) uint64 {
 	return w.committed[raft.ServerID(id)]
 }
 
-// commitIndexes returns the result of knows for all members.
+// commitIndexes returns the result of commitIndex for all members.
 func (w *ackTrackingTransport) commitIndexes() map[raft.ServerID]uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()

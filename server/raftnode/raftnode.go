@@ -13,6 +13,10 @@
 // except for those that begin a cluster or a new history. It also must not know gRPC,
 // or how a request reaches the leader.
 //
+// A write goes through propose.go and replica.go, a read through readindex.go. A message
+// to another member goes through transport.go, admission.go and stream.go. The files
+// create.go, recover.go and restore.go work on the directory of a member that does not run.
+//
 // Start reading at Open and Run. Open locks the directory and opens the files. Run
 // does everything else, and blocks. The methods of Node may be called from any
 // goroutine, at any time. Before Run they wait, and after Run they return

@@ -28,7 +28,7 @@ type replica struct {
 	broken error
 	// newest is the latest time in the applied entries.
 	newest time.Time
-	// armed is set when raft runs. unread is the error of the last restore, and failed
+	// armed is set when raft runs. restoreErr is the error of the last restore, and failed
 	// is how many restores have failed in a row.
 	armed      bool
 	restoreErr error

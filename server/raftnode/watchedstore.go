@@ -20,7 +20,7 @@ type watchedStore struct {
 	// stop makes the member stop. It is nil until raft runs.
 	stop atomic.Pointer[func(error)]
 	dir  string
-	// me is this member's id. belonged is set when a configuration with this member
+	// me is this member's id. wasMember is set when a configuration with this member
 	// was stored.
 	me        raft.ServerID
 	wasMember atomic.Bool
