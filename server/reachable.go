@@ -67,7 +67,7 @@ func (m *Member) probeOnce(ctx context.Context, others map[string]string) (led b
 	answers, _ := askMembers(ctx, m.peers, others, reachWithin, func(ctx context.Context, id string, peer peerv1.PeerServiceClient) (*peerv1.ReachResponse, error) {
 		answer, err := peer.Reach(ctx, &peerv1.ReachRequest{Member: m.identity.ID, Unreached: report}, grpc.WaitForReady(true))
 		if answer.GetMember() == id {
-			m.reach.Told(id, rpc.Unreached(answer.GetUnreached()), time.Now())
+			m.reach.Reported(id, rpc.Unreached(answer.GetUnreached()), time.Now())
 		}
 		return answer, err
 	})

@@ -54,9 +54,9 @@ func (t *Table) Tried(by string, reached map[string]bool, now time.Time) {
 	t.reports[by] = report{at: now, unreached: unreached}
 }
 
-// Told records the report of another member: which members it cannot reach, and for how
+// Reported records the report of another member: which members it cannot reach, and for how
 // long.
-func (t *Table) Told(by string, unreached map[string]time.Duration, now time.Time) {
+func (t *Table) Reported(by string, unreached map[string]time.Duration, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	since := map[string]time.Time{}

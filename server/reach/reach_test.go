@@ -22,7 +22,7 @@ func TestWhoReachesWhom(t *testing.T) {
 	table.Tried("m1", map[string]bool{"m2": false, "m3": true}, now)
 	judge("one misses it", "m2", false, false)
 	judge("one reaches it", "m3", true, false)
-	table.Told("m3", map[string]time.Duration{"m2": 7 * time.Second}, now)
+	table.Reported("m3", map[string]time.Duration{"m2": 7 * time.Second}, now)
 	judge("two miss it", "m2", false, true)
 
 	now = now.Add(2 * time.Second)
@@ -46,7 +46,7 @@ func TestWhoReachesWhom(t *testing.T) {
 func TestTheAbsenceOfAMemberIsNoFaultOfItsAddress(t *testing.T) {
 	now := time.Unix(1000, 0)
 	table := NewTable()
-	table.Told("m2", nil, now)
+	table.Reported("m2", nil, now)
 	for range 10 { // m2 is stopped
 		now = now.Add(time.Second)
 		table.Tried("m1", map[string]bool{"m2": false}, now)
@@ -54,9 +54,9 @@ func TestTheAbsenceOfAMemberIsNoFaultOfItsAddress(t *testing.T) {
 	if by := table.By("m2", now); by["m1"] != 9*time.Second {
 		t.Errorf("while m2 is away, it is missed by %v", by)
 	}
-	table.Told("m2", nil, now) // it runs again, and m1 has not connected yet
+	table.Reported("m2", nil, now) // it runs again, and m1 has not connected yet
 	now = now.Add(time.Second)
-	table.Told("m2", nil, now)
+	table.Reported("m2", nil, now)
 	if by := table.By("m2", now); by["m1"] != time.Second {
 		t.Errorf("after its return, m2 is missed by %v", by)
 	}

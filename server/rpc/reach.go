@@ -29,7 +29,7 @@ import (
 // Reach implements PeerService.
 func (p *Peer) Reach(ctx context.Context, r *peerv1.ReachRequest) (*peerv1.ReachResponse, error) {
 	if _, err := p.ownRecord(ctx, r.GetMember()); err == nil {
-		p.Table.Told(r.GetMember(), Unreached(r.GetUnreached()), time.Now())
+		p.Table.Reported(r.GetMember(), Unreached(r.GetUnreached()), time.Now())
 	}
 	leader, _ := p.Raft.Leader()
 	return &peerv1.ReachResponse{Member: p.Self, Unreached: p.Report(), Leader: leader}, nil
