@@ -37,10 +37,8 @@ func (r *Recheck) Begin(now time.Time) (check func(chain []*x509.Certificate) er
 		}
 	}
 	return func(chain []*x509.Certificate) error {
-		for _, c := range chain {
-			if now.After(c.NotAfter) {
-				return current(chain[0], now)
-			}
+		if len(chain) > 0 && now.After(chain[0].NotAfter) {
+			return current(chain[0], now)
 		}
 		return full(chain)
 	}
