@@ -98,10 +98,10 @@ func Events(look Look, events []*v1.Event) string {
 	return orNone(t, "No event matches.")
 }
 
-// EventLines returns one event per line, from old to new, without a header.
+// EventLines returns one event per line, in the given order, without a header.
 func EventLines(look Look, events []*v1.Event) string {
 	var out strings.Builder
-	for _, event := range slices.Backward(events) {
+	for _, event := range events {
 		out.WriteString(Event(look, event) + "\n")
 	}
 	return out.String()

@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"roster/cmd/internal/word"
@@ -22,9 +21,7 @@ func PastStatus(look Look, past *v1.GetPastStatusResponse) string {
 	statusNodes(&out, look, s, len(s.GetNodes()))
 	if changes := past.GetChanges(); len(changes) > 0 {
 		fmt.Fprintln(&out, "\nThe last change:")
-		newestFirst := slices.Clone(changes)
-		slices.Reverse(newestFirst)
-		out.WriteString(EventLines(look, newestFirst))
+		out.WriteString(EventLines(look, changes))
 	}
 	return out.String()
 }
