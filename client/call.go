@@ -34,7 +34,8 @@ const (
 func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	ctx = c.outgoing(ctx)
 	safe := repeatable(method, args)
-	faults := faultList{write: !reads(method)}
+	write := !reads(method)
+	unanswered := &UnansweredError{}
 	// search is how long a member last looked for a leader.
 	var search time.Duration
 	// failingSince is when members began to be unable to do the call. A member returns
@@ -46,8 +47,8 @@ func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opt
 		if err != nil {
 			return err
 		}
-		if faults.leaderless() && endsBeforeSearch(ctx, search) {
-			return faults.error(nil)
+		if unanswered.noLeader() && endsBeforeSearch(ctx, search) {
+			return unanswered
 		}
 		for _, m := range members {
 			began := time.Now()
@@ -55,28 +56,30 @@ func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opt
 			if Reason(err) == NoLeader {
 				search = time.Since(began)
 			}
-			if sent && (faults.write || Reason(err) != NoLeader) {
+			if sent && (write || Reason(err) != NoLeader) {
 				failingSince = time.Now()
 			}
 			switch {
 			case ended(err) && over(ctx) != nil:
-				faults.note(m.address, errSilent, sent)
-				return faults.error(over(ctx))
+				unanswered.add(m.address, errSilent, write && sent)
+				unanswered.Cause = over(ctx)
+				return unanswered
 			case status.Code(err) != codes.Unavailable:
 				c.prefer(m)
 				return err
 			}
-			faults.note(m.address, err, sent)
+			unanswered.add(m.address, err, write && sent)
 			c.log.DebugContext(ctx, "member did not do a call", "member", m.address, "method", method, "err", err)
 			if sent && !safe && Reason(err) != NoLeader {
 				return &UnknownOutcomeError{Member: m.address, Err: err}
 			}
 		}
-		if faults.hopeless(members) || c.config.GiveUp > 0 && time.Since(failingSince) >= c.config.GiveUp {
-			return faults.error(nil)
+		if unanswered.permanent() || c.config.GiveUp > 0 && time.Since(failingSince) >= c.config.GiveUp {
+			return unanswered
 		}
 		if !pause.For(ctx, pause.Jitter(pause.Doubled(firstPause, lastPause, round))) {
-			return faults.error(ctx.Err())
+			unanswered.Cause = ctx.Err()
+			return unanswered
 		}
 	}
 }
@@ -86,7 +89,7 @@ func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opt
 func (c *Client) invoke(ctx context.Context, m *member, method string, args, reply any, opts []grpc.CallOption) (bool, error) {
 	conn, err := m.acquire()
 	if err != nil {
-		// This happens only if the member has left the list, or the client is closed.
+		// This happens only if the client is closed.
 		return false, status.Error(codes.Unavailable, err.Error())
 	}
 	attempt, sent := Attempt(ctx)
@@ -112,7 +115,7 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 	if err != nil {
 		return nil, err
 	}
-	faults := faultList{}
+	unanswered := &UnansweredError{}
 	for _, m := range members {
 		s, err := c.open(ctx, m, desc, method, opts)
 		if err == nil {
@@ -122,10 +125,11 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 		if status.Code(err) != codes.Unavailable {
 			return nil, err
 		}
-		faults.note(m.address, err, false)
+		unanswered.add(m.address, err, false)
 		c.log.DebugContext(ctx, "member did not open a stream", "member", m.address, "method", method, "err", err)
 	}
-	return nil, faults.error(ctx.Err())
+	unanswered.Cause = ctx.Err()
+	return nil, unanswered
 }
 
 // outgoing adds the metadata that every call carries.

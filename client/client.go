@@ -29,8 +29,8 @@ type Client struct {
 	members []*member
 	// preferred is the index of the member that a call tries first.
 	preferred int
-	// others are the members that only On uses, by address.
-	others map[string]*member
+	// byAddress has these members, and those that only On uses.
+	byAddress map[string]*member
 	// clusterName is the name of the cluster that answered last.
 	clusterName string
 }
@@ -42,11 +42,11 @@ func New(config Config) (*Client, error) {
 	if err := config.Validate(); err != nil {
 		return nil, fmt.Errorf("client: %w", err)
 	}
-	c := &Client{config: config, log: config.Logger}
-	c.log = cmp.Or(c.log, slog.New(slog.DiscardHandler))
+	c := &Client{config: config, log: cmp.Or(config.Logger, slog.New(slog.DiscardHandler)), byAddress: map[string]*member{}}
 	for _, address := range config.Members {
-		if !slices.ContainsFunc(c.members, func(m *member) bool { return m.address == address }) {
-			c.members = append(c.members, newMember(address, c))
+		if c.byAddress[address] == nil {
+			c.byAddress[address] = &member{address: address, client: c}
+			c.members = append(c.members, c.byAddress[address])
 		}
 	}
 	// Many clients start together with a cluster. They begin with random members, so that
@@ -75,7 +75,7 @@ func (c *Client) RequestID() string {
 func (c *Client) Close() error {
 	c.mu.Lock()
 	c.closed = true
-	members := slices.AppendSeq(slices.Clone(c.members), maps.Values(c.others))
+	members := slices.Collect(maps.Values(c.byAddress))
 	c.mu.Unlock()
 	var errs []error
 	for _, m := range members {

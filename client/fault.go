@@ -40,13 +40,15 @@ type UnansweredError struct {
 // Error lists the addresses and their reasons.
 func (e *UnansweredError) Error() string {
 	var b strings.Builder
-	if e.noLeader() != nil {
+	if e.noLeader() {
 		b.WriteString("the cluster has no leader")
 	} else {
 		b.WriteString("no member answered")
 	}
-	if e.Cause != nil {
-		b.WriteString(" before " + ending(e.Cause))
+	if errors.Is(e.Cause, context.DeadlineExceeded) {
+		b.WriteString(" before the deadline")
+	} else if e.Cause != nil {
+		b.WriteString(" before the call was given up")
 	}
 	for i, f := range e.Faults {
 		sep := "; "
@@ -81,7 +83,7 @@ func (e *UnansweredError) Unwrap() []error {
 // DEADLINE_EXCEEDED if a member could be reached, but did not answer in time.
 func (e *UnansweredError) GRPCStatus() *status.Status {
 	switch {
-	case e.noLeader() != nil:
+	case e.noLeader():
 		s := status.New(codes.Unavailable, e.Error())
 		if with, err := s.WithDetails(&errdetails.ErrorInfo{Reason: NoLeader, Domain: Domain}); err == nil {
 			return with
@@ -107,13 +109,30 @@ func (e *UnansweredError) all(is func(error) bool) bool {
 	return len(e.Faults) > 0 && !slices.ContainsFunc(e.Faults, func(f Fault) bool { return !is(f.Err) })
 }
 
-func (e *UnansweredError) noLeader() error {
-	for _, f := range e.Faults {
-		if Reason(f.Err) == NoLeader {
-			return f.Err
+// noLeader reports whether a member knew no leader.
+func (e *UnansweredError) noLeader() bool {
+	return slices.ContainsFunc(e.Faults, func(f Fault) bool { return Reason(f.Err) == NoLeader })
+}
+
+// add stores the newest fault of a member. mayHaveWritten means that a write may have
+// reached the member.
+func (e *UnansweredError) add(address string, err error, mayHaveWritten bool) {
+	if mayHaveWritten && Reason(err) != NoLeader {
+		e.Unknown = true
+	}
+	for i := range e.Faults {
+		if e.Faults[i].Address == address {
+			e.Faults[i].Err = err
+			return
 		}
 	}
-	return nil
+	e.Faults = append(e.Faults, Fault{Address: address, Err: err})
+}
+
+// permanent reports whether every member failed because trust was missing, or because it
+// was dialled in the wrong way. Further attempts do not fix that.
+func (e *UnansweredError) permanent() bool {
+	return e.all(func(err error) bool { return distrustful(err) || misdialled(err) })
 }
 
 // UnknownOutcomeError means that a write without a request id failed after it may have
@@ -133,49 +152,4 @@ func (e *UnknownOutcomeError) Unwrap() []error { return []error{ErrUnknownOutcom
 // GRPCStatus returns UNKNOWN. After UNAVAILABLE, the caller might repeat the write.
 func (e *UnknownOutcomeError) GRPCStatus() *status.Status {
 	return status.New(codes.Unknown, e.Error())
-}
-
-// faultList collects the newest fault of each member.
-type faultList struct {
-	list []Fault
-	// write means that the call changes something.
-	write bool
-	// maybe means that a member may have begun to make the change.
-	maybe bool
-}
-
-// note adds a fault. sent means that the request may have reached the member.
-func (f *faultList) note(address string, err error, sent bool) {
-	if f.write && sent && Reason(err) != NoLeader {
-		f.maybe = true
-	}
-	for i := range f.list {
-		if f.list[i].Address == address {
-			f.list[i].Err = err
-			return
-		}
-	}
-	f.list = append(f.list, Fault{Address: address, Err: err})
-}
-
-// leaderless reports whether a member knew no leader.
-func (f *faultList) leaderless() bool {
-	return slices.ContainsFunc(f.list, func(one Fault) bool { return Reason(one.Err) == NoLeader })
-}
-
-func (f *faultList) error(cause error) error {
-	return &UnansweredError{Faults: f.list, Cause: cause, Unknown: f.maybe}
-}
-
-// hopeless reports whether every member failed because trust was missing, or because it
-// was dialled in the wrong way. Further attempts do not fix that.
-func (f *faultList) hopeless(members []*member) bool {
-	for _, m := range members {
-		if !slices.ContainsFunc(f.list, func(one Fault) bool {
-			return one.Address == m.address && (distrustful(one.Err) || misdialled(one.Err))
-		}) {
-			return false
-		}
-	}
-	return true
 }

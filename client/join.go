@@ -21,7 +21,8 @@ type Joined struct {
 }
 
 // Join exchanges a join token for a certificate. The name is a node's id or a member's
-// name. The hosts are in a member's certificate, for other programs. config needs no TLS. If it names no members, the token's are used.
+// name. The hosts are in a member's certificate, for other programs. config needs no TLS.
+// If it names no members, the token's are used.
 func Join(ctx context.Context, config Config, token identity.Token, name string, hosts ...string) (*Joined, error) {
 	key, public, err := identity.NewKey()
 	if err != nil {

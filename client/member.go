@@ -30,10 +30,6 @@ type member struct {
 	done bool
 }
 
-func newMember(address string, c *Client) *member {
-	return &member{address: address, client: c}
-}
-
 // acquire returns the connection for one call.
 func (m *member) acquire() (*grpc.ClientConn, error) {
 	m.mu.Lock()

@@ -137,11 +137,3 @@ func distrustful(err error) bool {
 	}
 	return false
 }
-
-// ending returns how a context ended, as text.
-func ending(cause error) string {
-	if errors.Is(cause, context.DeadlineExceeded) {
-		return "the deadline"
-	}
-	return "the call was given up"
-}

@@ -40,15 +40,8 @@ func Watch[Request proto.Message, T any, M message[T]](
 	from Request, handle func(M) error,
 ) error {
 	request := proto.CloneOf(from)
-	open := func(ctx context.Context) (grpc.ServerStreamingClient[T], error) {
-		return method(ctx, proto.CloneOf(request))
-	}
-	reached := func(m M) {
-		request.ProtoReflect().Set(field(request, "epoch"), protoreflect.ValueOfUint64(m.GetEpoch()))
-		request.ProtoReflect().Set(field(request, "after_index"), protoreflect.ValueOfUint64(m.GetIndex()))
-	}
 	for round := 0; ; round++ {
-		moved, err := session(ctx, open, handle, reached)
+		moved, err := watchOnce(ctx, method, request, handle)
 		var own handlerError
 		switch {
 		case errors.As(err, &own):
@@ -67,16 +60,16 @@ func Watch[Request proto.Message, T any, M message[T]](
 	}
 }
 
-// session handles one stream, from opening to its end. moved reports whether a message
-// was handled.
-func session[T any, M message[T]](
+// watchOnce handles one stream, from opening to its end. It stores the position of each
+// handled message in request. moved reports whether there was such a message.
+func watchOnce[Request proto.Message, T any, M message[T]](
 	ctx context.Context,
-	open func(context.Context) (grpc.ServerStreamingClient[T], error),
-	handle func(M) error, reached func(M),
+	method func(context.Context, Request, ...grpc.CallOption) (grpc.ServerStreamingClient[T], error),
+	request Request, handle func(M) error,
 ) (moved bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s, err := open(ctx)
+	s, err := method(ctx, proto.CloneOf(request))
 	if err != nil {
 		return false, err
 	}
@@ -88,7 +81,8 @@ func session[T any, M message[T]](
 		if err := handle(m); err != nil {
 			return moved, handlerError{err}
 		}
-		reached(m)
+		request.ProtoReflect().Set(field(request, "epoch"), protoreflect.ValueOfUint64(M(m).GetEpoch()))
+		request.ProtoReflect().Set(field(request, "after_index"), protoreflect.ValueOfUint64(M(m).GetIndex()))
 		moved = true
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
-	"time"
 )
 
 // Files are the three PEM files that prove an identity. They are read again when they
@@ -71,10 +71,6 @@ func (f Files) load() (*credentials, error) {
 	if err != nil {
 		return nil, err
 	}
-	roots := x509.NewCertPool()
-	for _, a := range authorities {
-		roots.AddCert(a)
-	}
 	pair, err := tls.LoadX509KeyPair(f.Cert, f.Key)
 	if err != nil {
 		return nil, fmt.Errorf("read certificate %s with key %s: %w", f.Cert, f.Key, err)
@@ -83,7 +79,7 @@ func (f Files) load() (*credentials, error) {
 	if err != nil {
 		return nil, fmt.Errorf("certificate %s: %w", f.Cert, err)
 	}
-	return &credentials{identity: id, cert: &pair, authorities: authorities, roots: roots}, nil
+	return &credentials{identity: id, cert: &pair, authorities: authorities, roots: poolOf(authorities)}, nil
 }
 
 func readAuthorities(path string) ([]*x509.Certificate, error) {
@@ -132,15 +128,8 @@ type store struct {
 	files Files
 
 	mu     sync.Mutex
-	stamps [3]stamp
+	stamps [3]fs.FileInfo
 	good   *credentials
-}
-
-// stamp distinguishes the versions of a file.
-type stamp struct {
-	modified time.Time
-	size     int64
-	file     fs.FileInfo
 }
 
 func newStore(f Files) (*store, error) {
@@ -160,7 +149,7 @@ func (s *store) now() *credentials {
 	// Take the stamps before reading. If a file changes in between, the next call sees
 	// that.
 	stamps := s.files.stamps()
-	if sameStamps(stamps, s.stamps) {
+	if slices.EqualFunc(stamps[:], s.stamps[:], sameStamp) {
 		return s.good
 	}
 	s.stamps = stamps
@@ -178,23 +167,20 @@ func (s *store) now() *credentials {
 	return s.good
 }
 
-func (f Files) stamps() [3]stamp {
-	var out [3]stamp
+// stamps identifies the current version of each file. It has nil for a missing file.
+func (f Files) stamps() [3]fs.FileInfo {
+	var out [3]fs.FileInfo
 	for i, path := range []string{f.CA, f.Cert, f.Key} {
 		if info, err := os.Stat(path); err == nil {
-			out[i] = stamp{modified: info.ModTime(), size: info.Size(), file: info}
+			out[i] = info
 		}
 	}
 	return out
 }
 
-func sameStamps(a, b [3]stamp) bool {
-	for i := range a {
-		missing := a[i].file == nil && b[i].file == nil
-		same := a[i].modified.Equal(b[i].modified) && a[i].size == b[i].size && os.SameFile(a[i].file, b[i].file)
-		if !missing && !same {
-			return false
-		}
+func sameStamp(a, b fs.FileInfo) bool {
+	if a == nil || b == nil {
+		return a == b
 	}
-	return true
+	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size()
 }

@@ -56,10 +56,8 @@ func (r Role) IsUser() bool { return slices.Contains(UserRoles(), r) }
 
 // ParseRole reads a role's word.
 func ParseRole(word string) (Role, error) {
-	for _, r := range Roles() {
-		if word == string(r) {
-			return r, nil
-		}
+	if slices.Contains(Roles(), Role(word)) {
+		return Role(word), nil
 	}
 	return "", fmt.Errorf("%w: role %q is none of %s", ErrInvalid, word, english.Or(Roles()))
 }

@@ -152,8 +152,7 @@ func current(leaf *x509.Certificate, now time.Time) error {
 		return errors.New("certificate was not parsed")
 	}
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
-		return fmt.Errorf("%w: %s: valid from %s to %s; issue a new one", ErrExpired, describe(leaf),
-			leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
+		return expiredError(leaf)
 	}
 	return nil
 }

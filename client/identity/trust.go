@@ -41,23 +41,14 @@ func (t trust) check(chain []*x509.Certificate, roots *x509.CertPool) (Identity,
 		return Identity{}, ErrNoCertificate
 	}
 	leaf := chain[0]
-	between := x509.NewCertPool()
-	for _, c := range chain[1:] {
-		between.AddCert(c)
-	}
 	_, err := leaf.Verify(x509.VerifyOptions{
 		Roots:         roots,
-		Intermediates: between,
+		Intermediates: poolOf(chain[1:]),
 		KeyUsages:     []x509.ExtKeyUsage{t.usage},
 	})
 	if err != nil {
 		return Identity{}, chainFault(leaf, err)
 	}
-	return t.checkIdentity(leaf)
-}
-
-// checkIdentity checks the identity in a certificate whose chain is already verified.
-func (t trust) checkIdentity(leaf *x509.Certificate) (Identity, error) {
 	id, err := FromCertificate(leaf)
 	if err != nil {
 		return Identity{}, err
@@ -65,10 +56,7 @@ func (t trust) checkIdentity(leaf *x509.Certificate) (Identity, error) {
 	if id.Cluster != t.cluster {
 		return Identity{}, fmt.Errorf("%w: it says %s, this is cluster %q", ErrWrongCluster, id, t.cluster)
 	}
-	if len(t.roles) == 0 {
-		return id, nil
-	}
-	if slices.Contains(t.roles, id.Role) {
+	if len(t.roles) == 0 || slices.Contains(t.roles, id.Role) {
 		return id, nil
 	}
 	return Identity{}, fmt.Errorf("%w: it says %s, accepted here: %s", ErrWrongRole, id, english.Or(t.roles))
@@ -80,8 +68,7 @@ func chainFault(leaf *x509.Certificate, err error) error {
 	var unknown x509.UnknownAuthorityError
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return fmt.Errorf("%w: %s: valid from %s to %s; issue a new one", ErrExpired, describe(leaf),
-			leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
+		return expiredError(leaf)
 	case errors.As(err, &unknown):
 		return fmt.Errorf("%w: %s: issued by %q", ErrUntrusted, describe(leaf), leaf.Issuer.CommonName)
 	}
@@ -94,4 +81,17 @@ func describe(cert *x509.Certificate) string {
 		return id.URI()
 	}
 	return fmt.Sprintf("subject %q", cert.Subject.CommonName)
+}
+
+func poolOf(certs []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, c := range certs {
+		pool.AddCert(c)
+	}
+	return pool
+}
+
+func expiredError(leaf *x509.Certificate) error {
+	return fmt.Errorf("%w: %s: valid from %s to %s; issue a new one", ErrExpired, describe(leaf),
+		leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"strconv"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -46,10 +47,7 @@ func appendJSON(b []byte, v any, newline string) []byte {
 	case nil:
 		return append(b, "null"...)
 	case bool:
-		if v {
-			return append(b, "true"...)
-		}
-		return append(b, "false"...)
+		return strconv.AppendBool(b, v)
 	case number:
 		return append(b, v...)
 	case string:

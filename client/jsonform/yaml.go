@@ -17,21 +17,17 @@ func MarshalYAML(m proto.Message) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch t.(type) {
-	case object, []any:
+	if nested(t) {
 		return appendBlock(nil, t, "", false), nil
 	}
 	return append(appendInline(nil, t, ""), '\n'), nil
 }
 
-// appendBlock writes the lines of a tree, each after the indent. started means that the
+// appendBlock writes the lines of a nested value, each after the indent. started means that the
 // indent of the first line is already written, for example after the dash of a list.
 func appendBlock(b []byte, v any, indent string, started bool) []byte {
 	switch v := v.(type) {
 	case object:
-		if len(v) == 0 {
-			return append(b, "{}\n"...)
-		}
 		for i, f := range v {
 			if i > 0 || !started {
 				b = append(b, indent...)
@@ -41,9 +37,6 @@ func appendBlock(b []byte, v any, indent string, started bool) []byte {
 		}
 		return b
 	case []any:
-		if len(v) == 0 {
-			return append(b, "[]\n"...)
-		}
 		for i, e := range v {
 			if i > 0 || !started {
 				b = append(b, indent...)
