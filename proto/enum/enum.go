@@ -1,5 +1,5 @@
 // Package enum converts the values of protobuf enums to the words that files,
-// the command line and JSON use, and back. For example, NODE_STATE_UP is `up`.
+// the command line and JSON use. For example, NODE_STATE_UP is `up`.
 // Its functions have no side effects.
 package enum
 

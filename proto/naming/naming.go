@@ -40,13 +40,7 @@ func Err(message, fix string) error {
 // letters, digits and `-`, and begins with a letter.
 func Plain(name string) (message, fix string) {
 	const rule = "a name has lower-case letters, digits and `-`, begins with a letter and ends with a letter or digit"
-	switch {
-	case name == "":
-		return "the name is empty", "write a name, as mailbox-1"
-	case len(name) > MaxName:
-		return fmt.Sprintf("the name has %d characters; %d are allowed", utf8.RuneCountInString(name), MaxName), "shorten it"
-	}
-	if message, fix := invalidCharacter(name, ""); message != "" {
+	if message, fix := nameFault(name, "name", "a name, as mailbox-1", MaxName, ""); message != "" {
 		return message, fix
 	}
 	if name[0] < 'a' || name[0] > 'z' || strings.HasSuffix(name, "-") {
@@ -60,13 +54,7 @@ func Plain(name string) (message, fix string) {
 // dots begins and ends with a letter or digit. The name must not look like an
 // IP address.
 func Cluster(name string) (message, fix string) {
-	switch {
-	case name == "":
-		return "the cluster's name is empty", "write a name, as example-mail"
-	case len(name) > MaxName:
-		return fmt.Sprintf("the cluster's name has %d characters; %d are allowed", utf8.RuneCountInString(name), MaxName), "shorten it"
-	}
-	if message, fix := invalidCharacter(name, "."); message != "" {
+	if message, fix := nameFault(name, "cluster's name", "a name, as example-mail", MaxName, "."); message != "" {
 		return message, fix
 	}
 	const edges = "-."
@@ -83,19 +71,25 @@ func Cluster(name string) (message, fix string) {
 // digits, `-`, `_` and `.`, and begins with a letter or digit. So every host
 // name in lower case is a valid id.
 func NodeID(id string) (message, fix string) {
-	switch {
-	case id == "":
-		return "the node id is empty", "write an id, as node-1"
-	case len(id) > MaxNodeID:
-		return fmt.Sprintf("the node id has %d characters; %d are allowed", utf8.RuneCountInString(id), MaxNodeID), "shorten it"
-	}
-	if message, fix := invalidCharacter(id, "._"); message != "" {
+	if message, fix := nameFault(id, "node id", "an id, as node-1", MaxNodeID, "._"); message != "" {
 		return message, fix
 	}
 	if strings.ContainsRune("-._", rune(id[0])) {
 		return fmt.Sprintf("the node id %s does not begin with a letter or digit", english.Quote(id)), "begin with a letter or digit"
 	}
 	return "", ""
+}
+
+// nameFault checks the length and the characters of a name. noun and example are for the
+// messages. also has the allowed characters besides lower-case letters, digits and `-`.
+func nameFault(name, noun, example string, longest int, also string) (message, fix string) {
+	switch {
+	case name == "":
+		return "the " + noun + " is empty", "write " + example
+	case len(name) > longest:
+		return fmt.Sprintf("the %s has %d characters; %d are allowed", noun, utf8.RuneCountInString(name), longest), "shorten it"
+	}
+	return invalidCharacter(name, also)
 }
 
 // invalidCharacter reports characters that a name must not have. The message names

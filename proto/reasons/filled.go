@@ -46,10 +46,9 @@ func (f filler) fill(m protoreflect.Message) (protoreflect.Message, bool) {
 		return filled.ProtoReflect(), filled != r
 	}
 	if e, ok := m.Interface().(*v1.Event); ok && e.GetMessage().GetText() == "" {
-		said := e.ProtoReflect().New().Interface().(*v1.Event)
-		proto.Merge(said, e)
-		said.Message, said.Reason = Filled(Event(e)), Filled(e.GetReason())
-		return said.ProtoReflect(), true
+		filled := proto.CloneOf(e)
+		filled.Message, filled.Reason = Filled(Event(e)), Filled(e.GetReason())
+		return filled.ProtoReflect(), true
 	}
 	result := m
 	set := func(field protoreflect.FieldDescriptor, value protoreflect.Value) {

@@ -171,7 +171,7 @@ func Text(r *v1.Reason) string {
 	}
 	t := templates()[r.GetCode()]
 	if t == nil {
-		return unknown(r)
+		return Key(r) // the code is from another version of Roster
 	}
 	data := make(map[string]any, len(r.GetArgs())+1)
 	for name := range r.GetArgs() {
@@ -182,7 +182,7 @@ func Text(r *v1.Reason) string {
 	}
 	var out strings.Builder
 	if err := t.Execute(&out, data); err != nil {
-		return unknown(r)
+		return Key(r)
 	}
 	return out.String()
 }
@@ -198,9 +198,6 @@ func Texts(rs []*v1.Reason) []string {
 	}
 	return texts
 }
-
-// unknown returns a text for a code from another version of Roster.
-func unknown(r *v1.Reason) string { return Key(r) }
 
 // templates returns the templates of all catalogs, by code. They are parsed at
 // the first use, because most commands need none.

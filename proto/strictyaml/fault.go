@@ -20,7 +20,7 @@ type Error struct {
 	// Path is the place in the message, such as `pools[2].count`. It is empty
 	// for faults of the whole file.
 	Path string
-	// Rule is the rule's id in docs/topology.md.
+	// Rule is the rule's id in docs/file-rules.md.
 	Rule string
 	// Message says what is wrong. Fix says how to correct it.
 	Message, Fix string
@@ -85,10 +85,7 @@ func join(faults []*Error) error {
 	slices.SortStableFunc(faults, func(a, b *Error) int {
 		return Position{a.Line, a.Column}.compare(Position{b.Line, b.Column})
 	})
-	if len(faults) > maxFaults {
-		faults = faults[:maxFaults]
-	}
-	return Errors(faults)
+	return Errors(faults[:min(len(faults), maxFaults)])
 }
 
 // fault returns an error for a line and a column.

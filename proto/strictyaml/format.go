@@ -32,12 +32,10 @@ func Format(m proto.Message) []byte {
 
 // writeBlock writes a message as a mapping with one key per line.
 func writeBlock(b *strings.Builder, m protoreflect.Message, indent string) {
-	first := true
-	for field := range setFields(m) {
-		if !first {
+	for i, field := range setFields(m) {
+		if i > 0 {
 			b.WriteString(indent)
 		}
-		first = false
 		v := m.Get(field)
 		switch {
 		case field.IsList() && field.Kind() == protoreflect.MessageKind:
@@ -69,33 +67,26 @@ func writeList(b *strings.Builder, entries protoreflect.List, indent string) {
 
 // setFields returns the fields of a message that are set, in the order of the
 // schema.
-func setFields(m protoreflect.Message) func(yield func(protoreflect.FieldDescriptor) bool) {
+func setFields(m protoreflect.Message) (set []protoreflect.FieldDescriptor) {
 	fields := m.Descriptor().Fields()
-	return func(yield func(protoreflect.FieldDescriptor) bool) {
-		for i := range fields.Len() {
-			if field := fields.Get(i); m.Has(field) && !yield(field) {
-				return
-			}
+	for i := range fields.Len() {
+		if field := fields.Get(i); m.Has(field) {
+			set = append(set, field)
 		}
 	}
+	return set
 }
 
-func isEmpty(m protoreflect.Message) bool {
-	for range setFields(m) {
-		return false
-	}
-	return true
-}
+func isEmpty(m protoreflect.Message) bool { return len(setFields(m)) == 0 }
 
 // FormatField writes a field's value on one line.
 func FormatField(field protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	switch {
 	case field.IsMap():
 		entries := make(map[string]string)
-		v.Map().Range(func(key protoreflect.MapKey, value protoreflect.Value) bool {
+		for key, value := range v.Map().Range {
 			entries[key.String()] = FormatValue(field.MapValue(), value)
-			return true
-		})
+		}
 		parts := make([]string, 0, len(entries))
 		for _, key := range slices.Sorted(maps.Keys(entries)) {
 			parts = append(parts, Quote(key)+": "+entries[key])
@@ -149,7 +140,7 @@ func formatMessage(field protoreflect.FieldDescriptor, m protoreflect.Message) s
 // FormatInline writes a message on one line, for lists of differences.
 func FormatInline(m protoreflect.Message) string {
 	var parts []string
-	for field := range setFields(m) {
+	for _, field := range setFields(m) {
 		parts = append(parts, string(field.Name())+": "+FormatField(field, m.Get(field)))
 	}
 	return "{" + strings.Join(parts, ", ") + "}"

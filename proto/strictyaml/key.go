@@ -53,20 +53,14 @@ func (s *Schema) partName(d protoreflect.MessageDescriptor) string {
 }
 
 // Keys returns the keys that a message has in a file.
-func Keys(d protoreflect.MessageDescriptor) []string {
-	names := make([]string, d.Fields().Len())
-	for i := range names {
-		names[i] = string(d.Fields().Get(i).Name())
-	}
-	return names
-}
+func Keys(d protoreflect.MessageDescriptor) []string { return fieldNames(d.Fields()) }
 
-func fieldNames(fields protoreflect.FieldDescriptors) string {
+func fieldNames(fields protoreflect.FieldDescriptors) []string {
 	var names []string
 	for i := range fields.Len() {
 		names = append(names, string(fields.Get(i).Name()))
 	}
-	return strings.Join(names, ", ")
+	return names
 }
 
 // bare returns a key in lower case without separators between its words.

@@ -26,7 +26,7 @@ func (r *reader) message(n ast.Node, m protoreflect.Message, at *Place) {
 		if one := field.ContainingOneof(); one != nil && !one.IsSynthetic() {
 			if other := m.WhichOneof(one); other != nil {
 				r.refuse(RuleOneOf, key.at, fmt.Sprintf("%s and %s are both set, and a %s has exactly one %s", other.Name(), key.text, r.partName(m.Descriptor()), one.Name()),
-					fmt.Sprintf("keep one of %s", fieldNames(one.Fields())))
+					fmt.Sprintf("keep one of %s", strings.Join(fieldNames(one.Fields()), ", ")))
 				return
 			}
 		}
@@ -134,7 +134,7 @@ func (r *reader) field(n ast.Node, m protoreflect.Message, field protoreflect.Fi
 // list.
 func (r *reader) oneOrMore(n ast.Node, m protoreflect.Message, at *Place) {
 	list := listOf(m.Descriptor())
-	if list == nil || list.Kind() != protoreflect.StringKind || isList(n) {
+	if _, isList := n.(*ast.SequenceNode); isList || list == nil || list.Kind() != protoreflect.StringKind {
 		r.message(n, m, at)
 		return
 	}

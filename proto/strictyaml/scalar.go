@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -66,16 +67,12 @@ type written struct {
 func (r *reader) take(n ast.Node, want string) (written, bool) {
 	switch n.(type) {
 	case *ast.StringNode, *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode, *ast.NullNode:
-	default:
-		r.wrongKind(n, want)
-		return written{}, false
+		if tk := n.GetToken(); tk != nil && tk.Type != token.ImplicitNullType {
+			return asWritten(n, tk), true
+		}
 	}
-	tk := n.GetToken()
-	if tk == nil || tk.Type == token.ImplicitNullType {
-		r.wrongKind(n, want)
-		return written{}, false
-	}
-	return asWritten(n, tk), true
+	r.wrongKind(n, want)
+	return written{}, false
 }
 
 func asWritten(n ast.Node, tk *token.Token) written {
@@ -185,10 +182,8 @@ func (r *reader) word(n ast.Node, d protoreflect.EnumDescriptor) (v protoreflect
 	if !ok {
 		return v, false
 	}
-	for i, word := range words {
-		if w.text == word {
-			return protoreflect.ValueOfEnum(d.Values().Get(i + 1).Number()), true
-		}
+	if i := slices.Index(words, w.text); i >= 0 {
+		return protoreflect.ValueOfEnum(d.Values().Get(i + 1).Number()), true
 	}
 	fix := "write one of " + want
 	lower := strings.ToLower(w.text)

@@ -16,7 +16,6 @@
 package strictyaml
 
 import (
-	"github.com/goccy/go-yaml/ast"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -95,10 +94,4 @@ func (r *reader) refuse(rule string, at Position, message, fix string) {
 	if len(r.faults) <= maxFaults {
 		r.faults = append(r.faults, r.fault(rule, at, message, fix))
 	}
-}
-
-// isList reports whether a node is written as a list.
-func isList(n ast.Node) bool {
-	_, ok := n.(*ast.SequenceNode)
-	return ok
 }
