@@ -23,8 +23,7 @@ On SIGHUP, the agent reads the config file again. If the file has an error, the 
 the error and keeps the old config.`,
 	}
 	cmd.AddCommand(newAgentCheck(sh), newAgentJoin(sh))
-	cmd.Flags().StringVar(&path, "config", "/etc/roster/agent.yaml", "the agent's config `file`")
-	must(cmd.MarkFlagFilename("config", "yaml", "yml"))
+	addAgentConfigFlag(cmd, &path)
 	logging.addTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		logger, err := logging.logger(sh.err)
@@ -45,4 +44,9 @@ the error and keeps the old config.`,
 		})
 	}
 	return cmd
+}
+
+func addAgentConfigFlag(cmd *cobra.Command, path *string) {
+	cmd.Flags().StringVar(path, "config", "/etc/roster/agent.yaml", "the agent's config `file`")
+	must(cmd.MarkFlagFilename("config", "yaml", "yml"))
 }

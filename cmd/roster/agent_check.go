@@ -28,8 +28,7 @@ addresses of all nodes to the exceptions of these programs.
 The exit code is 1 if something is wrong. A daemon that does not run is no error.`,
 		Example: "  roster agent check --config /etc/roster/agent.yaml",
 	}
-	cmd.Flags().StringVar(&path, "config", "/etc/roster/agent.yaml", "the agent's config `file`")
-	must(cmd.MarkFlagFilename("config", "yaml", "yml"))
+	addAgentConfigFlag(cmd, &path)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		config, err := agent.LoadConfig(path)
 		if err != nil {

@@ -29,8 +29,7 @@ again with a new token. The node's services continue to run.`,
 		Example: "  roster agent join roster-agent-… --config /etc/roster/agent.yaml",
 		Args:    arguments(1, 1),
 	}
-	cmd.Flags().StringVar(&path, "config", "/etc/roster/agent.yaml", "the agent's config `file`")
-	must(cmd.MarkFlagFilename("config", "yaml", "yml"))
+	addAgentConfigFlag(cmd, &path)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		token, err := sh.parseToken(args[0], identity.Agent)
 		if err != nil {

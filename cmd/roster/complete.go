@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/word"
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	v1 "roster/proto/roster/v1"
@@ -18,111 +19,86 @@ import (
 // unreachable cluster does not block the shell.
 const completionBound = 2 * time.Second
 
-// completed gets the possible values of an argument from the cluster. If the
-// cluster does not answer, there are none.
-func (sh *shell) completed(cmd *cobra.Command, args []string, typed string,
-	words func(context.Context, *connect.Link) ([]string, error),
-) ([]string, cobra.ShellCompDirective) {
-	if len(args) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	if err := sh.connect.FromEnvironment(cmd.Flags()); err != nil {
-		return nil, cobra.ShellCompDirectiveError
-	}
-	link, err := sh.connect.Open()
-	if err != nil {
-		return nil, cobra.ShellCompDirectiveError
-	}
-	defer link.Close()
-	ctx, cancel := context.WithTimeout(cmd.Context(), completionBound)
-	defer cancel()
-	all, err := words(ctx, link)
-	if err != nil {
-		return nil, cobra.ShellCompDirectiveError
-	}
-	var fit []string
-	for _, word := range all {
-		if strings.HasPrefix(word, typed) {
-			fit = append(fit, word)
-		}
-	}
-	slices.SortFunc(fit, placement.Compare)
-	return fit, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
-}
+// candidates gets the possible values of an argument from the cluster.
+type candidates func(context.Context, *connect.Link) ([]string, error)
 
-func (sh *shell) completeNode(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
-	return sh.completed(cmd, args, typed, func(ctx context.Context, link *connect.Link) (ids []string, err error) {
-		response, err := v1.NewNodeServiceClient(link).ListNodes(ctx, &v1.ListNodesRequest{Stale: true})
-		for _, node := range response.GetNodes() {
-			ids = append(ids, node.GetId())
+// complete returns the completion of a command's first argument. If the cluster does not
+// answer, it offers nothing.
+func (sh *shell) complete(read candidates) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return ids, err
-	})
+		if err := sh.connect.FromEnvironment(cmd.Flags()); err != nil {
+			return nil, cobra.ShellCompDirectiveError
+		}
+		link, err := sh.connect.Open()
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveError
+		}
+		defer link.Close()
+		ctx, cancel := context.WithTimeout(cmd.Context(), completionBound)
+		defer cancel()
+		all, err := read(ctx, link)
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveError
+		}
+		fit := slices.DeleteFunc(all, func(value string) bool { return !strings.HasPrefix(value, typed) })
+		slices.SortFunc(fit, placement.Compare)
+		return fit, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
+	}
 }
 
 // completeNodes completes arguments of commands that accept several nodes.
 func (sh *shell) completeNodes(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
-	ids, directive := sh.completeNode(cmd, nil, typed)
+	ids, directive := sh.complete(nodeIDs)(cmd, nil, typed)
 	return slices.DeleteFunc(ids, func(id string) bool { return slices.Contains(args, id) }), directive
 }
 
-func (sh *shell) completeFreeze(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
-	return sh.completed(cmd, args, typed, func(ctx context.Context, link *connect.Link) (ids []string, err error) {
-		response, err := v1.NewFreezeServiceClient(link).ListFreezes(ctx, &v1.ListFreezesRequest{Stale: true})
-		for _, freeze := range response.GetFreezes() {
-			ids = append(ids, freeze.GetId())
-		}
-		return ids, err
-	})
-}
-
-func (sh *shell) completePlan(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
-	return sh.completed(cmd, args, typed, func(ctx context.Context, link *connect.Link) (ids []string, err error) {
-		response, err := v1.NewPlanServiceClient(link).ListPlans(ctx, &v1.ListPlansRequest{Stale: true})
-		for _, plan := range response.GetPlans() {
-			ids = append(ids, plan.GetId())
-		}
-		return ids, err
-	})
-}
-
-func (sh *shell) completeMember(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
-	return sh.completed(cmd, args, typed, func(ctx context.Context, link *connect.Link) (names []string, err error) {
-		response, err := v1.NewClusterServiceClient(link).ListMembers(ctx, &v1.ListMembersRequest{Stale: true})
-		for _, member := range response.GetMembers() {
-			names = append(names, member.GetName())
-		}
-		return names, err
-	})
-}
-
-// completeFail completes a comma-separated list of losses with nodes, zones,
-// regions and members of the cluster.
+// completeFail completes the last loss of a comma-separated list.
 func (sh *shell) completeFail(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-	before, last := "", typed
-	if i := strings.LastIndexByte(typed, ','); i >= 0 {
-		before, last = typed[:i+1], typed[i+1:]
-	}
-	fit, directive := sh.completed(cmd, nil, last, func(ctx context.Context, link *connect.Link) (words []string, err error) {
-		response, err := v1.NewNodeServiceClient(link).ListNodes(ctx, &v1.ListNodesRequest{Stale: true})
-		if err != nil {
-			return nil, err
-		}
-		for _, node := range response.GetNodes() {
-			words = append(words, node.GetId())
-		}
-		for place, name := range location.Names(response.GetNodes()) {
-			words = append(words, place.Kind()+":"+name)
-		}
-		members, err := v1.NewClusterServiceClient(link).ListMembers(ctx, &v1.ListMembersRequest{Stale: true})
-		for _, member := range members.GetMembers() {
-			words = append(words, "member:"+member.GetName())
-		}
-		slices.Sort(words)
-		return slices.Compact(words), err
-	})
+	last := strings.LastIndexByte(typed, ',') + 1
+	fit, directive := sh.complete(lossNames)(cmd, nil, typed[last:])
 	for i := range fit {
-		fit[i] = before + fit[i]
+		fit[i] = typed[:last] + fit[i]
 	}
 	return fit, directive | cobra.ShellCompDirectiveNoSpace
+}
+
+// lossNames returns the nodes, zones, regions and members of the cluster.
+func lossNames(ctx context.Context, link *connect.Link) ([]string, error) {
+	response, err := v1.NewNodeServiceClient(link).ListNodes(ctx, &v1.ListNodesRequest{Stale: true})
+	if err != nil {
+		return nil, err
+	}
+	names := word.Each(response.GetNodes(), (*v1.Node).GetId)
+	for place, name := range location.Names(response.GetNodes()) {
+		names = append(names, place.Kind()+":"+name)
+	}
+	members, err := memberNames(ctx, link)
+	for _, member := range members {
+		names = append(names, "member:"+member)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
+func nodeIDs(ctx context.Context, link *connect.Link) ([]string, error) {
+	response, err := v1.NewNodeServiceClient(link).ListNodes(ctx, &v1.ListNodesRequest{Stale: true})
+	return word.Each(response.GetNodes(), (*v1.Node).GetId), err
+}
+
+func freezeIDs(ctx context.Context, link *connect.Link) ([]string, error) {
+	response, err := v1.NewFreezeServiceClient(link).ListFreezes(ctx, &v1.ListFreezesRequest{Stale: true})
+	return word.Each(response.GetFreezes(), (*v1.Freeze).GetId), err
+}
+
+func planIDs(ctx context.Context, link *connect.Link) ([]string, error) {
+	response, err := v1.NewPlanServiceClient(link).ListPlans(ctx, &v1.ListPlansRequest{Stale: true})
+	return word.Each(response.GetPlans(), (*v1.ProposedPlan).GetId), err
+}
+
+func memberNames(ctx context.Context, link *connect.Link) ([]string, error) {
+	response, err := v1.NewClusterServiceClient(link).ListMembers(ctx, &v1.ListMembersRequest{Stale: true})
+	return word.Each(response.GetMembers(), (*v1.Member).GetName), err
 }

@@ -71,7 +71,6 @@ func pastTime(flag, value string, now time.Time) (*timestamppb.Timestamp, error)
 
 func newEventWatch(sh *shell) *cobra.Command {
 	request := &v1.WatchEventsRequest{}
-	var after uint64
 	cmd := &cobra.Command{
 		Use:   "watch",
 		Short: "Print each event when it happens",
@@ -81,7 +80,7 @@ one line with one JSON object for each event.
 If the connection breaks, the command continues with another member. It does not miss or
 repeat an event.`,
 	}
-	cmd.Flags().Uint64Var(&after, "after", 0, "first print the stored events after the one with this `index`; 0: all stored events (default: none)")
+	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "first print the stored events after the one with this `index`; 0: all stored events (default: none)")
 	cmd.Flags().StringVar(&request.Node, "node", "", "only events of this `node`")
 	cmd.Flags().StringVar(&request.Kind, "kind", "", "only events whose kind starts with this `prefix`, such as \"node.\"")
 	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
@@ -93,7 +92,6 @@ repeat an event.`,
 		}
 		ctx, cancel := sh.connect.Long(ctx, 0)
 		defer cancel()
-		request.AfterIndex = after
 		if !cmd.Flags().Changed("after") {
 			now, err := call(ctx, sh, v1.NewEventServiceClient(link).ListEvents, &v1.ListEventsRequest{PageSize: 1})
 			if err != nil {

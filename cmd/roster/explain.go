@@ -28,24 +28,21 @@ service, it says why the node is not in that pool.` + offlineHelp,
 			case 0:
 				return topology.KnownServices(), cobra.ShellCompDirectiveNoFileComp
 			case 1:
-				return sh.completeNode(cmd, nil, typed)
+				return sh.complete(nodeIDs)(cmd, nil, typed)
 			default:
 				return nil, cobra.ShellCompDirectiveNoFileComp
 			}
 		},
 	}
-	paper.addTo(cmd, "use this topology `file` instead of the current topology; - reads standard input")
-	paper.addFromTo(cmd)
+	paper.addTo(cmd, otherTopologyUsage)
 	addStaleFlag(cmd, &request.Stale)
 
-	live := func(ctx context.Context, link *connect.Link) (response *v1.ExplainResponse, err error) {
-		if request.FileName, request.Source, err = readSource(sh.in, paper.file); err != nil {
-			return nil, err
-		}
+	live := func(ctx context.Context, link *connect.Link, name string, source []byte) (*v1.ExplainResponse, error) {
+		request.FileName, request.Source = name, source
 		return call(ctx, sh, v1.NewWhatIfServiceClient(link).Explain, request)
 	}
-	onPaper := func() (*v1.ExplainResponse, error) {
-		c, _, err := paper.settled(sh)
+	onPaper := func(before *simulatedCluster) (*v1.ExplainResponse, error) {
+		c, err := before.settled()
 		if err != nil {
 			return nil, err
 		}

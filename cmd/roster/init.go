@@ -30,15 +30,6 @@ func (p *placeFlags) addTo(cmd *cobra.Command) {
 	must(cmd.MarkFlagDirname("data"))
 }
 
-// certFlags returns the flags that name the certificate, or "" if there is
-// none.
-func certFlags(files identity.Files) string {
-	if files.IsZero() {
-		return ""
-	}
-	return fmt.Sprintf(" --ca %s --cert %s --key %s", files.CA, files.Cert, files.Key)
-}
-
 // validate returns all mistakes at once.
 func (p *placeFlags) validate() error {
 	var faults []error

@@ -45,7 +45,7 @@ If the command was interrupted, run it again with the same data folder.`,
 	}
 	place.addTo(cmd)
 	cmd.Flags().StringVar(&replace, "replace", "", "replace this `member`, given by its name or id")
-	must(cmd.RegisterFlagCompletionFunc("replace", sh.completeMember))
+	must(cmd.RegisterFlagCompletionFunc("replace", sh.complete(memberNames)))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := place.validate(); err != nil {
 			return err
@@ -160,21 +160,27 @@ func sameMember(identity raftnode.Identity, place placeFlags) error {
 // cluster. It runs before the member joins, because the other members would
 // refuse its connections.
 func sameEpoch(ctx context.Context, sh *shell, identity raftnode.Identity, dir string) error {
-	link, err := sh.connect.Open()
+	s, err := connectForStatus(ctx, sh)
 	if err != nil {
 		return err
 	}
-	defer link.Close()
-	response, err := call(ctx, sh, v1.NewClusterServiceClient(link).GetStatus, &v1.GetStatusRequest{})
-	if err != nil {
-		return err
-	}
-	now := response.GetStatus().GetEpoch()
+	now := s.GetEpoch()
 	if identity.Epoch == 0 || now == 0 || identity.Epoch == now {
 		return nil
 	}
 	return fmt.Errorf("%w: %s was made in epoch %d of cluster %s, which was recovered or restored since and is in epoch %d\n  fix: move %s away and run this again",
 		raftnode.ErrSuperseded, dir, identity.Epoch, identity.ClusterName, now, dir)
+}
+
+// connectForStatus reads the status on a new connection, since a join changes the
+// certificate between its steps.
+func connectForStatus(ctx context.Context, sh *shell) (*v1.Status, error) {
+	link, err := sh.connect.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer link.Close()
+	return sh.status(ctx, link, false)
 }
 
 // keptIDFile is the file with the id of a member that has begun to join.

@@ -29,10 +29,10 @@ func ownCertificate(files identity.Files, name string) error {
 // with that.
 func serverFlags(files identity.Files, name string) string {
 	if files.Cert == files.Key {
-		return "" // they are in the data folder
+		return "" // there are none, or they are in the data folder
 	}
-	if who, err := files.Identity(); !files.IsZero() && err == nil && who.Role.IsUser() {
+	if who, err := files.Identity(); err == nil && who.Role.IsUser() {
 		return fmt.Sprintf(" --ca %s --cert member-%s.pem --key member-%[2]s-key.pem", files.CA, name)
 	}
-	return certFlags(files)
+	return fmt.Sprintf(" --ca %s --cert %s --key %s", files.CA, files.Cert, files.Key)
 }

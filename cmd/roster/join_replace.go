@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )
 
@@ -22,7 +23,7 @@ func replaced(ctx context.Context, sh *shell, place placeFlags, named string) (s
 	if err != nil {
 		return "", err
 	}
-	if same := sharedWith(place, old.GetName(), old.GetAddress(), old.GetRaftAddress()); same != "" {
+	if same := sharedWith(place, old); same != "" {
 		return "", fmt.Errorf("member %s has that %s, and both are members for a while\n  fix: give the new one another. If the old one is down, you can also run `roster member remove %s`, and then join without --replace",
 			called(old), same, old.GetId())
 	}
@@ -31,13 +32,13 @@ func replaced(ctx context.Context, sh *shell, place placeFlags, named string) (s
 
 // sharedWith returns which value a new member wrongly shares with the member
 // that it replaces, or "".
-func sharedWith(place placeFlags, name, address, raftAddress string) string {
+func sharedWith(place placeFlags, old *v1.Member) string {
 	switch {
-	case place.name == name:
+	case place.name == old.GetName():
 		return "name"
-	case place.address == address:
+	case place.address == old.GetAddress():
 		return "address"
-	case place.raftAddress == raftAddress:
+	case place.raftAddress == old.GetRaftAddress():
 		return "raft address"
 	}
 	return ""
@@ -47,10 +48,7 @@ func sharedWith(place placeFlags, name, address, raftAddress string) string {
 // --replace, and now a replacement is asked for. It cannot compare names,
 // because the folder has only the id of the old member.
 func sameReplaced(identity raftnode.Identity, named string) error {
-	switch {
-	case named == "" || named == identity.Replaces:
-		return nil
-	case identity.Replaces == "":
+	if named != "" && identity.Replaces == "" {
 		return fmt.Errorf("member %s was made without --replace\n  fix: start it, and once it has a vote: `roster member remove %s`", identity.Name, named)
 	}
 	return nil

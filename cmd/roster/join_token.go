@@ -10,7 +10,6 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
-	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
 )
 
@@ -29,7 +28,8 @@ func useMemberToken(ctx context.Context, sh *shell, place placeFlags, text strin
 		sh.connect.Members = token.Members
 	}
 	files := identity.In(place.dir)
-	if who, err := files.Identity(); err != nil || who.Name != place.name || who.Cluster != token.Cluster || files.Expired() || revoked(ctx, sh, files) {
+	sh.connect.Files = files
+	if who, err := files.Identity(); err != nil || who.Name != place.name || who.Cluster != token.Cluster || files.Expired() || revoked(ctx, sh) {
 		joined, err := joinWith(ctx, sh, token, place.name, authority.Hosts(place.address, place.raftAddress)...)
 		if err != nil {
 			return err
@@ -44,7 +44,6 @@ func useMemberToken(ctx context.Context, sh *shell, place placeFlags, text strin
 			return err
 		}
 	}
-	sh.connect.Files = files
 	return nil
 }
 
@@ -61,17 +60,10 @@ func (sh *shell) parseToken(argument string, role identity.Role) (identity.Token
 	return identity.ParseToken(argument, role)
 }
 
-// revoked reports whether the cluster refuses a certificate because it was revoked.
-func revoked(ctx context.Context, sh *shell, files identity.Files) bool {
-	before := sh.connect.Files
-	defer func() { sh.connect.Files = before }()
-	sh.connect.Files = files
-	link, err := sh.connect.Open()
-	if err != nil {
-		return false // the next step says what is wrong
-	}
-	defer link.Close()
-	_, err = call(ctx, sh, v1.NewClusterServiceClient(link).GetStatus, &v1.GetStatusRequest{})
+// revoked reports whether the cluster refuses the certificate in use because it was revoked.
+// The next step of the join reports all other errors.
+func revoked(ctx context.Context, sh *shell) bool {
+	_, err := connectForStatus(ctx, sh)
 	return client.Reason(err) == "REVOKED"
 }
 

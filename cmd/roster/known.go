@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/word"
 	"roster/fsm"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
 )
 
-// With a misspelt name, an empty answer could look like good news. So if there
+// With a misspelt name, an empty answer could look as if nothing is wrong. So if there
 // is no result, these functions check whether the name exists.
 
 // knownService returns an error if neither Roster, nor the topology, nor any
@@ -22,20 +23,14 @@ func (sh *shell) knownService(ctx context.Context, link *connect.Link, service s
 	if slices.Contains(known, service) {
 		return nil
 	}
-	force, err := call(ctx, sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: true})
-	if err == nil {
-		for _, s := range force.GetEffective().GetServices() {
-			known = append(known, s.GetName())
-		}
-	}
+	current, _ := call(ctx, sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: true}) // there may be none
+	known = append(known, word.Each(current.GetEffective().GetServices(), (*v1.Service).GetName)...)
 	nodes, err := list(ctx, sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{Stale: true})
 	if err != nil {
 		return nil
 	}
 	for _, node := range nodes.GetNodes() {
-		for _, claim := range node.GetClaims().GetServices() {
-			known = append(known, claim.GetName())
-		}
+		known = append(known, word.Each(node.GetClaims().GetServices(), (*v1.ServiceClaim).GetName)...)
 	}
 	if slices.Contains(known, service) {
 		return nil

@@ -1,5 +1,5 @@
 // Command roster has all of Roster in one binary: the member, the agent, and
-// the commands for operators. Each command has its own file here. It reads the
+// the commands for operators. Files are named after commands. A command reads its
 // flags and calls the package that does the work; this package decides nothing.
 // Begin reading at newRoot. A command runs in one goroutine unless its package
 // says otherwise.

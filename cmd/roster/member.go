@@ -72,7 +72,7 @@ fails if the other members would not have a quorum.
 
 To use the host for a member again, move the data folder away and run "roster join".`,
 		Args:              arguments(1, 1),
-		ValidArgsFunction: sh.completeMember,
+		ValidArgsFunction: sh.complete(memberNames),
 	}
 	write.addYesTo(cmd)
 	write.addTo(cmd)
@@ -99,7 +99,7 @@ func newMemberTransfer(sh *shell) *cobra.Command {
 		Long: `Make another member the leader. Without MEMBER, the member with the newest data becomes the
 leader.`,
 		Args:              arguments(0, 1),
-		ValidArgsFunction: sh.completeMember,
+		ValidArgsFunction: sh.complete(memberNames),
 	}
 	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
 		request := &v1.TransferLeadershipRequest{}

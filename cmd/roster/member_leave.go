@@ -23,7 +23,7 @@ give MEMBER. The command fails if the
 other members would not have a quorum.`,
 		Example:           "  roster member leave --member 127.0.0.1:7401",
 		Args:              arguments(0, 1),
-		ValidArgsFunction: sh.completeMember,
+		ValidArgsFunction: sh.complete(memberNames),
 	}
 	write.addYesTo(cmd)
 	write.addTo(cmd)
@@ -35,7 +35,7 @@ other members would not have a quorum.`,
 		case len(sh.connect.Members) > 1:
 			return errors.New("which member leaves is missing: --member names more than one\n  fix: name it, or give --member once")
 		default:
-			answer, err := statusOf(sh, link, true)(ctx)
+			answer, err := sh.status(ctx, link, true)
 			if err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/client/identity"
+	"roster/cmd/internal/word"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )
@@ -85,7 +87,7 @@ func (sh *shell) survivor(s raftnode.Survivor) {
 	sh.say("  forgotten   %s", listed(s.Others))
 }
 
-// printNextSteps prints the next steps after a member was made that is the only one.
+// printNextSteps prints the next steps after a restore or a recovery.
 func (sh *shell) printNextSteps(dir string, made raftnode.Identity) {
 	start, join := serverFlags(sh.connect.Files, made.Name), "--member "+made.Address
 	switch {
@@ -105,14 +107,8 @@ func (sh *shell) printNextSteps(dir string, made raftnode.Identity) {
 
 // listed returns a list of members as one line.
 func listed(members []*v1.Member) string {
-	var names []string
-	for _, m := range members {
-		names = append(names, fmt.Sprintf("%s at %s", called(m), m.GetAddress()))
-	}
-	if len(names) == 0 {
-		return "nobody"
-	}
-	return strings.Join(names, ", ")
+	names := word.Each(members, func(m *v1.Member) string { return called(m) + " at " + m.GetAddress() })
+	return cmp.Or(strings.Join(names, ", "), "nobody")
 }
 
 // moment returns a time as text.

@@ -89,14 +89,10 @@ that were revoked after the snapshot are valid again: revoke them again.`,
 // there is a recovery file, and otherwise with a new one.
 func (sh *shell) restoreAuthority(dir string, restored *raftnode.Restored, recovery string) error {
 	hosts := authority.Hosts(restored.Address, restored.RaftAddress)
-	if recovery != "" {
-		return sh.recoverAuthority(dir, restored, recovery, hosts)
+	if recovery == "" {
+		sh.say("The certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")
+		return authority.Create(dir, restored.ClusterName, restored.Name, restored.Authorities.GetValidity().AsDuration(), hosts...)
 	}
-	sh.say("The certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")
-	return authority.Create(dir, restored.ClusterName, restored.Name, restored.Authorities.GetValidity().AsDuration(), hosts...)
-}
-
-func (sh *shell) recoverAuthority(dir string, restored *raftnode.Restored, recovery string, hosts []string) error {
 	content, err := os.ReadFile(recovery)
 	if err != nil {
 		return fmt.Errorf("read the recovery file: %w", err)

@@ -23,7 +23,7 @@ Without MEMBER, the member that answers does this.
 
 To make a backup, use "roster member snapshot save".`,
 		Args:              arguments(0, 1),
-		ValidArgsFunction: sh.completeMember,
+		ValidArgsFunction: sh.complete(memberNames),
 	}
 	cmd.AddCommand(newSnapshotSave(sh), newSnapshotInspect(sh))
 	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
@@ -64,9 +64,7 @@ file contains no private keys and no mail. If the command fails, it writes no fi
 	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
 		ctx, cancel := sh.connect.Long(ctx, waitBound)
 		defer cancel()
-		var stream interface {
-			Recv() (*v1.SaveSnapshotResponse, error)
-		}
+		var stream v1.ClusterService_SaveSnapshotClient
 		// The call is made only after backup.Save has checked that the file may
 		// be written.
 		next := func() ([]byte, error) {

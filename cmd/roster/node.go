@@ -36,7 +36,7 @@ func newNodeGet(sh *shell) *cobra.Command {
 		Use:               "get NODE",
 		Short:             "Show all details of a node",
 		Args:              arguments(1, 1),
-		ValidArgsFunction: sh.completeNode,
+		ValidArgsFunction: sh.complete(nodeIDs),
 	}
 	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		request.Id = args[0]

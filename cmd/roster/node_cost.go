@@ -18,11 +18,11 @@ import (
 // removed by force. If the status cannot be read, it says so and does not stop
 // the removal.
 func (sh *shell) costOfRemoval(ctx context.Context, link *connect.Link, node string) []string {
-	response, err := call(ctx, sh, v1.NewClusterServiceClient(link).GetStatus, &v1.GetStatusRequest{})
+	s, err := sh.status(ctx, link, false)
 	if err != nil {
 		return []string{"What it costs is not known: " + exit.Sentence(err) + "."}
 	}
-	cost := removalCost(response.GetStatus(), node)
+	cost := removalCost(s, node)
 	found, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: node})
 	if err != nil {
 		return cost // the removal will report the error

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -10,9 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/exit"
 	"roster/cmd/internal/follow"
-	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/fsm/record"
 	"roster/proto/english"
@@ -45,7 +44,7 @@ With --wait, the command shows what is left on the node. It exits with 3 if the 
 passes, and with 5 if the drain needs an operator. If you press Ctrl-C, the drain continues.`,
 		Example:           `  roster node drain node-3 --deadline 30m --reason "new disk" --wait && ssh node-3 poweroff`,
 		Args:              arguments(1, 1),
-		ValidArgsFunction: sh.completeNode,
+		ValidArgsFunction: sh.complete(nodeIDs),
 	}
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions after this `duration` at the latest, such as 30m, even if the topology gives them more time")
 	addReasonFlag(cmd, &reason)
@@ -100,53 +99,29 @@ func (sh *shell) warnOfMailboxes(n *v1.Node) {
 
 // followDrain shows the progress of a drain until the node is empty.
 func (sh *shell) followDrain(ctx context.Context, link *connect.Link, id string, bound time.Duration) error {
-	ctx, cancel := sh.connect.Long(ctx, bound)
-	defer cancel()
-	nodes, status := v1.NewNodeServiceClient(link), statusOf(sh, link, false)
 	var first sync.Once
 	read := func(ctx context.Context) (*v1.Node, *v1.Status, error) {
-		response, err := call(ctx, sh, nodes.GetNode, &v1.GetNodeRequest{Id: id})
+		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: id})
 		if err != nil {
 			return nil, nil, err
 		}
 		first.Do(func() { sh.warnOfMailboxes(response.GetNode()) })
-		s, err := status(ctx)
+		s, err := sh.status(ctx, link, false)
 		return response.GetNode(), s, err
 	}
-	// The output is only for the answer, so progress goes to stderr.
-	live := screen.New(sh.err)
-	defer func() { _ = live.Close() }() // this only restores the cursor
-	var drawing error
-	node, err := follow.Drained(ctx, id, read, func(s *v1.Status, left []string, lastError error) {
-		frame := screen.Frame{Status: s}
-		for _, sentence := range left {
-			frame.Notes = append(frame.Notes, id+": "+sentence)
-		}
-		if lastError != nil {
-			frame.LastError = exit.Sentence(lastError)
-		}
-		drawing = errors.Join(drawing, live.Draw(frame))
+	node, err := waitOnScreen(ctx, sh, bound, id+": ", func(ctx context.Context, progress follow.Progress) (*v1.Node, error) {
+		return follow.Drained(ctx, id, read, progress)
 	})
-	if err := errors.Join(err, drawing); err != nil {
-		return err
-	}
-	if err := live.Close(); err != nil {
+	if err != nil {
 		return err
 	}
 	sh.say("%s is drained: Roster has nothing on it any more.", id)
 	for _, r := range node.GetReports() {
 		if view.Runs(r) {
-			sh.say("%s still answers there: %s", r.GetService(), leftAlone(r))
+			sh.say("%s still answers there: %s", r.GetService(), cmp.Or(r.GetDetail(), "it is no longer assigned, and its agent leaves it alone; `roster node get` shows it"))
 		}
 	}
 	return nil
-}
-
-func leftAlone(r *v1.ServiceReport) string {
-	if r.GetDetail() != "" {
-		return r.GetDetail()
-	}
-	return "it is no longer assigned, and its agent leaves it alone; `roster node get` shows it"
 }
 
 func newNodeUndrain(sh *shell) *cobra.Command {

@@ -37,7 +37,7 @@ away first, run "roster node drain".`,
 	cmd.Flags().StringSliceVar(&request.Members, "with-member", nil, "`member` that you want to stop too, by its name or id; separate several with commas")
 	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "accept that users cannot read the mailboxes that exist only on these nodes")
 	must(cmd.RegisterFlagCompletionFunc("with-member", func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-		return sh.completeMember(cmd, nil, typed)
+		return sh.complete(memberNames)(cmd, nil, typed)
 	}))
 	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		if len(args) == 0 && len(request.GetMembers()) == 0 {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,7 +29,7 @@ func (n *nodeWrite) addTo(cmd *cobra.Command) {
 
 // verb completes a command that changes one node.
 func (n *nodeWrite) verb(sh *shell, cmd *cobra.Command, do func(ctx context.Context, link *connect.Link, args []string) error) *cobra.Command {
-	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1), sh.completeNode
+	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1), sh.complete(nodeIDs)
 	n.addTo(cmd)
 	cmd.RunE = sh.linked(do)
 	return cmd
@@ -94,7 +93,7 @@ To use a value of the agent's config again, give --region "", --zone "" or --cap
 	cmd.Flags().StringSliceVar(&labels, "label", nil, "set the label `key=value`; separate several with commas")
 	cmd.Flags().StringSliceVar(&remove, "remove-label", nil, "remove the label with this `key`, if an operator has set it; separate several with commas")
 	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
-		if !given(cmd, "region", "zone", "capacity", "label", "remove-label") {
+		if len(givenFlags(cmd, "region", "zone", "capacity", "label", "remove-label")) == 0 {
 			return errors.New("nothing to set: name --region, --zone, --capacity, --label or --remove-label")
 		}
 		set, err := parseLabels(labels, remove)
@@ -120,7 +119,7 @@ To use a value of the agent's config again, give --region "", --zone "" or --cap
 		}
 		done := args[0] + " is updated."
 		if back := takenBack(request); len(back) > 0 {
-			done += fmt.Sprintf("\nThe operator's %s removed. The agent's config applies again.", were(back))
+			done += fmt.Sprintf("\nThe operator's %s %s removed. The agent's config applies again.", english.And(back), english.Form(len(back), "was", "were"))
 		}
 		return sh.told(response, "%s", done)
 	})
@@ -139,16 +138,6 @@ func takenBack(request *v1.UpdateNodeRequest) (back []string) {
 		back = append(back, "capacity")
 	}
 	return back
-}
-
-// were joins words and adds "was" or "were".
-func were(words []string) string {
-	return english.And(words) + english.Form(len(words), " was", " were")
-}
-
-// given reports whether any of the flags was given.
-func given(cmd *cobra.Command, names ...string) bool {
-	return slices.ContainsFunc(names, cmd.Flags().Changed)
 }
 
 // parseLabels parses key=value pairs. Each key may appear only once.

@@ -30,6 +30,9 @@ The answer is for the cluster with its current topology, or with the topology of
 With --nodes, the command contacts no cluster. It uses the nodes that you give, and the
 topology of -f. A file of nodes has lines such as "- {id: node-1, region: a, zone: a1}".`
 
+// otherTopologyUsage describes -f for commands that otherwise use the current topology.
+const otherTopologyUsage = "use this topology `file` instead of the current topology; - reads standard input"
+
 // liveOnly are flags that work only with a real cluster.
 var liveOnly = []string{"context", "member", "ca", "cert", "key", "cluster-id", "stale", "revision"}
 
@@ -37,10 +40,6 @@ func (o *offline) addTo(cmd *cobra.Command, file string) {
 	addFileFlag(cmd, &o.file, file)
 	cmd.Flags().StringVar(&o.nodes, "nodes", "", "`file` that lists the nodes, or a number of example nodes; the command then contacts no cluster")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
-}
-
-// addFromTo adds --from, for commands that compare two topologies.
-func (o *offline) addFromTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.from, "from", "", "with --nodes: `file` with the old topology, which says what the nodes run now (default: they run no services)")
 	must(cmd.MarkFlagFilename("from", "yaml", "yml"))
 }
@@ -57,13 +56,7 @@ func (o *offline) validate(cmd *cobra.Command) error {
 		}
 		return nil
 	}
-	var live []string
-	for _, name := range liveOnly {
-		if cmd.Flags().Changed(name) {
-			live = append(live, "--"+name)
-		}
-	}
-	if len(live) > 0 {
+	if live := givenFlags(cmd, liveOnly...); len(live) > 0 {
 		return fmt.Errorf("with --nodes, the command contacts no cluster, so %s cannot be used\n  fix: leave one out", strings.Join(live, ", "))
 	}
 	input := 0
@@ -78,28 +71,37 @@ func (o *offline) validate(cmd *cobra.Command) error {
 	return nil
 }
 
-// simulatedCluster is a simulated cluster that was read from files.
+// simulatedCluster is a cluster that was read from files. It serves the topology of --from,
+// or nothing.
 type simulatedCluster struct {
-	nodes []*v1.Node
-	// wanted is the topology of -f, and from is that of --from. They are nil if
-	// the flag was not given.
+	*whatif.Cluster
+	// wanted is the topology of -f. from is that of --from, or nil.
 	wanted, from *v1.Topology
 	lines        topology.LineTable
-	now          time.Time
 }
 
 // read reads the files that the flags name.
 func (o *offline) read(sh *shell) (*simulatedCluster, error) {
-	p := &simulatedCluster{now: time.Now().UTC()}
-	var err error
-	if p.nodes, _, err = readNodes(sh.in, o.nodes); err != nil {
+	if o.file == "" {
+		return nil, errors.New("--nodes needs a topology\n  fix: name its file with -f")
+	}
+	nodes, _, err := readNodes(sh.in, o.nodes)
+	if err != nil {
 		return nil, err
 	}
-	if p.wanted, p.lines, err = readTopology(sh.in, o.file); err != nil {
+	c := &simulatedCluster{}
+	if c.wanted, c.lines, err = readTopology(sh.in, o.file); err != nil {
 		return nil, err
 	}
-	p.from, _, err = readTopology(sh.in, o.from)
-	return p, err
+	if c.from, _, err = readTopology(sh.in, o.from); err != nil {
+		return nil, err
+	}
+	var serves *v1.Topology
+	if c.from != nil {
+		serves = topology.Effective(c.from)
+	}
+	c.Cluster, err = whatif.Offline(nodes, serves, time.Now().UTC())
+	return c, impossible(err)
 }
 
 // readTopology reads and parses a topology file. Without a path it returns nothing.
@@ -112,37 +114,9 @@ func readTopology(in io.Reader, path string) (*v1.Topology, topology.LineTable, 
 	return parsed, topology.Lines(name, source), err
 }
 
-// errNoFile means that a simulated cluster has no topology.
-var errNoFile = errors.New("--nodes needs a topology\n  fix: name its file with -f")
-
-// settled returns the simulated cluster after it has applied the topology of
-// -f.
-func (o *offline) settled(sh *shell) (*whatif.Cluster, *simulatedCluster, error) {
-	if o.file == "" {
-		return nil, nil, errNoFile
-	}
-	p, err := o.read(sh)
-	if err != nil {
-		return nil, nil, err
-	}
-	c, err := p.begin(p.from)
-	if err != nil {
-		return nil, nil, err
-	}
-	// Start from the old topology, because it decides which nodes keep their
-	// slots.
-	if c, err = c.Under(p.wanted); err != nil {
-		return nil, nil, impossible(err)
-	}
-	return c, p, nil
-}
-
-// begin returns the simulated cluster. It already serves the given topology, or
-// nothing if that is nil.
-func (p *simulatedCluster) begin(serves *v1.Topology) (*whatif.Cluster, error) {
-	if serves != nil {
-		serves = topology.Effective(serves)
-	}
-	c, err := whatif.Offline(p.nodes, serves, p.now)
-	return c, impossible(err)
+// settled returns the cluster after it has applied the topology of -f. The topology of
+// --from decides which nodes keep their slots.
+func (c *simulatedCluster) settled() (*whatif.Cluster, error) {
+	after, err := c.Under(c.wanted)
+	return after, impossible(err)
 }

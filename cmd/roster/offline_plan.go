@@ -18,15 +18,11 @@ func impossible(err error) error {
 }
 
 // plan returns the same answer as a member of a real cluster.
-func (p *simulatedCluster) plan() (*v1.PlanTopologyResponse, error) {
-	c, err := p.begin(p.from)
-	if err != nil {
-		return nil, err
-	}
-	plan, err := c.Plan(p.wanted)
+func (c *simulatedCluster) plan() (*v1.PlanTopologyResponse, error) {
+	plan, err := c.Plan(c.wanted)
 	if err != nil {
 		return nil, impossible(err)
 	}
-	p.lines.Mark(plan.GetConflicts())
-	return &v1.PlanTopologyResponse{Plan: plan, Changes: topology.Diff(p.from, p.wanted)}, nil
+	c.lines.Mark(plan.GetConflicts())
+	return &v1.PlanTopologyResponse{Plan: plan, Changes: topology.Diff(c.from, c.wanted)}, nil
 }

@@ -16,15 +16,13 @@ import (
 // If only this machine reaches the member, the cluster may be a test, and nothing outside of
 // the data folder is changed.
 func (sh *shell) printOwnSteps(dir string, made raftnode.Identity, local bool) error {
-	admin := identity.In(authority.AdminFolder(dir))
-	for _, path := range []*string{&admin.CA, &admin.Cert, &admin.Key} {
-		var err error
-		if *path, err = filepath.Abs(*path); err != nil {
-			return err
-		}
+	folder, err := filepath.Abs(authority.AdminFolder(dir))
+	if err != nil {
+		return err
 	}
+	admin := identity.In(folder)
 	sh.say("Start it:           roster server --data %s", dir)
-	path, err := "", error(nil)
+	var path string
 	if !local {
 		if path, err = saveAdmin(made, admin); err != nil {
 			sh.say("No context was saved: %v", err)

@@ -38,7 +38,7 @@ func newPlanShow(sh *shell) *cobra.Command {
 		Use:               "show ID",
 		Short:             "Show the moves of a proposed plan, with their reasons",
 		Args:              arguments(1, 1),
-		ValidArgsFunction: sh.completePlan,
+		ValidArgsFunction: sh.complete(planIDs),
 	}
 	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		request.Id = args[0]

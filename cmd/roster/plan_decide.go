@@ -19,8 +19,8 @@ import (
 func planGone(err error) error {
 	const fix = "`roster plan list`"
 	gone := status.Code(err) == codes.NotFound || status.Code(err) == codes.Aborted
-	if said := exit.Sentence(err); gone && !strings.Contains(said, fix) {
-		return exit.With(exit.Code(err), fmt.Errorf("%s\n  %s lists what is proposed now", said, fix))
+	if text := exit.Sentence(err); gone && !strings.Contains(text, fix) {
+		return exit.With(exit.Code(err), fmt.Errorf("%s\n  %s lists what is proposed now", text, fix))
 	}
 	return err
 }
@@ -37,7 +37,7 @@ you to confirm it.
 The command fails if the cluster has changed and the plan is no longer the same.
 "roster plan list" then shows the new plan.`,
 		Args:              arguments(1, 1),
-		ValidArgsFunction: sh.completePlan,
+		ValidArgsFunction: sh.complete(planIDs),
 	}
 	addReasonFlag(cmd, &reason)
 	write.addYesTo(cmd)
@@ -55,10 +55,7 @@ The command fails if the cluster has changed and the plan is no longer the same.
 			return err
 		}
 		response, err := call(ctx, sh, plans.ApprovePlan, &v1.ApprovePlanRequest{RequestId: write.id(link), Id: args[0], Reason: reason})
-		if err != nil {
-			return planGone(write.outcome(err))
-		}
-		return sh.told(response, "Plan %s is approved: Roster carries it out.", args[0])
+		return planGone(write.told(sh, err, response, "Plan %s is approved: Roster carries it out.", args[0]))
 	})
 	return cmd
 }
@@ -72,7 +69,7 @@ func newPlanReject(sh *shell) *cobra.Command {
 		Long: `Reject a proposed plan, so that Roster does not carry it out. If the cluster changes, Roster
 can propose another plan.`,
 		Args:              arguments(1, 1),
-		ValidArgsFunction: sh.completePlan,
+		ValidArgsFunction: sh.complete(planIDs),
 	}
 	addReasonFlag(cmd, &reason)
 	write.addTo(cmd)
@@ -80,10 +77,7 @@ can propose another plan.`,
 		response, err := call(ctx, sh, v1.NewPlanServiceClient(link).RejectPlan, &v1.RejectPlanRequest{
 			RequestId: write.id(link), Id: args[0], Reason: reason,
 		})
-		if err != nil {
-			return planGone(write.outcome(err))
-		}
-		return sh.told(response, "Plan %s is rejected: Roster does none of it.", args[0])
+		return planGone(write.told(sh, err, response, "Plan %s is rejected: Roster does none of it.", args[0]))
 	})
 	return cmd
 }

@@ -82,10 +82,7 @@ func newRolloutResume(sh *shell) *cobra.Command {
 	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
 		rollout := v1.NewRolloutServiceClient(link)
 		response, err := call(ctx, sh, rollout.ResumeRollout, &v1.ResumeRolloutRequest{RequestId: with.id(link), Reason: with.reason})
-		if err != nil {
-			return unsupported(with.outcome(err))
-		}
-		if err := sh.told(response, "The rollout continues."); err != nil || !with.wait {
+		if err := with.told(sh, unsupported(err), response, "The rollout continues."); err != nil || !with.wait {
 			return err
 		}
 		now, err := call(ctx, sh, rollout.GetRollout, &v1.GetRolloutRequest{})
@@ -126,10 +123,7 @@ To cancel a drain, run "roster node undrain" instead.`,
 			}
 		}
 		response, err := call(ctx, sh, rollout.AbortRollout, &v1.AbortRolloutRequest{RequestId: with.id(link), Reason: with.reason})
-		if err != nil {
-			return unsupported(with.outcome(err))
-		}
-		if err := sh.told(response, "Roster goes back to the topology before, which is now revision %d.", response.GetRevision()); err != nil || !with.wait {
+		if err := with.told(sh, unsupported(err), response, "Roster goes back to the topology before, which is now revision %d.", response.GetRevision()); err != nil || !with.wait {
 			return err
 		}
 		return sh.follow(ctx, link, response.GetRevision())

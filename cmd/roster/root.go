@@ -115,17 +115,21 @@ func exclude(cmd *cobra.Command, names ...string) {
 				return err
 			}
 		}
-		var given []string
-		for _, name := range names {
-			if cmd.Flags().Changed(name) {
-				given = append(given, "--"+name)
-			}
-		}
-		if len(given) > 1 {
+		if given := givenFlags(cmd, names...); len(given) > 1 {
 			return fmt.Errorf("%s exclude each other: leave one out", strings.Join(given, " and "))
 		}
 		return nil
 	}
+}
+
+// givenFlags returns those of the flags that the user gave, each with its dashes.
+func givenFlags(cmd *cobra.Command, names ...string) (given []string) {
+	for _, name := range names {
+		if cmd.Flags().Changed(name) {
+			given = append(given, "--"+name)
+		}
+	}
+	return given
 }
 
 // must panics if the definition of a command is wrong.

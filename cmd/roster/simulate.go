@@ -45,22 +45,19 @@ starts and stops then, and what is ready after that. The command changes nothing
   roster simulate --fail member:m2 --fail node:node-3
   roster simulate --fail node-3 --nodes nodes.yaml -f mail.yaml`,
 	}
-	paper.addTo(cmd, "use this topology `file` instead of the current topology; - reads standard input")
-	paper.addFromTo(cmd)
+	paper.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().StringSliceVar(&request.Fail, "fail", nil, "`what` fails: NODE, zone:NAME or zone:REGION/NAME, region:NAME or member:NAME; separate several with commas")
 	must(cmd.RegisterFlagCompletionFunc("fail", sh.completeFail))
 	cmd.Flags().BoolVar(&request.WithReturn, "return", false, "also show what Roster does when everything works again")
-	cmd.Flags().BoolVar(&wide, "wide", false, "also show the steps and the time limit of each move, and what happens if it fails")
+	addWideFlag(cmd, &wide)
 	addStaleFlag(cmd, &request.Stale)
 
-	live := func(ctx context.Context, link *connect.Link) (response *v1.SimulateResponse, err error) {
-		if request.FileName, request.Source, err = readSource(sh.in, paper.file); err != nil {
-			return nil, err
-		}
+	live := func(ctx context.Context, link *connect.Link, name string, source []byte) (*v1.SimulateResponse, error) {
+		request.FileName, request.Source = name, source
 		return callLong(ctx, sh, v1.NewWhatIfServiceClient(link).Simulate, request)
 	}
-	onPaper := func() (*v1.SimulateResponse, error) {
-		c, _, err := paper.settled(sh)
+	onPaper := func(before *simulatedCluster) (*v1.SimulateResponse, error) {
+		c, err := before.settled()
 		if err != nil {
 			return nil, err
 		}

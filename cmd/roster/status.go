@@ -49,18 +49,17 @@ Without a leader, the command still works, but the answer may be out of date. Wi
 	exclude(cmd, "check", "watch", "at")
 
 	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
-		read := statusOf(sh, link, stale)
 		switch {
 		case at != "":
 			return sh.showPast(ctx, link, at, stale)
 		case check:
-			return checkStatus(ctx, sh, read)
+			return checkStatus(ctx, sh, link, stale)
 		case watch && sh.format == output.YAML:
 			return errors.New("--watch prints tables or JSON, not YAML\n  fix: use -o json, or leave --watch out")
 		case watch:
-			return watchStatus(ctx, sh, link, read)
+			return watchStatus(ctx, sh, link, stale)
 		}
-		s, err := read(ctx)
+		s, err := sh.status(ctx, link, stale)
 		if err != nil {
 			return err
 		}
@@ -80,27 +79,21 @@ func (sh *shell) showStatus(s *v1.Status) error {
 	return sh.printPlain(s, func(look view.Look) string { return view.Status(look, s) })
 }
 
-// statusOf returns a function that reads the current status.
-func statusOf(sh *shell, link *connect.Link, stale bool) func(context.Context) (*v1.Status, error) {
-	cluster := v1.NewClusterServiceClient(link)
-	return func(ctx context.Context) (*v1.Status, error) {
-		ctx, cancel := sh.connect.Call(ctx)
-		defer cancel()
-		response, err := cluster.GetStatus(ctx, &v1.GetStatusRequest{Stale: stale})
-		return response.GetStatus(), err
-	}
+// status reads the current status.
+func (sh *shell) status(ctx context.Context, link *connect.Link, stale bool) (*v1.Status, error) {
+	response, err := call(ctx, sh, v1.NewClusterServiceClient(link).GetStatus, &v1.GetStatusRequest{Stale: stale})
+	return response.GetStatus(), err
 }
 
 // Exit codes of monitoring plugins.
 const (
-	checkOK       = 0
 	checkWarning  = 1
 	checkCritical = 2
 	checkUnknown  = 3
 )
 
-func checkStatus(ctx context.Context, sh *shell, read func(context.Context) (*v1.Status, error)) error {
-	s, err := read(ctx)
+func checkStatus(ctx context.Context, sh *shell, link *connect.Link, stale bool) error {
+	s, err := sh.status(ctx, link, stale)
 	if err != nil {
 		if ctx.Err() != nil {
 			return err
@@ -132,7 +125,7 @@ func checkStatus(ctx context.Context, sh *shell, read func(context.Context) (*v1
 const watchInterval = time.Second
 
 // watchStatus shows the status until ctx ends.
-func watchStatus(ctx context.Context, sh *shell, link *connect.Link, read func(context.Context) (*v1.Status, error)) error {
+func watchStatus(ctx context.Context, sh *shell, link *connect.Link, stale bool) error {
 	ctx, cancel := sh.connect.Long(ctx, 0)
 	defer cancel()
 	live := screen.New(sh.out)
@@ -142,7 +135,7 @@ func watchStatus(ctx context.Context, sh *shell, link *connect.Link, read func(c
 	var frame screen.Frame
 	var printed *v1.Status
 	for {
-		s, err := read(ctx)
+		s, err := sh.status(ctx, link, stale)
 		frame.LastError = ""
 		switch {
 		case ctx.Err() != nil:

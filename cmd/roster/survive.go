@@ -34,25 +34,22 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
   roster survive --nodes nodes.yaml -f mail.yaml -o json
   roster survive -f new.yaml --no-pairs --detailed-exitcode`,
 	}
-	paper.addTo(cmd, "use this topology `file` instead of the current topology; - reads standard input")
-	paper.addFromTo(cmd)
+	paper.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().BoolVar(&request.WithoutPairs, "no-pairs", false, "do not look at pairs of nodes")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the cluster would not survive a failure that is listed under \"survives\" in the topology")
 	addStaleFlag(cmd, &request.Stale)
 
-	live := func(ctx context.Context, link *connect.Link) (response *v1.SurviveResponse, err error) {
-		if request.FileName, request.Source, err = readSource(sh.in, paper.file); err != nil {
-			return nil, err
-		}
+	live := func(ctx context.Context, link *connect.Link, name string, source []byte) (*v1.SurviveResponse, error) {
+		request.FileName, request.Source = name, source
 		return callLong(ctx, sh, v1.NewWhatIfServiceClient(link).Survive, request)
 	}
-	onPaper := func() (*v1.SurviveResponse, error) {
+	onPaper := func(before *simulatedCluster) (*v1.SurviveResponse, error) {
 		ctx := cmd.Context()
-		c, _, err := paper.settled(sh)
+		c, err := before.settled()
 		if err != nil {
 			return nil, err
 		}
-		progress, done := sh.lossProgress("losses looked at")
+		progress, done := sh.lossProgress()
 		defer done()
 		response := c.Survive(whatif.SurviveOptions{
 			Pairs: !request.GetWithoutPairs(), Progress: progress, Stop: func() bool { return ctx.Err() != nil },
@@ -77,20 +74,19 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
 
 // lossProgress returns functions that show and remove a progress line. They do
 // nothing if stderr is not a terminal.
-func (sh *shell) lossProgress(what string) (told func(done, all int), end func()) {
+func (sh *shell) lossProgress() (update func(done, all int), end func()) {
 	if !terminal.Is(sh.err) {
 		return nil, func() {}
 	}
 	var last time.Time
-	shown := false
-	told = func(done, all int) {
+	update = func(done, all int) {
 		if now := time.Now(); now.Sub(last) > 100*time.Millisecond {
-			last, shown = now, true
-			fmt.Fprintf(sh.err, "\r\x1b[K%d of %d %s", done, all, what)
+			last = now
+			fmt.Fprintf(sh.err, "\r\x1b[K%d of %d losses looked at", done, all)
 		}
 	}
-	return told, func() {
-		if shown {
+	return update, func() {
+		if !last.IsZero() {
 			fmt.Fprint(sh.err, "\r\x1b[K")
 		}
 	}

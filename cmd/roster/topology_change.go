@@ -19,6 +19,7 @@ import (
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
+	"roster/cmd/internal/word"
 	"roster/fsm/whatif"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -55,7 +56,7 @@ func (c *topologyChange) addTo(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.allowStop, "allow-stop", false, "allow the change to remove a service, to stop more than 20 % of the assignments, or to leave mailboxes that users cannot read")
 	cmd.Flags().BoolVar(&c.allowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
 	cmd.Flags().BoolVar(&c.allowBelowFloor, "allow-below-floor", false, "allow services to fall below their floors for a short time, if the plan says that this is necessary")
-	cmd.Flags().BoolVar(&c.wide, "wide", false, "also show the steps and the time limit of each move, and what happens if it fails")
+	addWideFlag(cmd, &c.wide)
 	cmd.Flags().BoolVarP(&c.wait, "wait", "w", false, waitUsage)
 	c.expected.addTo(cmd, "expected-revision", "fail if the current topology does not have this `revision`; 0: fail if there is a topology")
 	exclude(cmd, "yes", "plan")
@@ -154,25 +155,28 @@ func (c *topologyChange) done(response proto.Message, changed bool, sentence str
 
 // follow shows the cluster's progress until it has settled.
 func (sh *shell) follow(ctx context.Context, link *connect.Link, revision uint64) error {
-	ctx, cancel := sh.connect.Long(ctx, waitBound)
-	defer cancel()
-	// The output is only for answers, so progress goes to stderr.
-	live := screen.New(sh.err)
-	defer func() { _ = live.Close() }() // this only restores the cursor
-	var drawing error
-	settled, err := follow.Settled(ctx, revision, statusOf(sh, link, false), func(s *v1.Status, lastError error) {
-		frame := screen.Frame{Status: s}
-		if lastError != nil {
-			frame.LastError = exit.Sentence(lastError)
-		}
-		drawing = errors.Join(drawing, live.Draw(frame))
+	read := func(ctx context.Context) (*v1.Status, error) { return sh.status(ctx, link, false) }
+	settled, err := waitOnScreen(ctx, sh, waitBound, "", func(ctx context.Context, progress follow.Progress) (*v1.Status, error) {
+		return follow.Settled(ctx, revision, read, progress)
 	})
-	if err := errors.Join(err, drawing); err != nil {
-		return err
-	}
-	if err := live.Close(); err != nil {
+	if err != nil {
 		return err
 	}
 	sh.say("Settled on revision %d.", settled.GetTopology().GetRevision())
 	return nil
+}
+
+// waitOnScreen runs wait with a timeout, and draws its progress. Each line about remaining
+// work begins with prefix.
+func waitOnScreen[Result any](ctx context.Context, sh *shell, bound time.Duration, prefix string, wait func(context.Context, follow.Progress) (Result, error)) (Result, error) {
+	ctx, cancel := sh.connect.Long(ctx, bound)
+	defer cancel()
+	// The output is only for answers, so progress goes to stderr.
+	live := screen.New(sh.err)
+	var drawing error
+	result, err := wait(ctx, func(s *v1.Status, left []string, lastError error) {
+		notes := word.Each(left, func(sentence string) string { return prefix + sentence })
+		drawing = errors.Join(drawing, live.Draw(screen.Frame{Status: s, Notes: notes, LastError: exit.Sentence(lastError)}))
+	})
+	return result, errors.Join(err, drawing, live.Close())
 }

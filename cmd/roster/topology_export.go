@@ -56,7 +56,6 @@ topology of -f.`,
   roster topology export -o mermaid --nodes nodes.yaml -f mail.yaml`,
 	}
 	paper.addTo(cmd, "with --nodes: the topology `file`; - reads standard input")
-	paper.addFromTo(cmd)
 	cmd.Flags().VarP(&form, "output", "o", "output `format`: yaml or mermaid")
 	must(cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(form.words, cobra.ShellCompDirectiveNoFileComp)))
 	cmd.Flags().Var(&by, "by", "how to `group` the nodes of a diagram: role (by pool) or region")
@@ -64,10 +63,9 @@ topology of -f.`,
 	var stale bool
 	addStaleFlag(cmd, &stale)
 
-	live := func(ctx context.Context, link *connect.Link) (*exported, error) {
+	live := func(ctx context.Context, link *connect.Link, _ string, _ []byte) (*exported, error) {
 		return exportLive(ctx, sh, link, stale)
 	}
-	onPaper := func() (*exported, error) { return paper.export(sh) }
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
 		case !paper.asked(cmd) && paper.file != "":
@@ -75,7 +73,7 @@ topology of -f.`,
 		case form.value == "yaml" && cmd.Flags().Changed("by"):
 			return errors.New("--by is for drawings: add -o mermaid, or leave it out")
 		}
-		what, err := answered(sh, cmd, &paper, live, onPaper)
+		what, err := answered(sh, cmd, &paper, live, (*simulatedCluster).export)
 		if err != nil {
 			return err
 		}
@@ -101,7 +99,7 @@ func exportLive(ctx context.Context, sh *shell, link *connect.Link, stale bool) 
 	if err != nil {
 		return nil, err
 	}
-	s, err := statusOf(sh, link, stale)(ctx)
+	s, err := sh.status(ctx, link, stale)
 	if err != nil {
 		return nil, err
 	}
@@ -110,13 +108,13 @@ func exportLive(ctx context.Context, sh *shell, link *connect.Link, stale bool) 
 
 // export returns the topology of a file and the services that each node would
 // serve.
-func (o *offline) export(sh *shell) (*exported, error) {
-	c, p, err := o.settled(sh)
+func (c *simulatedCluster) export() (*exported, error) {
+	after, err := c.settled()
 	if err != nil {
 		return nil, err
 	}
-	what := &exported{name: p.wanted.GetName(), source: topology.Format(p.wanted)}
-	for _, n := range c.Nodes {
+	what := &exported{name: c.wanted.GetName(), source: topology.Format(c.wanted)}
+	for _, n := range after.Nodes {
 		line := &v1.NodeStatus{Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState()}
 		for _, a := range n.GetAssignments() {
 			if a.GetWanted() != v1.Wanted_WANTED_SERVING {

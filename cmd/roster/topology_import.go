@@ -50,11 +50,11 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 			return err
 		}
 		called := cmp.Or(path, name)
-		planned, err := call(ctx, sh, v1.NewTopologyServiceClient(link).PlanTopology, &v1.PlanTopologyRequest{Source: made.Source, FileName: called})
+		planned, err := call(ctx, sh, v1.NewTopologyServiceClient(link).PlanTopology, &v1.PlanTopologyRequest{Source: made, FileName: called})
 		if err != nil {
 			return fmt.Errorf("plan what was drafted: %w", err)
 		}
-		if err := sh.deliver(path, replace, made.Source, planned); err != nil {
+		if err := sh.deliver(path, replace, made, planned); err != nil {
 			return err
 		}
 		if detailed && !isEmpty(planned.GetPlan()) {
@@ -66,8 +66,8 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 }
 
 // draft reads what the nodes serve, and creates a matching topology.
-func (sh *shell) draft(ctx context.Context, link *connect.Link, name string) (*draft.Draft, error) {
-	s, err := statusOf(sh, link, false)(ctx)
+func (sh *shell) draft(ctx context.Context, link *connect.Link, name string) ([]byte, error) {
+	s, err := sh.status(ctx, link, false)
 	if err != nil {
 		return nil, err
 	}

@@ -32,32 +32,19 @@ the moves of a wave:
   roster topology plan --revision 3
   roster topology plan -f new.yaml --nodes nodes.yaml --from old.yaml -o json`,
 	}
-	paper.addTo(cmd, "use this topology `file` instead of the current topology; - reads standard input")
-	paper.addFromTo(cmd)
+	paper.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().Uint64Var(&request.Revision, "revision", 0, "use this older `revision` of the topology instead of a file")
 	addStaleFlag(cmd, &request.Stale)
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan has changes")
-	cmd.Flags().BoolVar(&wide, "wide", false, "also show the steps and the time limit of each move, and what happens if it fails")
+	addWideFlag(cmd, &wide)
 	exclude(cmd, "file", "revision")
 
-	live := func(ctx context.Context, link *connect.Link) (response *v1.PlanTopologyResponse, err error) {
-		if request.FileName, request.Source, err = readSource(sh.in, paper.file); err != nil {
-			return nil, err
-		}
+	live := func(ctx context.Context, link *connect.Link, name string, source []byte) (*v1.PlanTopologyResponse, error) {
+		request.FileName, request.Source = name, source
 		return call(ctx, sh, v1.NewTopologyServiceClient(link).PlanTopology, request)
 	}
-	onPaper := func() (*v1.PlanTopologyResponse, error) {
-		if paper.file == "" {
-			return nil, errNoFile
-		}
-		p, err := paper.read(sh)
-		if err != nil {
-			return nil, err
-		}
-		return p.plan()
-	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		response, err := answered(sh, cmd, &paper, live, onPaper)
+		response, err := answered(sh, cmd, &paper, live, (*simulatedCluster).plan)
 		if err != nil {
 			return err
 		}
@@ -73,20 +60,33 @@ the moves of a wave:
 }
 
 // answered gets the answer from the cluster, or calculates it for a simulated
-// one.
+// one. live gets the name and the content of the file of -f.
 func answered[Response any](sh *shell, cmd *cobra.Command, paper *offline,
-	live func(context.Context, *connect.Link) (Response, error), onPaper func() (Response, error),
+	live func(ctx context.Context, link *connect.Link, name string, source []byte) (Response, error),
+	onPaper func(*simulatedCluster) (Response, error),
 ) (response Response, err error) {
 	if err := paper.validate(cmd); err != nil {
 		return response, err
 	}
 	if paper.asked(cmd) {
-		return onPaper()
+		c, err := paper.read(sh)
+		if err != nil {
+			return response, err
+		}
+		return onPaper(c)
 	}
 	link, err := sh.connect.Open()
 	if err != nil {
 		return response, err
 	}
 	defer link.Close()
-	return live(cmd.Context(), link)
+	name, source, err := readSource(sh.in, paper.file)
+	if err != nil {
+		return response, err
+	}
+	return live(cmd.Context(), link, name, source)
+}
+
+func addWideFlag(cmd *cobra.Command, wide *bool) {
+	cmd.Flags().BoolVar(wide, "wide", false, "also show the steps and the time limit of each move, and what happens if it fails")
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -31,25 +30,16 @@ can run all services. With a file, it uses the regions and services in the file.
   roster topology preset geographic --nodes nodes.yaml`,
 		Args:      arguments(1, 1),
 		ValidArgs: topology.Models(),
-		ValidArgsFunction: func(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
-			if len(args) > 0 {
-				return nil, cobra.ShellCompDirectiveNoFileComp
-			}
-			fit := slices.DeleteFunc(topology.Models(), func(m string) bool { return !strings.HasPrefix(m, typed) })
-			return fit, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
-		},
 	}
 	cmd.Flags().StringVar(&nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o := offline{nodes: nodes}
-		switch {
-		case !cmd.Flags().Changed("nodes"):
+		if !o.asked(cmd) {
 			return errors.New("--nodes is missing\n  fix: add a number, such as --nodes 10, or a file that lists the nodes")
-		default:
-			if err := o.validate(cmd); err != nil {
-				return err
-			}
+		}
+		if err := o.validate(cmd); err != nil {
+			return err
 		}
 		if !slices.Contains(topology.Models(), args[0]) {
 			_, err := topology.Preset(args[0], nil)

@@ -71,10 +71,7 @@ them, the command compares it with the current topology.`,
 		case path != "" && len(args) == 2:
 			return fmt.Errorf("it cannot compare two revisions and a file\n  fix: leave out -f, or the second revision")
 		}
-		for i, number := range []*uint64{&request.FromRevision, &request.ToRevision} {
-			if i >= len(args) {
-				break
-			}
+		for i, number := range []*uint64{&request.FromRevision, &request.ToRevision}[:len(args)] {
 			if *number, err = revision(args[i]); err != nil {
 				return err
 			}

@@ -10,7 +10,6 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/ui"
-	v1 "roster/proto/roster/v1"
 )
 
 // uiIdle is how long the page stays available after the last browser closed it.
@@ -33,7 +32,7 @@ Ctrl-C, or 30 minutes after you close the page.`,
 	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the link to the page")
 	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
 		// Without this call, a wrong address or certificate would only be seen in the browser.
-		if _, err := call(ctx, sh, v1.NewClusterServiceClient(link).GetStatus, &v1.GetStatusRequest{Stale: true}); err != nil {
+		if _, err := sh.status(ctx, link, true); err != nil {
 			return err
 		}
 		proxy, err := ui.New(link)
@@ -45,7 +44,7 @@ Ctrl-C, or 30 minutes after you close the page.`,
 			return err
 		}
 		if !noBrowser {
-			ui.Browse(url)
+			ui.OpenBrowser(url)
 		}
 		err = proxy.Run(ctx, uiIdle)
 		if errors.Is(err, ui.ErrIdle) {

@@ -27,7 +27,7 @@ func newUnfreeze(sh *shell) *cobra.Command {
 the freeze has prevented. "roster freeze list" shows the ids.`,
 		Example:           "  roster unfreeze f-1a2b3c4d\n  roster unfreeze --scope zone:eu/1",
 		Args:              arguments(0, 1),
-		ValidArgsFunction: sh.completeFreeze,
+		ValidArgsFunction: sh.complete(freezeIDs),
 	}
 	cmd.Flags().StringVar(&scope, "scope", "", "end only the freezes with exactly this `scope`, such as node:ID; \"all\" is the whole cluster")
 	cmd.Flags().BoolVar(&every, "all", false, "end all freezes")

@@ -66,15 +66,11 @@ func (f *writeFlags) confirm(ctx context.Context, sh *shell, question, otherwise
 // outcome adds an explanation to the error of a write. If its result is
 // unknown, it can be repeated safely with the same request id.
 func (f *writeFlags) outcome(err error) error {
-	switch {
-	case err == nil:
-		return nil
-	case f.requestID != "" && uncertain(err):
-		return exit.With(exit.Code(err), fmt.Errorf("%s\n  it may have been done or not: run it again with --request-id %s%s, it is done once",
-			exit.Sentence(err), f.requestID, f.again))
-	default:
+	if f.requestID == "" || !uncertain(err) {
 		return err
 	}
+	return exit.With(exit.Code(err), fmt.Errorf("%s\n  it may have been done or not: run it again with --request-id %s%s, it is done once",
+		exit.Sentence(err), f.requestID, f.again))
 }
 
 // told prints the answer to a write as a sentence, or explains why it failed.

@@ -107,15 +107,18 @@ func Read(r io.ReadSeeker) (*storev1.SnapshotSummary, error) {
 	if err := (protodelim.UnmarshalOptions{MaxSize: 1 << 20}).UnmarshalFrom(bufio.NewReader(r), header); err != nil {
 		return nil, fmt.Errorf("%w: it does not begin as one: %w", fsm.ErrSnapshot, err)
 	}
+	size, err := r.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil, err
+	}
 	if _, err := r.Seek(0, io.SeekStart); err != nil {
 		return nil, err
 	}
-	count := &counter{Reader: r}
 	machine := fsm.New()
-	if err := machine.Restore(count); err != nil {
+	if err := machine.Restore(r); err != nil {
 		return nil, err
 	}
-	return summary(machine.State(), header.GetHeader().GetSchema(), count.bytes), nil
+	return summary(machine.State(), header.GetHeader().GetSchema(), uint64(size)), nil
 }
 
 func summary(s *fsm.State, schema uint32, size uint64) *storev1.SnapshotSummary {
@@ -137,16 +140,4 @@ func summary(s *fsm.State, schema uint32, size uint64) *storev1.SnapshotSummary 
 		out.Events = uint32(len(events))
 	}
 	return out
-}
-
-// counter counts the bytes that were read.
-type counter struct {
-	io.Reader
-	bytes uint64
-}
-
-func (c *counter) Read(p []byte) (int, error) {
-	n, err := c.Reader.Read(p)
-	c.bytes += uint64(n)
-	return n, err
 }

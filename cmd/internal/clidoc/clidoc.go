@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -98,21 +99,14 @@ func row(flag *pflag.Flag) string {
 	if value != "" {
 		name += " " + strings.ToUpper(value)
 	}
-	if shown(flag.DefValue) && !strings.Contains(usage, "default") {
+	if !slices.Contains(zeroValues, flag.DefValue) && !strings.Contains(usage, "default") {
 		usage += " (default " + flag.DefValue + ")"
 	}
 	return fmt.Sprintf("| `%s` | %s |\n", name, strings.ReplaceAll(usage, "|", "\\|"))
 }
 
-// shown reports whether a flag's default value is worth showing.
-func shown(value string) bool {
-	switch value {
-	case "", "0", "0s", "false", "[]":
-		return false
-	default:
-		return true
-	}
-}
+// zeroValues are the defaults of flags that the page does not show.
+var zeroValues = []string{"", "0", "0s", "false", "[]"}
 
 var unwanted = regexp.MustCompile(`[^a-z0-9 -]`)
 

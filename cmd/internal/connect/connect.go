@@ -105,15 +105,9 @@ func (f *Flags) Validate() error {
 	return errors.Join(faults...)
 }
 
-// Secure reports whether the connection uses certificates.
-func (f *Flags) Secure() bool { return !f.Files.IsZero() }
-
 // Call returns a context with the timeout of one call.
 func (f *Flags) Call(ctx context.Context) (context.Context, context.CancelFunc) {
-	if f.Timeout > 0 {
-		return context.WithTimeout(ctx, f.Timeout)
-	}
-	return context.WithTimeout(ctx, DefaultTimeout)
+	return f.Long(ctx, DefaultTimeout)
 }
 
 // Long returns a context for a command that waits or watches. Its timeout is

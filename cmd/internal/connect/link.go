@@ -11,6 +11,7 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/contexts"
+	"roster/cmd/internal/word"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,13 +32,9 @@ func (l *Link) noticeMembers(reply any) {
 	var members []string
 	switch reply := reply.(type) {
 	case *v1.GetStatusResponse:
-		for _, m := range reply.GetStatus().GetMembers() {
-			members = append(members, m.GetAddress())
-		}
+		members = word.Each(reply.GetStatus().GetMembers(), (*v1.StatusMember).GetAddress)
 	case *v1.ListMembersResponse:
-		for _, m := range reply.GetMembers() {
-			members = append(members, m.GetAddress())
-		}
+		members = word.Each(reply.GetMembers(), (*v1.Member).GetAddress)
 	case *v1.CreateTokenResponse:
 		members = reply.GetMembers()
 	}
@@ -62,7 +59,7 @@ func (f *Flags) Open() (*Link, error) {
 	if f.Timeout == 0 {
 		config.GiveUp = giveUp
 	}
-	if f.Secure() {
+	if !f.Files.IsZero() {
 		secure, err := identity.ClientTLS(f.Files, "")
 		if err != nil {
 			return nil, fmt.Errorf("certificates: %w", err)
@@ -82,7 +79,7 @@ func (f *Flags) Open() (*Link, error) {
 // the command still works with the old one, and the next command tries again.
 func (f *Flags) renew(c *client.Client) {
 	r := client.NewRenewal(f.Files)
-	if !f.Secure() || !r.Renews() {
+	if !r.Renews() {
 		return
 	}
 	r.Ask = c.RenewCertificate

@@ -48,12 +48,8 @@ func Load() (Known, error) {
 	if own, err := UserFile(); err == nil { // a service may have no home
 		paths = append(paths, own)
 	}
-	return load(append(paths, HostFile)...)
-}
-
-func load(paths ...string) (Known, error) {
 	known := Known{ClientConfig: &filev1.ClientConfig{}, Files: map[string]string{}}
-	for _, path := range paths {
+	for _, path := range append(paths, HostFile) {
 		config, err := Read(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue

@@ -10,6 +10,7 @@ import (
 	"github.com/google/renameio/v2"
 	"golang.org/x/sys/unix"
 
+	"roster/client/identity"
 	"roster/proto/hostport"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
@@ -60,13 +61,7 @@ func findings(config *filev1.ClientConfig) (found strictyaml.Findings) {
 				found.Add("", at.To("members").Item(n), err.Error(), "write host:port")
 			}
 		}
-		given := 0
-		for _, file := range []string{c.GetCa(), c.GetCert(), c.GetKey()} {
-			if file != "" {
-				given++
-			}
-		}
-		if given == 1 || given == 2 {
+		if files := (identity.Files{CA: c.GetCa(), Cert: c.GetCert(), Key: c.GetKey()}); !files.IsZero() && files.Validate() != nil {
 			found.Add("", at, "a connection with certificates needs three files", "give all of `ca`, `cert` and `key`")
 		}
 	}

@@ -45,10 +45,10 @@ func Start(ctx context.Context, o Options, top *v1.Topology) (*Cluster, error) {
 }
 
 func (c *Cluster) start(ctx context.Context) error {
-	if err := c.newMembers(c.ports); err != nil {
+	if err := c.newMembers(); err != nil {
 		return err
 	}
-	if err := c.newNodes(c.ports); err != nil {
+	if err := c.newNodes(); err != nil {
 		return err
 	}
 	if err := c.startMembers(ctx); err != nil {
@@ -78,8 +78,6 @@ func (c *Cluster) Failed() <-chan struct{} { return c.ctx.Done() }
 // Err returns the reason why the cluster ended.
 func (c *Cluster) Err() error { return context.Cause(c.ctx) }
 
-func (c *Cluster) fail(err error) { c.cancel(err) }
-
 // Close stops the agents first, and then the members.
 func (c *Cluster) Close() {
 	c.once.Do(func() {
@@ -96,12 +94,12 @@ func (c *Cluster) Close() {
 
 // Kill stops a node or a member abruptly.
 func (c *Cluster) Kill(id string) error {
-	return c.on(id, func(n *node) error { return n.kill() }, func(m *member) error { return m.kill() })
+	return c.on(id, (*node).kill, (*member).kill)
 }
 
 // Revive starts a killed node or member again with its old data.
 func (c *Cluster) Revive(id string) error {
-	return c.on(id, c.startNode, func(m *member) error { return c.startMember(c.ctx, m) })
+	return c.on(id, c.startNode, c.startMember)
 }
 
 func (c *Cluster) on(id string, onNode func(*node) error, onMember func(*member) error) error {

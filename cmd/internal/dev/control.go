@@ -41,10 +41,7 @@ func (c *Cluster) control(ctx context.Context) error {
 	mux.HandleFunc("POST /kill/{id}", c.handle(c.Kill))
 	mux.HandleFunc("POST /revive/{id}", c.handle(c.Revive))
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
-	go func() {
-		<-ctx.Done()
-		_ = server.Close() // this ends Serve
-	}()
+	context.AfterFunc(ctx, func() { _ = server.Close() }) // this ends Serve
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serve kill and revive: %w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,13 +35,13 @@ type member struct {
 const clusterName = "dev"
 
 // newMembers chooses names, folders and addresses for the members.
-func (c *Cluster) newMembers(ports *ports) error {
+func (c *Cluster) newMembers() error {
 	for i := range c.options.Members {
-		address, err := ports.api(i)
+		address, err := c.ports.api(i)
 		if err != nil {
 			return err
 		}
-		raftPort, err := ports.take()
+		raftPort, err := c.ports.take()
 		if err != nil {
 			return err
 		}
@@ -63,7 +64,7 @@ func (c *Cluster) startMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := c.startMember(ctx, first); err != nil {
+	if err := c.startMember(first); err != nil {
 		return err
 	}
 	api, err := client.New(client.Config{Members: []string{first.address}, Logger: c.options.Logger})
@@ -95,25 +96,17 @@ func (c *Cluster) joinMember(ctx context.Context, api *client.Client, m *member)
 	if err != nil {
 		return err
 	}
-	if err := c.startMember(ctx, m); err != nil {
+	if err := c.startMember(m); err != nil {
 		return err
 	}
 	return until(ctx, func() (bool, error) {
 		list, err := v1.NewClusterServiceClient(api).ListMembers(ctx, &v1.ListMembersRequest{})
-		if err != nil {
-			return false, err
-		}
-		for _, known := range list.GetMembers() {
-			if known.GetId() == id && known.GetVoter() {
-				return true, nil
-			}
-		}
-		return false, nil
+		return slices.ContainsFunc(list.GetMembers(), func(m *v1.Member) bool { return m.GetId() == id && m.GetVoter() }), err
 	})
 }
 
 // startMember runs a member until it is killed or the cluster ends.
-func (c *Cluster) startMember(_ context.Context, m *member) error {
+func (c *Cluster) startMember(m *member) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.run != nil {
@@ -142,7 +135,7 @@ func (c *Cluster) startMember(_ context.Context, m *member) error {
 			c.options.Logger.Info("member was removed", "member", m.name)
 			m.leave(done)
 		default:
-			c.fail(fmt.Errorf("member %s: %w", m.name, err))
+			c.cancel(fmt.Errorf("member %s: %w", m.name, err))
 		}
 	}()
 	return nil

@@ -1,9 +1,11 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
@@ -33,18 +35,15 @@ type node struct {
 // says otherwise.
 var mailServices = []string{"imap", "jmap", "smtp-inbound", "smtp-outbound", "webdav"}
 
-func (c *Cluster) newNodes(ports *ports) error {
+func (c *Cluster) newNodes() error {
 	for _, like := range c.options.Nodes {
-		claims := proto.CloneOf(like.GetClaims())
-		if claims == nil {
-			claims = &v1.NodeClaims{}
-		}
+		claims := cmp.Or(proto.CloneOf(like.GetClaims()), &v1.NodeClaims{})
 		if len(claims.GetServices()) == 0 {
 			for _, s := range c.services {
 				claims.Services = append(claims.Services, &v1.ServiceClaim{Name: s})
 			}
 		}
-		daemons, err := c.daemons(claims.GetServices(), ports)
+		daemons, err := c.daemons(claims.GetServices())
 		if err != nil {
 			return err
 		}
@@ -55,11 +54,11 @@ func (c *Cluster) newNodes(ports *ports) error {
 
 // daemons returns the daemons of one node. The options or the file of nodes say
 // which services share a daemon. Each other service has its own.
-func (c *Cluster) daemons(services []*v1.ServiceClaim, ports *ports) ([]*filev1.DaemonConfig, error) {
+func (c *Cluster) daemons(services []*v1.ServiceClaim) ([]*filev1.DaemonConfig, error) {
 	byName := make(map[string]*filev1.DaemonConfig)
 	var daemons []*filev1.DaemonConfig
 	for _, s := range services {
-		port, err := ports.take()
+		port, err := c.ports.take()
 		if err != nil {
 			return nil, err
 		}
@@ -77,33 +76,21 @@ func (c *Cluster) daemons(services []*v1.ServiceClaim, ports *ports) ([]*filev1.
 			daemons = append(daemons, d)
 		}
 		d.Services = append(d.Services, &filev1.ServiceConfig{
-			Name: s.GetName(), Endpoints: []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: uint32(port), Path: pathOf(s.GetName())}},
+			Name: s.GetName(), Endpoints: []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: uint32(port), Path: httpPaths[s.GetName()]}},
 		})
 	}
 	return daemons, nil
 }
 
-func pathOf(service string) string {
-	switch service {
-	case "jmap":
-		return "/.well-known/jmap"
-	case "webdav":
-		return "/dav/"
-	default:
-		return ""
-	}
-}
+// httpPaths has the path of each service that uses HTTP.
+var httpPaths = map[string]string{"jmap": "/.well-known/jmap", "webdav": "/dav/"}
 
 // servicesOf returns the services that the nodes need: the five usual ones, and
 // others that the topology names.
 func servicesOf(t *v1.Topology) []string {
-	services := append([]string(nil), mailServices...)
+	services := slices.Clone(mailServices)
 	for _, s := range topology.Effective(t).GetServices() {
-		known := false
-		for _, k := range services {
-			known = known || k == s.GetName()
-		}
-		if !known {
+		if !slices.Contains(services, s.GetName()) {
 			services = append(services, s.GetName())
 		}
 	}
@@ -145,7 +132,7 @@ func (c *Cluster) startNode(n *node) error {
 		defer close(done)
 		err := a.Run(ctx)
 		if err != nil && ctx.Err() == nil {
-			c.fail(fmt.Errorf("agent of %s: %w", n.id, err))
+			c.cancel(fmt.Errorf("agent of %s: %w", n.id, err))
 		}
 	}()
 	return nil

@@ -19,10 +19,9 @@ import (
 
 // Options has the options of `roster dev`.
 type Options struct {
-	// Members is the number of cluster members. Default 3.
+	// Members is the number of cluster members.
 	Members int
-	// Nodes are the nodes, with regions and zones. Default: ten, in three
-	// regions.
+	// Nodes are the nodes, with regions and zones.
 	Nodes []*v1.Node
 	// Daemon is Separate (one daemon for each service) or Shared (one daemon
 	// for all services of a node). Default Separate.

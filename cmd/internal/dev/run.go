@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -77,19 +78,12 @@ func (s Session) Run(ctx context.Context) error {
 	s.page = page.URL()
 
 	failed := make(chan error, 3)
-	served, controlled := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(served)
-		failed <- page.Run(ctx, 0) // the cluster ends with this process, so the page stays until then
-	}()
-	go func() {
-		defer close(controlled)
-		failed <- cluster.control(ctx)
-	}()
+	var servers sync.WaitGroup
+	servers.Go(func() { failed <- page.Run(ctx, 0) }) // the page stays as long as the cluster
+	servers.Go(func() { failed <- cluster.control(ctx) })
 	defer func() {
 		cancel()
-		<-served
-		<-controlled // it removes its socket
+		servers.Wait() // control removes its socket
 	}()
 	go func() {
 		select {
@@ -102,7 +96,7 @@ func (s Session) Run(ctx context.Context) error {
 	switch {
 	case s.Once:
 	case s.Picture && screen.New(s.Out).InPlace():
-		ui.Browse(s.page) // the notes are part of the picture
+		ui.OpenBrowser(s.page) // the notes are part of the picture
 	default:
 		for _, line := range s.notes(cluster) {
 			fmt.Fprintln(s.Notes, line)

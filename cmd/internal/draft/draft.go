@@ -21,21 +21,14 @@ import (
 // ErrNothing means that no node serves any service.
 var ErrNothing = errors.New("no node observes a service that answers")
 
-// Draft is a topology that matches the running services.
-type Draft struct {
-	Topology *v1.Topology
-	// Source is the content of the file, with comments.
-	Source []byte
-}
-
 // set has the nodes that serve the same services.
 type set struct {
 	services, nodes []string
 }
 
-// From creates a topology that matches the running services. It is for clusters
+// From returns a topology file that matches the running services. It is for clusters
 // that have no topology yet. Nodes without a service are not in any pool.
-func From(name, cluster string, nodes []*v1.Node) (*Draft, error) {
+func From(name, cluster string, nodes []*v1.Node) ([]byte, error) {
 	nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
 	sets := map[string]*set{}
 	var remarks []string
@@ -77,7 +70,7 @@ func From(name, cluster string, nodes []*v1.Node) (*Draft, error) {
 			t.Services = append(t.Services, &v1.Service{Name: service})
 		}
 	}
-	return &Draft{Topology: t, Source: write(t, ready, remarks)}, nil
+	return write(t, ready, remarks), nil
 }
 
 // serves returns the services that are assigned to a node. If its agent

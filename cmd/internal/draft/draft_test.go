@@ -41,8 +41,8 @@ func TestEachSetOfServicesIsAPoolWithItsNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	golden.Compare(t, "testdata/draft.yaml", string(d.Source))
-	read, err := topology.Parse("draft.yaml", d.Source)
+	golden.Compare(t, "testdata/draft.yaml", string(d))
+	read, err := topology.Parse("draft.yaml", d)
 	if err != nil {
 		t.Fatalf("it is not read back: %v", err)
 	}

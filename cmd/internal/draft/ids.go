@@ -84,12 +84,6 @@ func spell(head, tail string, width int, run []uint64) (patterns []string) {
 // is "" if there is none.
 func lastNumber(id string) (head, number, tail string) {
 	end := strings.LastIndexAny(id, "0123456789") + 1
-	if end == 0 {
-		return id, "", ""
-	}
-	begin := end
-	for begin > 0 && id[begin-1] >= '0' && id[begin-1] <= '9' {
-		begin--
-	}
+	begin := len(strings.TrimRight(id[:end], "0123456789"))
 	return id[:begin], id[begin:end], id[end:]
 }

@@ -64,6 +64,3 @@ func Code(err error) int {
 	}
 	return client.ExitCode(err)
 }
-
-// IsNoLeader reports whether a member answered that it knows no leader.
-func IsNoLeader(err error) bool { return client.Reason(err) == client.NoLeader }

@@ -28,14 +28,13 @@ type Member struct {
 	mu        sync.Mutex
 	responses map[string][]answer
 	calls     []Call
-	delay     map[string]chan struct{}
+	hangs     map[string]bool
 }
 
 // Call is one received request.
 type Call struct {
-	Method    string
-	Request   proto.Message
-	ClusterID string
+	Method  string
+	Request proto.Message
 }
 
 type answer struct {
@@ -50,7 +49,7 @@ func Start(t testing.TB) *Member {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &Member{Address: listener.Addr().String(), responses: map[string][]answer{}, delay: map[string]chan struct{}{}}
+	m := &Member{Address: listener.Addr().String(), responses: map[string][]answer{}, hangs: map[string]bool{}}
 	server := grpc.NewServer(grpc.UnknownServiceHandler(m.handle))
 	done := make(chan struct{})
 	go func() {
@@ -106,7 +105,7 @@ func refusal(code codes.Code, reason, message string) error {
 func (m *Member) Hang(method string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.delay[method] = make(chan struct{})
+	m.hangs[method] = true
 }
 
 // Calls returns the received requests of a method.
@@ -134,20 +133,14 @@ func (m *Member) AllCalls() (methods []string) {
 
 func (m *Member) next(ctx context.Context, method string, request proto.Message) (proto.Message, error) {
 	m.mu.Lock()
-	var id string
-	if md, ok := metadata.FromIncomingContext(ctx); ok {
-		if ids := md.Get("roster-cluster-id"); len(ids) > 0 {
-			id = ids[0]
-		}
-	}
-	m.calls = append(m.calls, Call{Method: method, Request: request, ClusterID: id})
-	hang := m.delay[method]
+	m.calls = append(m.calls, Call{Method: method, Request: request})
+	hang := m.hangs[method]
 	answers := m.responses[method]
 	if len(answers) > 1 {
 		m.responses[method] = answers[1:]
 	}
 	m.mu.Unlock()
-	if hang != nil {
+	if hang {
 		<-ctx.Done()
 		return nil, status.FromContextError(ctx.Err()).Err()
 	}

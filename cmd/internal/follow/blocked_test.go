@@ -35,7 +35,7 @@ func TestAWaitEndsWhenOnlyAnOperatorCanEndIt(t *testing.T) {
 			"something that may end by itself": {heldBy(reasons.New(reasons.CanaryFirst)), exit.Deadline},
 		} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			_, err := follow.Settled(ctx, 4, steps(step{status: c.status}), silent)
+			_, err := follow.Settled(ctx, 4, steps(step{status: c.status}), unseen)
 			cancel()
 			if exit.Code(err) != c.want {
 				t.Errorf("%s: exit code %d, not %d: %v", name, exit.Code(err), c.want, err)
@@ -48,7 +48,7 @@ func TestAWaitEndsWhenOnlyAnOperatorCanEndIt(t *testing.T) {
 func TestWhatPassesDoesNotEndAWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		held := heldBy(reasons.New(reasons.PolicyNeedsApproval))
-		if _, err := follow.Settled(t.Context(), 4, steps(step{status: held}, step{status: held}, step{status: at(4, true)}), silent); err != nil {
+		if _, err := follow.Settled(t.Context(), 4, steps(step{status: held}, step{status: held}, step{status: at(4, true)}), unseen); err != nil {
 			t.Error(err)
 		}
 	})

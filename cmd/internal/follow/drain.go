@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"roster/cmd/internal/exit"
@@ -27,15 +28,11 @@ const lingering = 20
 // ReadNode reads a node and the status around it once.
 type ReadNode func(ctx context.Context) (*v1.Node, *v1.Status, error)
 
-// SeeNode is called after each read. It gets the remaining work, or the error
-// of the read.
-type SeeNode func(s *v1.Status, left []string, lastError error)
-
 // Drained waits until no service of Roster is left on a draining node, and
 // returns the node. If ctx ends first, the drain continues. After a deadline,
 // the error has exit.Deadline and lists the remaining work. After a
 // cancellation, it is ErrLeft.
-func Drained(ctx context.Context, id string, read ReadNode, see SeeNode) (*v1.Node, error) {
+func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (*v1.Node, error) {
 	var left []string
 	var shown *v1.Status
 	var way obstacle
@@ -44,7 +41,7 @@ func Drained(ctx context.Context, id string, read ReadNode, see SeeNode) (*v1.No
 		switch {
 		case err == nil:
 			left, shown = view.Left(node, s), s
-			see(s, left, nil)
+			progress(s, left, nil)
 			if node.GetSettings().GetDrain() == nil {
 				return node, exit.With(exit.Blocked, fmt.Errorf("%s serves again: %w", id, ErrUndrained))
 			}
@@ -61,7 +58,7 @@ func Drained(ctx context.Context, id string, read ReadNode, see SeeNode) (*v1.No
 			}
 		case ctx.Err() != nil:
 		case passing(err):
-			see(shown, left, err)
+			progress(shown, left, err)
 		default:
 			return nil, fmt.Errorf("read %s: %w", id, err)
 		}
@@ -86,15 +83,7 @@ func gone(node *v1.Node) bool {
 	if !noLonger(node) {
 		return false
 	}
-	if node.GetState() == v1.NodeState_NODE_STATE_DOWN {
-		return true
-	}
-	for _, r := range node.GetReports() {
-		if view.Runs(r) {
-			return false
-		}
-	}
-	return true
+	return node.GetState() == v1.NodeState_NODE_STATE_DOWN || !slices.ContainsFunc(node.GetReports(), view.Runs)
 }
 
 func undrained(cause error, id string, left []string) error {

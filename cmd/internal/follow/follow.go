@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"roster/client"
 	"roster/cmd/internal/exit"
 	"roster/proto/pause"
 	"roster/proto/reasons"
@@ -28,15 +29,16 @@ var ErrReplaced = errors.New("another topology replaced it")
 // Read reads the status once.
 type Read func(ctx context.Context) (*v1.Status, error)
 
-// See is called after each read. It gets the status, or the error of the read.
-type See func(s *v1.Status, lastError error)
+// Progress is called after each read. It gets the last status, the remaining work of a
+// drain, and the error of the read.
+type Progress func(s *v1.Status, left []string, lastError error)
 
 // Settled waits until the cluster has settled on the revision, and returns the
 // status. It continues to wait while no member answers or there is no leader.
 // After a deadline, the error has exit.Deadline and says what is missing. If
 // the cluster cannot settle until an operator does something, Settled ends
 // early with exit.Blocked.
-func Settled(ctx context.Context, revision uint64, read Read, see See) (*v1.Status, error) {
+func Settled(ctx context.Context, revision uint64, read Read, progress Progress) (*v1.Status, error) {
 	var last *v1.Status
 	var way obstacle
 	for {
@@ -44,7 +46,7 @@ func Settled(ctx context.Context, revision uint64, read Read, see See) (*v1.Stat
 		switch {
 		case err == nil:
 			last = s
-			see(s, nil)
+			progress(s, nil, nil)
 			now := s.GetTopology().GetRevision()
 			if now > revision {
 				return s, exit.With(exit.Blocked, fmt.Errorf("revision %d is in force now, revision %d never settled: %w", now, revision, ErrReplaced))
@@ -57,7 +59,7 @@ func Settled(ctx context.Context, revision uint64, read Read, see See) (*v1.Stat
 			}
 		case ctx.Err() != nil:
 		case passing(err):
-			see(last, err)
+			progress(last, nil, err)
 		default:
 			return last, fmt.Errorf("read status: %w", err)
 		}
@@ -73,7 +75,7 @@ func passing(err error) bool {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Aborted, codes.ResourceExhausted:
 		return true
 	default:
-		return exit.IsNoLeader(err) || errors.Is(err, context.DeadlineExceeded)
+		return client.Reason(err) == client.NoLeader || errors.Is(err, context.DeadlineExceeded)
 	}
 }
 

@@ -38,8 +38,6 @@ func steps(all ...step) follow.Read {
 	}
 }
 
-func silent(*v1.Status, error) {}
-
 func TestItWaitsForTheRevisionToSettle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stale := at(4, true)
@@ -47,7 +45,7 @@ func TestItWaitsForTheRevisionToSettle(t *testing.T) {
 		seen := 0
 		got, err := follow.Settled(t.Context(), 4,
 			steps(step{status: at(3, true)}, step{status: at(4, false)}, step{status: stale}, step{status: at(4, true)}),
-			func(*v1.Status, error) { seen++ })
+			func(*v1.Status, []string, error) { seen++ })
 		if err != nil || !got.GetSettled() || got.GetStale() {
 			t.Fatalf("it ended with %v, %v", got, err)
 		}
@@ -62,7 +60,7 @@ func TestItOutlivesTheLossOfTheLeader(t *testing.T) {
 		backoffs := 0
 		_, err := follow.Settled(t.Context(), 4,
 			steps(step{err: status.Error(codes.Unavailable, "no leader")}, step{err: status.Error(codes.DeadlineExceeded, "slow")}, step{status: at(4, true)}),
-			func(_ *v1.Status, lastError error) {
+			func(_ *v1.Status, _ []string, lastError error) {
 				if lastError != nil {
 					backoffs++
 				}
@@ -79,7 +77,7 @@ func TestItOutlivesTheLossOfTheLeader(t *testing.T) {
 func TestARefusalEndsItAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		_, err := follow.Settled(t.Context(), 4, steps(step{err: status.Error(codes.PermissionDenied, "you may not")}), silent)
+		_, err := follow.Settled(t.Context(), 4, steps(step{err: status.Error(codes.PermissionDenied, "you may not")}), unseen)
 		if err == nil || time.Since(began) != 0 {
 			t.Errorf("it ended with %v after %s", err, time.Since(began))
 		}
@@ -90,7 +88,7 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		_, err := follow.Settled(ctx, 4, steps(step{status: at(4, false, reasons.Quote("imap waits for node-2"))}), silent)
+		_, err := follow.Settled(ctx, 4, steps(step{status: at(4, false, reasons.Quote("imap waits for node-2"))}), unseen)
 		if exit.Code(err) != exit.Deadline || !strings.Contains(err.Error(), "imap waits for node-2") {
 			t.Errorf("it ended with %d, %v", exit.Code(err), err)
 		}
@@ -99,7 +97,7 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 
 func TestAnotherRevisionEndsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, err := follow.Settled(t.Context(), 4, steps(step{status: at(5, true)}), silent)
+		_, err := follow.Settled(t.Context(), 4, steps(step{status: at(5, true)}), unseen)
 		if !errors.Is(err, follow.ErrReplaced) {
 			t.Errorf("it ended with %v", err)
 		}

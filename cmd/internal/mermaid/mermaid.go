@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"roster/cmd/internal/view"
+	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
@@ -102,26 +103,22 @@ func rank(known []string, s string) int {
 // groups returns the groups of nodes, in the order of each group's first node.
 func groups(nodes []*v1.NodeStatus, by By) []group {
 	nodes = slices.SortedStableFunc(slices.Values(nodes), func(a, b *v1.NodeStatus) int { return placement.Compare(a.GetId(), b.GetId()) })
-	members := map[string][]*v1.NodeStatus{}
-	var titles []string
-	for _, n := range nodes {
-		title := role(n)
-		if by == Region {
-			title = "no region"
-			if n.GetRegion() != "" {
-				title = "region " + n.GetRegion()
-			}
-		}
-		if members[title] == nil {
-			titles = append(titles, title)
-		}
-		members[title] = append(members[title], n)
+	title := role
+	if by == Region {
+		title = region
 	}
-	out := make([]group, len(titles))
-	for i, title := range titles {
-		out[i] = group{title: title, boxes: boxes(members[title])}
+	var out []group
+	for _, members := range view.GroupBy(nodes, title) {
+		out = append(out, group{title: title(members[0]), boxes: boxes(members)})
 	}
 	return out
+}
+
+func region(n *v1.NodeStatus) string {
+	if n.GetRegion() == "" {
+		return "no region"
+	}
+	return "region " + n.GetRegion()
 }
 
 func role(n *v1.NodeStatus) string {
@@ -133,28 +130,14 @@ func role(n *v1.NodeStatus) string {
 
 // boxes returns one box per node, or one box for many equal nodes.
 func boxes(nodes []*v1.NodeStatus) (out []box) {
-	if len(nodes) == 0 {
-		return nil
-	}
-	same := map[string][]string{}
-	does := map[string][]arrow{}
-	var order []string
-	for _, n := range nodes {
-		arrows := arrowsOf(n)
-		key := fmt.Sprint(arrows)
-		if same[key] == nil {
-			order = append(order, key)
-			does[key] = arrows
-		}
-		same[key] = append(same[key], n.GetId())
-	}
-	for _, key := range order {
-		if len(same[key]) > Fold {
-			out = append(out, box{ids: same[key], arrows: does[key]})
+	for _, same := range view.GroupBy(nodes, func(n *v1.NodeStatus) string { return fmt.Sprint(arrowsOf(n)) }) {
+		ids, arrows := word.Each(same, (*v1.NodeStatus).GetId), arrowsOf(same[0])
+		if len(ids) > Fold {
+			out = append(out, box{ids: ids, arrows: arrows})
 			continue
 		}
-		for _, id := range same[key] {
-			out = append(out, box{ids: []string{id}, arrows: does[key]})
+		for _, id := range ids {
+			out = append(out, box{ids: []string{id}, arrows: arrows})
 		}
 	}
 	return out

@@ -49,9 +49,7 @@ func Render(frame Frame, size Size, p paint.Paint) []string {
 
 	if left := size.Lines - len(lines) - len(notes) - 1; len(frame.Events) > 0 && left > 1 {
 		lines = append(lines, rule(look, "events"))
-		newest := slices.Clone(frame.Events[:min(len(frame.Events), left-1, mostEvents)])
-		slices.Reverse(newest)
-		for _, event := range newest {
+		for _, event := range slices.Backward(frame.Events[:min(len(frame.Events), left-1, mostEvents)]) {
 			lines = append(lines, eventLine(look, event))
 		}
 	}
@@ -102,9 +100,7 @@ func head(frame Frame, look view.Look) []string {
 	lines := []string{" " + justify(title, p.Dim(right), look.Width-2)}
 
 	var members []string
-	ordered := slices.Clone(s.GetMembers())
-	slices.SortStableFunc(ordered, func(a, b *v1.StatusMember) int { return strings.Compare(a.GetName(), b.GetName()) })
-	for _, member := range ordered {
+	for _, member := range view.ByName(s.GetMembers()) {
 		name := cmp.Or(member.GetName(), member.GetId())
 		switch {
 		case member.GetState() == v1.MemberState_MEMBER_STATE_SILENT:

@@ -123,12 +123,8 @@ func nodeRows(nodes []*v1.NodeStatus) (rows []gridRow) {
 }
 
 func zoneRows(nodes []*v1.NodeStatus) (rows []gridRow) {
-	for _, row := range nodeRows(nodes) {
-		if last := len(rows) - 1; last >= 0 && sameZone(rows[last].nodes[0], row.nodes[0]) {
-			rows[last].nodes = append(rows[last].nodes, row.nodes...)
-			continue
-		}
-		rows = append(rows, gridRow{nodes: row.nodes, zone: true})
+	for _, same := range view.GroupBy(slices.SortedFunc(slices.Values(nodes), byPlace), zoneOf) {
+		rows = append(rows, gridRow{nodes: same, zone: true})
 	}
 	return rows
 }
@@ -157,7 +153,7 @@ func gridTable(s *v1.Status, look view.Look, rows []gridRow, longest int) *table
 		if above == nil || above.GetRegion() != first.GetRegion() {
 			cells[0] = table.Paint(look.Paint.Dim, first.GetRegion())
 		}
-		if above == nil || !sameZone(above, first) {
+		if above == nil || zoneOf(above) != zoneOf(first) {
 			cells[1] = table.Paint(look.Paint.Dim, first.GetZone())
 		}
 		for _, service := range services(s) {
@@ -177,9 +173,7 @@ func byPlace(a, b *v1.NodeStatus) int {
 	return cmp.Or(cmp.Compare(a.GetRegion(), b.GetRegion()), cmp.Compare(a.GetZone(), b.GetZone()), placement.Compare(a.GetId(), b.GetId()))
 }
 
-func sameZone(a, b *v1.NodeStatus) bool {
-	return a.GetRegion() == b.GetRegion() && a.GetZone() == b.GetZone()
-}
+func zoneOf(n *v1.NodeStatus) [2]string { return [2]string{n.GetRegion(), n.GetZone()} }
 
 // nodesUp returns how many nodes are up, if not all are.
 func nodesUp(look view.Look, nodes []*v1.NodeStatus) table.Styled {

@@ -6,22 +6,20 @@ import (
 	"runtime"
 )
 
-// Browse opens a link in the desktop's browser. It reports whether there is a desktop.
+// OpenBrowser opens a link in the desktop's browser, if there is a desktop.
 // Browsers do not run as root, and other users could take a link of root.
-func Browse(url string) bool {
+func OpenBrowser(url string) {
 	program := "xdg-open"
 	switch {
 	case os.Getuid() == 0:
-		return false
+		return
 	case runtime.GOOS == "darwin":
 		program = "open"
 	case os.Getenv("DISPLAY") == "" && os.Getenv("WAYLAND_DISPLAY") == "":
-		return false
+		return
 	}
 	opener := exec.Command(program, url)
-	if opener.Start() != nil {
-		return false
+	if opener.Start() == nil {
+		go func() { _ = opener.Wait() }() // the link was printed too
 	}
-	go func() { _ = opener.Wait() }() // the link was printed too
-	return true
 }

@@ -13,7 +13,8 @@ import (
 // enterPath begins the path of the link that the operator opens.
 const enterPath = "/enter/"
 
-// guard lets only the browser in that opened the link, and only pages of this port.
+// guard accepts requests only from the browser that opened the link, and only from pages
+// of this port.
 func (p *Proxy) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// Another website can give its own name the address 127.0.0.1. The browser then sends

@@ -38,11 +38,7 @@ func AgentCheck(look Look, c *filev1.AgentCheck, mode v1.AgentMode) string {
 				t.Row(s.GetName(), "none", "", "")
 			}
 			for _, e := range s.GetEndpoints() {
-				answers := "no"
-				if e.GetAnswers() {
-					answers = "yes"
-				}
-				t.Row(s.GetName(), e.GetAddress(), answers, sessions)
+				t.Row(s.GetName(), e.GetAddress(), word.YesNo(e.GetAnswers()), sessions)
 			}
 		}
 		out.WriteString("\n" + t.String())

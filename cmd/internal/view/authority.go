@@ -14,11 +14,7 @@ import (
 func Authority(look Look, a *v1.GetAuthorityResponse) string {
 	t := look.table("AUTHORITY", "ENDS", "ISSUES")
 	for _, one := range a.GetAuthorities() {
-		issues := "no"
-		if one.GetIssues() {
-			issues = "yes"
-		}
-		t.Row(one.GetFingerprint()[:min(12, len(one.GetFingerprint()))], word.Time(one.GetExpireTime()), issues)
+		t.Row(one.GetFingerprint()[:min(12, len(one.GetFingerprint()))], word.Time(one.GetExpireTime()), word.YesNo(one.GetIssues()))
 	}
 	var out strings.Builder
 	out.WriteString(t.String())

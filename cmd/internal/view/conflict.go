@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"roster/cmd/internal/word"
 	"roster/fsm/whatif"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -34,11 +35,7 @@ func conflicts(out *strings.Builder, look Look, all []*v1.Conflict) {
 		t := look.table("LINE", "RULE", "SAYS")
 		t.Indent = "  "
 		for _, r := range c.GetRules() {
-			line := "-"
-			if r.GetLine() > 0 {
-				line = fmt.Sprint(r.GetLine())
-			}
-			t.Row(line, r.GetPath(), reasons.Text(r.GetText()))
+			t.Row(word.Or(reasons.NumberOrEmpty(r.GetLine())), r.GetPath(), reasons.Text(r.GetText()))
 		}
 		out.WriteString(t.String())
 		if len(c.GetRules()) > 1 {

@@ -29,7 +29,7 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 		}
 	}
 	for _, r := range node.GetReports() {
-		if !isAssigned(node, r.GetService()) && Runs(r) {
+		if record.Assignment(node, r.GetService()) == nil && Runs(r) {
 			left = append(left, r.GetService()+" must still stop: it is "+word.Of(r.GetState()))
 		}
 	}
@@ -85,18 +85,12 @@ func keeps(node *v1.Node, service string, s *v1.Status) string {
 			return reasons.Text(freeze.Reason(f))
 		}
 	}
-	for _, claim := range node.GetClaims().GetServices() {
-		if claim.GetName() == service && claim.GetNeverStop() {
-			return "its host's configuration says that it is never stopped"
-		}
+	if record.Claim(node, service).GetNeverStop() {
+		return "its host's configuration says that it is never stopped"
 	}
 	row := s.GetServices()[service]
 	if row != nil && slices.Contains(row.GetNodes(), node.GetId()) && row.GetReady() <= row.GetFloorInForce() {
 		return fmt.Sprintf("%s ready, and its floor is %d: another node must be ready first", english.Count(row.GetReady(), "node"), row.GetFloorInForce())
 	}
 	return "it waits for its turn, or for its replacement"
-}
-
-func isAssigned(node *v1.Node, service string) bool {
-	return slices.ContainsFunc(node.GetAssignments(), func(a *v1.Assignment) bool { return a.GetService() == service })
 }

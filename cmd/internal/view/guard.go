@@ -46,11 +46,7 @@ func lostNodes(mode *v1.SafeMode) (parts []string) {
 func Freezes(look Look, freezes []*v1.Freeze) string {
 	t := look.table("FROZEN", "UNTIL", "SINCE", "BY", "ID", "RESTARTS", "WHY")
 	for _, f := range freezes {
-		restarts := "yes"
-		if f.GetNoRestart() {
-			restarts = "no"
-		}
-		t.Row(f.GetScope(), table.Paint(look.Paint.Warn, word.Time(f.GetExpireTime())), word.Time(f.GetCreateTime()), word.Who(f.GetActor()), f.GetId(), restarts, reasons.Text(f.GetReason()))
+		t.Row(f.GetScope(), table.Paint(look.Paint.Warn, word.Time(f.GetExpireTime())), word.Time(f.GetCreateTime()), word.Who(f.GetActor()), f.GetId(), word.YesNo(!f.GetNoRestart()), reasons.Text(f.GetReason()))
 	}
 	return orNone(t, "Nothing is frozen.")
 }

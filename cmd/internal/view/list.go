@@ -28,15 +28,19 @@ func Assignments(look Look, nodes []*v1.NodeAssignments) string {
 			if slices.Contains(node.GetReady(), a.GetService()) {
 				ready = table.Paint(look.Paint.Good, "yes")
 			}
-			wanted := word.Of(a.GetWanted())
-			if a.GetStandIn() {
-				wanted += ", stand-in"
-			}
-			t.Row(node.GetNode(), a.GetService(), wanted, ready, word.Or(a.GetPool()),
+			t.Row(node.GetNode(), a.GetService(), wantedState(a), ready, word.Or(a.GetPool()),
 				word.Time(a.GetChangeTime()), a.GetRevision(), reasons.Text(a.GetReason()))
 		}
 	}
 	return orNone(t, "Nothing is assigned.")
+}
+
+// wantedState returns the wanted state of an assignment, and whether it is a stand-in.
+func wantedState(a *v1.Assignment) string {
+	if a.GetStandIn() {
+		return word.Of(a.GetWanted()) + ", stand-in"
+	}
+	return word.Of(a.GetWanted())
 }
 
 // Endpoints returns a table with one endpoint per line.
@@ -64,9 +68,7 @@ func Address(endpoint *v1.Endpoint) string {
 // Members returns a table with one member per line.
 func Members(look Look, members []*v1.Member) string {
 	t := look.table("MEMBER", "ID", "ADDRESS", "RAFT ADDRESS", "ROLE", "VERSION")
-	members = slices.Clone(members)
-	slices.SortStableFunc(members, func(a, b *v1.Member) int { return strings.Compare(a.GetName(), b.GetName()) })
-	for _, member := range members {
+	for _, member := range ByName(members) {
 		t.Row(word.Or(member.GetName()), member.GetId(), member.GetAddress(), member.GetRaftAddress(),
 			memberRole(look, member, members), word.Or(member.GetVersion()))
 	}
@@ -145,13 +147,8 @@ var (
 func EventText(event *v1.Event) string {
 	text := reasons.Text(event.GetMessage())
 	if text == "" {
-		var parts []string
-		for _, part := range []string{event.GetService(), event.GetNode(), event.GetPool(), event.GetMember()} {
-			if part != "" {
-				parts = append(parts, part)
-			}
-		}
-		text = strings.Join(parts, " ")
+		parts := []string{event.GetService(), event.GetNode(), event.GetPool(), event.GetMember()}
+		text = strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
 	}
 	if event.GetReason() == nil {
 		return text

@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -41,16 +42,23 @@ func memberRole[M member](look Look, m M, all []M) table.Styled {
 		return table.Paint(look.Paint.Warn, role+", behind")
 	}
 	if by := m.GetUnreachedBy(); len(by) > 0 {
-		var names []string
-		for _, u := range by {
-			i := slices.IndexFunc(all, func(other M) bool { return other.GetId() == u.GetMember() })
-			if i < 0 || all[i].GetName() == "" {
-				names = append(names, u.GetMember())
-			} else {
-				names = append(names, all[i].GetName())
-			}
-		}
+		names := word.Each(by, func(u *v1.UnreachedBy) string { return memberName(all, u.GetMember()) })
 		return table.Paint(look.Paint.Warn, role+", not reached by "+english.And(names))
 	}
 	return table.Paint(style, role)
+}
+
+// ByName returns members sorted by their names.
+func ByName[M member](members []M) []M {
+	return slices.SortedStableFunc(slices.Values(members), func(a, b M) int { return strings.Compare(a.GetName(), b.GetName()) })
+}
+
+// memberName returns the name of a member, or its id if the name is not known.
+func memberName[M member](all []M, id string) string {
+	for _, m := range all {
+		if m.GetId() == id && m.GetName() != "" {
+			return m.GetName()
+		}
+	}
+	return id
 }

@@ -62,10 +62,7 @@ func assigned(node *v1.Node) string {
 // Node returns all details of one node.
 func Node(look Look, node *v1.Node) string {
 	var out strings.Builder
-	settings := node.GetSettings()
-	if settings == nil {
-		settings = &v1.NodeSettings{} // no operator has changed its settings
-	}
+	settings := cmp.Or(node.GetSettings(), &v1.NodeSettings{}) // nil until an operator changes them
 
 	fmt.Fprintf(&out, "%s  %s since %s\n", look.Paint.Bold(node.GetId()),
 		look.StateStyle(node.GetState())(word.Of(node.GetState())), word.Time(node.GetStateChangeTime()))
@@ -76,7 +73,7 @@ func Node(look Look, node *v1.Node) string {
 	facts := look.table("", "IN FORCE", "AGENT SAYS", "OPERATOR SET")
 	facts.Row("region", word.Or(node.GetRegion()), word.Or(node.GetClaims().GetRegion()), set(settings.Region))
 	facts.Row("zone", word.Or(node.GetZone()), word.Or(node.GetClaims().GetZone()), set(settings.Zone))
-	facts.Row("capacity", node.GetCapacity(), claimed(node.GetClaims().GetCapacity()), set(settings.Capacity))
+	facts.Row("capacity", node.GetCapacity(), word.Or(reasons.NumberOrEmpty(node.GetClaims().GetCapacity())), set(settings.Capacity))
 	facts.Row("labels", labels(node.GetLabels()), labels(node.GetClaims().GetLabels()), labels(settings.GetLabels()))
 	section(&out, facts)
 
@@ -90,14 +87,6 @@ func Node(look Look, node *v1.Node) string {
 	rest.Row("registered", word.Time(node.GetRegisterTime()))
 	section(&out, rest)
 	return out.String()
-}
-
-// claimed returns the capacity that an agent claims, or "-" if it claims none.
-func claimed(capacity uint32) string {
-	if capacity == 0 {
-		return "-"
-	}
-	return fmt.Sprint(capacity)
 }
 
 // nodeSentences returns the special conditions of a node as sentences.
@@ -151,24 +140,16 @@ func backoffTable(look Look, node *v1.Node) *table.Table {
 // nodeServiceTable returns a table with the services that a node can run, those
 // that it should run, and its reports.
 func nodeServiceTable(look Look, node *v1.Node) *table.Table {
-	services, claims := map[string]bool{}, map[string]*v1.ServiceClaim{}
-	for _, claim := range node.GetClaims().GetServices() {
-		services[claim.GetName()], claims[claim.GetName()] = true, claim
-	}
-	for _, a := range node.GetAssignments() {
-		services[a.GetService()] = true
-	}
-	reports := map[string]*v1.ServiceReport{}
-	for _, report := range node.GetReports() {
-		services[report.GetService()], reports[report.GetService()] = true, report
-	}
+	services := slices.Concat(
+		word.Each(node.GetClaims().GetServices(), (*v1.ServiceClaim).GetName),
+		word.Each(node.GetAssignments(), (*v1.Assignment).GetService),
+		word.Each(node.GetReports(), (*v1.ServiceReport).GetService),
+	)
+	slices.Sort(services)
 	t := look.table("SERVICE", "WANTED", "POOL", "REPORTS", ">SESSIONS", ">QUEUED", "DRIVER", "ENDPOINTS", "DETAIL")
-	for _, name := range slices.Sorted(maps.Keys(services)) {
-		claim, report, assignment := claims[name], cmp.Or(reports[name], &v1.ServiceReport{}), record.Assignment(node, name)
-		var endpoints []string
-		for _, endpoint := range claim.GetEndpoints() {
-			endpoints = append(endpoints, Address(endpoint))
-		}
+	for _, name := range slices.Compact(services) {
+		claim, report, assignment := record.Claim(node, name), cmp.Or(record.Report(node, name), &v1.ServiceReport{}), record.Assignment(node, name)
+		endpoints := word.Each(claim.GetEndpoints(), Address)
 		driver := claim.GetDriver()
 		if claim == nil {
 			driver = "cannot run it"
@@ -179,11 +160,7 @@ func nodeServiceTable(look Look, node *v1.Node) *table.Table {
 		if claim.GetNeverStop() {
 			driver += ", never stopped"
 		}
-		wanted := word.Of(assignment.GetWanted())
-		if assignment.GetStandIn() {
-			wanted += ", stand-in"
-		}
-		t.Row(name, wanted, word.Or(assignment.GetPool()), table.Paint(look.StateStyle(report.GetState()), reported(report)),
+		t.Row(name, wantedState(assignment), word.Or(assignment.GetPool()), table.Paint(look.StateStyle(report.GetState()), reported(report)),
 			set(report.Sessions), set(report.QueuedMessages), word.Or(driver), word.List(endpoints), detail(report))
 	}
 	return t

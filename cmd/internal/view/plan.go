@@ -23,8 +23,7 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 	belowFloors(out, look, plan.GetBelowFloor())
 	if len(response.GetChanges()) > 0 {
 		out.WriteString(look.Paint.Bold("Topology") + "\n")
-		changes(out, look, response.GetChanges())
-		out.WriteByte('\n')
+		out.WriteString(Changes(look, response.GetChanges()) + "\n")
 	}
 	waves(out, look, "", plan.GetWaves(), wide)
 	conflicts(out, look, plan.GetConflicts())
@@ -117,15 +116,10 @@ func planSummary(look Look, response *v1.PlanTopologyResponse) string {
 
 // Changes returns the differences between two topologies.
 func Changes(look Look, all []*v1.TopologyChange) string {
-	var out strings.Builder
 	if len(all) == 0 {
-		out.WriteString("No difference.\n")
+		return "No difference.\n"
 	}
-	changes(&out, look, all)
-	return out.String()
-}
-
-func changes(out *strings.Builder, look Look, all []*v1.TopologyChange) {
+	out := new(strings.Builder)
 	for _, change := range all {
 		before, after := change.GetBefore(), change.GetAfter()
 		switch {
@@ -137,4 +131,5 @@ func changes(out *strings.Builder, look Look, all []*v1.TopologyChange) {
 			fmt.Fprintf(out, "  %s\n", look.Paint.Warn("~ "+change.GetPath()+": "+before+" → "+after))
 		}
 	}
+	return out.String()
 }

@@ -18,8 +18,7 @@ const mostWaiting = 20
 func Rollout(look Look, r *v1.Rollout) string {
 	var out strings.Builder
 	if r.GetState() == v1.RolloutState_ROLLOUT_STATE_UNSPECIFIED {
-		out.WriteString("Nothing was ordered yet: `roster topology apply -f FILE` does.\n")
-		return out.String()
+		return "Nothing was ordered yet: `roster topology apply -f FILE` does.\n"
 	}
 	out.WriteString(look.Paint.Bold("Rollout") + " " + rolloutHead(look, r) + "\n")
 	var sentences []string

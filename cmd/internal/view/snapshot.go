@@ -6,6 +6,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/proto/english"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 // Snapshot returns the summary of a snapshot.
@@ -20,11 +21,7 @@ func Snapshot(look Look, s *storev1.SnapshotSummary) string {
 	}
 	t.Row("topology", topology)
 	t.Row("nodes", fmt.Sprintf("%d, with %s", s.GetNodes(), english.Count(s.GetAssignments(), "assignment")))
-	var members []string
-	for _, m := range s.GetMembers() {
-		members = append(members, m.GetName())
-	}
-	t.Row("members", word.List(members))
+	t.Row("members", word.List(word.Each(s.GetMembers(), (*v1.Member).GetName)))
 	t.Row("freezes", s.GetFreezes())
 	t.Row("events", s.GetEvents())
 	t.Row("state hash", s.GetStateHash())

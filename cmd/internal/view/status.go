@@ -18,7 +18,8 @@ import (
 const mostNodes = 40
 
 // Status returns the cluster's state and problems, and then its services, nodes
-// and members. On a terminal that has too few lines, it omits what is well.
+// and members. On a terminal that has too few lines, it lists only the nodes that need
+// attention.
 func Status(look Look, s *v1.Status) string {
 	var head strings.Builder
 	head.WriteString(Headline(look, s) + "\n")
@@ -65,7 +66,7 @@ func Headline(look Look, s *v1.Status) string {
 		parts = append(parts, "cluster "+s.GetCluster())
 	}
 	if s.GetStale() {
-		parts = append(parts, look.Paint.Warn("stale: what "+answeredBy(s)+" knew last"))
+		parts = append(parts, look.Paint.Warn("stale: what "+word.Or(memberName(s.GetMembers(), s.GetAnsweredBy()))+" knew last"))
 	}
 	return strings.Join(parts, " · ")
 }
@@ -78,16 +79,6 @@ func topologyTitle(t *v1.StatusTopology) string {
 		title += ", model " + model
 	}
 	return title
-}
-
-// answeredBy returns the name of the member that answered, or its id.
-func answeredBy(s *v1.Status) string {
-	for _, member := range s.GetMembers() {
-		if member.GetId() == s.GetAnsweredBy() && member.GetName() != "" {
-			return member.GetName()
-		}
-	}
-	return word.Or(s.GetAnsweredBy())
 }
 
 // section writes an empty line and a table, unless the table is empty.
@@ -230,9 +221,7 @@ func statusEndpoints(out *strings.Builder, s *v1.Status) {
 
 func statusMembers(look Look, s *v1.Status) *table.Table {
 	t := look.table("MEMBER", "ID", "ADDRESS", "ROLE")
-	members := slices.Clone(s.GetMembers())
-	slices.SortStableFunc(members, func(a, b *v1.StatusMember) int { return strings.Compare(a.GetName(), b.GetName()) })
-	for _, member := range members {
+	for _, member := range ByName(s.GetMembers()) {
 		t.Row(word.Or(member.GetName()), member.GetId(), member.GetAddress(), memberRole(look, member, s.GetMembers()))
 	}
 	return t

@@ -38,10 +38,7 @@ func shortMoves(out *strings.Builder, look Look, indent string, moves []*v1.Move
 	t := look.table("ACTION", "SERVICE", "NODE", "POOL", "WHY")
 	t.Indent = indent + "  "
 	for _, same := range groupMoves(moves) {
-		m, nodes := same[0], make([]string, len(same))
-		for i, move := range same {
-			nodes[i] = move.GetNode()
-		}
+		m, nodes := same[0], word.Each(same, (*v1.Move).GetNode)
 		why := reasons.Text(m.GetReason())
 		if len(same) > 1 {
 			why += " (and so on: --wide tells of each)"
@@ -53,28 +50,30 @@ func shortMoves(out *strings.Builder, look Look, indent string, moves []*v1.Move
 
 // groupMoves groups moves that differ only by their node, if there are more than
 // mostMoves.
-func groupMoves(moves []*v1.Move) (groups [][]*v1.Move) {
+func groupMoves(moves []*v1.Move) [][]*v1.Move {
 	if len(moves) <= mostMoves {
-		for _, m := range moves {
-			groups = append(groups, []*v1.Move{m})
-		}
-		return groups
+		return slices.Collect(slices.Chunk(moves, 1))
 	}
 	type kind struct {
 		service, pool string
 		action        v1.Action
 		standIn       bool
 	}
-	at := map[kind]int{}
-	for _, m := range moves {
-		k := kind{m.GetService(), m.GetPool(), m.GetAction(), m.GetStandIn()}
+	return GroupBy(moves, func(m *v1.Move) kind { return kind{m.GetService(), m.GetPool(), m.GetAction(), m.GetStandIn()} })
+}
+
+// GroupBy groups items with the same key, in the order of each group's first item.
+func GroupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
+	at := map[K]int{}
+	for _, item := range items {
+		k := key(item)
 		i, known := at[k]
 		if !known {
 			i = len(groups)
 			at[k] = i
 			groups = append(groups, nil)
 		}
-		groups[i] = append(groups[i], m)
+		groups[i] = append(groups[i], item)
 	}
 	return groups
 }
@@ -145,10 +144,7 @@ func readyTable(out *strings.Builder, look Look, indent string, ready []*v1.Read
 	t := look.table("READY", ">AT ONCE", ">WHEN DONE", ">FLOOR")
 	t.Indent = indent + "  "
 	for _, r := range ready {
-		style := look.Paint.Good
-		if min(r.GetCommitted(), r.GetSettled()) < r.GetFloor() {
-			style = look.Paint.Bad
-		}
+		style := look.kept(min(r.GetCommitted(), r.GetSettled()), r.GetFloor())
 		t.Row(Where(r.GetService(), r.GetPart()), table.Paint(style, r.GetCommitted()),
 			table.Paint(style, r.GetSettled()), r.GetFloor())
 	}

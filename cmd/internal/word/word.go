@@ -4,6 +4,7 @@
 package word
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -80,8 +81,21 @@ func List(words []string) string {
 
 // Or returns text, or None if it is empty.
 func Or(text string) string {
-	if text == "" {
-		return None
+	return cmp.Or(text, None)
+}
+
+// Each returns a text for each item, such as its name.
+func Each[T any](items []T, text func(T) string) (texts []string) {
+	for _, item := range items {
+		texts = append(texts, text(item))
 	}
-	return text
+	return texts
+}
+
+// YesNo returns "yes" or "no".
+func YesNo(yes bool) string {
+	if yes {
+		return "yes"
+	}
+	return "no"
 }
