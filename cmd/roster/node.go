@@ -44,3 +44,22 @@ func newNodeGet(sh *shell) *cobra.Command {
 		return show(sh, response, err, view.Node, response.GetNode())
 	})
 }
+
+// nodeWrite has the flags of all commands that change a node.
+type nodeWrite struct {
+	writeFlags
+	expected expected
+}
+
+func (n *nodeWrite) addTo(cmd *cobra.Command) {
+	n.writeFlags.addTo(cmd)
+	n.expected.addTo(cmd, "expected-generation", "fail if the node's assignments have changed since this `generation`, which \"roster node get\" shows")
+}
+
+// verb completes a command that changes one node.
+func (n *nodeWrite) verb(sh *shell, cmd *cobra.Command, do func(ctx context.Context, link *connect.Link, args []string) error) *cobra.Command {
+	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1), sh.complete(nodeIDs)
+	n.addTo(cmd)
+	cmd.RunE = sh.linked(do)
+	return cmd
+}

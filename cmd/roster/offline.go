@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"roster/cmd/internal/connect"
+	"roster/fsm/placement"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
@@ -119,4 +122,40 @@ func readTopology(in io.Reader, path string) (*v1.Topology, topology.LineTable, 
 func (c *simulatedCluster) settled() (*whatif.Cluster, error) {
 	after, err := c.Under(c.wanted)
 	return after, impossible(err)
+}
+
+// answered gets the answer from the cluster, or calculates it for a simulated
+// one. live gets the name and the content of the file of -f.
+func answered[Response any](sh *shell, cmd *cobra.Command, paper *offline,
+	live func(ctx context.Context, link *connect.Link, name string, source []byte) (Response, error),
+	onPaper func(*simulatedCluster) (Response, error),
+) (response Response, err error) {
+	if err := paper.validate(cmd); err != nil {
+		return response, err
+	}
+	if paper.asked(cmd) {
+		c, err := paper.read(sh)
+		if err != nil {
+			return response, err
+		}
+		return onPaper(c)
+	}
+	link, err := sh.connect.Open()
+	if err != nil {
+		return response, err
+	}
+	defer link.Close()
+	name, source, err := readSource(sh.in, paper.file)
+	if err != nil {
+		return response, err
+	}
+	return live(cmd.Context(), link, name, source)
+}
+
+// impossible adds a fix to the error of a topology that no nodes could fill.
+func impossible(err error) error {
+	if errors.Is(err, placement.ErrImpossible) {
+		return fmt.Errorf("%w\n  fix: change the topology; no number of nodes helps", err)
+	}
+	return err
 }

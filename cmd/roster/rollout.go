@@ -44,9 +44,6 @@ func (s *rolloutFlags) addTo(cmd *cobra.Command) {
 	s.writeFlags.addTo(cmd)
 }
 
-// waitUsage describes --wait for all commands that wait for a rollout.
-const waitUsage = "wait until the rollout is finished or needs an operator, at most --timeout (default 10m)"
-
 func (s *rolloutFlags) addWaitTo(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&s.wait, "wait", "w", false, waitUsage)
 }

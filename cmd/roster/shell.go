@@ -7,10 +7,8 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/paint"
@@ -122,17 +120,8 @@ func (sh *shell) checked(validate func() error, do func(ctx context.Context, lin
 	}
 }
 
-// list calls a list method until it has all pages, and returns them as one
-// response.
-func list[Request, Response proto.Message](ctx context.Context, sh *shell, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) (Response, error) {
-	ctx, cancel := sh.connect.Call(ctx)
-	defer cancel()
-	return client.ListAll(ctx, method, request)
-}
-
-// call makes one call with the usual timeout.
-func call[Request, Response any](ctx context.Context, sh *shell, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) (Response, error) {
-	ctx, cancel := sh.connect.Call(ctx)
-	defer cancel()
-	return method(ctx, request)
+// told prints the answer to a write: a sentence for the table format, or else
+// the response.
+func (sh *shell) told(response proto.Message, format string, a ...any) error {
+	return sh.printPlain(response, func(view.Look) string { return fmt.Sprintf(format+"\n", a...) })
 }

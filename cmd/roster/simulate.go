@@ -5,27 +5,13 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
 )
-
-// thinking is the default timeout of calls that need much computation.
-const thinking = 5 * time.Minute
-
-// callLong makes a call that may take long.
-func callLong[Request, Response any](ctx context.Context, sh *shell, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) (Response, error) {
-	ctx, cancel := sh.connect.Long(ctx, thinking)
-	defer cancel()
-	return method(ctx, request)
-}
 
 // failKinds are the valid prefixes of a loss.
 var failKinds = []string{"node:", "zone:", "region:", "member:"}
@@ -93,12 +79,4 @@ func checkFail(fail []string) error {
 		}
 	}
 	return nil
-}
-
-// unsupported explains the error of a member that is too old for a call.
-func unsupported(err error) error {
-	if status.Code(err) == codes.Unimplemented {
-		return errors.New("the member that answered is too old to know this: upgrade it, or ask another with --member")
-	}
-	return err
 }

@@ -2,11 +2,9 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
@@ -16,17 +14,11 @@ import (
 	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/follow"
-	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
-	"roster/cmd/internal/word"
 	"roster/fsm/whatif"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
-
-// waitBound is the default timeout of --wait.
-const waitBound = 10 * time.Minute
 
 // topologyChange has the common steps of apply and rollback: plan, show, ask,
 // change, wait.
@@ -151,32 +143,4 @@ func noTerminal(basis string) string {
 func (c *topologyChange) done(response proto.Message, changed bool, sentence string) error {
 	c.changed = changed
 	return c.sh.told(response, "%s", sentence)
-}
-
-// follow shows the cluster's progress until it has settled.
-func (sh *shell) follow(ctx context.Context, link *connect.Link, revision uint64) error {
-	read := func(ctx context.Context) (*v1.Status, error) { return sh.status(ctx, link, false) }
-	settled, err := waitOnScreen(ctx, sh, waitBound, "", func(ctx context.Context, progress follow.Progress) (*v1.Status, error) {
-		return follow.Settled(ctx, revision, read, progress)
-	})
-	if err != nil {
-		return err
-	}
-	sh.say("Settled on revision %d.", settled.GetTopology().GetRevision())
-	return nil
-}
-
-// waitOnScreen runs wait with a timeout, and draws its progress. Each line about remaining
-// work begins with prefix.
-func waitOnScreen[Result any](ctx context.Context, sh *shell, bound time.Duration, prefix string, wait func(context.Context, follow.Progress) (Result, error)) (Result, error) {
-	ctx, cancel := sh.connect.Long(ctx, bound)
-	defer cancel()
-	// The output is only for answers, so progress goes to stderr.
-	live := screen.New(sh.err)
-	var drawing error
-	result, err := wait(ctx, func(s *v1.Status, left []string, lastError error) {
-		notes := word.Each(left, func(sentence string) string { return prefix + sentence })
-		drawing = errors.Join(drawing, live.Draw(screen.Frame{Status: s, Notes: notes, LastError: exit.Sentence(lastError)}))
-	})
-	return result, errors.Join(err, drawing, live.Close())
 }

@@ -8,6 +8,7 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
+	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -59,34 +60,16 @@ the moves of a wave:
 	return cmd
 }
 
-// answered gets the answer from the cluster, or calculates it for a simulated
-// one. live gets the name and the content of the file of -f.
-func answered[Response any](sh *shell, cmd *cobra.Command, paper *offline,
-	live func(ctx context.Context, link *connect.Link, name string, source []byte) (Response, error),
-	onPaper func(*simulatedCluster) (Response, error),
-) (response Response, err error) {
-	if err := paper.validate(cmd); err != nil {
-		return response, err
-	}
-	if paper.asked(cmd) {
-		c, err := paper.read(sh)
-		if err != nil {
-			return response, err
-		}
-		return onPaper(c)
-	}
-	link, err := sh.connect.Open()
-	if err != nil {
-		return response, err
-	}
-	defer link.Close()
-	name, source, err := readSource(sh.in, paper.file)
-	if err != nil {
-		return response, err
-	}
-	return live(cmd.Context(), link, name, source)
-}
-
 func addWideFlag(cmd *cobra.Command, wide *bool) {
 	cmd.Flags().BoolVar(wide, "wide", false, "also show the steps and the time limit of each move, and what happens if it fails")
+}
+
+// plan returns the same answer as a member of a real cluster.
+func (c *simulatedCluster) plan() (*v1.PlanTopologyResponse, error) {
+	plan, err := c.Plan(c.wanted)
+	if err != nil {
+		return nil, impossible(err)
+	}
+	c.lines.Mark(plan.GetConflicts())
+	return &v1.PlanTopologyResponse{Plan: plan, Changes: topology.Diff(c.from, c.wanted)}, nil
 }

@@ -1,16 +1,13 @@
 package view
 
 import (
-	"cmp"
 	"fmt"
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
-	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -65,16 +62,6 @@ func Address(endpoint *v1.Endpoint) string {
 	return net.JoinHostPort(endpoint.GetHost(), strconv.FormatUint(uint64(endpoint.GetPort()), 10)) + endpoint.GetPath()
 }
 
-// Members returns a table with one member per line.
-func Members(look Look, members []*v1.Member) string {
-	t := look.table("MEMBER", "ID", "ADDRESS", "RAFT ADDRESS", "ROLE", "VERSION")
-	for _, member := range ByName(members) {
-		t.Row(word.Or(member.GetName()), member.GetId(), member.GetAddress(), member.GetRaftAddress(),
-			memberRole(look, member, members), word.Or(member.GetVersion()))
-	}
-	return orNone(t, "No member is known.")
-}
-
 // Revisions returns a table with one topology revision per line, from new to
 // old.
 func Revisions(look Look, revisions []*v1.TopologyRevision) string {
@@ -89,72 +76,3 @@ func Revisions(look Look, revisions []*v1.TopologyRevision) string {
 	}
 	return orNone(t, "No topology was applied yet.")
 }
-
-// Events returns a table with one event per line, from old to new.
-func Events(look Look, events []*v1.Event) string {
-	t := look.table(">INDEX", "TIME", "EVENT", "BY", "WHAT")
-	for _, event := range slices.Backward(events) {
-		t.Row(event.GetIndex(), word.Time(event.GetTime()), table.Paint(look.EventStyle(event), event.GetKind()),
-			word.Who(event.GetActor()), EventText(event))
-	}
-	return orNone(t, "No event matches.")
-}
-
-// EventLines returns one event per line, in the given order, without a header.
-func EventLines(look Look, events []*v1.Event) string {
-	var out strings.Builder
-	for _, event := range events {
-		out.WriteString(Event(look, event) + "\n")
-	}
-	return out.String()
-}
-
-// Event returns one event as a line.
-func Event(look Look, event *v1.Event) string {
-	return fmt.Sprintf("%s  %s  %s", look.Paint.Dim(fmt.Sprintf("%-6d", event.GetIndex())+"  "+word.Time(event.GetTime())),
-		EventKind(look, event), EventText(event))
-}
-
-// EventKind returns the kind of an event in its colour.
-func EventKind(look Look, event *v1.Event) string {
-	return look.EventStyle(event)(fmt.Sprintf("%-19s", event.GetKind()))
-}
-
-// EventStyle returns the colour of an event.
-func (l Look) EventStyle(event *v1.Event) func(string) string {
-	kind := event.GetKind()
-	_, happened, _ := strings.Cut(kind, ".")
-	switch {
-	case happened == "down", strings.Contains(kind, "fail"), strings.Contains(kind, "broken"):
-		return l.Paint.Bad
-	case slices.Contains(warned, happened), kind == fsm.EventFreezeCreated, strings.Contains(kind, "refused"):
-		return l.Paint.Warn
-	case slices.Contains(welcome, happened):
-		return l.Paint.Good
-	default:
-		return l.Paint.Note
-	}
-}
-
-// These are second words of event kinds. Those in warned need attention, and
-// those in welcome end a problem.
-var (
-	warned  = []string{"suspect", "not_ready", "drain", "stop", "stand-in", "frozen", "ahead", "began", "rejected"}
-	welcome = []string{"ready", "up", "restored", "returned", "unfrozen", "confirmed", "adopted", "ended", "expired", "settled", "approved"}
-)
-
-// EventText returns the event's message and reason.
-func EventText(event *v1.Event) string {
-	text := reasons.Text(event.GetMessage())
-	if text == "" {
-		parts := []string{event.GetService(), event.GetNode(), event.GetPool(), event.GetMember()}
-		text = strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
-	}
-	if event.GetReason() == nil {
-		return text
-	}
-	return text + ": " + reasons.Text(event.GetReason())
-}
-
-// orNone returns the table, or the sentence none if there are no rows.
-func orNone(t *table.Table, none string) string { return cmp.Or(t.String(), none+"\n") }

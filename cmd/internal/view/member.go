@@ -62,3 +62,13 @@ func memberName[M member](all []M, id string) string {
 	}
 	return id
 }
+
+// Members returns a table with one member per line.
+func Members(look Look, members []*v1.Member) string {
+	t := look.table("MEMBER", "ID", "ADDRESS", "RAFT ADDRESS", "ROLE", "VERSION")
+	for _, member := range ByName(members) {
+		t.Row(word.Or(member.GetName()), member.GetId(), member.GetAddress(), member.GetRaftAddress(),
+			memberRole(look, member, members), word.Or(member.GetVersion()))
+	}
+	return orNone(t, "No member is known.")
+}

@@ -110,19 +110,3 @@ func canary(c *v1.Canary) (sentences []string) {
 	}
 	return []string{text}
 }
-
-// survival returns the losses that the cluster would survive. Status has a sentence for each
-// broken promise, and `roster survive` shows all other losses.
-func survival(look Look, status *v1.Status) string {
-	s := status.GetSurvival()
-	var parts []string
-	for _, loss := range []struct {
-		survived bool
-		name     string
-	}{{s.GetAnyNode(), "any node"}, {s.GetAnyZone(), "any zone"}, {s.GetAnyRegion(), "any region"}, {s.GetMembers() > 0, english.Count(s.GetMembers(), "member")}} {
-		if loss.survived {
-			parts = append(parts, look.Paint.Good(loss.name))
-		}
-	}
-	return strings.Join(parts, ", ")
-}

@@ -81,13 +81,6 @@ func topologyTitle(t *v1.StatusTopology) string {
 	return title
 }
 
-// section writes an empty line and a table, unless the table is empty.
-func section(out *strings.Builder, t *table.Table) {
-	if text := t.String(); text != "" {
-		out.WriteString("\n" + text)
-	}
-}
-
 func statusServices(look Look, s *v1.Status) *table.Table {
 	columns := []string{"SERVICE", ">READY", ">FLOOR", ">WANTED"}
 	standIn := false

@@ -5,6 +5,7 @@
 package view
 
 import (
+	"cmp"
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -80,4 +81,14 @@ func (l Look) height(text string) (lines int) {
 		}
 	}
 	return lines
+}
+
+// orNone returns the table, or the sentence none if there are no rows.
+func orNone(t *table.Table, none string) string { return cmp.Or(t.String(), none+"\n") }
+
+// section writes an empty line and a table, unless the table is empty.
+func section(out *strings.Builder, t *table.Table) {
+	if text := t.String(); text != "" {
+		out.WriteString("\n" + text)
+	}
 }

@@ -7,12 +7,64 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/output"
 	"roster/fsm/record"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )
+
+func newNodeRemove(sh *shell) *cobra.Command {
+	var write nodeWrite
+	var force bool
+	cmd := &cobra.Command{
+		Use:   "remove NODE",
+		Short: "Remove a node from the cluster",
+		Long: `Remove a node from the cluster. It must be down and have no assignments, unless you add
+--force. Services that still run on its host continue to run.
+
+With --force, services can fall below their floors, because the node no longer counts. The
+command shows these effects.
+
+The node's agent cannot connect again. To add the host again, move the agent's data folder
+away, and run "roster agent join" with a new token.`,
+	}
+	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if it is up or has assignments")
+	write.addYesTo(cmd)
+	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		var cost []string
+		if force {
+			cost = sh.costOfRemoval(ctx, link, args[0])
+		}
+		if !write.yes {
+			if _, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]}); err != nil {
+				return err
+			}
+			for _, sentence := range cost {
+				sh.say("%s", sentence)
+			}
+		}
+		if err := write.confirm(ctx, sh, fmt.Sprintf("Remove node %s permanently?", args[0]), "fix: add --yes to remove it without a question"); err != nil {
+			return err
+		}
+		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).RemoveNode, &v1.RemoveNodeRequest{
+			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Force: force,
+		})
+		if err != nil {
+			return write.outcome(err)
+		}
+		if sh.format != output.Table {
+			for _, sentence := range cost {
+				sh.say("%s", sentence)
+			}
+			cost = nil
+		}
+		return sh.told(response, "%s", strings.Join(append([]string{args[0] + " is removed. Its services continue to run."}, cost...), "\n"))
+	})
+}
 
 // costOfRemoval returns sentences about what the cluster loses if a node is
 // removed by force. If the status cannot be read, it says so and does not stop

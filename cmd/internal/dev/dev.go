@@ -1,3 +1,10 @@
+// Package dev implements `roster dev`: a whole cluster in one process. Its
+// members use real ports and disks, and its agents run small servers with a
+// greeting in each protocol. It is for trying Roster and for tests. Code for
+// production must not import it, and it uses only the cluster's public API.
+//
+// Begin reading at Session.Run. The methods of a Cluster are safe for
+// concurrent use.
 package dev
 
 import (
