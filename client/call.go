@@ -60,9 +60,9 @@ func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opt
 				failingSince = time.Now()
 			}
 			switch {
-			case ended(err) && over(ctx) != nil:
+			case ended(err) && contextEnd(ctx) != nil:
 				unanswered.add(m.address, errSilent, write && sent)
-				unanswered.Cause = over(ctx)
+				unanswered.Cause = contextEnd(ctx)
 				return unanswered
 			case status.Code(err) != codes.Unavailable:
 				c.prefer(m)
@@ -145,7 +145,7 @@ func (c *Client) storeClusterTime(header metadata.MD) {
 	for _, v := range header.Get(TimeHeader) {
 		// Ignore times before 1970, and times that do not fit into a UUIDv7.
 		if ms, err := strconv.ParseInt(v, 10, 64); err == nil && ms > 0 && ms < 1<<48 {
-			c.clock.tell(time.UnixMilli(ms), time.Now())
+			c.clock.observe(time.UnixMilli(ms), time.Now())
 		}
 	}
 }
@@ -167,9 +167,9 @@ func ended(err error) bool {
 	return code == codes.Canceled || code == codes.DeadlineExceeded
 }
 
-// over returns how the context ended, or is about to end. It returns nil if the context
+// contextEnd returns how the context ended, or is about to end. It returns nil if the context
 // continues. The member has the same deadline, and may notice it a moment earlier.
-func over(ctx context.Context) error {
+func contextEnd(ctx context.Context) error {
 	if deadline, ok := ctx.Deadline(); ok && ctx.Err() == nil && time.Until(deadline) < 100*time.Millisecond {
 		return context.DeadlineExceeded
 	}

@@ -242,7 +242,7 @@ func TestARefusalIsNotTriedAgain(t *testing.T) {
 	}
 }
 
-func TestAMembersOwnDeadlineIsItsWord(t *testing.T) {
+func TestAMembersOwnDeadlineErrorIsReturned(t *testing.T) {
 	a := start(t)
 	a.does(func(context.Context, *fake) error { return status.Error(codes.DeadlineExceeded, "it took too long") })
 	c := newClient(t, client.Config{Members: []string{a.address}})

@@ -22,7 +22,7 @@ type Client struct {
 	config Config
 	log    *slog.Logger
 	clock  clusterClock
-	ids    minter
+	ids    idGenerator
 
 	mu      sync.Mutex
 	closed  bool

@@ -89,7 +89,7 @@ func (e *UnansweredError) GRPCStatus() *status.Status {
 			return with
 		}
 		return s
-	case e.all(distrustful):
+	case e.all(isTrustError):
 		return status.New(codes.Unauthenticated, e.Error())
 	case errors.Is(e.Cause, context.Canceled):
 		return status.New(codes.Canceled, e.Error())
@@ -132,7 +132,7 @@ func (e *UnansweredError) add(address string, err error, mayHaveWritten bool) {
 // permanent reports whether every member failed because trust was missing, or because it
 // was dialled in the wrong way. Further attempts do not fix that.
 func (e *UnansweredError) permanent() bool {
-	return e.all(func(err error) bool { return distrustful(err) || misdialled(err) })
+	return e.all(func(err error) bool { return isTrustError(err) || misdialled(err) })
 }
 
 // UnknownOutcomeError means that a write without a request id failed after it may have

@@ -22,10 +22,10 @@ import (
 // it answers NOT_SERVING.
 const (
 	// A call sends health checks more often than a stream, which may wait for hours.
-	callAsks   = 500 * time.Millisecond
-	streamAsks = 2 * time.Second
-	// answersWithin bounds the wait for the answer of a health check.
-	answersWithin = 1500 * time.Millisecond
+	callCheckInterval   = 500 * time.Millisecond
+	streamCheckInterval = 2 * time.Second
+	// healthCheckTimeout bounds the wait for the answer of a health check.
+	healthCheckTimeout = 1500 * time.Millisecond
 )
 
 var (
@@ -41,30 +41,30 @@ func EndSilentCall(ctx context.Context, method string, args, reply any, conn *gr
 	if strings.HasPrefix(method, "/grpc.health.") {
 		return invoke(ctx, method, args, reply, conn, options...)
 	}
-	ctx, end := endWhenSilent(ctx, conn, callAsks)
+	ctx, end := endWhenSilent(ctx, conn, callCheckInterval)
 	defer end()
 	return silentOr(ctx, invoke(ctx, method, args, reply, conn, options...))
 }
 
 // EndSilentStream is EndSilentCall for streams.
 func EndSilentStream(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption) (grpc.ClientStream, error) {
-	ctx, end := endWhenSilent(ctx, conn, streamAsks)
+	ctx, end := endWhenSilent(ctx, conn, streamCheckInterval)
 	s, err := open(ctx, desc, conn, method, options...)
 	if err != nil {
 		defer end()
 		return nil, silentOr(ctx, err)
 	}
-	return &heardStream{ClientStream: s, ctx: ctx, end: end}, nil
+	return &healthCheckedStream{ClientStream: s, ctx: ctx, end: end}, nil
 }
 
-type heardStream struct {
+type healthCheckedStream struct {
 	grpc.ClientStream
 	ctx context.Context //nolint:containedctx // its cause says why the stream ended
 	end func()
 }
 
 // RecvMsg receives the next message.
-func (s *heardStream) RecvMsg(m any) error {
+func (s *healthCheckedStream) RecvMsg(m any) error {
 	err := s.ClientStream.RecvMsg(m)
 	if err == nil {
 		return nil
@@ -95,7 +95,7 @@ func endWhenSilent(ctx context.Context, conn *grpc.ClientConn, every time.Durati
 // answers reports whether a member answers a health check in time, and its disk works.
 func answers(ctx context.Context, conn *grpc.ClientConn) bool {
 	own, _ := Attempt(ctx) // a sent health check does not mean that the call was sent
-	own, cancel := context.WithTimeout(own, answersWithin)
+	own, cancel := context.WithTimeout(own, healthCheckTimeout)
 	defer cancel()
 	answer, err := healthv1.NewHealthClient(conn).Check(own, &healthv1.HealthCheckRequest{})
 	silent := status.Code(err) == codes.DeadlineExceeded || answer.GetStatus() == healthv1.HealthCheckResponse_NOT_SERVING

@@ -44,7 +44,7 @@ func raftPort(t *testing.T, f identity.Files) string {
 }
 
 // If a member was dialled in the wrong way, waiting does not help.
-func TestAMemberDialledInTheWrongWayIsToldAtOnceWithTheFix(t *testing.T) {
+func TestAMisdialledCallFailsAtOnceWithAFix(t *testing.T) {
 	a := authority(t, "c")
 	member := files(t, a, a, identity.Member, "m1", identity.Issue{})
 	with := clientTLS(t, files(t, a, a, identity.Admin, "x", identity.Issue{}))

@@ -115,9 +115,9 @@ var alerts = map[string]string{
 	"remote error: tls: protocol version not supported": "the member speaks TLS 1.3 only",
 }
 
-// distrustful reports whether an error means that one side does not trust the other.
+// isTrustError reports whether an error means that one side does not trust the other.
 // grpc keeps only the text of a failed handshake.
-func distrustful(err error) bool {
+func isTrustError(err error) bool {
 	text := err.Error()
 	for alert := range alerts {
 		if strings.Contains(text, alert) {

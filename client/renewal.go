@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// lookEvery is how often a Renewal reads the certificate again. An operator may have
+	// rereadInterval is how often a Renewal reads the certificate again. An operator may have
 	// replaced it, and the clock may have been set.
-	lookEvery = time.Minute
-	// firstAsk and lastAsk limit the pause after a failed renewal.
-	firstAsk, lastAsk = time.Second, 5 * time.Minute
+	rereadInterval = time.Minute
+	// firstRetry and lastRetry limit the pause after a failed renewal.
+	firstRetry, lastRetry = time.Second, 5 * time.Minute
 )
 
 // Renewal renews a certificate of the cluster's own authority at two thirds of its life,
@@ -32,13 +32,13 @@ type Renewal struct {
 	Renewed func()
 	Logger  *slog.Logger
 
-	trust atomic.Uint32
-	news  chan struct{}
+	trust        atomic.Uint32
+	trustChanged chan struct{}
 }
 
 // NewRenewal returns a Renewal of the given files.
 func NewRenewal(files identity.Files) *Renewal {
-	return &Renewal{Files: files, news: make(chan struct{}, 1)}
+	return &Renewal{Files: files, trustChanged: make(chan struct{}, 1)}
 }
 
 // RenewCertificate asks any member for a new certificate of the caller, for a public key
@@ -55,7 +55,7 @@ func (r *Renewal) Trust(hash uint32) {
 		return
 	}
 	select {
-	case r.news <- struct{}{}:
+	case r.trustChanged <- struct{}{}:
 	default:
 	}
 }
@@ -66,7 +66,7 @@ func (r *Renewal) Run(ctx context.Context) {
 		leaf, err := r.Files.Leaf()
 		if err == nil && !r.outdated() && time.Until(due(leaf)) > 0 {
 			failures = 0
-			r.sleep(ctx, min(time.Until(due(leaf)), lookEvery))
+			r.sleep(ctx, min(time.Until(due(leaf)), rereadInterval))
 			continue
 		}
 		if err == nil {
@@ -78,7 +78,7 @@ func (r *Renewal) Run(ctx context.Context) {
 		} else if ctx.Err() == nil {
 			r.warn(leaf, err)
 		}
-		pause.For(ctx, firstAsk+pause.Jitter(pause.Doubled(firstAsk, lastAsk, failures)))
+		pause.For(ctx, firstRetry+pause.Jitter(pause.Doubled(firstRetry, lastRetry, failures)))
 		failures++
 	}
 }
@@ -109,8 +109,8 @@ func (r *Renewal) sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-timer.C:
-	case <-r.news:
-		pause.For(ctx, pause.Jitter(firstAsk))
+	case <-r.trustChanged:
+		pause.For(ctx, pause.Jitter(firstRetry))
 	}
 }
 

@@ -21,41 +21,41 @@ const ClusterHeader = "roster-cluster"
 // it.
 type clusterClock struct {
 	mu sync.Mutex
-	// told is the newest cluster time. It is zero before the first reply.
-	told time.Time
-	// heard is when that reply arrived, by this machine's monotonic clock.
-	heard time.Time
+	// latest is the newest cluster time. It is zero before the first reply.
+	latest time.Time
+	// receivedAt is when that reply arrived, by this machine's monotonic clock.
+	receivedAt time.Time
 }
 
-// tell stores the cluster time of a reply. It ignores a time older than the stored one,
+// observe stores the cluster time of a reply. It ignores a time older than the stored one,
 // since replies of several members may arrive out of order.
-func (c *clusterClock) tell(cluster, now time.Time) {
+func (c *clusterClock) observe(cluster, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.told.IsZero() || cluster.After(c.told) {
-		c.told, c.heard = cluster, now
+	if c.latest.IsZero() || cluster.After(c.latest) {
+		c.latest, c.receivedAt = cluster, now
 	}
 }
 
 func (c *clusterClock) now(now time.Time) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.told.IsZero() {
+	if c.latest.IsZero() {
 		return now
 	}
-	return c.told.Add(max(0, now.Sub(c.heard)))
+	return c.latest.Add(max(0, now.Sub(c.receivedAt)))
 }
 
-// minter creates UUIDv7 ids (RFC 9562 §5.7), each greater than the one before. An id
+// idGenerator creates UUIDv7 ids (RFC 9562 §5.7), each greater than the one before. An id
 // has 48 bits for the time in milliseconds, 12 bits for a counter (§6.2, method 1), and
 // 62 random bits.
-type minter struct {
+type idGenerator struct {
 	mu      sync.Mutex
 	millis  uint64
 	counter uint16
 }
 
-func (m *minter) next(now time.Time) string {
+func (m *idGenerator) next(now time.Time) string {
 	var id uuid.UUID
 	_, _ = rand.Read(id[:]) // crypto/rand never returns an error, but ends the program
 	m.mu.Lock()

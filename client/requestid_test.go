@@ -17,7 +17,7 @@ import (
 
 func TestRequestIDsRiseWhateverTheClockDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var m minter
+		var m idGenerator
 		before := ""
 		for _, ms := range rapid.SliceOfN(rapid.OneOf(rapid.Int64Range(0, 3), rapid.Int64Range(-5, 1<<47)), 1, 40).Draw(t, "times") {
 			for range rapid.SampledFrom([]int{1, 2, 5000}).Draw(t, "ids") {
@@ -46,39 +46,39 @@ func millisOf(t *testing.T, id string) int64 {
 	return s*1000 + ns/1e6
 }
 
-func TestRequestIDsHaveTheClustersTimeOnceAReplyToldIt(t *testing.T) {
+func TestRequestIDsHaveTheClustersTimeAfterAReply(t *testing.T) {
 	now := time.Now()
-	told := now.Add(-72 * time.Hour) // this machine's clock is far ahead
+	clusterTime := now.Add(-72 * time.Hour) // this machine's clock is far ahead
 	var k clusterClock
-	var m minter
+	var m idGenerator
 	if got := k.now(now); !got.Equal(now) {
 		t.Errorf("before any reply it is %v", got)
 	}
-	k.tell(told, now)
-	if got := k.now(now.Add(5 * time.Second)); !got.Equal(told.Add(5 * time.Second)) {
-		t.Errorf("after 5 s it is %v, told was %v", got, told)
+	k.observe(clusterTime, now)
+	if got := k.now(now.Add(5 * time.Second)); !got.Equal(clusterTime.Add(5 * time.Second)) {
+		t.Errorf("after 5 s it is %v, clusterTime was %v", got, clusterTime)
 	}
-	if got := millisOf(t, m.next(k.now(now))); got != told.UnixMilli() {
-		t.Errorf("id at %d, cluster at %d", got, told.UnixMilli())
+	if got := millisOf(t, m.next(k.now(now))); got != clusterTime.UnixMilli() {
+		t.Errorf("id at %d, cluster at %d", got, clusterTime.UnixMilli())
 	}
 	// A delayed reply of another member does not set the time back.
-	k.tell(told.Add(-time.Minute), now)
-	if got := k.now(now); !got.Equal(told) {
+	k.observe(clusterTime.Add(-time.Minute), now)
+	if got := k.now(now); !got.Equal(clusterTime) {
 		t.Errorf("after an older reply it is %v", got)
 	}
 }
 
-func TestATimeThatIsNoneIsIgnored(t *testing.T) {
+func TestAnInvalidClusterTimeIsIgnored(t *testing.T) {
 	c := &Client{}
 	for _, v := range []string{"", "soon", "1e3", "99999999999999999999", "-5", "0", "281474976710656"} {
 		c.storeClusterTime(metadata.Pairs(TimeHeader, v))
 	}
-	if !c.clock.told.IsZero() {
-		t.Errorf("told %v", c.clock.told)
+	if !c.clock.latest.IsZero() {
+		t.Errorf("clusterTime %v", c.clock.latest)
 	}
 	c.storeClusterTime(metadata.Pairs(TimeHeader, "1893553445060"))
-	if c.clock.told.UnixMilli() != 1893553445060 {
-		t.Errorf("told %v", c.clock.told)
+	if c.clock.latest.UnixMilli() != 1893553445060 {
+		t.Errorf("clusterTime %v", c.clock.latest)
 	}
 }
 
@@ -143,8 +143,8 @@ func TestEveryPublicWriteIsRepeatableWithItsRequestIDAndOnlyThen(t *testing.T) {
 	}
 }
 
-func TestBoundsOfTheMinter(t *testing.T) {
-	var m minter
+func TestBoundsOfTheIDGenerator(t *testing.T) {
+	var m idGenerator
 	first := m.next(time.UnixMilli(math.MaxInt64 / 2))
 	if second := m.next(time.Now()); second <= first {
 		t.Errorf("%s after %s", second, first)

@@ -12,9 +12,9 @@ import (
 // stream is a stream on one member. It also stores the cluster's time from the reply.
 type stream struct {
 	grpc.ClientStream
-	client *Client
-	member *member
-	heard  sync.Once
+	client     *Client
+	member     *member
+	headerOnce sync.Once
 }
 
 func (c *Client) open(ctx context.Context, m *member, desc *grpc.StreamDesc, method string, opts []grpc.CallOption) (grpc.ClientStream, error) {
@@ -37,7 +37,7 @@ func (s *stream) RecvMsg(m any) error {
 		s.client.avoid(s.member)
 	}
 	if err == nil {
-		s.heard.Do(func() {
+		s.headerOnce.Do(func() {
 			// A message has arrived, so the header has arrived too, and Header does not
 			// block.
 			if header, err := s.Header(); err == nil {

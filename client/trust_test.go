@@ -97,7 +97,7 @@ func TestOneMemberWithABadCertificateDoesNotStopACall(t *testing.T) {
 
 // Missing trust does not return by itself. So the call ends at once, long before its
 // deadline, and says what is wrong.
-func TestWhereNobodyTrustsTheCallEndsAtOnceAndSaysWhy(t *testing.T) {
+func TestACallWithoutTrustEndsAtOnceAndSaysWhy(t *testing.T) {
 	a, twin := authority(t, "c"), authority(t, "c")
 	other := authority(t, "d")
 	now := identity.Issue{}

@@ -87,7 +87,7 @@ func LoadAuthority(dir string) (*Authority, error) {
 	}
 	a, err := fromPair(pair, err)
 	if err == nil {
-		err = current(a.cert, time.Now())
+		err = checkValidity(a.cert, time.Now())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("authority in %s: %w", dir, err)

@@ -35,7 +35,7 @@ func TestAnIdentityIsReadExactlyAsItIsWritten(t *testing.T) {
 	})
 }
 
-func TestWhatIsNoIdentityIsRefused(t *testing.T) {
+func TestAnInvalidIdentityIsRefused(t *testing.T) {
 	for _, uri := range []string{
 		"", "roster://", "roster://a", "roster://a/admin", "roster://a/admin/", "roster://a//x", "roster:///admin/x",
 		"roster://a/user/x", "roster://a/Admin/x", "Roster://a/admin/x", "spiffe://a/admin/x", "roster://a/admin/x/y",

@@ -31,12 +31,12 @@ func (f Files) CheckMember(cluster, name string) error {
 		return fmt.Errorf("certificate %s: %w: it is for %s, this is member %s: issue one with `roster certs member %s`, or name the data folder of member %s",
 			f.Cert, ErrNotOwn, c.identity, name, name, c.identity.Name)
 	}
-	return c.chain(f)
+	return c.verifyChain(f)
 }
 
-// chain checks the certificate against the authority, at a time when the certificate
+// verifyChain checks the certificate against the authority, at a time when the certificate
 // was valid.
-func (c *credentials) chain(f Files) error {
+func (c *credentials) verifyChain(f Files) error {
 	now := time.Now()
 	if leaf := c.cert.Leaf; now.After(leaf.NotAfter) {
 		now = leaf.NotAfter

@@ -38,7 +38,7 @@ func (r *Recheck) Begin(now time.Time) (check func(chain []*x509.Certificate) er
 	}
 	return func(chain []*x509.Certificate) error {
 		if len(chain) > 0 && now.After(chain[0].NotAfter) {
-			return current(chain[0], now)
+			return checkValidity(chain[0], now)
 		}
 		return full(chain)
 	}

@@ -120,7 +120,7 @@ func ClientTLS(files Files, cluster string) (*tls.Config, error) {
 		},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			cert := s.now().cert
-			if err := current(cert.Leaf, time.Now()); err != nil {
+			if err := checkValidity(cert.Leaf, time.Now()); err != nil {
 				// Report the fault here. The server's alert would not name this certificate.
 				return nil, fmt.Errorf("own certificate %s: %w", files.Cert, err)
 			}
@@ -146,8 +146,8 @@ func open(files Files, cluster string) (*store, string, error) {
 	return s, cluster, nil
 }
 
-// current returns an error unless a certificate is valid at a time.
-func current(leaf *x509.Certificate, now time.Time) error {
+// checkValidity returns an error unless a certificate is valid at a time.
+func checkValidity(leaf *x509.Certificate, now time.Time) error {
 	if leaf == nil {
 		return errors.New("certificate was not parsed")
 	}

@@ -153,7 +153,7 @@ func TestAnAgentThatListensIsNoMemberEvenWithAServersCertificate(t *testing.T) {
 	<-results
 }
 
-func TestAServerTurnsAwayWhoeverIsNotOfTheCluster(t *testing.T) {
+func TestAServerRefusesClientsFromOutsideTheCluster(t *testing.T) {
 	a, twin := authority(t, "c"), authority(t, "c")
 	address, results := echo(t, server(t, issue(t, a, Member, "m1", Issue{}), "c"))
 	present := func(auth *Authority, with Issue) []tls.Certificate {
@@ -211,7 +211,7 @@ func TestAServerTurnsAwayWhoeverIsNotOfTheCluster(t *testing.T) {
 	}
 }
 
-func TestACallerWithAnExpiredCertificateIsToldSoByItself(t *testing.T) {
+func TestAClientReportsItsOwnExpiredCertificate(t *testing.T) {
 	a := authority(t, "c")
 	address, results := echo(t, server(t, issue(t, a, Member, "m1", Issue{}), "c"))
 	old := issue(t, a, Admin, "x", Issue{NotBefore: time.Now().Add(-48 * time.Hour), Validity: time.Hour})

@@ -30,7 +30,7 @@ the error and keeps the old config.`,
 		if err != nil {
 			return err
 		}
-		return reloading(cmd.Context(), logger, func() (*agent.Agent, error) {
+		return runWithReload(cmd.Context(), logger, func() (*agent.Agent, error) {
 			config, err := agent.LoadConfig(path)
 			if err != nil {
 				return nil, err

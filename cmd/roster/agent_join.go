@@ -40,7 +40,7 @@ again with a new token. The node's services continue to run.`,
 			return err
 		}
 		if written {
-			sh.say("%s was written.", path)
+			sh.printLine("%s was written.", path)
 		}
 		place, err := agent.ReadPlace(path)
 		if err != nil {
@@ -53,8 +53,8 @@ again with a new token. The node's services continue to run.`,
 		if err := place.Store(joined); err != nil {
 			return fmt.Errorf("join: %w", err)
 		}
-		sh.say("Node %s has a certificate of cluster %s.", place.Node, joined.GetCluster())
-		sh.say("Start its agent:  roster agent --config %s", path)
+		sh.printLine("Node %s has a certificate of cluster %s.", place.Node, joined.GetCluster())
+		sh.printLine("Start its agent:  roster agent --config %s", path)
 		return nil
 	}
 	return cmd

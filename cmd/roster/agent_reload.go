@@ -10,9 +10,9 @@ import (
 	"roster/agent"
 )
 
-// reloading runs an agent until ctx ends. At each SIGHUP it loads the config
+// runWithReload runs an agent until ctx ends. At each SIGHUP it loads the config
 // and starts a new agent with it. The daemons continue to run.
-func reloading(ctx context.Context, logger *slog.Logger, load func() (*agent.Agent, error)) error {
+func runWithReload(ctx context.Context, logger *slog.Logger, load func() (*agent.Agent, error)) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)

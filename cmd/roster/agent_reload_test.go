@@ -19,7 +19,7 @@ func TestSIGHUPLoadsTheAgentsConfigAgainAndAFaultInItEndsNothing(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	err := reloading(ctx, slog.New(slog.DiscardHandler), func() (*agent.Agent, error) {
+	err := runWithReload(ctx, slog.New(slog.DiscardHandler), func() (*agent.Agent, error) {
 		switch loads++; loads {
 		case 1:
 			hangUp()

@@ -23,10 +23,10 @@ func newAssignmentList(sh *shell) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&request.Node, "node", "", "only this `node`")
 	cmd.Flags().StringVar(&request.Service, "service", "", "only this `service`")
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewAssignmentServiceClient(link).ListAssignments, request)
 		if err == nil && request.GetService() != "" && !assigned(response.GetNodes()) {
-			err = sh.knownService(ctx, link, request.GetService())
+			err = sh.checkService(ctx, link, request.GetService())
 		}
 		return show(sh, response, err, view.Assignments, response.GetNodes())
 	})

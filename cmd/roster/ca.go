@@ -26,7 +26,7 @@ func newCAStatus(sh *shell) *cobra.Command {
 		Use:   "status",
 		Short: "Show the certificate authority, and the progress of its replacement",
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewAuthorityServiceClient(link).GetAuthority, request)
 		return show(sh, response, err, view.Authority, response)
 	})
@@ -54,7 +54,7 @@ that have none, run "roster user create".`,
 	}
 	cmd.Flags().BoolVar(&request.SkipWaiting, "skip-waiting", false, "start the next step of the replacement immediately")
 	write.addYesTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
 		authorities := v1.NewAuthorityServiceClient(link)
 		if request.GetSkipWaiting() {
 			now, err := call(ctx, sh, authorities.GetAuthority, &v1.GetAuthorityRequest{})
@@ -70,7 +70,7 @@ that have none, run "roster user create".`,
 		if err != nil {
 			return err
 		}
-		return sh.told(response, "The certificate authority is being replaced. `roster ca status` shows the progress.")
+		return sh.printResult(response, "The certificate authority is being replaced. `roster ca status` shows the progress.")
 	})
 	return cmd
 }
@@ -89,7 +89,7 @@ from the variable ROSTER_PASSPHRASE.
 Run this command once for each cluster. The file remains valid if the authority is replaced.`,
 		Example: "  roster ca export mail.recovery",
 		Args:    arguments(1, 1),
-		RunE: sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+		RunE: sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 			file, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if err != nil {
 				return fmt.Errorf("write the recovery file: %w", err)
@@ -106,7 +106,7 @@ Run this command once for each cluster. The file remains valid if the authority 
 				_ = os.Remove(args[0]) // it is empty or incomplete
 				return err
 			}
-			sh.say("%s was written. Keep it apart from the snapshots, and remember the passphrase.", args[0])
+			sh.printLine("%s was written. Keep it apart from the snapshots, and remember the passphrase.", args[0])
 			return nil
 		}),
 	}

@@ -28,18 +28,18 @@ func list[Request, Response proto.Message](ctx context.Context, sh *shell, metho
 	return client.ListAll(ctx, method, request)
 }
 
-// thinking is the default timeout of calls that need much computation.
-const thinking = 5 * time.Minute
+// longCallTimeout is the default timeout of calls that need much computation.
+const longCallTimeout = 5 * time.Minute
 
 // callLong makes a call that may take long.
 func callLong[Request, Response any](ctx context.Context, sh *shell, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) (Response, error) {
-	ctx, cancel := sh.connect.Long(ctx, thinking)
+	ctx, cancel := sh.connect.Long(ctx, longCallTimeout)
 	defer cancel()
 	return method(ctx, request)
 }
 
-// unsupported explains the error of a member that is too old for a call.
-func unsupported(err error) error {
+// explainUnsupported explains the error of a member that is too old for a call.
+func explainUnsupported(err error) error {
 	if status.Code(err) == codes.Unimplemented {
 		return errors.New("the member that answered is too old to know this: upgrade it, or ask another with --member")
 	}

@@ -62,7 +62,7 @@ secret, and do not copy it to a member or a node.`,
 		if err := authority.Save(dir); err != nil {
 			return err
 		}
-		sh.say("The authority of %s is in %s, valid until %s. Keep %s to yourself.",
+		sh.printLine("The authority of %s is in %s, valid until %s. Keep %s to yourself.",
 			cluster, dir, authority.NotAfter().Format(time.DateOnly), identity.CAKeyFile)
 		return nil
 	}
@@ -78,7 +78,7 @@ func newCertsIssue(sh *shell, role identity.Role, argument, whose, about string)
 		Example: "  roster certs " + string(role) + " " + map[identity.Role]string{identity.Member: "m1", identity.Agent: "node-1"}[role],
 		Args:    arguments(1, 1),
 	}
-	return sh.issues(cmd, whose, func() (identity.Role, error) { return role, nil })
+	return sh.issueCommand(cmd, whose, func() (identity.Role, error) { return role, nil })
 }
 
 func newCertsUser(sh *shell) *cobra.Command {
@@ -95,11 +95,11 @@ The command writes user-NAME.pem and user-NAME-key.pem.`,
 		Args:    arguments(1, 1),
 	}
 	role.addTo(cmd)
-	return sh.issues(cmd, "a user", role.get)
+	return sh.issueCommand(cmd, "a user", role.get)
 }
 
-// issues adds the flags and the action of a command that issues a certificate.
-func (sh *shell) issues(cmd *cobra.Command, whose string, role func() (identity.Role, error)) *cobra.Command {
+// issueCommand adds the flags and the action of a command that issues a certificate.
+func (sh *shell) issueCommand(cmd *cobra.Command, whose string, role func() (identity.Role, error)) *cobra.Command {
 	var dir, out string
 	var with identity.Issue
 	cmd.Flags().StringVar(&dir, "dir", "certs", "`folder` of the authority")
@@ -132,7 +132,7 @@ func (sh *shell) issues(cmd *cobra.Command, whose string, role func() (identity.
 		if err := issued.Save(base+".pem", base+"-key.pem"); err != nil {
 			return err
 		}
-		sh.say("%s.pem is %s, valid until %s; its key is %s-key.pem.",
+		sh.printLine("%s.pem is %s, valid until %s; its key is %s-key.pem.",
 			base, issued.Identity, issued.NotAfter.Format(time.DateOnly), base)
 		return nil
 	}

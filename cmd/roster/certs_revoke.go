@@ -36,7 +36,7 @@ and exits with 3.`,
 	}
 	write.addYesTo(cmd)
 	write.addTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		if err := write.confirm(ctx, sh, fmt.Sprintf("Refuse the present certificates of %s?", args[0]), "fix: add --yes to revoke without a question"); err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ and exits with 3.`,
 			// The same request id waits again, and revokes nothing twice.
 			response, err := call(ctx, sh, v1.NewRevocationServiceClient(link).RevokeCertificates, request)
 			if err != nil || len(response.GetUnconfirmed()) == 0 {
-				return write.told(sh, err, response, "Certificates of %s are refused on all members.", args[0])
+				return write.printResult(sh, err, response, "Certificates of %s are refused on all members.", args[0])
 			}
 			if !pause.For(ctx, time.Second) || time.Now().After(end) {
 				return exit.With(exit.Deadline, fmt.Errorf("certificates of %s are revoked, but these members have not confirmed it: %s\n  fix: bring them back, or stop them; then repeat the command",

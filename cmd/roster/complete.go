@@ -15,9 +15,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// completionBound is the timeout of completions. It is short, so that an
+// completionTimeout is the timeout of completions. It is short, so that an
 // unreachable cluster does not block the shell.
-const completionBound = 2 * time.Second
+const completionTimeout = 2 * time.Second
 
 // candidates gets the possible values of an argument from the cluster.
 type candidates func(context.Context, *connect.Link) ([]string, error)
@@ -37,7 +37,7 @@ func (sh *shell) complete(read candidates) cobra.CompletionFunc {
 			return nil, cobra.ShellCompDirectiveError
 		}
 		defer link.Close()
-		ctx, cancel := context.WithTimeout(cmd.Context(), completionBound)
+		ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 		defer cancel()
 		all, err := read(ctx, link)
 		if err != nil {

@@ -65,13 +65,13 @@ With -o json, the command prints one JSON object for each change.`,
 	flags.StringVar(&f.dir, "dir", "", "`folder` for data (default: a temporary folder)")
 	flags.BoolVar(&f.verbose, "verbose", false, "write logs to stderr")
 	exclude(cmd, "model", "file")
-	cmd.AddCommand(newDevCut(sh, "kill", "Stop a node or a member of `roster dev` suddenly, as in a crash"),
-		newDevCut(sh, "revive", "Restart a node or a member that `roster dev kill` stopped"))
+	cmd.AddCommand(newDevControl(sh, "kill", "Stop a node or a member of `roster dev` suddenly, as in a crash"),
+		newDevControl(sh, "revive", "Restart a node or a member that `roster dev kill` stopped"))
 	return cmd
 }
 
 func runDev(ctx context.Context, sh *shell, f devFlags) error {
-	nodes, err := f.listed(sh.in)
+	nodes, err := f.loadNodes(sh.in)
 	if err != nil {
 		return err
 	}
@@ -102,13 +102,13 @@ func runDev(ctx context.Context, sh *shell, f devFlags) error {
 	return err
 }
 
-// listed returns the nodes of --nodes. The default are ten example nodes.
-func (f devFlags) listed(in io.Reader) ([]*v1.Node, error) {
+// loadNodes returns the nodes of --nodes. The default are ten example nodes.
+func (f devFlags) loadNodes(in io.Reader) ([]*v1.Node, error) {
 	if f.nodes == "" {
 		return topology.ParseNodes("example nodes", topology.ExampleNodes())
 	}
-	nodes, madeUp, err := readNodes(in, f.nodes)
-	if madeUp {
+	nodes, generated, err := readNodes(in, f.nodes)
+	if generated {
 		for _, n := range nodes {
 			n.Claims.Services = nil // they can run what the topology has
 		}
@@ -143,14 +143,14 @@ func (f devFlags) folder() (dir string, cleanUp func(), err error) {
 	return dir, func() { _ = os.RemoveAll(dir) }, err // the system cleans its temporary folder
 }
 
-func newDevCut(sh *shell, verb, short string) *cobra.Command {
+func newDevControl(sh *shell, verb, short string) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " ID",
 		Short:   short,
 		Long:    short + ".\n\nIf several test clusters run, the command uses the one that \"roster status\" shows in the same shell.",
 		Example: "  roster dev " + verb + " node-3\n  roster dev " + verb + " m1",
 		Args:    arguments(1, 1),
-		RunE: sh.linked(func(ctx context.Context, _ *connect.Link, args []string) error {
+		RunE: sh.withLink(func(ctx context.Context, _ *connect.Link, args []string) error {
 			return dev.Ask(ctx, verb, args[0], sh.connect.Members)
 		}),
 	}

@@ -23,10 +23,10 @@ func newEndpointList(sh *shell) *cobra.Command {
 		Short: "List the addresses and the state of each service",
 	}
 	cmd.Flags().StringVar(&request.Service, "service", "", "only this `service`")
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewEndpointServiceClient(link).ListEndpoints, request)
 		if err == nil && request.GetService() != "" && len(response.GetEndpoints()) == 0 {
-			err = sh.knownService(ctx, link, request.GetService())
+			err = sh.checkService(ctx, link, request.GetService())
 		}
 		var silent map[string]*v1.Node
 		if err == nil && sh.format == output.Table {

@@ -36,16 +36,16 @@ func newEventList(sh *shell) *cobra.Command {
 	cmd.Flags().StringVar(&request.Service, "service", "", "only events of this `service`")
 	cmd.Flags().StringVar(&request.Kind, "kind", "", "only events whose kind starts with this `prefix`, such as \"node.\"")
 	cmd.Flags().StringVar(&since, "since", "", "only events since this `time`: 8h for the last 8 hours, or a time such as 2026-05-04T03:00:00Z")
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) (err error) {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) (err error) {
 		if request.StartTime, err = pastTime("--since", since, time.Now()); err != nil {
 			return err
 		}
 		response, err := call(ctx, sh, v1.NewEventServiceClient(link).ListEvents, request)
 		if complete := response.GetCompleteSinceTime(); since != "" && complete.AsTime().After(request.GetStartTime().AsTime()) {
-			sh.say("Events before %s are no longer stored, except operators' actions.", word.Time(complete))
+			sh.printLine("Events before %s are no longer stored, except operators' actions.", word.Time(complete))
 		}
 		if err == nil && request.GetKind() != "" && len(response.GetEvents()) == 0 {
-			err = knownKind(request.GetKind())
+			err = checkEventKind(request.GetKind())
 		}
 		return show(sh, response, err, view.Events, response.GetEvents())
 	})
@@ -83,11 +83,11 @@ repeat an event.`,
 	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "first print the stored events after the one with this `index`; 0: all stored events (default: none)")
 	cmd.Flags().StringVar(&request.Node, "node", "", "only events of this `node`")
 	cmd.Flags().StringVar(&request.Kind, "kind", "", "only events whose kind starts with this `prefix`, such as \"node.\"")
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
 		if sh.format == output.YAML {
 			return fmt.Errorf("a watch prints tables or JSON, not YAML\n  fix: use -o json")
 		}
-		if err := knownKind(request.GetKind()); err != nil {
+		if err := checkEventKind(request.GetKind()); err != nil {
 			return err
 		}
 		ctx, cancel := sh.connect.Long(ctx, 0)
@@ -100,18 +100,18 @@ repeat an event.`,
 			request.AfterIndex = now.GetIndex()
 		}
 		err := client.Watch(ctx, "events", v1.NewEventServiceClient(link).WatchEvents, request, func(response *v1.WatchEventsResponse) error {
-			return sh.tellEvents(response.GetEvents())
+			return sh.printEvents(response.GetEvents())
 		})
 		if ctx.Err() != nil {
-			return ended(ctx.Err())
+			return watchResult(ctx.Err())
 		}
 		return err
 	})
 	return cmd
 }
 
-// tellEvents prints the events of a watch, one per line.
-func (sh *shell) tellEvents(events []*v1.Event) error {
+// printEvents prints the events of a watch, one per line.
+func (sh *shell) printEvents(events []*v1.Event) error {
 	if sh.format != output.JSON {
 		_, err := io.WriteString(sh.out, view.EventLines(lookOf(sh.out), events))
 		return err

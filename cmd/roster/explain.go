@@ -12,7 +12,7 @@ import (
 )
 
 func newExplain(sh *shell) *cobra.Command {
-	var paper offline
+	var input offlineFlags
 	request := &v1.ExplainRequest{}
 	cmd := &cobra.Command{
 		Use:   "explain SERVICE NODE",
@@ -34,14 +34,14 @@ service, it says why the node is not in that pool.` + offlineHelp,
 			}
 		},
 	}
-	paper.addTo(cmd, otherTopologyUsage)
+	input.addTo(cmd, otherTopologyUsage)
 	addStaleFlag(cmd, &request.Stale)
 
 	live := func(ctx context.Context, link *connect.Link, name string, source []byte) (*v1.ExplainResponse, error) {
 		request.FileName, request.Source = name, source
 		return call(ctx, sh, v1.NewWhatIfServiceClient(link).Explain, request)
 	}
-	onPaper := func(before *simulatedCluster) (*v1.ExplainResponse, error) {
+	simulated := func(before *simulatedCluster) (*v1.ExplainResponse, error) {
 		c, err := before.settled()
 		if err != nil {
 			return nil, err
@@ -50,9 +50,9 @@ service, it says why the node is not in that pool.` + offlineHelp,
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		request.Service, request.Node = args[0], args[1]
-		response, err := answered(sh, cmd, &paper, live, onPaper)
+		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
 		if err != nil {
-			return unsupported(err)
+			return explainUnsupported(err)
 		}
 		return sh.print(response, func(look view.Look) string { return view.Explain(look, args[0], args[1], response) })
 	}

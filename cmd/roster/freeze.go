@@ -44,7 +44,7 @@ even on nodes that cannot reach a member.`,
 	write.addTo(cmd)
 	cmd.AddCommand(newFreezeList(sh))
 	validate := func() error { return checkReason(lasts, request.GetReason()) }
-	cmd.RunE = sh.checked(validate, func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, _ []string) error {
 		request.RequestId, request.Duration = write.id(link), durationpb.New(lasts)
 		response, err := call(ctx, sh, v1.NewFreezeServiceClient(link).CreateFreeze, request)
 		if err != nil {
@@ -54,7 +54,7 @@ even on nodes that cannot reach a member.`,
 		if f.GetNoRestart() {
 			crashed = "Daemons that crash stay down."
 		}
-		return sh.told(response, "%s.\nRoster does not start, drain, stop or move any service there. %s\nTo end the freeze, run `roster unfreeze %s`.",
+		return sh.printResult(response, "%s.\nRoster does not start, drain, stop or move any service there. %s\nTo end the freeze, run `roster unfreeze %s`.",
 			reasons.Text(freeze.Reason(f)), crashed, f.GetId())
 	})
 	return cmd
@@ -81,7 +81,7 @@ func newFreezeList(sh *shell) *cobra.Command {
 		Use:   "list",
 		Short: "List the freezes, with their end and their reason",
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewFreezeServiceClient(link).ListFreezes, request)
 		return show(sh, response, err, view.Freezes, response.GetFreezes())
 	})

@@ -17,12 +17,12 @@ import (
 // defaultData is the data folder of a member, as packages create it.
 const defaultData = "/var/lib/roster/member"
 
-// placeFlags has the data folder, the name and the addresses of a new member.
-type placeFlags struct {
+// memberFlags has the data folder, the name and the addresses of a new member.
+type memberFlags struct {
 	dir, name, raftAddress, address string
 }
 
-func (p *placeFlags) addTo(cmd *cobra.Command) {
+func (p *memberFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.dir, "data", defaultData, "`folder` for the member's data")
 	cmd.Flags().StringVar(&p.name, "name", "", "`name` of the member")
 	cmd.Flags().StringVar(&p.address, "address", connect.DefaultMember, "`host:port` at which agents and clients reach the member")
@@ -31,7 +31,7 @@ func (p *placeFlags) addTo(cmd *cobra.Command) {
 }
 
 // validate returns all mistakes at once.
-func (p *placeFlags) validate() error {
+func (p *memberFlags) validate() error {
 	var faults []error
 	if p.dir == "" {
 		faults = append(faults, errors.New("the data folder is missing: name it with --data"))
@@ -48,7 +48,7 @@ func (p *placeFlags) validate() error {
 }
 
 func newInit(sh *shell) *cobra.Command {
-	var place placeFlags
+	var place memberFlags
 	var cluster string
 	var timing timingFlags
 	var own bool
@@ -94,7 +94,7 @@ All members use the same timing profile:
 		if err != nil {
 			return fmt.Errorf("init: %w", err)
 		}
-		sh.say("Cluster %s (%s) has its first member, %s (%s).\n", made.ClusterName, made.ClusterID, made.Name, made.ID)
+		sh.printLine("Cluster %s (%s) has its first member, %s (%s).\n", made.ClusterName, made.ClusterID, made.Name, made.ID)
 		local := loopback.Address(made.Address) && loopback.Address(made.RaftAddress)
 		if sh.connect.Files.IsZero() && (own || !local) {
 			err := authority.Create(place.dir, made.ClusterName, made.Name, validity, authority.Hosts(made.Address, made.RaftAddress)...)
@@ -104,15 +104,15 @@ All members use the same timing profile:
 			return sh.printOwnSteps(place.dir, made, local)
 		}
 		given := serverFlags(sh.connect.Files, made.Name)
-		sh.say("Start it:            roster server --data %s%s", place.dir, given)
+		sh.printLine("Start it:            roster server --data %s%s", place.dir, given)
 		if given == "" {
-			sh.say("  with certificates: roster server --data %s --ca ca.pem --cert member-%s.pem --key member-%[2]s-key.pem", place.dir, made.Name)
+			sh.printLine("  with certificates: roster server --data %s --ca ca.pem --cert member-%s.pem --key member-%[2]s-key.pem", place.dir, made.Name)
 		} else {
 			given = " --ca " + sh.connect.Files.CA + " --cert member-NAME.pem --key member-NAME-key.pem"
 		}
-		sh.say("Let others join it:  roster join --member %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT%s", made.Address, given)
+		sh.printLine("Let others join it:  roster join --member %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT%s", made.Address, given)
 		if given == "" {
-			sh.say("  with certificates: add --ca ca.pem --cert member-NAME.pem --key member-NAME-key.pem")
+			sh.printLine("  with certificates: add --ca ca.pem --cert member-NAME.pem --key member-NAME-key.pem")
 		}
 		return nil
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 func newJoin(sh *shell) *cobra.Command {
-	var place placeFlags
+	var place memberFlags
 	var replace string
 	cmd := &cobra.Command{
 		Use:   "join [TOKEN] --name NAME",
@@ -62,11 +62,11 @@ If the command was interrupted, run it again with the same data folder.`,
 		if err := keepOwner(place.dir); err != nil {
 			return fmt.Errorf("join: %w", err)
 		}
-		sh.say("Member %s (%s) joins cluster %s (%s).\n", joined.Name, joined.ID, joined.ClusterName, joined.ClusterID)
+		sh.printLine("Member %s (%s) joins cluster %s (%s).\n", joined.Name, joined.ID, joined.ClusterName, joined.ClusterID)
 		if joined.Replaces != "" {
-			sh.say("It replaces member %s, which is removed once this one has a vote.", joined.Replaces)
+			sh.printLine("It replaces member %s, which is removed once this one has a vote.", joined.Replaces)
 		}
-		sh.say("Start it:  roster server --data %s%s", place.dir, serverFlags(sh.connect.Files, joined.Name))
+		sh.printLine("Start it:  roster server --data %s%s", place.dir, serverFlags(sh.connect.Files, joined.Name))
 		return nil
 	}
 	return cmd
@@ -76,40 +76,40 @@ If the command was interrupted, run it again with the same data folder.`,
 // to disk before the cluster gets it, and the cluster adds the member before
 // the data folder is complete. So two folders never have the same id, and the
 // cluster never keeps a member that nobody can start.
-func join(ctx context.Context, sh *shell, place placeFlags, replace string) (raftnode.Identity, error) {
+func join(ctx context.Context, sh *shell, place memberFlags, replace string) (raftnode.Identity, error) {
 	identity, err := raftnode.Load(place.dir)
 	switch {
 	case err == nil:
 		if identity.Removed {
 			return identity, raftnode.Removed(identity, place.dir)
 		}
-		if err := errors.Join(sameMember(identity, place), sameReplaced(identity, replace)); err != nil {
+		if err := errors.Join(checkSameMember(identity, place), checkReplaceFlag(identity, replace)); err != nil {
 			return identity, err
 		}
 		// The folder is complete. But the cluster may have removed the member,
 		// or may not have added it yet.
 		sh.connect.ClusterID = identity.ClusterID
-		if err := sameEpoch(ctx, sh, identity, place.dir); err != nil {
+		if err := checkEpoch(ctx, sh, identity, place.dir); err != nil {
 			return identity, err
 		}
-		_, err := announce(ctx, sh, identity)
+		_, err := requestJoin(ctx, sh, identity)
 		return identity, err
 	case !errors.Is(err, raftnode.ErrNoMember):
 		return identity, err
 	}
-	if err := ownCertificate(sh.connect.Files, place.name); err != nil {
+	if err := checkJoinCertificate(sh.connect.Files, place.name); err != nil {
 		return identity, err
 	}
-	replaces, err := replaced(ctx, sh, place, replace)
+	replaces, err := replacedMemberID(ctx, sh, place, replace)
 	if err != nil {
 		return identity, err
 	}
-	id, err := keptID(place.dir)
+	id, err := loadOrCreateID(place.dir)
 	if err != nil {
 		return identity, err
 	}
 	identity = raftnode.Identity{ID: id, Name: place.name, RaftAddress: place.raftAddress, Address: place.address, Replaces: replaces}
-	cluster, err := announce(ctx, sh, identity)
+	cluster, err := requestJoin(ctx, sh, identity)
 	if err != nil {
 		return identity, err
 	}
@@ -121,13 +121,13 @@ func join(ctx context.Context, sh *shell, place placeFlags, replace string) (raf
 		return identity, err
 	}
 	// The file is not needed any more. If the removal fails, that does no harm.
-	_ = os.Remove(filepath.Join(place.dir, keptIDFile))
+	_ = os.Remove(filepath.Join(place.dir, pendingIDFile))
 	return identity, nil
 }
 
-// announce asks the cluster to add the member. It may be called again for the
+// requestJoin asks the cluster to add the member. It may be called again for the
 // same member.
-func announce(ctx context.Context, sh *shell, identity raftnode.Identity) (*v1.Cluster, error) {
+func requestJoin(ctx context.Context, sh *shell, identity raftnode.Identity) (*v1.Cluster, error) {
 	link, err := sh.connect.Open()
 	if err != nil {
 		return nil, err
@@ -146,9 +146,9 @@ func announce(ctx context.Context, sh *shell, identity raftnode.Identity) (*v1.C
 	return response.GetCluster(), err
 }
 
-// sameMember returns an error if a data folder belongs to a member with another
+// checkSameMember returns an error if a data folder belongs to a member with another
 // name or address.
-func sameMember(identity raftnode.Identity, place placeFlags) error {
+func checkSameMember(identity raftnode.Identity, place memberFlags) error {
 	if identity.Name == place.name && identity.Address == place.address && identity.RaftAddress == place.raftAddress {
 		return nil
 	}
@@ -156,10 +156,10 @@ func sameMember(identity raftnode.Identity, place placeFlags) error {
 		place.dir, raftnode.ErrUsed, identity.Name, identity.ClusterName, identity.Address, identity.RaftAddress)
 }
 
-// sameEpoch returns an error if a data folder is from an earlier epoch of the
+// checkEpoch returns an error if a data folder is from an earlier epoch of the
 // cluster. It runs before the member joins, because the other members would
 // refuse its connections.
-func sameEpoch(ctx context.Context, sh *shell, identity raftnode.Identity, dir string) error {
+func checkEpoch(ctx context.Context, sh *shell, identity raftnode.Identity, dir string) error {
 	s, err := connectForStatus(ctx, sh)
 	if err != nil {
 		return err
@@ -183,13 +183,13 @@ func connectForStatus(ctx context.Context, sh *shell) (*v1.Status, error) {
 	return sh.status(ctx, link, false)
 }
 
-// keptIDFile is the file with the id of a member that has begun to join.
-const keptIDFile = "joining"
+// pendingIDFile is the file with the id of a member that has begun to join.
+const pendingIDFile = "joining"
 
-// keptID returns the id in the folder. If there is none, it creates one and
+// loadOrCreateID returns the id in the folder. If there is none, it creates one and
 // writes it to disk first.
-func keptID(dir string) (string, error) {
-	path := filepath.Join(dir, keptIDFile)
+func loadOrCreateID(dir string) (string, error) {
+	path := filepath.Join(dir, pendingIDFile)
 	content, err := os.ReadFile(path)
 	switch id := strings.TrimSpace(string(content)); {
 	case err == nil && id != "":

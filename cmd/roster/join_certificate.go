@@ -6,10 +6,10 @@ import (
 	"roster/client/identity"
 )
 
-// ownCertificate returns an error unless the certificate belongs to this member
+// checkJoinCertificate returns an error unless the certificate belongs to this member
 // or to an admin. It runs before the cluster adds the new member, which
 // could not start with another member's certificate.
-func ownCertificate(files identity.Files, name string) error {
+func checkJoinCertificate(files identity.Files, name string) error {
 	if files.IsZero() {
 		return nil
 	}

@@ -8,9 +8,9 @@ import (
 	"roster/server/raftnode"
 )
 
-// replaced returns the id of the member that the new one replaces, or "" if
+// replacedMemberID returns the id of the member that the new one replaces, or "" if
 // there is none.
-func replaced(ctx context.Context, sh *shell, place placeFlags, named string) (string, error) {
+func replacedMemberID(ctx context.Context, sh *shell, place memberFlags, named string) (string, error) {
 	if named == "" {
 		return "", nil
 	}
@@ -25,14 +25,14 @@ func replaced(ctx context.Context, sh *shell, place placeFlags, named string) (s
 	}
 	if same := sharedWith(place, old); same != "" {
 		return "", fmt.Errorf("member %s has that %s, and both are members for a while\n  fix: give the new one another. If the old one is down, you can also run `roster member remove %s`, and then join without --replace",
-			called(old), same, old.GetId())
+			memberLabel(old), same, old.GetId())
 	}
 	return old.GetId(), nil
 }
 
 // sharedWith returns which value a new member wrongly shares with the member
 // that it replaces, or "".
-func sharedWith(place placeFlags, old *v1.Member) string {
+func sharedWith(place memberFlags, old *v1.Member) string {
 	switch {
 	case place.name == old.GetName():
 		return "name"
@@ -44,10 +44,10 @@ func sharedWith(place placeFlags, old *v1.Member) string {
 	return ""
 }
 
-// sameReplaced returns an error if a complete folder was made without
+// checkReplaceFlag returns an error if a complete folder was made without
 // --replace, and now a replacement is asked for. It cannot compare names,
 // because the folder has only the id of the old member.
-func sameReplaced(identity raftnode.Identity, named string) error {
+func checkReplaceFlag(identity raftnode.Identity, named string) error {
 	if named != "" && identity.Replaces == "" {
 		return fmt.Errorf("member %s was made without --replace\n  fix: start it, and once it has a vote: `roster member remove %s`", identity.Name, named)
 	}

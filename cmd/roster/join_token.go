@@ -16,7 +16,7 @@ import (
 // useMemberToken gets the certificate of a new member and stores it in the member's data
 // folder. After that, the member joins with it. If the folder has a certificate already,
 // an earlier attempt has used the token, unless that certificate has ended or was revoked.
-func useMemberToken(ctx context.Context, sh *shell, place placeFlags, text string) error {
+func useMemberToken(ctx context.Context, sh *shell, place memberFlags, text string) error {
 	token, err := sh.parseToken(text, identity.Member)
 	if err != nil {
 		return err

@@ -21,7 +21,7 @@ func TestAMemberWhoseCertificateWasRevokedJoinsAgainWithANewToken(t *testing.T) 
 	t.Parallel() // it waits most of the time
 	address, admin, _ := startMember(t)
 	as := []string{"--member", address, "--ca", admin.CA, "--cert", admin.Cert, "--key", admin.Key, "--timeout", "1m"}
-	place := placeFlags{dir: t.TempDir(), name: "m2", address: "127.0.0.1:1", raftAddress: "127.0.0.1:2"}
+	place := memberFlags{dir: t.TempDir(), name: "m2", address: "127.0.0.1:1", raftAddress: "127.0.0.1:2"}
 	join := func() []byte {
 		t.Helper()
 		token, err := verb(t, append([]string{"token", "create", "member"}, as...)...)

@@ -16,9 +16,9 @@ import (
 // With a misspelt name, an empty answer could look as if nothing is wrong. So if there
 // is no result, these functions check whether the name exists.
 
-// knownService returns an error if neither Roster, nor the topology, nor any
+// checkService returns an error if neither Roster, nor the topology, nor any
 // node knows a service. It returns nil if it cannot find out.
-func (sh *shell) knownService(ctx context.Context, link *connect.Link, service string) error {
+func (sh *shell) checkService(ctx context.Context, link *connect.Link, service string) error {
 	known := topology.KnownServices()
 	if slices.Contains(known, service) {
 		return nil
@@ -39,8 +39,8 @@ func (sh *shell) knownService(ctx context.Context, link *connect.Link, service s
 	return fmt.Errorf("no topology and no node knows a service %q\n  known are %s", service, strings.Join(slices.Compact(known), ", "))
 }
 
-// knownKind returns an error if no kind of event has this prefix.
-func knownKind(begin string) error {
+// checkEventKind returns an error if no kind of event has this prefix.
+func checkEventKind(begin string) error {
 	kinds := fsm.EventKinds()
 	if slices.ContainsFunc(kinds, func(kind string) bool { return strings.HasPrefix(kind, begin) }) {
 		return nil

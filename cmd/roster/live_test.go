@@ -49,7 +49,7 @@ func asJSON(t *testing.T, args ...string) map[string]any {
 
 // A real cluster with one member runs the weighted example on ten nodes.
 // Commands must give the same answers for it as for the same simulated cluster.
-func TestACanaryIsSteeredAndPaperSaysWhatTheClusterSays(t *testing.T) {
+func TestACanaryIsControlledAndOfflineAnswersMatchTheCluster(t *testing.T) {
 	ctx := t.Context()
 	dir := t.TempDir()
 	file := func(name string, content []byte) string {
@@ -92,13 +92,13 @@ func TestACanaryIsSteeredAndPaperSaysWhatTheClusterSays(t *testing.T) {
 	ask("topology", "apply", "-f", files["weighted"], "--yes", "--wait")
 
 	for _, name := range topology.Examples() {
-		paper := asJSON(t, "topology", "plan", "-f", files[name], "--nodes", nodes, "--from", files["weighted"])
+		input := asJSON(t, "topology", "plan", "-f", files[name], "--nodes", nodes, "--from", files["weighted"])
 		var diff string
 		// On a busy machine a node may be late. Then the plan waits for it.
 		waitFor(t, func() bool {
-			diff = cmp.Diff(asJSON(t, append([]string{"topology", "plan", "-f", files[name]}, live...)...), paper)
+			diff = cmp.Diff(asJSON(t, append([]string{"topology", "plan", "-f", files[name]}, live...)...), input)
 			return diff == ""
-		}, func() { t.Logf("the plan to %s: -live +paper\n%s", name, diff) })
+		}, func() { t.Logf("the plan to %s: -live +offline\n%s", name, diff) })
 	}
 	if text := ask("status"); !strings.Contains(text, "topology weighted, revision 1") {
 		t.Errorf("status says\n%s", text)

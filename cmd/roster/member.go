@@ -24,7 +24,7 @@ func newMemberList(sh *shell) *cobra.Command {
 		Use:   "list",
 		Short: "List the members",
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewClusterServiceClient(link).ListMembers, request)
 		return show(sh, response, err, view.Members, response.GetMembers())
 	})
@@ -55,7 +55,7 @@ func (sh *shell) member(ctx context.Context, link *connect.Link, named string) (
 	}
 }
 
-func called(member *v1.Member) string {
+func memberLabel(member *v1.Member) string {
 	if member.GetName() == "" {
 		return member.GetId()
 	}
@@ -76,18 +76,18 @@ To use the host for a member again, move the data folder away and run "roster jo
 	}
 	write.addYesTo(cmd)
 	write.addTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		member, err := sh.member(ctx, link, args[0])
 		if err != nil {
 			return err
 		}
-		if err := write.confirm(ctx, sh, fmt.Sprintf("Remove member %s permanently?", called(member)), "fix: add --yes to remove it without a question"); err != nil {
+		if err := write.confirm(ctx, sh, fmt.Sprintf("Remove member %s permanently?", memberLabel(member)), "fix: add --yes to remove it without a question"); err != nil {
 			return err
 		}
 		response, err := call(ctx, sh, v1.NewClusterServiceClient(link).RemoveMember, &v1.RemoveMemberRequest{
 			RequestId: write.id(link), Id: member.GetId(),
 		})
-		return write.told(sh, err, response, "Member %s is removed. Stop it, and move its data folder away.", called(member))
+		return write.printResult(sh, err, response, "Member %s is removed. Stop it, and move its data folder away.", memberLabel(member))
 	})
 	return cmd
 }
@@ -101,7 +101,7 @@ leader.`,
 		Args:              arguments(0, 1),
 		ValidArgsFunction: sh.complete(memberNames),
 	}
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		request := &v1.TransferLeadershipRequest{}
 		if len(args) == 1 {
 			member, err := sh.member(ctx, link, args[0])
@@ -116,9 +116,9 @@ leader.`,
 		}
 		leads := response.GetLeader()
 		if member, err := sh.member(ctx, link, leads); err == nil {
-			leads = called(member)
+			leads = memberLabel(member)
 		}
-		return sh.told(response, "Member %s leads.", leads)
+		return sh.printResult(response, "Member %s leads.", leads)
 	})
 	return cmd
 }

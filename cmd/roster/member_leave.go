@@ -27,7 +27,7 @@ other members would not have a quorum.`,
 	}
 	write.addYesTo(cmd)
 	write.addTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		var named string
 		switch {
 		case len(args) == 1:
@@ -45,7 +45,7 @@ other members would not have a quorum.`,
 		if err != nil {
 			return err
 		}
-		if err := write.confirm(ctx, sh, fmt.Sprintf("Remove member %s permanently?", called(member)), "fix: add --yes to remove it without a question"); err != nil {
+		if err := write.confirm(ctx, sh, fmt.Sprintf("Remove member %s permanently?", memberLabel(member)), "fix: add --yes to remove it without a question"); err != nil {
 			return err
 		}
 		cluster := v1.NewClusterServiceClient(link)
@@ -55,7 +55,7 @@ other members would not have a quorum.`,
 			}
 		}
 		response, err := call(ctx, sh, cluster.RemoveMember, &v1.RemoveMemberRequest{RequestId: write.id(link), Id: member.GetId()})
-		return write.told(sh, err, response, "Member %s is removed. When its process has ended, move its data folder away.", called(member))
+		return write.printResult(sh, err, response, "Member %s is removed. When its process has ended, move its data folder away.", memberLabel(member))
 	})
 	return cmd
 }

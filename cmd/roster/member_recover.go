@@ -53,7 +53,7 @@ cannot find each other. In step 3, give the member's new --address and --raft-ad
 		}
 		defer func() { err = errors.Join(err, recovery.Close(), keepOwner(dir)) }()
 		survivor := recovery.Survivor()
-		sh.survivor(survivor)
+		sh.printSurvivor(survivor)
 		question := fmt.Sprintf("Are all other members lost permanently, and should member %s continue alone?", survivor.Name)
 		if err := write.confirm(cmd.Context(), sh, question, "--yes recovers it without asking"); err != nil {
 			return err
@@ -62,29 +62,29 @@ cannot find each other. In step 3, give the member's new --address and --raft-ad
 		if err != nil {
 			return err
 		}
-		sh.say("\nMember %s is the only one of cluster %s now, in epoch %d.\n", recovered.Name, recovered.ClusterName, recovered.Epoch)
+		sh.printLine("\nMember %s is the only one of cluster %s now, in epoch %d.\n", recovered.Name, recovered.ClusterName, recovered.Epoch)
 		sh.printNextSteps(dir, recovered)
 		return nil
 	}
 	return cmd
 }
 
-// survivor prints the state of a member, and what a recovery would lose.
-func (sh *shell) survivor(s raftnode.Survivor) {
-	sh.say("Member %s (%s) of cluster %s has:", s.Name, s.ID, s.ClusterName)
-	sh.say("  last entry  index %d of term %d, %s", s.LastIndex, s.LastTerm, moment(s.Time))
+// printSurvivor prints the state of a member, and what a recovery would lose.
+func (sh *shell) printSurvivor(s raftnode.Survivor) {
+	sh.printLine("Member %s (%s) of cluster %s has:", s.Name, s.ID, s.ClusterName)
+	sh.printLine("  last entry  index %d of term %d, %s", s.LastIndex, s.LastTerm, timeText(s.Time))
 	if open := s.LastIndex - s.Committed; open == 0 {
-		sh.say("  committed   all of it")
+		sh.printLine("  committed   all of it")
 	} else {
-		sh.say("  committed   up to index %d for certain; of the %d after it some may never have been acknowledged: they count as done from now on", s.Committed, open)
+		sh.printLine("  committed   up to index %d for certain; of the %d after it some may never have been acknowledged: they count as done from now on", s.Committed, open)
 	}
-	sh.say("  lost        whatever others acknowledged after index %d", s.LastIndex)
+	sh.printLine("  lost        whatever others acknowledged after index %d", s.LastIndex)
 	if !s.Voter {
-		sh.say("  vote        none yet, so it may lack data; if another member has a vote, recover that one")
+		sh.printLine("  vote        none yet, so it may lack data; if another member has a vote, recover that one")
 	}
-	sh.say("  nodes       %d", s.Nodes)
-	sh.say("  epoch       %d, will be raised", s.Before)
-	sh.say("  forgotten   %s", listed(s.Others))
+	sh.printLine("  nodes       %d", s.Nodes)
+	sh.printLine("  epoch       %d, will be raised", s.Before)
+	sh.printLine("  forgotten   %s", memberList(s.Others))
 }
 
 // printNextSteps prints the next steps after a restore or a recovery.
@@ -96,23 +96,23 @@ func (sh *shell) printNextSteps(dir string, made raftnode.Identity) {
 	case start == "" && made.Certificates:
 		start = fmt.Sprintf(" --ca ca.pem --cert member-%s.pem --key member-%[1]s-key.pem", made.Name)
 	}
-	sh.say("Start it:       roster server --data %s%s", dir, start)
-	sh.say("Every other:    stop it and move its data folder away, before it is started again; then")
-	sh.say("                roster join %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT", join)
+	sh.printLine("Start it:       roster server --data %s%s", dir, start)
+	sh.printLine("Every other:    stop it and move its data folder away, before it is started again; then")
+	sh.printLine("                roster join %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT", join)
 	if join == "TOKEN" {
-		sh.say("                To get a token, run `roster token create member`.")
+		sh.printLine("                To get a token, run `roster token create member`.")
 	}
-	sh.say("Agents connect by themselves if they know this member's address, %s.", made.Address)
+	sh.printLine("Agents connect by themselves if they know this member's address, %s.", made.Address)
 }
 
-// listed returns a list of members as one line.
-func listed(members []*v1.Member) string {
-	names := word.Each(members, func(m *v1.Member) string { return called(m) + " at " + m.GetAddress() })
+// memberList returns a list of members as one line.
+func memberList(members []*v1.Member) string {
+	names := word.Each(members, func(m *v1.Member) string { return memberLabel(m) + " at " + m.GetAddress() })
 	return cmp.Or(strings.Join(names, ", "), "nobody")
 }
 
-// moment returns a time as text.
-func moment(t time.Time) string {
+// timeText returns a time as text.
+func timeText(t time.Time) string {
 	if t.IsZero() {
 		return "no time known"
 	}

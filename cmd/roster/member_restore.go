@@ -14,7 +14,7 @@ import (
 )
 
 func newMemberRestore(sh *shell) *cobra.Command {
-	var place placeFlags
+	var place memberFlags
 	var from, recovery string
 	cmd := &cobra.Command{
 		Use:   "restore --from FILE --name NAME",
@@ -63,12 +63,12 @@ that were revoked after the snapshot are valid again: revoke them again.`,
 		if err != nil {
 			return err
 		}
-		sh.say("Cluster %s (%s) is restored with one member, %s (%s).\n", restored.ClusterName, restored.ClusterID, restored.Name, restored.ID)
-		sh.say("  state       index %d, %s; what came later is lost", restored.Index, moment(restored.Saved))
-		sh.say("  revoked     certificates that were revoked later are accepted again; fix: repeat `roster certs revoke`, or use a new authority")
-		sh.say("  nodes       %d", restored.Nodes)
-		sh.say("  epoch       %d, was %d", restored.Epoch, restored.Before)
-		sh.say("  forgotten   %s\n", listed(restored.Forgotten))
+		sh.printLine("Cluster %s (%s) is restored with one member, %s (%s).\n", restored.ClusterName, restored.ClusterID, restored.Name, restored.ID)
+		sh.printLine("  state       index %d, %s; what came later is lost", restored.Index, timeText(restored.Saved))
+		sh.printLine("  revoked     certificates that were revoked later are accepted again; fix: repeat `roster certs revoke`, or use a new authority")
+		sh.printLine("  nodes       %d", restored.Nodes)
+		sh.printLine("  epoch       %d, was %d", restored.Epoch, restored.Before)
+		sh.printLine("  forgotten   %s\n", memberList(restored.Forgotten))
 		own := restored.Authorities != nil && !external
 		if own {
 			err = sh.restoreAuthority(place.dir, restored, recovery)
@@ -90,7 +90,7 @@ that were revoked after the snapshot are valid again: revoke them again.`,
 func (sh *shell) restoreAuthority(dir string, restored *raftnode.Restored, recovery string) error {
 	hosts := authority.Hosts(restored.Address, restored.RaftAddress)
 	if recovery == "" {
-		sh.say("The certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")
+		sh.printLine("The certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")
 		return authority.Create(dir, restored.ClusterName, restored.Name, restored.Authorities.GetValidity().AsDuration(), hosts...)
 	}
 	content, err := os.ReadFile(recovery)

@@ -26,7 +26,7 @@ To make a backup, use "roster member snapshot save".`,
 		ValidArgsFunction: sh.complete(memberNames),
 	}
 	cmd.AddCommand(newSnapshotSave(sh), newSnapshotInspect(sh))
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		cluster := v1.NewClusterServiceClient(link)
 		if len(args) == 1 {
 			member, err := sh.member(ctx, link, args[0])
@@ -35,7 +35,7 @@ To make a backup, use "roster member snapshot save".`,
 			}
 			one, err := link.On(member.GetAddress())
 			if err != nil {
-				return fmt.Errorf("reach member %s: %w", called(member), err)
+				return fmt.Errorf("reach member %s: %w", memberLabel(member), err)
 			}
 			cluster = v1.NewClusterServiceClient(one)
 		}
@@ -43,7 +43,7 @@ To make a backup, use "roster member snapshot save".`,
 		if err != nil {
 			return err
 		}
-		return sh.told(response, "Snapshot of index %d written, %d bytes.", response.GetIndex(), response.GetSizeBytes())
+		return sh.printResult(response, "Snapshot of index %d written, %d bytes.", response.GetIndex(), response.GetSizeBytes())
 	})
 	return cmd
 }
@@ -61,8 +61,8 @@ file contains no private keys and no mail. If the command fails, it writes no fi
 	}
 	cmd.Flags().BoolVar(&request.Stale, "stale", false, "accept a state that may be out of date; this also works without a leader")
 	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite an existing file")
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
-		ctx, cancel := sh.connect.Long(ctx, waitBound)
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+		ctx, cancel := sh.connect.Long(ctx, waitTimeout)
 		defer cancel()
 		var stream v1.ClusterService_SaveSnapshotClient
 		// The call is made only after backup.Save has checked that the file may

@@ -24,7 +24,7 @@ func newNodeList(sh *shell) *cobra.Command {
 		Use:   "list",
 		Short: "List the nodes",
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewNodeServiceClient(link).ListNodes, request)
 		return show(sh, response, err, view.Nodes, response.GetNodes())
 	})
@@ -38,7 +38,7 @@ func newNodeGet(sh *shell) *cobra.Command {
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(nodeIDs),
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		request.Id = args[0]
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, request)
 		return show(sh, response, err, view.Node, response.GetNode())
@@ -48,7 +48,7 @@ func newNodeGet(sh *shell) *cobra.Command {
 // nodeWrite has the flags of all commands that change a node.
 type nodeWrite struct {
 	writeFlags
-	expected expected
+	expected optionalNumber
 }
 
 func (n *nodeWrite) addTo(cmd *cobra.Command) {
@@ -56,10 +56,10 @@ func (n *nodeWrite) addTo(cmd *cobra.Command) {
 	n.expected.addTo(cmd, "expected-generation", "fail if the node's assignments have changed since this `generation`, which \"roster node get\" shows")
 }
 
-// verb completes a command that changes one node.
-func (n *nodeWrite) verb(sh *shell, cmd *cobra.Command, do func(ctx context.Context, link *connect.Link, args []string) error) *cobra.Command {
+// command completes a command that changes one node.
+func (n *nodeWrite) command(sh *shell, cmd *cobra.Command, do func(ctx context.Context, link *connect.Link, args []string) error) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1), sh.complete(nodeIDs)
 	n.addTo(cmd)
-	cmd.RunE = sh.linked(do)
+	cmd.RunE = sh.withLink(do)
 	return cmd
 }

@@ -22,11 +22,11 @@ The command fails if the node runs a service that the topology does not place th
 Roster would stop this service. To allow this, add --allow-stop.`,
 	}
 	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "allow Roster to stop services that the topology does not place on this node")
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).ActivateNode, &v1.ActivateNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), AllowStop: allowStop,
 		})
-		return write.told(sh, err, response, "Roster now manages %s. Its agent starts and stops services from now on. Those that run continue without a restart.", args[0])
+		return write.printResult(sh, err, response, "Roster now manages %s. Its agent starts and stops services from now on. Those that run continue without a restart.", args[0])
 	})
 }
 
@@ -39,10 +39,10 @@ func newNodeDeactivate(sh *shell) *cobra.Command {
 only reports.`,
 		Example: "  roster node deactivate mail-3",
 	}
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).DeactivateNode, &v1.DeactivateNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(),
 		})
-		return write.told(sh, err, response, "%s only reports now. Its services continue to run.", args[0])
+		return write.printResult(sh, err, response, "%s only reports now. Its services continue to run.", args[0])
 	})
 }

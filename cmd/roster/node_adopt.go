@@ -21,10 +21,10 @@ the cluster, and its services continue to run.
 After this command, the agent accepts the cluster's assignments. If a service should not run
 there, Roster stops it after its replacement is ready.`,
 	}
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).AdoptNode, &v1.AdoptNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(),
 		})
-		return write.told(sh, err, response, "%s follows the cluster again, from generation %d on.", args[0], response.GetGeneration())
+		return write.printResult(sh, err, response, "%s follows the cluster again, from generation %d on.", args[0], response.GetGeneration())
 	})
 }

@@ -19,11 +19,11 @@ func newNodeCordon(sh *shell) *cobra.Command {
 		Example: `  roster node cordon mail-3 --reason "disk is slow"`,
 	}
 	addReasonFlag(cmd, &reason)
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).CordonNode, &v1.CordonNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Reason: reason,
 		})
-		return write.told(sh, err, response, "%s is cordoned. It keeps its services and gets no new ones.", args[0])
+		return write.printResult(sh, err, response, "%s is cordoned. It keeps its services and gets no new ones.", args[0])
 	})
 }
 
@@ -33,10 +33,10 @@ func newNodeUncordon(sh *shell) *cobra.Command {
 		Use:   "uncordon NODE",
 		Short: "Allow new services on a cordoned node again",
 	}
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).UncordonNode, &v1.UncordonNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(),
 		})
-		return write.told(sh, err, response, "%s is no longer cordoned.", args[0])
+		return write.printResult(sh, err, response, "%s is no longer cordoned.", args[0])
 	})
 }

@@ -18,9 +18,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// drainBound is the default timeout of --wait. It is longer than the longest
+// drainTimeout is the default timeout of --wait. It is longer than the longest
 // usual drain, which is that of smtp-outbound.
-const drainBound = time.Hour
+const drainTimeout = time.Hour
 
 func newNodeDrain(sh *shell) *cobra.Command {
 	var write nodeWrite
@@ -57,11 +57,11 @@ passes, and with 5 if the drain needs an operator. If you press Ctrl-C, the drai
 		}
 		return nil
 	}
-	cmd.RunE = sh.checked(validate, func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, args []string) error {
 		request := &v1.DrainNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Reason: reason, AllowStop: allowStop,
 		}
-		bound := drainBound
+		bound := drainTimeout
 		if deadline > 0 {
 			request.Timeout, bound = durationpb.New(deadline), deadline+5*time.Minute // sessions end at the deadline, and then the services stop
 		}
@@ -69,7 +69,7 @@ passes, and with 5 if the drain needs an operator. If you press Ctrl-C, the drai
 		if err != nil {
 			return write.outcome(err)
 		}
-		if err := sh.told(response, "%s drains: replacements start first, then its services end their sessions and stop.", args[0]); err != nil {
+		if err := sh.printResult(response, "%s drains: replacements start first, then its services end their sessions and stop.", args[0]); err != nil {
 			return err
 		}
 		if !wait {
@@ -93,7 +93,7 @@ func (sh *shell) warnOfMailboxes(n *v1.Node) {
 		}
 	}
 	if len(there) > 0 {
-		sh.say("The mailboxes of %s exist on %s only. Clients cannot read them until `roster node undrain %[2]s`.", english.And(there), n.GetId())
+		sh.printLine("The mailboxes of %s exist on %s only. Clients cannot read them until `roster node undrain %[2]s`.", english.And(there), n.GetId())
 	}
 }
 
@@ -115,10 +115,10 @@ func (sh *shell) followDrain(ctx context.Context, link *connect.Link, id string,
 	if err != nil {
 		return err
 	}
-	sh.say("%s is drained: Roster has nothing on it any more.", id)
+	sh.printLine("%s is drained: Roster has nothing on it any more.", id)
 	for _, r := range node.GetReports() {
 		if view.Runs(r) {
-			sh.say("%s still answers there: %s", r.GetService(), cmp.Or(r.GetDetail(), "it is no longer assigned, and its agent leaves it alone; `roster node get` shows it"))
+			sh.printLine("%s still answers there: %s", r.GetService(), cmp.Or(r.GetDetail(), "it is no longer assigned, and its agent leaves it alone; `roster node get` shows it"))
 		}
 	}
 	return nil
@@ -134,10 +134,10 @@ func newNodeUndrain(sh *shell) *cobra.Command {
 If the drain is not finished, the node keeps the services that it still has. The
 replacements on other nodes stop later.`,
 	}
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).UndrainNode, &v1.UndrainNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(),
 		})
-		return write.told(sh, err, response, "%s is no longer drained.", args[0])
+		return write.printResult(sh, err, response, "%s is no longer drained.", args[0])
 	})
 }

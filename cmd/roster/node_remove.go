@@ -34,7 +34,7 @@ away, and run "roster agent join" with a new token.`,
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if it is up or has assignments")
 	write.addYesTo(cmd)
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		var cost []string
 		if force {
 			cost = sh.costOfRemoval(ctx, link, args[0])
@@ -44,7 +44,7 @@ away, and run "roster agent join" with a new token.`,
 				return err
 			}
 			for _, sentence := range cost {
-				sh.say("%s", sentence)
+				sh.printLine("%s", sentence)
 			}
 		}
 		if err := write.confirm(ctx, sh, fmt.Sprintf("Remove node %s permanently?", args[0]), "fix: add --yes to remove it without a question"); err != nil {
@@ -58,11 +58,11 @@ away, and run "roster agent join" with a new token.`,
 		}
 		if sh.format != output.Table {
 			for _, sentence := range cost {
-				sh.say("%s", sentence)
+				sh.printLine("%s", sentence)
 			}
 			cost = nil
 		}
-		return sh.told(response, "%s", strings.Join(append([]string{args[0] + " is removed. Its services continue to run."}, cost...), "\n"))
+		return sh.printResult(response, "%s", strings.Join(append([]string{args[0] + " is removed. Its services continue to run."}, cost...), "\n"))
 	})
 }
 

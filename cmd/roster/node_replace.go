@@ -23,10 +23,10 @@ services on the old host continue to run.
 The command fails if the old agent is up. To replace it anyway, add --force.`,
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "replace the agent even if it is up")
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).ReplaceNode, &v1.ReplaceNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Force: force,
 		})
-		return write.told(sh, err, response, "Now start the new agent with the node id %s. The old agent cannot connect again. Its services continue to run.", args[0])
+		return write.printResult(sh, err, response, "Now start the new agent with the node id %s. The old agent cannot connect again. Its services continue to run.", args[0])
 	})
 }

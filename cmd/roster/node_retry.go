@@ -18,7 +18,7 @@ func newNodeRetry(sh *shell) *cobra.Command {
 the node's agent wait longer after each failure before they try again.`,
 		Example: "  roster node retry mail-3 imap",
 	}
-	cmd = write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd = write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		request := &v1.RetryNodeRequest{RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get()}
 		what := "What failed on " + args[0]
 		if len(args) > 1 {
@@ -26,7 +26,7 @@ the node's agent wait longer after each failure before they try again.`,
 			what = args[1] + " on " + args[0]
 		}
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).RetryNode, request)
-		return write.told(sh, err, response, "%s is tried again now.", what)
+		return write.printResult(sh, err, response, "%s is tried again now.", what)
 	})
 	cmd.Args = arguments(1, 2)
 	return cmd

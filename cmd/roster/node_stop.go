@@ -39,7 +39,7 @@ away first, run "roster node drain".`,
 	must(cmd.RegisterFlagCompletionFunc("with-member", func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		return sh.complete(memberNames)(cmd, nil, typed)
 	}))
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		if len(args) == 0 && len(request.GetMembers()) == 0 {
 			return errors.New("what would stop is missing: name nodes, or members with --with-member")
 		}

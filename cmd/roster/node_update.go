@@ -32,7 +32,7 @@ To use a value of the agent's config again, give --region "", --zone "" or --cap
 	cmd.Flags().Uint32Var(&capacity, "capacity", 0, "relative `capacity` of the node; 100 is usual")
 	cmd.Flags().StringSliceVar(&labels, "label", nil, "set the label `key=value`; separate several with commas")
 	cmd.Flags().StringSliceVar(&remove, "remove-label", nil, "remove the label with this `key`, if an operator has set it; separate several with commas")
-	return write.verb(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		if len(givenFlags(cmd, "region", "zone", "capacity", "label", "remove-label")) == 0 {
 			return errors.New("nothing to set: name --region, --zone, --capacity, --label or --remove-label")
 		}
@@ -58,16 +58,16 @@ To use a value of the agent's config again, give --region "", --zone "" or --cap
 			return write.outcome(err)
 		}
 		done := args[0] + " is updated."
-		if back := takenBack(request); len(back) > 0 {
+		if back := resetFields(request); len(back) > 0 {
 			done += fmt.Sprintf("\nThe operator's %s %s removed. The agent's config applies again.", english.And(back), english.Form(len(back), "was", "were"))
 		}
-		return sh.told(response, "%s", done)
+		return sh.printResult(response, "%s", done)
 	})
 }
 
-// takenBack returns the names of the values that an update resets to the
+// resetFields returns the names of the values that an update resets to the
 // agent's claims.
-func takenBack(request *v1.UpdateNodeRequest) (back []string) {
+func resetFields(request *v1.UpdateNodeRequest) (back []string) {
 	if request.Region != nil && request.GetRegion() == "" {
 		back = append(back, "region")
 	}

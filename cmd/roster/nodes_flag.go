@@ -12,9 +12,9 @@ import (
 )
 
 // readNodes reads the value of --nodes. It is a number of example nodes in
-// three regions, a file that lists nodes, or - for stdin. madeUp is true for
+// three regions, a file that lists nodes, or - for stdin. generated is true for
 // example nodes.
-func readNodes(in io.Reader, value string) (nodes []*v1.Node, madeUp bool, err error) {
+func readNodes(in io.Reader, value string) (nodes []*v1.Node, generated bool, err error) {
 	if n, err := strconv.ParseInt(value, 10, 64); err == nil || errors.Is(err, strconv.ErrRange) {
 		if err != nil || n < 1 || n > topology.MaxSampleNodes {
 			return nil, false, fmt.Errorf("--nodes %s is out of range: 1 to %d nodes, or a file that lists them", value, topology.MaxSampleNodes)

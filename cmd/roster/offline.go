@@ -17,10 +17,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// offline has the flags for a simulated cluster: its nodes, a topology, and
+// offlineFlags has the flags for a simulated cluster: its nodes, a topology, and
 // perhaps an earlier topology. Without --nodes, the command asks a real cluster
 // instead.
-type offline struct {
+type offlineFlags struct {
 	nodes, file, from string
 }
 
@@ -39,7 +39,7 @@ const otherTopologyUsage = "use this topology `file` instead of the current topo
 // liveOnly are flags that work only with a real cluster.
 var liveOnly = []string{"context", "member", "ca", "cert", "key", "cluster-id", "stale", "revision"}
 
-func (o *offline) addTo(cmd *cobra.Command, file string) {
+func (o *offlineFlags) addTo(cmd *cobra.Command, file string) {
 	addFileFlag(cmd, &o.file, file)
 	cmd.Flags().StringVar(&o.nodes, "nodes", "", "`file` that lists the nodes, or a number of example nodes; the command then contacts no cluster")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
@@ -47,13 +47,13 @@ func (o *offline) addTo(cmd *cobra.Command, file string) {
 	must(cmd.MarkFlagFilename("from", "yaml", "yml"))
 }
 
-// asked reports whether the command is for a simulated cluster.
-func (o *offline) asked(cmd *cobra.Command) bool { return cmd.Flags().Changed("nodes") }
+// enabled reports whether the command is for a simulated cluster.
+func (o *offlineFlags) enabled(cmd *cobra.Command) bool { return cmd.Flags().Changed("nodes") }
 
 // validate returns an error if flags for a real and a simulated cluster are
 // mixed.
-func (o *offline) validate(cmd *cobra.Command) error {
-	if !o.asked(cmd) {
+func (o *offlineFlags) validate(cmd *cobra.Command) error {
+	if !o.enabled(cmd) {
 		if cmd.Flags().Changed("from") {
 			return errors.New("--from needs --nodes\n  fix: add --nodes FILE, or leave out --from")
 		}
@@ -84,7 +84,7 @@ type simulatedCluster struct {
 }
 
 // read reads the files that the flags name.
-func (o *offline) read(sh *shell) (*simulatedCluster, error) {
+func (o *offlineFlags) read(sh *shell) (*simulatedCluster, error) {
 	if o.file == "" {
 		return nil, errors.New("--nodes needs a topology\n  fix: name its file with -f")
 	}
@@ -104,7 +104,7 @@ func (o *offline) read(sh *shell) (*simulatedCluster, error) {
 		serves = topology.Effective(c.from)
 	}
 	c.Cluster, err = whatif.Offline(nodes, serves, time.Now().UTC())
-	return c, impossible(err)
+	return c, explainImpossible(err)
 }
 
 // readTopology reads and parses a topology file. Without a path it returns nothing.
@@ -121,39 +121,39 @@ func readTopology(in io.Reader, path string) (*v1.Topology, topology.LineTable, 
 // --from decides which nodes keep their slots.
 func (c *simulatedCluster) settled() (*whatif.Cluster, error) {
 	after, err := c.Under(c.wanted)
-	return after, impossible(err)
+	return after, explainImpossible(err)
 }
 
-// answered gets the answer from the cluster, or calculates it for a simulated
+// queryOrSimulate gets the answer from the cluster, or calculates it for a simulated
 // one. live gets the name and the content of the file of -f.
-func answered[Response any](sh *shell, cmd *cobra.Command, paper *offline,
+func queryOrSimulate[Response any](sh *shell, cmd *cobra.Command, input *offlineFlags,
 	live func(ctx context.Context, link *connect.Link, name string, source []byte) (Response, error),
-	onPaper func(*simulatedCluster) (Response, error),
+	simulated func(*simulatedCluster) (Response, error),
 ) (response Response, err error) {
-	if err := paper.validate(cmd); err != nil {
+	if err := input.validate(cmd); err != nil {
 		return response, err
 	}
-	if paper.asked(cmd) {
-		c, err := paper.read(sh)
+	if input.enabled(cmd) {
+		c, err := input.read(sh)
 		if err != nil {
 			return response, err
 		}
-		return onPaper(c)
+		return simulated(c)
 	}
 	link, err := sh.connect.Open()
 	if err != nil {
 		return response, err
 	}
 	defer link.Close()
-	name, source, err := readSource(sh.in, paper.file)
+	name, source, err := readSource(sh.in, input.file)
 	if err != nil {
 		return response, err
 	}
 	return live(cmd.Context(), link, name, source)
 }
 
-// impossible adds a fix to the error of a topology that no nodes could fill.
-func impossible(err error) error {
+// explainImpossible adds a fix to the error of a topology that no nodes could fill.
+func explainImpossible(err error) error {
 	if errors.Is(err, placement.ErrImpossible) {
 		return fmt.Errorf("%w\n  fix: change the topology; no number of nodes helps", err)
 	}

@@ -21,20 +21,20 @@ func (sh *shell) printOwnSteps(dir string, made raftnode.Identity, local bool) e
 		return err
 	}
 	admin := identity.In(folder)
-	sh.say("Start it:           roster server --data %s", dir)
+	sh.printLine("Start it:           roster server --data %s", dir)
 	var path string
 	if !local {
 		if path, err = saveAdmin(made, admin); err != nil {
-			sh.say("No context was saved: %v", err)
+			sh.printLine("No context was saved: %v", err)
 		}
 	}
 	if local || err != nil {
-		sh.say("Be its admin:       export ROSTER_MEMBERS=%s ROSTER_CA=%s ROSTER_CERT=%s ROSTER_KEY=%s", made.Address, admin.CA, admin.Cert, admin.Key)
+		sh.printLine("Be its admin:       export ROSTER_MEMBERS=%s ROSTER_CA=%s ROSTER_CERT=%s ROSTER_KEY=%s", made.Address, admin.CA, admin.Cert, admin.Key)
 	} else {
-		sh.say("Be its admin:       you are, by %s", path)
+		sh.printLine("Be its admin:       you are, by %s", path)
 	}
-	sh.say("Let a member join:  roster token create member")
-	sh.say("Let agents join:    roster token create agent --uses 10")
+	sh.printLine("Let a member join:  roster token create member")
+	sh.printLine("Let agents join:    roster token create agent --uses 10")
 	return nil
 }
 

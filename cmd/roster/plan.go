@@ -26,7 +26,7 @@ func newPlanList(sh *shell) *cobra.Command {
 		Use:   "list",
 		Short: "List the proposed plans, and those that were approved or rejected last",
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewPlanServiceClient(link).ListPlans, request)
 		return show(sh, response, err, view.ProposedPlans, response.GetPlans())
 	})
@@ -40,7 +40,7 @@ func newPlanShow(sh *shell) *cobra.Command {
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(planIDs),
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) error {
 		request.Id = args[0]
 		response, err := call(ctx, sh, v1.NewPlanServiceClient(link).GetPlan, request)
 		return show(sh, response, planGone(err), view.ProposedPlan, response.GetPlan())

@@ -42,20 +42,20 @@ The command fails if the cluster has changed and the plan is no longer the same.
 	addReasonFlag(cmd, &reason)
 	write.addYesTo(cmd)
 	write.addTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		plans := v1.NewPlanServiceClient(link)
 		shown, err := call(ctx, sh, plans.GetPlan, &v1.GetPlanRequest{Id: args[0]})
 		if err != nil {
 			return planGone(err)
 		}
-		if err := sh.tell(func(look view.Look) string { return view.ProposedPlan(look, shown.GetPlan()) }); err != nil {
+		if err := sh.printPreview(func(look view.Look) string { return view.ProposedPlan(look, shown.GetPlan()) }); err != nil {
 			return err
 		}
 		if err := write.confirm(ctx, sh, "Carry this out?", "fix: add --yes to approve it without a question"); err != nil {
 			return err
 		}
 		response, err := call(ctx, sh, plans.ApprovePlan, &v1.ApprovePlanRequest{RequestId: write.id(link), Id: args[0], Reason: reason})
-		return planGone(write.told(sh, err, response, "Plan %s is approved: Roster carries it out.", args[0]))
+		return planGone(write.printResult(sh, err, response, "Plan %s is approved: Roster carries it out.", args[0]))
 	})
 	return cmd
 }
@@ -73,11 +73,11 @@ can propose another plan.`,
 	}
 	addReasonFlag(cmd, &reason)
 	write.addTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewPlanServiceClient(link).RejectPlan, &v1.RejectPlanRequest{
 			RequestId: write.id(link), Id: args[0], Reason: reason,
 		})
-		return planGone(write.told(sh, err, response, "Plan %s is rejected: Roster does none of it.", args[0]))
+		return planGone(write.printResult(sh, err, response, "Plan %s is rejected: Roster does none of it.", args[0]))
 	})
 	return cmd
 }

@@ -26,9 +26,9 @@ func newRolloutStatus(sh *shell) *cobra.Command {
 		Short: "Show the progress of the rollout",
 		Long:  `Show the progress of the rollout: its state, the moves that are left, and what it waits for.`,
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewRolloutServiceClient(link).GetRollout, request)
-		return show(sh, response, unsupported(err), view.Rollout, response.GetRollout())
+		return show(sh, response, explainUnsupported(err), view.Rollout, response.GetRollout())
 	})
 }
 
@@ -59,10 +59,10 @@ below their floors.`,
 		Example: `  roster rollout pause --reason "look at imap first"`,
 	}
 	with.addTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewRolloutServiceClient(link).PauseRollout,
 			&v1.PauseRolloutRequest{RequestId: with.id(link), Reason: with.reason})
-		return with.told(sh, unsupported(err), response, "The rollout is paused. Roster finishes the moves that it has begun, and starts no others. It still repairs.\nTo continue, run `roster rollout resume`. To go back to the topology before, run `roster rollout abort`.")
+		return with.printResult(sh, explainUnsupported(err), response, "The rollout is paused. Roster finishes the moves that it has begun, and starts no others. It still repairs.\nTo continue, run `roster rollout resume`. To go back to the topology before, run `roster rollout abort`.")
 	})
 	return cmd
 }
@@ -76,10 +76,10 @@ func newRolloutResume(sh *shell) *cobra.Command {
 	}
 	with.addTo(cmd)
 	with.addWaitTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
 		rollout := v1.NewRolloutServiceClient(link)
 		response, err := call(ctx, sh, rollout.ResumeRollout, &v1.ResumeRolloutRequest{RequestId: with.id(link), Reason: with.reason})
-		if err := with.told(sh, unsupported(err), response, "The rollout continues."); err != nil || !with.wait {
+		if err := with.printResult(sh, explainUnsupported(err), response, "The rollout continues."); err != nil || !with.wait {
 			return err
 		}
 		now, err := call(ctx, sh, rollout.GetRollout, &v1.GetRolloutRequest{})
@@ -105,14 +105,14 @@ To cancel a drain, run "roster node undrain" instead.`,
 	with.addTo(cmd)
 	with.addYesTo(cmd)
 	with.addWaitTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
 		rollout := v1.NewRolloutServiceClient(link)
 		if !with.yes {
 			now, err := call(ctx, sh, rollout.GetRollout, &v1.GetRolloutRequest{})
 			if err != nil {
-				return unsupported(err)
+				return explainUnsupported(err)
 			}
-			if err := sh.tell(func(look view.Look) string { return view.Rollout(look, now.GetRollout()) }); err != nil {
+			if err := sh.printPreview(func(look view.Look) string { return view.Rollout(look, now.GetRollout()) }); err != nil {
 				return err
 			}
 			if err := with.confirm(ctx, sh, "Go back to the topology before?", "fix: add --yes to go back without a question"); err != nil {
@@ -120,7 +120,7 @@ To cancel a drain, run "roster node undrain" instead.`,
 			}
 		}
 		response, err := call(ctx, sh, rollout.AbortRollout, &v1.AbortRolloutRequest{RequestId: with.id(link), Reason: with.reason})
-		if err := with.told(sh, unsupported(err), response, "Roster goes back to the topology before, which is now revision %d.", response.GetRevision()); err != nil || !with.wait {
+		if err := with.printResult(sh, explainUnsupported(err), response, "Roster goes back to the topology before, which is now revision %d.", response.GetRevision()); err != nil || !with.wait {
 			return err
 		}
 		return sh.follow(ctx, link, response.GetRevision())

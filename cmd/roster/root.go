@@ -30,7 +30,7 @@ Exit codes, except for "roster status --check":
 		newUI(sh), newDev(sh), newServer(sh),
 		newAgent(sh), newInit(sh), newJoin(sh), newToken(sh), newCA(sh), newCerts(sh), newUser(sh), newContext(sh), newVersion(sh), newMan(),
 	)
-	takeNothing(root)
+	refuseArguments(root)
 	root.SilenceErrors = true
 	root.SilenceUsage = true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -51,13 +51,13 @@ Exit codes, except for "roster status --check":
 	return root
 }
 
-// takeNothing makes all commands below cmd refuse arguments, except those that take some.
-func takeNothing(cmd *cobra.Command) {
+// refuseArguments makes all commands below cmd refuse arguments, except those that take some.
+func refuseArguments(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		if sub.Args == nil {
 			sub.Args = arguments(0, 0)
 		}
-		takeNothing(sub)
+		refuseArguments(sub)
 	}
 }
 
@@ -67,7 +67,7 @@ func group(use, short, long string, below ...*cobra.Command) *cobra.Command {
 		Use:   use,
 		Short: short,
 		Long:  long,
-		Args:  knownVerb,
+		Args:  checkSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 
 		SuggestionsMinimumDistance: 2,
@@ -76,9 +76,9 @@ func group(use, short, long string, below ...*cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// knownVerb returns an error for an unknown subcommand, with similar names.
+// checkSubcommand returns an error for an unknown subcommand, with similar names.
 // Without it, cobra would show the group's help and exit with 0.
-func knownVerb(cmd *cobra.Command, args []string) error {
+func checkSubcommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}

@@ -28,7 +28,7 @@ func newSafeModeStatus(sh *shell) *cobra.Command {
 		Use:   "status",
 		Short: "Show whether Roster is in safe mode, since when and why",
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewSafeModeServiceClient(link).GetSafeMode, request)
 		return show(sh, response, err, view.SafeMode, response)
 	})
@@ -49,11 +49,11 @@ Roster then replaces them.`,
 	addReasonFlag(cmd, &reason)
 	write.addTo(cmd)
 	validate := func() error { return checkReason(lasts, reason) }
-	cmd.RunE = sh.checked(validate, func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewSafeModeServiceClient(link).ExitSafeMode, &v1.ExitSafeModeRequest{
 			RequestId: write.id(link), Duration: durationpb.New(lasts), Reason: reason,
 		})
-		return write.told(sh, err, response, "Roster is not in safe mode, and does not enter it for %s.", duration.Text(lasts))
+		return write.printResult(sh, err, response, "Roster is not in safe mode, and does not enter it for %s.", duration.Text(lasts))
 	})
 	return cmd
 }

@@ -49,11 +49,11 @@ func (sh *shell) clusterLine(look view.Look) string {
 	return ""
 }
 
-// tell writes a table for the user before a question. It goes to the same stream
+// printPreview writes a table for the user before a question. It goes to the same stream
 // as sentences.
-func (sh *shell) tell(table func(view.Look) string) error {
-	look := lookOf(sh.people())
-	_, err := io.WriteString(sh.people(), sh.clusterLine(look)+table(look))
+func (sh *shell) printPreview(table func(view.Look) string) error {
+	look := lookOf(sh.messageStream())
+	_, err := io.WriteString(sh.messageStream(), sh.clusterLine(look)+table(look))
 	return err
 }
 
@@ -72,22 +72,22 @@ func show[Part any](sh *shell, response proto.Message, err error, table func(vie
 	return sh.print(response, func(look view.Look) string { return table(look, part) })
 }
 
-// say writes a sentence for the user. It goes to stdout, or to stderr if stdout
+// printLine writes a sentence for the user. It goes to stdout, or to stderr if stdout
 // has JSON or YAML.
-func (sh *shell) say(format string, a ...any) {
-	fmt.Fprintf(sh.people(), format+"\n", a...)
+func (sh *shell) printLine(format string, a ...any) {
+	fmt.Fprintf(sh.messageStream(), format+"\n", a...)
 }
 
-// people returns the stream for sentences.
-func (sh *shell) people() io.Writer {
+// messageStream returns the stream for sentences.
+func (sh *shell) messageStream() io.Writer {
 	if sh.format == output.Table {
 		return sh.out
 	}
 	return sh.err
 }
 
-// linked runs a command with a connection to the cluster.
-func (sh *shell) linked(do func(ctx context.Context, link *connect.Link, args []string) error) func(*cobra.Command, []string) error {
+// withLink runs a command with a connection to the cluster.
+func (sh *shell) withLink(do func(ctx context.Context, link *connect.Link, args []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		link, err := sh.connect.Open()
 		if err != nil {
@@ -98,10 +98,10 @@ func (sh *shell) linked(do func(ctx context.Context, link *connect.Link, args []
 	}
 }
 
-// reads completes a command that reads from the cluster, and adds --stale.
-func (sh *shell) reads(cmd *cobra.Command, stale *bool, do func(ctx context.Context, link *connect.Link, args []string) error) *cobra.Command {
+// readCommand completes a command that reads from the cluster, and adds --stale.
+func (sh *shell) readCommand(cmd *cobra.Command, stale *bool, do func(ctx context.Context, link *connect.Link, args []string) error) *cobra.Command {
 	addStaleFlag(cmd, stale)
-	cmd.RunE = sh.linked(do)
+	cmd.RunE = sh.withLink(do)
 	return cmd
 }
 
@@ -109,9 +109,9 @@ func addStaleFlag(cmd *cobra.Command, stale *bool) {
 	cmd.Flags().BoolVar(stale, "stale", false, "accept an answer that may be out of date, for example if there is no leader")
 }
 
-// checked is like linked, but calls validate before it connects.
-func (sh *shell) checked(validate func() error, do func(ctx context.Context, link *connect.Link, args []string) error) func(*cobra.Command, []string) error {
-	run := sh.linked(do)
+// withValidatedLink is like withLink, but calls validate before it connects.
+func (sh *shell) withValidatedLink(validate func() error, do func(ctx context.Context, link *connect.Link, args []string) error) func(*cobra.Command, []string) error {
+	run := sh.withLink(do)
 	return func(cmd *cobra.Command, args []string) error {
 		if err := validate(); err != nil {
 			return err
@@ -120,8 +120,8 @@ func (sh *shell) checked(validate func() error, do func(ctx context.Context, lin
 	}
 }
 
-// told prints the answer to a write: a sentence for the table format, or else
+// printResult prints the answer to a write: a sentence for the table format, or else
 // the response.
-func (sh *shell) told(response proto.Message, format string, a ...any) error {
+func (sh *shell) printResult(response proto.Message, format string, a ...any) error {
 	return sh.printPlain(response, func(view.Look) string { return fmt.Sprintf(format+"\n", a...) })
 }

@@ -17,7 +17,7 @@ import (
 var failKinds = []string{"node:", "zone:", "region:", "member:"}
 
 func newSimulate(sh *shell) *cobra.Command {
-	var paper offline
+	var input offlineFlags
 	var wide bool
 	request := &v1.SimulateRequest{}
 	cmd := &cobra.Command{
@@ -31,7 +31,7 @@ starts and stops then, and what is ready after that. The command changes nothing
   roster simulate --fail member:m2 --fail node:node-3
   roster simulate --fail node-3 --nodes nodes.yaml -f mail.yaml`,
 	}
-	paper.addTo(cmd, otherTopologyUsage)
+	input.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().StringSliceVar(&request.Fail, "fail", nil, "`what` fails: NODE, zone:NAME or zone:REGION/NAME, region:NAME or member:NAME; separate several with commas")
 	must(cmd.RegisterFlagCompletionFunc("fail", sh.completeFail))
 	cmd.Flags().BoolVar(&request.WithReturn, "return", false, "also show what Roster does when everything works again")
@@ -42,7 +42,7 @@ starts and stops then, and what is ready after that. The command changes nothing
 		request.FileName, request.Source = name, source
 		return callLong(ctx, sh, v1.NewWhatIfServiceClient(link).Simulate, request)
 	}
-	onPaper := func(before *simulatedCluster) (*v1.SimulateResponse, error) {
+	simulated := func(before *simulatedCluster) (*v1.SimulateResponse, error) {
 		c, err := before.settled()
 		if err != nil {
 			return nil, err
@@ -53,9 +53,9 @@ starts and stops then, and what is ready after that. The command changes nothing
 		if err := checkFail(request.GetFail()); err != nil {
 			return err
 		}
-		response, err := answered(sh, cmd, &paper, live, onPaper)
+		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
 		if err != nil {
-			return unsupported(err)
+			return explainUnsupported(err)
 		}
 		return sh.print(response, func(look view.Look) string { return view.Simulate(look, response, wide) })
 	}

@@ -48,7 +48,7 @@ Without a leader, the command still works, but the answer may be out of date. Wi
 	addStaleFlag(cmd, &stale)
 	exclude(cmd, "check", "watch", "at")
 
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
 		switch {
 		case at != "":
 			return sh.showPast(ctx, link, at, stale)
@@ -139,7 +139,7 @@ func watchStatus(ctx context.Context, sh *shell, link *connect.Link, stale bool)
 		frame.LastError = ""
 		switch {
 		case ctx.Err() != nil:
-			return ended(ctx.Err())
+			return watchResult(ctx.Err())
 		case err != nil:
 			frame.LastError = exit.Sentence(err)
 		default:
@@ -157,7 +157,7 @@ func watchStatus(ctx context.Context, sh *shell, link *connect.Link, stale bool)
 			return err
 		}
 		if !pause.For(ctx, watchInterval) {
-			return ended(ctx.Err())
+			return watchResult(ctx.Err())
 		}
 	}
 }
@@ -176,9 +176,9 @@ func printChanged(sh *shell, s, printed *v1.Status) (*v1.Status, error) {
 	return same, output.Line(sh.out, s)
 }
 
-// ended returns the result of a watch: nil after Ctrl-C, and an error after a
+// watchResult returns the result of a watch: nil after Ctrl-C, and an error after a
 // deadline.
-func ended(cause error) error {
+func watchResult(cause error) error {
 	if errors.Is(cause, context.Canceled) {
 		return nil
 	}

@@ -19,10 +19,10 @@ func (sh *shell) showPast(ctx context.Context, link *connect.Link, at string, st
 	}
 	past, err := call(ctx, sh, v1.NewClusterServiceClient(link).GetPastStatus, &v1.GetPastStatusRequest{Time: asked, Stale: stale})
 	if err != nil {
-		return unsupported(err)
+		return explainUnsupported(err)
 	}
 	if asked.AsTime().Before(past.GetOldestTime().AsTime()) {
-		sh.say("Nothing is known of the time before %s. This is the status of then.", word.Time(past.GetOldestTime()))
+		sh.printLine("Nothing is known of the time before %s. This is the status of then.", word.Time(past.GetOldestTime()))
 	}
 	return sh.print(past, func(look view.Look) string { return view.PastStatus(look, past) })
 }

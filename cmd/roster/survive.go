@@ -16,7 +16,7 @@ import (
 )
 
 func newSurvive(sh *shell) *cobra.Command {
-	var paper offline
+	var input offlineFlags
 	var detailed bool
 	request := &v1.SurviveRequest{}
 	cmd := &cobra.Command{
@@ -34,7 +34,7 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
   roster survive --nodes nodes.yaml -f mail.yaml -o json
   roster survive -f new.yaml --no-pairs --detailed-exitcode`,
 	}
-	paper.addTo(cmd, otherTopologyUsage)
+	input.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().BoolVar(&request.WithoutPairs, "no-pairs", false, "do not look at pairs of nodes")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the cluster would not survive a failure that is listed under \"survives\" in the topology")
 	addStaleFlag(cmd, &request.Stale)
@@ -43,7 +43,7 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
 		request.FileName, request.Source = name, source
 		return callLong(ctx, sh, v1.NewWhatIfServiceClient(link).Survive, request)
 	}
-	onPaper := func(before *simulatedCluster) (*v1.SurviveResponse, error) {
+	simulated := func(before *simulatedCluster) (*v1.SurviveResponse, error) {
 		ctx := cmd.Context()
 		c, err := before.settled()
 		if err != nil {
@@ -57,9 +57,9 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
 		return response, ctx.Err()
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		response, err := answered(sh, cmd, &paper, live, onPaper)
+		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
 		if err != nil {
-			return unsupported(err)
+			return explainUnsupported(err)
 		}
 		if err := sh.print(response, func(look view.Look) string { return view.Survive(look, response) }); err != nil {
 			return err

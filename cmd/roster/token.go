@@ -41,7 +41,7 @@ token.`,
 	}
 	cmd.Flags().Uint32Var(&request.Uses, "uses", 1, "`number` of times that the token can be used")
 	cmd.Flags().DurationVar(&lasts, "expires", time.Hour, "how long the token can be used: a `duration` such as 24h")
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		role := identity.Role(args[0])
 		switch role {
 		case identity.Agent:
@@ -78,7 +78,7 @@ func newTokenList(sh *shell) *cobra.Command {
 		Use:   "list",
 		Short: "List the join tokens that can still be used",
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewAuthorityServiceClient(link).ListTokens, request)
 		return show(sh, response, err, view.Tokens, response.GetTokens())
 	})
@@ -94,9 +94,9 @@ func newTokenRevoke(sh *shell) *cobra.Command {
 		Args:    arguments(1, 1),
 	}
 	write.addTo(cmd)
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewAuthorityServiceClient(link).RevokeToken, &v1.RevokeTokenRequest{RequestId: write.id(link), Id: args[0]})
-		return write.told(sh, err, response, "Token %s was revoked.", args[0])
+		return write.printResult(sh, err, response, "Token %s was revoked.", args[0])
 	})
 	return cmd
 }

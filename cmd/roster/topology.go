@@ -17,9 +17,9 @@ apply gets a revision number, and Roster stores it.`,
 		newTopologyPreset(sh), newTopologyExport(sh))
 }
 
-// mostSource is the largest file that is read. It protects the memory if the
+// maxSourceSize is the largest file that is read. It protects the memory if the
 // path is wrong. Members refuse much smaller files with an explanation.
-const mostSource = 2 << 20
+const maxSourceSize = 2 << 20
 
 // readInput reads a file, or stdin if path is `-`. It returns the name for messages.
 func readInput(in io.Reader, path string) (name string, text []byte, err error) {
@@ -32,7 +32,7 @@ func readInput(in io.Reader, path string) (name string, text []byte, err error) 
 		defer file.Close()
 		in, name = file, path
 	}
-	text, err = io.ReadAll(io.LimitReader(in, mostSource+1))
+	text, err = io.ReadAll(io.LimitReader(in, maxSourceSize+1))
 	return name, text, err
 }
 
@@ -46,7 +46,7 @@ func readSource(in io.Reader, path string) (name string, source []byte, err erro
 	switch {
 	case err != nil:
 		return "", nil, fmt.Errorf("read the topology: %w\n  fix: name the file with -f; `-f -` reads it from the input", err)
-	case len(source) > mostSource:
+	case len(source) > maxSourceSize:
 		return "", nil, fmt.Errorf("%s is larger than 2 MiB: that is no topology file", path)
 	case len(source) == 0:
 		return "", nil, fmt.Errorf("%s is empty: a topology needs a name and at least one pool", path)

@@ -33,7 +33,7 @@ type topologyChange struct {
 	wait            bool
 	detailed        bool
 	changed         bool
-	expected        expected
+	expected        optionalNumber
 
 	// plan is the request for the plan to show.
 	plan *v1.PlanTopologyRequest
@@ -83,15 +83,15 @@ func (c *topologyChange) change(ctx context.Context, link *connect.Link) (uint64
 			return 0, err
 		}
 		planned.GetPlan().Needs = slices.DeleteFunc(planned.GetPlan().GetNeeds(), c.allows)
-		if err := c.sh.tell(func(look view.Look) string { return view.Plan(look, planned, c.wide) }); err != nil {
+		if err := c.sh.printPreview(func(look view.Look) string { return view.Plan(look, planned, c.wide) }); err != nil {
 			return 0, err
 		}
 		if c.yes {
 			revision, err := c.apply(ctx, "")
 			return revision, c.outcome(err)
 		}
-		if unkept := reasons.Texts(planned.GetPlan().GetUnkept()); len(unkept) > 0 {
-			return 0, fmt.Errorf("nothing was changed: it would not keep what it promises: %s", strings.Join(unkept, "\n  "))
+		if broken := reasons.Texts(planned.GetPlan().GetUnkept()); len(broken) > 0 {
+			return 0, fmt.Errorf("nothing was changed: it would not keep what it promises: %s", strings.Join(broken, "\n  "))
 		}
 		if err := refuseNeeds(planned.GetPlan()); err != nil {
 			return 0, err
@@ -111,7 +111,7 @@ func (c *topologyChange) change(ctx context.Context, link *connect.Link) (uint64
 		}
 		// The cluster changed while the user read the plan. A new plan needs a
 		// new request id.
-		c.sh.say("%s\nThis is the plan now:\n", exit.Sentence(err))
+		c.sh.printLine("%s\nThis is the plan now:\n", exit.Sentence(err))
 		c.requestID = ""
 	}
 }
@@ -142,5 +142,5 @@ func noTerminal(basis string) string {
 // done records and prints the result of the change.
 func (c *topologyChange) done(response proto.Message, changed bool, sentence string) error {
 	c.changed = changed
-	return c.sh.told(response, "%s", sentence)
+	return c.sh.printResult(response, "%s", sentence)
 }

@@ -31,16 +31,16 @@ func (c *choice) Set(text string) error {
 	return nil
 }
 
-// exported has the data for an export: the topology file, and the services of
+// exportData has the data for an export: the topology file, and the services of
 // each node.
-type exported struct {
+type exportData struct {
 	name   string
 	source []byte
 	nodes  []*v1.NodeStatus
 }
 
 func newTopologyExport(sh *shell) *cobra.Command {
-	var paper offline
+	var input offlineFlags
 	form := choice{value: "yaml", words: []string{"yaml", "mermaid"}}
 	by := choice{value: string(mermaid.Role), words: []string{string(mermaid.Role), string(mermaid.Region)}}
 	cmd := &cobra.Command{
@@ -55,7 +55,7 @@ topology of -f.`,
 		Example: `  roster topology export -o mermaid --by region > cluster.mmd
   roster topology export -o mermaid --nodes nodes.yaml -f mail.yaml`,
 	}
-	paper.addTo(cmd, "with --nodes: the topology `file`; - reads standard input")
+	input.addTo(cmd, "with --nodes: the topology `file`; - reads standard input")
 	cmd.Flags().VarP(&form, "output", "o", "output `format`: yaml or mermaid")
 	must(cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(form.words, cobra.ShellCompDirectiveNoFileComp)))
 	cmd.Flags().Var(&by, "by", "how to `group` the nodes of a diagram: role (by pool) or region")
@@ -63,17 +63,17 @@ topology of -f.`,
 	var stale bool
 	addStaleFlag(cmd, &stale)
 
-	live := func(ctx context.Context, link *connect.Link, _ string, _ []byte) (*exported, error) {
+	live := func(ctx context.Context, link *connect.Link, _ string, _ []byte) (*exportData, error) {
 		return exportLive(ctx, sh, link, stale)
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
-		case !paper.asked(cmd) && paper.file != "":
+		case !input.enabled(cmd) && input.file != "":
 			return errors.New("-f needs --nodes\n  fix: add --nodes FILE, or leave out -f to export the current topology")
 		case form.value == "yaml" && cmd.Flags().Changed("by"):
 			return errors.New("--by is for drawings: add -o mermaid, or leave it out")
 		}
-		what, err := answered(sh, cmd, &paper, live, (*simulatedCluster).export)
+		what, err := queryOrSimulate(sh, cmd, &input, live, (*simulatedCluster).export)
 		if err != nil {
 			return err
 		}
@@ -94,8 +94,8 @@ topology of -f.`,
 
 // exportLive returns the current topology and the services that each node
 // should serve.
-func exportLive(ctx context.Context, sh *shell, link *connect.Link, stale bool) (*exported, error) {
-	force, err := call(ctx, sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: stale})
+func exportLive(ctx context.Context, sh *shell, link *connect.Link, stale bool) (*exportData, error) {
+	current, err := call(ctx, sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: stale})
 	if err != nil {
 		return nil, err
 	}
@@ -103,17 +103,17 @@ func exportLive(ctx context.Context, sh *shell, link *connect.Link, stale bool) 
 	if err != nil {
 		return nil, err
 	}
-	return &exported{name: s.GetTopology().GetName(), source: force.GetRevision().GetSource(), nodes: s.GetNodes()}, nil
+	return &exportData{name: s.GetTopology().GetName(), source: current.GetRevision().GetSource(), nodes: s.GetNodes()}, nil
 }
 
 // export returns the topology of a file and the services that each node would
 // serve.
-func (c *simulatedCluster) export() (*exported, error) {
+func (c *simulatedCluster) export() (*exportData, error) {
 	after, err := c.settled()
 	if err != nil {
 		return nil, err
 	}
-	what := &exported{name: c.wanted.GetName(), source: topology.Format(c.wanted)}
+	what := &exportData{name: c.wanted.GetName(), source: topology.Format(c.wanted)}
 	for _, n := range after.Nodes {
 		line := &v1.NodeStatus{Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState()}
 		for _, a := range n.GetAssignments() {

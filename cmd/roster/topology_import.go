@@ -38,7 +38,7 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 	cmd.Flags().StringVar(&name, "name", "imported", "`name` of the topology")
 	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite an existing file")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan is not empty")
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
 		if path == "" && sh.format != output.Table {
 			return fmt.Errorf("-o %s prints the plan, not the topology\n  fix: add -f FILE for the topology", sh.format)
 		}
@@ -54,7 +54,7 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 		if err != nil {
 			return fmt.Errorf("plan what was drafted: %w", err)
 		}
-		if err := sh.deliver(path, replace, made, planned); err != nil {
+		if err := sh.writeDraft(path, replace, made, planned); err != nil {
 			return err
 		}
 		if detailed && !isEmpty(planned.GetPlan()) {
@@ -102,8 +102,8 @@ func mayCreate(path string, replace bool) error {
 	return nil
 }
 
-// deliver writes the file and prints its plan.
-func (sh *shell) deliver(path string, replace bool, source []byte, planned *v1.PlanTopologyResponse) error {
+// writeDraft writes the file and prints its plan.
+func (sh *shell) writeDraft(path string, replace bool, source []byte, planned *v1.PlanTopologyResponse) error {
 	people := sh.err
 	if path == "" {
 		if _, err := sh.out.Write(source); err != nil {
@@ -116,7 +116,7 @@ func (sh *shell) deliver(path string, replace bool, source []byte, planned *v1.P
 		if err := renameio.WriteFile(path, source, 0o644); err != nil {
 			return fmt.Errorf("write the topology: %w", err)
 		}
-		people = sh.people()
+		people = sh.messageStream()
 		fmt.Fprintf(people, "%s is written.\n", path)
 	}
 	if sh.format != output.Table {

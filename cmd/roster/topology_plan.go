@@ -13,7 +13,7 @@ import (
 )
 
 func newTopologyPlan(sh *shell) *cobra.Command {
-	var paper offline
+	var input offlineFlags
 	var detailed, wide bool
 	request := &v1.PlanTopologyRequest{}
 	cmd := &cobra.Command{
@@ -33,7 +33,7 @@ the moves of a wave:
   roster topology plan --revision 3
   roster topology plan -f new.yaml --nodes nodes.yaml --from old.yaml -o json`,
 	}
-	paper.addTo(cmd, otherTopologyUsage)
+	input.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().Uint64Var(&request.Revision, "revision", 0, "use this older `revision` of the topology instead of a file")
 	addStaleFlag(cmd, &request.Stale)
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan has changes")
@@ -45,7 +45,7 @@ the moves of a wave:
 		return call(ctx, sh, v1.NewTopologyServiceClient(link).PlanTopology, request)
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		response, err := answered(sh, cmd, &paper, live, (*simulatedCluster).plan)
+		response, err := queryOrSimulate(sh, cmd, &input, live, (*simulatedCluster).plan)
 		if err != nil {
 			return err
 		}
@@ -68,7 +68,7 @@ func addWideFlag(cmd *cobra.Command, wide *bool) {
 func (c *simulatedCluster) plan() (*v1.PlanTopologyResponse, error) {
 	plan, err := c.Plan(c.wanted)
 	if err != nil {
-		return nil, impossible(err)
+		return nil, explainImpossible(err)
 	}
 	c.lines.Mark(plan.GetConflicts())
 	return &v1.PlanTopologyResponse{Plan: plan, Changes: topology.Diff(c.from, c.wanted)}, nil

@@ -34,8 +34,8 @@ can run all services. With a file, it uses the regions and services in the file.
 	cmd.Flags().StringVar(&nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		o := offline{nodes: nodes}
-		if !o.asked(cmd) {
+		o := offlineFlags{nodes: nodes}
+		if !o.enabled(cmd) {
 			return errors.New("--nodes is missing\n  fix: add a number, such as --nodes 10, or a file that lists the nodes")
 		}
 		if err := o.validate(cmd); err != nil {
@@ -45,11 +45,11 @@ can run all services. With a file, it uses the regions and services in the file.
 			_, err := topology.Preset(args[0], nil)
 			return err
 		}
-		on, madeUp, err := readNodes(sh.in, nodes)
+		on, generated, err := readNodes(sh.in, nodes)
 		if err != nil {
 			return err
 		}
-		source, err := topology.PresetSource(args[0], on, madeUp)
+		source, err := topology.PresetSource(args[0], on, generated)
 		if err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ func newTopologyGet(sh *shell) *cobra.Command {
 	cmd.Flags().Uint64Var(&request.Revision, "revision", 0, "print this old `revision`")
 	cmd.Flags().BoolVar(&defaults, "defaults", false, "also print all keys that have default values")
 
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewTopologyServiceClient(link).GetTopology, request)
 		if err != nil {
 			return err
@@ -33,7 +33,7 @@ func newTopologyGet(sh *shell) *cobra.Command {
 		if defaults {
 			source = response.GetEffectiveSource()
 		}
-		return sh.told(response, "%s", strings.TrimSuffix(string(source), "\n"))
+		return sh.printResult(response, "%s", strings.TrimSuffix(string(source), "\n"))
 	})
 }
 
@@ -43,7 +43,7 @@ func newTopologyHistory(sh *shell) *cobra.Command {
 		Use:   "history",
 		Short: "List the revisions of the topology, newest first",
 	}
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewTopologyServiceClient(link).ListTopologyRevisions, request)
 		return show(sh, response, err, view.Revisions, response.GetRevisions())
 	})
@@ -64,7 +64,7 @@ them, the command compares it with the current topology.`,
 	addFileFlag(cmd, &path, "compare with this topology `file`; - reads standard input")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if there are differences")
 
-	return sh.reads(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) (err error) {
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, args []string) (err error) {
 		switch {
 		case path == "" && len(args) == 0:
 			return fmt.Errorf("nothing to compare with\n  fix: name a revision, two, or a file with -f")

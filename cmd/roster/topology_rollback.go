@@ -22,7 +22,7 @@ command shows the plan and asks you to confirm it.`,
 	}
 	change.addTo(cmd)
 
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		number, err := revision(args[0])
 		if err != nil {
 			return err

@@ -30,7 +30,7 @@ Ctrl-C, or 30 minutes after you close the page.`,
   roster ui --no-browser`,
 	}
 	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the link to the page")
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, _ []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
 		// Without this call, a wrong address or certificate would only be seen in the browser.
 		if _, err := sh.status(ctx, link, true); err != nil {
 			return err
@@ -48,7 +48,7 @@ Ctrl-C, or 30 minutes after you close the page.`,
 		}
 		err = proxy.Run(ctx, uiIdle)
 		if errors.Is(err, ui.ErrIdle) {
-			sh.say("The page was closed for %s. `roster ui` opens it again.", uiIdle)
+			sh.printLine("The page was closed for %s. `roster ui` opens it again.", uiIdle)
 			return nil
 		}
 		return err

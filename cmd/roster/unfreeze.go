@@ -34,7 +34,7 @@ the freeze has prevented. "roster freeze list" shows the ids.`,
 	write.addTo(cmd)
 	exclude(cmd, "scope", "all")
 	exclude(cmd, "request-id", "all")
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		if len(args) == 1 && (scope != "" || every) {
 			return errors.New("an id and --scope or --all exclude each other: leave one out")
 		}
@@ -52,7 +52,7 @@ the freeze has prevented. "roster freeze list" shows the ids.`,
 		}
 		request.RequestId = write.id(link)
 		response, err := call(ctx, sh, v1.NewFreezeServiceClient(link).DeleteFreeze, request)
-		return write.told(sh, err, response, "%s ended.", english.Count(response.GetEnded(), "freeze"))
+		return write.printResult(sh, err, response, "%s ended.", english.Count(response.GetEnded(), "freeze"))
 	})
 	return cmd
 }
@@ -82,7 +82,7 @@ func (sh *shell) unfreezeAll(ctx context.Context, link *connect.Link) error {
 		}
 	}
 	if total.GetEnded() == 0 {
-		return sh.told(total, "Nothing was frozen.")
+		return sh.printResult(total, "Nothing was frozen.")
 	}
-	return sh.told(total, "%s ended.", english.Count(total.GetEnded(), "freeze"))
+	return sh.printResult(total, "%s ended.", english.Count(total.GetEnded(), "freeze"))
 }

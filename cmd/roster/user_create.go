@@ -43,7 +43,7 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 	role.addTo(cmd)
 	cmd.Flags().StringVar(&dir, "out", "", "`folder` to create (default: NAME)")
 	must(cmd.MarkFlagDirname("out"))
-	cmd.RunE = sh.linked(func(ctx context.Context, link *connect.Link, args []string) error {
+	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		name := args[0]
 		chosen, err := role.get()
 		if err != nil {
@@ -74,7 +74,7 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 		}); err != nil {
 			return err
 		}
-		sh.say("%s is %s of cluster %s. Copy the content of %s to ~/.config/roster of that user, and delete the folder here.", name, article(string(chosen)), response.GetCluster(), dir)
+		sh.printLine("%s is %s of cluster %s. Copy the content of %s to ~/.config/roster of that user, and delete the folder here.", name, article(string(chosen)), response.GetCluster(), dir)
 		return nil
 	})
 	return cmd

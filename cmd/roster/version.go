@@ -63,7 +63,7 @@ func newVersion(sh *shell) *cobra.Command {
 		Short: "Print the version of this binary and how it was built",
 		RunE: func(*cobra.Command, []string) error {
 			b := build()
-			return sh.told(b, "roster %s\n  commit  %s\n  built   with %s for %s\n  schema  %d",
+			return sh.printResult(b, "roster %s\n  commit  %s\n  built   with %s for %s\n  schema  %d",
 				b.GetVersion(), commitOf(b), b.GetGoVersion(), b.GetPlatform(), b.GetSchema())
 		},
 	}

@@ -13,8 +13,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// waitBound is the default timeout of --wait.
-const waitBound = 10 * time.Minute
+// waitTimeout is the default timeout of --wait.
+const waitTimeout = 10 * time.Minute
 
 // waitUsage describes --wait for all commands that wait for a rollout.
 const waitUsage = "wait until the rollout is finished or needs an operator, at most --timeout (default 10m)"
@@ -22,13 +22,13 @@ const waitUsage = "wait until the rollout is finished or needs an operator, at m
 // follow shows the cluster's progress until it has settled.
 func (sh *shell) follow(ctx context.Context, link *connect.Link, revision uint64) error {
 	read := func(ctx context.Context) (*v1.Status, error) { return sh.status(ctx, link, false) }
-	settled, err := waitOnScreen(ctx, sh, waitBound, "", func(ctx context.Context, progress follow.Progress) (*v1.Status, error) {
+	settled, err := waitOnScreen(ctx, sh, waitTimeout, "", func(ctx context.Context, progress follow.Progress) (*v1.Status, error) {
 		return follow.Settled(ctx, revision, read, progress)
 	})
 	if err != nil {
 		return err
 	}
-	sh.say("Settled on revision %d.", settled.GetTopology().GetRevision())
+	sh.printLine("Settled on revision %d.", settled.GetTopology().GetRevision())
 	return nil
 }
 

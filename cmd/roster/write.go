@@ -56,7 +56,7 @@ func (f *writeFlags) confirm(ctx context.Context, sh *shell, question, otherwise
 	if cluster := sh.connect.ClusterName(); cluster != "" {
 		question = "Cluster " + cluster + ": " + question
 	}
-	err := ask.Confirm(ctx, sh.in, sh.people(), question)
+	err := ask.Confirm(ctx, sh.in, sh.messageStream(), question)
 	if errors.Is(err, ask.ErrNoTerminal) {
 		return fmt.Errorf("%w: nothing was changed\n  %s", err, otherwise)
 	}
@@ -73,12 +73,12 @@ func (f *writeFlags) outcome(err error) error {
 		exit.Sentence(err), f.requestID, f.again))
 }
 
-// told prints the answer to a write as a sentence, or explains why it failed.
-func (f *writeFlags) told(sh *shell, err error, response proto.Message, format string, a ...any) error {
+// printResult prints the answer to a write as a sentence, or explains why it failed.
+func (f *writeFlags) printResult(sh *shell, err error, response proto.Message, format string, a ...any) error {
 	if err != nil {
 		return f.outcome(err)
 	}
-	return sh.told(response, format, a...)
+	return sh.printResult(response, format, a...)
 }
 
 // uncertain reports whether a write may have succeeded in spite of its error.
@@ -95,18 +95,18 @@ func uncertain(err error) bool {
 	}
 }
 
-// expected is a number flag whose value is nil if it was not given.
-type expected struct {
+// optionalNumber is a number flag whose value is nil if it was not given.
+type optionalNumber struct {
 	flag  *pflag.Flag
 	value uint64
 }
 
-func (e *expected) addTo(cmd *cobra.Command, name, usage string) {
+func (e *optionalNumber) addTo(cmd *cobra.Command, name, usage string) {
 	cmd.Flags().Uint64Var(&e.value, name, 0, usage)
 	e.flag = cmd.Flags().Lookup(name)
 }
 
-func (e *expected) get() *uint64 {
+func (e *optionalNumber) get() *uint64 {
 	if !e.flag.Changed {
 		return nil
 	}

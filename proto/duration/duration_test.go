@@ -21,7 +21,7 @@ func TestADurationIsReadAndWrittenInOneForm(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoDurationIsRefusedWithAFix(t *testing.T) {
+func TestAnInvalidDurationIsRefusedWithAFix(t *testing.T) {
 	for text, fix := range map[string]string{
 		"":        "units",
 		"10":      "10s",

@@ -7,7 +7,7 @@ import (
 	"roster/proto/hostport"
 )
 
-func TestAnAddressThatCannotBeDialledIsToldHowToWriteIt(t *testing.T) {
+func TestTheErrorOfAnInvalidAddressHasAFix(t *testing.T) {
 	for address, want := range map[string]string{
 		"mail.example.net:7401":  "",
 		"10.0.0.1:7401":          "",

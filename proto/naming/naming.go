@@ -107,7 +107,7 @@ func invalidCharacter(name, also string) (message, fix string) {
 			return fmt.Sprintf("%s has the capital %c; names that differ in case alone look alike", english.Quote(name), r), fix
 		case unicode.IsLetter(r):
 			message = fmt.Sprintf("%s has the letter %c (U+%04X), which is not one of a to z", english.Quote(name), r, r)
-			if twin, ok := twins[r]; ok {
+			if twin, ok := homoglyphs[r]; ok {
 				return message + fmt.Sprintf(" though it looks like %c", twin), fmt.Sprintf("write %s", Latin(name))
 			}
 			return message, "use the letters a to z"
@@ -118,8 +118,8 @@ func invalidCharacter(name, also string) (message, fix string) {
 	return "", ""
 }
 
-// twins maps letters of other scripts to the Latin letters that look the same.
-var twins = map[rune]rune{
+// homoglyphs maps letters of other scripts to the Latin letters that look the same.
+var homoglyphs = map[rune]rune{
 	'а': 'a', 'в': 'b', 'с': 'c', 'ԁ': 'd', 'е': 'e', 'һ': 'h', 'і': 'i', 'ј': 'j', 'ӏ': 'l', 'м': 'm', 'н': 'h',
 	'о': 'o', 'р': 'p', 'ԛ': 'q', 'ѕ': 's', 'т': 't', 'у': 'y', 'х': 'x', 'ѵ': 'v', 'ԝ': 'w', 'к': 'k',
 	'α': 'a', 'ι': 'i', 'κ': 'k', 'ν': 'v', 'ο': 'o', 'ρ': 'p', 'τ': 't', 'υ': 'u', 'χ': 'x', 'γ': 'y',
@@ -130,7 +130,7 @@ var twins = map[rune]rune{
 // same.
 func Latin(name string) string {
 	return strings.Map(func(r rune) rune {
-		if twin, ok := twins[r]; ok {
+		if twin, ok := homoglyphs[r]; ok {
 			return twin
 		}
 		return r

@@ -7,11 +7,11 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// shown returns the value of an argument as it appears in a text. Points in
+// argumentText returns the value of an argument as it appears in a text. Points in
 // time are in UTC, with the word UTC. The date is omitted if the time is near;
 // the arguments `age` and `left` have the distance from now. For callers, only
 // the name is shown: `anna` for `roster://mail/admin/anna`.
-func shown(r *v1.Reason, name string) string {
+func argumentText(r *v1.Reason, name string) string {
 	value := r.GetArgs()[name]
 	switch name {
 	case "since":

@@ -175,7 +175,7 @@ func Text(r *v1.Reason) string {
 	}
 	data := make(map[string]any, len(r.GetArgs())+1)
 	for name := range r.GetArgs() {
-		data[name] = shown(r, name)
+		data[name] = argumentText(r, name)
 	}
 	if len(r.GetDetails()) > 0 {
 		data["details"] = Texts(r.GetDetails())

@@ -52,17 +52,17 @@ func Nearest(word string, candidates []string) (string, bool) {
 		if min(len(word), len(c)) < 5 {
 			limit = 1
 		}
-		if d := slips(word, c); d > 0 && d <= limit && d < bestDistance {
+		if d := editDistance(word, c); d > 0 && d <= limit && d < bestDistance {
 			best, bestDistance = c, d
 		}
 	}
 	return best, best != ""
 }
 
-// slips returns the number of typing errors between a and b: letters that are
+// editDistance returns the number of typing errors between a and b: letters that are
 // inserted, missing, replaced or swapped with the next one (optimal string
 // alignment).
-func slips(a, b string) int {
+func editDistance(a, b string) int {
 	x, y := []rune(a), []rune(b)
 	var before []int
 	last := make([]int, len(y)+1)

@@ -12,7 +12,7 @@ import (
 
 // unknownKey reports a key that a message does not have, and suggests the key
 // that was probably meant.
-func (r *reader) unknownKey(d protoreflect.MessageDescriptor, w written, around *Place) {
+func (r *reader) unknownKey(d protoreflect.MessageDescriptor, w literal, around *Place) {
 	key, at := w.text, w.at
 	meant := func(name string) {
 		if around.Fields[name] == nil {

@@ -17,7 +17,7 @@ func (r *reader) message(n ast.Node, m protoreflect.Message, at *Place) {
 		return
 	}
 	fields := m.Descriptor().Fields()
-	r.mapping(n, "a mapping of keys to values", at, func(key written, value ast.Node, below *Place) {
+	r.mapping(n, "a mapping of keys to values", at, func(key literal, value ast.Node, below *Place) {
 		field := fields.ByName(protoreflect.Name(key.text))
 		if field == nil {
 			r.unknownKey(m.Descriptor(), key, at)
@@ -45,7 +45,7 @@ func listOf(d protoreflect.MessageDescriptor) protoreflect.FieldDescriptor {
 
 // mapping calls take for each key of a mapping. It reports keys that are not
 // plain text or that are repeated.
-func (r *reader) mapping(n ast.Node, want string, at *Place, take func(key written, value ast.Node, below *Place)) {
+func (r *reader) mapping(n ast.Node, want string, at *Place, take func(key literal, value ast.Node, below *Place)) {
 	var values []*ast.MappingValueNode
 	switch m := n.(type) {
 	case *ast.MappingNode:
@@ -64,7 +64,7 @@ func (r *reader) mapping(n ast.Node, want string, at *Place, take func(key writt
 			r.refuse(RuleKind, nodePosition(v.Key), "a key must be one word", fmt.Sprintf("see %s for the keys", r.Doc))
 			continue
 		}
-		key := asWritten(v.Key, tk)
+		key := literalOf(v.Key, tk)
 		if first, dup := seen[key.text]; dup {
 			r.refuse(RuleKeyOnce, key.at, fmt.Sprintf("the key %s is repeated; line %d has it first", english.Quote(key.text), first.Line), "keep one of them")
 			continue
@@ -97,7 +97,7 @@ func (r *reader) field(n ast.Node, m protoreflect.Message, field protoreflect.Fi
 	switch {
 	case field.IsMap():
 		entries := m.Mutable(field).Map()
-		r.mapping(n, "a mapping of names to values", at, func(key written, value ast.Node, below *Place) {
+		r.mapping(n, "a mapping of names to values", at, func(key literal, value ast.Node, below *Place) {
 			if !r.asText(key) {
 				return
 			}

@@ -56,33 +56,33 @@ func (r *reader) one(n ast.Node, m protoreflect.Message, field protoreflect.Fiel
 	return v, false
 }
 
-// written is a single value as it is written in the file.
-type written struct {
+// literal is a single value as it is written in the file.
+type literal struct {
 	text   string
 	quoted bool
 	at     Position
 }
 
 // take returns the text of a single value. It reports other kinds of nodes.
-func (r *reader) take(n ast.Node, want string) (written, bool) {
+func (r *reader) take(n ast.Node, want string) (literal, bool) {
 	switch n.(type) {
 	case *ast.StringNode, *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode, *ast.NullNode:
 		if tk := n.GetToken(); tk != nil && tk.Type != token.ImplicitNullType {
-			return asWritten(n, tk), true
+			return literalOf(n, tk), true
 		}
 	}
 	r.wrongKind(n, want)
-	return written{}, false
+	return literal{}, false
 }
 
-func asWritten(n ast.Node, tk *token.Token) written {
+func literalOf(n ast.Node, tk *token.Token) literal {
 	quoted := tk.Type == token.SingleQuoteType || tk.Type == token.DoubleQuoteType
-	return written{text: tk.Value, quoted: quoted, at: nodePosition(n)}
+	return literal{text: tk.Value, quoted: quoted, at: nodePosition(n)}
 }
 
 // asText reports text without quotes that another YAML reader could take for a
 // boolean, a number, a time or null.
-func (r *reader) asText(w written) bool {
+func (r *reader) asText(w literal) bool {
 	if kind := ambiguousType(w.text); kind != "" && !w.quoted {
 		r.refuse(RuleQuote, w.at, fmt.Sprintf("YAML reads %s as %s, but this value is text", w.text, kind), fmt.Sprintf("write it in quotes: %q", w.text))
 		return false

@@ -99,19 +99,19 @@ func TestABackupThatIsThereIsReplacedOnDemandAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	said(t, summary)
+	checkSummary(t, summary)
 	read, err := backup.Inspect(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	said(t, read)
+	checkSummary(t, read)
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("others may read it: %v, %v", info.Mode(), err)
 	}
 }
 
-// said checks that a summary matches the state in the snapshot.
-func said(t *testing.T, s *storev1.SnapshotSummary) {
+// checkSummary checks that a summary matches the state in the snapshot.
+func checkSummary(t *testing.T, s *storev1.SnapshotSummary) {
 	t.Helper()
 	m, text := fsm.New(), whole(t)
 	if err := m.Restore(bytes.NewReader(text)); err != nil {

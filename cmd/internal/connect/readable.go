@@ -26,12 +26,12 @@ func (l *Link) NewStream(ctx context.Context, desc *grpc.StreamDesc, method stri
 	if err != nil {
 		return nil, err
 	}
-	return cleaned{s}, nil
+	return cleaningStream{s}, nil
 }
 
-type cleaned struct{ grpc.ClientStream }
+type cleaningStream struct{ grpc.ClientStream }
 
-func (c cleaned) RecvMsg(m any) error {
+func (c cleaningStream) RecvMsg(m any) error {
 	err := c.ClientStream.RecvMsg(m)
 	clean(m)
 	return err

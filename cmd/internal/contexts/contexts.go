@@ -33,8 +33,8 @@ func UserFile() (string, error) {
 	return filepath.Join(dir, "roster", "config.yaml"), nil
 }
 
-// Known are the contexts of the user and of the host, with absolute paths.
-type Known struct {
+// Set has the contexts of the user and of the host, with absolute paths.
+type Set struct {
 	*filev1.ClientConfig
 	// Files has the file of each context, by the context's name.
 	Files map[string]string
@@ -43,12 +43,12 @@ type Known struct {
 // Load reads the files of the user and of the host. A file that does not exist
 // has no contexts. The user's contexts hide those of the host with the same
 // name.
-func Load() (Known, error) {
+func Load() (Set, error) {
 	var paths []string
 	if own, err := UserFile(); err == nil { // a service may have no home
 		paths = append(paths, own)
 	}
-	known := Known{ClientConfig: &filev1.ClientConfig{}, Files: map[string]string{}}
+	known := Set{ClientConfig: &filev1.ClientConfig{}, Files: map[string]string{}}
 	for _, path := range append(paths, HostFile) {
 		config, err := Read(path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -79,7 +79,7 @@ func Load() (Known, error) {
 
 // Find returns the context with a name, or the current one if the name is
 // empty. It returns nil if no name is given and no file has a context.
-func (k Known) Find(name string) (*filev1.Context, error) {
+func (k Set) Find(name string) (*filev1.Context, error) {
 	name = cmp.Or(name, k.GetCurrent())
 	if name == "" {
 		return nil, nil
@@ -118,7 +118,7 @@ func Save(path string, c *filev1.Context) error {
 // another member when those that the context names are gone. It changes no context that
 // reaches the members by other addresses, and no file that people write: their comments
 // would be lost.
-func (k Known) Learn(name string, members []string) error {
+func (k Set) Learn(name string, members []string) error {
 	c, err := k.Find(name)
 	known := func(member string) bool { return slices.Contains(c.GetMembers(), member) }
 	if err != nil || slices.Equal(c.GetMembers(), members) || !slices.ContainsFunc(members, known) {

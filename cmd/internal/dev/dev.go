@@ -126,24 +126,24 @@ func (s Session) drive(ctx context.Context, api *client.Client, cluster *Cluster
 	if !s.Once {
 		group, watched := errgroup.WithContext(ctx)
 		group.Go(func() error { return s.watch(watched, api, cluster) })
-		group.Go(func() error { return s.late(settle, ctx, s.apply(settle, api, len(cluster.nodes))) })
+		group.Go(func() error { return s.explainTimeout(settle, ctx, s.apply(settle, api, len(cluster.nodes))) })
 		if err := group.Wait(); ctx.Err() == nil {
 			return err
 		}
 		return nil
 	}
 	if err := s.apply(settle, api, len(cluster.nodes)); err != nil {
-		return s.late(settle, ctx, err)
+		return s.explainTimeout(settle, ctx, err)
 	}
-	status, err := settled(settle, api)
+	status, err := waitUntilSettled(settle, api)
 	if err != nil {
-		return s.late(settle, ctx, err)
+		return s.explainTimeout(settle, ctx, err)
 	}
 	return s.Show(status)
 }
 
-// late adds ErrNotSettled if the timeout was the reason for the error.
-func (s Session) late(settle, whole context.Context, err error) error {
+// explainTimeout adds ErrNotSettled if the timeout was the reason for the error.
+func (s Session) explainTimeout(settle, whole context.Context, err error) error {
 	if err != nil && settle.Err() != nil && whole.Err() == nil {
 		return fmt.Errorf("%w (%s): %w", ErrNotSettled, s.Timeout, err)
 	}
@@ -194,7 +194,7 @@ func allUp(ctx context.Context, api *client.Client, nodes int) (changed time.Tim
 	return changed, nil
 }
 
-func settled(ctx context.Context, api *client.Client) (*v1.Status, error) {
+func waitUntilSettled(ctx context.Context, api *client.Client) (*v1.Status, error) {
 	var last *v1.Status
 	err := until(ctx, func() (bool, error) {
 		answer, err := v1.NewClusterServiceClient(api).GetStatus(ctx, &v1.GetStatusRequest{})
@@ -225,10 +225,10 @@ func (s Session) notes(cluster *Cluster) []string {
 
 // watch shows the state until ctx ends.
 func (s Session) watch(ctx context.Context, api *client.Client, cluster *Cluster) error {
-	show, end := s.shown(cluster)
+	show, end := s.display(cluster)
 	defer end()
 	for {
-		frame := look(ctx, api)
+		frame := readFrame(ctx, api)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -239,8 +239,8 @@ func (s Session) watch(ctx context.Context, api *client.Client, cluster *Cluster
 	}
 }
 
-// look reads the data for one frame.
-func look(ctx context.Context, api *client.Client) (frame screen.Frame) {
+// readFrame reads the data for one frame.
+func readFrame(ctx context.Context, api *client.Client) (frame screen.Frame) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	answer, err := v1.NewClusterServiceClient(api).GetStatus(ctx, &v1.GetStatusRequest{})
@@ -256,9 +256,9 @@ func look(ctx context.Context, api *client.Client) (frame screen.Frame) {
 	return frame
 }
 
-// shown returns a function that shows a frame: on a screen, or as text if the
+// display returns a function that shows a frame: on a screen, or as text if the
 // status has changed. Call end after the last frame.
-func (s Session) shown(cluster *Cluster) (show func(screen.Frame) error, end func()) {
+func (s Session) display(cluster *Cluster) (show func(screen.Frame) error, end func()) {
 	if s.Picture {
 		picture := screen.New(s.Out)
 		return func(f screen.Frame) error {

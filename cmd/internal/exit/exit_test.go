@@ -51,7 +51,7 @@ func TestEachEndHasItsCode(t *testing.T) {
 	}
 }
 
-func TestAMembersWordsAreTold(t *testing.T) {
+func TestSentenceReturnsTheMembersMessage(t *testing.T) {
 	for want, err := range map[string]error{
 		"":                        nil,
 		"it needs --allow-stop":   status.Error(codes.FailedPrecondition, "it needs --allow-stop"),
@@ -62,7 +62,7 @@ func TestAMembersWordsAreTold(t *testing.T) {
 		"it hung up, as a raft port does or a member that ends (error reading server preface: EOF)": status.Error(codes.Unavailable, "error reading server preface: EOF"),
 	} {
 		if got := exit.Sentence(err); got != want {
-			t.Errorf("told %q, not %q", got, want)
+			t.Errorf("got %q, not %q", got, want)
 		}
 	}
 	if got := exit.Sentence(exit.Quiet(exit.Changes)); got != "" {

@@ -14,32 +14,32 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// steady is how many status reads in a row must show the same obstacle. A node
+// obstacleReads is how many status reads in a row must show the same obstacle. A node
 // that restarts is an obstacle only for a moment.
-const steady = 20
+const obstacleReads = 20
 
 // obstacle finds out whether a wait can only end after an operator does something.
 type obstacle struct {
 	reads int
 }
 
-// seen returns why the wait should end now, or nil if it may continue. found is the
+// confirm returns why the wait should end now, or nil if it may continue. found is the
 // current obstacle, or nil. A paused rollout ends the wait at once, since only an
 // operator can resume it.
-func (o *obstacle) seen(found *v1.Reason) *v1.Reason {
+func (o *obstacle) confirm(found *v1.Reason) *v1.Reason {
 	if found == nil {
 		o.reads = 0
 		return nil
 	}
-	if o.reads++; o.reads < steady && found.GetCode() != reasons.RolloutPaused {
+	if o.reads++; o.reads < obstacleReads && found.GetCode() != reasons.RolloutPaused {
 		return nil
 	}
 	return found
 }
 
-// held returns why moves wait for an operator, or for a time after the deadline of the
+// heldReason returns why moves wait for an operator, or for a time after the deadline of the
 // wait. An empty node means all nodes.
-func held(ctx context.Context, s *v1.Status, node string) *v1.Reason {
+func heldReason(ctx context.Context, s *v1.Status, node string) *v1.Reason {
 	if p := s.GetRollout().GetPause(); p != nil && !s.GetStale() {
 		return reasons.With(reasons.New(reasons.RolloutPaused, "actor", p.GetActor(), "since", reasons.Time(p.GetCreateTime().AsTime())), p.GetReason())
 	}
@@ -47,14 +47,14 @@ func held(ctx context.Context, s *v1.Status, node string) *v1.Reason {
 		if r.GetCode() != reasons.MoveHeld || node != "" && r.GetArgs()["node"] != node {
 			continue
 		}
-		if slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return lasts(ctx, why) }) {
+		if slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return outlastsWait(ctx, why) }) {
 			return r
 		}
 	}
 	return nil
 }
 
-func lasts(ctx context.Context, why *v1.Reason) bool {
+func outlastsWait(ctx context.Context, why *v1.Reason) bool {
 	switch why.GetCode() {
 	case reasons.PolicyOff, reasons.PolicyNeedsApproval:
 		return true
@@ -66,10 +66,10 @@ func lasts(ctx context.Context, why *v1.Reason) bool {
 	return false
 }
 
-// keeps returns why a draining node cannot become empty: no other node can take over
+// drainObstacle returns why a draining node cannot become empty: no other node can take over
 // its services, or no drain may start there. It returns nil if the node can become
 // empty.
-func keeps(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason {
+func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason {
 	serves := func(service string) bool {
 		return record.Assignment(node, service).GetWanted() == v1.Wanted_WANTED_SERVING
 	}
@@ -82,19 +82,19 @@ func keeps(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason {
 		}
 	}
 	if slices.ContainsFunc(node.GetAssignments(), func(a *v1.Assignment) bool { return serves(a.GetService()) }) {
-		return held(ctx, s, node.GetId())
+		return heldReason(ctx, s, node.GetId())
 	}
 	return nil
 }
 
-// others returns the sentences of a status that have a different reason code.
-func others(s *v1.Status, than *v1.Reason) []string {
+// otherSentences returns the sentences of a status that have a different reason code.
+func otherSentences(s *v1.Status, than *v1.Reason) []string {
 	return reasons.Texts(slices.DeleteFunc(slices.Clone(s.GetSentences()), func(r *v1.Reason) bool { return r.GetCode() == than.GetCode() }))
 }
 
-// ended returns the error of a wait whose goal cannot be reached until an operator does
+// blockedError returns the error of a wait whose goal cannot be reached until an operator does
 // something.
-func ended(what string, why *v1.Reason, more []string) error {
+func blockedError(what string, why *v1.Reason, more []string) error {
 	text := what + ": " + reasons.Text(why)
 	for _, sentence := range more {
 		if !strings.Contains(text, sentence) {

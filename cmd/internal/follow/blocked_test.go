@@ -35,7 +35,7 @@ func TestAWaitEndsWhenOnlyAnOperatorCanEndIt(t *testing.T) {
 			"something that may end by itself": {heldBy(reasons.New(reasons.CanaryFirst)), exit.Deadline},
 		} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			_, err := follow.Settled(ctx, 4, steps(step{status: c.status}), unseen)
+			_, err := follow.Settled(ctx, 4, steps(step{status: c.status}), ignoreProgress)
 			cancel()
 			if exit.Code(err) != c.want {
 				t.Errorf("%s: exit code %d, not %d: %v", name, exit.Code(err), c.want, err)
@@ -45,10 +45,10 @@ func TestAWaitEndsWhenOnlyAnOperatorCanEndIt(t *testing.T) {
 }
 
 // A node that restarts blocks the wait only for a moment.
-func TestWhatPassesDoesNotEndAWait(t *testing.T) {
+func TestATemporaryObstacleDoesNotEndAWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		held := heldBy(reasons.New(reasons.PolicyNeedsApproval))
-		if _, err := follow.Settled(t.Context(), 4, steps(step{status: held}, step{status: held}, step{status: at(4, true)}), unseen); err != nil {
+		heldReason := heldBy(reasons.New(reasons.PolicyNeedsApproval))
+		if _, err := follow.Settled(t.Context(), 4, steps(step{status: heldReason}, step{status: heldReason}, step{status: at(4, true)}), ignoreProgress); err != nil {
 			t.Error(err)
 		}
 	})
@@ -73,7 +73,7 @@ func TestADrainThatCannotEndIsNotWaitedFor(t *testing.T) {
 		} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			read := func(context.Context) (*v1.Node, *v1.Status, error) { return drained(c.node), c.status, nil }
-			_, err := follow.Drained(ctx, "node-3", read, unseen)
+			_, err := follow.Drained(ctx, "node-3", read, ignoreProgress)
 			cancel()
 			if exit.Code(err) != c.want {
 				t.Errorf("%s: exit code %d, not %d: %v", name, exit.Code(err), c.want, err)

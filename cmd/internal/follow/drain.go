@@ -20,10 +20,10 @@ var ErrUndrained = errors.New("the drain was called off")
 // ErrLeft means that the command stopped waiting, but the drain continues.
 var ErrLeft = errors.New("nobody waits for the drain any more")
 
-// lingering is how many reads may show an unassigned service as still running.
+// maxUnassignedReads is how many reads may show an unassigned service as still running.
 // After that, the wait ends, because Roster probably does not manage that
 // service.
-const lingering = 20
+const maxUnassignedReads = 20
 
 // ReadNode reads a node and the status around it once.
 type ReadNode func(ctx context.Context) (*v1.Node, *v1.Status, error)
@@ -35,8 +35,8 @@ type ReadNode func(ctx context.Context) (*v1.Node, *v1.Status, error)
 func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (*v1.Node, error) {
 	var left []string
 	var shown *v1.Status
-	var way obstacle
-	for lingered := 0; ; {
+	var blocker obstacle
+	for unassignedReads := 0; ; {
 		node, s, err := read(ctx)
 		switch {
 		case err == nil:
@@ -45,58 +45,58 @@ func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (
 			if node.GetSettings().GetDrain() == nil {
 				return node, exit.With(exit.Blocked, fmt.Errorf("%s serves again: %w", id, ErrUndrained))
 			}
-			if gone(node) || noLonger(node) && lingered >= lingering {
+			if empty(node) || unassigned(node) && unassignedReads >= maxUnassignedReads {
 				return node, nil
 			}
-			if noLonger(node) {
-				lingered++
+			if unassigned(node) {
+				unassignedReads++
 			} else {
-				lingered = 0
-				if why := way.seen(keeps(ctx, node, s)); why != nil {
-					return node, ended(id+" will not become empty by itself", why, append(left, calledOff(id)))
+				unassignedReads = 0
+				if why := blocker.confirm(drainObstacle(ctx, node, s)); why != nil {
+					return node, blockedError(id+" will not become empty by itself", why, append(left, drainHint(id)))
 				}
 			}
 		case ctx.Err() != nil:
-		case passing(err):
+		case temporary(err):
 			progress(shown, left, err)
 		default:
 			return nil, fmt.Errorf("read %s: %w", id, err)
 		}
 		if !pause.For(ctx, Interval) {
-			return nil, undrained(ctx.Err(), id, left)
+			return nil, drainWaitError(ctx.Err(), id, left)
 		}
 	}
 }
 
-// noLonger reports whether nothing is assigned to a node, its agent has
+// unassigned reports whether nothing is assigned to a node, its agent has
 // received that, and no session or message is left.
-func noLonger(node *v1.Node) bool {
+func unassigned(node *v1.Node) bool {
 	if !record.Drained(node) {
 		return false
 	}
 	return node.GetState() == v1.NodeState_NODE_STATE_DOWN || node.GetReportedGeneration() >= node.GetGeneration()
 }
 
-// gone reports whether no service runs on the node any more, as far as members
+// empty reports whether no service runs on the node any more, as far as members
 // know.
-func gone(node *v1.Node) bool {
-	if !noLonger(node) {
+func empty(node *v1.Node) bool {
+	if !unassigned(node) {
 		return false
 	}
 	return node.GetState() == v1.NodeState_NODE_STATE_DOWN || !slices.ContainsFunc(node.GetReports(), view.Runs)
 }
 
-func undrained(cause error, id string, left []string) error {
+func drainWaitError(cause error, id string, left []string) error {
 	still := ""
 	if len(left) > 0 {
 		still = "\n  " + strings.Join(left, "\n  ")
 	}
 	if errors.Is(cause, context.DeadlineExceeded) {
-		return exit.With(exit.Deadline, fmt.Errorf("the deadline passed and %s is not empty%s\n  %s", id, still, calledOff(id)))
+		return exit.With(exit.Deadline, fmt.Errorf("the deadline passed and %s is not empty%s\n  %s", id, still, drainHint(id)))
 	}
-	return fmt.Errorf("%w%s\n  %s", ErrLeft, still, calledOff(id))
+	return fmt.Errorf("%w%s\n  %s", ErrLeft, still, drainHint(id))
 }
 
-func calledOff(id string) string {
+func drainHint(id string) string {
 	return fmt.Sprintf("the drain goes on: `roster node drain %s --wait` waits for it again, `roster node undrain %[1]s` calls it off", id)
 }

@@ -44,7 +44,7 @@ func nodes(reads *int, all ...*v1.Node) follow.ReadNode {
 	}
 }
 
-func unseen(*v1.Status, []string, error) {}
+func ignoreProgress(*v1.Status, []string, error) {}
 
 func TestANodeIsDrainedOnceNothingRunsThereAnyMore(t *testing.T) {
 	for name, last := range map[string]func(*v1.Node){
@@ -60,7 +60,7 @@ func TestANodeIsDrainedOnceNothingRunsThereAnyMore(t *testing.T) {
 		t.Run("not "+name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				reads := 0
-				_, err := follow.Drained(t.Context(), "node-3", nodes(&reads, drained(serving), drained(last), drained(last), drained(nil)), unseen)
+				_, err := follow.Drained(t.Context(), "node-3", nodes(&reads, drained(serving), drained(last), drained(last), drained(nil)), ignoreProgress)
 				if err != nil || reads != 4 {
 					t.Errorf("it ended with %v after %d of 4 reads", err, reads)
 				}
@@ -76,17 +76,17 @@ func TestADownNodeIsDrainedByItsRecordAlone(t *testing.T) {
 			n.State, n.ReportedGeneration = v1.NodeState_NODE_STATE_DOWN, 7
 			n.Reports[0].State = v1.ServiceState_SERVICE_STATE_SERVING
 		})
-		if _, err := follow.Drained(t.Context(), "node-3", nodes(&reads, down), unseen); err != nil {
+		if _, err := follow.Drained(t.Context(), "node-3", nodes(&reads, down), ignoreProgress); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-func TestWhatRosterLeavesAloneDoesNotHoldADrainUpForEver(t *testing.T) {
+func TestAnUnmanagedServiceDoesNotBlockADrainForever(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
 		foreign := drained(func(n *v1.Node) { n.Reports[0].State = v1.ServiceState_SERVICE_STATE_SERVING })
-		node, err := follow.Drained(t.Context(), "node-3", nodes(&reads, foreign), unseen)
+		node, err := follow.Drained(t.Context(), "node-3", nodes(&reads, foreign), ignoreProgress)
 		if err != nil || len(node.GetReports()) != 1 {
 			t.Errorf("it ended with %v, %v", node, err)
 		}
@@ -112,12 +112,12 @@ func TestALostLeaderDoesNotEndTheWaitForADrain(t *testing.T) {
 	})
 }
 
-func TestWhoStopsWaitingHearsThatTheDrainGoesOn(t *testing.T) {
+func TestAnInterruptedWaitSaysThatTheDrainContinues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
 		late, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		_, err := follow.Drained(late, "node-3", nodes(&reads, drained(serving)), unseen)
+		_, err := follow.Drained(late, "node-3", nodes(&reads, drained(serving)), ignoreProgress)
 		if exit.Code(err) != exit.Deadline || !strings.Contains(err.Error(), "imap still serves") || !strings.Contains(err.Error(), "the drain goes on") {
 			t.Errorf("a deadline ended it with %d, %v", exit.Code(err), err)
 		}
@@ -132,7 +132,7 @@ func TestWhoStopsWaitingHearsThatTheDrainGoesOn(t *testing.T) {
 func TestADrainThatSomebodyCalledOffIsNoSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := 0
-		_, err := follow.Drained(t.Context(), "node-3", nodes(&reads, drained(serving), drained(func(n *v1.Node) { n.Settings.Drain = nil })), unseen)
+		_, err := follow.Drained(t.Context(), "node-3", nodes(&reads, drained(serving), drained(func(n *v1.Node) { n.Settings.Drain = nil })), ignoreProgress)
 		if !errors.Is(err, follow.ErrUndrained) {
 			t.Errorf("it ended with %v", err)
 		}

@@ -40,7 +40,7 @@ type Progress func(s *v1.Status, left []string, lastError error)
 // early with exit.Blocked.
 func Settled(ctx context.Context, revision uint64, read Read, progress Progress) (*v1.Status, error) {
 	var last *v1.Status
-	var way obstacle
+	var blocker obstacle
 	for {
 		s, err := read(ctx)
 		switch {
@@ -54,23 +54,23 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 			if now == revision && s.GetSettled() && !s.GetStale() {
 				return s, nil
 			}
-			if why := way.seen(held(ctx, s, "")); why != nil {
-				return s, ended(fmt.Sprintf("revision %d is in force, and will not settle by itself", revision), why, others(s, why))
+			if why := blocker.confirm(heldReason(ctx, s, "")); why != nil {
+				return s, blockedError(fmt.Sprintf("revision %d is in force, and will not settle by itself", revision), why, otherSentences(s, why))
 			}
 		case ctx.Err() != nil:
-		case passing(err):
+		case temporary(err):
 			progress(last, nil, err)
 		default:
 			return last, fmt.Errorf("read status: %w", err)
 		}
 		if !pause.For(ctx, Interval) {
-			return last, unsettled(ctx.Err(), revision, last)
+			return last, settleWaitError(ctx.Err(), revision, last)
 		}
 	}
 }
 
-// passing reports whether the error is temporary.
-func passing(err error) bool {
+// temporary reports whether the error is temporary.
+func temporary(err error) bool {
 	switch status.Code(err) {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Aborted, codes.ResourceExhausted:
 		return true
@@ -79,7 +79,7 @@ func passing(err error) bool {
 	}
 }
 
-func unsettled(cause error, revision uint64, last *v1.Status) error {
+func settleWaitError(cause error, revision uint64, last *v1.Status) error {
 	if !errors.Is(cause, context.DeadlineExceeded) {
 		return cause
 	}

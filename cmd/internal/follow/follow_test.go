@@ -77,7 +77,7 @@ func TestItOutlivesTheLossOfTheLeader(t *testing.T) {
 func TestARefusalEndsItAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		_, err := follow.Settled(t.Context(), 4, steps(step{err: status.Error(codes.PermissionDenied, "you may not")}), unseen)
+		_, err := follow.Settled(t.Context(), 4, steps(step{err: status.Error(codes.PermissionDenied, "you may not")}), ignoreProgress)
 		if err == nil || time.Since(began) != 0 {
 			t.Errorf("it ended with %v after %s", err, time.Since(began))
 		}
@@ -88,7 +88,7 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		_, err := follow.Settled(ctx, 4, steps(step{status: at(4, false, reasons.Quote("imap waits for node-2"))}), unseen)
+		_, err := follow.Settled(ctx, 4, steps(step{status: at(4, false, reasons.Quote("imap waits for node-2"))}), ignoreProgress)
 		if exit.Code(err) != exit.Deadline || !strings.Contains(err.Error(), "imap waits for node-2") {
 			t.Errorf("it ended with %d, %v", exit.Code(err), err)
 		}
@@ -97,7 +97,7 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 
 func TestAnotherRevisionEndsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, err := follow.Settled(t.Context(), 4, steps(step{status: at(5, true)}), unseen)
+		_, err := follow.Settled(t.Context(), 4, steps(step{status: at(5, true)}), ignoreProgress)
 		if !errors.Is(err, follow.ErrReplaced) {
 			t.Errorf("it ended with %v", err)
 		}

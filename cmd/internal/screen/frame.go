@@ -80,7 +80,7 @@ func head(frame Frame, look view.Look) []string {
 	p, s := look.Paint, frame.Status
 	if s == nil {
 		lines := []string{p.Bold(" ROSTER") + "  " + p.Dim("waiting for the first status")}
-		return append(troubled(lines, frame, look), rule(look, ""))
+		return append(withLastError(lines, frame, look), rule(look, ""))
 	}
 	title := p.Banner(look.StateStyle(s.GetState()), reasons.State(s.GetState()))
 	if topology := s.GetTopology(); topology != nil {
@@ -125,11 +125,11 @@ func head(frame Frame, look view.Look) []string {
 	for _, sentence := range firstFew(reasons.Texts(s.GetSentences()), 4) {
 		lines = append(lines, table.Flow(look.StateStyle(s.GetState())(" • "), strings.Fields(sentence), " ", look.Width-1)...)
 	}
-	return append(troubled(lines, frame, look), rule(look, ""))
+	return append(withLastError(lines, frame, look), rule(look, ""))
 }
 
-// troubled adds the error of the last status read.
-func troubled(lines []string, frame Frame, look view.Look) []string {
+// withLastError adds the error of the last status read.
+func withLastError(lines []string, frame Frame, look view.Look) []string {
 	if frame.LastError == "" {
 		return lines
 	}

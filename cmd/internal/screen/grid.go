@@ -98,8 +98,8 @@ func grid(s *v1.Status, look view.Look, room int) []string {
 	rows := nodeRows(s.GetNodes())
 	if len(rows) > fit {
 		rows = zoneRows(s.GetNodes())
-		if troubled, fine := view.ByAttention(s); len(troubled) <= fit {
-			rows = append(nodeRows(troubled), zoneRows(fine)...)
+		if unhealthy, healthy := view.ByAttention(s); len(unhealthy) <= fit {
+			rows = append(nodeRows(unhealthy), zoneRows(healthy)...)
 		}
 	}
 	if left := len(rows) - fit; left > 0 {

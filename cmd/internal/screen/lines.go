@@ -18,7 +18,7 @@ type changeLog struct {
 	lastError string
 	index     uint64
 	ordinal   uint32
-	told      bool
+	hasEvent  bool
 }
 
 func (c *changeLog) lines(frame Frame) string {
@@ -28,10 +28,10 @@ func (c *changeLog) lines(frame Frame) string {
 		out.WriteString(notes + "\n")
 	}
 	for _, event := range slices.Backward(frame.Events) {
-		if c.told && (event.GetIndex() < c.index || event.GetIndex() == c.index && event.GetOrdinal() <= c.ordinal) {
+		if c.hasEvent && (event.GetIndex() < c.index || event.GetIndex() == c.index && event.GetOrdinal() <= c.ordinal) {
 			continue
 		}
-		c.told, c.index, c.ordinal = true, event.GetIndex(), event.GetOrdinal()
+		c.hasEvent, c.index, c.ordinal = true, event.GetIndex(), event.GetOrdinal()
 		out.WriteString(view.Event(view.Look{}, event) + "\n")
 	}
 	if frame.LastError != c.lastError {

@@ -13,7 +13,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func TestEightyColumnsAndTwentyFourLinesShowTheNodesInTrouble(t *testing.T) {
+func TestASmallTerminalShowsTheUnhealthyNodes(t *testing.T) {
 	for _, nodes := range []int{3, 30, 300} {
 		for lost := 1; lost <= min(5, nodes); lost++ {
 			s := fakemember.Sample()

@@ -42,17 +42,17 @@ func (r Ready) urgency(n *v1.NodeStatus) int {
 
 // ByAttention returns the nodes of a status that need attention, the worst first, and then
 // the others.
-func ByAttention(s *v1.Status) (troubled, fine []*v1.NodeStatus) {
+func ByAttention(s *v1.Status) (unhealthy, healthy []*v1.NodeStatus) {
 	ready := ReadyNodes(s)
 	for _, n := range s.GetNodes() {
 		if ready.urgency(n) > 0 {
-			troubled = append(troubled, n)
+			unhealthy = append(unhealthy, n)
 		} else {
-			fine = append(fine, n)
+			healthy = append(healthy, n)
 		}
 	}
 	byID := func(a, b *v1.NodeStatus) int { return placement.Compare(a.GetId(), b.GetId()) }
-	slices.SortFunc(troubled, func(a, b *v1.NodeStatus) int { return cmp.Or(ready.urgency(b)-ready.urgency(a), byID(a, b)) })
-	slices.SortFunc(fine, byID)
-	return troubled, fine
+	slices.SortFunc(unhealthy, func(a, b *v1.NodeStatus) int { return cmp.Or(ready.urgency(b)-ready.urgency(a), byID(a, b)) })
+	slices.SortFunc(healthy, byID)
+	return unhealthy, healthy
 }

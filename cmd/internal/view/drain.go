@@ -25,7 +25,7 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 		if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
 			left = append(left, a.GetService()+" drains"+draining(a, record.Report(node, a.GetService())))
 		} else {
-			left = append(left, a.GetService()+" still serves: "+keeps(node, a.GetService(), s))
+			left = append(left, a.GetService()+" still serves: "+drainDelayReason(node, a.GetService(), s))
 		}
 	}
 	for _, r := range node.GetReports() {
@@ -72,8 +72,8 @@ func draining(a *v1.Assignment, r *v1.ServiceReport) string {
 	return text
 }
 
-// keeps returns the most important reason why a service does not drain yet.
-func keeps(node *v1.Node, service string, s *v1.Status) string {
+// drainDelayReason returns the most important reason why a service does not drain yet.
+func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 	if node.GetHostFreeze() != "" {
 		return "its host keeps the agent from acting (" + node.GetHostFreeze() + ")"
 	}

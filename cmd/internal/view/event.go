@@ -49,20 +49,20 @@ func (l Look) EventStyle(event *v1.Event) func(string) string {
 	switch {
 	case happened == "down", strings.Contains(kind, "fail"), strings.Contains(kind, "broken"):
 		return l.Paint.Bad
-	case slices.Contains(warned, happened), kind == fsm.EventFreezeCreated, strings.Contains(kind, "refused"):
+	case slices.Contains(warningKinds, happened), kind == fsm.EventFreezeCreated, strings.Contains(kind, "refused"):
 		return l.Paint.Warn
-	case slices.Contains(welcome, happened):
+	case slices.Contains(recoveryKinds, happened):
 		return l.Paint.Good
 	default:
 		return l.Paint.Note
 	}
 }
 
-// These are second words of event kinds. Those in warned need attention, and
-// those in welcome end a problem.
+// These are second words of event kinds. Those in warningKinds need attention, and
+// those in recoveryKinds end a problem.
 var (
-	warned  = []string{"suspect", "not_ready", "drain", "stop", "stand-in", "frozen", "ahead", "began", "rejected"}
-	welcome = []string{"ready", "up", "restored", "returned", "unfrozen", "confirmed", "adopted", "ended", "expired", "settled", "approved"}
+	warningKinds  = []string{"suspect", "not_ready", "drain", "stop", "stand-in", "frozen", "ahead", "began", "rejected"}
+	recoveryKinds = []string{"ready", "up", "restored", "returned", "unfrozen", "confirmed", "adopted", "ended", "expired", "settled", "approved"}
 )
 
 // EventText returns the event's message and reason.

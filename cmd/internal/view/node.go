@@ -71,9 +71,9 @@ func Node(look Look, node *v1.Node) string {
 	}
 
 	facts := look.table("", "IN FORCE", "AGENT SAYS", "OPERATOR SET")
-	facts.Row("region", word.Or(node.GetRegion()), word.Or(node.GetClaims().GetRegion()), set(settings.Region))
-	facts.Row("zone", word.Or(node.GetZone()), word.Or(node.GetClaims().GetZone()), set(settings.Zone))
-	facts.Row("capacity", node.GetCapacity(), word.Or(reasons.NumberOrEmpty(node.GetClaims().GetCapacity())), set(settings.Capacity))
+	facts.Row("region", word.Or(node.GetRegion()), word.Or(node.GetClaims().GetRegion()), optional(settings.Region))
+	facts.Row("zone", word.Or(node.GetZone()), word.Or(node.GetClaims().GetZone()), optional(settings.Zone))
+	facts.Row("capacity", node.GetCapacity(), word.Or(reasons.NumberOrEmpty(node.GetClaims().GetCapacity())), optional(settings.Capacity))
 	facts.Row("labels", labels(node.GetLabels()), labels(node.GetClaims().GetLabels()), labels(settings.GetLabels()))
 	section(&out, facts)
 
@@ -161,7 +161,7 @@ func nodeServiceTable(look Look, node *v1.Node) *table.Table {
 			driver += ", never stopped"
 		}
 		t.Row(name, wantedState(assignment), word.Or(assignment.GetPool()), table.Paint(look.StateStyle(report.GetState()), reported(report)),
-			set(report.Sessions), set(report.QueuedMessages), word.Or(driver), word.List(endpoints), detail(report))
+			optional(report.Sessions), optional(report.QueuedMessages), word.Or(driver), word.List(endpoints), detail(report))
 	}
 	return t
 }
@@ -183,8 +183,8 @@ func detail(r *v1.ServiceReport) string {
 	return strings.TrimPrefix(r.GetDetail()+"; tries again at "+word.Time(r.GetRetryTime()), "; ")
 }
 
-// set returns a value, or "-" if there is none.
-func set[T any](value *T) string {
+// optional returns a value, or "-" if there is none.
+func optional[T any](value *T) string {
 	if value == nil {
 		return word.None
 	}

@@ -39,9 +39,9 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 			out.WriteString(look.Paint.Warn("Mind: ") + reasons.Text(notice) + "\n")
 		}
 	}
-	if unkept := reasons.Texts(plan.GetUnkept()); len(unkept) > 0 {
+	if broken := reasons.Texts(plan.GetUnkept()); len(broken) > 0 {
 		out.WriteString(look.Paint.Bad("What it promises and would not keep:") + "\n")
-		look.sentences(out, "  ", unkept)
+		look.sentences(out, "  ", broken)
 	}
 	out.WriteString(planSummary(look, response) + "\n")
 	for _, need := range plan.GetNeeds() {

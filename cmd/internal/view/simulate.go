@@ -33,8 +33,8 @@ func Simulate(look Look, r *v1.SimulateResponse, wide bool) string {
 		t := look.table("SERVICE", ">READY AT ONCE", ">RECOVERED", ">FLOOR", "")
 		t.Indent = "  "
 		for _, s := range loss.GetServices() {
-			t.Row(Where(s.GetService(), s.GetPart()), table.Paint(look.kept(s.GetReady(), min(s.GetBefore()+s.GetFloor(), 1)), s.GetReady()),
-				table.Paint(look.kept(s.GetRecovered(), s.GetFloor()), s.GetRecovered()), s.GetFloor(), verdict(s))
+			t.Row(Where(s.GetService(), s.GetPart()), table.Paint(look.floorStyle(s.GetReady(), min(s.GetBefore()+s.GetFloor(), 1)), s.GetReady()),
+				table.Paint(look.floorStyle(s.GetRecovered(), s.GetFloor()), s.GetRecovered()), s.GetFloor(), verdict(s))
 		}
 		out.WriteString(t.String())
 		look.sentences(&out, "  ", reasons.Texts(loss.GetUnreachable()))
@@ -68,12 +68,12 @@ func stageReady(look Look, stage *v1.Stage) *table.Table {
 	t := look.table("SERVICE", ">READY", ">FLOOR")
 	t.Indent = "  "
 	for _, s := range stage.GetServices() {
-		t.Row(Where(s.GetService(), s.GetPart()), table.Paint(look.kept(s.GetReady(), s.GetFloor()), s.GetReady()), s.GetFloor())
+		t.Row(Where(s.GetService(), s.GetPart()), table.Paint(look.floorStyle(s.GetReady(), s.GetFloor()), s.GetReady()), s.GetFloor())
 	}
 	return t
 }
 
-func (l Look) kept(ready, floor uint32) func(string) string {
+func (l Look) floorStyle(ready, floor uint32) func(string) string {
 	if ready < floor {
 		return l.Paint.Bad
 	}

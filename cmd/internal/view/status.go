@@ -122,10 +122,10 @@ func ids(all []string) string {
 // statusNodes writes a table of at most this many nodes. If there are more, it has only
 // those that need attention.
 func statusNodes(out *strings.Builder, look Look, s *v1.Status, most int) {
-	troubled, fine := ByAttention(s)
-	nodes := slices.Concat(troubled, fine)
+	unhealthy, healthy := ByAttention(s)
+	nodes := slices.Concat(unhealthy, healthy)
 	if len(nodes) > most {
-		nodes = troubled[:min(len(troubled), most)]
+		nodes = unhealthy[:min(len(unhealthy), most)]
 	}
 	t := look.table("NODE", "REGION", "ZONE", "STATE", "POOLS", "SERVICES")
 	for _, node := range nodes {
@@ -133,11 +133,11 @@ func statusNodes(out *strings.Builder, look Look, s *v1.Status, most int) {
 			NodeState(look, node), word.List(node.GetPools()), nodeServices(node))
 	}
 	section(out, t)
-	left, unwell := len(s.GetNodes())-len(nodes), len(troubled)-len(nodes)
+	left, hiddenUnhealthy := len(s.GetNodes())-len(nodes), len(unhealthy)-len(nodes)
 	switch {
 	case left <= 0:
-	case unwell > 0:
-		fmt.Fprintf(out, "\n%s, %d of them not well: `roster node list`\n", english.Count(left, "more node"), unwell)
+	case hiddenUnhealthy > 0:
+		fmt.Fprintf(out, "\n%s, %d of them not well: `roster node list`\n", english.Count(left, "more node"), hiddenUnhealthy)
 	default:
 		fmt.Fprintf(out, "\n%s well: `roster node list`\n", english.Form(left, "1 more node is", fmt.Sprintf("%d more nodes are", left)))
 	}

@@ -30,7 +30,7 @@ func Survive(look Look, r *v1.SurviveResponse) string {
 	look.sentences(&out, "", reasons.Texts(r.GetUnkept()))
 	out.WriteByte('\n')
 	out.WriteString(lossCounts(look, r).String())
-	if n, known := bearable(r.GetLosses()); known {
+	if n, known := toleratedMembers(r.GetLosses()); known {
 		fmt.Fprintf(&out, "Without a quorum, nodes keep serving, and nothing is repaired. The quorum survives the loss of %s.\n", english.Count(n, "member"))
 	}
 	look.sentences(&out, "", reasons.Texts(r.GetLeftOut()))
@@ -123,8 +123,8 @@ func listsEveryLoss(all []*v1.Loss) bool {
 	return true
 }
 
-// bearable returns how many members may be lost at the same time.
-func bearable(all []*v1.Loss) (n int, known bool) {
+// toleratedMembers returns how many members may be lost at the same time.
+func toleratedMembers(all []*v1.Loss) (n int, known bool) {
 	for _, l := range all {
 		if l.GetKind() == v1.LossKind_LOSS_KIND_MEMBERS {
 			known = true

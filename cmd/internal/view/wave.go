@@ -144,7 +144,7 @@ func readyTable(out *strings.Builder, look Look, indent string, ready []*v1.Read
 	t := look.table("READY", ">AT ONCE", ">WHEN DONE", ">FLOOR")
 	t.Indent = indent + "  "
 	for _, r := range ready {
-		style := look.kept(min(r.GetCommitted(), r.GetSettled()), r.GetFloor())
+		style := look.floorStyle(min(r.GetCommitted(), r.GetSettled()), r.GetFloor())
 		t.Row(Where(r.GetService(), r.GetPart()), table.Paint(style, r.GetCommitted()),
 			table.Paint(style, r.GetSettled()), r.GetFloor())
 	}
