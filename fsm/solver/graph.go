@@ -1,7 +1,5 @@
 package solver
 
-import "slices"
-
 // graph is the residual graph of a min-cost flow.
 //
 // Each pool is a tree of nested areas. A member of a pool is at the leaf of its place. All
@@ -25,19 +23,6 @@ type graph struct {
 	touched   []int
 	queue     queue
 }
-
-// class has the numbers of nodes of a [Class]. Its lists have one entry for each pool that
-// the nodes may join, and a last one for nodes without a pool.
-type class struct {
-	place  int
-	pools  []int // without the last entry
-	costs  []Cost
-	count  []int
-	listed []bool // whether graph.here has the entry
-}
-
-// members are the nodes of a class in one pool. pool is an index into class.count.
-type members struct{ class, pool int }
 
 func newGraph(choice *Choice) *graph {
 	pools := len(choice.Pools)
@@ -76,15 +61,6 @@ func (g *graph) addClasses() {
 	for number, n := range sizes {
 		g.put(number, len(g.classes[number].pools), n)
 	}
-}
-
-// index returns the index of a pool in the lists of the class, or -1.
-func (c *class) index(pool int) int {
-	at, there := slices.BinarySearch(c.pools, pool)
-	if !there {
-		return -1
-	}
-	return at
 }
 
 // vertexOf returns the vertex at which some members are.

@@ -1,5 +1,7 @@
 package solver
 
+import "slices"
+
 // Matching gives each node to at most one pool. It finds out how many nodes the pools can
 // have at the same time (bipartite matching with augmenting paths).
 //
@@ -11,9 +13,10 @@ type Matching struct {
 	Got []int
 
 	fits  [][]bool // by class, then pool
+	nodes []int    // by class
 	idle  []int    // by class: nodes without a pool
 	held  [][]int  // by class, then pool
-	fixed [][]int  // by class, then pool: nodes that Grow must not move
+	fixed [][]bool // by class, then pool: the pool has nodes that Grow must not move
 
 	// The last search of Grow. via has the class through which it reached each pool, and
 	// from the pool from which it reached each class.
@@ -45,7 +48,8 @@ func NewMatching(pools int) *Matching {
 // the calls of Grow. Nodes stay where they are then.
 func (m *Matching) Add(fits []bool, nodes int) {
 	m.fits, m.idle, m.from = append(m.fits, fits), append(m.idle, nodes), append(m.from, unknown)
-	m.held, m.fixed = append(m.held, make([]int, len(m.Got))), append(m.fixed, nil)
+	m.held, m.fixed = append(m.held, make([]int, len(m.Got))), append(m.fixed, make([]bool, len(m.Got)))
+	m.nodes = append(m.nodes, nodes)
 }
 
 // Grow gives a pool more nodes until it has size nodes. If that is not possible, it
@@ -115,14 +119,9 @@ func (m *Matching) move(pool, end, most int) {
 // Fix makes the pool keep the nodes that it has. Grow cannot move them to other pools.
 func (m *Matching) Fix(pool int) {
 	for c, held := range m.held {
-		if held[pool] == 0 {
-			continue
+		if held[pool] > 0 {
+			m.fixed[c][pool], held[pool] = true, 0
 		}
-		if m.fixed[c] == nil {
-			m.fixed[c] = make([]int, len(m.Got))
-		}
-		m.fixed[c][pool] += held[pool]
-		held[pool] = 0
 	}
 }
 
@@ -131,7 +130,7 @@ func (m *Matching) Rivals(pool int) []int {
 	var rivals []int
 	for r := range m.Got {
 		for c := range m.fits {
-			if m.fits[c][pool] && (m.held[c][r] > 0 || m.fixed[c] != nil && m.fixed[c][r] > 0) {
+			if m.fits[c][pool] && (m.held[c][r] > 0 || m.fixed[c][r]) {
 				rivals = append(rivals, r)
 				break
 			}
@@ -145,15 +144,8 @@ func (m *Matching) Rivals(pool int) []int {
 func (m *Matching) Fitting(pools ...int) int {
 	sum := 0
 	for c, fits := range m.fits {
-		for _, k := range pools {
-			if !fits[k] {
-				continue
-			}
-			sum += m.idle[c]
-			for r := range m.held[c] {
-				sum += m.held[c][r]
-			}
-			break
+		if slices.ContainsFunc(pools, func(k int) bool { return fits[k] }) {
+			sum += m.nodes[c]
 		}
 	}
 	return sum

@@ -44,10 +44,7 @@ func (g *graph) edges(v int, visit func(e *edge)) {
 			if to == m.pool {
 				continue
 			}
-			e.to, e.b = g.idle, to
-			if to < len(c.pools) {
-				e.to = g.leaf[c.pools[to]][c.place]
-			}
+			e.to, e.b = g.vertexOf(members{m.class, to}), to
 			e.cost = c.costs[to]
 			e.cost.Sub(&c.costs[m.pool])
 			visit(&e)

@@ -8,9 +8,6 @@ type queue struct {
 }
 
 func newQueue(vertices int) queue {
-	if vertices == 0 {
-		return queue{}
-	}
 	return queue{cost: make([]Cost, vertices), place: make([]int, vertices)}
 }
 
@@ -24,8 +21,8 @@ func (q *queue) reset() {
 }
 
 // push adds a vertex, or lowers the distance of a vertex in the queue.
-func (q *queue) push(v int, far *Cost) {
-	q.cost[v] = *far
+func (q *queue) push(v int, cost *Cost) {
+	q.cost[v] = *cost
 	at := q.place[v] - 1
 	if at < 0 {
 		at = len(q.heap)
@@ -35,13 +32,13 @@ func (q *queue) push(v int, far *Cost) {
 }
 
 // update adds a vertex, or changes its distance.
-func (q *queue) update(v int, far *Cost) {
+func (q *queue) update(v int, cost *Cost) {
 	at := q.place[v] - 1
-	if at < 0 || far.Less(&q.cost[v]) {
-		q.push(v, far)
+	if at < 0 || cost.Less(&q.cost[v]) {
+		q.push(v, cost)
 		return
 	}
-	q.cost[v] = *far
+	q.cost[v] = *cost
 	q.down(at, v)
 }
 

@@ -10,72 +10,93 @@
 // classes, and hardly on the number of nodes.
 package solver
 
-import (
-	"encoding/binary"
-	"slices"
-)
-
 // None stands for the pool of a node that has none.
 const None = -1
 
-// Classes groups nodes with equal flags. It returns the flags of each class, and its
-// number of nodes.
-func Classes(nodes, flags int, flag func(node, at int) bool) (classes [][]bool, sizes []int) {
-	known := map[string]int{}
-	words := make([]uint64, (flags+63)/64)
-	key := make([]byte, 0, 8*len(words))
-	for i := range nodes {
-		clear(words)
-		for at := range flags {
-			if flag(i, at) {
-				words[at/64] |= 1 << (at % 64)
+// Choice is the question which nodes some pools should get.
+type Choice struct {
+	Pools   []Pool
+	Classes []Class
+	// Nodes has the class of each node.
+	Nodes []int32
+	// Places is the number of places.
+	Places int
+}
+
+// Pool is a pool, with the costs that depend on all of its nodes.
+type Pool struct {
+	// Size is the number of nodes that the pool gets.
+	Size int
+	// Areas must be nested: any two areas of a pool contain one another, or have no place
+	// in common.
+	Areas []Areas
+}
+
+// Areas divides places into areas that do not overlap. Each area has a cost that depends
+// on the pool's number of nodes in it.
+type Areas struct {
+	// Of has the area of each place, or None.
+	Of []int
+	// Part and Unit say what is added to the cost of the choice. If Least is 0, it is Unit
+	// times the square of the number of nodes in an area. Otherwise there is one area, and
+	// it is Unit for each node that the area has less than Least.
+	Part  int
+	Unit  int64
+	Least int
+}
+
+// Cheapest finds the cheapest nodes for all pools, and returns the pool of each node. ok
+// is false if the pools cannot have their sizes at the same time.
+//
+// If several choices cost the same, the first node joins the first pool that is possible
+// in any of them, then the second node, and so on. So the result does not depend on how
+// the search begins.
+//
+// The problem is a min-cost flow, solved by successive shortest paths. The graph has a
+// vertex for each pool and area, so it does not grow with the number of nodes. An edge
+// stands for the nodes of a class that can move between two vertices.
+//
+// The search begins with the present members. These are usually the cheapest choice for
+// their number, so only the differences must be computed. If they are not, the search
+// begins without members.
+func Cheapest(c *Choice) (pools []int, ok bool) {
+	if len(c.Nodes) == 0 {
+		return nil, true
+	}
+	g := newGraph(c)
+	if g.start() && !g.removeNegativeCycles(len(c.Pools)+4) {
+		g = newGraph(c)
+	}
+	missing := 0
+	for k := range c.Pools {
+		for g.size[k] > c.Pools[k].Size {
+			if !g.augment(g.root[k], func(to int) bool { return to == None }) {
+				return nil, false
 			}
 		}
-		key = key[:0]
-		for _, word := range words {
-			key = binary.LittleEndian.AppendUint64(key, word)
-		}
-		class, there := known[string(key)]
-		if !there {
-			class = len(classes)
-			known[string(key)] = class
-			own := make([]bool, flags)
-			for at := range own {
-				own[at] = words[at/64]&(1<<(at%64)) != 0
-			}
-			classes, sizes = append(classes, own), append(sizes, 0)
-		}
-		sizes[class]++
+		missing += c.Pools[k].Size - g.size[k]
 	}
-	return classes, sizes
-}
-
-// Cost is the cost of a choice. The parts are compared in order, the most important one
-// first.
-type Cost [8]int64
-
-// Add adds d to c.
-func (c *Cost) Add(d *Cost) {
-	for i := range c {
-		c[i] += d[i]
+	if missing > 0 {
+		g.idleNodes = newIdleNodes(g)
 	}
-}
-
-// Sub subtracts d from c.
-func (c *Cost) Sub(d *Cost) {
-	for i := range c {
-		c[i] -= d[i]
-	}
-}
-
-// Less reports whether c is lower than d.
-func (c *Cost) Less(d *Cost) bool {
-	for i := range c {
-		if c[i] != d[i] {
-			return c[i] < d[i]
+	for ; missing > 0; missing-- {
+		if !g.augment(g.idle, func(to int) bool { return to != None && g.size[to] < c.Pools[to].Size }) {
+			return nil, false
 		}
 	}
-	return false
+	return g.firstOfEqual(), true
 }
 
-func (c *Cost) compare(d *Cost) int { return slices.Compare(c[:], d[:]) }
+// start puts nodes into the pools in which they are now, and reports whether there are
+// any.
+func (g *graph) start() bool {
+	found := false
+	for number := range g.classes {
+		c := &g.classes[number]
+		if at := c.index(g.choice.Classes[number].Now); at >= 0 {
+			g.move(number, len(c.pools), at, c.count[len(c.pools)])
+			found = true
+		}
+	}
+	return found
+}

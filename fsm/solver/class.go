@@ -1,0 +1,58 @@
+package solver
+
+import "slices"
+
+// Class is a group of nodes in the same place that cost the same.
+type Class struct {
+	Place int
+	// Pools that the nodes may join, sorted, and the cost of each node there.
+	Pools []int
+	Costs []Cost
+	// Now is the pool in which the nodes are, or None. It only makes the search faster.
+	Now int
+}
+
+// class has the numbers of nodes of a [Class]. Its lists have one entry for each pool that
+// the nodes may join, and a last one for nodes without a pool.
+type class struct {
+	place  int
+	pools  []int // without the last entry
+	costs  []Cost
+	count  []int
+	listed []bool // whether graph.here has the entry
+}
+
+// members are the nodes of a class in one pool. pool is an index into class.count.
+type members struct{ class, pool int }
+
+// index returns the index of a pool in the lists of the class, or -1.
+func (c *class) index(pool int) int {
+	at, there := slices.BinarySearch(c.pools, pool)
+	if !there {
+		return -1
+	}
+	return at
+}
+
+// Classes groups nodes with equal flags. It returns the flags of each class, and its
+// number of nodes.
+func Classes(nodes, flags int, flag func(node, at int) bool) (classes [][]bool, sizes []int) {
+	known := map[string]int{}
+	own, key := make([]bool, flags), make([]byte, flags)
+	for i := range nodes {
+		clear(key)
+		for at := range flags {
+			if own[at] = flag(i, at); own[at] {
+				key[at] = 1
+			}
+		}
+		class, there := known[string(key)]
+		if !there {
+			class = len(classes)
+			known[string(key)] = class
+			classes, sizes = append(classes, slices.Clone(own)), append(sizes, 0)
+		}
+		sizes[class]++
+	}
+	return classes, sizes
+}
