@@ -2,20 +2,24 @@
 //
 // Placement uses it for members, stand-ins and floors. Rollout, what-if and status use
 // only the conditions that depend on one node's record. The answer is a [Code];
-// [Rules.Reasons] adds the arguments. Each condition is one entry in conditions.go, and
+// [Rules.Explain] adds the arguments. Each condition is one entry in conditions.go, and
 // package reasons has its text. The order of the codes matters: those before Drained also
 // reduce the size of pools.
 //
-// The state machine checks [Closed] and [Follows] before it applies a move. So change
-// their conditions only together with the schema version. Otherwise members that run
-// different builds would disagree.
+// The state machine checks [OperatorOrStateBlocks] and [AgentBlocks] before it applies a
+// move. So change their conditions only together with the schema version. Otherwise
+// members that run different builds would disagree.
 //
 // The package must not know which nodes were chosen, or how many a pool needs. It is
 // pure: it takes the time as an argument and changes no message. Begin reading at
 // [Rules.Start].
 package eligible
 
-import v1 "roster/proto/roster/v1"
+import (
+	"slices"
+
+	v1 "roster/proto/roster/v1"
+)
 
 // Ask is a question about one node. With Pool: may all services of the pool start there, as
 // on a member, or on a stand-in for a whole member? With Service: may this service start
@@ -30,11 +34,19 @@ type Ask struct {
 }
 
 // services returns the services that would start.
-func (r *Rules) services(a Ask) []*Service {
+func (a Ask) services() []*Service {
 	if a.Pool != nil {
 		return a.Pool.Services
 	}
-	return r.Services[a.Service.Number : a.Service.Number+1]
+	return []*Service{a.Service}
+}
+
+// lasting returns the lasting conditions that apply to the question.
+func (a Ask) lasting() []Code {
+	if a.Pool != nil {
+		return a.Pool.lasting
+	}
+	return a.Service.lasting
 }
 
 // Start returns the condition that prevents the services from starting on the node, or
@@ -48,34 +60,15 @@ func (r *Rules) Start(a Ask) Code {
 
 // Fits checks the conditions that last: topology, labels, claims and mailboxes. Start
 // checks them first.
-func (r *Rules) Fits(a Ask) Code {
-	return r.first(a.asked(), a)
-}
-
-// first returns the first condition that rules out the node, or Yes.
-func (r *Rules) first(asked []*condition, a Ask) Code {
-	for _, c := range asked {
-		if c.rulesOut(r, a) {
-			return c.code
-		}
-	}
-	return Yes
-}
-
-func (a Ask) asked() []*condition {
-	if a.Pool != nil {
-		return a.Pool.asked
-	}
-	return a.Service.asked
-}
+func (r *Rules) Fits(a Ask) Code { return r.first(a, a.lasting()...) }
 
 // Now checks the conditions that can end without a change of the topology: the state of
 // the node, freezes and failures. Start checks them after Fits.
 func (r *Rules) Now(a Ask) Code {
 	switch {
-	case a.Node.closed != Yes:
-		return a.Node.closed
-	case r.frozen != nil && r.frozen(a.Node.Node):
+	case a.Node.blocked != Yes:
+		return a.Node.blocked
+	case conditions[Frozen].ofNode(r, a):
 		return Frozen
 	}
 	return r.Failed(a)
@@ -87,9 +80,16 @@ func (r *Rules) Failed(a Ask) Code {
 	if !a.Node.failed {
 		return Yes
 	}
-	for i := range failures {
-		if failures[i].rulesOut(r, a) {
-			return failures[i].code
+	return r.first(a, FailsHere, FailedLately)
+}
+
+// first returns the first of some conditions that rules out the node, or Yes.
+func (r *Rules) first(a Ask, codes ...Code) Code {
+	for _, code := range codes {
+		switch c := &conditions[code]; {
+		case c.ofNode != nil && c.ofNode(r, a),
+			c.ofService != nil && slices.ContainsFunc(a.services(), func(s *Service) bool { return c.ofService(r, a, s) }):
+			return code
 		}
 	}
 	return Yes
@@ -98,9 +98,9 @@ func (r *Rules) Failed(a Ask) Code {
 // OnNode returns the condition in a node's record that prevents all services from
 // starting there, or Yes.
 func OnNode(n *v1.Node) Code {
-	for i := range onNode {
-		if onNode[i].holds(n) {
-			return onNode[i].code
+	for code := Drained; code < Frozen; code++ {
+		if conditions[code].ofRecord(n) {
+			return code
 		}
 	}
 	return Yes
@@ -109,16 +109,16 @@ func OnNode(n *v1.Node) Code {
 // OperatorOrStateBlocks returns the condition that prevents services from starting on a node although
 // its agent carries out its assignments: the node is drained, cordoned, down or suspect.
 // It returns Yes if there is none.
-func OperatorOrStateBlocks(n *v1.Node) Code { return which(n, false) }
+func OperatorOrStateBlocks(n *v1.Node) Code { return firstOnNode(n, false) }
 
 // AgentBlocks returns why the agent of a node does not carry out its assignments, or Yes if
 // it does.
-func AgentBlocks(n *v1.Node) Code { return which(n, true) }
+func AgentBlocks(n *v1.Node) Code { return firstOnNode(n, true) }
 
-func which(n *v1.Node, agent bool) Code {
-	for i := range onNode {
-		if onNode[i].agent == agent && onNode[i].holds(n) {
-			return onNode[i].code
+func firstOnNode(n *v1.Node, agent bool) Code {
+	for code := Drained; code < Frozen; code++ {
+		if conditions[code].agent == agent && conditions[code].ofRecord(n) {
+			return code
 		}
 	}
 	return Yes

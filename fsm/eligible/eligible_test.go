@@ -129,8 +129,8 @@ func TestMailboxesBindAServiceToTheirNodes(t *testing.T) {
 	}
 }
 
-// Each condition on a node belongs to either Closed or Follows, and never to both.
-func TestOnNodeIsClosedOrDoesNotFollow(t *testing.T) {
+// Each condition on a node belongs to either OperatorOrStateBlocks or AgentBlocks, and never to both.
+func TestEachNodeConditionIsAboutStateOrAgent(t *testing.T) {
 	for name, change := range map[string]func(n *v1.Node){
 		"well":     func(*v1.Node) {},
 		"ahead":    func(n *v1.Node) { n.Ahead = &v1.SetVersion{Epoch: 2} },
@@ -143,6 +143,19 @@ func TestOnNodeIsClosedOrDoesNotFollow(t *testing.T) {
 		codes := []Code{OperatorOrStateBlocks(n), AgentBlocks(n)}
 		if got := OnNode(n); !slices.Contains(codes, got) || got != Yes && !slices.Contains(codes, Yes) {
 			t.Errorf("%s: %d is not one of %v", name, got, codes)
+		}
+	}
+}
+
+func TestEachCodeHasOneCheckOfItsKind(t *testing.T) {
+	for code := Yes + 1; code <= Last; code++ {
+		c := conditions[code]
+		ok := c.ofRecord == nil && (c.ofNode == nil) != (c.ofService == nil)
+		if code >= Drained && code < Frozen {
+			ok = c.ofRecord != nil && c.ofNode == nil && c.ofService == nil
+		}
+		if !ok || c.reason == "" {
+			t.Errorf("code %d (%s) needs a reason and one check; ofRecord is for the codes from Drained up to Frozen", code, code)
 		}
 	}
 }

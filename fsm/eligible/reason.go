@@ -3,141 +3,99 @@ package eligible
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"roster/fsm/location"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// Reason is a code with its arguments.
+// Reason is a condition that rules out a node.
 type Reason struct {
 	Code Code
 	Node *v1.Node
-	// The pool that the node would join; empty for a stand-in.
-	Pool string
-	// The service that the condition is about; empty if it is about the whole node.
-	Service string
-	// Labels that are missing on the node or have other values.
-	Labels []Label
-	// Nodes that have the mailboxes on their own disks.
-	MailboxNodes []string
-	// Store is where the node has its mailboxes. Stores are those from which the pool
-	// serves the service, or all pools with it for a stand-in.
-	Store  string
-	Stores []string
-	// The always-on service that would start too. Labels are the ones that it requires.
-	Also string
-	// When the condition ends without operator action; zero if unknown.
-	Until time.Time
-}
-
-// Label is a label that a node should have.
-type Label struct {
-	Key string
-	// The accepted values.
-	Wanted []string
-	// The value on the node; empty if the node does not have the label.
-	Has string
+	// The service that the condition is about; nil if it is about the whole node.
+	Service *Service
+	// Labels that are missing on the node or have other values, sorted.
+	Labels []string
 }
 
 // Reasons returns all conditions that prevent the services from starting on the node, in
 // the order in which [Rules.Start] checks them.
 func (r *Rules) Reasons(a Ask) []Reason {
 	var all []Reason
-	for _, c := range a.asked() {
-		all = append(all, c.reasons(r, a)...)
-	}
-	for i := range onNode {
-		if onNode[i].holds(a.Node.Node) {
-			all = append(all, Reason{Code: onNode[i].code, Node: a.Node.Node})
-		}
-	}
-	if r.frozen != nil && r.frozen(a.Node.Node) {
-		all = append(all, Reason{Code: Frozen, Node: a.Node.Node})
-	}
-	for i := range failures {
-		all = append(all, failures[i].reasons(r, a)...)
-	}
-	return all
-}
-
-// reasons returns one reason for each service that the condition rules out.
-func (c *condition) reasons(r *Rules, a Ask) []Reason {
-	if !c.rulesOut(r, a) {
-		return nil
-	}
-	if c.holds != nil {
-		reason := Reason{Code: c.code, Node: a.Node.Node, Pool: a.pool()}
-		if c.args != nil {
-			c.args(r, a, nil, &reason)
-		}
-		return []Reason{reason}
-	}
-	var all []Reason
-	for _, s := range r.services(a) {
-		if !c.ofService(r, a, s) {
-			continue
-		}
-		reason := Reason{Code: c.code, Node: a.Node.Node, Pool: a.pool(), Service: s.GetName()}
-		if c.args != nil {
-			c.args(r, a, s, &reason)
+	add := func(code Code, s *Service) {
+		reason := Reason{Code: code, Node: a.Node.Node, Service: s}
+		if where := conditions[code].where; where != nil {
+			reason.Labels = missing(a.Node.Node, where(r, a, s))
 		}
 		all = append(all, reason)
 	}
+	for code := Yes + 1; code <= Last; code++ {
+		switch c := &conditions[code]; {
+		case code < Drained && !slices.Contains(a.lasting(), code):
+			continue
+		case c.ofRecord != nil && c.ofRecord(a.Node.Node), c.ofNode != nil && c.ofNode(r, a):
+			add(code, nil)
+		case c.ofService != nil:
+			for _, s := range a.services() {
+				if c.ofService(r, a, s) {
+					add(code, s)
+				}
+			}
+		}
+	}
 	return all
 }
+
+// Explain returns the reason for a code that [Rules.Start] returned, with its arguments.
+func (r *Rules) Explain(a Ask, code Code) *v1.Reason {
+	all := r.Reasons(a)
+	at := slices.IndexFunc(all, func(reason Reason) bool { return reason.Code == code })
+	if at < 0 || code.IsNodeState() {
+		return Reason{Code: code, Node: a.Node.Node}.Message()
+	}
+	c, s, args := &conditions[code], all[at].Service, []string{"node", a.Node.GetId()}
+	if a.Pool != nil {
+		args = append(args, "pool", a.Pool.GetName())
+	}
+	if s != nil {
+		args = append(args, "service", s.GetName())
+	}
+	if c.where != nil {
+		key := all[at].Labels[0]
+		has, _ := location.Label(a.Node.Node, key)
+		args = append(args, "label", key, "values", reasons.List(c.where(r, a, s)[key].GetValues()), "has", has)
+	}
+	if c.args != nil {
+		args = append(args, c.args(r, a, s)...)
+	}
+	return reasons.New(c.reason, args...)
+}
+
+// IsNodeState reports whether a condition is about the state of the node, whatever the pool
+// and the service.
+func (c Code) IsNodeState() bool { return c >= Drained && c <= Frozen }
 
 // missing lists the labels of a `where` that a node does not match.
-func missing(n *v1.Node, where map[string]*v1.LabelValues) []Label {
-	var labels []Label
-	for _, key := range slices.Sorted(maps.Keys(where)) {
+func missing(n *v1.Node, where selector) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(where)), func(key string) bool {
 		has, there := location.Label(n, key)
-		if !there || !slices.Contains(where[key].GetValues(), has) {
-			labels = append(labels, Label{Key: key, Wanted: where[key].GetValues(), Has: has})
-		}
-	}
-	return labels
+		return there && slices.Contains(where[key].GetValues(), has)
+	})
 }
-
-func (a Ask) pool() string {
-	if a.Pool == nil {
-		return ""
-	}
-	return a.Pool.GetName()
-}
-
-// says maps each Code to its code in package reasons.
-var says = func() (all [Last + 1]string) {
-	all[Frozen] = reasons.NodeFrozen
-	for _, list := range [][]condition{lasting, failures} {
-		for _, c := range list {
-			all[c.code] = c.says
-		}
-	}
-	for _, c := range onNode {
-		all[c.code] = c.says
-	}
-	return all
-}()
 
 // String returns the code as package reasons writes it, such as NODE_CORDONED.
 func (c Code) String() string {
 	if c > Last {
 		return "" // package placement defines further codes
 	}
-	return says[c]
+	return conditions[c].reason
 }
 
-// Message returns the reason as the API reports it: a code with arguments and a text.
+// Message returns a reason about the state of a node as the API reports it. For other
+// conditions, use [Rules.Explain].
 func (r Reason) Message() *v1.Reason {
-	args := []string{"node", r.Node.GetId(), "pool", r.Pool, "service", r.Service, "keepers", reasons.List(r.MailboxNodes),
-		"store", r.Store, "stores", reasons.List(r.Stores), "also", r.Also, "until", reasons.Time(r.Until)}
-	if len(r.Labels) > 0 {
-		l := r.Labels[0]
-		args = append(args, "label", l.Key, "values", reasons.List(l.Wanted), "has", l.Has)
-	}
-	m := reasons.New(r.Code.String(), args...)
+	m := reasons.New(r.Code.String(), "node", r.Node.GetId())
 	if r.Code == FrozenByHost {
 		return reasons.With(m, reasons.Quote(r.Node.GetHostFreeze()))
 	}

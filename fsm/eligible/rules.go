@@ -21,8 +21,8 @@ type Rules struct {
 	// Numbers maps the name of a service to its number.
 	Numbers map[string]int
 
-	settings map[string]*v1.Service // by name; only services that the topology configures
-	runsMore bool                   // the result of alwaysOn
+	settings    map[string]*v1.Service // by name; only services that the topology configures
+	hasAlwaysOn bool                   // the result of alwaysOn
 
 	policy *v1.Policy
 	now    time.Time
@@ -36,11 +36,9 @@ type Service struct {
 	// MailboxNodes are the nodes that have its mailboxes on their own disks.
 	MailboxNodes []string
 	// The stores in which nodes have its mailboxes; empty if no agent names one.
-	stores []string
-	// One set of labels for each pool with the service. A stand-in must match one of
-	// them. Empty: a stand-in needs no labels.
-	standIn []map[string]*v1.LabelValues
-	asked   []*condition // conditions to check for a stand-in
+	stores  []string
+	pools   []*Pool // the pools with the service
+	lasting []Code  // conditions to check for a stand-in
 }
 
 // Pool is a pool with the conditions that its members must meet.
@@ -50,8 +48,11 @@ type Pool struct {
 	// Listed has the node ids from the pool's `nodes`; nil if the key is not set.
 	Listed   map[string]bool
 	Excluded map[string]bool
-	stores   []string     // the store for each service, by number; see findStores
-	asked    []*condition // conditions to check for a member
+	stores   []string // the store for each service, by number; see chooseStores
+	lasting  []Code   // conditions to check for a member
+	// A stand-in must match the properties of one pool with its service. They leave out
+	// the location, so nodes in another region can replace a lost region.
+	properties selector
 }
 
 // Node is a node with the facts from its record that the rules need for each service.
@@ -60,9 +61,9 @@ type Node struct {
 	Runs  []bool // by number of a service: its agent can run the service
 	Ready []bool // by number of a service: the service is wanted on the node, and it serves
 	Fails []bool // by number of a service: the service is lost there, although the node is not down
-	// closed is the condition that prevents all services from starting on the node.
-	closed Code
-	failed bool // true if any service fails there or has a backoff
+	// blocked is the condition that prevents all services from starting on the node.
+	blocked Code
+	failed  bool // true if any service fails there or has a backoff
 }
 
 // New prepares the rules once, so that callers can ask about many nodes. frozen reports
@@ -74,17 +75,17 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 		r.settings[s.GetName()] = s
 	}
 	for _, msg := range pools {
-		p := &Pool{Pool: msg}
+		p := &Pool{Pool: msg, properties: Properties(msg.GetWhere())}
 		for _, name := range msg.GetServices() {
 			number, known := r.Numbers[name]
 			if !known {
 				number = len(r.Services)
 				r.Numbers[name] = number
-				s := r.settings[name]
-				s = cmp.Or(s, &v1.Service{Name: name})
+				s := cmp.Or(r.settings[name], &v1.Service{Name: name})
 				r.Services = append(r.Services, &Service{Service: s, Number: number})
 			}
-			p.Services = append(p.Services, r.Services[number])
+			s := r.Services[number]
+			p.Services, s.pools = append(p.Services, s), append(s.pools, p)
 		}
 		var err error
 		if p.Listed, err = ids(msg, "nodes", msg.GetNodes()); err != nil {
@@ -95,35 +96,28 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 		}
 		r.Pools = append(r.Pools, p)
 	}
-	r.findStandIns()
-	r.runsMore = r.alwaysOn(nodes)
-	for _, p := range r.Pools {
-		p.asked = r.asked(Ask{Pool: p}) // findStores needs these conditions; the storage conditions follow below
-	}
+	r.hasAlwaysOn = r.alwaysOn(nodes)
 	r.findMailboxes(nodes)
 	for _, p := range r.Pools {
-		r.findStores(p, nodes)
-	}
-	for _, p := range r.Pools {
-		p.asked = r.asked(Ask{Pool: p})
+		p.lasting = r.applicable(Ask{Pool: p})
+		p.stores = r.chooseStores(p, nodes)
 	}
 	for _, s := range r.Services {
-		s.asked = r.asked(Ask{Service: s})
+		s.lasting = r.applicable(Ask{Service: s})
 	}
 	return r, nil
 }
 
-// asked returns the lasting conditions that can rule out a node for this question. The
+// applicable returns the lasting conditions that can rule out a node for this question. The
 // others are skipped to save time.
-func (r *Rules) asked(a Ask) []*condition {
-	var asked []*condition
-	for i := range lasting {
-		c := &lasting[i]
-		if c.asks == nil || c.asks(r, a) {
-			asked = append(asked, c)
+func (r *Rules) applicable(a Ask) []Code {
+	var codes []Code
+	for code := Yes + 1; code < Drained; code++ {
+		if applies := conditions[code].applies; applies == nil || applies(r, a) {
+			codes = append(codes, code)
 		}
 	}
-	return asked
+	return codes
 }
 
 func ids(pool *v1.Pool, key string, patterns []string) (map[string]bool, error) {
@@ -153,25 +147,6 @@ func Properties(where map[string]*v1.LabelValues) map[string]*v1.LabelValues {
 	return properties
 }
 
-// findStandIns records the labels that a stand-in needs: each pool's `where` without
-// region, zone and id. So nodes in another region can replace a lost region. A node that
-// lacks the other labels of every pool cannot stand in.
-func (r *Rules) findStandIns() {
-	free := make([]bool, len(r.Services))
-	for _, p := range r.Pools {
-		where := Properties(p.GetWhere())
-		for _, s := range p.Services {
-			free[s.Number] = free[s.Number] || len(where) == 0
-			s.standIn = append(s.standIn, where)
-		}
-	}
-	for _, s := range r.Services {
-		if free[s.Number] {
-			s.standIn = nil
-		}
-	}
-}
-
 // Nodes reads the records of nodes once, so that callers can ask many questions about
 // them.
 func (r *Rules) Nodes(nodes []*v1.Node) []Node {
@@ -181,7 +156,7 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 	for i, msg := range nodes {
 		f := flags[3*services*i : 3*services*(i+1)]
 		n := &out[i]
-		*n = Node{Node: msg, Runs: f[:services], Ready: f[services : 2*services], Fails: f[2*services:], closed: OnNode(msg), failed: len(msg.GetBackoffs()) > 0}
+		*n = Node{Node: msg, Runs: f[:services], Ready: f[services : 2*services], Fails: f[2*services:], blocked: OnNode(msg), failed: len(msg.GetBackoffs()) > 0}
 		for _, claim := range msg.GetClaims().GetServices() {
 			if s, named := r.Numbers[claim.GetName()]; named {
 				n.Runs[s] = true

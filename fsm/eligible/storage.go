@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/fsm/location"
 	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
@@ -35,36 +34,34 @@ func (p *Pool) Bound(s *Service) bool {
 	return len(s.MailboxNodes) > 0 && (wants == record.Local || wants == "")
 }
 
-// storage applies takesOver to the pool in the question. For a stand-in, which has no
+// storage applies checkStorage to the pool in the question. For a stand-in, which has no
 // pool, it returns the best result among all pools with the service.
-func (r *Rules) storage(a Ask, s *Service) Code {
+func (a Ask) storage(s *Service) Code {
 	if a.Pool != nil {
 		return s.checkStorage(a.Node.Node, a.Pool)
 	}
 	best := OtherStore
-	for _, p := range r.Pools {
-		if slices.Contains(p.Services, s) {
-			best = min(best, s.checkStorage(a.Node.Node, p))
-		}
+	for _, p := range s.pools {
+		best = min(best, s.checkStorage(a.Node.Node, p))
 	}
 	return best
 }
 
-// StandsInFor reports whether a node can reach the mailboxes that a pool serves with a
+// Reaches reports whether a node can reach the mailboxes that a pool serves with a
 // service.
-func (r *Rules) StandsInFor(n *Node, p *Pool, s *Service) bool {
+func (n *Node) Reaches(p *Pool, s *Service) bool {
 	return len(s.stores) == 0 || s.checkStorage(n.Node, p) == Yes
 }
 
 // HasStores reports whether the mailboxes of the service are in more than one store.
 func (s *Service) HasStores() bool { return len(s.stores) > 1 }
 
-// storesOf lists the stores from which the pool in the question serves a service. For a
+// stores lists the stores from which the pool in the question serves a service. For a
 // stand-in it lists the stores of all pools with the service.
-func (r *Rules) storesOf(a Ask, s *Service) []string {
+func (a Ask) stores(s *Service) []string {
 	var stores []string
-	for _, p := range r.Pools {
-		if a.Pool == p || a.Pool == nil && slices.Contains(p.Services, s) {
+	for _, p := range s.pools {
+		if a.Pool == nil || a.Pool == p {
 			stores = append(stores, p.stores[s.Number])
 		}
 	}
@@ -95,33 +92,35 @@ func (r *Rules) findMailboxes(nodes []*v1.Node) {
 	}
 }
 
-// findStores chooses the store from which a pool serves each of its services. After each
+// chooseStores chooses the store from which a pool serves each of its services. After each
 // choice, only nodes that reach the chosen store take part in the next one. So at least
 // one node can reach all chosen stores.
-func (r *Rules) findStores(p *Pool, nodes []*v1.Node) {
-	p.stores = make([]string, len(r.Services))
-	if !slices.ContainsFunc(p.Services, func(s *Service) bool { return len(s.stores) > 1 }) {
+func (r *Rules) chooseStores(p *Pool, nodes []*v1.Node) []string {
+	stores := make([]string, len(r.Services))
+	if !slices.ContainsFunc(p.Services, (*Service).HasStores) {
 		for _, s := range p.Services {
-			p.stores[s.Number] = strings.Join(s.stores, "")
+			stores[s.Number] = strings.Join(s.stores, "")
 		}
-		return
+		return stores
 	}
+	withoutStorage := slices.DeleteFunc(slices.Clone(p.lasting), func(c Code) bool { return c == DataElsewhere || c == OtherStore })
 	voters := make([]storeVoter, len(nodes))
 	for i, n := range nodes {
 		runs := make([]bool, len(r.Services))
 		for _, s := range p.Services {
 			runs[s.Number] = record.Claim(n, s.GetName()) != nil
 		}
-		voters[i] = storeVoter{n, r.first(p.asked, Ask{Node: &Node{Node: n, Runs: runs}, Pool: p}) == Yes}
+		voters[i] = storeVoter{n, r.first(Ask{Node: &Node{Node: n, Runs: runs}, Pool: p}, withoutStorage...) == Yes}
 	}
 	for _, s := range p.Services {
 		chosen := choose(p, s, voters)
-		p.stores[s.Number] = chosen
+		stores[s.Number] = chosen
 		voters = slices.DeleteFunc(voters, func(n storeVoter) bool {
 			store := record.Store(n.Node, s.GetName())
 			return chosen != "" && store != "" && store != chosen
 		})
 	}
+	return stores
 }
 
 // storeVoter is a node that takes part in the choice of a store. fits reports whether it
@@ -136,7 +135,7 @@ type storeVoter struct {
 // serve the service. If there are none, all nodes decide in the same order. If two
 // stores have equal counts, the first by name wins.
 func choose(p *Pool, s *Service, voters []storeVoter) string {
-	var count [5]map[string]int
+	count := [...]map[string]int{{}, {}, {}, {}, {}}
 	for _, n := range voters {
 		store, a := record.Store(n.Node, s.GetName()), record.Assignment(n.Node, s.GetName())
 		if store == "" {
@@ -145,9 +144,6 @@ func choose(p *Pool, s *Service, voters []storeVoter) string {
 		member, serves := a != nil && a.GetPool() == p.GetName() && !a.GetStandIn(), a != nil || record.HasMailboxes(n.Node, s.GetName())
 		for at, votes := range [...]bool{member, n.fits && serves, n.fits, serves, true} {
 			if votes {
-				if count[at] == nil {
-					count[at] = map[string]int{}
-				}
 				count[at][store]++
 			}
 		}
@@ -160,29 +156,4 @@ func choose(p *Pool, s *Service, voters []storeVoter) string {
 		}
 	}
 	return ""
-}
-
-// runsAnyway returns an always-on service that would run on the node although the node
-// lacks the labels that it requires. This happens when one daemon runs both services. It
-// returns nil if there is none.
-func (r *Rules) runsAnyway(n *v1.Node, service string) *v1.Service {
-	daemon := record.Claim(n, service).GetDaemon()
-	for _, c := range n.GetClaims().GetServices() {
-		if !c.GetAlwaysOn() || c.GetName() == service || daemon == "" || c.GetDaemon() != daemon {
-			continue
-		}
-		if always := r.settings[c.GetName()]; !location.Matches(n, always.GetRequires()) {
-			return always
-		}
-	}
-	return nil
-}
-
-// alwaysOn reports whether any node has an always-on service that requires labels.
-func (r *Rules) alwaysOn(nodes []*v1.Node) bool {
-	return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
-		return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-			return c.GetAlwaysOn() && len(r.settings[c.GetName()].GetRequires()) > 0
-		})
-	})
 }

@@ -208,7 +208,10 @@ func (r *ruleSystem) pool(k int) *poolFacts { return &r.cluster.pools[k] }
 
 // keysOf returns the keys of the rules behind a reason why a node cannot be in a pool.
 func keysOf(pool string, reason eligible.Reason) (keys []ruleKey) {
-	of := reason.Service
+	of := ""
+	if reason.Service != nil {
+		of = reason.Service.GetName()
+	}
 	switch reason.Code {
 	case eligible.NotListed, eligible.Excluded, eligible.OutsideWhere:
 		of = pool
@@ -217,7 +220,7 @@ func keysOf(pool string, reason eligible.Reason) (keys []ruleKey) {
 		return []ruleKey{{code: reason.Code, of: of}}
 	}
 	for _, label := range reason.Labels {
-		keys = append(keys, ruleKey{reason.Code, of, label.Key})
+		keys = append(keys, ruleKey{reason.Code, of, label})
 	}
 	return keys
 }

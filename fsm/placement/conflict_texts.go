@@ -84,7 +84,7 @@ func (r *ruleSystem) registeredRule() *v1.Reason {
 func (r *ruleSystem) stateCodes(i, k int) string {
 	var codes []string
 	for _, reason := range r.cluster.rules.Reasons(r.member(i, k)) {
-		if c := reason.Code; c >= eligible.Drained && c <= eligible.Frozen && (c != eligible.Cordoned || !r.nodes[i].drained) {
+		if c := reason.Code; c.IsNodeState() && (c != eligible.Cordoned || !r.nodes[i].drained) {
 			codes = append(codes, c.String())
 		}
 	}

@@ -83,7 +83,7 @@ func (x *explaining) unwanted(target *Target, service string, alternatives []*v1
 		}
 		ask := eligible.Ask{Node: x.nodes[x.node].host, Service: x.services[s]}
 		if b := x.rules.Start(ask); b != eligible.Yes {
-			return reasons.With(reason, x.reason(ask, b))
+			return reasons.With(reason, x.rules.Explain(ask, b))
 		}
 	}
 	return reasons.With(reason, reasons.New(reasons.FloorIsMet, "service", service))

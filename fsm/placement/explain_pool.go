@@ -31,7 +31,7 @@ func (x *explaining) notMember(k int) *v1.Reason {
 	case r == leavesFirst:
 		return reasons.New(reasons.NodeLeavesSlotFirst, "node", id)
 	case r != eligible.Yes:
-		return x.reason(x.member(x.node, k), r)
+		return x.rules.Explain(x.member(x.node, k), r)
 	case x.openings[k].got == 0:
 		return x.emptyReason(k)
 	}
@@ -44,16 +44,6 @@ func (x *explaining) notMember(k int) *v1.Reason {
 	}
 	d := &difference{choice: x.choices[k], node: x.node, pool: k, before: x.chosen[k], after: x.choices[k].cheapestWith(x.node, k)}
 	return d.reason()
-}
-
-// reason returns the reason for a code, with its arguments.
-func (c *cluster) reason(a eligible.Ask, code eligible.Code) *v1.Reason {
-	for _, r := range c.rules.Reasons(a) {
-		if r.Code == code {
-			return r.Message()
-		}
-	}
-	return reasons.New(code.String(), "node", a.Node.GetId())
 }
 
 // emptyReason returns why a pool has no members although there are nodes that fit.

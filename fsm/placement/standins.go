@@ -111,7 +111,7 @@ func (s *standIns) mayNotStandIn(i int) bool {
 // reaches reports whether a node can reach the mailboxes that a pool serves with a
 // service.
 func (s *standIns) reaches(i, k, service int) bool {
-	return s.rules.StandsInFor(s.nodes[i].host, s.pools[k].rules, s.services[service])
+	return s.nodes[i].host.Reaches(s.pools[k].rules, s.services[service])
 }
 
 // messages returns the stand-ins, sorted by node, then service.
