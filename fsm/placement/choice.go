@@ -1,14 +1,9 @@
 package placement
 
 import (
-	"slices"
-
 	"roster/fsm/eligible"
 	"roster/fsm/solver"
 )
-
-// noPool stands for the pool of a node that has no slot.
-const noPool = solver.None
 
 // choice is the question which nodes become members of some pools. It has everything that
 // the cost of an answer depends on.
@@ -23,7 +18,7 @@ type choice struct {
 	// to the node. It is nil for exclusive pools.
 	given  []bool
 	quotas [][]quota // by pool: members that floors over parts of the nodes need
-	places places
+	places partition
 }
 
 func (c *cluster) newChoice(group []int, openings []opening, keep bool, given []bool) *choice {
@@ -53,25 +48,16 @@ func (x *choice) cheapest() (members []int, ok bool) {
 // classify groups nodes in the same place that cost the same as members of any of the
 // pools. It returns the class of each node.
 func (x *choice) classify() (classes []solver.Class, of []int32) {
-	known := map[string]int32{}
-	var signature []byte
-	of = make([]int32, len(x.nodes))
-	for i := range x.nodes {
-		signature = x.signature(signature[:0], i)
-		number, there := known[string(signature)]
-		if !there {
-			number = int32(len(classes))
-			known[string(signature)] = number
-			classes = append(classes, x.class(i))
-		}
-		of[i] = number
+	p := partitionBy(len(x.nodes), x.signature)
+	for _, i := range p.samples {
+		classes = append(classes, x.class(i))
 	}
-	return classes, of
+	return classes, p.of
 }
 
 // class returns the class of a node. It numbers the pools by their index in x.group.
 func (x *choice) class(i int) solver.Class {
-	class := solver.Class{Place: x.places.of[i], Now: solver.None}
+	class := solver.Class{Place: int(x.places.of[i]), Now: solver.None}
 	for at, k := range x.group {
 		o := &x.openings[k]
 		if o.refusals[i] != eligible.Yes {
@@ -85,10 +71,13 @@ func (x *choice) class(i int) solver.Class {
 	return class
 }
 
-// gives reports whether an earlier choice gives a service to a node.
-func (x *choice) gives(i, s int) bool { return x.given != nil && x.given[i*len(x.services)+s] }
-
-// givesAll reports whether earlier choices give all services of a pool to a node.
-func (x *choice) givesAll(i, k int) bool {
-	return x.given != nil && !slices.ContainsFunc(x.pools[k].services, func(s int) bool { return !x.gives(i, s) })
+// areas returns the areas that affect the cost of a pool's members: those of its spread
+// keys, then those of floors over parts.
+func (x *choice) areas(k int) []solver.Areas {
+	fitting := x.fitting(k, x.places)
+	all, _ := x.spreadAreas(k, x.places, fitting)
+	for at := range x.quotas[k] {
+		all = append(all, x.quotas[k][at].areas(x.places.samples, fitting))
+	}
+	return all
 }

@@ -236,3 +236,20 @@ func (c *bruteForce) price(at []int) []int {
 	}
 	return p
 }
+
+// A preference for a field that no other rule reads needs only its entry in preferences.
+func TestANewPreferenceNeedsOneEntry(t *testing.T) {
+	before := preferences
+	t.Cleanup(func() { preferences = arrange(before) })
+	isOld := func(n *nodeFacts) bool { return n.GetAgentVersion() == "old" }
+	preferences = arrange(append(slices.Clone(before), &preference{bits: 17, avoids: isOld, reason: "OLD_AGENT"}))
+
+	v := View{Topology: topologyOf(count("mail", 1, "imap")), Nodes: plainNodes(2)}
+	v.Nodes[0].AgentVersion = "old"
+	if got := slots(mustPlace(t, v)); got != "mail: node-2" {
+		t.Errorf("slots: %s", got)
+	}
+	if got := reasonAgainst(explain(t, v, "imap", "node-1"), "mail"); got != "OLD_AGENT" {
+		t.Errorf("reason: %s", got)
+	}
+}

@@ -295,14 +295,3 @@ func (r *ruleSystem) possible(standing ruleSet) (rivals []int) {
 	}
 	return competing(matchingUnder(standing, r.classes, len(r.pools)), demands, of, floor)
 }
-
-// least returns the number of members that a pool must have.
-func (p *poolFacts) least() int {
-	switch {
-	case p.GetMin() == 0:
-		return 0
-	case kind(p.Pool) == byCount:
-		return int(p.GetCount())
-	}
-	return int(p.GetMin())
-}

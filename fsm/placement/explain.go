@@ -35,15 +35,12 @@ func Explain(v View, service, node string) (*v1.ExplainResponse, error) {
 	if !slices.Contains(services, service) && record.Assignment(n, service) == nil && record.Claim(n, service) == nil {
 		return nil, fmt.Errorf("%w: %s; the topology has %s", ErrUnknownService, service, english.Some(services, 32))
 	}
-	target, err := Place(v)
-	if err != nil {
-		return nil, err
-	}
 	c, err := newCluster(v)
 	if err != nil {
 		return nil, err
 	}
-	x := c.explain(node)
+	x := &explaining{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
+	target := x.withStandIns(v)
 	r := &v1.ExplainResponse{Present: present(n, service)}
 	if pool := target.Wanted(v.Topology)[node][service]; pool != "" {
 		r.Wanted, r.Pool = true, pool
@@ -94,10 +91,7 @@ func present(n *v1.Node, service string) *v1.Reason {
 	a, report := record.Assignment(n, service), record.Report(n, service)
 	args := []string{"service", service, "node", n.GetId()}
 	if a != nil {
-		args = append(args, "wanted", enum.Word(a.GetWanted()), "pool", a.GetPool())
-		if a.GetStandIn() {
-			args = append(args, "stand_in", "true")
-		}
+		args = append(args, "wanted", enum.Word(a.GetWanted()), "pool", a.GetPool(), "stand_in", reasons.Flag(a.GetStandIn()))
 		if a.GetChangeTime() != nil {
 			args = append(args, "since", reasons.Time(a.GetChangeTime().AsTime()))
 		}

@@ -29,9 +29,17 @@ func (d *difference) reason() *v1.Reason {
 	more.Sub(&before)
 	for _, r := range preferences {
 		// Less important rules in the same part can reduce the sum a little.
-		if n := (more[r.part] + r.unit/2) / r.unit; n > 0 {
-			return r.reason(d, n)
+		switch n := (more[r.part] + r.unit/2) / r.unit; {
+		case n <= 0:
+			continue
+		case r == missingForFloors:
+			return d.floorReason()
+		case slices.Contains(unevenSpread, r):
+			return d.spreadReason(slices.Index(unevenSpread, r))
+		case r.hasAmount:
+			return reasons.New(r.reason, "more", reasons.Number(n))
 		}
+		return reasons.New(r.reason)
 	}
 	return d.firstNodeReason()
 }
@@ -77,7 +85,7 @@ func squares(counts map[string]int) int64 {
 }
 
 // floorReason names a floor over a part of the nodes that would lack members.
-func floorReason(d *difference, _ int64) *v1.Reason {
+func (d *difference) floorReason() *v1.Reason {
 	for _, k := range d.group {
 		for _, q := range d.quotas[k] {
 			if q.lacks(k, d.after) > q.lacks(k, d.before) {
@@ -89,7 +97,7 @@ func floorReason(d *difference, _ int64) *v1.Reason {
 }
 
 // spreadReason names a place that would have too many members of a pool.
-func spreadReason(d *difference, level int) *v1.Reason {
+func (d *difference) spreadReason(level int) *v1.Reason {
 	for _, k := range d.group {
 		if level >= len(d.pools[k].GetSpread()) {
 			continue

@@ -11,13 +11,8 @@ import (
 
 // explaining has the members of all pools, and the node to explain.
 type explaining struct {
-	*cluster
 	*membership
 	node int
-}
-
-func (c *cluster) explain(node string) *explaining {
-	return &explaining{c, c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
 }
 
 // notMember returns why the node is not a member of a pool.
@@ -36,11 +31,7 @@ func (x *explaining) notMember(k int) *v1.Reason {
 		return x.emptyReason(k)
 	}
 	if short := x.shortWithout(k); len(short) > 0 {
-		var names []string
-		for _, other := range short {
-			names = append(names, x.pools[other].GetName())
-		}
-		return reasons.New(reasons.NodeNeededElsewhere, "node", id, "pools", reasons.List(names))
+		return reasons.New(reasons.NodeNeededElsewhere, "node", id, "pools", reasons.List(x.poolNames(short)))
 	}
 	d := &difference{choice: x.choices[k], node: x.node, pool: k, before: x.chosen[k], after: x.choices[k].cheapestWith(x.node, k)}
 	return d.reason()

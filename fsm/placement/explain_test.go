@@ -208,7 +208,7 @@ func bestForced(t *rapid.T, v View, node string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := c.explain(node)
+	x := &explaining{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
 	for k := range x.pools {
 		if x.openings[k].refusals[x.node] != eligible.Yes || x.hasSlot(x.node, k) || x.openings[k].got == 0 || x.pools[k].observed {
 			continue

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/solver"
 )
 
 // opening says how many slots of a pool can be filled, and which nodes may have them.
@@ -49,57 +48,4 @@ func (c *cluster) fillAnew(s sizing) []opening {
 		openings[k].got = m.Got[k]
 	}
 	return openings
-}
-
-// membersNow returns which nodes have a slot in a pool now.
-func (c *cluster) membersNow(k int) []bool {
-	has := make([]bool, len(c.nodes))
-	for i := range has {
-		has[i] = c.nodes[i].hasSlot[k]
-	}
-	return has
-}
-
-// groups divides pools into groups that are filled together: weights of equal priority
-// share the available nodes. Every other pool is a group of its own.
-func (c *cluster) groups(order []int) [][]int {
-	var groups [][]int
-	for at, k := range order {
-		if x := c.pools[k].Pool; at > 0 && kind(x) == byWeight {
-			if y := c.pools[order[at-1]].Pool; kind(y) == byWeight && x.GetPriority() == y.GetPriority() {
-				groups[len(groups)-1] = append(groups[len(groups)-1], k)
-				continue
-			}
-		}
-		groups = append(groups, []int{k})
-	}
-	return groups
-}
-
-// fillGroup fills open slots of one group. filled has the number of slots that each pool
-// has filled already.
-func (c *cluster) fillGroup(m *solver.Matching, openings []opening, s sizing, group []int, filled []int) {
-	grow := func(k, size int) {
-		if openings[k].rivals == nil {
-			openings[k].rivals = m.Grow(k, size)
-		}
-	}
-	switch k := group[0]; kind(c.pools[k].Pool) {
-	case byCount:
-		grow(k, s.wanted[k])
-	case byWeight:
-		before := slices.Clone(filled)
-		for _, k := range s.awards {
-			if !slices.Contains(group, k) {
-				continue
-			}
-			if before != nil && before[k] > 0 {
-				before[k]--
-				continue
-			}
-			grow(k, m.Got[k]+1)
-		}
-	default:
-		grow(k, len(c.nodes)+1)
-	}
 }

@@ -1,7 +1,6 @@
 package placement
 
 import (
-	"cmp"
 	"slices"
 
 	"roster/fsm/eligible"
@@ -46,26 +45,20 @@ func (c *cluster) fillLevels(s sizing, hasSlot [][]bool, surplus []bool) (openin
 		k := at % c.exclusive
 		return c.refusals[k][i] == eligible.Yes && (at < c.exclusive || hasSlot[k][i])
 	})
-	fits := make([][]bool, len(classes))
-	for class := range classes {
-		fits[class] = make([]bool, c.exclusive)
-		m.Add(fits[class], sizes[class])
+	// Each class has two flags for each pool: its nodes may be members, and they are members.
+	// The matching reads the second flag. So a pool gets only its members until useAll.
+	for class, flags := range classes {
+		m.Add(flags[c.exclusive:], sizes[class])
 	}
-	// Until one of these is called for a pool, no node fits it.
 	useAll := func(k int) {
-		for class := range classes {
-			fits[class][k] = classes[class][k]
-		}
-	}
-	useMembers := func(k int) {
-		for class := range classes {
-			fits[class][k] = classes[class][c.exclusive+k]
+		for _, flags := range classes {
+			flags[c.exclusive+k] = flags[k]
 		}
 	}
 	for depth, level := range c.levels() {
 		for _, k := range level {
 			openings[k] = opening{wanted: s.wanted[k], refusals: c.refusals[k], hasSlot: hasSlot[k], level: depth, surplus: surplus[k]}
-			if useMembers(k); surplus[k] {
+			if surplus[k] {
 				useAll(k)
 			}
 			m.Grow(k, s.wanted[k])
@@ -118,8 +111,9 @@ func (c *cluster) keepApart(openings []opening, growing []bool) []opening {
 		o.refusals = slices.Clone(o.refusals)
 		leftovers := kind(c.pools[k].Pool) == byAll
 		for i, own := range stays {
-			if o.refusals[i] == eligible.Yes && k != own &&
-				(!leftovers && !growing[k] && !o.hasSlot[i] || own != noPool && (leftovers && !o.surplus || o.level >= openings[own].level)) {
+			isFull := !leftovers && !growing[k] && !o.hasSlot[i]
+			mayNotTake := own != noPool && (leftovers && !o.surplus || o.level >= openings[own].level)
+			if o.refusals[i] == eligible.Yes && k != own && (isFull || mayNotTake) {
 				o.refusals[i] = plannedElsewhere
 			}
 		}
@@ -165,21 +159,4 @@ func (c *cluster) oneSlotEach(most []int) [][]bool {
 		members[own]++
 	}
 	return hasSlot
-}
-
-// levels returns the exclusive pools grouped by priority, the highest first. Each group is
-// in the order of byUrgency.
-func (c *cluster) levels() [][]int {
-	order := c.byUrgency()
-	slices.SortStableFunc(order, func(a, b int) int {
-		return cmp.Compare(c.pools[b].GetPriority(), c.pools[a].GetPriority())
-	})
-	var levels [][]int
-	for at, k := range order {
-		if at == 0 || c.pools[k].GetPriority() != c.pools[order[at-1]].GetPriority() {
-			levels = append(levels, nil)
-		}
-		levels[len(levels)-1] = append(levels[len(levels)-1], k)
-	}
-	return levels
 }

@@ -29,11 +29,12 @@ type demands struct {
 	parts location.Index[int] // the floors over parts, as indexes into all; nil if there are none
 }
 
-// demands returns the floors for each service. No node counts for them yet.
-func (c *cluster) demands(floors map[string]uint32, parts []Part) []demands {
+// demands returns the floors for each service. counts reports whether a node counts for the
+// floors of a service.
+func (c *cluster) demands(floors map[string]uint32, parts []Part, counts func(i, s int) bool) []demands {
 	all := make([]demands, len(c.services))
 	for s, service := range c.services {
-		all[s].all = []demand{{least: int(floors[service.GetName()]), nodes: len(c.nodes)}}
+		all[s].all = []demand{{least: int(floors[service.GetName()])}}
 	}
 	for _, part := range parts {
 		s, named := c.numbers[part.Service]
@@ -54,8 +55,11 @@ func (c *cluster) demands(floors map[string]uint32, parts []Part) []demands {
 			d.parts.Add(part.where, at+1)
 		}
 		for i := range c.nodes {
-			for _, at := range d.of(c.nodes[i].Node)[1:] {
+			ready, have := oneIf(c.nodes[i].host.Ready[s]), oneIf(counts(i, s))
+			for _, at := range d.of(c.nodes[i].Node) {
 				d.all[at].nodes++
+				d.all[at].ready += int(ready)
+				d.all[at].have += int(have)
 			}
 		}
 	}
@@ -76,25 +80,24 @@ func (d *demands) of(n *v1.Node) []int {
 // short returns the floors that are not met, those with the fewest nodes first. A
 // stand-in for a small part also counts for the larger parts that contain it.
 func (d *demands) short() []int {
-	var short []int
-	for at := range d.all {
-		if d.all[at].have < d.all[at].least {
-			short = append(short, at)
-		}
-	}
+	short := filter(indexes(len(d.all)), d.isShort)
 	slices.SortStableFunc(short, func(a, b int) int {
 		return cmp.Or(later(a == 0, b == 0), cmp.Compare(d.all[a].nodes, d.all[b].nodes))
 	})
 	return short
 }
 
-// shortIn returns how many unmet floors a node would count for.
-func (d *demands) shortIn(n *v1.Node) int {
-	short := 0
+// isShort reports whether a floor is not met.
+func (d *demands) isShort(at int) bool { return d.all[at].have < d.all[at].least }
+
+// countStandIn adds a stand-in to the floors of its node, or removes it if by is -1.
+func (d *demands) countStandIn(n *v1.Node, by int) {
 	for _, at := range d.of(n) {
-		if d.all[at].have < d.all[at].least {
-			short++
-		}
+		d.all[at].have += by
+		d.all[at].standIns += by
 	}
-	return short
+}
+
+func (x *demand) shortage(service string, reason *v1.Reason) *v1.Shortage {
+	return &v1.Shortage{Service: service, Part: x.name, Wanted: uint32(x.least), Got: uint32(x.have), Reason: reason}
 }

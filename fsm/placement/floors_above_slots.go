@@ -14,42 +14,31 @@ import (
 // floor is in force. Roster cannot end this state by itself: the operator must change the
 // topology. If open slots would be enough, it adds nothing, since the pool already has a
 // shortage.
-func (s *standIns) addFloorsAboveSlots(t *Target, shortages []*v1.Shortage) []*v1.Shortage {
+func (l *losses) addFloorsAboveSlots(shortages []*v1.Shortage, t *Target, all []standIn, records []*v1.Node) []*v1.Shortage {
 	floors := map[string]uint32{}
 	var parts []Part
-	for _, service := range s.services {
+	for _, service := range l.services {
 		floors[service.GetName()] = service.GetFloor()
 		if len(service.GetFloors()) > 0 && parts == nil {
-			for _, f := range floor.PartFloors(s.top, t.Wanted(s.top), s.registered()) {
+			for _, f := range floor.PartFloors(l.top, t.Wanted(l.top), records) {
 				parts = append(parts, Part{f.GetService(), f.GetWhere(), f.GetTarget()})
 			}
 		}
 	}
-	wanted := s.demands(floors, parts)
-	for i := range s.nodes {
-		for service := range s.services {
-			if !s.hasSlotFor(i, service) {
-				continue
-			}
-			for _, at := range wanted[service].of(s.nodes[i].Node) {
-				wanted[service].all[at].have++
-			}
-		}
-	}
-	for service := range s.services {
-		name, open := s.services[service].GetName(), s.openSlots(service, t)
-		for at := range wanted[service].all {
-			x := &wanted[service].all[at]
+	for service, wanted := range l.demands(floors, parts, l.hasSlotFor) {
+		name, open := l.services[service].GetName(), l.openSlots(service, t)
+		for at := range wanted.all {
+			x := &wanted.all[at]
 			if x.have+open >= x.least {
 				continue
 			}
-			reason := s.floorAboveSlotsReason(service, x)
+			reason := l.floorAboveSlotsReason(service, x, all)
 			same := slices.IndexFunc(shortages, func(one *v1.Shortage) bool { return one.GetService() == name && one.GetPart() == x.name })
 			if same >= 0 {
 				reasons.With(shortages[same].Reason, reason)
 				continue
 			}
-			shortages = append(shortages, &v1.Shortage{Service: name, Part: x.name, Wanted: uint32(x.least), Got: uint32(x.have), Reason: reason})
+			shortages = append(shortages, x.shortage(name, reason))
 		}
 	}
 	return shortages
@@ -68,29 +57,21 @@ func (c *cluster) openSlots(service int, t *Target) int {
 
 // floorAboveSlotsReason names the floor, the number of stand-ins that fill the gap, and the
 // pools that could have more slots.
-func (s *standIns) floorAboveSlotsReason(service int, x *demand) *v1.Reason {
+func (l *losses) floorAboveSlotsReason(service int, x *demand, all []standIn) *v1.Reason {
 	extra := 0
-	for _, one := range s.list {
-		if one.service == service && one.counted && location.Matches(s.nodes[one.node].Node, x.where) {
+	for _, one := range all {
+		if one.service == service && one.counted && location.Matches(l.nodes[one.node].Node, x.where) {
 			extra++
 		}
 	}
 	inForce := 0
-	for _, d := range s.floors[service].all {
+	for _, d := range l.floors[service].all {
 		if d.name == x.name {
 			inForce = d.least
 		}
 	}
-	number := ""
-	if extra = min(extra, inForce-x.have); extra > 0 {
-		number = reasons.Number(extra)
-	}
-	var pools []string
-	for _, k := range s.fileOrder {
-		if slices.Contains(s.pools[k].services, service) {
-			pools = append(pools, s.pools[k].GetName())
-		}
-	}
-	return reasons.New(reasons.FloorAboveSlots, "service", s.services[service].GetName(), "floor", reasons.Number(x.least), "part", x.name,
-		"slots", reasons.Number(x.have), "stand_ins", number, "pools", reasons.List(pools))
+	extra = max(0, min(extra, inForce-x.have))
+	pools := l.poolNames(filter(l.fileOrder, func(k int) bool { return slices.Contains(l.pools[k].services, service) }))
+	return reasons.New(reasons.FloorAboveSlots, "service", l.services[service].GetName(), "floor", reasons.Number(x.least), "part", x.name,
+		"slots", reasons.Number(x.have), "stand_ins", reasons.NumberOrEmpty(extra), "pools", reasons.List(pools))
 }

@@ -55,3 +55,14 @@ func sorted(ids []string) []string {
 	slices.SortFunc(ids, Compare)
 	return ids
 }
+
+// later sorts false before true.
+func later(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}

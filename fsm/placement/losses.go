@@ -1,45 +1,37 @@
 package placement
 
-import (
-	"slices"
-
-	v1 "roster/proto/roster/v1"
-)
+import "slices"
 
 // losses has what the members of the pools cannot serve now.
 type losses struct {
-	*cluster
 	*membership
-	members     [][]int        // by pool: the nodes with a slot
 	lostMembers [][]int        // by pool: members that have lost one of its services
 	lostFrom    [][]lostMember // by service: the nodes that have lost it
-	vacant      []int          // by pool: open slots that are not reserved for a node
+	floors      []demands      // by service: the floors in force, counted without stand-ins
 }
 
 // lostMember is a node that has lost a service of its pool.
 type lostMember struct{ node, pool int }
 
-// findLosses finds the services that nodes have lost. If several pools of a node have the
-// same service, it only counts for the first of them.
-func (c *cluster) findLosses(m *membership) *losses {
-	l := &losses{
-		cluster: c, membership: m, members: make([][]int, len(c.pools)), lostMembers: make([][]int, len(c.pools)),
-		lostFrom: make([][]lostMember, len(c.services)), vacant: make([]int, len(c.pools)),
-	}
-	for k, o := range m.openings {
-		if kind(c.pools[k].Pool) != byAll {
-			l.vacant[k] = o.wanted - o.got - len(m.reserved[k])
-		}
-	}
-	for i := range c.nodes {
-		if len(m.slots[i]) == 0 {
-			l.addDrained(i)
+// noNode stands for the lost node if a floor is not met although no node was lost.
+const noNode = -1
+
+// findLosses finds the services that nodes have lost, or give up because they are drained. If
+// several pools of a node have the same service, it only counts for the first of them.
+func (m *membership) findLosses(floors map[string]uint32, parts []Part) *losses {
+	l := &losses{membership: m, lostMembers: make([][]int, len(m.pools)), lostFrom: make([][]lostMember, len(m.services))}
+	l.floors = m.demands(floors, parts, func(i, s int) bool { return m.hasSlotFor(i, s) && !m.nodes[i].hasLost(s) })
+	for i := range m.nodes {
+		n := &m.nodes[i]
+		for s, f := range n.services {
+			if n.drained && f.asMember != absent && f.pool != noPool {
+				l.lostFrom[s] = append(l.lostFrom[s], lostMember{i, int(f.pool)})
+			}
 		}
 		for at, k := range m.slots[i] {
-			l.members[k] = append(l.members[k], i)
 			lost := false
-			for _, s := range c.pools[k].services {
-				if (c.nodes[i].down || c.nodes[i].fails[s]) && !c.anyHas(m.slots[i][:at], s) {
+			for _, s := range m.pools[k].services {
+				if n.hasLost(s) && !m.anyHas(m.slots[i][:at], s) {
 					l.lostFrom[s] = append(l.lostFrom[s], lostMember{i, k})
 					lost = true
 				}
@@ -52,41 +44,17 @@ func (c *cluster) findLosses(m *membership) *losses {
 	return l
 }
 
-// addDrained records the services that a drained node gives up.
-func (l *losses) addDrained(i int) {
-	if !l.nodes[i].drained {
-		return
+// vacant returns how many open slots of a pool are not reserved for a node.
+func (l *losses) vacant(k int) int {
+	if kind(l.pools[k].Pool) == byAll {
+		return 0
 	}
-	for _, a := range l.nodes[i].GetAssignments() {
-		if s, named := l.numbers[a.GetService()]; named && !a.GetStandIn() {
-			if k := l.poolOf(a); k != noPool {
-				l.lostFrom[s] = append(l.lostFrom[s], lostMember{i, k})
-			}
-		}
-	}
+	return l.openings[k].wanted - l.openings[k].got - len(l.reserved[k])
 }
 
-// poolOf returns the pool of an assignment, or noPool if the pool no longer has the
-// service.
-func (c *cluster) poolOf(a *v1.Assignment) int {
-	if k, there := c.byName[a.GetPool()]; there && slices.Contains(c.pools[k].GetServices(), a.GetService()) {
-		return k
-	}
-	return noPool
+// firstInNeed returns the first of some pools that has an open slot or a member that has lost
+// a service. If there is none, it returns the first pool.
+func (l *losses) firstInNeed(pools []int) int {
+	at := slices.IndexFunc(pools, func(k int) bool { return l.vacant(k) > 0 || len(l.lostMembers[k]) > 0 })
+	return pools[max(at, 0)]
 }
-
-// anyHas reports whether any of some pools has a service.
-func (c *cluster) anyHas(pools []int, s int) bool {
-	return slices.ContainsFunc(pools, func(k int) bool { return slices.Contains(c.pools[k].services, s) })
-}
-
-// hasSlotFor reports whether a node has a slot in a pool with this service.
-func (l *losses) hasSlotFor(i, s int) bool { return l.anyHas(l.slots[i], s) }
-
-// hasNoSlot reports whether a node has no slot in an exclusive pool.
-func (l *losses) hasNoSlot(i int) bool {
-	return !slices.ContainsFunc(l.slots[i], func(k int) bool { return k < l.exclusive })
-}
-
-// lacksMember reports whether a pool has an open slot or a member that has lost a service.
-func (l *losses) lacksMember(k int) bool { return l.vacant[k] > 0 || len(l.lostMembers[k]) > 0 }

@@ -1,18 +1,16 @@
 package placement
 
-import (
-	"slices"
-
-	"roster/fsm/eligible"
-)
+import "slices"
 
 // membership has the members of all pools.
 type membership struct {
+	*cluster
 	// openings and choices have, by pool, what the choice of its members was based on.
 	openings []opening
 	choices  []*choice
 	chosen   [][]int // by pool and then node: the pool that the choice gave to the node, or noPool
 	slots    [][]int // by node: its pools; the exclusive one comes first
+	members  [][]int // by pool: the nodes with a slot
 	// reserved has, by pool and in order, nodes that lost their slot, and for which it stays
 	// reserved. They are in slots too.
 	reserved [][]int
@@ -21,20 +19,20 @@ type membership struct {
 // chooseMembers chooses the members of all pools: first of the exclusive pools together,
 // then of the shared pools, one after the other.
 func (c *cluster) chooseMembers() *membership {
-	m := &membership{slots: make([][]int, len(c.nodes)), reserved: make([][]int, len(c.pools))}
+	m := &membership{cluster: c, slots: make([][]int, len(c.nodes)), members: make([][]int, len(c.pools)), reserved: make([][]int, len(c.pools))}
 	first := make([]int, len(c.nodes)) // room for one slot of each node
 	for i := range m.slots {
 		m.slots[i] = first[i : i : i+1]
 	}
 	openings, keep := c.fill(c.sizes())
-	group := make([]int, c.exclusive)
-	for k := range group {
-		group[k] = k
-	}
-	x := c.newChoice(group, openings, keep, nil)
+	x := c.newChoice(indexes(c.exclusive), openings, keep, nil)
 	members, ok := x.cheapest()
 	if !ok {
-		x = c.newChoice(group, withoutPlans(openings), keep, nil)
+		// The pools can only be filled with nodes that keepApart refused.
+		for k := range openings {
+			openings[k].refusals = c.refusals[k]
+		}
+		x = c.newChoice(x.group, openings, keep, nil)
 		members, ok = x.cheapest()
 	}
 	m.add(x, members, ok)
@@ -46,22 +44,6 @@ func (c *cluster) chooseMembers() *membership {
 		m.add(x, members, ok)
 	}
 	return m
-}
-
-// withoutPlans allows the nodes that keepApart refused. This is needed if the pools can only be
-// filled with them.
-func withoutPlans(openings []opening) []opening {
-	openings = slices.Clone(openings)
-	for k := range openings {
-		refusals := slices.Clone(openings[k].refusals)
-		for i, r := range refusals {
-			if r == plannedElsewhere {
-				refusals[i] = eligible.Yes
-			}
-		}
-		openings[k].refusals = refusals
-	}
-	return openings
 }
 
 // add gives the slots of a choice to its members. Open slots stay reserved for the nodes
@@ -89,7 +71,7 @@ func (m *membership) add(x *choice, members []int, ok bool) {
 			}
 		}
 		if pool != noPool {
-			m.slots[i] = append(m.slots[i], pool)
+			m.slots[i], m.members[pool] = append(m.slots[i], pool), append(m.members[pool], i)
 		}
 	}
 }
@@ -101,4 +83,12 @@ func (m *membership) hasSlot(i, k int) bool { return slices.Contains(m.slots[i],
 func (m *membership) isReserved(i, k int) bool {
 	_, reserved := slices.BinarySearch(m.reserved[k], i)
 	return reserved
+}
+
+// hasSlotFor reports whether a node has a slot in a pool with this service.
+func (m *membership) hasSlotFor(i, s int) bool { return m.anyHas(m.slots[i], s) }
+
+// hasNoSlot reports whether a node has no slot in an exclusive pool.
+func (m *membership) hasNoSlot(i int) bool {
+	return !slices.ContainsFunc(m.slots[i], func(k int) bool { return k < m.exclusive })
 }

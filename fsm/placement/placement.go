@@ -7,8 +7,7 @@
 // the order of the nodes, and it never changes the messages in a view. It keeps no
 // state, so all functions are safe for concurrent use.
 //
-// Begin reading at [Place]. It works in stages. Each stage takes values and returns one. It
-// reads nothing that a later stage finds out:
+// Begin reading at [Place]. It works in stages. Each stage takes values and returns new ones:
 //
 //  1. newCluster reads the topology and the records (cluster.go), and finds out which nodes
 //     may not be members of which pools (refusals.go). A cluster never changes.
@@ -17,24 +16,23 @@
 //     these slots the available nodes can fill at the same time (fill.go). If there are too
 //     few nodes, members keep their slots (fill_keeping.go). The cheapest choice of nodes for
 //     exactly these slots wins (choice.go). Pools that share nodes come last (shared.go).
-//  3. addStandIns keeps existing stand-ins while they are needed, replaces lost members, and
-//     covers floors with nodes of other pools (standins.go).
-//  4. target puts the results together (target.go).
+//  3. findLosses finds what the members cannot serve (losses.go). Then keepNeeded,
+//     replaceMembers and coverFloors each return a longer list of stand-ins (standins_*.go).
+//  4. target turns the numbers back into names (target.go).
 //
-// The files reasons_*.go write the reasons, [Explain] and [Conflicts] answer further
-// questions. Package solver does the arithmetic of stage 2.
+// The files reasons_*.go write the reasons. [Explain] and [Conflicts] answer further
+// questions. Package solver does the arithmetic of stage 2. In all files, i is the number of a
+// node and k the number of a pool.
 //
 // To add a rule:
 //   - Which nodes may serve something at all? One entry in fsm/eligible/conditions.go.
 //   - Which nodes are better members? One entry in preferences (preference.go).
-//   - Which nodes are better stand-ins? One field of rank (standins_rank.go). A stand-in for
-//     a member is chosen by replacesBetter (standins_members.go), which reads no preferences.
+//   - Which nodes are better stand-ins? One field of rank (standins_rank.go). Stand-ins are
+//     chosen without preferences.
 //
-// The text of a new reason is in package reasons. If the rule reads something of a node that
-// no rule read before, add it to signature (choice.go) and to rules.key
-// (fsm/whatif/class.go), remove it from the lists of exceptions alike
-// (fsm/whatif/class_fields_test.go) and notForPlans (fsm/planning_test.go), and let anyNodes
-// and bruteForce of the tests use it.
+// The text of a new reason is in package reasons. Package whatif groups equal nodes, and
+// package fsm skips planning for some changes of a node. Their tests list the fields of a node
+// that no rule reads. If your rule reads such a field, remove it from both lists.
 //
 // Other packages rely on a property of the costs. A move towards the target lowers the
 // cost of the target by at least as much as the cost of any other choice, and no two
@@ -112,9 +110,20 @@ func Place(v View) (*Target, error) {
 		return nil, err
 	}
 	m := c.chooseMembers()
-	s, shortages := c.addStandIns(m, v.Floors, v.Parts)
-	t := c.target(m)
-	t.StandIns = s.messages()
-	t.Shortages = append(t.Shortages, s.addFloorsAboveSlots(t, shortages)...)
-	return t, nil
+	return m.withStandIns(v), nil
+}
+
+// withStandIns chooses the stand-ins, and returns the whole target. Existing stand-ins stay
+// until their pool is complete again. Each lost member gets a stand-in while there are nodes
+// without an exclusive slot. If a service is still below its floor, nodes of other pools take
+// it over. If that is not enough either, there is a shortage.
+func (m *membership) withStandIns(v View) *Target {
+	l := m.findLosses(v.Floors, v.Parts)
+	kept, failing := l.keepNeeded()
+	replaced := l.replaceMembers(kept, failing)
+	all, shortages := l.coverFloors(replaced, failing)
+	t := m.target()
+	t.StandIns = m.standInMessages(all)
+	t.Shortages = append(t.Shortages, l.addFloorsAboveSlots(shortages, t, all, v.Nodes)...)
+	return t
 }

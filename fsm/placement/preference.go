@@ -1,25 +1,27 @@
 package placement
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"roster/fsm/eligible"
 	"roster/fsm/solver"
 	"roster/proto/reasons"
-	v1 "roster/proto/roster/v1"
 )
 
 // preference is one of the rules that decide which nodes become members. Nodes that a rule
 // is against cost more.
 type preference struct {
-	// against returns how much the rule is against node i as a member of pool k. It may only
-	// read what signature encodes. It is nil if the rule depends on the other members of a
-	// pool, see areas.
+	// avoids reports whether the rule is against a node. It may read any field of the
+	// record. nil means all nodes. Without against, each such member costs 1.
+	avoids func(n *nodeFacts) bool
+	// against returns how much the rule is against node i as a member of pool k. Of the node,
+	// it may only read what signature encodes. A rule that depends on the other members of a
+	// pool has neither function, see areas.
 	against func(x *choice, i, k int) int64
-	// reason explains a choice that the rule prevents. That choice would cost more by this
-	// amount.
-	reason func(d *difference, more int64) *v1.Reason
+	// reason is the code that explains a choice which the rule prevents. If hasAmount is true,
+	// its argument `more` says how much more that choice would cost.
+	reason    string
+	hasAmount bool
 	// bits is the room that the sum over 100,000 nodes needs: 17 for a rule that a node
 	// either breaks or not.
 	bits int
@@ -37,26 +39,26 @@ type preference struct {
 // Stops need no rule of their own: for given pool sizes, the choice with the fewest starts
 // also has the fewest stops.
 var preferences = arrange(slices.Concat([]*preference{
-	{bits: 17, against: replacesObserver, reason: says(reasons.ObserversKeepSlots)},
-	{bits: 28, against: isNewWhileSlotsAreLost, reason: says(reasons.MembersStay)},
-	{bits: 17, against: isNewAndBlocked, reason: says(reasons.HealthyNodesFirst)},
-	{bits: 17, against: differsFromAbort, reason: says(reasons.AbortRestoresSlots)},
+	{bits: 17, avoids: isActive, against: hasObserver, reason: reasons.ObserversKeepSlots},
+	{bits: 28, against: isNewWhileSlotsAreLost, reason: reasons.MembersStay},
+	{bits: 17, avoids: isBlocked, against: isNew, reason: reasons.HealthyNodesFirst},
+	{bits: 17, against: differsFromAbort, reason: reasons.AbortRestoresSlots},
 	missingForFloors,
 }, unevenSpread, []*preference{
-	{bits: 23, against: starts, reason: saysHowMany(reasons.MoreStarts)},
-	{bits: 23, against: restarts, reason: saysHowMany(reasons.MoreRestarts)},
-	{bits: 23, against: undrains, reason: saysHowMany(reasons.MoreUndrains)},
-	{bits: 18, against: movesSlot, reason: saysHowMany(reasons.MoreSlotsMove)},
+	{bits: 23, against: starts, reason: reasons.MoreStarts, hasAmount: true},
+	{bits: 23, against: restarts, reason: reasons.MoreRestarts, hasAmount: true},
+	{bits: 23, against: undrains, reason: reasons.MoreUndrains, hasAmount: true},
+	{bits: 18, against: movesSlot, reason: reasons.MoreSlotsMove, hasAmount: true},
 }))
 
 var (
 	// missingForFloors counts the members that floors over parts of the nodes lack.
-	missingForFloors = &preference{bits: 17, reason: floorReason}
+	missingForFloors = &preference{bits: 17, reason: reasons.FloorNeedsOthers}
 	// unevenSpread has, for each spread key, the sum of the squares of the members that
 	// each value has.
 	unevenSpread = func() (all []*preference) {
-		for level := range maxSpread {
-			all = append(all, &preference{bits: 31, reason: func(d *difference, _ int64) *v1.Reason { return spreadReason(d, level) }})
+		for range maxSpread {
+			all = append(all, &preference{bits: 31, reason: reasons.SpreadWorse})
 		}
 		return all
 	}()
@@ -79,21 +81,18 @@ func arrange(rules []*preference) []*preference {
 	return rules
 }
 
-func says(code string) func(*difference, int64) *v1.Reason {
-	return func(*difference, int64) *v1.Reason { return reasons.New(code) }
-}
-
-func saysHowMany(code string) func(*difference, int64) *v1.Reason {
-	return func(_ *difference, more int64) *v1.Reason { return reasons.New(code, "more", reasons.Number(more)) }
-}
-
 // memberCost returns the cost of a node as a member of a pool, without the costs that
 // depend on other members.
 func (x *choice) memberCost(i, k int) solver.Cost {
 	var c solver.Cost
 	for _, r := range preferences {
-		if r.against != nil {
+		switch {
+		case r.avoids != nil && !r.avoids(&x.nodes[i]):
+			continue
+		case r.against != nil:
 			c[r.part] += r.unit * r.against(x, i, k)
+		case r.avoids != nil:
+			c[r.part] += r.unit
 		}
 	}
 	return c
@@ -103,36 +102,28 @@ func (x *choice) memberCost(i, k int) solver.Cost {
 // signatures cost the same, and belong to the same class.
 func (x *choice) signature(b []byte, i int) []byte {
 	n := &x.nodes[i]
-	b = binary.AppendUvarint(b, uint64(x.places.of[i]))
+	b = appendNumbers(b, int(x.places.of[i]))
 	for _, k := range x.group {
 		o := &x.openings[k]
 		b = appendFlags(b, o.refusals[i] == eligible.Yes, o.hasSlot[i], n.standsIn[k], x.givesAll(i, k), x.prefer != nil && x.prefer[k][n.GetId()])
 	}
-	for s, pool := range n.servesFor {
-		b = binary.AppendVarint(b, int64(pool))
-		b = appendFlags(b, n.serves[s], n.drains[s], x.gives(i, s))
+	for s, f := range n.services {
+		b = append(appendNumbers(b, int(f.pool)), byte(f.asMember), f.daemon)
+		b = appendFlags(b, x.gives(i, s))
 	}
-	for _, daemon := range n.daemons {
-		b = append(b, byte(daemon))
-	}
-	return appendFlags(b, n.blocked, n.observes, n.daemons != nil)
-}
-
-func appendFlags(b []byte, flags ...bool) []byte {
-	var f byte
-	for at, flag := range flags {
-		if flag {
-			f |= 1 << at
+	for _, r := range preferences {
+		if r.avoids != nil {
+			b = appendFlags(b, r.avoids(n))
 		}
 	}
-	return append(b, f)
+	return b
 }
 
-// replacesObserver is against all other nodes in a pool where a node that only observes has
-// a slot.
-func replacesObserver(x *choice, i, k int) int64 {
-	return oneIf(x.pools[k].observed && !x.nodes[i].observes)
-}
+// isActive reports whether the agent of a node does more than observe.
+func isActive(n *nodeFacts) bool { return !n.observes }
+
+// hasObserver is against members of a pool in which a node that only observes has a slot.
+func hasObserver(x *choice, _, k int) int64 { return oneIf(x.pools[k].observed) }
 
 // isNewWhileSlotsAreLost is against new members while slots are open or lost. In pools of
 // higher priority, it is more against them.
@@ -149,11 +140,12 @@ func isNewWhileSlotsAreLost(x *choice, i, k int) int64 {
 	return 1 << (2 * max(5-o.level, 0))
 }
 
-// isNewAndBlocked is against new members that are cordoned or not up. They can get slots for
-// which they need no start, but a node that is up is better.
-func isNewAndBlocked(x *choice, i, k int) int64 {
-	return oneIf(x.nodes[i].blocked && !x.openings[k].hasSlot[i] && !x.givesAll(i, k))
-}
+// isBlocked reports whether a node is cordoned or not up. It can get slots for which it needs
+// no start, but a node that is up is better.
+func isBlocked(n *nodeFacts) bool { return eligible.OperatorOrStateBlocks(n.Node) != eligible.Yes }
+
+// isNew is against new members.
+func isNew(x *choice, i, k int) int64 { return oneIf(!x.openings[k].hasSlot[i] && !x.givesAll(i, k)) }
 
 // differsFromAbort is against members that differ from those to which an aborted rollout
 // returns.
@@ -164,7 +156,7 @@ func differsFromAbort(x *choice, i, k int) int64 {
 // starts counts the services that would start.
 func starts(x *choice, i, k int) int64 { return x.servicesThat(i, k, absent) }
 
-// undrains counts the services whose drain would be called off.
+// undrains counts the services whose drain would be cancelled.
 func undrains(x *choice, i, k int) int64 { return x.servicesThat(i, k, draining) }
 
 // movesSlot is against nodes that have no slot in the pool. In a shared pool, a node that
@@ -187,40 +179,24 @@ func movesSlot(x *choice, i, k int) int64 {
 // will leave the node do not count. Their number falls during the rollout, which would
 // change the choice.
 func restarts(x *choice, i, k int) int64 {
-	daemons := x.nodes[i].daemons
-	if daemons == nil || x.openings[k].hasSlot[i] || x.nodes[i].standsIn[k] || x.givesAll(i, k) {
+	facts := x.nodes[i].services
+	if x.openings[k].hasSlot[i] || x.nodes[i].standsIn[k] || x.givesAll(i, k) {
 		return 0
 	}
 	services := x.pools[k].services
 	changes := func(s int) bool {
-		pool := x.nodes[i].servesFor[s]
+		pool := int(facts[s].pool)
 		return !x.gives(i, s) && (x.has(i, k, s) == absent || pool != noPool && pool != k)
 	}
 	sum := int64(0)
-	for s, daemon := range daemons {
-		stays := x.gives(i, s) || slices.Contains(services, s) && x.has(i, k, s) != absent
-		if daemon != 0 && stays && slices.ContainsFunc(services, func(t int) bool { return daemons[t] == daemon && changes(t) }) {
+	for s, f := range facts {
+		mayRestart := f.daemon != 0 && (x.gives(i, s) || slices.Contains(services, s) && x.has(i, k, s) != absent)
+		if mayRestart && slices.ContainsFunc(services, func(t int) bool { return facts[t].daemon == f.daemon && changes(t) }) {
 			sum++
 		}
 	}
 	return sum
 }
-
-func oneIf(against bool) int64 {
-	if against {
-		return 1
-	}
-	return 0
-}
-
-// presence is the state of a service on a node, from the view of a pool.
-type presence uint8
-
-const (
-	absent presence = iota
-	draining
-	serving
-)
 
 // servicesThat counts the services of a pool with this state on a node.
 func (x *choice) servicesThat(i, k int, is presence) int64 {
@@ -234,16 +210,12 @@ func (x *choice) servicesThat(i, k int, is presence) int64 {
 // has returns the state of a service on a node for a pool. If the service belongs to a
 // shared pool that is placed later, it counts as absent.
 func (x *choice) has(i, k, s int) presence {
-	n := &x.nodes[i]
+	f := x.nodes[i].services[s]
 	switch {
 	case x.gives(i, s):
 		return serving
-	case n.servesFor[s] >= x.exclusive && n.servesFor[s] > k:
+	case int(f.pool) >= x.exclusive && int(f.pool) > k:
 		return absent
-	case n.drains[s]:
-		return draining
-	case n.serves[s]:
-		return serving
 	}
-	return absent
+	return f.asMember
 }

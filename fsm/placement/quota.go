@@ -122,12 +122,8 @@ func overlapPartly(a, b []int) bool {
 	inA, inB, both := map[int]int{}, map[int]int{}, map[[2]int]int{}
 	for place, x := range a {
 		y := b[place]
-		if x != solver.None {
-			inA[x]++
-		}
-		if y != solver.None {
-			inB[y]++
-		}
+		inA[x]++
+		inB[y]++
 		if x != solver.None && y != solver.None {
 			both[[2]int{x, y}]++
 		}
@@ -144,7 +140,7 @@ func overlapPartly(a, b []int) bool {
 // members come from the places with the fewest members, which keeps the pool spread. If
 // the pool has all its members, nodes count up or down. Otherwise an outage would move
 // members.
-func (x *choice) divide(k int, q *quota, p places, spread []solver.Areas) []quota {
+func (x *choice) divide(k int, q *quota, p partition, spread []solver.Areas) []quota {
 	room, present, least := make([]int, len(p.samples)), make([]int, len(p.samples)), make([]int, len(p.samples))
 	o, members := &x.openings[k], 0
 	for i := range x.nodes {
@@ -160,10 +156,7 @@ func (x *choice) divide(k int, q *quota, p places, spread []solver.Areas) []quot
 			}
 		}
 	}
-	crowded := make([]map[int]int, len(spread))
-	for level := range spread {
-		crowded[level] = map[int]int{}
-	}
+	crowded := make([][maxSpread]int, len(p.samples)) // members by area, then level
 	var price, cheapest []int
 	for range q.least {
 		best := -1
@@ -176,7 +169,7 @@ func (x *choice) divide(k int, q *quota, p places, spread []solver.Areas) []quot
 				price[0] = 1
 			}
 			for level, areas := range spread {
-				price = append(price, crowded[level][areas.Of[place]])
+				price = append(price, crowded[areas.Of[place]][level])
 			}
 			if best < 0 || slices.Compare(price, cheapest) < 0 {
 				best, cheapest, price = place, price, cheapest
@@ -187,7 +180,7 @@ func (x *choice) divide(k int, q *quota, p places, spread []solver.Areas) []quot
 		}
 		least[best]++
 		for level, areas := range spread {
-			crowded[level][areas.Of[best]]++
+			crowded[areas.Of[best]][level]++
 		}
 	}
 	var shares []quota
@@ -197,7 +190,7 @@ func (x *choice) divide(k int, q *quota, p places, spread []solver.Areas) []quot
 		}
 		share := quota{least: n, in: make([]bool, len(x.nodes)), service: q.service, floor: q.floor}
 		for i := range x.nodes {
-			share.in[i] = p.of[i] == place
+			share.in[i] = int(p.of[i]) == place
 		}
 		shares = append(shares, share)
 	}

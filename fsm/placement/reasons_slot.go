@@ -8,7 +8,6 @@ import (
 
 // slotReasons explains why nodes have slots.
 type slotReasons struct {
-	*cluster
 	*membership
 	// left has, for each pool, the nodes that lost their slot because of a failure or a
 	// drain, and not because the topology changed. Each new member replaces one of them.
@@ -25,8 +24,8 @@ type advantage struct {
 	has  uint64 // the pool's services that the node has already, as one bit for each
 }
 
-func (c *cluster) newSlotReasons(m *membership) *slotReasons {
-	r := &slotReasons{cluster: c, membership: m, left: make([][]int, len(c.pools)), cached: map[advantage]*v1.Reason{}}
+func (m *membership) newSlotReasons() *slotReasons {
+	r := &slotReasons{membership: m, left: make([][]int, len(m.pools)), cached: map[advantage]*v1.Reason{}}
 	for k, o := range m.openings {
 		for i, why := range o.refusals {
 			if (why == slotLost || why == eligible.Drained) && o.hasSlot[i] && !m.hasSlot(i, k) {
@@ -83,7 +82,7 @@ func (c *cluster) lossReason(i int, services []int, args ...string) *v1.Reason {
 		return reasons.New(reasons.NodeDrained, "node", n.GetId())
 	}
 	for _, s := range services {
-		if n.fails[s] {
+		if n.host.Fails[s] {
 			return reasons.New(reasons.ServiceNotReady, append(args, "service", c.services[s].GetName(), "node", n.GetId())...)
 		}
 	}
@@ -94,7 +93,7 @@ func (r *slotReasons) advantage(i, k int) advantage {
 	n, pool := &r.nodes[i], &r.pools[k]
 	has := uint64(0)
 	for at, s := range pool.services {
-		if n.serves[s] || n.drains[s] {
+		if n.services[s].asMember != absent {
 			has |= 1 << at
 		}
 	}

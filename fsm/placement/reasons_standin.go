@@ -7,17 +7,26 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// staysReason returns why an existing stand-in stays.
+func (c *cluster) staysReason(x standIn, why *v1.Reason) *v1.Reason {
+	reason := reasons.With(reasons.New(reasons.StandInStays, "pool", c.pools[x.pool].GetName()), why)
+	if n := &c.nodes[x.node]; n.down {
+		reasons.With(reason, reasons.New(reasons.NodeDown, "node", n.GetId()))
+	}
+	return reason
+}
+
 // replacementReason returns why a node replaces a lost member.
 func (s *standIns) replacementReason(k, from, i int) *v1.Reason {
 	r := s.rank(from, i, s.pools[k].services)
 	return reasons.With(reasons.New(reasons.StandInForMember, "by", r.chosenBy(false), "member_of", s.memberOf(i)), s.lossReason(from, s.pools[k].services))
 }
 
-// forFloorReason returns why a node stands in for a floor. from is the lost node, or -1.
+// forFloorReason returns why a node stands in for a floor. from is the lost node, or noNode.
 func (s *standIns) forFloorReason(service int, x *demand, from int, best *candidate) *v1.Reason {
 	reason := reasons.New(reasons.StandInForFloor, "service", s.services[service].GetName(), "floor", reasons.Number(x.least), "part", x.name,
 		"by", best.rank.chosenBy(true), "member_of", s.memberOf(best.node))
-	if from >= 0 {
+	if from != noNode {
 		reasons.With(reason, s.lossReason(from, []int{service}))
 	}
 	return reason
@@ -33,7 +42,7 @@ func (s *standIns) onlyNodeReason(service, i int) *v1.Reason {
 // takes only one service.
 func (a *rank) chosenBy(one bool) string {
 	switch {
-	case a.starts == 0 && one:
+	case a.presence == serving && one:
 		return "serving"
 	case !a.otherZone:
 		return "same_zone"
@@ -65,7 +74,7 @@ func (s *standIns) floorShortReason(service int, x *demand) *v1.Reason {
 			continue
 		}
 		counts[s.standInRefusal(i, service)]++
-		if n.down || n.fails[service] {
+		if n.hasLost(service) {
 			lost = append(lost, i)
 		}
 	}
@@ -76,8 +85,7 @@ func (s *standIns) floorShortReason(service int, x *demand) *v1.Reason {
 	case x.nodes == x.have:
 		reasons.With(reason, reasons.New(reasons.NoOtherNode, "service", name))
 	default:
-		s.sortByID(lost)
-		for _, i := range lost[:min(len(lost), mostLost)] {
+		for _, i := range s.sortedByID(lost)[:min(len(lost), mostLost)] {
 			reasons.With(reason, s.lossReason(i, []int{service}))
 		}
 	}

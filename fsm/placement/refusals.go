@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
-	"roster/fsm/record"
 )
 
 // Package eligible has the conditions under which a service may start on a node. These
@@ -71,7 +70,8 @@ func (c *cluster) refusal(i, k int, hasSlot bool) eligible.Code {
 // it meets the conditions of the pool; or Yes.
 func (c *cluster) stateRefusal(i, k int, hasSlot bool) eligible.Code {
 	n := &c.nodes[i]
-	serves := n.servesAll(&c.pools[k], k)
+	// If serves is true, the node can join the pool without starting a service.
+	serves := n.standsIn[k] || !slices.ContainsFunc(c.pools[k].services, func(s int) bool { return n.services[s].asMember == absent })
 	switch {
 	case n.drained:
 		return eligible.Drained
@@ -89,23 +89,9 @@ func (c *cluster) stateRefusal(i, k int, hasSlot bool) eligible.Code {
 	return c.rules.Now(c.member(i, k))
 }
 
-// servesAll reports whether a node can join a pool without starting a service.
-func (n *nodeFacts) servesAll(pool *poolFacts, k int) bool {
-	return n.standsIn[k] || !slices.ContainsFunc(pool.services, func(s int) bool { return !n.serves[s] && !n.drains[s] })
-}
-
 // slotLost reports whether a node has lost its slot in a pool, so that another node
-// should get it.
+// should get it. While a node is down, its slots can change in its record without any
+// move. So its old assignments tell which slots it may have had.
 func (c *cluster) slotLost(n *nodeFacts, k int, hasSlot bool) bool {
-	policy, services := c.top.GetPolicy(), c.pools[k].GetServices()
-	switch {
-	case n.down:
-		// While a node is down, its slots can change in its record without any move. So
-		// its old assignments tell which slots it may have had.
-		return record.DownForGood(n.Node, policy, c.now) &&
-			slices.ContainsFunc(services, func(service string) bool { return record.Assignment(n.Node, service) != nil })
-	case hasSlot || n.standsIn[k]:
-		return slices.ContainsFunc(c.pools[k].services, func(s int) bool { return n.fails[s] }) && record.SlotGone(n.Node, services, policy, c.now)
-	}
-	return false
+	return (n.down || hasSlot || n.standsIn[k]) && slices.ContainsFunc(c.pools[k].services, func(s int) bool { return n.services[s].expired })
 }

@@ -19,8 +19,10 @@ func (c *cluster) openShared(k int, given []bool) (o opening, lost bool) {
 	pool, fit, free := &c.pools[k], 0, 0
 	for i := range c.nodes {
 		n := &c.nodes[i]
-		gives := given[i*len(c.services) : (i+1)*len(c.services)]
-		o.hasSlot[i] = n.hasSlot[k] && slices.ContainsFunc(pool.services, func(s int) bool { return n.serves[s] && n.servesFor[s] == k && !gives[s] })
+		gives := chunk(given, i, len(c.services))
+		o.hasSlot[i] = n.hasSlot[k] && slices.ContainsFunc(pool.services, func(s int) bool {
+			return n.services[s].asMember == serving && int(n.services[s].pool) == k && !gives[s]
+		})
 		r := c.refusal(i, k, o.hasSlot[i])
 		if r >= eligible.Observes && r != slotLost && !slices.ContainsFunc(pool.services, func(s int) bool { return !gives[s] }) {
 			r = eligible.Yes // nothing must start there
@@ -54,4 +56,12 @@ func (c *cluster) given(slots [][]int) []bool {
 		}
 	}
 	return given
+}
+
+// gives reports whether an earlier choice gives a service to a node.
+func (x *choice) gives(i, s int) bool { return x.given != nil && x.given[i*len(x.services)+s] }
+
+// givesAll reports whether earlier choices give all services of a pool to a node.
+func (x *choice) givesAll(i, k int) bool {
+	return x.given != nil && !slices.ContainsFunc(x.pools[k].services, func(s int) bool { return !x.gives(i, s) })
 }

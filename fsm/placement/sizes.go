@@ -1,12 +1,8 @@
 package placement
 
 import (
-	"cmp"
-	"slices"
-
 	"roster/fsm/eligible"
 	"roster/fsm/solver"
-	v1 "roster/proto/roster/v1"
 )
 
 // sizing has the size of every pool, and the order in which the pools with weights got
@@ -16,41 +12,7 @@ type sizing struct {
 	awards []int // the pool of each slot that was given by weight, in order
 }
 
-// byUrgency returns the exclusive pools in the order in which they get nodes. `all`
-// pools come last. Else pools of higher priority come first, then counts before weights,
-// then the order of the file.
-func (c *cluster) byUrgency() []int {
-	order := make([]int, c.exclusive)
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int {
-		x, y := c.pools[a], c.pools[b]
-		return cmp.Or(later(x.GetAll(), y.GetAll()), cmp.Compare(y.GetPriority(), x.GetPriority()), cmp.Compare(kind(x.Pool), kind(y.Pool)))
-	})
-	return order
-}
-
-// sizeKind is the key that gives a pool its size.
-type sizeKind int
-
-const (
-	byCount sizeKind = iota
-	byWeight
-	byAll
-)
-
-func kind(p *v1.Pool) sizeKind {
-	switch p.Size.(type) {
-	case *v1.Pool_Count:
-		return byCount
-	case *v1.Pool_Weight:
-		return byWeight
-	}
-	return byAll
-}
-
-// size decides how many members each pool should have. It counts registered nodes, up or
+// sizes decides how many members each pool should have. It counts registered nodes, up or
 // down, so a failure never changes the size of a pool. Pools with a count come first.
 // Weights share the remaining nodes by Sainte-Laguë: each slot goes to the pool with the
 // best claim, if the slot can be filled together with all slots so far.

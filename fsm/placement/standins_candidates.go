@@ -1,7 +1,6 @@
 package placement
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"roster/fsm/eligible"
@@ -18,30 +17,19 @@ type candidate struct {
 
 // candidates returns the nodes that may stand in with a service, for each floor that is
 // not met. They are in the order of the properties that do not depend on the lost node.
-func (s *standIns) candidates(service int, short []int) [][]*candidate {
-	d := &s.floors[service]
+func (s *standIns) candidates(service int, d *demands) [][]*candidate {
 	var all []*candidate
 	for i := range s.nodes {
 		if s.standInRefusal(i, service) != eligible.Yes {
 			continue
 		}
-		one := &candidate{node: i, in: d.of(s.nodes[i].Node), rank: s.rank(-1, i, []int{service})}
-		for k := range s.pools {
-			if slices.Contains(s.pools[k].services, service) && s.reaches(i, k, service) {
-				one.pools = append(one.pools, k)
-			}
-		}
-		all = append(all, one)
+		all = append(all, &candidate{node: i, in: d.of(s.nodes[i].Node), rank: s.rank(noNode, i, []int{service}), pools: s.reachedPools(i, service)})
 	}
 	slices.SortFunc(all, func(a, b *candidate) int { return a.rank.compare(&b.rank) })
-	isShort := make([]bool, len(d.all))
-	for _, at := range short {
-		isShort[at] = true
-	}
 	byFloor := make([][]*candidate, len(d.all))
 	for _, one := range all {
 		for _, at := range one.in {
-			if isShort[at] {
+			if d.isShort(at) {
 				byFloor[at] = append(byFloor[at], one)
 			}
 		}
@@ -75,7 +63,7 @@ type row struct {
 // rowKey has the properties of a row that matter more than the order within it.
 type rowKey struct {
 	hindered, hasSlot bool
-	starts            int
+	presence          presence
 	zone, region      string
 	pending, pools    string
 }
@@ -85,9 +73,9 @@ type rowKey struct {
 // met, or have no candidates left. Neither does the floor over all nodes, since every
 // candidate counts for it.
 func (s *standIns) rows(candidates []*candidate, next []int) []*row {
-	later := map[int]bool{}
+	isNext := map[int]bool{}
 	for _, at := range next {
-		later[at] = at > 0
+		isNext[at] = true
 	}
 	found := map[rowKey]*row{}
 	var rows []*row
@@ -96,13 +84,11 @@ func (s *standIns) rows(candidates []*candidate, next []int) []*row {
 			continue
 		}
 		n := s.nodes[one.node].Node
-		var pending []int
-		for _, at := range one.in {
-			if later[at] {
-				pending = append(pending, at)
-			}
+		pending := filter(one.in[1:], func(at int) bool { return isNext[at] })
+		key := rowKey{
+			one.rank.hindered, one.rank.hasSlot, one.rank.presence, n.GetZone(), n.GetRegion(),
+			string(appendNumbers(nil, pending...)), string(appendNumbers(nil, one.pools...)),
 		}
-		key := rowKey{one.rank.hindered, one.rank.hasSlot, one.rank.starts, n.GetZone(), n.GetRegion(), numbersKey(pending), numbersKey(one.pools)}
 		r := found[key]
 		if r == nil {
 			r = &row{pending: pending, pools: one.pools}
@@ -113,20 +99,11 @@ func (s *standIns) rows(candidates []*candidate, next []int) []*row {
 	return rows
 }
 
-// numbersKey returns a list of numbers as a map key.
-func numbersKey(numbers []int) string {
-	var key []byte
-	for _, n := range numbers {
-		key = binary.AppendUvarint(key, uint64(n))
-	}
-	return string(key)
-}
-
 // best returns the best candidate that reaches the mailboxes of a lost node, or nil.
 func (s *standIns) best(d *demands, rows []*row, from lostMember) *candidate {
 	var best *candidate
 	for _, r := range rows {
-		if from.node >= 0 && !slices.Contains(r.pools, from.pool) {
+		if from.node != noNode && !slices.Contains(r.pools, from.pool) {
 			continue
 		}
 		for len(r.candidates) > 0 && r.candidates[0].taken {
@@ -139,7 +116,7 @@ func (s *standIns) best(d *demands, rows []*row, from lostMember) *candidate {
 		s.locate(&one.rank, from.node, one.node)
 		one.rank.covers = 0
 		for _, at := range r.pending {
-			if d.all[at].have < d.all[at].least {
+			if d.isShort(at) {
 				one.rank.covers++
 			}
 		}

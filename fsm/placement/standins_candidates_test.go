@@ -13,7 +13,7 @@ import (
 
 // coverBySight chooses stand-ins like coverFloorsOf, but compares all candidates each time.
 func (l *standIns) coverBySight(s int) {
-	d := &l.floors[s]
+	d := l.floorsWithStandIns(s)
 	short := d.short()
 	var candidates []candidate
 	for i := range l.nodes {
@@ -44,7 +44,7 @@ func (l *standIns) coverBySight(s int) {
 					continue
 				}
 				l.locate(&one.rank, from.node, one.node)
-				one.rank.covers = d.shortIn(l.nodes[one.node].Node)
+				one.rank.covers = len(filter(d.of(l.nodes[one.node].Node), d.isShort))
 				if best < 0 || one.rank.compare(&candidates[best].rank) < 0 {
 					best = i
 				}
@@ -55,7 +55,8 @@ func (l *standIns) coverBySight(s int) {
 			}
 			one := &candidates[best]
 			one.taken = true
-			l.add(standIn{node: one.node, service: s, pool: l.poolFor(s, one.node, from), reason: l.forFloorReason(s, x, from.node, one)})
+			l.add(standIn{node: one.node, service: s, pool: l.poolFor(s, one.node, from), counted: true, reason: l.forFloorReason(s, x, from.node, one)})
+			d.countStandIn(l.nodes[one.node].Node, 1)
 		}
 	}
 	if len(short) > 1 {
@@ -78,14 +79,13 @@ func TestTheNearestOfTheFirstIsTheNearestOfAll(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				both[at] = c.newStandIns(c.chooseMembers(), v.Floors, v.Parts)
-				both[at].keepNeeded()
-				both[at].replaceMembers()
+				l := c.chooseMembers().findLosses(v.Floors, v.Parts)
+				both[at] = l.newStandIns(l.replaceMembers(l.keepNeeded()))
 			}
 			rows, sight := both[0], both[1]
 			before := len(rows.list)
 			for s := range rows.services {
-				rows.coverFloorsOf(s)
+				rows.coverFloorsOf(s, rows.floorsWithStandIns(s))
 				sight.coverBySight(s)
 			}
 			added += len(rows.list) - before

@@ -3,8 +3,6 @@ package placement
 import (
 	"slices"
 
-	"roster/fsm/eligible"
-	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -12,42 +10,36 @@ import (
 // part of the nodes, they must be in that part. They need not match a pool's whole `where`,
 // see Properties in package eligible. If there are too few nodes, coverFloors returns a
 // shortage.
-func (s *standIns) coverFloors() []*v1.Shortage {
-	var shortages []*v1.Shortage
+func (l *losses) coverFloors(before, failing []standIn) (all []standIn, shortages []*v1.Shortage) {
+	s := l.newStandIns(before)
 	for service := range s.services {
-		s.coverFloorsOf(service)
-		d := &s.floors[service]
-		if len(d.short()) == 0 {
-			continue
-		}
+		d := s.floorsWithStandIns(service)
+		s.coverFloorsOf(service, d)
 		// No other node can serve it, so keep the stand-in whose service fails.
-		for _, x := range s.failing {
-			if x.service == service && d.shortIn(s.nodes[x.node].Node) > 0 {
+		for _, x := range failing {
+			if x.service == service && slices.ContainsFunc(d.of(s.nodes[x.node].Node), d.isShort) {
 				x.reason = s.onlyNodeReason(service, x.node)
-				s.addUncounted(x)
+				s.add(x)
 			}
 		}
 		for at := range d.all {
-			if x := &d.all[at]; x.have < x.least {
-				shortages = append(shortages, &v1.Shortage{
-					Service: s.services[service].GetName(), Part: x.name, Wanted: uint32(x.least), Got: uint32(x.have), Reason: s.floorShortReason(service, x),
-				})
+			if x := &d.all[at]; d.isShort(at) {
+				shortages = append(shortages, x.shortage(s.services[service].GetName(), s.floorShortReason(service, x)))
 			}
 		}
 	}
-	return shortages
+	return s.list, shortages
 }
 
 // coverFloorsOf adds stand-ins for a service until its floors are met, or no node is left.
 // It begins with the smallest parts. If parts are nested or do not overlap, this needs the
 // fewest stand-ins. If they overlap partly, removeUnneeded removes the others.
-func (s *standIns) coverFloorsOf(service int) {
-	d := &s.floors[service]
+func (s *standIns) coverFloorsOf(service int, d *demands) {
 	short := d.short()
 	if len(short) == 0 {
 		return
 	}
-	candidates, lost := s.candidates(service, short), s.lostIn(service)
+	candidates, lost := s.candidates(service, d), s.lostIn(service)
 	before := len(s.list)
 	for turn, at := range short {
 		x := &d.all[at]
@@ -64,7 +56,9 @@ func (s *standIns) coverFloorsOf(service int) {
 				continue
 			}
 			best.taken = true
-			s.add(standIn{node: best.node, service: service, pool: s.poolFor(service, best.node, from), reason: s.forFloorReason(service, x, from.node, best)})
+			reason := s.forFloorReason(service, x, from.node, best)
+			s.add(standIn{node: best.node, service: service, pool: s.poolFor(service, best.node, from), counted: true, reason: reason})
+			d.countStandIn(s.nodes[best.node].Node, 1)
 		}
 	}
 	if len(short) > 1 {
@@ -77,14 +71,11 @@ func (s *standIns) coverFloorsOf(service int) {
 // skipped has the pools for which there is no such node. nextLoss returns false if no
 // further stand-in would help.
 func (s *standIns) nextLoss(service int, x *demand, lost []lostMember, skipped []int) (lostMember, bool) {
-	if !s.services[service].HasStores() || len(lost) == 0 {
-		if len(skipped) > 0 {
-			return lostMember{}, false
-		}
-		if len(lost) == 0 {
-			return lostMember{-1, s.poolWith(service, -1)}, true
-		}
-		return lost[min(x.standIns, len(lost)-1)], true
+	switch {
+	case len(lost) == 0:
+		return lostMember{noNode, noPool}, len(skipped) == 0
+	case !s.services[service].HasStores():
+		return lost[min(x.standIns, len(lost)-1)], len(skipped) == 0
 	}
 	covered := map[int]int{} // by pool
 	for _, there := range s.list {
@@ -97,16 +88,17 @@ func (s *standIns) nextLoss(service int, x *demand, lost []lostMember, skipped [
 			return from, true
 		}
 	}
-	return lostMember{-1, s.poolWith(service, -1)}, len(skipped) == 0
+	return lostMember{noNode, noPool}, len(skipped) == 0
 }
 
-// removeUnneeded removes the stand-ins added after the first since ones, if all floors are
+// removeUnneeded removes the stand-ins from index since on, if all floors are
 // met without them.
 func (s *standIns) removeUnneeded(d *demands, since int) {
 	for at := len(s.list) - 1; at >= since; at-- {
-		in := d.of(s.nodes[s.list[at].node].Node)
-		if !slices.ContainsFunc(in, func(one int) bool { return d.all[one].have <= d.all[one].least }) {
+		n := s.nodes[s.list[at].node].Node
+		if !slices.ContainsFunc(d.of(n), func(one int) bool { return d.all[one].have <= d.all[one].least }) {
 			s.remove(at)
+			d.countStandIn(n, -1)
 		}
 	}
 }
@@ -116,51 +108,13 @@ func (s *standIns) removeUnneeded(d *demands, since int) {
 // that lost the service, then any other. Otherwise the stand-in would belong to a pool
 // that does not need it.
 func (s *standIns) poolFor(service, i int, from lostMember) int {
-	now := noPool
-	if a := record.Assignment(s.nodes[i].Node, s.services[service].GetName()); a.GetStandIn() {
-		if k := s.poolOf(a); k != noPool && s.reaches(i, k, service) {
-			now = k
-		}
+	var first []int
+	reached := s.reachedPools(i, service)
+	if f := s.nodes[i].services[service]; f.asMember == absent && slices.Contains(reached, int(f.pool)) {
+		first = append(first, int(f.pool))
 	}
-	other := s.poolWith(service, i)
-	switch {
-	case now != noPool && s.lacksMember(now):
-		return now
-	case from.node >= 0 && s.lacksMember(from.pool):
-		return from.pool
-	case s.lacksMember(other):
-		return other
-	case now != noPool:
-		return now
-	case from.node >= 0:
-		return from.pool
+	if from.node != noNode {
+		first = append(first, from.pool)
 	}
-	return other
-}
-
-// poolWith returns the first pool with a service that lacks a member, or else the first
-// pool with the service. If i is a node, it only considers pools whose mailboxes the
-// node can reach. i is -1 for no particular node.
-func (s *standIns) poolWith(service, i int) int {
-	first := noPool
-	for k := range s.pools {
-		if !slices.Contains(s.pools[k].services, service) || i >= 0 && !s.reaches(i, k, service) {
-			continue
-		}
-		if s.lacksMember(k) {
-			return k
-		}
-		if first == noPool {
-			first = k
-		}
-	}
-	return first
-}
-
-// standInRefusal returns why a node may not stand in with a service, or Yes.
-func (s *standIns) standInRefusal(i, service int) eligible.Code {
-	if s.hasSlotFor(i, service) || slices.Contains(s.of[i], service) {
-		return plannedElsewhere
-	}
-	return s.rules.Start(s.standsInFor(i, service))
+	return s.firstInNeed(append(first, reached...))
 }

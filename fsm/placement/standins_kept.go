@@ -9,68 +9,67 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// keepNeeded keeps existing stand-ins while their pools need them. It also keeps the
+// keepNeeded returns the existing stand-ins that their pools still need. It also keeps the
 // services of a node that lost its slot to another node, and services with mailboxes on the
-// node's own disk.
-func (s *standIns) keepNeeded() {
-	incomplete := map[int]*v1.Reason{} // by pool; only those that were needed
-	for i := range s.nodes {
-		n := &s.nodes[i]
-		for _, a := range n.GetAssignments() {
-			service, named := s.numbers[a.GetService()]
-			if !named || a.GetWanted() != v1.Wanted_WANTED_SERVING || s.hasSlotFor(i, service) || n.drained || n.observes {
+// node's own disk. The stand-ins in failing are needed too, but their service fails.
+func (l *losses) keepNeeded() (kept, failing []standIn) {
+	incomplete := map[int]*v1.Reason{} // by pool; computed at the first use
+	for i := range l.nodes {
+		n := &l.nodes[i]
+		for service, f := range n.services {
+			if f.assigned != serving || l.hasSlotFor(i, service) || n.drained || n.observes {
 				continue
 			}
-			k := s.poolOf(a)
-			if record.HasMailboxes(n.Node, a.GetService()) && s.mayKeepMailboxes(i, service) {
-				if home := s.poolWith(service, i); home != noPool && (k == noPool || !s.reaches(i, k, service)) {
-					k = home
-				} else if k == noPool {
-					k = s.poolWith(service, -1)
-				}
-				x := standIn{node: i, service: service, pool: k, reason: reasons.New(reasons.StandInHasMailboxes, "service", a.GetService())}
-				if n.down || n.fails[service] {
-					s.addUncounted(x) // no other node can take over
-				} else {
-					s.add(x)
-				}
+			k, name := int(f.pool), l.services[service].GetName()
+			x := standIn{node: i, service: service, pool: k, counted: !n.hasLost(service)}
+			if record.HasMailboxes(n.Node, name) && l.mayKeepMailboxes(i, service) {
+				// It stays even if it is lost, since no other node can take over.
+				x.pool, x.reason = l.mailboxPool(x), reasons.New(reasons.StandInHasMailboxes, "service", name)
+				kept = append(kept, x)
 				continue
 			}
-			if k == noPool || !a.GetStandIn() && (s.openings[k].refusals[i] != slotLost || n.down) {
+			if k == noPool || f.asMember == serving && (l.openings[k].refusals[i] != slotLost || n.down) {
 				continue
 			}
-			if s.rules.Fits(s.standsInFor(i, service)) != eligible.Yes || !s.reaches(i, k, service) {
+			if l.rules.Fits(l.standsInFor(i, service)) != eligible.Yes || !l.reaches(i, k, service) {
 				continue
 			}
-			why, known := incomplete[k]
-			if !known {
-				why = s.incomplete(k)
-				incomplete[k] = why
+			if _, known := incomplete[k]; !known {
+				incomplete[k] = l.incomplete(k)
 			}
-			if why == nil && !n.down && !record.StableAfterReturn(n.Node, s.top.GetPolicy(), s.now) {
-				why = CameBack(n.Node, s.top.GetPolicy())
+			why := incomplete[k]
+			if why == nil && !n.down && !record.StableAfterReturn(n.Node, l.top.GetPolicy(), l.now) {
+				why = CameBack(n.Node, l.top.GetPolicy())
 			}
-			if why == nil {
-				continue
-			}
-			x := standIn{node: i, service: service, pool: k, reason: reasons.With(reasons.New(reasons.StandInStays, "pool", s.pools[k].GetName()), why)}
 			switch {
-			case n.fails[service]:
-				s.failing = append(s.failing, x)
-			case n.down:
-				reasons.With(x.reason, reasons.New(reasons.NodeDown, "node", n.GetId()))
-				s.addUncounted(x)
+			case why == nil:
+				continue
+			case n.host.Fails[service]:
+				failing = append(failing, x)
 			default:
-				s.add(x)
+				x.reason = l.staysReason(x, why)
+				kept = append(kept, x)
 			}
 		}
 	}
+	return kept, failing
+}
+
+// mailboxPool returns the pool for which a node serves the mailboxes on its own disk.
+func (l *losses) mailboxPool(x standIn) int {
+	switch reached := l.reachedPools(x.node, x.service); {
+	case len(reached) > 0 && !slices.Contains(reached, x.pool):
+		return l.firstInNeed(reached)
+	case x.pool == noPool:
+		return l.firstInNeed(l.poolsWith[x.service])
+	}
+	return x.pool
 }
 
 // mayKeepMailboxes reports whether a node with a service's mailboxes may run the service:
 // its agent can run it, and the node has the required labels.
-func (s *standIns) mayKeepMailboxes(i, service int) bool {
-	switch s.rules.Fits(s.standsInFor(i, service)) {
+func (l *losses) mayKeepMailboxes(i, service int) bool {
+	switch l.rules.Fits(l.standsInFor(i, service)) {
 	case eligible.CannotRun, eligible.LacksRequired, eligible.AlsoRuns:
 		return false
 	}
@@ -92,7 +91,7 @@ func (l *losses) incomplete(k int) *v1.Reason {
 		}
 		for _, s := range l.pools[k].services {
 			name := l.services[s].GetName()
-			if !n.ready[s] {
+			if !n.host.Ready[s] {
 				return reasons.New(reasons.ServiceNotReady, "service", name, "node", n.GetId())
 			}
 			if until, recently := record.ReadyRecently(n.Node, name, policy, l.now); recently {
@@ -100,8 +99,8 @@ func (l *losses) incomplete(k int) *v1.Reason {
 			}
 		}
 	}
-	if l.vacant[k] > 0 && l.mayGetMember(k) {
-		return reasons.New(reasons.PoolHasOpenSlots, "pool", l.pools[k].GetName(), "slots", reasons.Number(l.vacant[k]))
+	if l.vacant(k) > 0 && l.mayGetMember(k) {
+		return reasons.New(reasons.PoolHasOpenSlots, "pool", l.pools[k].GetName(), "slots", reasons.Number(l.vacant(k)))
 	}
 	return nil
 }
@@ -110,7 +109,7 @@ func (l *losses) incomplete(k int) *v1.Reason {
 // temporary condition or a drain ends.
 func (l *losses) mayGetMember(k int) bool {
 	for i, r := range l.openings[k].refusals {
-		if (l.hasNoSlot(i) || k >= l.exclusive) && !slices.Contains(l.slots[i], k) && (r == eligible.Drained || passes(r)) {
+		if (l.hasNoSlot(i) || k >= l.exclusive) && !l.hasSlot(i, k) && (r == eligible.Drained || passes(r)) {
 			return true
 		}
 	}

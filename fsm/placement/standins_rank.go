@@ -10,25 +10,25 @@ import (
 )
 
 // rank has the properties by which stand-ins are chosen. The most important one comes
-// first.
+// first. A new property that comes before otherZone also belongs in rowKey.
 type rank struct {
-	hindered     bool   // a start would have to wait for a floor, or for a service that must never stop
-	starts       int    // 0: serves the service already, 1: needs an undrain, 2: needs a start
-	covers       int    // how many unmet floors it would count for
-	hasSlot      bool   // in any pool
-	otherZone    bool   // than the lost node
-	otherRegion  bool   // than the lost node
-	priority     int32  // the highest priority of its pools
-	load         int    // the number of its services, compared relative to capacity
-	capacity     uint32 // see load
-	startRestart bool   // a start would restart its daemon
+	hindered     bool     // a start would have to wait for a floor, or for a service that must never stop
+	presence     presence // the least among the services: absent needs a start, draining an undrain
+	covers       int      // how many unmet floors it would count for
+	hasSlot      bool     // in any pool
+	otherZone    bool     // than the lost node
+	otherRegion  bool     // than the lost node
+	priority     int32    // the highest priority of its pools
+	load         int      // the number of its services, compared relative to capacity
+	capacity     uint32   // see load
+	startRestart bool     // a start would restart its daemon
 	id           string
 }
 
 func (a *rank) compare(b *rank) int {
 	return cmp.Or(
 		later(a.hindered, b.hindered),
-		cmp.Compare(a.starts, b.starts),
+		cmp.Compare(b.presence, a.presence),
 		cmp.Compare(b.covers, a.covers),
 		later(a.hasSlot, b.hasSlot),
 		later(a.otherZone, b.otherZone),
@@ -41,11 +41,12 @@ func (a *rank) compare(b *rank) int {
 	)
 }
 
-// rank returns the properties of node i as a stand-in for the lost node from. from is -1 if
+// rank returns the properties of node i as a stand-in for the lost node from. from is noNode if
 // no node was lost.
 func (s *standIns) rank(from, i int, services []int) rank {
 	n := &s.nodes[i]
-	r := rank{hasSlot: len(s.slots[i]) > 0, load: s.load[i], capacity: capacity(n.Node), id: n.GetId()}
+	r := rank{presence: serving, hasSlot: len(s.slots[i]) > 0, capacity: capacity(n.Node), id: n.GetId()}
+	r.load = len(n.GetAssignments()) + n.unassigned(s.of[i])
 	s.locate(&r, from, i)
 	for at, k := range s.slots[i] {
 		if at == 0 || s.pools[k].GetPriority() > r.priority {
@@ -53,21 +54,13 @@ func (s *standIns) rank(from, i int, services []int) rank {
 		}
 	}
 	for _, service := range services {
-		name := s.services[service].GetName()
-		starts := 2
-		switch a := record.Assignment(n.Node, name); a.GetWanted() {
-		case v1.Wanted_WANTED_SERVING:
-			starts = 0
-		case v1.Wanted_WANTED_DRAINING:
-			starts = 1
-		}
-		r.starts = max(r.starts, starts)
-		claim := record.Claim(n.Node, name)
-		if starts == 2 && record.RestartDaemon(claim) != "" {
+		f, claim := n.services[service], record.Claim(n.Node, s.services[service].GetName())
+		r.presence = min(r.presence, f.assigned)
+		if f.assigned == absent && f.daemon != 0 {
 			r.startRestart = true
 			r.hindered = r.hindered || s.mustNotRestart(i, claim.GetDaemon())
 		}
-		r.hindered = r.hindered || claim.GetNeverStop() && starts > 0
+		r.hindered = r.hindered || claim.GetNeverStop() && f.assigned != serving
 	}
 	return r
 }
@@ -75,7 +68,7 @@ func (s *standIns) rank(from, i int, services []int) rank {
 // locate compares the place of node i with that of the lost node.
 func (s *standIns) locate(r *rank, from, i int) {
 	r.otherZone, r.otherRegion = false, false
-	if from >= 0 {
+	if from != noNode {
 		n, lost := s.nodes[i].Node, s.nodes[from].Node
 		r.otherZone = !location.ZoneOf(lost).Has(n)
 		r.otherRegion = !location.RegionOf(lost).Has(n)
@@ -88,10 +81,21 @@ func (s *standIns) mustNotRestart(i int, daemon string) bool {
 	n := &s.nodes[i]
 	return slices.ContainsFunc(n.GetClaims().GetServices(), func(claim *v1.ServiceClaim) bool {
 		service, named := s.numbers[claim.GetName()]
-		if !named || !n.ready[service] || record.RestartDaemon(claim) != daemon {
+		if !named || !n.host.Ready[service] || record.RestartDaemon(claim) != daemon {
 			return false
 		}
 		d := &s.floors[service]
 		return claim.GetNeverStop() || slices.ContainsFunc(d.of(n.Node), func(at int) bool { return d.all[at].ready <= d.all[at].least })
 	})
+}
+
+// unassigned returns how many of some services would have to start on a node.
+func (n *nodeFacts) unassigned(services []int) int {
+	sum := 0
+	for _, s := range services {
+		if n.services[s].assigned == absent {
+			sum++
+		}
+	}
+	return sum
 }

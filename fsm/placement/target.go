@@ -1,28 +1,26 @@
 package placement
 
-import v1 "roster/proto/roster/v1"
+import (
+	"cmp"
+	"slices"
+
+	v1 "roster/proto/roster/v1"
+)
 
 // target returns the members of all pools, and the pools that lack members.
-func (c *cluster) target(m *membership) *Target {
-	t, r := &Target{}, c.newSlotReasons(m)
-	byPool := make([][]int, len(c.pools))
-	for i, pools := range m.slots {
-		for _, k := range pools {
-			byPool[k] = append(byPool[k], i)
-		}
-	}
-	for _, k := range c.fileOrder {
-		pool, o := &c.pools[k], &m.openings[k]
+func (m *membership) target() *Target {
+	t, r := &Target{}, m.newSlotReasons()
+	for _, k := range m.fileOrder {
+		pool, o := &m.pools[k], &m.openings[k]
 		wanted := pool.wanted(o)
 		t.Sizes = append(t.Sizes, PoolSize{pool.GetName(), uint32(wanted), uint32(o.got), kind(pool.Pool) != byCount})
 		if o.got < wanted && pool.GetMin() > 0 {
 			t.Shortages = append(t.Shortages, &v1.Shortage{
-				Pool: pool.GetName(), Wanted: uint32(wanted), Got: uint32(o.got), Reason: c.shortageReason(k, wanted, m),
+				Pool: pool.GetName(), Wanted: uint32(wanted), Got: uint32(o.got), Reason: m.shortageReason(k, wanted),
 			})
 		}
-		c.sortByID(byPool[k])
-		for _, i := range byPool[k] {
-			t.Slots = append(t.Slots, &v1.Slot{Pool: pool.GetName(), Node: c.nodes[i].GetId(), Reason: r.reason(i, k)})
+		for _, i := range m.sortedByID(m.members[k]) {
+			t.Slots = append(t.Slots, &v1.Slot{Pool: pool.GetName(), Node: m.nodes[i].GetId(), Reason: r.reason(i, k)})
 		}
 	}
 	return t
@@ -85,4 +83,19 @@ func (t *Target) StandInServices() map[string]map[string]string {
 		set[l.GetService()] = l.GetPool()
 	}
 	return standIns
+}
+
+// standInMessages returns the stand-ins, sorted by node, then service.
+func (c *cluster) standInMessages(list []standIn) []*v1.StandIn {
+	sorted := slices.SortedFunc(slices.Values(list), func(a, b standIn) int {
+		return cmp.Or(Compare(c.nodes[a.node].GetId(), c.nodes[b.node].GetId()),
+			cmp.Compare(c.services[a.service].GetName(), c.services[b.service].GetName()))
+	})
+	var out []*v1.StandIn
+	for _, x := range sorted {
+		out = append(out, &v1.StandIn{
+			Pool: c.pools[x.pool].GetName(), Service: c.services[x.service].GetName(), Node: c.nodes[x.node].GetId(), Reason: x.reason,
+		})
+	}
+	return out
 }

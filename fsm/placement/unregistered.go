@@ -27,15 +27,6 @@ func Unknown(top *v1.Topology, nodes []*v1.Node) []*v1.Shortage {
 	return shortages
 }
 
-// registered returns the nodes of the view.
-func (c *cluster) registered() []*v1.Node {
-	nodes := make([]*v1.Node, len(c.nodes))
-	for i := range c.nodes {
-		nodes[i] = c.nodes[i].Node
-	}
-	return nodes
-}
-
 // UnregisteredIDs returns the ids among patterns that no registered node has. It ignores
 // ranges, and returns nothing if no node is registered.
 func UnregisteredIDs(patterns []string, nodes []*v1.Node) []string {

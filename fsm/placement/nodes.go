@@ -1,0 +1,167 @@
+package placement
+
+import (
+	"cmp"
+	"fmt"
+	"math/bits"
+	"slices"
+
+	"roster/fsm/eligible"
+	"roster/fsm/record"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// nodeFacts is a node with what placement needs to know from its record.
+type nodeFacts struct {
+	*v1.Node
+	host     *eligible.Node
+	services []serviceFacts // by service
+	hasSlot  []bool         // by pool: the node has a slot there now
+	standsIn []bool         // by pool: the node serves all services of the pool as a stand-in
+	drained  bool
+	down     bool
+	observes bool
+	leaves   bool // the node must give up a slot first, and gets no other slot until then
+}
+
+// serviceFacts is what the record of a node says about one service.
+type serviceFacts struct {
+	pool     int32 // the pool of its assignment; noPool if there is none, or if that pool no longer has the service
+	assigned presence
+	asMember presence // like assigned, but absent for a stand-in
+	daemon   uint8    // the number of its daemon if the daemon restarts for each change; else 0
+	expired  bool     // it is assigned, and has been lost for replace_after
+}
+
+// presence is the wanted state of a service on a node.
+type presence uint8
+
+const (
+	absent presence = iota
+	draining
+	serving
+)
+
+// readNodes reads the records of all nodes. Nodes with a greater capacity come first (see
+// bucket), then nodes are in the order of Compare.
+func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
+	records = slices.Clone(records)
+	slices.SortFunc(records, func(a, b *v1.Node) int {
+		return cmp.Or(bucket(b)-bucket(a), Compare(a.GetId(), b.GetId()))
+	})
+	nodes, hosts := make([]nodeFacts, len(records)), c.rules.Nodes(records)
+	// All nodes share these two allocations.
+	services := slices.Repeat([]serviceFacts{{pool: noPool}}, len(c.services)*len(nodes))
+	flags := make([]bool, 2*len(c.pools)*len(nodes))
+	seen := make(map[string]bool, len(nodes))
+	for i, msg := range records {
+		if seen[msg.GetId()] {
+			return nil, fmt.Errorf("%w: node %s is there twice", ErrImpossible, msg.GetId())
+		}
+		seen[msg.GetId()] = true
+		nodes[i] = nodeFacts{
+			Node: msg, host: &hosts[i], services: chunk(services, i, len(c.services)),
+			hasSlot: chunk(flags, 2*i, len(c.pools)), standsIn: chunk(flags, 2*i+1, len(c.pools)),
+			drained: msg.GetSettings().GetDrain() != nil, down: msg.GetState() == v1.NodeState_NODE_STATE_DOWN, observes: record.Observes(msg),
+		}
+		c.readDaemons(&nodes[i])
+		c.readAssignments(&nodes[i])
+	}
+	return nodes, nil
+}
+
+// chunk returns the i-th run of size elements.
+func chunk[T any](all []T, i, size int) []T { return all[i*size : (i+1)*size] }
+
+// readDaemons records which services of a node restart together.
+func (c *cluster) readDaemons(n *nodeFacts) {
+	var names []string
+	for _, claim := range n.GetClaims().GetServices() {
+		s, named := c.numbers[claim.GetName()]
+		if !named || record.RestartDaemon(claim) == "" {
+			continue
+		}
+		if !slices.Contains(names, claim.GetDaemon()) {
+			names = append(names, claim.GetDaemon())
+		}
+		n.services[s].daemon = uint8(slices.Index(names, claim.GetDaemon()) + 1)
+	}
+}
+
+// readAssignments records which services a node serves, and for which pools.
+func (c *cluster) readAssignments(n *nodeFacts) {
+	for _, a := range n.GetAssignments() {
+		s, named := c.numbers[a.GetService()]
+		if !named {
+			continue
+		}
+		f := &n.services[s]
+		f.assigned, f.expired = draining, c.hasExpired(n, s)
+		if a.GetWanted() == v1.Wanted_WANTED_SERVING {
+			f.assigned = serving
+		}
+		k, there := c.byName[a.GetPool()]
+		if !there || !a.GetStandIn() {
+			f.asMember = f.assigned
+		}
+		// The node has no slot for a service that its pool no longer has. The service stops
+		// during the rollout, and the slot would disappear with it.
+		if there && slices.Contains(c.pools[k].services, s) {
+			f.pool = int32(k)
+			n.hasSlot[k] = n.hasSlot[k] || f.asMember == serving
+			n.standsIn[k] = !slices.ContainsFunc(c.pools[k].services, func(s int) bool {
+				other := n.services[s]
+				return other.pool != f.pool || other.assigned != serving || other.asMember != absent
+			})
+		}
+	}
+}
+
+// hasExpired reports whether a service has been lost on a node for replace_after.
+func (c *cluster) hasExpired(n *nodeFacts, s int) bool {
+	if n.down {
+		return record.DownForGood(n.Node, c.top.GetPolicy(), c.now)
+	}
+	return n.host.Fails[s] && record.SlotGone(n.Node, []string{c.services[s].GetName()}, c.top.GetPolicy(), c.now)
+}
+
+// hasLost reports whether a node is down, or a service fails there.
+func (n *nodeFacts) hasLost(s int) bool { return n.down || n.host.Fails[s] }
+
+// capacity returns the capacity of a node, or the default if its record has none.
+func capacity(n *v1.Node) uint32 {
+	if n.GetCapacity() == 0 {
+		return 100
+	}
+	return n.GetCapacity()
+}
+
+// bucket rounds a capacity to a power of two. Nodes in the same bucket count as equally
+// large.
+func bucket(n *v1.Node) int { return bits.Len32(capacity(n)) }
+
+// membersNow returns which nodes have a slot in a pool now.
+func (c *cluster) membersNow(k int) []bool {
+	has := make([]bool, len(c.nodes))
+	for i := range has {
+		has[i] = c.nodes[i].hasSlot[k]
+	}
+	return has
+}
+
+// sortedByID returns some nodes in the order of their ids.
+func (c *cluster) sortedByID(nodes []int) []int {
+	nodes = slices.Clone(nodes)
+	slices.SortFunc(nodes, func(a, b int) int { return Compare(c.nodes[a].GetId(), c.nodes[b].GetId()) })
+	return nodes
+}
+
+// nodeList returns the sorted ids of some nodes as the argument of a reason.
+func (c *cluster) nodeList(nodes []int) string {
+	ids := make([]string, len(nodes))
+	for at, i := range nodes {
+		ids[at] = c.nodes[i].GetId()
+	}
+	return reasons.List(sorted(ids))
+}

@@ -1,0 +1,69 @@
+package placement
+
+import (
+	"encoding/binary"
+	"slices"
+)
+
+// indexes returns the numbers from 0 to n-1.
+func indexes(n int) []int {
+	all := make([]int, n)
+	for i := range all {
+		all[i] = i
+	}
+	return all
+}
+
+// filter returns a new list of the numbers for which keep returns true.
+func filter(numbers []int, keep func(int) bool) []int {
+	return slices.DeleteFunc(slices.Clone(numbers), func(n int) bool { return !keep(n) })
+}
+
+// partition divides nodes into numbered groups.
+type partition struct {
+	of      []int32 // by node: its group
+	samples []int   // by group: its first node
+}
+
+// partitionBy groups the nodes that have equal keys.
+func partitionBy(nodes int, appendKey func(key []byte, i int) []byte) partition {
+	p, known := partition{of: make([]int32, nodes)}, map[string]int32{}
+	var key []byte
+	for i := range nodes {
+		key = appendKey(key[:0], i)
+		group, there := known[string(key)]
+		if !there {
+			group = int32(len(p.samples))
+			known[string(key)] = group
+			p.samples = append(p.samples, i)
+		}
+		p.of[i] = group
+	}
+	return p
+}
+
+// appendNumbers appends numbers to a key.
+func appendNumbers(key []byte, numbers ...int) []byte {
+	for _, n := range numbers {
+		key = binary.AppendVarint(key, int64(n))
+	}
+	return key
+}
+
+// appendFlags appends up to eight flags to a key.
+func appendFlags(b []byte, flags ...bool) []byte {
+	var f byte
+	for at, flag := range flags {
+		if flag {
+			f |= 1 << at
+		}
+	}
+	return append(b, f)
+}
+
+func oneIf(is bool) int64 {
+	if is {
+		return 1
+	}
+	return 0
+}
