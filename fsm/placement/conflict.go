@@ -4,9 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/fsm/eligible"
-	"roster/fsm/solver"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -22,18 +19,12 @@ func Conflicts(v View) []*v1.Conflict {
 	if err != nil {
 		return nil // Place returns this error
 	}
-	pools := make([]int, len(c.pools))
-	for k := range pools {
-		pools[k] = k
-	}
-	every, explained := slices.Clone(pools), map[int]bool{}
+	pools, explained := indexes(len(c.pools)), map[int]bool{}
 	var found []*v1.Conflict
-	for {
-		rivals := c.rivals(pools)
-		if rivals == nil {
-			break
-		}
+	for rivals := c.rivals(pools); rivals != nil; rivals = c.rivals(pools) {
 		conflict, sized := c.rulesOf(rivals, -1, nil).conflict()
+		// A shared pool can have members in any state if they run its services already. So
+		// the rules alone do not decide whether it is short.
 		if !c.pools[sized[0]].GetShared() || isShort(v, c.pools[sized[0]].GetName()) {
 			found = append(found, conflict)
 		}
@@ -43,11 +34,11 @@ func Conflicts(v View) []*v1.Conflict {
 		pools = slices.DeleteFunc(pools, func(k int) bool { return slices.Contains(sized, k) })
 	}
 	found = append(found, c.shares(v, explained)...)
-	for s, service := range c.services {
-		if service.GetFloor() == 0 || !c.mayFallShort(s) {
+	for s := range c.services {
+		if !c.mayFallShort(s) {
 			continue
 		}
-		if r := c.rulesOf(every, s, explained); r.possible(r.every()) != nil {
+		if r := c.rulesOf(indexes(len(c.pools)), s, explained); !r.feasible(r.every()) {
 			conflict, _ := r.conflict()
 			found = append(found, conflict)
 		}
@@ -55,107 +46,37 @@ func Conflicts(v View) []*v1.Conflict {
 	return found
 }
 
-// isShort asks Place whether a pool has a shortage. A shared pool can have members in
-// any state if they run its services already, so the rules alone do not decide it.
-func isShort(v View, pool string) bool {
-	target, err := Place(v)
-	return err == nil && slices.ContainsFunc(target.Shortages, func(s *v1.Shortage) bool { return s.GetPool() == pool })
-}
-
-// rivals returns pools that together need more nodes than fit them, or nil.
-func (c *cluster) rivals(pools []int) []int {
-	m := solver.MatchingOf(len(c.nodes), len(pools), func(i, at int) bool { return c.refusals[pools[at]][i] == eligible.Yes })
-	demands := make([]poolDemand, len(pools))
-	for at, k := range pools {
-		demands[at] = poolDemand{least: c.pools[k].least(), most: plenty, shared: c.pools[k].GetShared()}
-	}
-	var rivals []int
-	for _, at := range competing(m, demands, nil, 0) {
-		rivals = append(rivals, pools[at])
-	}
-	slices.Sort(rivals)
-	return rivals
-}
-
 // mayFallShort reports whether the minimum sizes of the pools with a service are too
 // small to meet its floor.
 func (c *cluster) mayFallShort(s int) bool {
 	sum := 0
-	for k := range c.pools {
-		if slices.Contains(c.pools[k].services, s) && !c.pools[k].GetShared() {
+	for _, k := range c.poolsWith[s] {
+		if !c.pools[k].GetShared() {
 			sum += c.pools[k].least()
 		}
 	}
 	return sum < int(c.services[s].GetFloor())
 }
 
-func (r *ruleSystem) every() ruleSet {
-	all := newRuleSet(len(r.rules))
-	for rule := range r.rules {
-		all.put(rule)
-	}
-	return all
-}
-
 // conflict removes the rules that the conflict does not need. It returns the others, and
 // the pools whose sizes are among them.
 func (r *ruleSystem) conflict() (c *v1.Conflict, sized []int) {
-	standing := r.every()
-	for rule := range r.rules {
-		standing.drop(rule)
-		if r.possible(standing) == nil {
-			standing.put(rule)
-		}
-	}
-	c = &v1.Conflict{}
-	for rule := range r.rules {
-		if standing.has(rule) {
-			c.Rules = append(c.Rules, r.rules[rule])
+	c, active := &v1.Conflict{}, r.every()
+	for rule := range r.list {
+		active[rule] = false
+		if r.feasible(active) {
+			active[rule] = true
+			c.Rules = append(c.Rules, r.list[rule])
 		}
 	}
 	slices.Reverse(c.Rules)
 	slices.SortStableFunc(c.Rules, func(a, b *v1.Rule) int { return later(fact(a), fact(b)) })
-	for _, k := range r.pools {
-		if rule, asks := r.size[k]; asks && standing.has(rule) {
-			sized = append(sized, k)
-		}
-	}
-	c.Reason = r.reason(standing, sized)
+	sized = filter(r.group, func(k int) bool { return r.hasSize(k, active) })
+	c.Reason = r.reason(active, sized)
 	return c, sized
 }
 
+func (r *ruleSystem) every() ruleSet { return slices.Repeat(ruleSet{true}, len(r.list)) }
+
 // fact reports whether a rule describes nodes, and not the topology.
 func fact(r *v1.Rule) bool { return r.GetPath() == "nodes" || strings.HasPrefix(r.GetPath(), "nodes.") }
-
-// reason summarizes the rules of a conflict.
-func (r *ruleSystem) reason(standing ruleSet, sized []int) *v1.Reason {
-	var names []string
-	var in []int
-	sum := 0
-	for at, k := range r.pools {
-		if slices.Contains(sized, k) {
-			names = append(names, r.pool(k).GetName())
-			in = append(in, at)
-			sum += r.pool(k).least()
-		}
-	}
-	about := slices.Clone(in)
-	if r.floor != noRule && standing.has(r.floor) {
-		for at, k := range r.pools {
-			if slices.Contains(r.pool(k).services, r.service) && !slices.Contains(about, at) {
-				about = append(about, at)
-			}
-		}
-	}
-	room := 0
-	for _, class := range r.classes {
-		if slices.ContainsFunc(about, func(at int) bool { return !class.against[at].meets(standing) }) && class.nodes < plenty {
-			room += class.nodes
-		}
-	}
-	if r.floor != noRule && standing.has(r.floor) {
-		s := r.services[r.service]
-		return reasons.New(reasons.FloorOutOfReach, "service", s.GetName(), "floor", reasons.Number(s.GetFloor()), "pools", reasons.List(names))
-	}
-	return reasons.New(reasons.PoolsWantTooMany, "pools", reasons.List(names), "size", reasons.Number(sum), "eligible", reasons.Number(room), "registered", reasons.Number(len(r.nodes)))
-}

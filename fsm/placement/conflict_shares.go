@@ -5,7 +5,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -32,21 +31,11 @@ func (c *cluster) shares(v View, explained map[int]bool) []*v1.Conflict {
 		if !there {
 			continue
 		}
-		var others []int
-		for j := range c.exclusive {
-			if j != k && kind(c.pools[j].Pool) != byCount {
-				others = append(others, j)
-			}
-		}
-		short := func(kept []int) bool {
-			less, err := Place(c.withShares(v, others, kept))
-			return err == nil && slices.ContainsFunc(less.Shortages, func(s *v1.Shortage) bool { return s.GetPool() == shortage.GetPool() })
-		}
-		causes := others
-		if short(nil) {
-			causes = nil // the shortage remains when the others have only their minimum
-		} else {
-			causes = minimal(nil, nil, causes, short)
+		others := filter(indexes(c.exclusive), func(j int) bool { return j != k && kind(c.pools[j].Pool) != byCount })
+		short := func(kept []int) bool { return isShort(c.withShares(v, others, kept), shortage.GetPool()) }
+		var causes []int // none if the shortage remains when the others have only their minimum
+		if !short(nil) {
+			causes = minimal(nil, nil, others, short)
 		}
 		slices.Sort(causes)
 		found = append(found, c.shareConflict(k, causes, shortage.GetReason()))
@@ -82,22 +71,8 @@ func minimal(kept, tried, rules []int, holds func(kept []int) bool) []int {
 	return slices.Concat(first, second)
 }
 
-func (c *cluster) shareConflict(k int, causes []int, shortage *v1.Reason) *v1.Conflict {
-	r := &ruleSystem{cluster: c}
-	conflict := &v1.Conflict{Reason: shortage, Rules: []*v1.Rule{r.sizeRule(k)}}
-	var names []string
-	for _, j := range causes {
-		pool := &c.pools[j]
-		names = append(names, pool.GetName())
-		rule := &v1.Rule{Path: "pools." + pool.GetName() + ".all", Text: reasons.New(reasons.RulePoolAll, "pool", pool.GetName())}
-		if kind(pool.Pool) == byWeight {
-			rule = &v1.Rule{Path: "pools." + pool.GetName() + ".weight", Text: reasons.New(reasons.RulePoolWeight, "pool", pool.GetName(), "weight", reasons.Number(pool.GetWeight()))}
-		}
-		conflict.Rules = append(conflict.Rules, rule)
-	}
-	conflict.Rules = append(conflict.Rules, &v1.Rule{Path: "nodes", Text: r.registeredRule()})
-	if len(names) > 0 {
-		conflict.Reason = reasons.New(reasons.PoolLacksShare, "pool", c.pools[k].GetName(), "pools", reasons.List(names))
-	}
-	return conflict
+// isShort asks Place whether a pool has a shortage.
+func isShort(v View, pool string) bool {
+	target, err := Place(v)
+	return err == nil && slices.ContainsFunc(target.Shortages, func(s *v1.Shortage) bool { return s.GetPool() == pool })
 }

@@ -86,10 +86,6 @@ func (c *cluster) anyHas(pools []int, s int) bool {
 	return slices.ContainsFunc(pools, func(k int) bool { return slices.Contains(c.pools[k].services, s) })
 }
 
-// isBound reports whether only nodes with a service's mailboxes on their own disks may
-// serve it for a pool.
-func (c *cluster) isBound(k, s int) bool { return c.pools[k].rules.Bound(c.services[s]) }
-
 // sizeKind is the key that gives a pool its size.
 type sizeKind int
 
