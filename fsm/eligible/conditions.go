@@ -169,3 +169,31 @@ var conditions = [Last + 1]condition{
 func anyService(is func(*Service) bool) func(*Rules, Ask) bool {
 	return func(_ *Rules, a Ask) bool { return slices.ContainsFunc(a.services(), is) }
 }
+
+// first returns the first of some conditions that rules out the node, or Yes.
+func (r *Rules) first(a Ask, codes ...Code) Code {
+	for _, code := range codes {
+		switch c := &conditions[code]; {
+		case c.ofNode != nil && c.ofNode(r, a),
+			c.ofService != nil && slices.ContainsFunc(a.services(), func(s *Service) bool { return c.ofService(r, a, s) }):
+			return code
+		}
+	}
+	return Yes
+}
+
+// services returns the services that would start.
+func (a Ask) services() []*Service {
+	if a.Pool != nil {
+		return a.Pool.Services
+	}
+	return []*Service{a.Service}
+}
+
+// lasting returns the lasting conditions that apply to the question.
+func (a Ask) lasting() []Code {
+	if a.Pool != nil {
+		return a.Pool.lasting
+	}
+	return a.Service.lasting
+}

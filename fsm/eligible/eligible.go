@@ -15,11 +15,7 @@
 // [Rules.Start].
 package eligible
 
-import (
-	"slices"
-
-	v1 "roster/proto/roster/v1"
-)
+import v1 "roster/proto/roster/v1"
 
 // Ask is a question about one node. With Pool: may all services of the pool start there, as
 // on a member, or on a stand-in for a whole member? With Service: may this service start
@@ -31,22 +27,6 @@ type Ask struct {
 	// MayNotStandIn is true if the node would be a stand-in, and one of its pools does not
 	// allow it to stand in elsewhere.
 	MayNotStandIn bool
-}
-
-// services returns the services that would start.
-func (a Ask) services() []*Service {
-	if a.Pool != nil {
-		return a.Pool.Services
-	}
-	return []*Service{a.Service}
-}
-
-// lasting returns the lasting conditions that apply to the question.
-func (a Ask) lasting() []Code {
-	if a.Pool != nil {
-		return a.Pool.lasting
-	}
-	return a.Service.lasting
 }
 
 // Start returns the condition that prevents the services from starting on the node, or
@@ -81,18 +61,6 @@ func (r *Rules) Failed(a Ask) Code {
 		return Yes
 	}
 	return r.first(a, FailsHere, FailedLately)
-}
-
-// first returns the first of some conditions that rules out the node, or Yes.
-func (r *Rules) first(a Ask, codes ...Code) Code {
-	for _, code := range codes {
-		switch c := &conditions[code]; {
-		case c.ofNode != nil && c.ofNode(r, a),
-			c.ofService != nil && slices.ContainsFunc(a.services(), func(s *Service) bool { return c.ofService(r, a, s) }):
-			return code
-		}
-	}
-	return Yes
 }
 
 // OnNode returns the condition in a node's record that prevents all services from

@@ -23,7 +23,7 @@ type choice struct {
 
 func (c *cluster) newChoice(group []int, openings []opening, keep bool, given []bool) *choice {
 	x := &choice{cluster: c, group: group, openings: openings, keep: keep, given: given}
-	x.quotas = x.partFloors()
+	x.quotas = x.nest(x.partFloors())
 	x.places = x.findPlaces(x.quotas)
 	return x
 }

@@ -30,6 +30,7 @@ type cluster struct {
 	numbers   map[string]int      // by name of a service
 	byName    map[string]int      // by name of a pool
 	poolsWith [][]int             // by service: the pools that have it
+	floors    []demands           // by service: the floors in force
 	now       time.Time
 	// refusals has, by pool and then node, why the node may not be a member of the pool.
 	refusals [][]eligible.Code
@@ -57,6 +58,7 @@ func newCluster(v View) (*cluster, error) {
 	if c.nodes, err = c.readNodes(v.Nodes); err != nil {
 		return nil, err
 	}
+	c.floors = c.demands(v.Floors, v.Parts)
 	c.findRefusals()
 	return c, nil
 }

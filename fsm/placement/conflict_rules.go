@@ -30,6 +30,7 @@ type ruleSystem struct {
 	list      []*v1.Rule
 	classes   []nodeClass
 
+	// The following have indexes into list.
 	byKey      map[ruleKey]int // rules of the topology, and conditions of package eligible
 	state      []int           // by node: the rule for its state, if its state excludes it from a pool
 	floor      int

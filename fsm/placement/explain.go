@@ -40,7 +40,7 @@ func Explain(v View, service, node string) (*v1.ExplainResponse, error) {
 		return nil, err
 	}
 	x := &explaining{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
-	target := x.withStandIns(v)
+	target := x.withStandIns()
 	r := &v1.ExplainResponse{Present: present(n, service)}
 	if pool := target.Wanted(v.Topology)[node][service]; pool != "" {
 		r.Wanted, r.Pool = true, pool

@@ -29,9 +29,8 @@ type demands struct {
 	parts location.Index[int] // the floors over parts, as indexes into all; nil if there are none
 }
 
-// demands returns the floors for each service. counts reports whether a node counts for the
-// floors of a service.
-func (c *cluster) demands(floors map[string]uint32, parts []Part, counts func(i, s int) bool) []demands {
+// demands returns the floors for each service. No node counts for them yet, see withMembers.
+func (c *cluster) demands(floors map[string]uint32, parts []Part) []demands {
 	all := make([]demands, len(c.services))
 	for s, service := range c.services {
 		all[s].all = []demand{{least: int(floors[service.GetName()])}}
@@ -55,15 +54,29 @@ func (c *cluster) demands(floors map[string]uint32, parts []Part, counts func(i,
 			d.parts.Add(part.where, at+1)
 		}
 		for i := range c.nodes {
-			ready, have := oneIf(c.nodes[i].host.Ready[s]), oneIf(counts(i, s))
 			for _, at := range d.of(c.nodes[i].Node) {
 				d.all[at].nodes++
-				d.all[at].ready += int(ready)
-				d.all[at].have += int(have)
+				if c.nodes[i].host.Ready[s] {
+					d.all[at].ready++
+				}
 			}
 		}
 	}
 	return all
+}
+
+// withMembers returns a copy of the floors in which some nodes count.
+func (d *demands) withMembers(nodes []nodeFacts, counts func(i int) bool) *demands {
+	all := slices.Clone(d.all)
+	for i := range nodes {
+		if !counts(i) {
+			continue
+		}
+		for _, at := range d.of(nodes[i].Node) {
+			all[at].have++
+		}
+	}
+	return &demands{all, d.parts}
 }
 
 // everywhere has only the floor over all nodes.

@@ -14,25 +14,26 @@ import (
 // floor is in force. Roster cannot end this state by itself: the operator must change the
 // topology. If open slots would be enough, it adds nothing, since the pool already has a
 // shortage.
-func (l *losses) addFloorsAboveSlots(shortages []*v1.Shortage, t *Target, all []standIn, records []*v1.Node) []*v1.Shortage {
+func (m *membership) addFloorsAboveSlots(shortages []*v1.Shortage, t *Target, all []standIn) []*v1.Shortage {
 	floors := map[string]uint32{}
 	var parts []Part
-	for _, service := range l.services {
+	for _, service := range m.services {
 		floors[service.GetName()] = service.GetFloor()
 		if len(service.GetFloors()) > 0 && parts == nil {
-			for _, f := range floor.PartFloors(l.top, t.Wanted(l.top), records) {
+			for _, f := range floor.PartFloors(m.top, t.Wanted(m.top), m.records()) {
 				parts = append(parts, Part{f.GetService(), f.GetWhere(), f.GetTarget()})
 			}
 		}
 	}
-	for service, wanted := range l.demands(floors, parts, l.hasSlotFor) {
-		name, open := l.services[service].GetName(), l.openSlots(service, t)
+	for service, d := range m.demands(floors, parts) {
+		wanted := d.withMembers(m.nodes, func(i int) bool { return m.hasSlotFor(i, service) })
+		name, open := m.services[service].GetName(), m.openSlots(service, t)
 		for at := range wanted.all {
 			x := &wanted.all[at]
 			if x.have+open >= x.least {
 				continue
 			}
-			reason := l.floorAboveSlotsReason(service, x, all)
+			reason := m.floorAboveSlotsReason(service, x, all)
 			same := slices.IndexFunc(shortages, func(one *v1.Shortage) bool { return one.GetService() == name && one.GetPart() == x.name })
 			if same >= 0 {
 				reasons.With(shortages[same].Reason, reason)
@@ -57,21 +58,21 @@ func (c *cluster) openSlots(service int, t *Target) int {
 
 // floorAboveSlotsReason names the floor, the number of stand-ins that fill the gap, and the
 // pools that could have more slots.
-func (l *losses) floorAboveSlotsReason(service int, x *demand, all []standIn) *v1.Reason {
+func (m *membership) floorAboveSlotsReason(service int, x *demand, all []standIn) *v1.Reason {
 	extra := 0
 	for _, one := range all {
-		if one.service == service && one.counted && location.Matches(l.nodes[one.node].Node, x.where) {
+		if one.service == service && one.counted && location.Matches(m.nodes[one.node].Node, x.where) {
 			extra++
 		}
 	}
 	inForce := 0
-	for _, d := range l.floors[service].all {
+	for _, d := range m.floors[service].all {
 		if d.name == x.name {
 			inForce = d.least
 		}
 	}
 	extra = max(0, min(extra, inForce-x.have))
-	pools := l.poolNames(filter(l.fileOrder, func(k int) bool { return slices.Contains(l.pools[k].services, service) }))
-	return reasons.New(reasons.FloorAboveSlots, "service", l.services[service].GetName(), "floor", reasons.Number(x.least), "part", x.name,
+	pools := m.poolNames(filter(m.fileOrder, func(k int) bool { return slices.Contains(m.pools[k].services, service) }))
+	return reasons.New(reasons.FloorAboveSlots, "service", m.services[service].GetName(), "floor", reasons.Number(x.least), "part", x.name,
 		"slots", reasons.Number(x.have), "stand_ins", reasons.NumberOrEmpty(extra), "pools", reasons.List(pools))
 }

@@ -7,7 +7,6 @@ type losses struct {
 	*membership
 	lostMembers [][]int        // by pool: members that have lost one of its services
 	lostFrom    [][]lostMember // by service: the nodes that have lost it
-	floors      []demands      // by service: the floors in force, counted without stand-ins
 }
 
 // lostMember is a node that has lost a service of its pool.
@@ -18,9 +17,8 @@ const noNode = -1
 
 // findLosses finds the services that nodes have lost, or give up because they are drained. If
 // several pools of a node have the same service, it only counts for the first of them.
-func (m *membership) findLosses(floors map[string]uint32, parts []Part) *losses {
+func (m *membership) findLosses() *losses {
 	l := &losses{membership: m, lostMembers: make([][]int, len(m.pools)), lostFrom: make([][]lostMember, len(m.services))}
-	l.floors = m.demands(floors, parts, func(i, s int) bool { return m.hasSlotFor(i, s) && !m.nodes[i].hasLost(s) })
 	for i := range m.nodes {
 		n := &m.nodes[i]
 		for s, f := range n.services {

@@ -165,3 +165,12 @@ func (c *cluster) nodeList(nodes []int) string {
 	}
 	return reasons.List(sorted(ids))
 }
+
+// records returns the records of all nodes.
+func (c *cluster) records() []*v1.Node {
+	records := make([]*v1.Node, len(c.nodes))
+	for i := range c.nodes {
+		records[i] = c.nodes[i].Node
+	}
+	return records
+}

@@ -60,10 +60,3 @@ func appendFlags(b []byte, flags ...bool) []byte {
 	}
 	return append(b, f)
 }
-
-func oneIf(is bool) int64 {
-	if is {
-		return 1
-	}
-	return 0
-}

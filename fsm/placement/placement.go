@@ -9,7 +9,7 @@
 //
 // Begin reading at [Place]. It works in stages. Each stage takes values and returns new ones:
 //
-//  1. newCluster reads the topology and the records (cluster.go), and finds out which nodes
+//  1. newCluster reads the whole view once (cluster.go), and finds out which nodes
 //     may not be members of which pools (refusals.go). A cluster never changes.
 //  2. chooseMembers (members.go) begins with the sizes of the pools. They follow from a
 //     formula over the registered nodes, up or down (sizes.go). Then fill finds how many of
@@ -110,20 +110,20 @@ func Place(v View) (*Target, error) {
 		return nil, err
 	}
 	m := c.chooseMembers()
-	return m.withStandIns(v), nil
+	return m.withStandIns(), nil
 }
 
 // withStandIns chooses the stand-ins, and returns the whole target. Existing stand-ins stay
 // until their pool is complete again. Each lost member gets a stand-in while there are nodes
 // without an exclusive slot. If a service is still below its floor, nodes of other pools take
 // it over. If that is not enough either, there is a shortage.
-func (m *membership) withStandIns(v View) *Target {
-	l := m.findLosses(v.Floors, v.Parts)
+func (m *membership) withStandIns() *Target {
+	l := m.findLosses()
 	kept, failing := l.keepNeeded()
 	replaced := l.replaceMembers(kept, failing)
 	all, shortages := l.coverFloors(replaced, failing)
 	t := m.target()
 	t.StandIns = m.standInMessages(all)
-	t.Shortages = append(t.Shortages, l.addFloorsAboveSlots(shortages, t, all, v.Nodes)...)
+	t.Shortages = append(t.Shortages, m.addFloorsAboveSlots(shortages, t, all)...)
 	return t
 }

@@ -219,3 +219,10 @@ func (x *choice) has(i, k, s int) presence {
 	}
 	return f.asMember
 }
+
+func oneIf(is bool) int64 {
+	if is {
+		return 1
+	}
+	return 0
+}

@@ -12,8 +12,7 @@ type slotReasons struct {
 	// left has, for each pool, the nodes that lost their slot because of a failure or a
 	// drain, and not because the topology changed. Each new member replaces one of them.
 	left [][]int
-	// cached has reasons by their advantage. They are never changed, so slots with the same reason share one
-	// message.
+	// cached lets slots with the same cause share one message, which is never changed.
 	cached map[advantage]*v1.Reason
 }
 

@@ -70,9 +70,9 @@ func (c *cluster) reachedPools(i, service int) []int {
 	return filter(c.poolsWith[service], func(k int) bool { return c.reaches(i, k, service) })
 }
 
-// floorsWithStandIns returns a copy of the floors of a service in which the stand-ins count too.
+// floorsWithStandIns returns the floors of a service, with the members and stand-ins that serve it.
 func (s *standIns) floorsWithStandIns(service int) *demands {
-	d := &demands{slices.Clone(s.floors[service].all), s.floors[service].parts}
+	d := s.floors[service].withMembers(s.nodes, func(i int) bool { return s.hasSlotFor(i, service) && !s.nodes[i].hasLost(service) })
 	for _, x := range s.list {
 		if x.service == service && x.counted {
 			d.countStandIn(s.nodes[x.node].Node, 1)

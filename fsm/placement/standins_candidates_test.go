@@ -79,7 +79,7 @@ func TestTheNearestOfTheFirstIsTheNearestOfAll(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				l := c.chooseMembers().findLosses(v.Floors, v.Parts)
+				l := c.chooseMembers().findLosses()
 				both[at] = l.newStandIns(l.replaceMembers(l.keepNeeded()))
 			}
 			rows, sight := both[0], both[1]

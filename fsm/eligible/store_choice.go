@@ -1,0 +1,77 @@
+package eligible
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
+
+// chooseStores chooses the store from which a pool serves each of its services. After each
+// choice, only nodes that reach the chosen store take part in the next one. So at least
+// one node can reach all chosen stores.
+func (r *Rules) chooseStores(p *Pool, nodes []*v1.Node) []string {
+	stores := make([]string, len(r.Services))
+	if !slices.ContainsFunc(p.Services, (*Service).HasStores) {
+		for _, s := range p.Services {
+			stores[s.Number] = strings.Join(s.stores, "")
+		}
+		return stores
+	}
+	withoutStorage := slices.DeleteFunc(slices.Clone(p.lasting), func(c Code) bool { return c == DataElsewhere || c == OtherStore })
+	voters := make([]storeVoter, len(nodes))
+	for i, n := range nodes {
+		runs := make([]bool, len(r.Services))
+		for _, s := range p.Services {
+			runs[s.Number] = record.Claim(n, s.GetName()) != nil
+		}
+		voters[i] = storeVoter{n, r.first(Ask{Node: &Node{Node: n, Runs: runs}, Pool: p}, withoutStorage...) == Yes}
+	}
+	for _, s := range p.Services {
+		chosen := majorityStore(p, s, voters)
+		stores[s.Number] = chosen
+		voters = slices.DeleteFunc(voters, func(n storeVoter) bool {
+			store := record.Store(n.Node, s.GetName())
+			return chosen != "" && store != "" && store != chosen
+		})
+	}
+	return stores
+}
+
+// storeVoter is a node that takes part in the choice of a store. fits reports whether it
+// could be a member of the pool if storage did not matter.
+type storeVoter struct {
+	*v1.Node
+	fits bool
+}
+
+// majorityStore returns the store that most members of the pool reach. If the pool has no
+// members, the nodes that could be members decide, beginning with those that already
+// serve the service. If there are none, all nodes decide in the same order. If two
+// stores have equal counts, the first by name wins.
+func majorityStore(p *Pool, s *Service, voters []storeVoter) string {
+	count := [...]map[string]int{{}, {}, {}, {}, {}}
+	for _, n := range voters {
+		store, a := record.Store(n.Node, s.GetName()), record.Assignment(n.Node, s.GetName())
+		if store == "" {
+			continue
+		}
+		member, serves := a != nil && a.GetPool() == p.GetName() && !a.GetStandIn(), a != nil || record.HasMailboxes(n.Node, s.GetName())
+		for at, votes := range [...]bool{member, n.fits && serves, n.fits, serves, true} {
+			if votes {
+				count[at][store]++
+			}
+		}
+	}
+	for _, votes := range count {
+		if len(votes) > 0 {
+			return slices.MinFunc(slices.Collect(maps.Keys(votes)), func(a, b string) int {
+				return cmp.Or(cmp.Compare(votes[b], votes[a]), cmp.Compare(a, b))
+			})
+		}
+	}
+	return ""
+}
