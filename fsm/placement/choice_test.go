@@ -164,7 +164,7 @@ func (c *bruteForce) price(at []int) []int {
 			continue
 		}
 		n, pool := &c.nodes[i], &c.pools[k]
-		services, anyhow := map[string]*v1.Assignment{}, map[string]bool{}
+		services, given := map[string]*v1.Assignment{}, map[string]bool{}
 		for _, a := range n.GetAssignments() {
 			if other, there := c.byName[a.Pool]; !there || other < c.exclusive || other <= k || !slices.Contains(c.pools[other].GetServices(), a.Service) {
 				services[a.Service] = a
@@ -172,10 +172,10 @@ func (c *bruteForce) price(at []int) []int {
 		}
 		all := true
 		for s, service := range c.services {
-			anyhow[service.GetName()] = c.gives(i, s)
+			given[service.GetName()] = c.gives(i, s)
 		}
 		for _, service := range pool.GetServices() {
-			all = all && anyhow[service]
+			all = all && given[service]
 		}
 		holds := c.openings[k].hasSlot[i] && !all
 		if !holds {
@@ -200,7 +200,7 @@ func (c *bruteForce) price(at []int) []int {
 		for _, service := range pool.GetServices() {
 			a := services[service]
 			switch {
-			case anyhow[service]:
+			case given[service]:
 			case a == nil:
 				p[starts]++
 				begins[service] = true
@@ -214,8 +214,8 @@ func (c *bruteForce) price(at []int) []int {
 				}
 			}
 		}
-		for service := range anyhow {
-			if anyhow[service] {
+		for service := range given {
+			if given[service] {
 				stays[service] = true
 			}
 		}

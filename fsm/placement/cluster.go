@@ -30,7 +30,7 @@ type cluster struct {
 	numbers   map[string]int      // by name of a service
 	byName    map[string]int      // by name of a pool
 	poolsWith [][]int             // by service: the pools that have it
-	floors    []demands           // by service: the floors in force
+	floors    []serviceFloors     // by service: the floors in force
 	now       time.Time
 	// refusals has, by pool and then node, why the node may not be a member of the pool.
 	refusals [][]eligible.Code
@@ -58,7 +58,7 @@ func newCluster(v View) (*cluster, error) {
 	if c.nodes, err = c.readNodes(v.Nodes); err != nil {
 		return nil, err
 	}
-	c.floors = c.demands(v.Floors, v.Parts)
+	c.floors = c.readFloors(v.Floors, v.Parts)
 	c.findRefusals()
 	return c, nil
 }
@@ -72,7 +72,7 @@ func inOrder(file []*v1.Pool) (pools []*v1.Pool, fileOrder []int, exclusive int)
 		if x.GetShared() && y.GetShared() {
 			return cmp.Compare(y.GetPriority(), x.GetPriority())
 		}
-		return later(x.GetShared(), y.GetShared())
+		return falseFirst(x.GetShared(), y.GetShared())
 	})
 	fileOrder = make([]int, len(file))
 	for k, at := range order {

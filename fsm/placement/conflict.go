@@ -21,8 +21,8 @@ func Conflicts(v View) []*v1.Conflict {
 	}
 	pools, explained := indexes(len(c.pools)), map[int]bool{}
 	var found []*v1.Conflict
-	for rivals := c.rivals(pools); rivals != nil; rivals = c.rivals(pools) {
-		conflict, sized := c.rulesOf(rivals, -1, nil).conflict()
+	for competitors := c.competitors(pools); competitors != nil; competitors = c.competitors(pools) {
+		conflict, sized := c.rulesOf(competitors, -1, nil).conflict()
 		// A shared pool can have members in any state if they run its services already. So
 		// the rules alone do not decide whether it is short.
 		if !c.pools[sized[0]].GetShared() || isShort(v, c.pools[sized[0]].GetName()) {
@@ -33,12 +33,12 @@ func Conflicts(v View) []*v1.Conflict {
 		}
 		pools = slices.DeleteFunc(pools, func(k int) bool { return slices.Contains(sized, k) })
 	}
-	found = append(found, c.shares(v, explained)...)
+	found = append(found, c.shareConflicts(v, explained)...)
 	for s := range c.services {
 		if !c.mayFallShort(s) {
 			continue
 		}
-		if r := c.rulesOf(indexes(len(c.pools)), s, explained); !r.feasible(r.every()) {
+		if r := c.rulesOf(indexes(len(c.pools)), s, explained); !r.feasible(r.allRules()) {
 			conflict, _ := r.conflict()
 			found = append(found, conflict)
 		}
@@ -61,7 +61,7 @@ func (c *cluster) mayFallShort(s int) bool {
 // conflict removes the rules that the conflict does not need. It returns the others, and
 // the pools whose sizes are among them.
 func (r *ruleSystem) conflict() (c *v1.Conflict, sized []int) {
-	c, active := &v1.Conflict{}, r.every()
+	c, active := &v1.Conflict{}, r.allRules()
 	for rule := range r.list {
 		active[rule] = false
 		if r.feasible(active) {
@@ -70,13 +70,15 @@ func (r *ruleSystem) conflict() (c *v1.Conflict, sized []int) {
 		}
 	}
 	slices.Reverse(c.Rules)
-	slices.SortStableFunc(c.Rules, func(a, b *v1.Rule) int { return later(fact(a), fact(b)) })
+	slices.SortStableFunc(c.Rules, func(a, b *v1.Rule) int { return falseFirst(isAboutNodes(a), isAboutNodes(b)) })
 	sized = filter(r.group, func(k int) bool { return r.hasSize(k, active) })
 	c.Reason = r.reason(active, sized)
 	return c, sized
 }
 
-func (r *ruleSystem) every() ruleSet { return slices.Repeat(ruleSet{true}, len(r.list)) }
+func (r *ruleSystem) allRules() ruleSet { return slices.Repeat(ruleSet{true}, len(r.list)) }
 
-// fact reports whether a rule describes nodes, and not the topology.
-func fact(r *v1.Rule) bool { return r.GetPath() == "nodes" || strings.HasPrefix(r.GetPath(), "nodes.") }
+// isAboutNodes reports whether a rule describes nodes, and not the topology.
+func isAboutNodes(r *v1.Rule) bool {
+	return r.GetPath() == "nodes" || strings.HasPrefix(r.GetPath(), "nodes.")
+}

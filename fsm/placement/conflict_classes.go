@@ -48,7 +48,7 @@ func (r *ruleSystem) classify() []nodeClass {
 	for _, class := range p.of {
 		classes[class].nodes++
 	}
-	classes[p.of[len(r.nodes)]].nodes = plenty // nodes that no pool names
+	classes[p.of[len(r.nodes)]].nodes = unlimited // nodes that no pool names
 	return classes
 }
 

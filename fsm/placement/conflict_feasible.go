@@ -7,13 +7,13 @@ import (
 	"roster/fsm/solver"
 )
 
-// rivals returns pools that together need more nodes than fit them, or nil.
-func (c *cluster) rivals(pools []int) []int {
+// competitors returns pools that together need more nodes than fit them, or nil.
+func (c *cluster) competitors(pools []int) []int {
 	m := solver.MatchingOf(len(c.nodes), len(c.pools), func(i, k int) bool { return c.refusals[k][i] == eligible.Yes })
 	for _, k := range pools {
-		if rivals := c.pools[k].grow(m, k, c.pools[k].least()); rivals != nil {
-			slices.Sort(rivals)
-			return rivals
+		if competitors := c.pools[k].grow(m, k, c.pools[k].least()); competitors != nil {
+			slices.Sort(competitors)
+			return competitors
 		}
 	}
 	return nil
@@ -21,7 +21,7 @@ func (c *cluster) rivals(pools []int) []int {
 
 // grow is like Matching.Grow, but a shared pool takes no nodes from other pools. at is the
 // number of the pool in the matching.
-func (p *poolFacts) grow(m *solver.Matching, at, size int) (rivals []int) {
+func (p *poolFacts) grow(m *solver.Matching, at, size int) (competitors []int) {
 	switch {
 	case !p.GetShared():
 		return m.Grow(at, size)

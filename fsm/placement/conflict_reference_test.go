@@ -9,16 +9,16 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// standing has the rules that must be met. All other rules are ignored. nil means that
+// activeRules has the rules that must be met. All other rules are ignored. nil means that
 // all rules must be met.
-type standing []*v1.Rule
+type activeRules []*v1.Rule
 
-func (s standing) keeps(path string) bool {
+func (s activeRules) keeps(path string) bool {
 	return s == nil || slices.ContainsFunc(s, func(r *v1.Rule) bool { return r.Path == path })
 }
 
 // unable reports whether standing includes that some nodes cannot run a service.
-func (s standing) unable(service string) bool {
+func (s activeRules) unable(service string) bool {
 	return s == nil || slices.ContainsFunc(s, func(r *v1.Rule) bool {
 		return (r.Text.Code == reasons.RuleNodesRun || r.Text.Code == reasons.NodeCannotRun) && r.Text.Args["service"] == service
 	})
@@ -26,20 +26,20 @@ func (s standing) unable(service string) bool {
 
 // bound reports whether standing includes that only some nodes have the mailboxes of a
 // service.
-func (s standing) bound(service string) bool {
+func (s activeRules) bound(service string) bool {
 	return s == nil || slices.ContainsFunc(s, func(r *v1.Rule) bool { return r.Text.Code == reasons.DataOnNodes && r.Text.Args["services"] == service })
 }
 
 // state reports whether standing includes that the state of a node excludes it from
 // pools.
-func (s standing) state(id string) bool {
+func (s activeRules) state(id string) bool {
 	return s == nil || slices.ContainsFunc(s, func(r *v1.Rule) bool {
 		named := r.Text.Args["node"] == id || slices.Contains(strings.Split(r.Text.Args["nodes"], ","), id)
-		return fact(r) && named && r.Text.Args["service"]+r.Text.Args["services"] == ""
+		return isAboutNodes(r) && named && r.Text.Args["service"]+r.Text.Args["services"] == ""
 	})
 }
 
-func (s standing) registered() bool {
+func (s activeRules) registered() bool {
 	return s == nil || slices.ContainsFunc(s, func(r *v1.Rule) bool {
 		return r.Text.Code == reasons.RuleNodesRegistered
 	})
@@ -47,7 +47,7 @@ func (s standing) registered() bool {
 
 // fits reports whether a node meets the rules of a pool. n is nil for a node that is not
 // registered.
-func (s standing) fits(v View, p *v1.Pool, id string, n *v1.Node) bool {
+func (s activeRules) fits(v View, p *v1.Pool, id string, n *v1.Node) bool {
 	holder := func(n *v1.Node, service string) bool { return slices.Contains(n.GetLocalData(), service) }
 	in := func(patterns []string) bool {
 		return slices.Contains(patterns, id) || slices.Contains(patterns, "node-[2-5]") && id >= "node-2" && id <= "node-5"
@@ -104,7 +104,7 @@ func (s standing) fits(v View, p *v1.Pool, id string, n *v1.Node) bool {
 
 // possible tries every choice of nodes. It reports whether one of them gives all pools
 // their minimum sizes.
-func (s standing) possible(v View) bool {
+func (s activeRules) possible(v View) bool {
 	type candidate struct {
 		id string
 		n  *v1.Node
@@ -184,7 +184,7 @@ func (s standing) possible(v View) bool {
 }
 
 // floors reports whether pools with these numbers of members can meet every floor.
-func (s standing) floors(v View, got, most map[string]int, endless func(*v1.Pool) bool) bool {
+func (s activeRules) floors(v View, got, most map[string]int, endless func(*v1.Pool) bool) bool {
 	for _, set := range v.Topology.Services {
 		if set.GetFloor() == 0 || !s.keeps("services."+set.Name+".floor") {
 			continue

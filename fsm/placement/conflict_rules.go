@@ -9,12 +9,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// fewFacts limits how many unavailable nodes a conflict lists one by one. If there are
+// maxListedNodes limits how many unavailable nodes a conflict lists one by one. If there are
 // more, nodes in the same state form one rule.
-const fewFacts = 8
+const maxListedNodes = 8
 
-// plenty stands for an unlimited number of nodes.
-const plenty = 1 << 30
+// unlimited stands for an unlimited number of nodes.
+const unlimited = 1 << 30
 
 // ruleSystem has the rules that apply to some pools, and the nodes, grouped into classes to
 // which the same rules apply. Rules are tried for removal in the order of their numbers.
@@ -55,7 +55,7 @@ func (c *cluster) rulesOf(pools []int, service int, explained map[int]bool) *rul
 		cluster: c, group: pools, service: service, floor: noRule, explained: explained,
 		byKey: map[ruleKey]int{}, size: map[int]int{},
 	}
-	r.states()
+	r.addStates()
 	if service >= 0 {
 		name, least := c.services[service].GetName(), c.services[service].GetFloor()
 		r.floor = r.add("services."+name+".floor", reasons.New(reasons.RuleFloor, "service", name, "floor", reasons.Number(least)))
@@ -65,7 +65,7 @@ func (c *cluster) rulesOf(pools []int, service int, explained map[int]bool) *rul
 	for _, s := range services {
 		name := c.services[s].GetName()
 		if slices.ContainsFunc(pools, func(k int) bool { return c.pools[k].rules.Bound(c.services[s]) }) {
-			r.byKey[ruleKey{code: eligible.DataElsewhere, of: name}] = r.add("nodes", c.whereData([]int{s})[0])
+			r.byKey[ruleKey{code: eligible.DataElsewhere, of: name}] = r.add("nodes", c.mailboxReasons([]int{s})[0])
 		}
 		r.addOthers(out, name)
 	}
@@ -112,9 +112,9 @@ func (r *ruleSystem) add(path string, text *v1.Reason) int {
 	return len(r.list) - 1
 }
 
-// states adds a rule for each node whose state excludes it from a pool, or one rule for
+// addStates adds a rule for each node whose state excludes it from a pool, or one rule for
 // all nodes in the same state.
-func (r *ruleSystem) states() {
+func (r *ruleSystem) addStates() {
 	r.state = make([]int, len(r.nodes))
 	byState := map[string][]int{} // nodes by the codes of their state
 	onlyState := map[int]bool{}   // by unavailable node: only its state excludes it from some pool
@@ -134,7 +134,7 @@ func (r *ruleSystem) states() {
 	for _, codes := range slices.Sorted(maps.Keys(byState)) {
 		var rest []int
 		for _, i := range r.sortedByID(byState[codes]) {
-			if len(onlyState) <= fewFacts && onlyState[i] {
+			if len(onlyState) <= maxListedNodes && onlyState[i] {
 				r.state[i] = r.add("nodes."+r.nodes[i].GetId(), r.stateRule([]int{i}, codes))
 				continue
 			}

@@ -8,13 +8,13 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// shares finds conflicts with pools that have a weight or `all`. Their formula can give
+// shareConflicts finds conflicts with pools that have a weight or `all`. Their formula can give
 // them so many nodes that another pool stays short, although the minimums of all pools
 // could be met together.
 //
 // It tests this with Place. It reduces other pools to their minimum, and checks whether
 // the shortage disappears. Pools in explained belong to other conflicts, and get no nodes.
-func (c *cluster) shares(v View, explained map[int]bool) []*v1.Conflict {
+func (c *cluster) shareConflicts(v View, explained map[int]bool) []*v1.Conflict {
 	v.Topology = proto.CloneOf(v.Topology)
 	for _, pool := range v.Topology.GetPools() {
 		if explained[c.byName[pool.GetName()]] {

@@ -13,8 +13,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// told returns conflicts as text: the reason, then a line "path: text" for each rule.
-func told(conflicts []*v1.Conflict) string {
+// conflictKeys returns conflicts as text: the reason, then a line "path: text" for each rule.
+func conflictKeys(conflicts []*v1.Conflict) string {
 	var b strings.Builder
 	for _, c := range conflicts {
 		fmt.Fprintf(&b, "%s\n", reasons.Key(c.GetReason()))
@@ -133,8 +133,8 @@ func TestAConflictNamesTheRulesThatCannotAllBeKept(t *testing.T) {
 				row.change(top, nodes)
 			}
 			got := Conflicts(View{Topology: top, Nodes: nodes})
-			if told(got) != row.want {
-				t.Errorf("got\n%swant\n%s", told(got), row.want)
+			if conflictKeys(got) != row.want {
+				t.Errorf("got\n%swant\n%s", conflictKeys(got), row.want)
 			}
 			if target := place(t, top, nodes); (len(target.Shortages) > 0) != (len(got) > 0) && !strings.HasPrefix(name, "a floor") {
 				t.Errorf("conflicts %v, shortages %v", got, target.Shortages)
@@ -215,25 +215,25 @@ func TestAConflictIsIrreducible(t *testing.T) {
 				t.Fatalf("%v", c)
 			}
 			if share(c) {
-				continue // see TestAShareThatIsInTheWayIsNamed
+				continue // see TestAConflictNamesTheSharesOfOtherPools
 			}
-			if standing(c.Rules).possible(v) {
-				t.Fatalf("this can be kept:\n%s%s", told(conflicts), describeConflict(v))
+			if activeRules(c.Rules).possible(v) {
+				t.Fatalf("this can be kept:\n%s%s", conflictKeys(conflicts), describeConflict(v))
 			}
 			for i, r := range c.Rules {
-				if less := slices.Delete(slices.Clone(c.Rules), i, i+1); !standing(less).possible(v) {
-					t.Fatalf("without %q it cannot be kept either:\n%s%s", r.Path, told([]*v1.Conflict{c}), describeConflict(v))
+				if less := slices.Delete(slices.Clone(c.Rules), i, i+1); !activeRules(less).possible(v) {
+					t.Fatalf("without %q it cannot be kept either:\n%s%s", r.Path, conflictKeys([]*v1.Conflict{c}), describeConflict(v))
 				}
 			}
 		}
 		// Conflicts checks each floor separately, together with the minimum sizes of the
 		// pools.
-		whole := standing(nil).possible(onlyFloor(v, ""))
+		whole := activeRules(nil).possible(onlyFloor(v, ""))
 		for _, set := range v.Topology.Services {
-			whole = whole && standing(nil).possible(onlyFloor(v, set.Name))
+			whole = whole && activeRules(nil).possible(onlyFloor(v, set.Name))
 		}
 		if whole == slices.ContainsFunc(conflicts, func(c *v1.Conflict) bool { return !share(c) }) {
-			t.Fatalf("possible: %v, and there is\n%s%s", whole, told(conflicts), describeConflict(v))
+			t.Fatalf("possible: %v, and there is\n%s%s", whole, conflictKeys(conflicts), describeConflict(v))
 		}
 	})
 }
@@ -278,7 +278,7 @@ func share(c *v1.Conflict) bool {
 
 // Every pool with a shortage must be in a conflict. In a conflict about shares, each
 // pool must be necessary: if it is reduced to its minimum, the shortage disappears.
-func TestAShareThatIsInTheWayIsNamed(t *testing.T) {
+func TestAConflictNamesTheSharesOfOtherPools(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := anyConflict(t)
 		conflicts, apart := Conflicts(v), map[string]bool{}
@@ -319,12 +319,12 @@ func TestAShareThatIsInTheWayIsNamed(t *testing.T) {
 				continue
 			}
 			if !short(names[0], kept) {
-				t.Fatalf("not short:\n%s%s", told([]*v1.Conflict{c}), describeConflict(v))
+				t.Fatalf("not short:\n%s%s", conflictKeys([]*v1.Conflict{c}), describeConflict(v))
 			}
 			for _, less := range names[1:] {
 				kept[less] = false
 				if short(names[0], kept) {
-					t.Fatalf("short without %s, too:\n%s%s", less, told([]*v1.Conflict{c}), describeConflict(v))
+					t.Fatalf("short without %s, too:\n%s%s", less, conflictKeys([]*v1.Conflict{c}), describeConflict(v))
 				}
 				kept[less] = true
 			}
@@ -335,7 +335,7 @@ func TestAShareThatIsInTheWayIsNamed(t *testing.T) {
 		}
 		for _, s := range target.Shortages {
 			if s.Pool != "" && !named[s.Pool] && len(conflicts) == 0 {
-				t.Fatalf("%v is in no conflict:\n%s%s", s, told(conflicts), describeConflict(v))
+				t.Fatalf("%v is in no conflict:\n%s%s", s, conflictKeys(conflicts), describeConflict(v))
 			}
 		}
 	})

@@ -39,9 +39,9 @@ func Explain(v View, service, node string) (*v1.ExplainResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := &explaining{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
+	x := &explainer{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
 	target := x.withStandIns()
-	r := &v1.ExplainResponse{Present: present(n, service)}
+	r := &v1.ExplainResponse{Present: presentState(n, service)}
 	if pool := target.Wanted(v.Topology)[node][service]; pool != "" {
 		r.Wanted, r.Pool = true, pool
 		at := slices.IndexFunc(target.Slots, func(s *v1.Slot) bool { return s.GetNode() == node && s.GetPool() == pool })
@@ -64,7 +64,7 @@ func Explain(v View, service, node string) (*v1.ExplainResponse, error) {
 }
 
 // unwanted returns why the node should not run a service.
-func (x *explaining) unwanted(target *Target, service string, alternatives []*v1.Alternative) *v1.Reason {
+func (x *explainer) unwanted(target *Target, service string, alternatives []*v1.Alternative) *v1.Reason {
 	s, named := x.numbers[service]
 	node := x.nodes[x.node].GetId()
 	switch {
@@ -86,8 +86,8 @@ func (x *explaining) unwanted(target *Target, service string, alternatives []*v1
 	return reasons.With(reason, reasons.New(reasons.FloorIsMet, "service", service))
 }
 
-// present returns the present state of a service on a node, from the node's record.
-func present(n *v1.Node, service string) *v1.Reason {
+// presentState returns the present state of a service on a node, from the node's record.
+func presentState(n *v1.Node, service string) *v1.Reason {
 	a, report := record.Assignment(n, service), record.Report(n, service)
 	args := []string{"service", service, "node", n.GetId()}
 	if a != nil {

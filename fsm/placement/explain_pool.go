@@ -9,14 +9,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// explaining has the members of all pools, and the node to explain.
-type explaining struct {
+// explainer has the members of all pools, and the node to explain.
+type explainer struct {
 	*membership
 	node int
 }
 
 // notMember returns why the node is not a member of a pool.
-func (x *explaining) notMember(k int) *v1.Reason {
+func (x *explainer) notMember(k int) *v1.Reason {
 	id := x.nodes[x.node].GetId()
 	switch r := x.openings[k].refusals[x.node]; {
 	case r == slotLost:
@@ -55,7 +55,7 @@ func (c *cluster) emptyReason(k int) *v1.Reason {
 
 // shortWithout returns the exclusive pools that would lack a member if the node were in
 // pool k.
-func (x *explaining) shortWithout(k int) []int {
+func (x *explainer) shortWithout(k int) []int {
 	if k >= x.exclusive {
 		return nil
 	}

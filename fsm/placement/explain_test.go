@@ -193,7 +193,7 @@ func TestExplainAgreesWithThePlanner(t *testing.T) {
 			}
 			for _, p := range v.Topology.Pools {
 				member := slices.ContainsFunc(target.Slots, func(s *v1.Slot) bool { return s.Node == node && s.Pool == p.Name })
-				if told := reasonAgainst(r, p.Name) != ""; told != (slices.Contains(p.Services, service) && !member) {
+				if hasReason := reasonAgainst(r, p.Name) != ""; hasReason != (slices.Contains(p.Services, service) && !member) {
 					t.Fatalf("%s at %s, a member of %s: %v; %v", service, node, p.Name, member, r)
 				}
 			}
@@ -208,14 +208,14 @@ func bestForced(t *rapid.T, v View, node string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &explaining{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
+	x := &explainer{c.chooseMembers(), slices.IndexFunc(c.nodes, func(n nodeFacts) bool { return n.GetId() == node })}
 	for k := range x.pools {
 		if x.openings[k].refusals[x.node] != eligible.Yes || x.hasSlot(x.node, k) || x.openings[k].got == 0 || x.pools[k].observed {
 			continue
 		}
-		choice, rivals := x.choices[k], x.shortWithout(k)
+		choice, competitors := x.choices[k], x.shortWithout(k)
 		var forced []int
-		if len(rivals) == 0 {
+		if len(competitors) == 0 {
 			forced = choice.cheapestWith(x.node, k)
 		}
 		left, try := make([]int, len(x.pools)), make([]int, len(x.nodes))
@@ -247,8 +247,8 @@ func bestForced(t *rapid.T, v View, node string) {
 			}
 		}
 		walk(0)
-		if found != (forced != nil) || !found && len(rivals) == 0 {
-			t.Fatalf("%s in %s: possible %v, rivals %v%s", node, x.pools[k].GetName(), found, rivals, describe(v.Topology, v.Nodes))
+		if found != (forced != nil) || !found && len(competitors) == 0 {
+			t.Fatalf("%s in %s: possible %v, competitors %v%s", node, x.pools[k].GetName(), found, competitors, describe(v.Topology, v.Nodes))
 		}
 		if !found {
 			continue

@@ -10,10 +10,10 @@ import (
 type opening struct {
 	wanted int // the size of the pool
 	got    int // the slots that the available nodes can fill, together with those of all other pools
-	// rivals are the pools that compete for the same nodes if there are too few.
-	rivals   []int
-	refusals []eligible.Code // by node: why it may not be a member, or Yes
-	hasSlot  []bool          // by node: it has a slot there now
+	// competitors are the pools that compete for the same nodes if there are too few.
+	competitors []int
+	refusals    []eligible.Code // by node: why it may not be a member, or Yes
+	hasSlot     []bool          // by node: it has a slot there now
 	// The following are only set if slots are open or lost, see fillKeepingMembers.
 	level   int  // the number of priority levels above the pool
 	surplus bool // an `all` pool that has more members than it must have
@@ -41,7 +41,7 @@ func (c *cluster) fillAnew(s sizing) []opening {
 		openings[k] = opening{wanted: s.wanted[k], refusals: c.refusals[k], hasSlot: c.membersNow(k)}
 	}
 	m := c.matching(func(r eligible.Code) bool { return r == eligible.Yes || r == slotLost })
-	for _, group := range c.groups(c.byUrgency()) {
+	for _, group := range c.groups(c.fillOrder()) {
 		c.fillGroup(m, openings, s, group, nil)
 	}
 	for k := range openings {

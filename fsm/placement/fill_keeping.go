@@ -77,7 +77,7 @@ func (c *cluster) fillLevels(s sizing, hasSlot [][]bool, surplus []bool) (openin
 			}
 		}
 	}
-	for _, k := range c.byUrgency() {
+	for _, k := range c.fillOrder() {
 		if kind(c.pools[k].Pool) == byAll {
 			useAll(k)
 			c.fillGroup(m, openings, s, []int{k}, nil)
@@ -85,8 +85,8 @@ func (c *cluster) fillLevels(s sizing, hasSlot [][]bool, surplus []bool) (openin
 	}
 	for k := range openings {
 		openings[k].got = m.Got[k]
-		if openings[k].rivals != nil {
-			openings[k].rivals = m.Rivals(k)
+		if openings[k].competitors != nil {
+			openings[k].competitors = m.Competitors(k)
 		}
 	}
 	return openings, growing
@@ -123,7 +123,7 @@ func (c *cluster) keepApart(openings []opening, growing []bool) []opening {
 
 // oneSlotEach returns, by pool and then node, which slots nodes have now. A node that
 // moves from one pool to another has slots in both for a time. oneSlotEach leaves it only
-// one of them: that of the most urgent pool that still needs members.
+// one of them: that of the first pool by priority that still needs members.
 func (c *cluster) oneSlotEach(most []int) [][]bool {
 	hasSlot := make([][]bool, c.exclusive)
 	for k := range hasSlot {

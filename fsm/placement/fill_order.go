@@ -8,22 +8,22 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// byUrgency returns the exclusive pools in the order in which they get nodes. `all`
+// fillOrder returns the exclusive pools in the order in which they get nodes. `all`
 // pools come last. Else pools of higher priority come first, then counts before weights,
 // then the order of the file.
-func (c *cluster) byUrgency() []int {
+func (c *cluster) fillOrder() []int {
 	order := indexes(c.exclusive)
 	slices.SortStableFunc(order, func(a, b int) int {
 		x, y := c.pools[a], c.pools[b]
-		return cmp.Or(later(x.GetAll(), y.GetAll()), cmp.Compare(y.GetPriority(), x.GetPriority()), cmp.Compare(kind(x.Pool), kind(y.Pool)))
+		return cmp.Or(falseFirst(x.GetAll(), y.GetAll()), cmp.Compare(y.GetPriority(), x.GetPriority()), cmp.Compare(kind(x.Pool), kind(y.Pool)))
 	})
 	return order
 }
 
 // levels returns the exclusive pools grouped by priority, the highest first. Each group is
-// in the order of byUrgency.
+// in the order of fillOrder.
 func (c *cluster) levels() [][]int {
-	order := c.byUrgency()
+	order := c.fillOrder()
 	slices.SortStableFunc(order, func(a, b int) int {
 		return cmp.Compare(c.pools[b].GetPriority(), c.pools[a].GetPriority())
 	})
@@ -54,8 +54,8 @@ func (c *cluster) runs(order []int, together func(x, y *v1.Pool) bool) [][]int {
 // has filled already.
 func (c *cluster) fillGroup(m *solver.Matching, openings []opening, s sizing, group []int, filled []int) {
 	grow := func(k, size int) {
-		if openings[k].rivals == nil {
-			openings[k].rivals = m.Grow(k, size)
+		if openings[k].competitors == nil {
+			openings[k].competitors = m.Grow(k, size)
 		}
 	}
 	switch k := group[0]; kind(c.pools[k].Pool) {

@@ -10,9 +10,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// demand is a floor in force for a service, over all nodes or over a part of them. A
+// floorCount is a floor in force for a service, over all nodes or over a part of them. A
 // node that serves the service counts for every floor whose part contains the node.
-type demand struct {
+type floorCount struct {
 	where    map[string]*v1.LabelValues // nil: all nodes
 	name     string                     // of the part
 	least    int
@@ -22,31 +22,31 @@ type demand struct {
 	standIns int // the number of stand-ins among have
 }
 
-// demands has the floors of one service. The floor over all nodes comes first, then
+// serviceFloors has the floors of one service. The floor over all nodes comes first, then
 // those over parts, sorted by name.
-type demands struct {
-	all   []demand
+type serviceFloors struct {
+	all   []floorCount
 	parts location.Index[int] // the floors over parts, as indexes into all; nil if there are none
 }
 
-// demands returns the floors for each service. No node counts for them yet, see withMembers.
-func (c *cluster) demands(floors map[string]uint32, parts []Part) []demands {
-	all := make([]demands, len(c.services))
+// readFloors returns the floors for each service. No node counts for them yet, see withMembers.
+func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFloors {
+	all := make([]serviceFloors, len(c.services))
 	for s, service := range c.services {
-		all[s].all = []demand{{least: int(floors[service.GetName()])}}
+		all[s].all = []floorCount{{least: int(floors[service.GetName()])}}
 	}
 	for _, part := range parts {
 		s, named := c.numbers[part.Service]
 		if named && len(part.Where) > 0 {
-			all[s].all = append(all[s].all, demand{where: part.Where, name: floor.PartName(part.Where), least: int(part.Min)})
+			all[s].all = append(all[s].all, floorCount{where: part.Where, name: floor.PartName(part.Where), least: int(part.Min)})
 		}
 	}
 	for s := range all {
 		d := &all[s]
-		slices.SortFunc(d.all, func(a, b demand) int {
+		slices.SortFunc(d.all, func(a, b floorCount) int {
 			return cmp.Or(strings.Compare(a.name, b.name), cmp.Compare(b.least, a.least))
 		})
-		d.all = slices.CompactFunc(d.all, func(a, b demand) bool { return a.name == b.name })
+		d.all = slices.CompactFunc(d.all, func(a, b floorCount) bool { return a.name == b.name })
 		for at, part := range d.all[1:] {
 			if d.parts == nil {
 				d.parts = location.Index[int]{}
@@ -66,7 +66,7 @@ func (c *cluster) demands(floors map[string]uint32, parts []Part) []demands {
 }
 
 // withMembers returns a copy of the floors in which some nodes count.
-func (d *demands) withMembers(nodes []nodeFacts, counts func(i int) bool) *demands {
+func (d *serviceFloors) withMembers(nodes []nodeFacts, counts func(i int) bool) *serviceFloors {
 	all := slices.Clone(d.all)
 	for i := range nodes {
 		if !counts(i) {
@@ -76,14 +76,14 @@ func (d *demands) withMembers(nodes []nodeFacts, counts func(i int) bool) *deman
 			all[at].have++
 		}
 	}
-	return &demands{all, d.parts}
+	return &serviceFloors{all, d.parts}
 }
 
 // everywhere has only the floor over all nodes.
 var everywhere = []int{0}
 
 // of returns the floors for which a node counts. The floor over all nodes comes first.
-func (d *demands) of(n *v1.Node) []int {
+func (d *serviceFloors) of(n *v1.Node) []int {
 	if d.parts == nil {
 		return everywhere
 	}
@@ -92,25 +92,25 @@ func (d *demands) of(n *v1.Node) []int {
 
 // short returns the floors that are not met, those with the fewest nodes first. A
 // stand-in for a small part also counts for the larger parts that contain it.
-func (d *demands) short() []int {
+func (d *serviceFloors) short() []int {
 	short := filter(indexes(len(d.all)), d.isShort)
 	slices.SortStableFunc(short, func(a, b int) int {
-		return cmp.Or(later(a == 0, b == 0), cmp.Compare(d.all[a].nodes, d.all[b].nodes))
+		return cmp.Or(falseFirst(a == 0, b == 0), cmp.Compare(d.all[a].nodes, d.all[b].nodes))
 	})
 	return short
 }
 
 // isShort reports whether a floor is not met.
-func (d *demands) isShort(at int) bool { return d.all[at].have < d.all[at].least }
+func (d *serviceFloors) isShort(at int) bool { return d.all[at].have < d.all[at].least }
 
 // countStandIn adds a stand-in to the floors of its node, or removes it if by is -1.
-func (d *demands) countStandIn(n *v1.Node, by int) {
+func (d *serviceFloors) countStandIn(n *v1.Node, by int) {
 	for _, at := range d.of(n) {
 		d.all[at].have += by
 		d.all[at].standIns += by
 	}
 }
 
-func (x *demand) shortage(service string, reason *v1.Reason) *v1.Shortage {
+func (x *floorCount) shortage(service string, reason *v1.Reason) *v1.Shortage {
 	return &v1.Shortage{Service: service, Part: x.name, Wanted: uint32(x.least), Got: uint32(x.have), Reason: reason}
 }

@@ -25,7 +25,7 @@ func (m *membership) addFloorsAboveSlots(shortages []*v1.Shortage, t *Target, al
 			}
 		}
 	}
-	for service, d := range m.demands(floors, parts) {
+	for service, d := range m.readFloors(floors, parts) {
 		wanted := d.withMembers(m.nodes, func(i int) bool { return m.hasSlotFor(i, service) })
 		name, open := m.services[service].GetName(), m.openSlots(service, t)
 		for at := range wanted.all {
@@ -58,7 +58,7 @@ func (c *cluster) openSlots(service int, t *Target) int {
 
 // floorAboveSlotsReason names the floor, the number of stand-ins that fill the gap, and the
 // pools that could have more slots.
-func (m *membership) floorAboveSlotsReason(service int, x *demand, all []standIn) *v1.Reason {
+func (m *membership) floorAboveSlotsReason(service int, x *floorCount, all []standIn) *v1.Reason {
 	extra := 0
 	for _, one := range all {
 		if one.service == service && one.counted && location.Matches(m.nodes[one.node].Node, x.where) {

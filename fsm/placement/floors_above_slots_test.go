@@ -46,13 +46,13 @@ func TestAFloorAboveTheSlotsIsAShortageThatNamesItsFix(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var said []string
+			var keys []string
 			for _, s := range target.Shortages {
 				if s.GetPool() == "" {
-					said = append(said, reasons.Key(s.GetReason()))
+					keys = append(keys, reasons.Key(s.GetReason()))
 				}
 			}
-			if got := strings.Join(said, "\n"); got != row.want {
+			if got := strings.Join(keys, "\n"); got != row.want {
 				t.Errorf("said %q, not %q", got, row.want)
 			}
 		})

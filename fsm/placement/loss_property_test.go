@@ -73,8 +73,8 @@ func anyWorldWith(t *rapid.T, change func(top *v1.Topology)) *world {
 	return w
 }
 
-// anything makes one random change to a node.
-func (w *world) anything(t *rapid.T) {
+// anyEvent makes one random change to a node.
+func (w *world) anyEvent(t *rapid.T) {
 	if len(w.nodes) == 0 {
 		return
 	}
@@ -119,7 +119,7 @@ func TestPlacingAgainAfterSlotsAndStandInsMovesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyWorld(t)
 		for range rapid.IntRange(1, 6).Draw(t, "events") {
-			w.anything(t)
+			w.anyEvent(t)
 			t.Log(w.describe())
 			target := w.step()
 			// A node can only take another service after the one that failed has left
@@ -145,7 +145,7 @@ func TestPlacingAgainAfterSlotsAndStandInsMovesNothing(t *testing.T) {
 	})
 }
 
-func TestAFailureResizesNoPoolAndRobsNoEqual(t *testing.T) {
+func TestAFailureResizesNoPoolAndTakesNoMemberOfEqualPriority(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyWorld(t)
 		target := w.step()
@@ -247,7 +247,7 @@ func TestFloorsAreCoveredWhereverANodeMayAndByNoOther(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyWorld(t)
 		for range rapid.IntRange(1, 6).Draw(t, "events") {
-			w.anything(t)
+			w.anyEvent(t)
 			t.Log(w.describe())
 			target := w.place()
 			wanted, standIns := target.Wanted(w.top), target.StandInServices()
@@ -290,10 +290,10 @@ func TestThePlaceOfANodeInTheListDoesNotMatterForStandIns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyWorld(t)
 		for range rapid.IntRange(1, 4).Draw(t, "events") {
-			w.anything(t)
+			w.anyEvent(t)
 			w.step()
 		}
-		w.anything(t)
+		w.anyEvent(t)
 		target := w.place()
 		rand.New(rand.NewSource(rapid.Int64().Draw(t, "seed"))).Shuffle(len(w.nodes), func(i, j int) {
 			w.nodes[i], w.nodes[j] = w.nodes[j], w.nodes[i]

@@ -189,7 +189,7 @@ func TestFloorsOverPartsHoldWithTheFewestStandIns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyPartWorld(t)
 		for range rapid.IntRange(1, 4).Draw(t, "events") {
-			w.anything(t)
+			w.anyEvent(t)
 			target := w.place()
 			wanted, standIns, slot := target.Wanted(w.top), target.StandInServices(), map[string][]string{}
 			for _, s := range target.Slots {
@@ -200,12 +200,12 @@ func TestFloorsOverPartsHoldWithTheFewestStandIns(t *testing.T) {
 				short := false
 				for _, part := range w.floorsOf(service) {
 					has := w.counted(target, service, part.Where, nil)
-					told := slices.ContainsFunc(target.Shortages, func(s *v1.Shortage) bool {
+					conflictKeys := slices.ContainsFunc(target.Shortages, func(s *v1.Shortage) bool {
 						return s.Service == service && s.Part == floor.PartName(part.Where)
 					})
 					short = short || has < int(part.Min)
-					if placed := slices.Contains(topology.Placed(w.top), service); placed && told != (has < int(part.Min)) {
-						t.Fatalf("%s in %q has %d of %d; shortage told: %v", service, floor.PartName(part.Where), has, part.Min, told)
+					if placed := slices.Contains(topology.Placed(w.top), service); placed && conflictKeys != (has < int(part.Min)) {
+						t.Fatalf("%s in %q has %d of %d; shortage told: %v", service, floor.PartName(part.Where), has, part.Min, conflictKeys)
 					}
 					for _, n := range w.nodes {
 						asked := wanted[n.Id][service] != "" || standIns[n.Id][service] != ""
@@ -281,7 +281,7 @@ func TestPlacingAgainMovesNothingWithPartsAndSharesAndData(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyPartWorld(t)
 		for range rapid.IntRange(1, 5).Draw(t, "events") {
-			w.anything(t)
+			w.anyEvent(t)
 			t.Log(w.describe())
 			target := w.step()
 			for range 4 {

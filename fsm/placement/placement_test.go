@@ -271,7 +271,7 @@ func TestANodeThatLeavesTheWhereLosesItsSlot(t *testing.T) {
 	}
 }
 
-func TestGreaterCapacityComesFirstThenAsPeopleCount(t *testing.T) {
+func TestNodesAreOrderedByCapacityThenById(t *testing.T) {
 	nodes := plainNodes(12)
 	nodes[11].Capacity = 200
 	if got, want := slots(place(t, topologyOf(count("imap", 3, "imap")), nodes)), "imap: node-1 node-2 node-12"; got != want {
@@ -283,7 +283,7 @@ func TestGreaterCapacityComesFirstThenAsPeopleCount(t *testing.T) {
 	}
 }
 
-func TestWhatCanNeverHoldIsAnError(t *testing.T) {
+func TestAnImpossibleTopologyIsAnError(t *testing.T) {
 	for name, top := range map[string]*v1.Topology{
 		"twice":   topologyOf(count("imap", 1, "imap"), count("imap", 1, "jmap")),
 		"no size": topologyOf(&v1.Pool{Name: "imap", Services: []string{"imap"}}),
@@ -298,7 +298,7 @@ func TestWhatCanNeverHoldIsAnError(t *testing.T) {
 	}
 }
 
-func TestIdsAreOrderedAsPeopleCount(t *testing.T) {
+func TestIdsAreInNaturalOrder(t *testing.T) {
 	in := []string{"a", "node-2", "node-10", "node-10a", "node-010", "node-11", "node-a", "z9", "z10"}
 	for i := range in {
 		for j := range in {

@@ -77,7 +77,7 @@ func (x *choice) shareFloor(quotas [][]quota, s int, all quota) {
 		}
 		o, room := &x.openings[k], 0
 		for i, in := range all.in {
-			if in && fits(o.refusals[i]) {
+			if in && countsForSize(o.refusals[i]) {
 				room++
 			}
 		}

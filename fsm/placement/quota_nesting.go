@@ -66,7 +66,7 @@ func (x *choice) divide(k int, q *quota, p partition, spread []solver.Areas) []q
 		}
 	}
 	for i := range x.nodes {
-		if q.in[i] && (o.refusals[i] == eligible.Yes || members >= o.got && fits(o.refusals[i])) {
+		if q.in[i] && (o.refusals[i] == eligible.Yes || members >= o.got && countsForSize(o.refusals[i])) {
 			room[p.of[i]]++
 			if o.hasSlot[i] {
 				present[p.of[i]]++

@@ -83,7 +83,7 @@ func (r *ruleSystem) reason(active ruleSet, sized []int) *v1.Reason {
 		sum += r.pools[k].least()
 	}
 	for _, class := range r.classes {
-		if class.nodes < plenty && slices.ContainsFunc(sized, func(k int) bool { return class.fits(slices.Index(r.group, k), active) }) {
+		if class.nodes < unlimited && slices.ContainsFunc(sized, func(k int) bool { return class.fits(slices.Index(r.group, k), active) }) {
 			room += class.nodes
 		}
 	}

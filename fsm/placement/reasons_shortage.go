@@ -16,12 +16,12 @@ import (
 func (m *membership) shortageReason(k, wanted int) *v1.Reason {
 	o, counts := &m.openings[k], map[eligible.Code]int{}
 	for _, r := range o.refusals {
-		if open(r) {
+		if isAvailable(r) {
 			r = eligible.Yes
 		}
 		counts[r]++
 	}
-	names := m.poolNames(filter(o.rivals, func(other int) bool { return other != k }))
+	names := m.poolNames(filter(o.competitors, func(other int) bool { return other != k }))
 	reason := reasons.New(reasons.PoolShort, "pool", m.pools[k].GetName(), "size", reasons.Number(wanted), "got", reasons.Number(o.got),
 		"eligible", reasons.Number(counts[eligible.Yes]), "registered", reasons.Number(len(m.nodes)), "pools", reasons.List(sorted(names)))
 	reasons.With(reason, eligible.Count(counts, "pool", m.pools[k].GetName())...)
@@ -29,12 +29,12 @@ func (m *membership) shortageReason(k, wanted int) *v1.Reason {
 		reasons.With(reason, reasons.New(reasons.NodeAway, "count", reasons.Number(n)))
 	}
 	if counts[eligible.DataElsewhere] > 0 {
-		reasons.With(reason, m.whereData(m.pools[k].services)...)
+		reasons.With(reason, m.mailboxReasons(m.pools[k].services)...)
 	}
 	if unknown := m.unknownLabels(k); len(unknown) > 0 {
 		reasons.With(reason, reasons.New(reasons.NoNodeHasLabel, "labels", reasons.List(unknown), "pool", m.pools[k].GetName()))
 	}
-	reasons.With(reason, m.nearMisses(k)...)
+	reasons.With(reason, m.similarNames(k)...)
 	if len(m.reserved[k]) > 0 {
 		reasons.With(reason, reasons.New(reasons.SlotsStayOpen, "nodes", m.nodeList(m.reserved[k])))
 	}
@@ -49,9 +49,9 @@ func (c *cluster) unknownLabels(k int) []string {
 	})
 }
 
-// nearMisses returns names in `nodes` and `where` that match no node but are similar to
+// similarNames returns names in `nodes` and `where` that match no node but are similar to
 // a value that nodes have.
-func (c *cluster) nearMisses(k int) []*v1.Reason {
+func (c *cluster) similarNames(k int) []*v1.Reason {
 	var misses []*v1.Reason
 	check := func(key, label string, wanted []string) {
 		var values []string
@@ -82,8 +82,8 @@ func (c *cluster) nearMisses(k int) []*v1.Reason {
 	return misses
 }
 
-// whereData returns which nodes have the mailboxes of some services on their own disks.
-func (c *cluster) whereData(services []int) []*v1.Reason {
+// mailboxReasons returns which nodes have the mailboxes of some services on their own disks.
+func (c *cluster) mailboxReasons(services []int) []*v1.Reason {
 	var places []*v1.Reason
 	for _, s := range services {
 		if len(c.services[s].MailboxNodes) > 0 {

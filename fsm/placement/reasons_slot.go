@@ -13,18 +13,18 @@ type slotReasons struct {
 	// drain, and not because the topology changed. Each new member replaces one of them.
 	left [][]int
 	// cached lets slots with the same cause share one message, which is never changed.
-	cached map[advantage]*v1.Reason
+	cached map[slotCause]*v1.Reason
 }
 
-// advantage identifies why a node is a member of a pool.
-type advantage struct {
+// slotCause identifies why a node is a member of a pool.
+type slotCause struct {
 	code string
 	pool int
 	has  uint64 // the pool's services that the node has already, as one bit for each
 }
 
 func (m *membership) newSlotReasons() *slotReasons {
-	r := &slotReasons{membership: m, left: make([][]int, len(m.pools)), cached: map[advantage]*v1.Reason{}}
+	r := &slotReasons{membership: m, left: make([][]int, len(m.pools)), cached: map[slotCause]*v1.Reason{}}
 	for k, o := range m.openings {
 		for i, why := range o.refusals {
 			if (why == slotLost || why == eligible.Drained) && o.hasSlot[i] && !m.hasSlot(i, k) {
@@ -53,12 +53,12 @@ func (r *slotReasons) reason(i, k int) *v1.Reason {
 			}
 		}
 	}
-	a := r.advantage(i, k)
+	a := r.slotCause(i, k)
 	if len(more) > 0 {
-		return reasons.With(r.advantageReason(a), more...)
+		return reasons.With(r.causeReason(a), more...)
 	}
 	if r.cached[a] == nil {
-		r.cached[a] = r.advantageReason(a)
+		r.cached[a] = r.causeReason(a)
 	}
 	return r.cached[a]
 }
@@ -88,7 +88,7 @@ func (c *cluster) lossReason(i int, services []int, args ...string) *v1.Reason {
 	return reasons.New(reasons.NodeAway, "node", n.GetId())
 }
 
-func (r *slotReasons) advantage(i, k int) advantage {
+func (r *slotReasons) slotCause(i, k int) slotCause {
 	n, pool := &r.nodes[i], &r.pools[k]
 	has := uint64(0)
 	for at, s := range pool.services {
@@ -98,20 +98,20 @@ func (r *slotReasons) advantage(i, k int) advantage {
 	}
 	switch {
 	case r.openings[k].hasSlot[i]:
-		return advantage{code: reasons.SlotKept}
+		return slotCause{code: reasons.SlotKept}
 	case n.standsIn[k]:
-		return advantage{code: reasons.SlotFromStandIn}
+		return slotCause{code: reasons.SlotFromStandIn}
 	case has > 0:
-		return advantage{reasons.SlotServesAlready, k, has}
+		return slotCause{reasons.SlotServesAlready, k, has}
 	case pool.GetAll():
-		return advantage{code: reasons.SlotLeftOver}
+		return slotCause{code: reasons.SlotLeftOver}
 	case len(pool.GetSpread()) > 0:
-		return advantage{code: reasons.SlotSpreads, pool: k}
+		return slotCause{code: reasons.SlotSpreads, pool: k}
 	}
-	return advantage{code: reasons.SlotRank}
+	return slotCause{code: reasons.SlotRank}
 }
 
-func (r *slotReasons) advantageReason(a advantage) *v1.Reason {
+func (r *slotReasons) causeReason(a slotCause) *v1.Reason {
 	switch pool := r.pools[a.pool]; a.code {
 	case reasons.SlotServesAlready:
 		var have []string

@@ -23,7 +23,7 @@ func (s *standIns) replacementReason(k, from, i int) *v1.Reason {
 }
 
 // forFloorReason returns why a node stands in for a floor. from is the lost node, or noNode.
-func (s *standIns) forFloorReason(service int, x *demand, from int, best *candidate) *v1.Reason {
+func (s *standIns) forFloorReason(service int, x *floorCount, from int, best *candidate) *v1.Reason {
 	reason := reasons.New(reasons.StandInForFloor, "service", s.services[service].GetName(), "floor", reasons.Number(x.least), "part", x.name,
 		"by", best.rank.chosenBy(true), "member_of", s.memberOf(best.node))
 	if from != noNode {
@@ -60,11 +60,11 @@ func (s *standIns) memberOf(i int) string {
 	return s.pools[s.slots[i][0]].GetName()
 }
 
-// mostLost limits how many lost nodes a shortage names.
-const mostLost = 8
+// maxListedLosses limits how many lost nodes a shortage names.
+const maxListedLosses = 8
 
 // floorShortReason returns why a floor is not met.
-func (s *standIns) floorShortReason(service int, x *demand) *v1.Reason {
+func (s *standIns) floorShortReason(service int, x *floorCount) *v1.Reason {
 	name := s.services[service].GetName()
 	counts := map[eligible.Code]int{}
 	var lost []int
@@ -85,12 +85,12 @@ func (s *standIns) floorShortReason(service int, x *demand) *v1.Reason {
 	case x.nodes == x.have:
 		reasons.With(reason, reasons.New(reasons.NoOtherNode, "service", name))
 	default:
-		for _, i := range s.sortedByID(lost)[:min(len(lost), mostLost)] {
+		for _, i := range s.sortedByID(lost)[:min(len(lost), maxListedLosses)] {
 			reasons.With(reason, s.lossReason(i, []int{service}))
 		}
 	}
 	if counts[eligible.DataElsewhere] > 0 {
-		reasons.With(reason, s.whereData([]int{service})...)
+		reasons.With(reason, s.mailboxReasons([]int{service})...)
 	}
 	return reason
 }

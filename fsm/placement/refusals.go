@@ -19,16 +19,16 @@ const (
 	plannedElsewhere
 )
 
-// passes reports whether a refusal is temporary, such as a node that is down.
-func passes(r eligible.Code) bool { return r > eligible.Observes && r != plannedElsewhere }
+// isTemporary reports whether a refusal is temporary, such as a node that is down.
+func isTemporary(r eligible.Code) bool { return r > eligible.Observes && r != plannedElsewhere }
 
-// open reports whether a node may be a member of a pool, without regard to the needs of
+// isAvailable reports whether a node may be a member of a pool, without regard to the needs of
 // other pools.
-func open(r eligible.Code) bool { return r == eligible.Yes || r == plannedElsewhere }
+func isAvailable(r eligible.Code) bool { return r == eligible.Yes || r == plannedElsewhere }
 
-// fits reports whether a node counts for the size of a pool. It does not count if it is
+// countsForSize reports whether a node counts for the size of a pool. It does not count if it is
 // drained or observed, or if the topology, labels, claims or mailboxes rule it out.
-func fits(r eligible.Code) bool { return r == eligible.Yes || r > eligible.Observes }
+func countsForSize(r eligible.Code) bool { return r == eligible.Yes || r > eligible.Observes }
 
 // findRefusals finds out why nodes may not be members of pools.
 func (c *cluster) findRefusals() {

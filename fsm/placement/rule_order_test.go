@@ -29,7 +29,7 @@ func TestRuleObserversKeepTheirSlotsBeforeMembersAreUp(t *testing.T) {
 	}
 }
 
-func TestRuleNewSlotsGoToNodesThatAreUpBeforeThoseWhoHadThem(t *testing.T) {
+func TestRuleNodesThatAreUpComeBeforeFormerMembers(t *testing.T) {
 	nodes := plainNodes(2)
 	serves(nodes[1], "old", "imap").Settings.Cordoned = true
 	v := View{Topology: topologyOf(count("imap", 1, "imap")), Nodes: nodes, Prefer: []*v1.Slot{{Pool: "imap", Node: "node-2"}}}
@@ -38,7 +38,7 @@ func TestRuleNewSlotsGoToNodesThatAreUpBeforeThoseWhoHadThem(t *testing.T) {
 	}
 }
 
-func TestRuleThoseWhoHadTheSlotsComeBeforeFloorsOverParts(t *testing.T) {
+func TestRuleFormerMembersComeBeforeFloorsOverParts(t *testing.T) {
 	top := topologyOf(count("imap", 1, "imap"))
 	top.Services = []*v1.Service{{Name: "imap", Floors: []*v1.Floor{floorIn(1, "region", "b")}}}
 	v := View{Topology: top, Nodes: tenNodes(), Prefer: []*v1.Slot{{Pool: "imap", Node: "node-9"}}}
@@ -108,7 +108,7 @@ func TestRuleStartsComeBeforeRestarts(t *testing.T) {
 	}
 }
 
-func TestRuleRestartsComeBeforeDrainsCalledOff(t *testing.T) {
+func TestRuleRestartsComeBeforeCancelledDrains(t *testing.T) {
 	nodes := plainNodes(2)
 	together(nodes[0], "imap", "jmap")
 	serves(nodes[0], "old", "imap")
@@ -121,7 +121,7 @@ func TestRuleRestartsComeBeforeDrainsCalledOff(t *testing.T) {
 	}
 }
 
-func TestRuleDrainsCalledOffComeBeforeSlotsThatChangeHands(t *testing.T) {
+func TestRuleCancelledDrainsComeBeforeMovedSlots(t *testing.T) {
 	nodes := plainNodes(2)
 	serves(nodes[0], "web", "jmap", "imap")
 	nodes[0].Assignments[1].Wanted = v1.Wanted_WANTED_DRAINING
@@ -131,7 +131,7 @@ func TestRuleDrainsCalledOffComeBeforeSlotsThatChangeHands(t *testing.T) {
 	}
 }
 
-func TestRuleSlotsThatChangeHandsComeBeforeCapacity(t *testing.T) {
+func TestRuleMovedSlotsComeBeforeCapacity(t *testing.T) {
 	nodes := plainNodes(2)
 	serves(nodes[0], "old", "imap")
 	serves(nodes[1], "imap", "imap")

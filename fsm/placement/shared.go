@@ -28,7 +28,7 @@ func (c *cluster) openShared(k int, given []bool) (o opening, lost bool) {
 			r = eligible.Yes // nothing must start there
 		}
 		o.refusals[i] = r
-		if fits(r) {
+		if countsForSize(r) {
 			fit++
 		}
 		if r == eligible.Yes {

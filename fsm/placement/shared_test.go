@@ -88,7 +88,7 @@ func TestASharedSlotIsNotHeldByWhatAnotherPoolWillHave(t *testing.T) {
 	}
 }
 
-func TestWhatIsThereForALaterSharedPoolDoesNotCount(t *testing.T) {
+func TestServicesOfALaterSharedPoolDoNotCount(t *testing.T) {
 	top := topologyOf(shared(count("web", 1, "webdav")), shared(where(count("files", 1, "webdav"), "id", "node-2")))
 	nodes := plainNodes(2)
 	before := slots(place(t, top, nodes))

@@ -21,9 +21,9 @@ type sizing struct {
 // so every slot that could be filled before can still be filled (Shapley, Complements
 // and substitutes in the optimal assignment problem, 1962).
 func (c *cluster) sizes() sizing {
-	m := c.matching(fits)
+	m := c.matching(countsForSize)
 	s := sizing{wanted: make([]int, len(c.pools))}
-	for _, k := range c.byUrgency() {
+	for _, k := range c.fillOrder() {
 		if kind(c.pools[k].Pool) != byCount {
 			continue
 		}
@@ -37,7 +37,7 @@ func (c *cluster) sizes() sizing {
 			if kind(c.pools[k].Pool) != byWeight || closed[k] || c.pools[k].GetWeight() == 0 {
 				continue
 			}
-			if best < 0 || entitled(c.pools[k].GetWeight(), m.Got[k], c.pools[best].GetWeight(), m.Got[best]) {
+			if best < 0 || hasBetterClaim(c.pools[k].GetWeight(), m.Got[k], c.pools[best].GetWeight(), m.Got[best]) {
 				best = k
 			}
 		}
@@ -51,7 +51,7 @@ func (c *cluster) sizes() sizing {
 		s.wanted[best]++
 		s.awards = append(s.awards, best)
 	}
-	for _, k := range c.byUrgency() {
+	for _, k := range c.fillOrder() {
 		if kind(c.pools[k].Pool) != byAll {
 			continue
 		}
@@ -66,8 +66,8 @@ func (c *cluster) matching(may func(r eligible.Code) bool) *solver.Matching {
 	return solver.MatchingOf(len(c.nodes), c.exclusive, func(i, k int) bool { return may(c.refusals[k][i]) })
 }
 
-// entitled reports whether weight a has a strictly better claim to the next slot than
+// hasBetterClaim reports whether weight a has a strictly better claim to the next slot than
 // weight b: a/(2s+1) > b/(2t+1), where s and t are the slots that they have.
-func entitled(a uint32, aSlots int, b uint32, bSlots int) bool {
+func hasBetterClaim(a uint32, aSlots int, b uint32, bSlots int) bool {
 	return uint64(a)*uint64(2*bSlots+1) > uint64(b)*uint64(2*aSlots+1)
 }

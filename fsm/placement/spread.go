@@ -37,7 +37,7 @@ func (x *choice) findPlaces(quotas [][]quota) partition {
 func (x *choice) fitting(k int, p partition) []int {
 	fitting := make([]int, len(p.samples))
 	for i, r := range x.openings[k].refusals {
-		if fits(r) {
+		if countsForSize(r) {
 			fitting[p.of[i]]++
 		}
 	}

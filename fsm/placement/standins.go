@@ -71,7 +71,7 @@ func (c *cluster) reachedPools(i, service int) []int {
 }
 
 // floorsWithStandIns returns the floors of a service, with the members and stand-ins that serve it.
-func (s *standIns) floorsWithStandIns(service int) *demands {
+func (s *standIns) floorsWithStandIns(service int) *serviceFloors {
 	d := s.floors[service].withMembers(s.nodes, func(i int) bool { return s.hasSlotFor(i, service) && !s.nodes[i].hasLost(service) })
 	for _, x := range s.list {
 		if x.service == service && x.counted {

@@ -17,7 +17,7 @@ type candidate struct {
 
 // candidates returns the nodes that may stand in with a service, for each floor that is
 // not met. They are in the order of the properties that do not depend on the lost node.
-func (s *standIns) candidates(service int, d *demands) [][]*candidate {
+func (s *standIns) candidates(service int, d *serviceFloors) [][]*candidate {
 	var all []*candidate
 	for i := range s.nodes {
 		if s.standInRefusal(i, service) != eligible.Yes {
@@ -62,7 +62,7 @@ type row struct {
 
 // rowKey has the properties of a row that matter more than the order within it.
 type rowKey struct {
-	hindered, hasSlot bool
+	mustWait, hasSlot bool
 	presence          presence
 	zone, region      string
 	pending, pools    string
@@ -86,7 +86,7 @@ func (s *standIns) rows(candidates []*candidate, next []int) []*row {
 		n := s.nodes[one.node].Node
 		pending := filter(one.in[1:], func(at int) bool { return isNext[at] })
 		key := rowKey{
-			one.rank.hindered, one.rank.hasSlot, one.rank.presence, n.GetZone(), n.GetRegion(),
+			one.rank.mustWait, one.rank.hasSlot, one.rank.presence, n.GetZone(), n.GetRegion(),
 			string(appendNumbers(nil, pending...)), string(appendNumbers(nil, one.pools...)),
 		}
 		r := found[key]
@@ -100,7 +100,7 @@ func (s *standIns) rows(candidates []*candidate, next []int) []*row {
 }
 
 // best returns the best candidate that reaches the mailboxes of a lost node, or nil.
-func (s *standIns) best(d *demands, rows []*row, from lostMember) *candidate {
+func (s *standIns) best(d *serviceFloors, rows []*row, from lostMember) *candidate {
 	var best *candidate
 	for _, r := range rows {
 		if from.node != noNode && !slices.Contains(r.pools, from.pool) {

@@ -11,8 +11,8 @@ import (
 	"roster/fsm/location"
 )
 
-// coverBySight chooses stand-ins like coverFloorsOf, but compares all candidates each time.
-func (l *standIns) coverBySight(s int) {
+// coverByFullSearch chooses stand-ins like coverFloorsOf, but compares all candidates each time.
+func (l *standIns) coverByFullSearch(s int) {
 	d := l.floorsWithStandIns(s)
 	short := d.short()
 	var candidates []candidate
@@ -66,12 +66,12 @@ func (l *standIns) coverBySight(s int) {
 
 // coverFloorsOf compares only the first candidate of each row. The result must be the same as a
 // comparison of all candidates.
-func TestTheNearestOfTheFirstIsTheNearestOfAll(t *testing.T) {
+func TestGroupingCandidatesDoesNotChangeTheStandIns(t *testing.T) {
 	added := 0
 	rapid.Check(t, func(t *rapid.T) {
 		w := anyPartWorld(t)
 		for range rapid.IntRange(1, 4).Draw(t, "events") {
-			w.anything(t)
+			w.anyEvent(t)
 			v := View{Topology: w.top, Nodes: w.nodes, Now: w.now, Floors: w.floors, Parts: w.parts}
 			var both [2]*standIns
 			for at := range both {
@@ -82,15 +82,15 @@ func TestTheNearestOfTheFirstIsTheNearestOfAll(t *testing.T) {
 				l := c.chooseMembers().findLosses()
 				both[at] = l.newStandIns(l.replaceMembers(l.keepNeeded()))
 			}
-			rows, sight := both[0], both[1]
+			rows, fullSearch := both[0], both[1]
 			before := len(rows.list)
 			for s := range rows.services {
 				rows.coverFloorsOf(s, rows.floorsWithStandIns(s))
-				sight.coverBySight(s)
+				fullSearch.coverByFullSearch(s)
 			}
 			added += len(rows.list) - before
-			if !reflect.DeepEqual(rows.list, sight.list) {
-				t.Fatalf("by rows\n%v\nby sight\n%v%s", rows.list, sight.list, w.describe())
+			if !reflect.DeepEqual(rows.list, fullSearch.list) {
+				t.Fatalf("by rows\n%v\nby full search\n%v%s", rows.list, fullSearch.list, w.describe())
 			}
 			w.step()
 		}

@@ -34,7 +34,7 @@ func (l *losses) coverFloors(before, failing []standIn) (all []standIn, shortage
 // coverFloorsOf adds stand-ins for a service until its floors are met, or no node is left.
 // It begins with the smallest parts. If parts are nested or do not overlap, this needs the
 // fewest stand-ins. If they overlap partly, removeUnneeded removes the others.
-func (s *standIns) coverFloorsOf(service int, d *demands) {
+func (s *standIns) coverFloorsOf(service int, d *serviceFloors) {
 	short := d.short()
 	if len(short) == 0 {
 		return
@@ -70,7 +70,7 @@ func (s *standIns) coverFloorsOf(service int, d *demands) {
 // several stores, each pool that lost a node needs a stand-in that reaches its store.
 // skipped has the pools for which there is no such node. nextLoss returns false if no
 // further stand-in would help.
-func (s *standIns) nextLoss(service int, x *demand, lost []lostMember, skipped []int) (lostMember, bool) {
+func (s *standIns) nextLoss(service int, x *floorCount, lost []lostMember, skipped []int) (lostMember, bool) {
 	switch {
 	case len(lost) == 0:
 		return lostMember{noNode, noPool}, len(skipped) == 0
@@ -93,7 +93,7 @@ func (s *standIns) nextLoss(service int, x *demand, lost []lostMember, skipped [
 
 // removeUnneeded removes the stand-ins from index since on, if all floors are
 // met without them.
-func (s *standIns) removeUnneeded(d *demands, since int) {
+func (s *standIns) removeUnneeded(d *serviceFloors, since int) {
 	for at := len(s.list) - 1; at >= since; at-- {
 		n := s.nodes[s.list[at].node].Node
 		if !slices.ContainsFunc(d.of(n), func(one int) bool { return d.all[one].have <= d.all[one].least }) {

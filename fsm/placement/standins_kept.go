@@ -109,7 +109,7 @@ func (l *losses) incomplete(k int) *v1.Reason {
 // temporary condition or a drain ends.
 func (l *losses) mayGetMember(k int) bool {
 	for i, r := range l.openings[k].refusals {
-		if (l.hasNoSlot(i) || k >= l.exclusive) && !l.hasSlot(i, k) && (r == eligible.Drained || passes(r)) {
+		if (l.hasNoSlot(i) || k >= l.exclusive) && !l.hasSlot(i, k) && (r == eligible.Drained || isTemporary(r)) {
 			return true
 		}
 	}

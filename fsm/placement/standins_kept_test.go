@@ -59,7 +59,7 @@ func TestTheLossOfAnyOneNodeOfTheExamplesMovesNothing(t *testing.T) {
 	}
 }
 
-func TestBothCarriersOfWebdavInTheExamples(t *testing.T) {
+func TestLosingBothWebdavNodesOfTheExamples(t *testing.T) {
 	for name, want := range map[string]struct{ nodes, standIns string }{
 		"service-specific": {"node-5 node-6", "node-4: webdav for webdav"},
 		"weighted":         {"node-5 node-6", "node-4: jmap for web; node-4: webdav for web"},
@@ -124,7 +124,7 @@ func TestAFloorGetsAsManyStandInsAsItNeeds(t *testing.T) {
 
 // One of two lost nodes comes back. The floor no longer needs the stand-in, but the pool
 // is not complete.
-func TestAStandInStaysUntilItsPoolIsWhole(t *testing.T) {
+func TestAStandInStaysUntilItsPoolIsComplete(t *testing.T) {
 	w := newWorld(t, topologyOf(count("files", 2, "webdav"), count("mail", 2, "imap")), plainNodes(4))
 	w.kill("node-1", "node-2")
 	w.step()
@@ -236,7 +236,7 @@ func TestAStandInThatFailsGoesElsewhereAndNotBack(t *testing.T) {
 	}
 }
 
-func TestAFloorWithoutALossIsNobodysBusiness(t *testing.T) {
+func TestAFloorThatIsMetOrNotInForceNeedsNoStandIn(t *testing.T) {
 	w := newWorld(t, topologyOf(count("files", 1, "webdav"), count("mail", 2, "imap")), plainNodes(3))
 	if got := standInsOf(w.place()); got != "" {
 		t.Errorf("stand-ins are %s", got)
@@ -276,7 +276,7 @@ func TestADrainedNodeIsReplacedFirst(t *testing.T) {
 }
 
 // The operator removed or renamed the pool, so its stand-in must end.
-func TestAStandInOfAPoolThatIsNoMoreIsGivenBack(t *testing.T) {
+func TestAStandInOfARemovedPoolEnds(t *testing.T) {
 	w := newWorld(t, topologyOf(count("files", 1, "webdav"), count("mail", 2, "imap")), plainNodes(3))
 	w.kill("node-1")
 	w.step()

@@ -68,7 +68,7 @@ func (s *standIns) idle(k int, replacements []int, failing []standIn) []int {
 	}
 	var idle []int
 	for i, r := range s.openings[k].refusals {
-		if !s.hasNoSlot(i) || s.hasSlot(i, k) || busy[i] || !open(r) {
+		if !s.hasNoSlot(i) || s.hasSlot(i, k) || busy[i] || !isAvailable(r) {
 			continue
 		}
 		ask := eligible.Ask{Node: s.nodes[i].host, Pool: s.pools[k].rules, MayNotStandIn: s.mayNotStandIn(i)}

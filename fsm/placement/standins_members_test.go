@@ -24,7 +24,7 @@ func egress(p *v1.Pool) *v1.Pool { return where(p, "egress", "yes") }
 
 // All hosts that may send mail are lost. No other host may begin to send, and the
 // shortage must say why.
-func TestNoNodeStandsInThatNoPoolWouldTakeForWhatItIs(t *testing.T) {
+func TestAStandInNeedsTheLabelsOfAPool(t *testing.T) {
 	for name, lose := range map[string]func(w *world, id string){
 		"down":    func(w *world, id string) { w.kill(id) },
 		"drained": (*world).drain,
@@ -46,13 +46,13 @@ func TestNoNodeStandsInThatNoPoolWouldTakeForWhatItIs(t *testing.T) {
 						t.Fatalf("after %s %s sends mail: %s", wait, l.Node, reasons.Key(l.Reason))
 					}
 				}
-				said := 0
+				keys := 0
 				for _, s := range target.Shortages {
 					if s.Service == "smtp-outbound" && strings.Contains(reasons.Key(s.Reason), reasons.NodeOutsidePools) {
-						said++
+						keys++
 					}
 				}
-				if said != 2 {
+				if keys != 2 {
 					t.Errorf("after %s shortages are %v", wait, target.Shortages)
 				}
 			}

@@ -12,7 +12,7 @@ import (
 // rank has the properties by which stand-ins are chosen. The most important one comes
 // first. A new property that comes before otherZone also belongs in rowKey.
 type rank struct {
-	hindered     bool     // a start would have to wait for a floor, or for a service that must never stop
+	mustWait     bool     // a start would have to wait for a floor, or for a service that must never stop
 	presence     presence // the least among the services: absent needs a start, draining an undrain
 	covers       int      // how many unmet floors it would count for
 	hasSlot      bool     // in any pool
@@ -27,15 +27,15 @@ type rank struct {
 
 func (a *rank) compare(b *rank) int {
 	return cmp.Or(
-		later(a.hindered, b.hindered),
+		falseFirst(a.mustWait, b.mustWait),
 		cmp.Compare(b.presence, a.presence),
 		cmp.Compare(b.covers, a.covers),
-		later(a.hasSlot, b.hasSlot),
-		later(a.otherZone, b.otherZone),
-		later(a.otherRegion, b.otherRegion),
+		falseFirst(a.hasSlot, b.hasSlot),
+		falseFirst(a.otherZone, b.otherZone),
+		falseFirst(a.otherRegion, b.otherRegion),
 		cmp.Compare(a.priority, b.priority),
 		cmp.Compare(uint64(a.load)*uint64(b.capacity), uint64(b.load)*uint64(a.capacity)),
-		later(a.startRestart, b.startRestart),
+		falseFirst(a.startRestart, b.startRestart),
 		cmp.Compare(b.capacity, a.capacity),
 		Compare(a.id, b.id),
 	)
@@ -58,9 +58,9 @@ func (s *standIns) rank(from, i int, services []int) rank {
 		r.presence = min(r.presence, f.assigned)
 		if f.assigned == absent && f.daemon != 0 {
 			r.startRestart = true
-			r.hindered = r.hindered || s.mustNotRestart(i, claim.GetDaemon())
+			r.mustWait = r.mustWait || s.mustNotRestart(i, claim.GetDaemon())
 		}
-		r.hindered = r.hindered || claim.GetNeverStop() && f.assigned != serving
+		r.mustWait = r.mustWait || claim.GetNeverStop() && f.assigned != serving
 	}
 	return r
 }

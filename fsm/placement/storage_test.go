@@ -112,7 +112,7 @@ func TestOnlyNodesWithTheSameStoreTakeOver(t *testing.T) {
 			}
 		}
 		for range rapid.IntRange(1, 6).Draw(t, "events") {
-			w.anything(t)
+			w.anyEvent(t)
 			served := map[[2]string]map[string]int{} // by pool and service, then store
 			for _, n := range w.nodes {
 				for _, a := range n.Assignments {

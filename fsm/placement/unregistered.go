@@ -17,10 +17,10 @@ func Unknown(top *v1.Topology, nodes []*v1.Node) []*v1.Shortage {
 	var shortages []*v1.Shortage
 	for _, pool := range top.GetPools() {
 		named := slices.Concat(pool.GetNodes(), pool.GetWhere()["id"].GetValues())
-		if strangers := UnregisteredIDs(named, nodes); len(strangers) > 0 {
+		if unknown := UnregisteredIDs(named, nodes); len(unknown) > 0 {
 			shortages = append(shortages, &v1.Shortage{
-				Pool: pool.GetName(), Wanted: uint32(len(named)), Got: uint32(len(named) - len(strangers)),
-				Reason: NotRegistered(pool.GetName(), "nodes", strangers, nodes),
+				Pool: pool.GetName(), Wanted: uint32(len(named)), Got: uint32(len(named) - len(unknown)),
+				Reason: NotRegistered(pool.GetName(), "nodes", unknown, nodes),
 			})
 		}
 	}
@@ -37,28 +37,28 @@ func UnregisteredIDs(patterns []string, nodes []*v1.Node) []string {
 	for _, n := range nodes {
 		known[n.GetId()] = true
 	}
-	var strangers []string
+	var unknown []string
 	for _, id := range patterns {
-		if !strings.Contains(id, "[") && !known[id] && !slices.Contains(strangers, id) {
-			strangers = append(strangers, id)
+		if !strings.Contains(id, "[") && !known[id] && !slices.Contains(unknown, id) {
+			unknown = append(unknown, id)
 		}
 	}
-	return sorted(strangers)
+	return sorted(unknown)
 }
 
 // NotRegistered returns the reason that a key of a pool names nodes which are not
 // registered. It suggests similar ids.
-func NotRegistered(pool, key string, strangers []string, nodes []*v1.Node) *v1.Reason {
+func NotRegistered(pool, key string, unknown []string, nodes []*v1.Node) *v1.Reason {
 	ids := make([]string, len(nodes))
 	for i, n := range nodes {
 		ids[i] = n.GetId()
 	}
 	sorted(ids)
 	var similar []string
-	for _, id := range strangers[:min(len(strangers), fewFacts)] {
+	for _, id := range unknown[:min(len(unknown), maxListedNodes)] {
 		if near, ok := spelling.Nearest(id, ids); ok && !slices.Contains(similar, near) {
 			similar = append(similar, near)
 		}
 	}
-	return reasons.New(reasons.NodesNotRegistered, "pool", pool, "key", key, "nodes", reasons.List(strangers), "similar", reasons.List(similar))
+	return reasons.New(reasons.NodesNotRegistered, "pool", pool, "key", key, "nodes", reasons.List(unknown), "similar", reasons.List(similar))
 }

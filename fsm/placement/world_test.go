@@ -96,13 +96,13 @@ func (w *world) apply(target *Target) {
 		var set []*v1.Assignment
 		for _, a := range n.Assignments {
 			pool, kept := slots[a.Service]
-			standIn, lent := standIns[a.Service]
+			standIn, isStandIn := standIns[a.Service]
 			switch {
 			case kept && (n.State != v1.NodeState_NODE_STATE_DOWN || pool == a.Pool):
 				a.Pool, a.StandIn, a.Wanted = pool, false, v1.Wanted_WANTED_SERVING
 			case n.State == v1.NodeState_NODE_STATE_DOWN:
 				a.StandIn = a.StandIn || !kept
-			case lent:
+			case isStandIn:
 				a.Pool, a.StandIn, a.Wanted = standIn, true, v1.Wanted_WANTED_SERVING
 			default:
 				if record.Report(n, a.Service).GetState() != v1.ServiceState_SERVICE_STATE_SERVING {

@@ -55,7 +55,7 @@ func (m *Matching) Add(fits []bool, nodes int) {
 // Grow gives a pool more nodes until it has size nodes. If that is not possible, it
 // returns the pools that compete for the same nodes, this one included. All nodes that
 // any of them could use are in one of them (Hall, On representatives of subsets, 1935).
-func (m *Matching) Grow(pool, size int) (rivals []int) {
+func (m *Matching) Grow(pool, size int) (competitors []int) {
 	for m.Got[pool] < size {
 		reached, end := m.search(pool)
 		if end == start {
@@ -125,18 +125,18 @@ func (m *Matching) Fix(pool int) {
 	}
 }
 
-// Rivals returns the pools that have nodes which fit this pool.
-func (m *Matching) Rivals(pool int) []int {
-	var rivals []int
+// Competitors returns the pools that have nodes which fit this pool.
+func (m *Matching) Competitors(pool int) []int {
+	var competitors []int
 	for r := range m.Got {
 		for c := range m.fits {
 			if m.fits[c][pool] && (m.held[c][r] > 0 || m.fixed[c][r]) {
-				rivals = append(rivals, r)
+				competitors = append(competitors, r)
 				break
 			}
 		}
 	}
-	return rivals
+	return competitors
 }
 
 // Fitting returns the number of nodes that fit any of some pools, whatever pool they are

@@ -8,7 +8,7 @@ import (
 )
 
 // A matching grows until the next node is not possible in any other way either. Then the
-// rivals have all nodes that fit any of them.
+// competitors have all nodes that fit any of them.
 func TestNoMatchingIsLarger(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pools, nodes := rapid.IntRange(1, 3).Draw(t, "pools"), rapid.IntRange(0, 6).Draw(t, "nodes")
@@ -24,20 +24,20 @@ func TestNoMatchingIsLarger(t *testing.T) {
 		for range 4 {
 			k := rapid.IntRange(0, pools-1).Draw(t, "pool")
 			before := slices.Clone(m.Got)
-			rivals := m.Grow(k, m.Got[k]+rapid.IntRange(1, 2).Draw(t, "more"))
+			competitors := m.Grow(k, m.Got[k]+rapid.IntRange(1, 2).Draw(t, "more"))
 			want := slices.Clone(m.Got)
-			if rivals != nil {
+			if competitors != nil {
 				want[k]++
 			}
-			if possible(fits, want, 0) != (rivals == nil) {
-				t.Fatalf("%v grew to %v, rivals %v, with %v", before, m.Got, rivals, fits)
+			if possible(fits, want, 0) != (competitors == nil) {
+				t.Fatalf("%v grew to %v, competitors %v, with %v", before, m.Got, competitors, fits)
 			}
 			members := 0
-			for _, r := range rivals {
+			for _, r := range competitors {
 				members += m.Got[r]
 			}
-			if rivals != nil && members != m.Fitting(rivals...) {
-				t.Fatalf("rivals %v have %d nodes, with %v", rivals, members, fits)
+			if competitors != nil && members != m.Fitting(competitors...) {
+				t.Fatalf("competitors %v have %d nodes, with %v", competitors, members, fits)
 			}
 		}
 	})

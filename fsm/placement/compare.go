@@ -56,8 +56,8 @@ func sorted(ids []string) []string {
 	return ids
 }
 
-// later sorts false before true.
-func later(a, b bool) int {
+// falseFirst sorts false before true.
+func falseFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0
