@@ -44,7 +44,11 @@ func (g *graph) edges(v int, visit func(e *edge)) {
 			if to == m.pool {
 				continue
 			}
-			e.to, e.b = g.vertexOf(members{m.class, to}), to
+			// This repeats vertexOf, because a call here makes the search measurably slower.
+			e.to, e.b = g.idle, to
+			if to < len(c.pools) {
+				e.to = g.leaf[c.pools[to]][c.place]
+			}
 			e.cost = c.costs[to]
 			e.cost.Sub(&c.costs[m.pool])
 			visit(&e)
