@@ -57,12 +57,12 @@ func (d *draft) applyTopology(c *storev1.ApplyTopology) *storev1.Result {
 func (d *draft) allowBelowFloor(c *storev1.ApplyTopology) {
 	if c.GetAllowBelowFloor() && d.order.GetOpen() && !d.order.GetAllowBelowFloor() {
 		d.editOrder().AllowBelowFloor = true
-		d.noteChange() // The result only says that the topology is the same.
+		d.noteChange() // The state changes, although the result reports an unchanged topology.
 		d.emit(&v1.Event{Kind: EventBelowFloorAllowed, Revision: d.revision()})
 	}
 }
 
-// nextRevision returns a topology as the next revision.
+// nextRevision builds the record that stores t under the next revision number.
 func (d *draft) nextRevision(t *v1.Topology, source []byte, rollbackOf uint64) *v1.TopologyRevision {
 	return &v1.TopologyRevision{
 		Revision: d.revision() + 1, Topology: t, Source: source,

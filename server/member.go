@@ -108,7 +108,8 @@ func (m *Member) otherMembers() map[string]string {
 	return out
 }
 
-// newAPIServer returns a gRPC server with all services. Only the HTTP port calls the inner one.
+// newAPIServer returns a gRPC server with all services. inner is true for the in-memory
+// server that only the HTTP port calls.
 func (m *Member) newAPIServer(config *tls.Config, inner bool) *grpc.Server {
 	server := rpc.NewServer(rpc.ServerConfig{
 		TLS: config, Secure: m.cfg.secure(), Inner: inner, ClusterName: m.identity.ClusterName,

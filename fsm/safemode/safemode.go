@@ -167,8 +167,8 @@ func (s silence) safeMode(since *timestamppb.Timestamp, slow bool) *v1.SafeMode 
 	}
 }
 
-// anyDown reports whether a silent node is down or a check fails. Before that,
-// Roster replaces no node, so safe mode is not needed yet.
+// anyDown reports whether a silent node is marked down, or a node fails its check.
+// Roster replaces nodes only in these two cases, so only they need safe mode.
 func (v View) anyDown(s silence) bool {
 	return v.Down == nil || len(s.failing) > 0 || slices.ContainsFunc(s.silent, v.Down)
 }

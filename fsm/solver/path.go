@@ -56,8 +56,9 @@ func (g *graph) edges(v int, visit func(e *edge)) {
 	}
 }
 
-// augment moves nodes along the cheapest path from a vertex to idle or to the root of a
-// pool for which end returns true. It reports whether there is such a path.
+// augment moves nodes along the cheapest path that starts at the vertex from. The path ends
+// at the idle vertex, or at the root of a pool for which end returns true. augment reports
+// whether such a path exists.
 //
 // It uses Dijkstra's algorithm. Potentials make all costs non-negative, and the search
 // stops as soon as the path is known (Edmonds and Karp, 1972). The order in which the

@@ -43,7 +43,7 @@ func TestForTenNodesAPresetIsTheExample(t *testing.T) {
 }
 
 // fewest has the minimum number of nodes for each model, with the nodes of
-// LayNodes.
+// SampleNodes.
 var fewest = map[string]int{unified: 1, serviceSpecific: 5, weighted: 3, paired: 3, geographic: 7}
 
 func TestAPresetOfAnySizeIsItsModelAndReadsBack(t *testing.T) {

@@ -206,7 +206,7 @@ func (m *fixer) values(label string, servers map[string]*v1.Node) (taken, free [
 }
 
 // extraNode returns a new node that is a copy of a node that serves now. If a zone
-// or region can be lost, the new node is in another one. oneMore returns nil if
+// or region can be lost, the new node is in another one. extraNode returns nil if
 // no other zone or region exists.
 func (m *fixer) extraNode(services []string, of v1.LossKind) (extra *v1.Node, as, place string) {
 	servers := m.servingNodes(services)

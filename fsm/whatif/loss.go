@@ -54,11 +54,11 @@ func (c *Cluster) newLossAnalysis() *lossAnalysis {
 	return s
 }
 
-// group decides which nodes are examined together. The loss of either of two
-// nodes that no rule distinguishes has nearly the same consequences. One
-// difference remains: if two nodes could replace the lost one equally well, the
-// smaller id is chosen, and the two may be in different places. So small clusters
-// are examined node by node.
+// group decides which nodes are examined together. Nodes that all rules treat alike
+// form a class, and their losses have nearly the same consequences. Large clusters are
+// therefore examined by class. This is not exact: the smaller id decides between equally
+// good replacements, which may be in different places. So small clusters are examined
+// node by node.
 func (s *lossAnalysis) group() {
 	of, members := s.c.classes(s.nodes)
 	for _, m := range members {

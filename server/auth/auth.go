@@ -148,7 +148,7 @@ func (g *Guard) admit(ctx context.Context, method string) (_ context.Context, en
 	}
 	who, err := g.identify(ctx)
 	if g.joins(ctx, method) {
-		// The join token in the request says whether the caller may do this.
+		// The handler authorizes this call by the join token in the request.
 		who, err = identity.Identity{Cluster: g.config.ClusterName, Role: joining, Name: SourceOf(ctx)}, g.checkClusterID(ctx)
 	} else if err == nil {
 		err = g.authorise(ctx, method, who)

@@ -54,8 +54,8 @@ func (a *deadlineWriter) Flush() {
 // Unwrap lets http.ResponseController find the connection.
 func (a *deadlineWriter) Unwrap() http.ResponseWriter { return a.ResponseWriter }
 
-// readBodyFirst reads the body before the call begins. After that, the caller may wait for
-// any time, since a watch has no end.
+// readBodyFirst reads the whole body before it calls next. It then removes the read
+// deadline, because a watch may stay open without limit.
 func readBodyFirst(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))

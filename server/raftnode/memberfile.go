@@ -43,8 +43,8 @@ type identityFile struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// sum returns the checksum of the file. Another id or epoch would be valid text, but the
-// member could then not take part in its group.
+// sum returns the checksum of the file. A file with a damaged id or epoch may still
+// parse, and the member could then not take part in its Raft group.
 func (f identityFile) sum() string {
 	f.Certificates, f.Checksum = false, ""
 	text, _ := json.Marshal(f) // texts and numbers can always be encoded

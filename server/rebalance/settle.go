@@ -14,9 +14,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// settleRollout records that the operator's last order is finished. Nothing is left to do, or
-// only moves that cannot be made. The order is not finished while a freeze, safe mode,
-// a pause or a canary delays moves. It does this once per state.
+// settleRollout records that the operator's last order is finished. An order is finished
+// when no possible move remains. It stays open while a freeze, safe mode, a pause or a
+// canary delays moves. settleRollout writes at most once per state.
 //
 // It also deletes approvals that no longer apply. They must not permit moves after a
 // later loss.

@@ -24,12 +24,12 @@ func (t *sentenceWriter) add(rs ...*v1.Reason) { t.sentences = append(t.sentence
 // Other commands list all of them.
 const maxSimilar = 10
 
-// addEach adds one sentence for each element, at most mostOfAKind.
+// addEach adds one sentence for each element, at most maxSimilar.
 func addEach[T any](t *sentenceWriter, all []T, sentence func(T) *v1.Reason) {
 	t.add(limitedReasons(all, sentence)...)
 }
 
-// limitedReasons returns one reason for each element. It returns at most mostOfAKind, and then the
+// limitedReasons returns one reason for each element. It returns at most maxSimilar, and then the
 // number of the others.
 func limitedReasons[T any](all []T, sentence func(T) *v1.Reason) (out []*v1.Reason) {
 	for i, one := range all {

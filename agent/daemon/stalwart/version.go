@@ -28,7 +28,7 @@ type Facts struct {
 	ownPaths bool
 }
 
-// Look reads the operator's config. The format shows the version: JSON is 0.16.
+// Look reads the operator's config. A config in JSON format means Stalwart 0.16.
 func Look(path string) (Facts, error) {
 	text, err := os.ReadFile(path) //nolint:gosec // from this host's own config
 	if err != nil {
