@@ -202,7 +202,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, e
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
 	var err error
 	if w.drains, err = readDrains(filepath.Join(spec.Dir, "drains")); err != nil {
-		a.log.Error("the record of drains cannot be read: their time begins again", "daemon", w.name, "error", err)
+		a.log.Error("cannot read the saved drains; their timers start again", "daemon", w.name, "error", err)
 	}
 	if w.driver == nil {
 		if w.driver, err = openDriver(d, spec, w.mode); err != nil {

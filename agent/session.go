@@ -165,7 +165,7 @@ func (s *session) watch(ctx, outer context.Context) (*session, error) {
 		case ack := <-s.acked:
 			silence.Reset(s.ackTimeout())
 			if err := s.a.membership.update(ack); err != nil {
-				s.a.log.Error("the list of members could not be kept", "error", err)
+				s.a.log.Error("cannot save the list of members", "error", err)
 			}
 			if s.a.renewal != nil {
 				s.a.renewal.Trust(ack.GetTrust())

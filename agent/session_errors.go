@@ -66,5 +66,5 @@ func (t *sessionErrors) log(err error) {
 		return
 	}
 	t.last, t.at = text, time.Now()
-	t.logger.Warn("no session with any member; what is held is served on", "error", err)
+	t.logger.Warn("no session with any member; keeping the current set", "error", err)
 }

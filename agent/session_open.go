@@ -79,10 +79,10 @@ func (s *session) handshake(ctx context.Context) (err error) {
 		if errors.Is(err, errOtherCluster) {
 			return err
 		}
-		a.log.Error("what the member said could not be kept", "error", err)
+		a.log.Error("cannot save the cluster's id and members", "error", err)
 	}
 	if s.behind = held.after(lastOf(welcome.GetEpoch())); s.behind {
-		a.log.Warn("this agent is ahead of the cluster: it keeps serving what it holds",
+		a.log.Warn("this agent is ahead of the cluster: it keeps its current set",
 			"held_epoch", held.epoch, "cluster_epoch", welcome.GetEpoch())
 	}
 	s.heartbeat = cmp.Or(max(a.cfg.Heartbeat, 0), max(welcome.GetHeartbeatInterval().AsDuration(), 0), defaultHeartbeat)

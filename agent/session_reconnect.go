@@ -26,7 +26,7 @@ const (
 )
 
 // errNoCandidate is returned if the agent knows no member address.
-var errNoCandidate = errors.New("no member's address is known that may be dialled; without TLS only loopback may")
+var errNoCandidate = errors.New("no usable member address; without TLS, the agent connects only to loopback addresses")
 
 // keepSession keeps a session with one of the members until ctx ends. Without a
 // session the agent continues to apply the set that it has.

@@ -17,12 +17,12 @@ import (
 // Reasons for not accepting a set.
 var (
 	// errOlder means that the agent already has a newer set.
-	errOlder = errors.New("older than the set that is held")
+	errOlder = errors.New("older than the current set")
 	// errHeld means that the agent already has this set.
-	errHeld = errors.New("held already")
+	errHeld = errors.New("same as the current set")
 	// errUnmarkedEmpty means that the set has no assignments but is not marked as
 	// empty. Such a set may be a mistake.
-	errUnmarkedEmpty = errors.New("an empty list that does not say that it is meant")
+	errUnmarkedEmpty = errors.New("the set has no assignments but is not marked as empty")
 )
 
 // heldSet holds the newest set and the task of each daemon. An older set

@@ -44,13 +44,13 @@ func (a *Agent) acceptSets(ctx context.Context) {
 			return
 		case <-again:
 			if a.membership.saveAgain() {
-				a.log.Info("the set is kept for a restart again", "file", a.membership.path)
+				a.log.Info("saved the set after an earlier write failed", "file", a.membership.path)
 			}
 		case set := <-a.inbox:
 			err := a.accept(set, true)
 			a.reports.setAhead(errors.Is(err, errOlder))
 			if err != nil && !errors.Is(err, errHeld) {
-				a.log.Warn("a set is not acted on", "set", versionOf(set), "error", err)
+				a.log.Warn("ignoring a set", "set", versionOf(set), "error", err)
 			}
 		}
 	}
@@ -68,7 +68,7 @@ func (a *Agent) accept(set *v1.AssignmentSet, keep bool) error {
 		set = withExpireTimes(set, now)
 		if err := a.membership.storeSet(set, a.claims.GetMode()); err != nil {
 			// The agent must follow its members even if the disk is full.
-			a.log.Error("the set is acted on, but not kept for a restart yet; the write is tried again", "error", err)
+			a.log.Error("cannot save the set; applying it and retrying the write", "error", err)
 		}
 	}
 	r := limitsOf(set, now)
@@ -102,6 +102,6 @@ func (a *Agent) loadCache() {
 		set.Observe = true
 	}
 	if err := a.accept(set, false); err != nil {
-		a.log.Error("the cached set is not acted on", "file", path, "error", err)
+		a.log.Error("ignoring the cached set", "file", path, "error", err)
 	}
 }

@@ -142,7 +142,7 @@ func (w *worker) trackProcess(seen daemon.Observation) {
 	switch {
 	case !seen.Running && !seen.Adoptable:
 		if w.process != (processID{}) && w.wanted.Runs() {
-			w.a.log.Warn("daemon ended by itself", "daemon", w.name, "pid", w.process.pid, "detail", seen.Detail)
+			w.a.log.Warn("daemon exited unexpectedly", "daemon", w.name, "pid", w.process.pid, "detail", seen.Detail)
 		}
 		if w.process != (processID{}) {
 			w.resetProbes()

@@ -84,7 +84,7 @@ func (w *worker) recordDrains(t task, seen daemon.Observation) {
 		err = renameio.WriteFile(w.drains.path, text, 0o600)
 	}
 	if err != nil && !w.drains.unsaved {
-		w.a.log.Error("the begin of a drain is not kept for a restart of the agent yet; the write is tried again", "daemon", w.name, "error", err)
+		w.a.log.Error("cannot save the start time of a drain; retrying", "daemon", w.name, "error", err)
 	}
 	w.drains.unsaved = err != nil
 }

@@ -94,7 +94,7 @@ func (m *Member) hashes(ctx context.Context, index uint64) map[string]string {
 		return string(answer.GetHash()), err
 	})
 	for id, err := range failures {
-		m.log.Debug("a member did not say its state's hash", "of", state.Member(id).GetName(), "error", err)
+		m.log.Debug("a member did not report the hash of its state", "of", state.Member(id).GetName(), "error", err)
 	}
 	return hashes
 }

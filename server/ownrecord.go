@@ -43,7 +43,7 @@ func (m *Member) updateOwnRecord(ctx context.Context) error {
 				m.log.Warn("the cluster does not record this member's new addresses or version: "+text, "address", at.API, "raft_address", at.Raft)
 			}
 		case err != nil && ctx.Err() == nil:
-			m.log.Debug("not introduced yet", "error", err)
+			m.log.Debug("cannot record this member in the cluster yet", "error", err)
 		case m.machine.State().Member(m.identity.ID) != nil && !slices.Contains(m.raft.Voters(), m.identity.ID):
 			every = 100 * time.Millisecond
 		}

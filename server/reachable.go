@@ -119,7 +119,7 @@ func (m *Member) stayReachable(ctx context.Context) error {
 		since = now // the next attempt waits as long again
 		to := m.successor(now)
 		if to == "" {
-			m.log.Warn("most members do not reach this leader, and no other member can take over: none that most members reach has caught up", "address", m.raft.Addresses().API)
+			m.log.Warn("most members do not reach this leader; no reachable member has caught up, so none can take over", "address", m.raft.Addresses().API)
 			continue
 		}
 		m.log.Warn("most members do not reach this leader; it hands leadership over", "address", m.raft.Addresses().API, "to", m.machine.State().Member(to).GetName())

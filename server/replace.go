@@ -41,13 +41,13 @@ func (m *Member) replace(ctx context.Context) error {
 		cancel()
 		switch {
 		case err == nil:
-			m.log.Info("the member that this one replaces was removed", "replaced", old, "name", name)
+			m.log.Info("removed the replaced member", "replaced", old, "name", name)
 			return nil
 		case status.Code(err) == codes.NotFound:
 			return nil // it was removed before
 		case ctx.Err() == nil && err.Error() != logged:
 			logged = err.Error()
-			m.log.Warn("the member that this one replaces is not removed yet; it is tried again", "replaced", old, "name", name, "error", err)
+			m.log.Warn("cannot remove the replaced member yet; retrying", "replaced", old, "name", name, "error", err)
 		}
 		pause.For(ctx, replaceEvery)
 	}

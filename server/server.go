@@ -187,7 +187,7 @@ func (m *Member) Run(ctx context.Context) error {
 		case err := <-raftDone:
 			raftDone <- err
 			if err == nil {
-				err = errors.New("raft ended by itself")
+				err = errors.New("raft stopped unexpectedly")
 			}
 			return err
 		}

@@ -36,10 +36,10 @@ var (
 	// ErrAnswer means that the answer does not belong to this service's
 	// protocol, or reports a failure.
 	ErrAnswer = errors.New("unexpected answer")
-	// ErrUnknown means that the probe cannot tell whether the service works. It
+	// ErrUnknown means that the probe has no clear result whether the service works. It
 	// must not count as a failure of the service. ErrClosed and ErrSetting are
 	// also ErrUnknown.
-	ErrUnknown = errors.New("the probe cannot tell")
+	ErrUnknown = errors.New("the probe has no clear result")
 	// ErrSetting means that the endpoint's settings are wrong. TLSError is one
 	// example.
 	ErrSetting = errors.New("wrong setting of the endpoint")

@@ -143,7 +143,7 @@ func (s *site) refusedRestores(file string) {
 	refused(s.File("torn", string(whole[:len(whole)-7])), "", "not a whole snapshot", "another copy")
 	refused(s.File("flipped", string(flipped)), "", "not a whole snapshot", "another copy")
 	refused(filepath.Join(s.Dir, "missing"), "", "no such file")
-	refused(s.Dir, "", "it is no file")
+	refused(s.Dir, "", "it is not a file")
 	refused(file, s.Dir, "not empty")
 	result := cluster.Run(t, append([]string{"member", "restore"}, m.Place()...)...)
 	if result.Code != 1 {

@@ -85,7 +85,7 @@ func (l *Listener) evict(c *Conn, kind, key string) {
 		return
 	}
 	if l.warnings.Allow(kind+key, time.Now()) {
-		l.log.Warn("too many connections: the newest ones close the oldest ones", "port", l.Addr().String(), kind, key)
+		l.log.Warn("too many connections: closing the oldest to accept new ones", "port", l.Addr().String(), kind, key)
 	}
 	_ = c.Close() // an error changes nothing
 }

@@ -52,7 +52,7 @@ func (n *Node) refuseEpoch(epoch uint64) {
 	}
 	n.refusedEpoch.Store(epoch)
 	if err := n.updateMemberFile(func(i *Identity) { i.Refused = max(i.Refused, epoch) }); err != nil {
-		n.cfg.Logger.Warn("the refused epoch was not noted in the member's file", "error", err)
+		n.cfg.Logger.Warn("cannot save the refused epoch in the member's file", "error", err)
 	}
 }
 
@@ -70,7 +70,7 @@ func (n *Node) checkCluster(ctx context.Context) error {
 		case n.epoch.Load() == 0:
 			n.epoch.Store(cluster.GetEpoch())
 			if err := n.updateMemberFile(func(i *Identity) { i.Epoch = cluster.GetEpoch() }); err != nil {
-				n.cfg.Logger.Warn("the epoch was not noted in the member's file", "error", err)
+				n.cfg.Logger.Warn("cannot save the epoch in the member's file", "error", err)
 			}
 			return nil
 		default:

@@ -51,14 +51,14 @@ var (
 
 	// ErrSuperseded stops a member whose cluster was recovered or restored without it.
 	// The cluster then has a newer epoch.
-	ErrSuperseded = errors.New("this member's history of the cluster is over")
+	ErrSuperseded = errors.New("the cluster was restored or recovered without this member")
 	// ErrBesideMajority stops or refuses a member that is recovered or restored while the
 	// other members still have a majority.
 	ErrBesideMajority = errors.New("the other members still work")
 	// ErrTwice stops a process if another process runs as the same member.
 	ErrTwice = errors.New("two processes run as one member")
 	// ErrHalfRecovered means that a recovery of this directory was interrupted.
-	ErrHalfRecovered = errors.New("a recovery of this member broke off")
+	ErrHalfRecovered = errors.New("a recovery of this member was interrupted")
 	// ErrNothingToRecover means that a recovery of this member would not help.
 	ErrNothingToRecover = errors.New("there is nothing to recover")
 

@@ -117,7 +117,7 @@ func (h greeting) greet(conn net.Conn, bound time.Duration, word string) (peer g
 		if err := h.checkSameHistory(peer); err != nil || line[0] == welcomeWord {
 			return err
 		}
-		return errors.New("it does not want to speak to this member")
+		return errors.New("it refuses connections from this member")
 	})
 	return peer, err
 }
@@ -194,10 +194,10 @@ func readLine(conn net.Conn) ([]string, error) {
 		}
 		line = append(line, one[0])
 	}
-	return nil, errors.New("its first line is too long: it is no member")
+	return nil, errors.New("it is not a member: its first line is too long")
 }
 
-var errBadGreeting = errors.New("it does not begin as a member does")
+var errBadGreeting = errors.New("it did not send a member's greeting")
 
 func parseGreeting(line []string) (h greeting, word string, err error) {
 	if len(line) != 8 || line[0] != greetingWord && line[0] != askingWord {

@@ -44,7 +44,7 @@ func (n *Node) superviseMembership(ctx context.Context) error {
 			// After a restart, the member does not know whether it was removed or has
 			// not been added yet.
 			warned = true
-			n.cfg.Logger.Warn("this member is not in the newest configuration that it knows, and no leader speaks to it: " +
+			n.cfg.Logger.Warn("this member is not in the newest configuration that it knows, and no leader contacts it: " +
 				"either it was removed, or it has not been added yet. Fix: run `roster join` again with the same folder; it says which")
 		}
 		return nil
@@ -54,7 +54,7 @@ func (n *Node) superviseMembership(ctx context.Context) error {
 // markRemoved stores that this member was removed, so that it does not start again.
 func (n *Node) markRemoved() error {
 	if err := n.updateMemberFile(func(i *Identity) { i.Removed = true }); err != nil {
-		n.cfg.Logger.Warn("the removal was not noted in the member's file", "error", err)
+		n.cfg.Logger.Warn("cannot save the removal in the member's file", "error", err)
 	}
 	return Removed(n.cfg.Identity, n.cfg.Dir)
 }

@@ -112,7 +112,7 @@ func readSaved(path string) (_ *fsm.Machine, err error) {
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular():
-		return nil, errors.New("it is no file: name one that `roster member snapshot save` wrote")
+		return nil, errors.New("it is not a file: name one that `roster member snapshot save` wrote")
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -127,7 +127,7 @@ func readSaved(path string) (_ *fsm.Machine, err error) {
 		return nil, fmt.Errorf("%w. Nothing was made: take another copy of it, or an older one", err)
 	}
 	if machine.State().Cluster() == nil {
-		return nil, errors.New("it holds no cluster: it was saved before there was one")
+		return nil, errors.New("it contains no cluster: it was saved before the cluster was created")
 	}
 	return machine, nil
 }

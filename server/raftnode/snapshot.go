@@ -21,7 +21,7 @@ func (n *Node) compact(ctx context.Context) error {
 		}
 		n.store.written.Store(0)
 		if err := n.shorten(); err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
-			n.cfg.Logger.Warn("the log was not shortened; it is tried again", "error", err)
+			n.cfg.Logger.Warn("cannot compact the log; retrying", "error", err)
 			n.store.written.Store(n.cfg.LogBytes)
 		}
 		return nil

@@ -150,7 +150,7 @@ func (w *ackTrackingTransport) TimeoutNow(id raft.ServerID, target raft.ServerAd
 func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	t, ok := w.Transport.(raft.WithPreVote)
 	if !ok {
-		return errors.New("the transport knows no pre-vote")
+		return errors.New("the transport does not support pre-vote")
 	}
 	if !w.waitUntilVotingAllowed() {
 		return errPeersNotQueried
@@ -204,4 +204,4 @@ func (w *ackTrackingTransport) Close() error {
 
 var errDiskSlow = errors.New("the disk of this member is too slow to lead")
 
-var errPeersNotQueried = errors.New("this member has not spoken with the others yet")
+var errPeersNotQueried = errors.New("this member has not contacted the other members yet")

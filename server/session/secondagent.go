@@ -73,7 +73,7 @@ func (h *Hub) recordSecondAgent(ctx context.Context, c *storev1.RegisterNode) {
 	}))
 	if err != nil {
 		h.refusalLog.Forget(c.GetId())
-		h.cfg.Logger.Debug("that an agent was turned away is not noted", "node", c.GetId(), "error", err)
+		h.cfg.Logger.Debug("cannot record that an agent was refused", "node", c.GetId(), "error", err)
 	}
 }
 

@@ -87,7 +87,7 @@ func (c *agentSession) catchUp(ctx context.Context) <-chan struct{} {
 				close(done)
 				return
 			}
-			c.log.Debug("whether the agent is ahead is not known yet", "error", err)
+			c.log.Debug("cannot check yet whether the agent is ahead of the cluster", "error", err)
 			pause.For(ctx, c.hub.cfg.Heartbeat)
 		}
 	}()

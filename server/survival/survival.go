@@ -99,7 +99,7 @@ func (c *Cache) refresh(ctx context.Context, state *fsm.State, key string) {
 		defer func() {
 			if p := recover(); p != nil {
 				// The answer is only displayed, so a panic must not stop the member.
-				c.log.Error("what would be survived cannot be worked out", "panic", p)
+				c.log.Error("cannot compute which losses the cluster survives", "panic", p)
 				found <- nil
 			}
 		}()

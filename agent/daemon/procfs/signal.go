@@ -13,7 +13,7 @@ import (
 )
 
 // ErrOther means that another process has the pid now. It was not signalled.
-var ErrOther = errors.New("it is another process by now")
+var ErrOther = errors.New("the pid now belongs to another process")
 
 // Signal sends a signal to exactly this process. It returns os.ErrProcessDone
 // if the process has ended.

@@ -89,7 +89,7 @@ func (p *pages) meta() (root uint64, err error) {
 		}
 	}
 	if !found {
-		return 0, errors.New("neither of its two heads is whole, or it was never a log")
+		return 0, errors.New("both of its meta pages are damaged, or it is not a log file")
 	}
 	if p.pageSize < 512 || p.pageSize > 1<<20 || p.end > uint64(p.size) {
 		return 0, fmt.Errorf("its head names %d pages of %d bytes", p.end, p.pageSize)
