@@ -145,11 +145,11 @@ var stalwartKind = driverKind{
 	},
 	need: "`config`, `admin` and `password_file`",
 	overlaps: func(d *filev1.DaemonConfig) bool {
-		facts, err := stalwart.Look(d.GetStalwart().GetConfig())
+		facts, err := stalwart.ReadFacts(d.GetStalwart().GetConfig())
 		return err == nil && facts.SharedStore
 	},
 	alwaysOn: func(d *filev1.DaemonConfig) []string {
-		if facts, err := stalwart.Look(d.GetStalwart().GetConfig()); err != nil || !facts.AlwaysSends {
+		if facts, err := stalwart.ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.AlwaysSends {
 			return nil // the driver reports mistakes in the file
 		}
 		return []string{"smtp-outbound"}

@@ -40,7 +40,7 @@ func (a *Agent) open(ctx context.Context, address string) (*session, error) {
 		err = status.Errorf(codes.Unavailable, "cannot connect within %s: a firewall may block this port, or the member's host is down", openTimeout)
 	}
 	s.close()
-	return nil, &memberError{"member " + address, client.Misdialled(ctx, address, !a.cfg.TLS.IsZero(), err, a.cfg.Dial)}
+	return nil, &memberError{"member " + address, client.DiagnoseDial(ctx, address, !a.cfg.TLS.IsZero(), err, a.cfg.Dial)}
 }
 
 // handshake opens the stream, sends Hello and waits for the Welcome.

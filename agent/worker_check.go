@@ -75,7 +75,7 @@ func checkOf(d daemon.Driver) func(context.Context) error {
 		err := s.Check(ctx)
 		switch {
 		case errors.Is(err, stalwart.ErrStore):
-			return fmt.Errorf("%w: %w", check.ErrFails, err)
+			return fmt.Errorf("%w: %w", check.ErrUnhealthy, err)
 		case errors.Is(err, stalwart.ErrRefused):
 			return fmt.Errorf("%w: %w", check.ErrLogin, err)
 		}

@@ -99,7 +99,7 @@ func (c *Client) invoke(ctx context.Context, m *member, method string, args, rep
 	c.storeClusterTime(header)
 	c.storeClusterName(header)
 	if err != nil && !sent() {
-		err = Misdialled(ctx, m.address, c.config.TLS != nil, err, nil)
+		err = DiagnoseDial(ctx, m.address, c.config.TLS != nil, err, nil)
 	}
 	return sent(), err
 }

@@ -53,11 +53,11 @@ func (e *DialError) GRPCStatus() *status.Status { return status.New(codes.Unavai
 // probeWithin bounds the test of a port that closed the connection.
 const probeWithin = time.Second
 
-// Misdialled returns a *DialError if a member was dialled in the wrong way, and
+// DiagnoseDial returns a *DialError if a member was dialled in the wrong way, and
 // otherwise err itself. secure means that it was dialled with TLS. If the text of err
-// is not clear, Misdialled tests the port with a TLS handshake that shows no
+// is not clear, DiagnoseDial tests the port with a TLS handshake that shows no
 // certificate. dial opens the connection for this test. If it is nil, TCP is used.
-func Misdialled(ctx context.Context, address string, secure bool, err error, dial func(context.Context, string) (net.Conn, error)) error {
+func DiagnoseDial(ctx context.Context, address string, secure bool, err error, dial func(context.Context, string) (net.Conn, error)) error {
 	if status.Code(err) != codes.Unavailable {
 		return err
 	}

@@ -25,7 +25,7 @@ func (c *Client) open(ctx context.Context, m *member, desc *grpc.StreamDesc, met
 	s := &stream{client: c, member: m}
 	s.ClientStream, err = conn.NewStream(ctx, desc, method, opts...)
 	if err != nil {
-		return nil, Misdialled(ctx, m.address, c.config.TLS != nil, err, nil)
+		return nil, DiagnoseDial(ctx, m.address, c.config.TLS != nil, err, nil)
 	}
 	return s, nil
 }

@@ -15,7 +15,7 @@ func TestARepeatedRegistrationIsRecognised(t *testing.T) {
 	reversed := grouped("imap", "jmap")
 	slices.Reverse(reversed.GetServices())
 	knows := func(id, instance, process, version string, c *v1.NodeClaims) bool {
-		return s.Knows(&storev1.RegisterNode{Id: id, Instance: instance, Process: process, Version: version, Claims: c})
+		return s.AlreadyRegistered(&storev1.RegisterNode{Id: id, Instance: instance, Process: process, Version: version, Claims: c})
 	}
 	if !knows("node-1", instance("node-1"), "", "1", reversed) {
 		t.Error("the same claims in another order are others")

@@ -99,7 +99,7 @@ func TestAnOldNameThatComesBackGetsNoEmptySet(t *testing.T) {
 	renamed := agentAt("second", "10.0.0.1")
 	renamed.Id, renamed.ReportedGeneration = "mail-1", 1
 	b.mustDo(renamed)
-	if b.m.State().Knows(agentAt("first", "10.0.0.1")) {
+	if b.m.State().AlreadyRegistered(agentAt("first", "10.0.0.1")) {
 		t.Error("the old name's session goes on with an empty set")
 	}
 	third := agentAt("third", "10.0.0.2")

@@ -112,9 +112,9 @@ func (d *draft) emitRegistered(before, after *v1.Node) {
 	}
 }
 
-// Knows reports whether a repeated registration would change nothing about the node
+// AlreadyRegistered reports whether a repeated registration would change nothing about the node
 // except that it is up.
-func (s *State) Knows(c *storev1.RegisterNode) bool {
+func (s *State) AlreadyRegistered(c *storev1.RegisterNode) bool {
 	n := s.Node(c.GetId())
 	if n == nil || otherAgent(n, c) || n.GetRenamedTo() != "" || n.GetAgentVersion() != clip(c.GetVersion()) ||
 		n.GetTrust() != c.GetTrust() {

@@ -36,11 +36,11 @@ func SchemaOf(c *storev1.Command) uint32 {
 	return 1
 }
 
-// Unread returns the refusal of a command that some member cannot read yet, or
+// RefuseNewerSchema returns the refusal of a command that some member cannot read yet, or
 // nil. The leader calls it before it writes the command. Apply raises the
 // cluster's schema as soon as the records of all members say that they can read
 // a newer one. The schema never decreases.
-func (s *State) Unread(c *storev1.Command) *storev1.Result {
+func (s *State) RefuseNewerSchema(c *storev1.Command) *storev1.Result {
 	needs, written := SchemaOf(c), s.cluster.GetSchema()
 	if written == 0 || needs <= written {
 		return nil

@@ -29,13 +29,13 @@ func TestANewSchemaIsWrittenOnceEveryMemberReadsIt(t *testing.T) {
 	drain := &storev1.DrainNode{Id: "node-1", Drained: true}
 	// The leader refuses to write the command, and names the member that cannot
 	// read it.
-	refusal := b.m.State().Unread(Command(drain)).GetRefusal()
+	refusal := b.m.State().RefuseNewerSchema(Command(drain)).GetRefusal()
 	if refusal.GetReason().GetCode() != reasons.SchemaNotRead || refusal.GetReason().GetArgs()["members"] != "name-m2" {
 		t.Errorf("told %v", refusal)
 	}
 	// If the command is in the log anyway, every member refuses it.
 	b.refuse(reasons.SchemaNotRead, drain)
-	if b.m.State().Unread(Command(&storev1.CordonNode{})) != nil || New().State().Unread(Command(drain)) != nil {
+	if b.m.State().RefuseNewerSchema(Command(&storev1.CordonNode{})) != nil || New().State().RefuseNewerSchema(Command(drain)) != nil {
 		t.Error("what all can read is refused")
 	}
 	if got := records(t, snapshotOf(t, b.m))[0].GetHeader().GetSchema(); got != 1 {
@@ -43,7 +43,7 @@ func TestANewSchemaIsWrittenOnceEveryMemberReadsIt(t *testing.T) {
 	}
 	b.mustDo(&storev1.RemoveMember{Id: "m2"})
 	b.wantEvent(EventClusterSchema, nil)
-	if s := b.m.State(); s.Cluster().GetSchema() != 2 || s.Unread(Command(drain)) != nil {
+	if s := b.m.State(); s.Cluster().GetSchema() != 2 || s.RefuseNewerSchema(Command(drain)) != nil {
 		t.Errorf("every member reads schema 2, and schema %d is written", s.Cluster().GetSchema())
 	}
 	b.refuse(reasons.SchemaNotRead, &storev1.PutMember{Member: member("m3")}) // reads schema 1 only

@@ -39,7 +39,7 @@ func (m *Member) probeMembers(ctx context.Context) error {
 		others := m.otherMembers()
 		if len(m.machine.State().Members()) > 1 && !maps.Equal(kept, others) {
 			kept = others
-			if err := m.raft.KeepPeers(others); err != nil {
+			if err := m.raft.StorePeers(others); err != nil {
 				m.log.Warn("the addresses of the other members were not stored", "error", err)
 			}
 		}

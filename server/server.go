@@ -111,7 +111,7 @@ func (m *Member) openRaft(certs certificates) (err error) {
 	if err != nil {
 		return err
 	}
-	if m.storedPeers, err = m.raft.KeptPeers(); err != nil {
+	if m.storedPeers, err = m.raft.StoredPeers(); err != nil {
 		m.log.Warn("the stored addresses of the other members cannot be read; the leader sends them again", "error", err)
 	}
 	if m.cfg.secure() {

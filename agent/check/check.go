@@ -42,8 +42,8 @@ const (
 // Errors that a check may return, wrapped. Any other error means that the
 // result is unknown.
 var (
-	// ErrFails means that the daemon does not work.
-	ErrFails = errors.New("the daemon does not work")
+	// ErrUnhealthy means that the daemon does not work.
+	ErrUnhealthy = errors.New("the daemon does not work")
 	// ErrLogin means that the daemon refused the user or the password.
 	ErrLogin = errors.New("login refused; fix: correct user and password_file of the daemon's check")
 )
@@ -51,7 +51,7 @@ var (
 // Config describes the check of one daemon. Set Func, or Command, or both User
 // and PasswordFile.
 type Config struct {
-	// Func is a check that the driver provides. It returns nil, ErrFails,
+	// Func is a check that the driver provides. It returns nil, ErrUnhealthy,
 	// ErrLogin, or any other error if the result is unknown.
 	Func func(context.Context) error
 	// Command exits with 0 if the daemon works, with 1 if it does not, and with
@@ -196,7 +196,7 @@ func (c *Check) runOnce(ctx context.Context, password string) error {
 // next one.
 func (c *Check) recordResult(err error) time.Duration {
 	pause, status := c.cfg.Interval, Unknown
-	if !errors.Is(err, ErrFails) {
+	if !errors.Is(err, ErrUnhealthy) {
 		c.failures = 0
 	}
 	switch {
@@ -208,7 +208,7 @@ func (c *Check) recordResult(err error) time.Duration {
 		}
 	case !c.passed, errors.Is(err, ErrLogin):
 		status = Misconfigured
-	case errors.Is(err, ErrFails):
+	case errors.Is(err, ErrUnhealthy):
 		c.failures++
 		if c.failures == 1 {
 			return min(pause, recheckDelay)

@@ -69,14 +69,14 @@ func (d *daemon) check(context.Context) error {
 
 func TestOnlyADaemonThatWorkedBeforeCanFail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &daemon{answer: check.ErrFails}
+		d := &daemon{answer: check.ErrUnhealthy}
 		record := filepath.Join(t.TempDir(), "check")
 		cfg := check.Config{Func: d.check, Record: record}
 		c := run(t, cfg)
 		expect(t, c, time.Hour, check.Misconfigured)
 		d.says(nil)
 		expect(t, c, time.Minute, check.Works)
-		d.says(fmt.Errorf("the store is away: %w", check.ErrFails))
+		d.says(fmt.Errorf("the store is away: %w", check.ErrUnhealthy))
 		expect(t, c, time.Minute, check.Fails)
 		d.says(errOther)
 		expect(t, c, time.Minute, check.Unknown)
@@ -86,7 +86,7 @@ func TestOnlyADaemonThatWorkedBeforeCanFail(t *testing.T) {
 		expect(t, c, check.FirstBackoff+time.Minute, check.Works)
 
 		// The agent restarts while the daemon does not work.
-		d.says(check.ErrFails)
+		d.says(check.ErrUnhealthy)
 		expect(t, run(t, cfg), time.Minute, check.Fails)
 		// After a change of the config the old result does not count.
 		cfg.Func, cfg.Command = nil, []string{"false"}
@@ -101,7 +101,7 @@ func TestASingleFailureIsCheckedAgain(t *testing.T) {
 		var asked atomic.Int32
 		c := run(t, check.Config{Func: func(context.Context) error {
 			if asked.Add(1)%2 == 0 {
-				return check.ErrFails
+				return check.ErrUnhealthy
 			}
 			return nil
 		}})

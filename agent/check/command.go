@@ -28,7 +28,7 @@ func command(ctx context.Context, argv []string) error {
 	output = output[max(0, len(output)-maxOutput):]
 	err = fmt.Errorf("%s: %w: %q", argv[0], err, output)
 	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == 1 {
-		return fmt.Errorf("%w: %w", ErrFails, err)
+		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
 	}
 	return err
 }

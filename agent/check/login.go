@@ -124,7 +124,7 @@ var temporaryCodes = []string{"[INUSE]", "[LIMIT]", "[IN-USE]", "[LOGIN-DELAY]"}
 // error for any refusal without a known response code.
 func classify(err, refused error) error {
 	if errors.Is(err, probe.ErrTimeout) {
-		return fmt.Errorf("%w: %w", ErrFails, err)
+		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
 	}
 	answer := new(probe.AnswerError)
 	if !errors.As(err, &answer) {
@@ -134,11 +134,11 @@ func classify(err, refused error) error {
 	has := func(code string) bool { return strings.Contains(reply, code) }
 	switch {
 	case slices.ContainsFunc(failureCodes, has):
-		return fmt.Errorf("%w: %w", ErrFails, err)
+		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
 	case slices.ContainsFunc(temporaryCodes, has):
 		return err
 	case strings.HasPrefix(reply, "4"): // temporary failure in SMTP
-		return fmt.Errorf("%w: %w", ErrFails, err)
+		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
 	case refused != nil:
 		return fmt.Errorf("%w: %w", refused, err)
 	}
@@ -151,7 +151,7 @@ func web(ctx context.Context, p *probe.Prober, e *v1.Endpoint, method, path, use
 	req.SetBasicAuth(user, password)
 	answer, err := p.Request(ctx, e, method, path, req.Header)
 	if errors.Is(err, probe.ErrTimeout) {
-		return fmt.Errorf("%w: %w", ErrFails, err)
+		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnreachable, err)
@@ -161,7 +161,7 @@ func web(ctx context.Context, p *probe.Prober, e *v1.Endpoint, method, path, use
 	case code == http.StatusOK || code == http.StatusMultiStatus:
 		return nil
 	case code >= http.StatusInternalServerError:
-		return fmt.Errorf("%w: %w", ErrFails, err)
+		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
 	case code == http.StatusUnauthorized || code == http.StatusForbidden:
 		return fmt.Errorf("%w: %w", ErrLogin, err)
 	}

@@ -153,7 +153,7 @@ func checkSameMember(identity raftnode.Identity, place memberFlags) error {
 		return nil
 	}
 	return fmt.Errorf("%s: %w: it holds member %s of cluster %s at %s (raft %s)\n  fix: name another folder with --data, or run it with these values",
-		place.dir, raftnode.ErrUsed, identity.Name, identity.ClusterName, identity.Address, identity.RaftAddress)
+		place.dir, raftnode.ErrDirNotEmpty, identity.Name, identity.ClusterName, identity.Address, identity.RaftAddress)
 }
 
 // checkEpoch returns an error if a data folder is from an earlier epoch of the

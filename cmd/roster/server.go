@@ -76,7 +76,7 @@ member stores them and tells the others.`,
 
 // withPermanentExitCode gives an error its own exit code if another start cannot help.
 func withPermanentExitCode(err error) error {
-	if errors.Is(err, raftnode.ErrRemoved) || errors.Is(err, raftnode.ErrBesideMajority) {
+	if errors.Is(err, raftnode.ErrRemoved) || errors.Is(err, raftnode.ErrMajorityAlive) {
 		return exit.With(exit.Over, err)
 	}
 	return err

@@ -45,15 +45,15 @@ func (n *Node) RaftListenAddress() string {
 // RunID returns the random id of this process.
 func (n *Node) RunID() string { return n.run }
 
-// KeepPeers stores the API addresses of the other members. A member that restarts knows
+// StorePeers stores the API addresses of the other members. A member that restarts knows
 // no records until the leader connects to it. The leader cannot connect if this member
 // has a new address.
-func (n *Node) KeepPeers(peers map[string]string) error {
+func (n *Node) StorePeers(peers map[string]string) error {
 	return wrap("write peers", writeJSON(filepath.Join(n.cfg.Dir, peersName), peers))
 }
 
-// KeptPeers returns the addresses that KeepPeers stored, by member id.
-func (n *Node) KeptPeers() (map[string]string, error) {
+// StoredPeers returns the addresses that StorePeers stored, by member id.
+func (n *Node) StoredPeers() (map[string]string, error) {
 	content, err := os.ReadFile(filepath.Join(n.cfg.Dir, peersName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -21,8 +21,8 @@ func TestInitIsDoneOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Init(dir, initOptions(t))
-	wantError(t, err, ErrUsed, "done once", first.ID)
-	wantError(t, PrepareJoin(dir, first), ErrUsed)
+	wantError(t, err, ErrDirNotEmpty, "done once", first.ID)
+	wantError(t, PrepareJoin(dir, first), ErrDirNotEmpty)
 	kept, err := Load(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func TestAnInitThatDidNotEndIsNotTakenForAMember(t *testing.T) {
 	_, err := Load(dir)
 	wantError(t, err, ErrNoMember, "roster init", "roster join")
 	_, err = Init(dir, initOptions(t))
-	wantError(t, err, ErrUsed, "did not end")
+	wantError(t, err, ErrDirNotEmpty, "did not end")
 }
 
 func TestInitRefusesWhatTheClusterWouldRefuseLater(t *testing.T) {

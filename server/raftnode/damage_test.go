@@ -126,14 +126,14 @@ func TestNothingIsAppliedAfterABrokenEntry(t *testing.T) {
 	before := m.machine.State().Index()
 	broken := node.raft().Apply([]byte("no entry"), 0)
 	_ = node.raft().Apply([]byte("no entry either"), 0)
-	wantError(t, m.end(), ErrBroken)
+	wantError(t, m.end(), ErrStateMachine)
 	if answer, ok := broken.Response().(applyResult); !ok || answer.err == nil {
 		t.Errorf("the broken entry was answered with %v", broken.Response())
 	}
 	if after := m.machine.State().Index(); after != before {
 		t.Errorf("the state went on from %d to %d", before, after)
 	}
-	if _, err := node.replica.Snapshot(); !errors.Is(err, ErrBroken) {
+	if _, err := node.replica.Snapshot(); !errors.Is(err, ErrStateMachine) {
 		t.Errorf("a broken machine gave a snapshot: %v", err)
 	}
 }

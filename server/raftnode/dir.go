@@ -58,7 +58,7 @@ func holder(file *os.File) string {
 func refuseUsed(dir string) error {
 	if identity, err := Load(dir); err == nil {
 		return fmt.Errorf("%s: %w: it holds member %s (%s) of cluster %s; init, join and restore are done once",
-			dir, ErrUsed, identity.Name, identity.ID, identity.ClusterName)
+			dir, ErrDirNotEmpty, identity.Name, identity.ID, identity.ClusterName)
 	}
 	for _, name := range []string{identityName, logName, snapshotsName} {
 		_, err := os.Lstat(filepath.Join(dir, name))
@@ -68,7 +68,7 @@ func refuseUsed(dir string) error {
 			return fmt.Errorf("look into data directory: %w", err)
 		default:
 			return fmt.Errorf("%s: %w: %s is there already, left by an init, join or restore that did not end. Fix: move %[1]s away and try again",
-				dir, ErrUsed, name)
+				dir, ErrDirNotEmpty, name)
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func refuseFull(dir string) error {
 		if err := refuseUsed(dir); err != nil {
 			return err
 		}
-		return fmt.Errorf("%s: %w: %s is in it; name a new or an empty one", dir, ErrUsed, entry.Name())
+		return fmt.Errorf("%s: %w: %s is in it; name a new or an empty one", dir, ErrDirNotEmpty, entry.Name())
 	}
 	return nil
 }

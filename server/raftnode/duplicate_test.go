@@ -35,7 +35,7 @@ func TestASecondProcessOfAMemberIsRefusedAndNamed(t *testing.T) {
 	eventually(t, "the leader names the second process", func() bool {
 		// The first member refuses it. It may end before the leader has recorded that.
 		clone.start()
-		wantError(t, clone.end(), ErrTwice, m.identity.RaftAddress, clone.dir, "roster join")
+		wantError(t, clone.end(), ErrDuplicateProcess, m.identity.RaftAddress, clone.dir, "roster join")
 		return named()
 	})
 
@@ -44,7 +44,7 @@ func TestASecondProcessOfAMemberIsRefusedAndNamed(t *testing.T) {
 	clone.start()
 	c.write("k", "3")
 	m.start()
-	wantError(t, clone.end(), ErrTwice)
+	wantError(t, clone.end(), ErrDuplicateProcess)
 	last := c.write("k", "4")
 	must(t, m.node.WaitApplied(ctxFor(t), last))
 }

@@ -24,9 +24,9 @@ var (
 	// cluster.
 	ErrWrongCluster = errors.New("the request is for another cluster")
 
-	// ErrUsed means that init, join or restore needs an empty directory, and this one
+	// ErrDirNotEmpty means that init, join or restore needs an empty directory, and this one
 	// is not empty.
-	ErrUsed = errors.New("data directory is not empty")
+	ErrDirNotEmpty = errors.New("data directory is not empty")
 	// ErrInUse means that another process has the data directory open.
 	ErrInUse = errors.New("data directory in use")
 	// ErrNoMember means that the directory has no member yet.
@@ -39,24 +39,24 @@ var (
 
 	// ErrDamaged stops a member whose files cannot be read.
 	ErrDamaged = errors.New("the member's files are damaged")
-	// ErrBroken stops a member whose state machine cannot continue.
-	ErrBroken = errors.New("the state machine stopped")
+	// ErrStateMachine stops a member whose state machine cannot continue.
+	ErrStateMachine = errors.New("the state machine stopped")
 	// ErrDisk stops a member whose disk hangs or fails.
 	ErrDisk = errors.New("the disk does not work")
 	// ErrRemoved stops a member that was removed from the cluster.
 	ErrRemoved = errors.New("this member was removed from the cluster")
-	// ErrStuck stops a leader that refuses every write because a leadership transfer
+	// ErrTransferStuck stops a leader that refuses every write because a leadership transfer
 	// never ended. A restart fixes this.
-	ErrStuck = errors.New("a hand-over of leadership is stuck")
+	ErrTransferStuck = errors.New("a hand-over of leadership is stuck")
 
 	// ErrSuperseded stops a member whose cluster was recovered or restored without it.
 	// The cluster then has a newer epoch.
 	ErrSuperseded = errors.New("the cluster was restored or recovered without this member")
-	// ErrBesideMajority stops or refuses a member that is recovered or restored while the
+	// ErrMajorityAlive stops or refuses a member that is recovered or restored while the
 	// other members still have a majority.
-	ErrBesideMajority = errors.New("the other members still work")
-	// ErrTwice stops a process if another process runs as the same member.
-	ErrTwice = errors.New("two processes run as one member")
+	ErrMajorityAlive = errors.New("the other members still work")
+	// ErrDuplicateProcess stops a process if another process runs as the same member.
+	ErrDuplicateProcess = errors.New("two processes run as one member")
 	// ErrHalfRecovered means that a recovery of this directory was interrupted.
 	ErrHalfRecovered = errors.New("a recovery of this member was interrupted")
 	// ErrNothingToRecover means that a recovery of this member would not help.

@@ -194,7 +194,7 @@ func (n *Node) transferRefused(err error) {
 	if !n.refusedSince.CompareAndSwap(nil, &now) {
 		if since := n.refusedSince.Load(); since != nil && now.Sub(*since) > stuckAfter {
 			n.stop(fmt.Errorf("%w: this leader refuses every write since %s. Fix: start this member again; its data is kept",
-				ErrStuck, since.UTC().Format(time.RFC3339)))
+				ErrTransferStuck, since.UTC().Format(time.RFC3339)))
 		}
 	}
 }

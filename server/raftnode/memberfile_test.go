@@ -57,5 +57,5 @@ func TestAFolderThatWasNeverUsedIsNoLostMember(t *testing.T) {
 	_, err = Load(dir)
 	wantError(t, err, ErrNoMember)
 	_, err = Init(dir, initOptions(t))
-	wantError(t, err, ErrUsed, "did not end", "move "+dir+" away")
+	wantError(t, err, ErrDirNotEmpty, "did not end", "move "+dir+" away")
 }

@@ -75,7 +75,7 @@ func (n *Node) proposeFirstCommands(r *leadership) error {
 		return fmt.Errorf("found the cluster: %w", err)
 	}
 	if err := firstRefusal(results); err != nil {
-		err = fmt.Errorf("%w: the cluster's first commands were refused: %w", ErrBroken, err)
+		err = fmt.Errorf("%w: the cluster's first commands were refused: %w", ErrStateMachine, err)
 		n.stop(err)
 		return err
 	}

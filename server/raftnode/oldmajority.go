@@ -32,7 +32,7 @@ func refuseIfOldMajorityAnswers(cluster *v1.Cluster, old []*v1.Member, ready int
 		also = "; with this one they can decide"
 	}
 	return fmt.Errorf("%w: %d of %d members of cluster %s answer (%s)%s. What they acknowledged would be lost. Nothing was changed. Fix: %s",
-		ErrBesideMajority, len(answering), len(old)+ready, cluster.GetName(), strings.Join(answering, ", "), also, fix)
+		ErrMajorityAlive, len(answering), len(old)+ready, cluster.GetName(), strings.Join(answering, ", "), also, fix)
 }
 
 // answeringMembers returns name and address of each member that answers at its Raft port.

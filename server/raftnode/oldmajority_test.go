@@ -30,10 +30,10 @@ func TestNoMemberIsRecoveredOrRestoredWhileTheOthersWork(t *testing.T) {
 			saved := c.leader().save()
 			must(t, stopped.halt())
 			_, err := OpenRecovery(stopped.dir)
-			wantError(t, err, ErrBesideMajority, c.live()[0].identity.RaftAddress, c.live()[1].identity.RaftAddress, "roster server --data "+stopped.dir)
+			wantError(t, err, ErrMajorityAlive, c.live()[0].identity.RaftAddress, c.live()[1].identity.RaftAddress, "roster server --data "+stopped.dir)
 			dir := filepath.Join(t.TempDir(), "m")
 			_, err = Restore(dir, saved, optionsLike(stopped.identity))
-			wantError(t, err, ErrBesideMajority, "roster join")
+			wantError(t, err, ErrMajorityAlive, "roster join")
 			if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("something was made: %v", err)
 			}
@@ -58,7 +58,7 @@ func TestAMajorityServesOnBesideARecoveredMember(t *testing.T) {
 	must(t, recovered.halt())
 	recovered.recoverWithoutCheck()
 	recovered.start()
-	wantError(t, recovered.end(), ErrBesideMajority, recovered.dir, "roster join")
+	wantError(t, recovered.end(), ErrMajorityAlive, recovered.dir, "roster join")
 	c.register("node-2")
 
 	// The member starts again and again, and the others restart meanwhile.
@@ -67,7 +67,7 @@ func TestAMajorityServesOnBesideARecoveredMember(t *testing.T) {
 		recovered.start()
 		m.start()
 		c.register("after-" + m.identity.Name)
-		wantError(t, recovered.end(), ErrBesideMajority)
+		wantError(t, recovered.end(), ErrMajorityAlive)
 	}
 }
 
@@ -91,7 +91,7 @@ func TestAMajorityThatRestartsServesOnBesideARecoveredMemberThatItNeverMet(t *te
 		m.start()
 	}
 	c.register("node-2")
-	wantError(t, recovered.end(), ErrBesideMajority)
+	wantError(t, recovered.end(), ErrMajorityAlive)
 }
 
 // An operator may choose the recovered member's history, and stop the others first.
@@ -102,7 +102,7 @@ func TestOneOldMemberDoesNotEndTheHistoryThatWasChosen(t *testing.T) {
 	must(t, chosen.halt())
 	chosen.recoverWithoutCheck()
 	chosen.start()
-	wantError(t, chosen.end(), ErrBesideMajority)
+	wantError(t, chosen.end(), ErrMajorityAlive)
 	var old *testMember
 	eventually(t, "one of the others has noted that it refuses that history", func() bool {
 		for _, m := range c.live() {

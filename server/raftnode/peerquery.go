@@ -74,7 +74,7 @@ func (n *Node) duplicateError() error {
 	address, _ := n.raftAddress(n.cfg.Identity.ID)
 	return fmt.Errorf("%w: member %s (%s) runs already, and answers at %s. %s is a copy of its data folder, and both would vote. "+
 		"Fix: to make a further member here, move %[5]s away and run `roster join` with a name and addresses of its own; to move the member here, stop the other process first",
-		ErrTwice, n.cfg.Identity.Name, n.cfg.Identity.ID, cmp.Or(address, n.cfg.Identity.RaftAddress), n.cfg.Dir)
+		ErrDuplicateProcess, n.cfg.Identity.Name, n.cfg.Identity.ID, cmp.Or(address, n.cfg.Identity.RaftAddress), n.cfg.Dir)
 }
 
 // handleRefusal handles the reason why another member refused this one. It stops this

@@ -54,7 +54,7 @@ func (n *Node) Propose(ctx context.Context, envelopes []*storev1.Envelope) ([]*s
 		return nil, err
 	}
 	// Refuse commands that some member cannot read yet. In the log, they would stop it.
-	refused, readable := splitRefused(envelopes, n.cfg.Machine.State().Unread)
+	refused, readable := splitRefused(envelopes, n.cfg.Machine.State().RefuseNewerSchema)
 	written, err := n.propose(ctx, current, readable)
 	if err != nil || len(readable) == len(envelopes) {
 		return written, err

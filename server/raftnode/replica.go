@@ -51,7 +51,7 @@ func (r *replica) Apply(entry *raft.Log) any {
 	results, err := r.machine.Apply(entry.Index, entry.Data)
 	if err != nil {
 		return applyResult{err: r.fail(fmt.Errorf("%w at entry %d: %w. Nothing further is applied here, nothing is lost on the other members. Fix: %s",
-			ErrBroken, entry.Index, err, fixBroken(r.dir, err)))}
+			ErrStateMachine, entry.Index, err, fixBroken(r.dir, err)))}
 	}
 	if t, ok := timeOfEntry(entry.Data); ok {
 		r.recordTime(t)
@@ -109,7 +109,7 @@ func (r *replica) recordRestore(err error) error {
 	r.failed++
 	hopeless := r.armed && r.failed >= restoresInARow
 	r.mu.Unlock()
-	err = fmt.Errorf("%w: %d snapshots in a row cannot be restored: %w. Fix: %s", ErrBroken, r.failed, err, fixBroken(r.dir, err))
+	err = fmt.Errorf("%w: %d snapshots in a row cannot be restored: %w. Fix: %s", ErrStateMachine, r.failed, err, fixBroken(r.dir, err))
 	if hopeless {
 		return r.fail(err)
 	}
@@ -132,7 +132,7 @@ func (r *replica) explain(err error) error {
 	case r.broken != nil:
 		return r.broken
 	case errors.Is(r.restoreErr, fsm.ErrSchema):
-		return fmt.Errorf("%w: %w. Fix: %s", ErrBroken, r.restoreErr, fixBroken(r.dir, r.restoreErr))
+		return fmt.Errorf("%w: %w. Fix: %s", ErrStateMachine, r.restoreErr, fixBroken(r.dir, r.restoreErr))
 	default:
 		return err
 	}

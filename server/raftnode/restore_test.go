@@ -214,11 +214,11 @@ func TestARestoreWantsAnEmptyFolder(t *testing.T) {
 	m := c.members[0]
 	saved := m.save()
 	_, err := Restore(m.dir, saved, optionsLike(m.identity))
-	wantError(t, err, ErrUsed, m.identity.ID)
+	wantError(t, err, ErrDirNotEmpty, m.identity.ID)
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "notes.txt"), nil, 0o600))
 	_, err = Restore(dir, saved, optionsLike(m.identity))
-	wantError(t, err, ErrUsed, "notes.txt")
+	wantError(t, err, ErrDirNotEmpty, "notes.txt")
 	must(t, m.halt())
 	_, err = Restore(t.TempDir(), saved, optionsLike(m.identity))
 	must(t, err)

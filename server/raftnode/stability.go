@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Lately is the time over which a member counts changes of leadership, and remembers how
+// StabilityWindow is the time over which a member counts changes of leadership, and remembers how
 // late heartbeats were.
-const Lately = 10 * time.Minute
+const StabilityWindow = 10 * time.Minute
 
 // away is how long another member may be silent before it counts as away. A longer
 // silence does not show how quickly members answer.
@@ -21,7 +21,7 @@ type stability struct {
 	changes []time.Time
 	term    uint64
 	// slowest are the longest pauses between two answers of another member while this one
-	// led. The first is for the current half of Lately, the second for the half before it.
+	// led. The first is for the current half of StabilityWindow, the second for the half before it.
 	slowest [2]time.Duration
 	began   time.Time
 }
@@ -37,7 +37,7 @@ func (p *stability) recordLeader(term uint64, now time.Time) {
 }
 
 func (p *stability) recent(now time.Time) []time.Time {
-	for len(p.changes) > 0 && now.Sub(p.changes[0]) > Lately {
+	for len(p.changes) > 0 && now.Sub(p.changes[0]) > StabilityWindow {
 		p.changes = p.changes[1:]
 	}
 	return p.changes
@@ -55,9 +55,9 @@ func (p *stability) recordPause(pause time.Duration, now time.Time) {
 }
 
 func (p *stability) rotate(now time.Time) {
-	if gone := now.Sub(p.began); gone > Lately/2 {
+	if gone := now.Sub(p.began); gone > StabilityWindow/2 {
 		p.slowest[1], p.slowest[0], p.began = p.slowest[0], 0, now
-		if gone > Lately {
+		if gone > StabilityWindow {
 			p.slowest[1] = 0
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 // Transfer transfers the leadership to a member. If id is empty, it takes the member that
 // has the most committed entries. After an interrupted transfer, a leader may refuse all
-// writes. It then stops with ErrStuck.
+// writes. It then stops with ErrTransferStuck.
 func (n *Node) Transfer(ctx context.Context, id string) error {
 	if _, err := n.leading(ctx); err != nil {
 		return fmt.Errorf("transfer leadership: %w", err)

@@ -115,7 +115,7 @@ func (c *Cluster) SnapshotMember(ctx context.Context, _ *v1.SnapshotMemberReques
 // PaceOf returns what a member measured about its group lately.
 func PaceOf(raft *raftnode.Node) status.Pace {
 	changes, slowest := raft.Pace()
-	return status.Pace{Changes: changes, Lately: raftnode.Lately, Slowest: slowest, Flags: raftnode.FittingProfile(slowest)}
+	return status.Pace{Changes: changes, Window: raftnode.StabilityWindow, Slowest: slowest, Flags: raftnode.FittingProfile(slowest)}
 }
 
 // chunkSize is how many bytes of a snapshot are in one message. By default, gRPC

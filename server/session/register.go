@@ -40,7 +40,7 @@ func (h *Hub) checkCluster(hello *v1.Hello) error {
 func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	state := h.cfg.Machine.State()
 	command := registration(ctx, hello)
-	if state.Knows(command) && !state.Retired(hello.GetNode(), hello.GetInstance()) {
+	if state.AlreadyRegistered(command) && !state.Retired(hello.GetNode(), hello.GetInstance()) {
 		return nil
 	}
 	if pause := h.writes.take(hello.GetNode(), time.Now()); pause > 0 {

@@ -106,9 +106,9 @@ func Shown(contacts map[string]Contact, m *v1.Member) (v1.MemberState, *duration
 
 // Pace tells how stable leadership is, and how quickly members answer.
 type Pace struct {
-	// Changes of leadership within Lately.
+	// Changes of leadership within Window.
 	Changes int
-	Lately  time.Duration
+	Window  time.Duration
 	// Slowest is the longest pause between two answers of another member. 0 means
 	// unknown.
 	Slowest time.Duration
@@ -123,7 +123,7 @@ const tooManyChanges = 5
 func (p Pace) unsteady() bool { return p.Changes >= tooManyChanges }
 
 func (p Pace) args() []string {
-	args := []string{"changes", reasons.Number(p.Changes), "duration", reasons.Duration(p.Lately)}
+	args := []string{"changes", reasons.Number(p.Changes), "duration", reasons.Duration(p.Window)}
 	if p.Slowest > 0 {
 		args = append(args, "slowest", duration.Text(p.Slowest.Round(10*time.Millisecond)))
 	}

@@ -13,7 +13,7 @@ func TestStatusSaysThatLeadershipChangesOftenAndWhichTimeoutsFit(t *testing.T) {
 	for changes, want := range map[int]int{tooManyChanges - 1: 0, tooManyChanges: 2} {
 		s := new(Cache).Compute(Input{
 			State: log.Machine.State(), Now: time.Now(), Leader: "m1", AnsweredBy: "m1",
-			Pace: Pace{Changes: changes, Lately: 10 * time.Minute, Slowest: 412 * time.Millisecond, Flags: "--profile relaxed"},
+			Pace: Pace{Changes: changes, Window: 10 * time.Minute, Slowest: 412 * time.Millisecond, Flags: "--profile relaxed"},
 		})
 		reported := 0
 		for _, key := range reasons.Keys(s.GetSentences()) {

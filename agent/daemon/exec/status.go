@@ -97,8 +97,8 @@ func (r *runner) Find(ctx context.Context, _ *supervisor.Instance) (*supervisor.
 	return nil, nil
 }
 
-// Why returns a sentence that says where the operator finds the reason.
-func (r *runner) Why(context.Context, supervisor.Instance) string {
+// ExitReason returns a sentence that says where the operator finds the reason.
+func (r *runner) ExitReason(context.Context, supervisor.Instance) string {
 	return "`status` says that the daemon does not run; see the daemon's own log, or " + r.commands.LogPath()
 }
 

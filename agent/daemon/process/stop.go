@@ -32,7 +32,7 @@ func (r *runner) End(ctx context.Context, i Instance) error {
 	}
 	family = i.Family()
 	for _, id := range family {
-		if err := id.Signal(unix.SIGKILL); err != nil && !errors.Is(err, os.ErrProcessDone) && !errors.Is(err, procfs.ErrOther) {
+		if err := id.Signal(unix.SIGKILL); err != nil && !errors.Is(err, os.ErrProcessDone) && !errors.Is(err, procfs.ErrPIDReused) {
 			return err
 		}
 	}
@@ -84,8 +84,8 @@ func (r *runner) EndLeftovers(ctx context.Context, last Instance) {
 	}
 }
 
-// Why returns a sentence that says how a process ended.
-func (r *runner) Why(ctx context.Context, i Instance) string {
+// ExitReason returns a sentence that says how a process ended.
+func (r *runner) ExitReason(ctx context.Context, i Instance) string {
 	how := "it ended"
 	e := r.watch(i.ID)
 	select {

@@ -37,7 +37,7 @@ func TestASignalReachesOnlyTheProcessOfItsID(t *testing.T) {
 	id := run(t, "sleep", "1000")
 	other := id
 	other.Start++
-	if err := other.Signal(unix.SIGKILL); !errors.Is(err, ErrOther) {
+	if err := other.Signal(unix.SIGKILL); !errors.Is(err, ErrPIDReused) {
 		t.Fatalf("signal to another process of that pid: %v", err)
 	}
 	if other.Alive() || len(other.Family()) != 0 || !id.Alive() {

@@ -12,8 +12,8 @@ import (
 	"roster/proto/pause"
 )
 
-// ErrOther means that another process has the pid now. It was not signalled.
-var ErrOther = errors.New("the pid now belongs to another process")
+// ErrPIDReused means that another process has the pid now. It was not signalled.
+var ErrPIDReused = errors.New("the pid now belongs to another process")
 
 // Signal sends a signal to exactly this process. It returns os.ErrProcessDone
 // if the process has ended.
@@ -31,7 +31,7 @@ func (id ID) Signal(sig unix.Signal) error {
 	if s, err := readStat(id.PID); err != nil || s.ended() {
 		return os.ErrProcessDone
 	} else if s.id() != id {
-		return fmt.Errorf("signal process %d: %w", id.PID, ErrOther)
+		return fmt.Errorf("signal process %d: %w", id.PID, ErrPIDReused)
 	}
 	if err := unix.PidfdSendSignal(fd, sig, nil, 0); err != nil {
 		if errors.Is(err, unix.ESRCH) {

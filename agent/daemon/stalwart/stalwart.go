@@ -100,7 +100,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
 	d := &Driver{config: c, spec: spec, login: &login{user: c.GetAdmin(), passwordFile: c.GetPasswordFile()}, uid: os.Getuid(), gid: os.Getgid()}
 	d.sends.Store(true)
-	facts, err := Look(c.GetConfig())
+	facts, err := ReadFacts(c.GetConfig())
 	d.facts, d.version = facts, v015{d}
 	d.overlap = facts.SharedStore && !restart
 	d.onePort = onePort(spec.Services) && !facts.ownPaths

@@ -28,8 +28,8 @@ type Facts struct {
 	ownPaths bool
 }
 
-// Look reads the operator's config. A config in JSON format means Stalwart 0.16.
-func Look(path string) (Facts, error) {
+// ReadFacts reads the operator's config. A config in JSON format means Stalwart 0.16.
+func ReadFacts(path string) (Facts, error) {
 	text, err := os.ReadFile(path) //nolint:gosec // from this host's own config
 	if err != nil {
 		return Facts{}, fmt.Errorf("read Stalwart's config: %w: correct `stalwart.config` in this agent's config", err)

@@ -39,7 +39,7 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 			return o, err
 		}
 		if o.Running = alive; !alive && r.Serving != nil && (r.Want.Runs() || !d.config.MayStartItself) {
-			o.Detail = d.runner.Why(ctx, *i)
+			o.Detail = d.runner.ExitReason(ctx, *i)
 		}
 		i = &now
 	}

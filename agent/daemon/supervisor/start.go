@@ -121,7 +121,7 @@ func (d *Driver) awaitPorts(ctx context.Context, i Instance, listens func(Instan
 	for tries := 0; ; tries++ {
 		now, alive, err := d.runner.Look(ctx, i)
 		if err == nil && !alive {
-			return fmt.Errorf("it has ended: %s", d.runner.Why(ctx, i))
+			return fmt.Errorf("it has ended: %s", d.runner.ExitReason(ctx, i))
 		}
 		if err == nil {
 			if ok, err := listens(now); ok || err != nil {

@@ -43,9 +43,9 @@ type Runner interface {
 	// It ignores processes that the last instance left behind. If it returns an
 	// instance and an error, the instance cannot be taken over.
 	Find(ctx context.Context, last *Instance) (*Instance, error)
-	// Why says how an instance ended and where to read more. It returns "" if
+	// ExitReason says how an instance ended and where to read more. It returns "" if
 	// that is unknown.
-	Why(ctx context.Context, i Instance) string
+	ExitReason(ctx context.Context, i Instance) string
 }
 
 // Config has the settings that all runners share.

@@ -171,8 +171,8 @@ func (r *runner) Find(ctx context.Context, _ *supervisor.Instance) (*supervisor.
 	return nil, nil
 }
 
-// Why returns a sentence that says how a unit ended.
-func (r *runner) Why(ctx context.Context, i supervisor.Instance) string {
+// ExitReason returns a sentence that says how a unit ended.
+func (r *runner) ExitReason(ctx context.Context, i supervisor.Instance) string {
 	unit := r.unit(i)
 	how := "it was stopped"
 	if s, err := r.show(ctx, unit); err == nil && s.result != "" && s.result != "success" {
