@@ -185,7 +185,7 @@ func TestABelowFloorIsOnlyLetThroughWhereTheOperatorAcceptedOne(t *testing.T) {
 	b.wantEvent(EventBelowFloorAllowed, nil)
 	without := b.wave(rebalance(drain("node-1", "imap")))
 	if r := b.do(without); len(r.GetParts()) != 1 {
-		t.Fatalf("a wave that says nothing of a gap broke a floor: %v", r)
+		t.Fatalf("a wave that shows no service below its floor broke a floor: %v", r)
 	}
 	two := b.wave(rebalance(drain("node-1", "imap")), rebalance(drain("node-2", "imap")))
 	two.AllowBelowFloor = true

@@ -16,8 +16,8 @@ func standIn(node, service string) *v1.Move {
 	return m
 }
 
-func poolChange(node, service, pool string, borrowed bool) *v1.Move {
-	return &v1.Move{Node: node, Service: service, Pool: pool, Action: v1.Action_ACTION_CHANGE_POOL, StandIn: borrowed, Reason: reasons.Quote("it goes on")}
+func poolChange(node, service, pool string, asStandIn bool) *v1.Move {
+	return &v1.Move{Node: node, Service: service, Pool: pool, Action: v1.Action_ACTION_CHANGE_POOL, StandIn: asStandIn, Reason: reasons.Quote("it goes on")}
 }
 
 func TestAStandInStartsAndEnds(t *testing.T) {

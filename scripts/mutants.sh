@@ -20,8 +20,8 @@ for patch in "$work"/patches/${MUTANTS:-*}.patch; do
   echo "$(sed -n 's/^# test: \([^ ]*\).*/\1/p' "$patch" | head -1) $patch"
 done | sort | cut -d' ' -f2- >"$work/list"
 
-# judge TREE PATCH prints one line about a patch: caught, MISSED or BROKEN.
-judge() {
+# check_mutant TREE PATCH prints one line about a patch: caught, MISSED or BROKEN.
+check_mutant() {
   local tree=$1 patch=$2 name claim args package start=$SECONDS
   name=$(basename "$patch" .patch)
   claim=$(sed -n 's/^# claim: //p' "$patch" | head -1)
@@ -57,7 +57,7 @@ worker() {
   git ls-files -z | grep -zv '^testdata/mutants/' | xargs -0 cp --parents -t "$tree"
   while read -r patch; do
     i=$((i + 1))
-    if mkdir "$work/taken/$i" 2>/dev/null; then judge "$tree" "$patch"; fi
+    if mkdir "$work/taken/$i" 2>/dev/null; then check_mutant "$tree" "$patch"; fi
   done <"$work/list"
 }
 

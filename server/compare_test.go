@@ -101,14 +101,14 @@ func TestMostMembersSayWhichStateIsRight(t *testing.T) {
 		want    []string
 		err     error
 	}{
-		"all agree":                    {map[string]string{"a": "1", "b": "1", "c": "1"}, 3, nil, nil, nil},
-		"one differs":                  {map[string]string{"a": "1", "b": "1", "c": "2"}, 3, nil, []string{"c"}, nil},
-		"the leader differs":           {map[string]string{"a": "1", "b": "2", "c": "2"}, 3, nil, []string{"a"}, nil},
-		"of two, the leader is right":  {map[string]string{"a": "2", "b": "1"}, 2, nil, []string{"b"}, nil},
-		"the third would decide":       {map[string]string{"a": "2", "b": "1"}, 3, nil, nil, errUndecided},
-		"one does not answer":          {map[string]string{"a": "1", "b": "1"}, 3, []string{"c"}, []string{"c"}, nil},
-		"one that differed is mended":  {map[string]string{"a": "1", "b": "1", "c": "1"}, 3, []string{"c"}, nil, nil},
-		"nobody but the leader speaks": {map[string]string{"a": "1"}, 3, nil, nil, nil},
+		"all agree":                     {map[string]string{"a": "1", "b": "1", "c": "1"}, 3, nil, nil, nil},
+		"one differs":                   {map[string]string{"a": "1", "b": "1", "c": "2"}, 3, nil, []string{"c"}, nil},
+		"the leader differs":            {map[string]string{"a": "1", "b": "2", "c": "2"}, 3, nil, []string{"a"}, nil},
+		"of two, the leader is right":   {map[string]string{"a": "2", "b": "1"}, 2, nil, []string{"b"}, nil},
+		"the third would decide":        {map[string]string{"a": "2", "b": "1"}, 3, nil, nil, errUndecided},
+		"one does not answer":           {map[string]string{"a": "1", "b": "1"}, 3, []string{"c"}, []string{"c"}, nil},
+		"one that differed is repaired": {map[string]string{"a": "1", "b": "1", "c": "1"}, 3, []string{"c"}, nil, nil},
+		"nobody but the leader speaks":  {map[string]string{"a": "1"}, 3, nil, nil, nil},
 	} {
 		got, err := diverging(row.hashes, row.members, "a", row.known)
 		if !slices.Equal(got, row.want) || !errors.Is(err, row.err) {

@@ -134,13 +134,13 @@ func TestHardRulesHoldForAnyTopologyAndNodes(t *testing.T) {
 		for _, n := range nodes {
 			byID[n.Id] = n
 		}
-		seated, has, got := map[string]bool{}, map[string]bool{}, map[string]uint32{}
+		slotted, has, got := map[string]bool{}, map[string]bool{}, map[string]uint32{}
 		for _, s := range target.Slots {
 			if !pools[s.Pool].Shared {
-				if seated[s.Node] {
+				if slotted[s.Node] {
 					t.Fatalf("%s has two slots", s.Node)
 				}
-				seated[s.Node] = true
+				slotted[s.Node] = true
 			}
 			has[s.Pool+"@"+s.Node] = true
 			got[s.Pool]++
@@ -166,7 +166,7 @@ func TestHardRulesHoldForAnyTopologyAndNodes(t *testing.T) {
 			// nodes.
 			for _, n := range nodes {
 				_, now := fitting(top, n, p)
-				if now && !has[p.Name+"@"+n.Id] && (!p.Shared && !seated[n.Id] || p.Shared && n.State == v1.NodeState_NODE_STATE_UP && !n.Settings.Cordoned) && (size.Got < size.Wanted || p.GetAll()) && p.GetWeight() == 0 {
+				if now && !has[p.Name+"@"+n.Id] && (!p.Shared && !slotted[n.Id] || p.Shared && n.State == v1.NodeState_NODE_STATE_UP && !n.Settings.Cordoned) && (size.Got < size.Wanted || p.GetAll()) && p.GetWeight() == 0 {
 					t.Fatalf("%s has no slot, and %s has size %v%s", n.Id, p.Name, size, describe(top, nodes))
 				}
 			}

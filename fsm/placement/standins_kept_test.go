@@ -74,14 +74,14 @@ func TestLosingBothWebdavNodesOfTheExamples(t *testing.T) {
 			before := w.sets()
 			lost := strings.Fields(want.nodes)
 			w.kill(lost...)
-			seated := slots(w.place())
+			slotted := slots(w.place())
 			for _, after := range []time.Duration{0, time.Second, 4 * time.Minute, 2 * time.Minute, time.Hour} {
 				w.pass(after)
 				target := w.step()
 				if got := standInsOf(target); got != want.standIns {
 					t.Errorf("after %s the stand-ins are %s, want %s", after, got, want.standIns)
 				}
-				if slots(target) != seated {
+				if slots(target) != slotted {
 					t.Errorf("after %s the slots are %s", after, slots(target))
 				}
 			}

@@ -18,18 +18,18 @@ import (
 func anyTarget(t *rapid.T, c *cluster) *placement.Target {
 	target := c.place()
 	wanted := target.Wanted(c.top)
-	loaned := target.StandInServices()
+	standInPools := target.StandInServices()
 	for range rapid.IntRange(0, 4).Draw(t, "stand-ins") {
 		n := rapid.SampledFrom(c.nodes).Draw(t, "standInNode")
 		p := rapid.SampledFrom(c.top.Pools).Draw(t, "pool")
 		service := rapid.SampledFrom(p.Services).Draw(t, "stand-in")
-		if wanted[n.Id][service] != "" || loaned[n.Id][service] != "" {
+		if wanted[n.Id][service] != "" || standInPools[n.Id][service] != "" {
 			continue
 		}
-		if loaned[n.Id] == nil {
-			loaned[n.Id] = map[string]string{}
+		if standInPools[n.Id] == nil {
+			standInPools[n.Id] = map[string]string{}
 		}
-		loaned[n.Id][service] = p.Name
+		standInPools[n.Id][service] = p.Name
 		target.StandIns = append(target.StandIns, &v1.StandIn{Pool: p.Name, Service: service, Node: n.Id, Reason: reasons.Quote("why not")})
 	}
 	return target

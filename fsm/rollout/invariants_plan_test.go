@@ -38,7 +38,7 @@ func (c *cluster) mustBeDone(step Step) {
 		c.t.Fatalf("not done: %v", step.Waiting)
 	}
 	target := c.view().Target
-	wanted, loaned := target.Wanted(c.top), target.StandInServices()
+	wanted, standInPools := target.Wanted(c.top), target.StandInServices()
 	for _, n := range c.nodes {
 		set := map[string]string{}
 		for _, a := range n.Assignments {
@@ -52,7 +52,7 @@ func (c *cluster) mustBeDone(step Step) {
 		if want == nil {
 			want = map[string]string{}
 		}
-		for service, pool := range loaned[n.Id] {
+		for service, pool := range standInPools[n.Id] {
 			want[service] = pool
 		}
 		if !reflect.DeepEqual(set, want) {
@@ -69,7 +69,7 @@ func (c *cluster) mustBeDone(step Step) {
 func (c *cluster) mustBeAsPlanned(plan *v1.Plan, view View, waves [][]*v1.Move) {
 	c.t.Helper()
 	if plan.KeepsFloors != (len(plan.BelowFloor) == 0) {
-		c.t.Fatalf("gapless is %v, with %d gaps", plan.KeepsFloors, len(plan.BelowFloor))
+		c.t.Fatalf("keeps_floors is %v, with %d gaps", plan.KeepsFloors, len(plan.BelowFloor))
 	}
 	if !plan.KeepsFloors && !c.restraints.AllowBelowFloor {
 		if first := int(plan.BelowFloor[0].Wave); len(waves) != first-1 {

@@ -363,7 +363,7 @@ func TestAPlanOfAFirstPlacementStartsFromNothing(t *testing.T) {
 	c := newCluster(t, examples()["service-specific"], tenNodes(), nil)
 	plan := Plan(c.view())
 	if len(plan.Waves) != 1 || plan.Summary.Starts != 10 || plan.Summary.Stops != 0 || !plan.KeepsFloors || plan.LowestReady["imap"] != 0 {
-		t.Errorf("%d waves, %v, gapless %v, lowest %v", len(plan.Waves), plan.Summary, plan.KeepsFloors, plan.LowestReady)
+		t.Errorf("%d waves, %v, keeps floors %v, lowest %v", len(plan.Waves), plan.Summary, plan.KeepsFloors, plan.LowestReady)
 	}
 	if len(plan.Slots) != 10 {
 		t.Errorf("%d slots", len(plan.Slots))

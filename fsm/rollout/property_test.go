@@ -95,7 +95,7 @@ func anyPart(t *rapid.T, c *cluster, top *v1.Topology, s *v1.Service) {
 	wanted := place(t, top, c.nodes).Wanted(top)
 	zones := map[string]int{}
 	for _, n := range c.nodes {
-		if _, seated := wanted[n.Id][s.Name]; seated {
+		if _, inSlot := wanted[n.Id][s.Name]; inSlot {
 			zones[n.Zone]++
 		}
 	}

@@ -116,7 +116,7 @@ func TestWhateverDiesFloorsAreFixedAndEverythingGoesBack(t *testing.T) {
 		}
 	})
 	if standIns == 0 {
-		t.Errorf("nothing was ever lent")
+		t.Errorf("no node ever stood in")
 	}
 }
 

@@ -68,8 +68,8 @@ func drawTopology(t *rapid.T) *v1.Topology {
 		if rapid.Bool().Draw(t, "has min") {
 			p.Min = proto.Uint32(rapid.Uint32Range(0, count).Draw(t, "min"))
 		}
-		if rapid.Bool().Draw(t, "has lend") {
-			p.StandIn = proto.Bool(rapid.Bool().Draw(t, "lend"))
+		if rapid.Bool().Draw(t, "has stand_in") {
+			p.StandIn = proto.Bool(rapid.Bool().Draw(t, "stand_in"))
 		}
 		if rapid.Bool().Draw(t, "has nodes") {
 			p.Nodes = []string{fmt.Sprintf("n%d-[1-40]", i), fmt.Sprintf("extra-%d.example", i)}

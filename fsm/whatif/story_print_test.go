@@ -108,12 +108,12 @@ func (p *page) plan(plan *v1.Plan) {
 	for _, service := range slices.Sorted(maps.Keys(plan.GetLowestReady())) {
 		lowest = append(lowest, fmt.Sprintf("%s %d", service, plan.GetLowestReady()[service]))
 	}
-	gapless := "gapless"
+	floorsKept := "gapless"
 	if !plan.GetKeepsFloors() {
-		gapless = "NOT GAPLESS"
+		floorsKept = "NOT GAPLESS"
 	}
 	p.say(1, "plan: %s, %d starts, %d stops, %s; lowest on the way: %s",
-		times(len(plan.GetWaves()), "wave"), plan.GetSummary().GetStarts(), plan.GetSummary().GetStops(), gapless, strings.Join(lowest, ", "))
+		times(len(plan.GetWaves()), "wave"), plan.GetSummary().GetStarts(), plan.GetSummary().GetStops(), floorsKept, strings.Join(lowest, ", "))
 	for _, g := range plan.GetBelowFloor() {
 		p.say(1, "gap: wave %d leaves %s%s %d of %d: %s", g.GetWave(), g.GetService(), g.GetPart(), g.GetReady(), g.GetFloor(), reasons.Key(g.GetReason()))
 	}

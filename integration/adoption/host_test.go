@@ -210,10 +210,10 @@ func (h *host) connect(t *testing.T) {
 			return s.Do, err
 		},
 		"pop3": func(address string) (func(string) error, error) {
-			return converse(address, "+OK", "USER ann", "PASS "+daemons.Password)
+			return openLineSession(address, "+OK", "USER ann", "PASS "+daemons.Password)
 		},
 		"smtp-inbound": func(address string) (func(string) error, error) {
-			return converse(address, "250", "HELO client.example.test")
+			return openLineSession(address, "250", "HELO client.example.test")
 		},
 	} {
 		if h.ports[service] == 0 {
@@ -229,8 +229,8 @@ func (h *host) connect(t *testing.T) {
 	}
 }
 
-// converse opens a session in which each command gets one line as its answer.
-func converse(address, ok string, commands ...string) (do func(command string) error, err error) {
+// openLineSession opens a session in which each command gets one line as its answer.
+func openLineSession(address, ok string, commands ...string) (do func(command string) error, err error) {
 	conn, err := net.DialTimeout("tcp", address, bound)
 	if err != nil {
 		return nil, err

@@ -177,7 +177,7 @@ func kills(t *testing.T, c *cluster.Cluster, addresses []string, size size) []Fi
 	var belowFloors []time.Duration
 	for range size.kills {
 		leader := c.Leader(time.Minute)
-		p := startPulse(t, addresses)
+		p := startFastWriters(t, addresses)
 		cluster.Until(t, time.Minute, "writes are acknowledged", func() error { return p.ackedSince(p.began, new(time.Time)) })
 		killed := time.Now()
 		leader.Kill()
@@ -204,9 +204,9 @@ func kills(t *testing.T, c *cluster.Cluster, addresses []string, size size) []Fi
 	}
 }
 
-// pulse has writers with short timeouts, so that they find a new leader as soon as it
+// fastWriters has writers with short timeouts, so that they find a new leader as soon as it
 // exists.
-type pulse struct {
+type fastWriters struct {
 	began  time.Time
 	cancel context.CancelFunc
 	group  sync.WaitGroup
@@ -219,10 +219,10 @@ type pulse struct {
 
 type ack struct{ sent, at time.Time }
 
-func startPulse(t *testing.T, addresses []string) *pulse {
+func startFastWriters(t *testing.T, addresses []string) *fastWriters {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	p := &pulse{began: time.Now(), cancel: cancel}
+	p := &fastWriters{began: time.Now(), cancel: cancel}
 	ids, err := client.New(client.Config{Members: addresses})
 	if err != nil {
 		t.Fatal(err)
@@ -259,7 +259,7 @@ func startPulse(t *testing.T, addresses []string) *pulse {
 }
 
 // ackedSince finds the first acknowledged write that was sent after a time.
-func (p *pulse) ackedSince(since time.Time, at *time.Time) error {
+func (p *fastWriters) ackedSince(since time.Time, at *time.Time) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, a := range p.acks {
@@ -273,7 +273,7 @@ func (p *pulse) ackedSince(since time.Time, at *time.Time) error {
 	return nil
 }
 
-func (p *pulse) stop() {
+func (p *fastWriters) stop() {
 	p.cancel()
 	p.group.Wait()
 }

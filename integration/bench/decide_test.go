@@ -140,8 +140,8 @@ func (d decision) decide(t *testing.T) (place, next time.Duration, moves int) {
 	return place, time.Since(began), len(step.Moves)
 }
 
-// measured is one row of the table.
-type measured struct {
+// measurement is one row of the table.
+type measurement struct {
 	place, next time.Duration
 	moves       int
 	// processor is the processor time of one decision, including garbage collection.
@@ -162,10 +162,10 @@ func processor(t *testing.T) time.Duration {
 }
 
 // measure makes the decision several times and returns the medians.
-func (d decision) measure(t *testing.T, atMost int) measured {
+func (d decision) measure(t *testing.T, atMost int) measurement {
 	t.Helper()
 	var places, nexts []time.Duration
-	var out measured
+	var out measurement
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)

@@ -16,7 +16,7 @@ import (
 
 // stopAtDrain applies a model and stops at the last wave but one that drains imap. It returns
 // the open session that delays this wave.
-func (s *scene) stopAtDrain(model string, floors map[string]int) *session.Session {
+func (s *fixture) stopAtDrain(model string, floors map[string]int) *session.Session {
 	s.t.Helper()
 	file := s.TopologyFile(model, nil)
 	var middle []move
@@ -42,7 +42,7 @@ func (s *scene) stopAtDrain(model string, floors map[string]int) *session.Sessio
 
 // untouched waits until the moves of a stopped rollout have ended. After that, it fails
 // the test if another assignment changes.
-func (s *scene) untouched(what string) []site.Assignment {
+func (s *fixture) untouched(what string) []site.Assignment {
 	s.t.Helper()
 	var before []site.Assignment
 	cluster.Until(s.t, site.Bound, what, func() error {
@@ -50,20 +50,20 @@ func (s *scene) untouched(what string) []site.Assignment {
 		<-time.After(site.Heartbeat)
 		return s.Same(before, nil)
 	})
-	s.looks(what, serving(before))
+	s.untilAnswering(what, serving(before))
 	cluster.HoldsFor(s.t, 2*site.Heartbeat, what, func() error { return s.Same(before, nil) })
 	return before
 }
 
 // aborted begins a change, aborts it in the middle, and checks that the cluster returns
 // to the old state.
-func (s *scene) aborted(from, to string) {
+func (s *fixture) aborted(from, to string) {
 	s.t.Helper()
 	name := from + " to " + to + " and back"
 	status := s.Apply(from, s.TopologyFile(from, nil))
 	before, floors := s.MustAssignments(), site.FloorsOf(status)
 	s.Watcher.Floors(floors)
-	s.looks(from, serving(before))
+	s.untilAnswering(from, serving(before))
 	open := s.stopAtDrain(to, floors)
 	now := s.MustAssignments()
 	moved := 0
@@ -77,23 +77,23 @@ func (s *scene) aborted(from, to string) {
 	}
 	s.Watcher.Applied("abort: " + name)
 	result := s.CLI("rollout", "abort", "--yes", "--reason", "second thoughts").OK(s.t)
-	says(s.t, "rollout abort", result.Stdout+result.Stderr, "goes back")
+	wantWords(s.t, "rollout abort", result.Stdout+result.Stderr, "goes back")
 	status = s.Settled(site.Bound, from)
 	cluster.Until(s.t, site.Bound, name+": the very same sets and slots", func() error { return s.Same(before, nil) })
-	s.looks(name, serving(before))
+	s.untilAnswering(name, serving(before))
 	s.Watcher.Floors(site.FloorsOf(status))
 	s.Watcher.Expect(name, status.Ready())
-	if err := open.Lives(); err != nil {
+	if err := open.Ping(); err != nil {
 		s.t.Errorf("%s: a session on what was drained and taken back: %v", name, err)
 	}
 	open.End()
-	s.rolls(name+": over", func(r rollout) bool { return r.State == "done" })
+	s.untilRollout(name+": over", func(r rollout) bool { return r.State == "done" })
 	s.t.Logf("%s: %d of %d assignments were others when it was aborted", name, moved, len(now))
 }
 
 func TestAnAbortInTheMiddleReturnsToTheVerySameSets(t *testing.T) {
 	t.Parallel() // it waits most of the time
-	s := newScene(t, site.Hosts(t))
+	s := newFixture(t, site.Hosts(t))
 	status := s.begin("mixed")
 	if r := s.CLI("rollout", "abort", "--yes"); r.Code != 1 {
 		t.Errorf("abort where nothing is in progress: %s", r)
@@ -104,11 +104,11 @@ func TestAnAbortInTheMiddleReturnsToTheVerySameSets(t *testing.T) {
 	before, floors := s.MustAssignments(), site.FloorsOf(status)
 	open := s.stopAtDrain("paired", floors)
 	s.CLI("rollout", "pause", "--reason", "look at it first").OK(t)
-	paused := s.rolls("it is paused", func(r rollout) bool { return r.State == "paused" })
+	paused := s.untilRollout("it is paused", func(r rollout) bool { return r.State == "paused" })
 	if paused.Pause == nil || paused.Pause.Reason != "look at it first" || paused.Starts+paused.Stops == 0 {
 		t.Errorf("paused: %+v", paused)
 	}
-	if err := open.Lives(); err != nil {
+	if err := open.Ping(); err != nil {
 		t.Error(err)
 	}
 	open.End() // moves in progress finish, and no other begins
@@ -125,7 +125,7 @@ func TestAnAbortInTheMiddleReturnsToTheVerySameSets(t *testing.T) {
 		t.Error("nothing moved after it was resumed")
 	}
 	s.Watcher.Floors(site.FloorsOf(status))
-	s.looks("paired", serving(s.MustAssignments()))
+	s.untilAnswering("paired", serving(s.MustAssignments()))
 	s.Watcher.Expect("paired", status.Ready())
 	if r := s.CLI("rollout", "resume"); r.Code != 1 {
 		t.Errorf("resume of what is not paused: %s", r)
@@ -136,7 +136,7 @@ func TestAnAbortInTheMiddleReturnsToTheVerySameSets(t *testing.T) {
 func TestAbortsReturnFromEveryModel(t *testing.T) {
 	require.Slow(t)
 	t.Parallel() // it waits most of the time
-	s := newScene(t, site.Hosts(t))
+	s := newFixture(t, site.Hosts(t))
 	s.begin("unified")
 	for _, pair := range [][2]string{
 		{"unified", "paired"}, {"unified", "service-specific"}, {"unified", "geographic"}, {"paired", "service-specific"},

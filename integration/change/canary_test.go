@@ -13,33 +13,33 @@ import (
 	"roster/integration/site"
 )
 
-// four returns a cluster of four nodes, of which two serve imap and two serve jmap.
-func four(t *testing.T) *scene {
+// fourNodes returns a cluster of four nodes, of which two serve imap and two serve jmap.
+func fourNodes(t *testing.T) *fixture {
 	t.Helper()
 	var nodes []cluster.Node
 	for i, zone := range []string{"a1", "a1", "a2", "a2"} {
 		nodes = append(nodes, cluster.Builtin(t, fmt.Sprintf("node-%d", i+1), "a", zone, "imap", "jmap"))
 	}
-	s := newSceneOf(t, cluster.Options{Members: 1}, nodes)
+	s := newFixtureOf(t, cluster.Options{Members: 1}, nodes)
 	s.Apply("apart", s.File("apart.yaml", fmt.Sprintf(fourOf, "apart", `
   - {name: imap, services: [imap], count: 2}
   - {name: jmap, services: [jmap], count: 2}`, "")))
 	s.Watch(nodes)
 	s.Watcher.Floors(map[string]int{"imap": 1, "jmap": 1})
-	s.looks("apart", serving(s.MustAssignments()))
+	s.untilAnswering("apart", serving(s.MustAssignments()))
 	return s
 }
 
 const fourOf = "name: %s\npools:%s\npolicy: {drain_delay: 0s, down_after: 6s, return_after: 5s, replace_after: 30m, max_moving: 100%%%s}\n"
 
-// together returns a topology in which all nodes serve imap and jmap. One node of each
+// canaryTopology returns a topology in which all nodes serve imap and jmap. One node of each
 // pool is the canary.
-func together(bake, onFail string) string {
+func canaryTopology(bake, onFail string) string {
 	return fmt.Sprintf(fourOf, "together", "\n  - {name: all, services: [imap, jmap], all: true}", fmt.Sprintf(", rollout: {canary: 1, bake: %s, on_fail: %s}", bake, onFail))
 }
 
 // firstStart returns the first start of a plan with a canary.
-func (s *scene) firstStart(file string) move {
+func (s *fixture) firstStart(file string) move {
 	s.t.Helper()
 	first := s.planOf(file).Waves[0].Moves
 	at := first[slices.IndexFunc(first, func(m move) bool { return m.Action == "start" })]
@@ -73,26 +73,26 @@ func occupy(t *testing.T, node cluster.Node, service string) (free func()) {
 }
 
 // onlyOn returns an error if an assignment of any other node has changed.
-func (s *scene) onlyOn(before []site.Assignment, nodes ...string) error {
+func (s *fixture) onlyOn(before []site.Assignment, nodes ...string) error {
 	return s.Same(before, func(d site.Assignment) bool { return slices.Contains(nodes, d.Node) })
 }
 
 // If a canary fails, the rollout is paused or reverted, as the policy says.
-func TestACanaryThatDiesPausesOrWalksBack(t *testing.T) {
+func TestACanaryThatDiesPausesOrReverts(t *testing.T) {
 	t.Parallel() // it waits most of the time
-	s := four(t)
+	s := fourNodes(t)
 	before := s.MustAssignments()
 	for _, onFail := range []string{"pause", "revert"} {
 		s.Watcher.Applied("a canary that dies: " + onFail)
-		s.applied(s.File(onFail+".yaml", together("30m", onFail)))
-		tried := s.rolls("the canary is watched", func(r rollout) bool { return r.State == "canary" && len(r.Canary.Nodes) == 1 }).Canary.Nodes
+		s.applied(s.File(onFail+".yaml", canaryTopology("30m", onFail)))
+		tried := s.untilRollout("the canary is watched", func(r rollout) bool { return r.State == "canary" && len(r.Canary.Nodes) == 1 }).Canary.Nodes
 		s.until("it serves all of the pool", func(now []site.Assignment) error { return s.onlyOn(before, tried...) })
 		s.KillAgents("the canary dies", tried...)
 		if onFail == "pause" {
-			s.rolls("it is paused", func(r rollout) bool {
+			s.untilRollout("it is paused", func(r rollout) bool {
 				return r.State == "paused" && strings.Contains(string(r.Pause.Reason), tried[0]+" is down")
 			})
-			s.told("ROLLOUT_PAUSED")
+			s.untilReason("ROLLOUT_PAUSED")
 			if err := s.onlyOn(before, tried...); err != nil {
 				t.Errorf("beside the canary: %v", err)
 			}
@@ -107,7 +107,7 @@ func TestACanaryThatDiesPausesOrWalksBack(t *testing.T) {
 		s.Revive(tried...)
 		s.Watcher.Healed(tried...)
 		cluster.Until(t, site.Bound, "the very same sets and slots", func() error { return s.Same(before, nil) })
-		s.looks("as before", serving(before))
+		s.untilAnswering("as before", serving(before))
 	}
 	s.Verdict()
 }
@@ -115,24 +115,24 @@ func TestACanaryThatDiesPausesOrWalksBack(t *testing.T) {
 func TestACanaryThatCannotStartPausesAndOneThatIsWellIsFollowed(t *testing.T) {
 	require.Slow(t) // it waits a minute for a start
 	t.Parallel()    // it waits most of the time
-	s := four(t)
+	s := fourNodes(t)
 	before := s.MustAssignments()
 
 	// The canary cannot start its new service.
-	file := s.File("together.yaml", together("2s", "pause"))
+	file := s.File("together.yaml", canaryTopology("2s", "pause"))
 	at := s.firstStart(file)
 	free := occupy(t, s.nodes[slices.IndexFunc(s.nodes, func(n cluster.Node) bool { return n.ID == at.Node })], at.Service)
 	defer free()
 	s.Watcher.Applied("a canary that fails")
 	s.applied(file)
-	failed := s.rolls("the canary fails", func(r rollout) bool { return r.State == "paused" })
+	failed := s.untilRollout("the canary fails", func(r rollout) bool { return r.State == "paused" })
 	if failed.Pause == nil || !strings.Contains(string(failed.Pause.Reason), "canary") || !strings.Contains(string(failed.Pause.Reason), at.Node) {
 		t.Errorf("paused: %+v", failed.Pause)
 	}
 	if err := s.onlyOn(before, at.Node); err != nil {
 		t.Errorf("beside the canary: %v", err)
 	}
-	s.told("ROLLOUT_PAUSED")
+	s.untilReason("ROLLOUT_PAUSED")
 	cluster.HoldsFor(t, 2*site.Heartbeat, "while it is paused", func() error { return s.onlyOn(before, at.Node) })
 
 	// The rollout is aborted and the port is free again. The second attempt must reach
@@ -142,28 +142,28 @@ func TestACanaryThatCannotStartPausesAndOneThatIsWellIsFollowed(t *testing.T) {
 	cluster.Until(t, site.Bound, "as before", func() error { return s.Same(before, nil) })
 	free()
 	s.Watcher.Applied("a canary that is well")
-	s.applied(s.File("again.yaml", together("3s", "pause")))
-	tried := s.rolls("the canary is watched", func(r rollout) bool { return r.State == "canary" && len(r.Canary.Nodes) == 1 })
+	s.applied(s.File("again.yaml", canaryTopology("3s", "pause")))
+	tried := s.untilRollout("the canary is watched", func(r rollout) bool { return r.State == "canary" && len(r.Canary.Nodes) == 1 })
 	if err := s.onlyOn(before, tried.Canary.Nodes...); err != nil {
 		// On a slow machine, the three seconds of the canary may be over already.
-		s.rolls("the canary is over", func(r rollout) bool { return r.Canary == nil })
+		s.untilRollout("the canary is over", func(r rollout) bool { return r.Canary == nil })
 	}
 	status := s.Settled(site.Bound, "together")
-	s.looks("together", serving(s.MustAssignments()))
+	s.untilAnswering("together", serving(s.MustAssignments()))
 	s.Watcher.Expect("together", status.Ready())
-	s.rolls("it is done", func(r rollout) bool { return r.State == "done" && r.Canary == nil })
+	s.untilRollout("it is done", func(r rollout) bool { return r.State == "done" && r.Canary == nil })
 	if events := s.Events.Since(0, "canary."); len(events) != 2 || events[0].Kind != "canary.failed" || events[1].Kind != "canary.passed" {
 		t.Errorf("events: %+v", events)
 	}
 	s.Verdict()
 }
 
-func TestACanaryThatCannotStartIsWalkedBackWherePolicySaysRevert(t *testing.T) {
+func TestACanaryThatCannotStartIsRevertedIfThePolicySaysSo(t *testing.T) {
 	require.Slow(t) // it waits a minute for a start
 	t.Parallel()    // it waits most of the time
-	s := four(t)
+	s := fourNodes(t)
 	before := s.MustAssignments()
-	file := s.File("together.yaml", together("2s", "revert"))
+	file := s.File("together.yaml", canaryTopology("2s", "revert"))
 	at := s.firstStart(file)
 	free := occupy(t, s.nodes[slices.IndexFunc(s.nodes, func(n cluster.Node) bool { return n.ID == at.Node })], at.Service)
 	defer free()
@@ -177,7 +177,7 @@ func TestACanaryThatCannotStartIsWalkedBackWherePolicySaysRevert(t *testing.T) {
 		return nil
 	})
 	cluster.Until(t, site.Bound, "the very same sets and slots", func() error { return s.Same(before, nil) })
-	s.looks("as before", serving(before))
+	s.untilAnswering("as before", serving(before))
 	for _, e := range s.Events.Since(from, "assignment.") {
 		if e.Node != at.Node {
 			t.Errorf("beside the canary: %+v", e)

@@ -45,8 +45,8 @@ type openSession struct {
 	session       *session.Session
 }
 
-// brakes opens one session for each wave that drains a service with sessions.
-func (s *scene) brakes(p plan) (brakes []openSession) {
+// openSessions opens one session for each wave that drains a service with sessions.
+func (s *fixture) openSessions(p plan) (blockers []openSession) {
 	s.t.Helper()
 	for i, w := range p.Waves {
 		at := slices.IndexFunc(w.Moves, func(m move) bool {
@@ -54,14 +54,14 @@ func (s *scene) brakes(p plan) (brakes []openSession) {
 		})
 		if at >= 0 {
 			m := w.Moves[at]
-			brakes = append(brakes, openSession{i, m.Service, m.Node, session.Open(s.t, s.addressOf(m.Service, m.Node))})
+			blockers = append(blockers, openSession{i, m.Service, m.Node, session.Open(s.t, s.addressOf(m.Service, m.Node))})
 		}
 	}
-	return brakes
+	return blockers
 }
 
 // answering returns the services that answer, according to the checker's log.
-func (s *scene) answering() (map[string]bool, error) {
+func (s *fixture) answering() (map[string]bool, error) {
 	records, err := history.Read(filepath.Join(s.Watcher.Dir, history.FileName))
 	if err != nil {
 		return nil, err // the last line may be incomplete
@@ -80,8 +80,8 @@ func (s *scene) answering() (map[string]bool, error) {
 	return set, nil
 }
 
-// looks waits until exactly these services answer the checker.
-func (s *scene) looks(what string, set map[string]bool) {
+// untilAnswering waits until exactly these services answer the checker.
+func (s *fixture) untilAnswering(what string, set map[string]bool) {
 	s.t.Helper()
 	cluster.Until(s.t, site.Bound, what+": the set that answers", func() error {
 		found, err := s.answering()
@@ -102,10 +102,10 @@ func (s *scene) looks(what string, set map[string]bool) {
 	})
 }
 
-// checkWaves checks each wave that has a brake. It waits until exactly those services answer
+// checkWaves checks each wave that an open session blocks. It waits until exactly those services answer
 // that the plan has after this wave, and then ends the session, so that the next wave
 // can begin. At the end, it checks the result of the last wave.
-func (s *scene) checkWaves(step string, brakes []openSession, set map[string]bool, waves [][]string) {
+func (s *fixture) checkWaves(step string, blockers []openSession, set map[string]bool, waves [][]string) {
 	s.t.Helper()
 	next := 0
 	through := func(wave int) {
@@ -119,23 +119,23 @@ func (s *scene) checkWaves(step string, brakes []openSession, set map[string]boo
 			}
 		}
 	}
-	for _, b := range brakes {
+	for _, b := range blockers {
 		through(b.wave)
 		s.drains(b.service, b.node)
-		s.looks(fmt.Sprintf("%s, wave %d", step, b.wave+1), set)
+		s.untilAnswering(fmt.Sprintf("%s, wave %d", step, b.wave+1), set)
 		if b.service == "imap" {
-			if err := b.session.Lives(); err != nil {
+			if err := b.session.Ping(); err != nil {
 				s.t.Errorf("%s, wave %d: the session on %s of %s: %v", step, b.wave+1, b.service, b.node, err)
 			}
 		}
 		b.session.End()
 	}
 	through(len(waves) - 1)
-	s.looks(step+", at its end", set)
+	s.untilAnswering(step+", at its end", set)
 }
 
-// seen returns the changes of one transition from the checker's log.
-func seen(t *testing.T, records []history.Record, step string) []history.Record {
+// observedChanges returns the changes of one transition from the checker's log.
+func observedChanges(t *testing.T, records []history.Record, step string) []history.Record {
 	t.Helper()
 	from, to := -1.0, -1.0
 	for _, r := range records {
@@ -212,43 +212,43 @@ type step struct {
 }
 
 // transition makes a plan, applies exactly this plan, and checks each wave.
-func (s *scene) transition(name, model string, floors map[string]int) step {
+func (s *fixture) transition(name, model string, floors map[string]int) step {
 	s.t.Helper()
 	file := s.TopologyFile(model, nil)
 	var shown plan
-	var brakes []openSession
+	var blockers []openSession
 	before := map[string]bool{}
 	cluster.Until(s.t, site.Bound, "apply "+name, func() (err error) {
 		shown = s.planOf(file)
 		if before, err = s.answering(); err != nil {
 			return err
 		}
-		brakes = s.brakes(shown)
+		blockers = s.openSessions(shown)
 		s.Watcher.Floors(site.Lower(floors, nextFloors(shown, model)))
 		s.Watcher.Applied(name)
-		if err = s.carry(file, shown); err != nil {
-			for _, b := range brakes {
+		if err = s.applyPlan(file, shown); err != nil {
+			for _, b := range blockers {
 				b.session.End()
 			}
 		}
 		return err
 	})
 	if !shown.KeepsFloors {
-		s.t.Errorf("%s: the plan is not gapless: %+v", name, shown)
+		s.t.Errorf("%s: the plan does not keep the floors: %+v", name, shown)
 	}
 	waves := announced(shown)
-	s.checkWaves(name, brakes, before, waves)
+	s.checkWaves(name, blockers, before, waves)
 	status := s.Settled(site.Bound, model)
 	s.Watcher.Floors(site.FloorsOf(status))
 	s.Watcher.Expect(name, status.Ready())
-	s.looks(name, serving(s.MustAssignments()))
-	return step{name, waves, len(brakes)}
+	s.untilAnswering(name, serving(s.MustAssignments()))
+	return step{name, waves, len(blockers)}
 }
 
 // asPlanned applies models one after the other, and compares each change with its plan.
 func asPlanned(t *testing.T, walk []string) {
 	t.Helper()
-	s := newScene(t, site.Hosts(t))
+	s := newFixture(t, site.Hosts(t))
 	floors := site.FloorsOf(s.begin(walk[0]))
 	var steps []step
 	for i, model := range walk[1:] {
@@ -265,7 +265,7 @@ func asPlanned(t *testing.T, walk []string) {
 		t.Fatal(err)
 	}
 	for _, one := range steps {
-		if err := compare(one.waves, seen(t, records, one.name)); err != nil {
+		if err := compare(one.waves, observedChanges(t, records, one.name)); err != nil {
 			t.Errorf("%s: %v\nannounced: %v", one.name, err, one.waves)
 			continue
 		}

@@ -48,19 +48,19 @@ func TestAFloorInEachZoneIsKeptThroughARolloutAndALoss(t *testing.T) {
 	for i, zone := range []string{"a1", "a1", "a1", "a2", "a2", "a2"} {
 		nodes = append(nodes, cluster.Builtin(t, fmt.Sprintf("node-%d", i+1), "a", zone, "imap", "jmap"))
 	}
-	s := newScene(t, nodes)
+	s := newFixture(t, nodes)
 	s.Apply("first", s.File("first.yaml", perZone("first", "node-1, node-2, node-4, node-5", "node-3, node-6")))
 	s.Watch(nodes)
 	floors := map[string]int{"imap": 2, "jmap": 1}
 	s.Watcher.FloorsAndParts(floors, partsOf(nodes, "a1", "a2"))
 	s.Watcher.Repair(true)
-	s.looks("first", serving(s.MustAssignments()))
+	s.untilAnswering("first", serving(s.MustAssignments()))
 
 	s.Watcher.Applied("second")
 	s.applied(s.File("second.yaml", perZone("second", "node-2, node-3, node-5, node-6", "node-1, node-4")))
 	status := s.Settled(site.Bound, "second")
 	before := s.MustAssignments()
-	s.looks("second", serving(before))
+	s.untilAnswering("second", serving(before))
 	s.Watcher.Expect("second", status.Ready())
 
 	// Both imap nodes of zone a2 fail. imap still has two nodes in a1, but none in a2.
@@ -81,14 +81,14 @@ func TestAFloorInEachZoneIsKeptThroughARolloutAndALoss(t *testing.T) {
 	s.Revive(lost...)
 	s.Watcher.Healed(lost...)
 	cluster.Until(t, site.Bound, "it is given back", func() error { return s.Same(before, nil) })
-	s.looks("given back", serving(before))
+	s.untilAnswering("given back", serving(before))
 	s.Watcher.Expect("given back", status.Ready())
 	s.Verdict()
 }
 
 func TestAnApplyThatBreaksWhatSurvivesPromisesIsRefused(t *testing.T) {
 	t.Parallel() // it waits most of the time
-	s := newScene(t, site.Hosts(t))
+	s := newFixture(t, site.Hosts(t))
 	s.begin("service-specific")
 	before := s.MustAssignments()
 	promise := func(top *v1.Topology) { top.Survives = &v1.Survives{Nodes: 1, Zones: 1} }
@@ -99,7 +99,7 @@ func TestAnApplyThatBreaksWhatSurvivesPromisesIsRefused(t *testing.T) {
 	if refused.Code != 1 {
 		t.Errorf("applied, though zone a1 has both nodes of imap: %s", refused)
 	}
-	says(t, "the refusal", refused.Stderr, "survives", "zone", "a1")
+	wantWords(t, "the refusal", refused.Stderr, "survives", "zone", "a1")
 	if shown := s.planOf(file); len(shown.Unkept) == 0 {
 		t.Errorf("the plan says nothing of the promise: %+v", shown)
 	}
@@ -117,7 +117,7 @@ func TestAnApplyThatBreaksWhatSurvivesPromisesIsRefused(t *testing.T) {
 	s.Watcher.Applied("spread over zones, with a promise")
 	s.applied(spread)
 	status := s.Settled(site.Bound, "service-specific")
-	s.looks("spread", serving(s.MustAssignments()))
+	s.untilAnswering("spread", serving(s.MustAssignments()))
 	s.Watcher.Expect("spread", status.Ready())
 	s.Verdict()
 }

@@ -57,7 +57,7 @@ func serve(t *testing.T, address, greeting string) (listening string, closeIt fu
 	return listener.Addr().String(), func() { _ = listener.Close(); <-done }
 }
 
-func TestADialBelievesOnlyTheRightGreeting(t *testing.T) {
+func TestADialAcceptsOnlyTheRightGreeting(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /.well-known/jmap", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) })
 	mux.HandleFunc("OPTIONS /dav", func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("DAV", "1, 2") })
@@ -170,9 +170,9 @@ func verify(t *testing.T, dir string) (int, string) {
 	return code, out.String() + errs.String()
 }
 
-func TestAWatchedHandOverHoldsAndABelowFloorIsFound(t *testing.T) {
+func TestTheCheckerPassesAHandOverAndFindsABrokenFloor(t *testing.T) {
 	for _, belowFloor := range []bool{false, true} {
-		t.Run(fmt.Sprintf("gap=%v", belowFloor), func(t *testing.T) {
+		t.Run(fmt.Sprintf("belowFloor=%v", belowFloor), func(t *testing.T) {
 			one, closeOne := serve(t, "127.0.0.1:0", "* OK ready\r\n")
 			two, closeTwo := serve(t, "127.0.0.1:0", "* OK ready\r\n")
 			closeTwo()

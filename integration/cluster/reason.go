@@ -21,7 +21,7 @@ type Reasons []Reason
 // Is reports whether a reason has this code and all these values, in its arguments or
 // its details. It also returns true if one of its details is such a reason.
 func (r Reason) Is(code string, values ...string) bool {
-	return r.Code == code && !slices.ContainsFunc(values, func(value string) bool { return !r.has(value) }) || r.Details.Say(code, values...)
+	return r.Code == code && !slices.ContainsFunc(values, func(value string) bool { return !r.has(value) }) || r.Details.Include(code, values...)
 }
 
 func (r Reason) has(value string) bool {
@@ -33,8 +33,8 @@ func (r Reason) has(value string) bool {
 	return slices.ContainsFunc(r.Details, func(detail Reason) bool { return detail.has(value) })
 }
 
-// Say reports whether one of the reasons has this code and all these values.
-func (rs Reasons) Say(code string, values ...string) bool {
+// Include reports whether one of the reasons has this code and all these values.
+func (rs Reasons) Include(code string, values ...string) bool {
 	return slices.ContainsFunc(rs, func(r Reason) bool { return r.Is(code, values...) })
 }
 

@@ -56,7 +56,7 @@ func TestEachMutantBelongsToARuleAndEachRuleHasItsMutants(t *testing.T) {
 	}
 }
 
-func TestEachMutantSaysItsClaimAndNamesATestThatThereIs(t *testing.T) {
+func TestEachMutantHasAClaimAndNamesAnExistingTest(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(root, "testdata", "mutants", "*.patch"))
 	if err != nil {
 		t.Fatal(err)

@@ -39,7 +39,7 @@ func testsOf(t *testing.T) map[string]bool {
 
 // docs/failures.md names a test for each fact. If that test was renamed or deleted,
 // nothing proves the fact any more.
-func TestEachFactAboutFailuresNamesATestThatThereIs(t *testing.T) {
+func TestEachFactAboutFailuresNamesAnExistingTest(t *testing.T) {
 	text := page(t, "docs/failures.md")
 	tests := testsOf(t)
 	named := regexp.MustCompile("`([a-z/]+)` `(Test[A-Za-z0-9]+)`").FindAllStringSubmatch(text, -1)

@@ -33,10 +33,10 @@ type member struct {
 	t       *testing.T
 	address string
 
-	mu    sync.Mutex
-	set   *v1.AssignmentSet
-	news  chan struct{} // closed and replaced with each set
-	beats []*v1.Heartbeat
+	mu      sync.Mutex
+	set     *v1.AssignmentSet
+	changed chan struct{} // closed and replaced with each set
+	beats   []*v1.Heartbeat
 }
 
 func startMember(t *testing.T) *member {
@@ -45,7 +45,7 @@ func startMember(t *testing.T) *member {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &member{t: t, address: listener.Addr().String(), news: make(chan struct{})}
+	m := &member{t: t, address: listener.Addr().String(), changed: make(chan struct{})}
 	server := grpc.NewServer()
 	v1.RegisterAgentServiceServer(server, m)
 	served := make(chan struct{})
@@ -73,13 +73,13 @@ func (m *member) Session(stream grpc.BidiStreamingServer[v1.SessionRequest, v1.S
 	go func() {
 		for {
 			m.mu.Lock()
-			set, news := m.set, m.news
+			set, changed := m.set, m.changed
 			m.mu.Unlock()
 			if set != nil {
 				_ = send(&v1.SessionResponse{Message: &v1.SessionResponse_Set{Set: set}})
 			}
 			select {
-			case <-news:
+			case <-changed:
 			case <-stream.Context().Done():
 				return
 			}
@@ -97,8 +97,8 @@ func (m *member) Session(stream grpc.BidiStreamingServer[v1.SessionRequest, v1.S
 	}
 }
 
-// tell sends a set that names only imap. With an unspecified value, the set is empty.
-func (m *member) tell(generation uint64, observe bool, wanted v1.Wanted) {
+// sendSet sends a set that names only imap. With an unspecified value, the set is empty.
+func (m *member) sendSet(generation uint64, observe bool, wanted v1.Wanted) {
 	set := &v1.AssignmentSet{Epoch: 1, Generation: generation, Observe: observe, Empty: wanted == v1.Wanted_WANTED_UNSPECIFIED}
 	if !set.Empty {
 		set.Assignments = []*v1.Assignment{{Service: "imap", Node: "n1", Wanted: wanted, DrainTimeout: durationpb.New(time.Hour)}}
@@ -106,8 +106,8 @@ func (m *member) tell(generation uint64, observe bool, wanted v1.Wanted) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.set = set
-	close(m.news)
-	m.news = make(chan struct{})
+	close(m.changed)
+	m.changed = make(chan struct{})
 }
 
 // reported returns the reports about imap, beginning with heartbeat i.
@@ -163,13 +163,13 @@ func runAgent(t *testing.T, cfg agent.Config) (stop func()) {
 	return stop
 }
 
-// keeper keeps an IMAP session open and sends commands again and again.
-type keeper struct {
+// keepalive keeps an IMAP session open and sends commands again and again.
+type keepalive struct {
 	t       *testing.T
 	session *daemons.IMAP
 }
 
-func (k keeper) lives(when string) {
+func (k keepalive) wantAlive(when string) {
 	k.t.Helper()
 	if err := k.session.Do("NOOP"); err != nil {
 		k.t.Fatalf("the session ended %s: %v", when, err)
@@ -195,7 +195,7 @@ func adoptDovecot(t *testing.T, driver string) {
 	}
 	start(t, i)
 	address := loopback.Address(port)
-	k := keeper{t: t}
+	k := keepalive{t: t}
 	within(t, time.Minute, "log in", func() error {
 		k.session, err = daemons.Login(t.Context(), address, "ann")
 		return err
@@ -206,7 +206,7 @@ func adoptDovecot(t *testing.T, driver string) {
 	}
 	sameProcess := func(when string) {
 		t.Helper()
-		k.lives(when)
+		k.wantAlive(when)
 		if now, err := i.PID(); err != nil || now != pid {
 			t.Fatalf("%s: process was %d, is %d (%v)", when, pid, now, err)
 		}
@@ -228,14 +228,14 @@ func adoptDovecot(t *testing.T, driver string) {
 	// The agent only observes the service, whatever its set asks for.
 	m.reads(0, v1.ServiceState_SERVICE_STATE_SERVING)
 	for g, wanted := range []v1.Wanted{v1.Wanted_WANTED_SERVING, v1.Wanted_WANTED_DRAINING, v1.Wanted_WANTED_UNSPECIFIED, v1.Wanted_WANTED_SERVING} {
-		m.tell(uint64(g)+1, true, wanted) //nolint:gosec // counts to four
+		m.sendSet(uint64(g)+1, true, wanted) //nolint:gosec // counts to four
 		m.reads(uint64(g)+1, v1.ServiceState_SERVICE_STATE_SERVING)
 	}
 	sameProcess("while it was observed")
 
 	// The agent takes the service over.
 	from := m.count()
-	m.tell(5, false, v1.Wanted_WANTED_SERVING)
+	m.sendSet(5, false, v1.Wanted_WANTED_SERVING)
 	m.reads(5, v1.ServiceState_SERVICE_STATE_SERVING)
 	sameProcess("at the takeover")
 	// A restarted agent adopts the same process again.
@@ -254,15 +254,15 @@ func adoptDovecot(t *testing.T, driver string) {
 	}
 
 	// The drain refuses new sessions, and the open session continues.
-	m.tell(6, false, v1.Wanted_WANTED_DRAINING)
+	m.sendSet(6, false, v1.Wanted_WANTED_DRAINING)
 	m.reads(6, v1.ServiceState_SERVICE_STATE_DRAINING)
 	within(t, time.Minute, "refuse new sessions", func() error { return daemons.Closed(t.Context(), address) })
 	sameProcess("with the drain")
 	// The drain is undone and then ordered again.
-	m.tell(7, false, v1.Wanted_WANTED_SERVING)
+	m.sendSet(7, false, v1.Wanted_WANTED_SERVING)
 	m.reads(7, v1.ServiceState_SERVICE_STATE_SERVING)
 	sameProcess("when the drain was taken back")
-	m.tell(8, false, v1.Wanted_WANTED_DRAINING)
+	m.sendSet(8, false, v1.Wanted_WANTED_DRAINING)
 	m.reads(8, v1.ServiceState_SERVICE_STATE_DRAINING)
 	if err := k.session.Logout(); err != nil {
 		t.Fatalf("the session ended before it was left: %v", err)
@@ -270,17 +270,17 @@ func adoptDovecot(t *testing.T, driver string) {
 	m.reads(8, v1.ServiceState_SERVICE_STATE_DRAINED)
 
 	// The service stops. After that, Roster can start it.
-	m.tell(9, false, v1.Wanted_WANTED_UNSPECIFIED)
+	m.sendSet(9, false, v1.Wanted_WANTED_UNSPECIFIED)
 	m.reads(9, v1.ServiceState_SERVICE_STATE_STOPPED)
 	if now, err := i.PID(); err != nil || now != 0 {
 		t.Fatalf("process %d runs on (%v)", now, err)
 	}
-	m.tell(10, false, v1.Wanted_WANTED_SERVING)
+	m.sendSet(10, false, v1.Wanted_WANTED_SERVING)
 	m.reads(10, v1.ServiceState_SERVICE_STATE_SERVING)
 	if now, err := i.PID(); err != nil || now == pid || now == 0 {
 		t.Fatalf("process was %d, is %d (%v)", pid, now, err)
 	}
-	m.tell(11, false, v1.Wanted_WANTED_UNSPECIFIED)
+	m.sendSet(11, false, v1.Wanted_WANTED_UNSPECIFIED)
 	m.reads(11, v1.ServiceState_SERVICE_STATE_STOPPED)
 	stop()
 }

@@ -149,7 +149,7 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 	waited := make(chan cluster.Result, 1)
 	go func() { waited <- c.CLI("node", "drain", "box-1", "--wait") }()
 	c.Until(bound, "status counts the sessions", func(s *cluster.Status) error {
-		if !s.Sentences.Say("LEFT_ON_NODE", "box-1", fmt.Sprintf("imap=%d", sessions)) {
+		if !s.Sentences.Include("LEFT_ON_NODE", "box-1", fmt.Sprintf("imap=%d", sessions)) {
 			return fmt.Errorf("%s: %v", s.State, s.Sentences)
 		}
 		return nil

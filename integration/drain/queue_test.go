@@ -117,7 +117,7 @@ func (s *senders) left(node string, messages int) {
 	s.t.Helper()
 	count := strconv.Itoa(messages)
 	s.Until(bound, fmt.Sprintf("%d queued messages on %s are told", messages, node), func(status *cluster.Status) error {
-		if !status.Sentences.Say("SERVICE_QUEUED", node, outbound, count) && !status.Sentences.Say("LEFT_ON_NODE", node, count) {
+		if !status.Sentences.Include("SERVICE_QUEUED", node, outbound, count) && !status.Sentences.Include("LEFT_ON_NODE", node, count) {
 			return fmt.Errorf("status, %s: %v", status.State, status.Sentences)
 		}
 		var answer struct {
@@ -125,7 +125,7 @@ func (s *senders) left(node string, messages int) {
 			Reasons cluster.Reasons `json:"reasons"`
 		}
 		// The exit code is not 0 if the answer is no.
-		if err := s.JSON(&answer, "node", "ok-to-stop", node); err == nil || !answer.Reasons.Say("LEFT_ON_NODE", node, count) {
+		if err := s.JSON(&answer, "node", "ok-to-stop", node); err == nil || !answer.Reasons.Include("LEFT_ON_NODE", node, count) {
 			return fmt.Errorf("ok-to-stop: %+v", answer)
 		}
 		return nil

@@ -151,9 +151,9 @@ func (m *mailhosts) pids() map[string]int {
 	return pids
 }
 
-// atRest waits until only the daemons of listed endpoints run, and returns their
+// settledPIDs waits until only the daemons of listed endpoints run, and returns their
 // process ids. After a change, a daemon may need a moment to end.
-func (m *mailhosts) atRest(status *cluster.Status) map[string]int {
+func (m *mailhosts) settledPIDs(status *cluster.Status) map[string]int {
 	m.t.Helper()
 	cluster.Until(m.t, time.Minute, "what is not listed has ended", func() error {
 		if running := m.pids(); len(running) != len(status.Listed) {
@@ -329,7 +329,7 @@ func (m *mailhosts) agentKilled() {
 	status := m.Settled(time.Minute, "second")
 	victim := status.Listed[0].Node
 	i := slices.IndexFunc(m.agents, func(a *cluster.Agent) bool { return a.Node.ID == victim })
-	before := m.atRest(status)
+	before := m.settledPIDs(status)
 	m.agents[i].Kill()
 	m.Until(time.Minute, victim+" is missed", func(s *cluster.Status) error {
 		for _, n := range s.Nodes {
@@ -361,7 +361,7 @@ func (m *mailhosts) agentKilled() {
 func (m *mailhosts) membersKilled() {
 	t := m.t
 	status := m.Settled(time.Minute, "second")
-	before := m.atRest(status)
+	before := m.settledPIDs(status)
 	for _, member := range m.Members {
 		member.Kill()
 	}

@@ -195,10 +195,10 @@ func badCertificates(t *testing.T, c *cluster.Cluster) {
 	})
 	t.Run("another cluster's", func(t *testing.T) {
 		other := cluster.Prepare(t, cluster.Options{Members: 1})
-		stranger := other.Certs("admin", "ann")
-		refused(t, as(address, stranger, "node", "list"), 1)
-		stranger.CA = operator.CA
-		refused(t, as(address, stranger, "node", "list"), 1)
+		foreign := other.Certs("admin", "ann")
+		refused(t, as(address, foreign, "node", "list"), 1)
+		foreign.CA = operator.CA
+		refused(t, as(address, foreign, "node", "list"), 1)
 	})
 	t.Run("none", func(t *testing.T) {
 		refused(t, cluster.Run(t, "node", "list", "--member", address, "--timeout", "5s"), 1)

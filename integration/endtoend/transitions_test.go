@@ -56,9 +56,9 @@ func lower(from, to map[string]int) map[string]int {
 	return out
 }
 
-// judgeTour applies the models of a walk to one `roster dev`, while a checker watches,
+// checkTour applies the models of a walk to one `roster dev`, while a checker watches,
 // and fails the test unless the floors were kept.
-func judgeTour(t *testing.T, walk []string, args ...string) {
+func checkTour(t *testing.T, walk []string, args ...string) {
 	t.Helper()
 	// The servers take some time to start, as real daemons do. So the checker notices
 	// if a server stops before its successor answers.
@@ -73,7 +73,7 @@ func judgeTour(t *testing.T, walk []string, args ...string) {
 		if !ok {
 			t.Fatalf("no example %s", name)
 		}
-		file := c.File(fmt.Sprintf("%d-%s.yaml", i, name), undelayed(string(text)))
+		file := c.File(fmt.Sprintf("%d-%s.yaml", i, name), withoutDrainDelay(string(text)))
 		step := fmt.Sprintf("%d: %s to %s", i+1, in.name, to.name)
 		watcher.Floors(lower(floorsOf(in), floorsOf(to)))
 		watcher.Applied(step)
@@ -96,9 +96,9 @@ func judgeTour(t *testing.T, walk []string, args ...string) {
 	watcher.Verdict()
 }
 
-// undelayed returns a topology whose drains do not wait for a load balancer. If the
+// withoutDrainDelay returns a topology whose drains do not wait for a load balancer. If the
 // file has a policy, it is at the end.
-func undelayed(text string) string {
+func withoutDrainDelay(text string) string {
 	if strings.Contains(text, "\npolicy:\n") {
 		return text + "  drain_delay: 0s\n"
 	}
@@ -128,17 +128,17 @@ func names() []string {
 
 func TestNoCommandTakesAServiceBelowItsFloorBetweenAnyTwoModels(t *testing.T) {
 	require.Slow(t)
-	judgeTour(t, site.Tour(names()...))
+	checkTour(t, site.Tour(names()...))
 }
 
 // This test does a part of the tour: services grow and shrink, and floors rise and
 // fall.
 func TestNoCommandTakesAServiceBelowItsFloorBetweenSomeModels(t *testing.T) {
-	judgeTour(t, []string{"service-specific", "mixed", "geographic", "unified", "weighted"})
+	checkTour(t, []string{"service-specific", "mixed", "geographic", "unified", "weighted"})
 }
 
 func TestSharedDaemonsKeepTheFloorsToo(t *testing.T) {
-	judgeTour(t, []string{"service-specific", "paired", "service-specific"}, "--daemon", "shared")
+	checkTour(t, []string{"service-specific", "paired", "service-specific"}, "--daemon", "shared")
 }
 
 func TestDevOnceGivesTheCountsOfEveryModel(t *testing.T) {

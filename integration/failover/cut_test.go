@@ -16,22 +16,22 @@ import (
 // memberPorts are the ports on which members listen. loopback.Ports chooses from them.
 const memberPorts = "12000:19999"
 
-// wired is a cluster whose hosts can be cut off from the members. The checker can still
+// networkSite is a cluster whose hosts can be cut off from the members. The checker can still
 // reach all of them.
-type wired struct {
-	*scene
+type networkSite struct {
+	*fixture
 	network *netns.Network
 	nodes   []cluster.Node
 	hosts   map[string]*netns.Host
 }
 
-func newWired(t *testing.T, n *netns.Network) *wired {
+func newNetworkSite(t *testing.T, n *netns.Network) *networkSite {
 	t.Helper()
 	like, err := topology.ParseNodes("nodes.yaml", topology.ExampleNodes())
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &wired{network: n, hosts: map[string]*netns.Host{}}
+	w := &networkSite{network: n, hosts: map[string]*netns.Host{}}
 	for _, l := range like {
 		host := n.Host()
 		node := cluster.Node{ID: l.GetId(), Region: l.GetClaims().GetRegion(), Zone: l.GetClaims().GetZone(), Host: host.Address, Within: host.Argv}
@@ -41,11 +41,11 @@ func newWired(t *testing.T, n *netns.Network) *wired {
 		w.nodes = append(w.nodes, node)
 		w.hosts[node.ID] = host
 	}
-	w.scene = &scene{site.New(t, cluster.Options{Host: netns.Hub}, w.nodes), t}
+	w.fixture = &fixture{site.New(t, cluster.Options{Host: netns.Hub}, w.nodes), t}
 	return w
 }
 
-func (w *wired) in(place func(cluster.Node) bool) []string {
+func (w *networkSite) in(place func(cluster.Node) bool) []string {
 	var ids []string
 	for _, n := range w.nodes {
 		if place(n) {
@@ -55,11 +55,11 @@ func (w *wired) in(place func(cluster.Node) bool) []string {
 	return ids
 }
 
-func (w *wired) cut(ids ...string) { w.network.Cut(memberPorts, w.hostsOf(ids)...) }
+func (w *networkSite) cut(ids ...string) { w.network.Cut(memberPorts, w.hostsOf(ids)...) }
 
-func (w *wired) fix(ids ...string) { w.network.Fix(memberPorts, w.hostsOf(ids)...) }
+func (w *networkSite) fix(ids ...string) { w.network.Fix(memberPorts, w.hostsOf(ids)...) }
 
-func (w *wired) hostsOf(ids []string) []*netns.Host {
+func (w *networkSite) hostsOf(ids []string) []*netns.Host {
 	var hosts []*netns.Host
 	for _, id := range ids {
 		hosts = append(hosts, w.hosts[id])
@@ -69,7 +69,7 @@ func (w *wired) hostsOf(ids []string) []*netns.Host {
 
 // inSafeMode reports whether the state is safe_mode. It also returns the sentences of
 // status.
-func (w *wired) inSafeMode() (bool, string) {
+func (w *networkSite) inSafeMode() (bool, string) {
 	status, err := w.Status()
 	if err != nil {
 		return false, err.Error()
@@ -79,13 +79,13 @@ func (w *wired) inSafeMode() (bool, string) {
 
 // The test only cuts off the network. Every host continues to serve, and the checker
 // verifies that.
-func TestWhoIsCutOffFromTheMembersServesOnAndIsBlamedOrNot(t *testing.T) {
+func TestNodesCutOffFromTheMembersKeepServing(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
 	}
-	w := newWired(t, network)
+	w := newNetworkSite(t, network)
 	status := w.Apply("geographic", w.TopologyFile("geographic", nil))
 	w.Watch(w.nodes)
 	w.Watcher.Floors(site.FloorsOf(status))
@@ -106,7 +106,7 @@ func TestWhoIsCutOffFromTheMembersServesOnAndIsBlamedOrNot(t *testing.T) {
 
 // allTen cuts off all ten nodes from all members. Nothing may move or stop, and status
 // must report safe mode, since the fault may be in the members' own network.
-func (w *wired) allTen(all []string, before []site.Assignment, whole func(string)) {
+func (w *networkSite) allTen(all []string, before []site.Assignment, whole func(string)) {
 	w.t.Helper()
 	w.cut(all...)
 	began := time.Now()
@@ -127,7 +127,7 @@ func (w *wired) allTen(all []string, before []site.Assignment, whole func(string
 
 // fourOfTen cuts off four of ten nodes in different regions. Safe mode begins, in which
 // Roster only restores floors.
-func (w *wired) fourOfTen(before []site.Assignment, whole func(string)) {
+func (w *networkSite) fourOfTen(before []site.Assignment, whole func(string)) {
 	w.t.Helper()
 	// The two nodes that serve webdav, which breaks its floor, and two nodes in other
 	// regions.
@@ -167,7 +167,7 @@ func (w *wired) fourOfTen(before []site.Assignment, whole func(string)) {
 
 // zoneAndRegion cuts off a whole zone and a whole region, one after the other. Other
 // nodes must take over, without safe mode.
-func (w *wired) zoneAndRegion(whole func(string)) {
+func (w *networkSite) zoneAndRegion(whole func(string)) {
 	w.t.Helper()
 	for what, victims := range map[string][]string{
 		"zone":   w.in(func(n cluster.Node) bool { return n.Zone == w.nodes[0].Zone && n.Region == w.nodes[0].Region }),
@@ -180,7 +180,7 @@ func (w *wired) zoneAndRegion(whole func(string)) {
 			w.t.Errorf("the whole %s silent: safe mode: %s", what, why)
 		}
 		if what == "region" && !slices.ContainsFunc(w.MustAssignments(), func(d site.Assignment) bool { return d.StandIn && d.Service == "webdav" }) {
-			w.t.Errorf("the region is lost and nobody borrowed webdav: %+v", w.MustAssignments())
+			w.t.Errorf("the region is lost and no node stands in for webdav: %+v", w.MustAssignments())
 		}
 		w.fix(victims...)
 		whole("the " + what + " is back")

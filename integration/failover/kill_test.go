@@ -52,7 +52,7 @@ func kills(t *testing.T, models []string) {
 
 // killOne kills one node. The floors hold without it and no node is free, so nothing
 // may move, neither while the node is away nor when it returns.
-func (s *scene) killOne(model string, before []site.Assignment, baseline map[string]int, victim string) {
+func (s *fixture) killOne(model string, before []site.Assignment, baseline map[string]int, victim string) {
 	s.t.Helper()
 	began := time.Now()
 	s.KillAgents(model+": one node killed", victim)
@@ -76,7 +76,7 @@ func (s *scene) killOne(model string, before []site.Assignment, baseline map[str
 // killBoth kills both nodes that serve webdav. A stand-in must restore the floor as
 // soon as they are down, and nothing else may move. The stand-in must stop after the
 // nodes have returned.
-func (s *scene) killBoth(model string, before []site.Assignment, baseline map[string]int, victims []string) {
+func (s *fixture) killBoth(model string, before []site.Assignment, baseline map[string]int, victims []string) {
 	s.t.Helper()
 	began := time.Now()
 	from := s.Newest()
@@ -85,7 +85,7 @@ func (s *scene) killBoth(model string, before []site.Assignment, baseline map[st
 	down := time.Since(began)
 	// The services that only these two nodes served: webdav, and others in the same
 	// pool.
-	borrowed := func(d site.Assignment) bool {
+	isStandIn := func(d site.Assignment) bool {
 		return d.StandIn && !slices.Contains(victims, d.Node) && !slices.ContainsFunc(site.NodesServing(before, d.Service), func(id string) bool {
 			return !slices.Contains(victims, id)
 		})
@@ -95,14 +95,14 @@ func (s *scene) killBoth(model string, before []site.Assignment, baseline map[st
 		model, strings.Join(victims, " and "), down.Seconds(), time.Since(began).Seconds(), site.DownAfter)
 	standIns := map[string]site.Assignment{}
 	for _, d := range s.MustAssignments() {
-		if _, twice := standIns[d.Service]; borrowed(d) && twice {
-			s.t.Errorf("%s: %s is borrowed twice: %+v", model, d.Service, s.MustAssignments())
-		} else if borrowed(d) {
+		if _, twice := standIns[d.Service]; isStandIn(d) && twice {
+			s.t.Errorf("%s: %s has two stand-ins: %+v", model, d.Service, s.MustAssignments())
+		} else if isStandIn(d) {
 			standIns[d.Service] = d
 		}
 	}
 	if standIns["webdav"].Node == "" {
-		s.t.Fatalf("%s: nobody borrowed webdav: %+v", model, s.MustAssignments())
+		s.t.Fatalf("%s: no node stands in for webdav: %+v", model, s.MustAssignments())
 	}
 	onlyStandIn := func() error {
 		return s.Same(before, func(d site.Assignment) bool { return standIns[d.Service] == d })
@@ -120,7 +120,7 @@ func (s *scene) killBoth(model string, before []site.Assignment, baseline map[st
 	s.Revive(victims...)
 	s.Watcher.Healed(victims...)
 	s.Until(site.Bound, model+" whole again", site.ReadyAgain(baseline))
-	cluster.Until(s.t, site.Bound, model+": what was borrowed is given back", func() error { return s.Same(before, nil) })
+	cluster.Until(s.t, site.Bound, model+": the stand-ins have ended", func() error { return s.Same(before, nil) })
 	if starts := s.Events.Since(from, "assignment.start"); len(starts) > 0 {
 		s.t.Logf("%s: %d starts: %+v", model, len(starts), starts)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestUnknownCommandsBanAnAddressOnAllNodes(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		second := s.start(2)
 		for range 31 {
@@ -39,7 +39,7 @@ func TestUnknownCommandsBanAnAddressOnAllNodes(t *testing.T) {
 }
 
 func TestRefusedLoginsCountByNameOverAllAddresses(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		refused := 0
 		for ; refused < 200; refused++ {
@@ -56,7 +56,7 @@ func TestRefusedLoginsCountByNameOverAllAddresses(t *testing.T) {
 }
 
 func TestExemptAddressesAreNeverBanned(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		s.manage(1, "POST /api/settings", `[{"type":"insert","prefix":"server.allowed-ip","values":[["192.0.2.1",""]],"assert_empty":false}]`)
 		if answer := s.manage(1, "/api/reload", ""); !strings.Contains(answer, `"errors":{}`) {
@@ -69,7 +69,7 @@ func TestExemptAddressesAreNeverBanned(t *testing.T) {
 }
 
 func TestADayOfPoliteProbesBansNobody(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		for range 24 * 60 * 6 {
 			s.node(1).talk(t, 143, "< * OK …\n> a LOGOUT\n< * BYE …\n< a OK …").conn.Close()

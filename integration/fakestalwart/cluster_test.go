@@ -13,14 +13,14 @@ import (
 func TestMain(m *testing.M) { leak.Main(m) }
 
 func TestAnswers(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		checkAnswers(t, s.node(1), "ann", "pw")
 	})
 }
 
 func TestMailReachesClientsOfAnotherNode(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		s.start(2)
 		client := s.node(2).talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a OK …\n> b IDLE\n< + …")
@@ -34,7 +34,7 @@ func TestMailReachesClientsOfAnotherNode(t *testing.T) {
 }
 
 func TestATrustedProxyMustSendItsHeader(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1, "server.proxy.trusted-networks = [\"192.0.2.0/24\"]\n")
 		conn, err := s.node(1)(143)
 		if err != nil {

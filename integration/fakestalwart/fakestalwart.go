@@ -121,7 +121,7 @@ func (p *Process) start() error {
 	if p.outbound = c.outbound; p.outbound {
 		p.work.Go(p.deliverQueue)
 	}
-	p.work.Go(func() { p.Store.subscribe(p.alive, heard, p.hear) })
+	p.work.Go(func() { p.Store.subscribe(p.alive, heard, p.handleNotice) })
 	for _, l := range c.listeners {
 		for _, address := range l.bind {
 			p.open(l, address)
@@ -164,7 +164,7 @@ func (p *Process) Stop() {
 	}
 	p.mu.Unlock()
 	for _, s := range open {
-		go s.farewell()
+		go s.closeOnShutdown()
 	}
 	time.Sleep(time.Second)
 	p.Kill()
@@ -185,24 +185,24 @@ func (p *Process) Kill() {
 	p.identity.Close()
 }
 
-// hear handles a notice from any process of the cluster.
-func (p *Process) hear(notice string) {
+// handleNotice handles a notice from any process of the cluster.
+func (p *Process) handleNotice(notice string) {
 	switch kind, sender, _ := strings.Cut(notice, " "); kind {
 	case "mail":
 		p.mail.send()
 	case "reload":
 		if sender != p.node { // the sender has done it already
 			p.reload()
-			p.queue.tell(p.alive, queueEvent{})
+			p.queue.notify(p.alive, queueEvent{})
 		}
 	case "blocked":
 		p.reloadBlocked()
 	case "pause", "resume":
 		p.queue.paused.Store(kind == "pause")
-		p.queue.tell(p.alive, queueEvent{look: kind == "resume"})
+		p.queue.notify(p.alive, queueEvent{look: kind == "resume"})
 	case "queue":
 		if p.outbound {
-			p.queue.tell(p.alive, queueEvent{look: true})
+			p.queue.notify(p.alive, queueEvent{look: true})
 		}
 	}
 }

@@ -182,13 +182,13 @@ func (s *session) idle(user account, tag string, known int) error {
 	go func() {
 		defer close(told)
 		for {
-			news := s.p.mail.wait()
+			published := s.p.mail.wait()
 			if uids, err := s.p.Store.uids(user.ID); err == nil && len(uids) != known {
 				known = len(uids)
 				s.say(`* STATUS "INBOX" (MESSAGES %d UNSEEN %[1]d UIDNEXT %d UIDVALIDITY 1)`, known, known+1)
 			}
 			select {
-			case <-news:
+			case <-published:
 			case <-done:
 				return
 			}

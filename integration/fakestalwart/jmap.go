@@ -186,7 +186,7 @@ func (p *Process) act(actions map[string]object) (any, error) {
 				notCreated[name] = object{"type": "validationFailed", "description": fmt.Sprint(problems)}
 				continue
 			}
-			p.queue.tell(p.alive, queueEvent{})
+			p.queue.notify(p.alive, queueEvent{})
 			p.Store.publish("reload " + p.node)
 		case "PauseMtaQueue":
 			p.Store.publish("pause")

@@ -30,7 +30,7 @@ func (s *session) manage(w http.ResponseWriter, r *http.Request) {
 		// After a start, queued messages wait until the next message arrives or their
 		// next retry is due.
 		paused := p.queue.paused.Swap(strings.HasSuffix(call, "stop"))
-		p.queue.tell(p.alive, queueEvent{})
+		p.queue.notify(p.alive, queueEvent{})
 		writeJSON(w, data(!paused)) // the state before the call
 	case "GET queue/messages":
 		queued, err := p.Store.Queued()
@@ -41,7 +41,7 @@ func (s *session) manage(w http.ResponseWriter, r *http.Request) {
 		answer(w, map[string]any{"items": ids, "total": len(ids), "status": !p.queue.paused.Load()}, err)
 	case "PATCH queue/messages":
 		queued, err := p.Store.Queued()
-		p.queue.tell(p.alive, queueEvent{look: true, retry: true})
+		p.queue.notify(p.alive, queueEvent{look: true, retry: true})
 		answer(w, len(queued) > 0, err)
 	case "GET settings/list":
 		prefix := r.FormValue("prefix")

@@ -10,7 +10,7 @@ import (
 )
 
 func TestAStoreThatIsAwayRefusesLoginsAndRecipientsOnly(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		s.start(2)
 		if err := s.Store.SetAway("1", true); err != nil {
@@ -42,8 +42,8 @@ func TestAStoreThatIsAwayRefusesLoginsAndRecipientsOnly(t *testing.T) {
 	})
 }
 
-func TestTheEndIsToldToSessions(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+func TestSessionsAreNotifiedOfAShutdown(t *testing.T) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		p := s.start(1)
 		idle := s.node(1).talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a OK …\n> b IDLE\n< + …")
 		sending := s.node(1).talk(t, 25, `
@@ -74,7 +74,7 @@ func TestTheEndIsToldToSessions(t *testing.T) {
 }
 
 func TestTwoProcessesShareTheirPortsAndNotTheirIdentity(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		old := s.start(1)
 		config := filepath.Join(s.dir, "1.toml")
 		if _, err := s.Start(address(1), config); !errors.Is(err, ErrNodeTaken) {
@@ -93,7 +93,7 @@ func TestTwoProcessesShareTheirPortsAndNotTheirIdentity(t *testing.T) {
 }
 
 func TestAProcessRunsOnWithoutAPortThatIsTaken(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		other, err := s.Host(address(1)).Listen(address(1) + ":143")
 		if err != nil {
 			t.Fatal(err)

@@ -37,8 +37,8 @@ type queueEvent struct {
 	retry bool // also try messages that are not due yet
 }
 
-// tell sends an event to the runner. It waits while too many events wait.
-func (q *queue) tell(ctx context.Context, e queueEvent) {
+// notify sends an event to the runner. It waits while too many events wait.
+func (q *queue) notify(ctx context.Context, e queueEvent) {
 	select {
 	case q.events <- e:
 	case <-ctx.Done():

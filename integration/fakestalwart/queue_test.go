@@ -7,7 +7,7 @@ import (
 )
 
 func TestAQueueThatIsStartedAgainWaitsForTheNextMessage(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		s.manage(1, "PATCH /api/queue/status/stop", "")
 		s.send(1, "one")
@@ -23,7 +23,7 @@ func TestAQueueThatIsStartedAgainWaitsForTheNextMessage(t *testing.T) {
 }
 
 func TestAnotherNodeDeliversWhatAStoppedQueueLeaves(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		s.start(2)
 		time.Sleep(2 * time.Second) // each process looks at the queue soon after its start
@@ -41,7 +41,7 @@ func TestARelayHostGetsMailUntilItAcceptsIt(t *testing.T) {
 		address = "10.0.0.12"
 		port = 25
 	`
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1, relay)
 		if _, err := s.Store.enqueue(message{From: "ann@example.test", To: []string{"ann@elsewhere.test"}, Data: []byte("Subject: x\r\n\r\n")}); err != nil {
 			t.Fatal(err)

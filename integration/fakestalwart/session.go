@@ -141,8 +141,8 @@ func (s *session) endWith(goodbye string) {
 	s.goodbye = goodbye
 }
 
-// farewell sends the goodbye and closes the session when the process ends.
-func (s *session) farewell() {
+// closeOnShutdown sends the goodbye and closes the session when the process ends.
+func (s *session) closeOnShutdown() {
 	_ = s.tcp.SetWriteDeadline(time.Now().Add(time.Second)) // the client may not read
 	s.writing.Lock()
 	defer s.writing.Unlock()

@@ -31,8 +31,8 @@ import (
 type Store struct {
 	dir string
 
-	mu   sync.Mutex
-	news chan struct{} // closed at the next notice
+	mu        sync.Mutex
+	published chan struct{} // closed at the next notice
 }
 
 // OpenStore opens the store in a folder, which it makes.
@@ -42,7 +42,7 @@ func OpenStore(dir string) (*Store, error) {
 			return nil, fmt.Errorf("make store: %w", err)
 		}
 	}
-	return &Store{dir: dir, news: make(chan struct{})}, nil
+	return &Store{dir: dir, published: make(chan struct{})}, nil
 }
 
 // SetAway makes the store unreachable, or reachable again, for the process with this
@@ -149,15 +149,15 @@ func (s *Store) publish(notice string) {
 func (s *Store) wake() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	close(s.news)
-	s.news = make(chan struct{})
+	close(s.published)
+	s.published = make(chan struct{})
 }
 
 // subscribe calls hear with each notice after position at of the bus, until ctx ends.
-func (s *Store) subscribe(ctx context.Context, at int64, hear func(notice string)) {
+func (s *Store) subscribe(ctx context.Context, at int64, handleNotice func(notice string)) {
 	for {
 		s.mu.Lock()
-		news := s.news
+		published := s.published
 		s.mu.Unlock()
 		if f, err := os.Open(s.path("bus")); err == nil {
 			text, _ := io.ReadAll(io.NewSectionReader(f, at, 1<<30))
@@ -165,11 +165,11 @@ func (s *Store) subscribe(ctx context.Context, at int64, hear func(notice string
 			text = text[:bytes.LastIndexByte(text, '\n')+1]
 			at += int64(len(text))
 			for notice := range strings.Lines(string(text)) {
-				hear(strings.TrimSpace(notice))
+				handleNotice(strings.TrimSpace(notice))
 			}
 		}
 		select {
-		case <-news:
+		case <-published:
 		case <-ctx.Done():
 			return
 		}

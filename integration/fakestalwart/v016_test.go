@@ -11,7 +11,7 @@ import (
 )
 
 func TestRolesOf16SelectListeners(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start16(1, "")
 		made := s.calls(1,
 			`["x:NetworkListener/set",{"create":{"n":{"name":"imap","protocol":"imap","bind":{"[::]:143":true},"useTls":true,"tlsImplicit":false}}},"0"]`,
@@ -40,7 +40,7 @@ func TestRolesOf16SelectListeners(t *testing.T) {
 }
 
 func TestRequestsAreRefusedByNodeIn16(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start16(1, "")
 		s.start16(2, "")
 		s.calls(1, `["x:Http/set",{"update":{"singleton":{"allowedEndpoints":{"match":{"0":{"if":"system('node_hostname') == 'mail-2.example.test' && starts_with(path, '/jmap')","then":"404"}},"else":"200"}}}},"0"]`,
@@ -55,7 +55,7 @@ func TestRequestsAreRefusedByNodeIn16(t *testing.T) {
 }
 
 func TestAPauseIn16StopsTheQueueOfAllNodes(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start16(1, "")
 		s.start16(2, "")
 		s.calls(1, `["x:Action/set",{"create":{"p":{"@type":"PauseMtaQueue"}}},"0"]`)
@@ -72,7 +72,7 @@ func TestAPauseIn16StopsTheQueueOfAllNodes(t *testing.T) {
 }
 
 func TestAProcessOf16WithoutOutboundStopsAfter1024Messages(t *testing.T) {
-	play(t, func(t *testing.T, s *scene) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start16(1, "")
 		s.calls(1, `["x:ClusterRole/set",{"create":{"n":{"name":"in","tasks":{"@type":"DisableSome","taskTypes":{"outboundMta":true}},"listeners":{"@type":"EnableAll"}}}},"0"]`)
 		s.start16(2, "in")

@@ -16,7 +16,7 @@ import (
 // An agent's disk is full while the set of its node changes. The agent stores the new set
 // as soon as there is room. So the node serves the new set after a reboot without members.
 func TestAnAgentsDiskIsFull(t *testing.T) {
-	play(t, scenario{runs: 5, agentDisk: small, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, agentDisk: small, fault: func(s *testbed) {
 		id := s.serving()[0]
 		agent, host := s.Agents[id], s.hosts[id]
 		set := filepath.Join(agent.Data, "set")

@@ -17,7 +17,7 @@ const memberPorts = "12000:19999"
 // No member hears any agent for longer than down_after. All nodes continue to serve. No
 // service moves, neither during the fault nor after it.
 func TestAllAgentsAreCutOff(t *testing.T) {
-	play(t, scenario{runs: 5, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, fault: func(s *testbed) {
 		before := s.MustAssignments()
 		nodes := slices.Collect(maps.Keys(s.Agents))
 		var hosts []*netns.Host

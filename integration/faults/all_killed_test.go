@@ -3,7 +3,7 @@ package faults
 import "testing"
 
 func TestAllMembersAreKilledAtOnce(t *testing.T) {
-	play(t, scenario{runs: 20, slice: 1, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 20, slice: 1, fault: func(s *testbed) {
 		for _, m := range s.Members {
 			m.Kill()
 		}

@@ -8,7 +8,7 @@ import (
 // Hosts reboot, and their monotonic clocks start at a different value. Members and
 // agents must not compare times from before and after the reboot.
 func TestClocksBeginElsewhere(t *testing.T) {
-	play(t, scenario{runs: 10, slice: 1, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 10, slice: 1, fault: func(s *testbed) {
 		jump := func(days int) []string {
 			later := strconv.Itoa(days * 24 * 60 * 60)
 			return []string{"unshare", "--time", "--monotonic", later, "--boottime", later}

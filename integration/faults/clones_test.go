@@ -10,7 +10,7 @@ import (
 // A mail host is cloned together with its agent's folder, and both hosts run. The
 // services of the original host continue, and status names both hosts.
 func TestAMailHostIsCloned(t *testing.T) {
-	play(t, scenario{runs: 5, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, fault: func(s *testbed) {
 		first := s.Agents["mail-1"]
 		host := s.host("clone")
 		node := first.Node
@@ -18,7 +18,7 @@ func TestAMailHostIsCloned(t *testing.T) {
 		clone := s.AddAgent(node)
 		copyTo(s.t, first.Data, clone.Data)
 		clone.Start()
-		s.told("TWO_AGENTS", "mail-1", s.hosts["mail-1"].Address, host.Address)
+		s.untilReason("TWO_AGENTS", "mail-1", s.hosts["mail-1"].Address, host.Address)
 		<-time.After(s.between(10*time.Second, 30*time.Second))
 		s.load.Reaches(10)
 		clone.Kill()
@@ -29,14 +29,14 @@ func TestAMailHostIsCloned(t *testing.T) {
 // A member is cloned together with its folder, and both processes run. Status names
 // both.
 func TestAMemberIsCloned(t *testing.T) {
-	play(t, scenario{runs: 5, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, fault: func(s *testbed) {
 		m, host, data := s.any(), s.host("clone"), filepath.Join(s.Dir, "clone")
 		m.Stop()
 		copyTo(s.t, m.Data, data)
 		m.Start()
 		clone := s.Moved(m, data, at(host))
 		clone.Start()
-		s.told("MEMBER_TWICE", m.Name, m.RaftAddress, host.Address)
+		s.untilReason("MEMBER_TWICE", m.Name, m.RaftAddress, host.Address)
 		<-time.After(s.between(10*time.Second, 30*time.Second))
 		s.load.Reaches(10)
 		if clone.Running() {

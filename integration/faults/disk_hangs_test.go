@@ -6,7 +6,7 @@ import (
 )
 
 func TestTheLeadersDiskHangs(t *testing.T) {
-	play(t, scenario{runs: 10, slice: 1, disk: freezable, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 10, slice: 1, disk: freezable, fault: func(s *testbed) {
 		leader := s.leader()
 		command(s.t, "fsfreeze", "-f", diskOf(leader))
 		<-time.After(s.between(500*time.Millisecond, 30*time.Second))

@@ -14,7 +14,7 @@ import (
 // A change starts a second mail server on each node, which replaces the first. An agent
 // is killed during that. At the end, each node has one mail server.
 func TestAnAgentIsKilledWhileItExchangesProcesses(t *testing.T) {
-	play(t, scenario{runs: 3, mode: v1.ChangeMode_CHANGE_MODE_OVERLAP, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 3, mode: v1.ChangeMode_CHANGE_MODE_OVERLAP, fault: func(s *testbed) {
 		for _, services := range [][]string{{"imap"}, {"imap", "smtp-inbound"}} {
 			before := s.servers()
 			s.Watcher.Floors(map[string]int{"imap": 2})

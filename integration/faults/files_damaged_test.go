@@ -15,7 +15,7 @@ import (
 // member then either catches up, or stops with an instruction and joins again.
 func TestAFileOfAMemberIsDamaged(t *testing.T) {
 	rejoined := 0
-	play(t, scenario{runs: 54, slice: 2, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 54, slice: 2, fault: func(s *testbed) {
 		m := s.any()
 		m.Kill()
 		what := s.damage(m)
@@ -33,7 +33,7 @@ func TestAFileOfAMemberIsDamaged(t *testing.T) {
 }
 
 // damage changes one file and returns its name.
-func (s *stage) damage(m *cluster.Member) string {
+func (s *testbed) damage(m *cluster.Member) string {
 	s.t.Helper()
 	var files []string
 	if err := filepath.WalkDir(m.Data, func(path string, entry fs.DirEntry, err error) error {

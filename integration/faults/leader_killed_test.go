@@ -3,7 +3,7 @@ package faults
 import "testing"
 
 func TestLeaderIsKilled(t *testing.T) {
-	play(t, scenario{runs: 100, slice: 5, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 100, slice: 5, fault: func(s *testbed) {
 		leader := s.leader()
 		leader.Kill()
 		s.load.Reaches(10)

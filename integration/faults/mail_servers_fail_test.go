@@ -13,7 +13,7 @@ import (
 
 // A mail server crashes. Its agent starts it again. No other mail server changes.
 func TestAMailServerIsKilled(t *testing.T) {
-	play(t, scenario{runs: 5, mode: gate, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, mode: gate, fault: func(s *testbed) {
 		before, duties := s.servers(), s.MustAssignments()
 		node := s.serving()[0]
 		s.Watcher.Fault("its mail server is killed", node)
@@ -36,7 +36,7 @@ func TestAMailServerIsKilled(t *testing.T) {
 // A mail server hangs and ignores the signal to stop. Another node serves in its place.
 // When the node is drained, the agent kills the process.
 func TestAMailServerHangs(t *testing.T) {
-	play(t, scenario{runs: 5, mode: gate, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, mode: gate, fault: func(s *testbed) {
 		before := s.servers()
 		node, spare := s.serving()[0], s.free()
 		s.Watcher.Fault("its mail server hangs", node)
@@ -63,7 +63,7 @@ func TestAMailServerHangs(t *testing.T) {
 
 // An agent is killed. Its mail server continues, and the next agent takes it over.
 func TestAnAgentIsKilled(t *testing.T) {
-	play(t, scenario{runs: 5, mode: gate, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, mode: gate, fault: func(s *testbed) {
 		before, node := s.servers(), s.serving()[0]
 		s.Agents[node].Kill()
 		s.UntilState("suspect", node)
@@ -77,7 +77,7 @@ func TestAnAgentIsKilled(t *testing.T) {
 
 // A whole mail host fails and comes back.
 func TestAMailHostDies(t *testing.T) {
-	play(t, scenario{runs: 5, mode: gate, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, mode: gate, fault: func(s *testbed) {
 		before, spare := s.servers(), s.free()
 		dead := s.serving()[0]
 		s.Watcher.Fault("it dies", dead)
@@ -97,7 +97,7 @@ func TestAMailHostDies(t *testing.T) {
 	}})
 }
 
-func (s *stage) signal(processes []int, signal syscall.Signal) {
+func (s *testbed) signal(processes []int, signal syscall.Signal) {
 	s.t.Helper()
 	for _, id := range processes {
 		if err := syscall.Kill(id, signal); err != nil && !errors.Is(err, syscall.ESRCH) { // it may just have ended

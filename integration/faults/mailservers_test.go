@@ -22,7 +22,7 @@ import (
 
 const gate = v1.ChangeMode_CHANGE_MODE_GATE
 
-// mailServers are the Stalwart processes of a stage, one on each node.
+// mailServers are the Stalwart processes of a testbed, one on each node.
 type mailServers struct {
 	program string
 	store   *fakestalwart.Store
@@ -33,7 +33,7 @@ const password = "correct horse"
 // runStalwart gives each node a Stalwart instead of the builtin servers. dir is for the
 // program, its store and its configuration. The checker watches only IMAP, since
 // Stalwart refuses SMTP clients that connect so often.
-func (s *stage) runStalwart(dir string, nodes []cluster.Node, mode v1.ChangeMode) (run, watched []cluster.Node) {
+func (s *testbed) runStalwart(dir string, nodes []cluster.Node, mode v1.ChangeMode) (run, watched []cluster.Node) {
 	s.t.Helper()
 	found, err := program.Find(dir)
 	if err != nil {
@@ -77,13 +77,13 @@ func (s *stage) runStalwart(dir string, nodes []cluster.Node, mode v1.ChangeMode
 }
 
 // serving returns the nodes that serve imap.
-func (s *stage) serving() []string {
+func (s *testbed) serving() []string {
 	s.t.Helper()
 	return site.NodesServing(s.MustAssignments(), "imap")
 }
 
 // free returns a node that serves nothing.
-func (s *stage) free() string {
+func (s *testbed) free() string {
 	s.t.Helper()
 	serving := s.serving()
 	for _, id := range slices.Sorted(maps.Keys(s.Agents)) {
@@ -96,7 +96,7 @@ func (s *stage) free() string {
 }
 
 // servers returns the process ids of the mail servers, by node.
-func (s *stage) servers() map[string][]int {
+func (s *testbed) servers() map[string][]int {
 	s.t.Helper()
 	all := make(map[string][]int)
 	for node := range s.Agents {
@@ -110,7 +110,7 @@ func (s *stage) servers() map[string][]int {
 }
 
 // onlyChanged fails the test if the mail server of any other node was replaced.
-func (s *stage) onlyChanged(before map[string][]int, when string, nodes ...string) {
+func (s *testbed) onlyChanged(before map[string][]int, when string, nodes ...string) {
 	s.t.Helper()
 	now := s.servers()
 	for id := range s.Agents {
@@ -120,11 +120,11 @@ func (s *stage) onlyChanged(before map[string][]int, when string, nodes ...strin
 	}
 }
 
-// told waits until status has one sentence with this code and all these values.
-func (s *stage) told(code string, values ...string) {
+// untilReason waits until status has one sentence with this code and all these values.
+func (s *testbed) untilReason(code string, values ...string) {
 	s.t.Helper()
 	status := s.Until(site.Bound, fmt.Sprintf("status says %s %q", code, values), func(now *cluster.Status) error {
-		if !now.Sentences.Say(code, values...) {
+		if !now.Sentences.Include(code, values...) {
 			return fmt.Errorf("%s: %v", now.State, now.Sentences)
 		}
 		return nil
@@ -134,7 +134,7 @@ func (s *stage) told(code string, values ...string) {
 
 // settled waits until as many nodes serve as at the start, and no move is left to do.
 // It returns these nodes.
-func (s *stage) settled(when string) []string {
+func (s *testbed) settled(when string) []string {
 	s.t.Helper()
 	s.Until(site.Bound, when+", all is well", site.ReadyAgain(s.ready))
 	return s.serving()

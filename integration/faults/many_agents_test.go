@@ -13,7 +13,7 @@ import (
 
 // The leader is killed while a third of 2,000 agents are connected to it.
 func TestTwoThousandAgentsReconnect(t *testing.T) {
-	play(t, scenario{runs: 5, agents: 2000, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, agents: 2000, fault: func(s *testbed) {
 		leader := s.leader()
 		leader.Kill()
 		s.load.Reaches(10)
@@ -27,11 +27,11 @@ func TestTwoThousandAgentsReconnect(t *testing.T) {
 const noticed = 6 * time.Second
 
 // allUp waits until every node is up, and stays so. It returns since when.
-func (s *stage) allUp() (since time.Time) {
+func (s *testbed) allUp() (since time.Time) {
 	s.t.Helper()
 	// Often, these large answers would keep the members busy.
 	await.Within(s.t, site.Bound, 500*time.Millisecond, "all nodes are up", func() error {
-		status, err := s.ask(false, s.Members...)
+		status, err := s.readStatus(false, s.Members...)
 		if err != nil {
 			return err
 		}

@@ -13,13 +13,13 @@ import (
 
 // This file has what scenarios do with members.
 
-func (s *stage) leader() *cluster.Member {
+func (s *testbed) leader() *cluster.Member {
 	s.t.Helper()
 	return s.Leader(site.Bound)
 }
 
 // any returns the leader in half of the cases, and a random member in the others.
-func (s *stage) any() *cluster.Member {
+func (s *testbed) any() *cluster.Member {
 	s.t.Helper()
 	if s.random.IntN(2) == 0 {
 		return s.leader()
@@ -28,11 +28,11 @@ func (s *stage) any() *cluster.Member {
 }
 
 // others returns all members except one.
-func (s *stage) others(one *cluster.Member) []*cluster.Member {
+func (s *testbed) others(one *cluster.Member) []*cluster.Member {
 	return slices.DeleteFunc(slices.Clone(s.Members), func(m *cluster.Member) bool { return m == one })
 }
 
-func (s *stage) hostsOf(members ...*cluster.Member) []*netns.Host {
+func (s *testbed) hostsOf(members ...*cluster.Member) []*netns.Host {
 	var hosts []*netns.Host
 	for _, m := range members {
 		hosts = append(hosts, s.hosts[m.Name])
@@ -41,13 +41,13 @@ func (s *stage) hostsOf(members ...*cluster.Member) []*netns.Host {
 }
 
 // between returns a time that grows from run to run, from the shortest to the longest.
-func (s *stage) between(shortest, longest time.Duration) time.Duration {
+func (s *testbed) between(shortest, longest time.Duration) time.Duration {
 	return time.Duration(float64(shortest) * math.Pow(float64(longest)/float64(shortest), s.part))
 }
 
 // rejoin replaces the data folder of a member that cannot continue, and joins it again.
 // It gets a new name, since the removal revokes the certificate of the old one.
-func (s *stage) rejoin(old *cluster.Member) {
+func (s *testbed) rejoin(old *cluster.Member) {
 	s.t.Helper()
 	s.CLI("member", "remove", old.Name, "--yes").OK(s.t)
 	name := old.Name + "b"
@@ -63,7 +63,7 @@ func diskOf(m *cluster.Member) string { return filepath.Dir(m.Data) }
 
 // endsWithin waits until a member has stopped without a signal, and reports whether it
 // did.
-func (s *stage) endsWithin(m *cluster.Member, bound time.Duration) bool {
+func (s *testbed) endsWithin(m *cluster.Member, bound time.Duration) bool {
 	for deadline := time.Now().Add(bound); m.Running(); <-time.After(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			return false

@@ -15,7 +15,7 @@ import (
 // The leader is cut off from the other members. Clients and agents can still reach all
 // members.
 func TestTheLeaderIsInTheMinority(t *testing.T) {
-	play(t, scenario{runs: 20, slice: 1, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 20, slice: 1, fault: func(s *testbed) {
 		leader := s.leader()
 		fix := s.isolate(leader)
 		s.note("it refused reads after", s.refusesReads(leader))
@@ -25,7 +25,7 @@ func TestTheLeaderIsInTheMinority(t *testing.T) {
 }
 
 // isolate cuts a member off from the others, in both directions.
-func (s *stage) isolate(m *cluster.Member) (fix func()) {
+func (s *testbed) isolate(m *cluster.Member) (fix func()) {
 	s.t.Helper()
 	host, others := s.hosts[m.Name], s.hostsOf(s.others(m)...)
 	fixes := []func(){host.Refuse("", others...)}
@@ -40,7 +40,7 @@ func (s *stage) isolate(m *cluster.Member) (fix func()) {
 }
 
 // refusesReads returns how long a member without a quorum takes to refuse a read.
-func (s *stage) refusesReads(m *cluster.Member) time.Duration {
+func (s *testbed) refusesReads(m *cluster.Member) time.Duration {
 	s.t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+m.Address, grpc.WithTransportCredentials(credentials.NewTLS(s.tls)))
 	if err != nil {

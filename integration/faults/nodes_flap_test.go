@@ -7,7 +7,7 @@ import (
 
 // A node fails and comes back, again and again.
 func TestANodeFlaps(t *testing.T) {
-	play(t, scenario{runs: 5, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, fault: func(s *testbed) {
 		for range 3 {
 			s.KillAgents("it flaps", "mail-1")
 			<-time.After(s.between(time.Second, 15*time.Second))

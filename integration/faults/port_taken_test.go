@@ -9,7 +9,7 @@ import (
 // Another program uses the port on the node that should take over. Status reports it,
 // and the drained node serves until the port is free.
 func TestAPortIsTaken(t *testing.T) {
-	play(t, scenario{runs: 5, mode: gate, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 5, mode: gate, fault: func(s *testbed) {
 		before := s.servers()
 		drained, spare := s.serving()[0], s.free()
 		s.signal(before[spare], 9)
@@ -21,7 +21,7 @@ func TestAPortIsTaken(t *testing.T) {
 			s.t.Fatal(err)
 		}
 		s.CLI("node", "drain", drained).OK(s.t)
-		s.told("SERVICE_NOT_READY", "imap", spare)
+		s.untilReason("SERVICE_NOT_READY", "imap", spare)
 		if status, err := s.Status(); err != nil || !slices.Contains(status.Services["imap"].Nodes, drained) {
 			s.t.Errorf("%s was drained before another node served: %+v, %v", drained, status, err)
 		}

@@ -12,10 +12,10 @@ import (
 	"roster/integration/netns"
 )
 
-// wires are TCP proxies between the hosts and the ports of the members. They do two
+// proxies are TCP proxies between the hosts and the ports of the members. They do two
 // things that firewall rules cannot do: delay data, and keep connections open that
 // carry nothing.
-type wires struct {
+type proxies struct {
 	t *testing.T
 	// delay is how long each byte is delayed, in nanoseconds.
 	delay atomic.Int64
@@ -25,7 +25,7 @@ type wires struct {
 }
 
 // between sends the connections from these hosts to a port through a proxy.
-func (w *wires) between(address string, hosts ...*netns.Host) {
+func (w *proxies) between(address string, hosts ...*netns.Host) {
 	w.t.Helper()
 	listener, err := net.Listen("tcp", net.JoinHostPort(netns.Hub, "0"))
 	if err != nil {
@@ -46,14 +46,14 @@ func (w *wires) between(address string, hosts ...*netns.Host) {
 			if err != nil {
 				return
 			}
-			go w.carry(conn, address)
+			go w.forward(conn, address)
 		}
 	}()
 }
 
 // silence makes all open connections carry nothing from now on. They stay open, and new
 // connections work.
-func (w *wires) silence() {
+func (w *proxies) silence() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, one := range w.alive {
@@ -62,7 +62,7 @@ func (w *wires) silence() {
 	w.alive = nil
 }
 
-func (w *wires) carry(from net.Conn, address string) {
+func (w *proxies) forward(from net.Conn, address string) {
 	to, err := net.DialTimeout("tcp", address, 10*time.Second)
 	if err != nil {
 		_ = from.Close() // as if no process listened
@@ -84,16 +84,16 @@ func (w *wires) carry(from net.Conn, address string) {
 	}
 }
 
-// piece is a part of the data, and the time when it must be sent.
-type piece struct {
+// chunk is a part of the data, and the time when it must be sent.
+type chunk struct {
 	text []byte
 	due  time.Time
 }
 
 // copy ends when the connection does. It also reads from a silenced connection, and
 // drops the data.
-func (w *wires) copy(from io.Reader, to io.Writer, alive *atomic.Bool) {
-	pieces := make(chan piece, 1024)
+func (w *proxies) copy(from io.Reader, to io.Writer, alive *atomic.Bool) {
+	pieces := make(chan chunk, 1024)
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
@@ -108,7 +108,7 @@ func (w *wires) copy(from io.Reader, to io.Writer, alive *atomic.Bool) {
 		text := make([]byte, 32<<10)
 		n, err := from.Read(text)
 		if n > 0 {
-			pieces <- piece{text[:n], time.Now().Add(time.Duration(w.delay.Load()))}
+			pieces <- chunk{text[:n], time.Now().Add(time.Duration(w.delay.Load()))}
 		}
 		if err != nil {
 			close(pieces)

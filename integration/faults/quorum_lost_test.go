@@ -10,7 +10,7 @@ import (
 // Two of three members are lost for good. The last one, which was the leader, is
 // recovered, and two new members join.
 func TestTheQuorumIsLostForGood(t *testing.T) {
-	play(t, scenario{runs: 10, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 10, fault: func(s *testbed) {
 		survivor := s.leader()
 		lost := s.others(survivor)
 		for _, m := range lost {

@@ -7,7 +7,7 @@ import (
 
 // A member's host restarts with a new IP address.
 func TestAMemberIsRenumbered(t *testing.T) {
-	play(t, scenario{runs: 10, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 10, fault: func(s *testbed) {
 		m := s.any()
 		m.Stop()
 		host := s.hosts[m.Name]

@@ -12,19 +12,19 @@ import (
 // An operator restores a snapshot on the host of one member while the two others work.
 // These two must continue. Either the command or the new member must be refused.
 func TestASnapshotIsRestoredBesideAMajority(t *testing.T) {
-	play(t, scenario{runs: 10, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 10, fault: func(s *testbed) {
 		m := s.any()
 		file := filepath.Join(loopback.Dir(s.t), "roster.snapshot")
 		s.CLI("member", "snapshot", "save", file).OK(s.t)
 		m.Stop()
-		stranger := s.NewMember(m.Name, m)
-		result := cluster.Run(s.t, append([]string{"member", "restore", "--from", file}, stranger.Place()...)...)
+		restored := s.NewMember(m.Name, m)
+		result := cluster.Run(s.t, append([]string{"member", "restore", "--from", file}, restored.Place()...)...)
 		if result.Code == 0 {
-			stranger.Start()
+			restored.Start()
 			<-time.After(10 * time.Second)
 			s.load.Reaches(10)
-			if stranger.Running() {
-				stranger.Stop()
+			if restored.Running() {
+				restored.Stop()
 			}
 		}
 		m.Start()

@@ -10,7 +10,7 @@ import (
 
 // All members are restarted one after the other, as in an upgrade.
 func TestMembersAreRestartedOneByOne(t *testing.T) {
-	play(t, scenario{runs: 10, slice: 1, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 10, slice: 1, fault: func(s *testbed) {
 		for _, m := range s.Members {
 			cluster.Until(s.t, site.Bound, m.Name+" may be stopped", func() error {
 				if result := s.CLI("node", "ok-to-stop", "--with-member", m.Name); result.Code != 0 {

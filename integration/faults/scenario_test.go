@@ -33,7 +33,7 @@ type scenario struct {
 	// wired sends all traffic from members and agents to members through proxies.
 	wired bool
 	// fault breaks something and repairs it while the load continues.
-	fault func(*stage)
+	fault func(*testbed)
 }
 
 // These environment variables control the scenarios.
@@ -74,8 +74,8 @@ func randomOf(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(number, name.Sum64()))
 }
 
-// play runs a scenario and writes its row of the table.
-func play(t *testing.T, sc scenario) {
+// runScenario runs a scenario and writes its row of the table.
+func runScenario(t *testing.T, sc scenario) {
 	t.Helper()
 	runs := sc.count(t)
 	network, inside := netns.Enter(t)
@@ -84,7 +84,7 @@ func play(t *testing.T, sc scenario) {
 	}
 	r := &row{Scenario: t.Name()}
 	t.Cleanup(func() { r.write(t) }) // after all other cleanups
-	s := newStage(t, network, sc)
+	s := newTestbed(t, network, sc)
 	s.random, s.row = randomOf(t), r
 	for run := range runs {
 		s.part = float64(run) / float64(max(1, runs-1))

@@ -11,8 +11,8 @@ import (
 // A client without a certificate opens 400 connections to each port of each member. It
 // sends nothing, or one byte a second. Then the leader is killed, and another one must
 // be elected.
-func TestAStrangerIsSilentOnEveryPort(t *testing.T) {
-	play(t, scenario{runs: 5, fault: func(s *stage) {
+func TestSilentClientsConnectToEveryPort(t *testing.T) {
+	runScenario(t, scenario{runs: 5, fault: func(s *testbed) {
 		conns := s.silent(400, s.Members...)
 		s.t.Logf("%d silent connections", len(conns))
 		leader := s.leader()
@@ -30,10 +30,10 @@ func TestAStrangerIsSilentOnEveryPort(t *testing.T) {
 }
 
 // silent opens this many connections to each port of these members.
-func (s *stage) silent(number int, members ...*cluster.Member) []net.Conn {
+func (s *testbed) silent(number int, members ...*cluster.Member) []net.Conn {
 	s.t.Helper()
 	var conns []net.Conn
-	_ = s.host("stranger").Do(func() error { // a member may refuse connections, which is right
+	_ = s.host("outsider").Do(func() error { // a member may refuse connections, which is right
 		for _, m := range members {
 			for _, address := range []string{m.Address, m.RaftAddress, m.HTTPAddress} {
 				for range number {

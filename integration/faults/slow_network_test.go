@@ -7,19 +7,19 @@ import (
 
 // Every byte between members, and between them and agents, takes up to 60 ms each way.
 func TestTheNetworkIsSlow(t *testing.T) {
-	play(t, scenario{runs: 10, wired: true, fault: func(s *stage) {
-		s.wires.delay.Store(int64(s.between(5*time.Millisecond, 60*time.Millisecond)))
+	runScenario(t, scenario{runs: 10, wired: true, fault: func(s *testbed) {
+		s.proxies.delay.Store(int64(s.between(5*time.Millisecond, 60*time.Millisecond)))
 		<-time.After(10 * time.Second)
 		s.load.Reaches(10)
-		s.wires.delay.Store(0)
+		s.proxies.delay.Store(0)
 	}})
 }
 
 // A firewall forgets all connections. They stay open and carry nothing, but new ones
 // work.
 func TestConnectionsAreHalfOpen(t *testing.T) {
-	play(t, scenario{runs: 20, wired: true, fault: func(s *stage) {
-		s.wires.silence()
+	runScenario(t, scenario{runs: 20, wired: true, fault: func(s *testbed) {
+		s.proxies.silence()
 		s.load.Reaches(10)
 	}})
 }

@@ -17,14 +17,14 @@ import (
 // runs, members must not need more memory, files or goroutines than before.
 func TestAllStaysFlatUnderRandomFaults(t *testing.T) {
 	used := map[string][]usage{}
-	play(t, scenario{runs: 20, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 20, fault: func(s *testbed) {
 		if len(used) == 0 {
 			s.fillHistory()
 		}
 		end := time.Now().Add(30 * time.Second)
 		for time.Now().Before(end) {
 			m, length := s.any(), time.Duration(s.random.Int64N(int64(8*time.Second)))
-			s.passing()[s.random.IntN(len(s.passing()))](m, length)
+			s.transientFaults()[s.random.IntN(len(s.transientFaults()))](m, length)
 			s.load.Reaches(10)
 		}
 		for _, m := range s.Members {
@@ -38,7 +38,7 @@ func TestAllStaysFlatUnderRandomFaults(t *testing.T) {
 
 // fillHistory writes until members keep as many results and events as they ever do. Before
 // that, their memory grows with every write.
-func (s *stage) fillHistory() {
+func (s *testbed) fillHistory() {
 	s.t.Helper()
 	const writers, writes = 256, 600 // members keep 131,072 results
 	api, err := client.New(client.Config{Members: s.addresses(), TLS: s.tls})
@@ -63,8 +63,8 @@ func (s *stage) fillHistory() {
 	}
 }
 
-// passing returns faults that leave no permanent change.
-func (s *stage) passing() []func(*cluster.Member, time.Duration) {
+// transientFaults returns faults that leave no permanent change.
+func (s *testbed) transientFaults() []func(*cluster.Member, time.Duration) {
 	return []func(*cluster.Member, time.Duration){
 		func(m *cluster.Member, length time.Duration) { // suspend it
 			m.Signal(syscall.SIGSTOP)

@@ -14,10 +14,10 @@ import (
 // The database fails for one node, and its service moves. Then the database fails for
 // all nodes, one after the other, and nothing moves any more.
 func TestTheStoreIsAway(t *testing.T) {
-	play(t, scenario{runs: 2, mode: gate, nodes: 6, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 2, mode: gate, nodes: 6, fault: func(s *testbed) {
 		before, first, spare := s.servers(), s.serving()[0], s.free()
-		s.away(first, true)
-		s.told("SERVICE_CHECK_FAILS", "imap", first)
+		s.setStoreAway(first, true)
+		s.untilReason("SERVICE_CHECK_FAILS", "imap", first)
 		var now []string
 		cluster.Until(s.t, site.Bound, "another node serves for "+first, func() error {
 			status, err := s.Status()
@@ -31,23 +31,23 @@ func TestTheStoreIsAway(t *testing.T) {
 
 		duties, before := s.MustAssignments(), s.servers()
 		for _, node := range now {
-			s.away(node, true)
+			s.setStoreAway(node, true)
 			<-time.After(time.Second)
 		}
-		s.away("", true)
-		s.told("SAFE_MODE_ON")
+		s.setStoreAway("", true)
+		s.untilReason("SAFE_MODE_ON")
 		// Roster may start other nodes if a floor is broken. Nodes that serve must continue,
 		// even for longer than one move took.
 		other := func(d site.Assignment) bool { return !slices.Contains(now, d.Node) }
 		cluster.HoldsFor(s.t, 90*time.Second, "the store is away for all", func() error { return s.Same(duties, other) })
 		s.onlyChanged(before, "with the store away for all", first)
 
-		s.away("", false)
+		s.setStoreAway("", false)
 		for node := range s.Agents {
-			s.away(node, false)
+			s.setStoreAway(node, false)
 		}
 		s.Until(site.Bound, "safe mode ends", func(status *cluster.Status) error {
-			if status.Sentences.Say("SAFE_MODE_ON") {
+			if status.Sentences.Include("SAFE_MODE_ON") {
 				return errors.New("safe mode is on")
 			}
 			return nil
@@ -57,9 +57,9 @@ func TestTheStoreIsAway(t *testing.T) {
 	}})
 }
 
-// away makes the store unreachable for a node, or reachable again. An empty node means
+// setStoreAway makes the store unreachable for a node, or reachable again. An empty node means
 // all nodes.
-func (s *stage) away(node string, away bool) {
+func (s *testbed) setStoreAway(node string, away bool) {
 	s.t.Helper()
 	if err := s.store.SetAway(strings.TrimPrefix(node, "mail-"), away); err != nil {
 		s.t.Fatal(err)

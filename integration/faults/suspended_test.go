@@ -7,7 +7,7 @@ import (
 )
 
 func TestAMemberIsSuspended(t *testing.T) {
-	play(t, scenario{runs: 30, slice: 1, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 30, slice: 1, fault: func(s *testbed) {
 		m := s.any()
 		m.Signal(syscall.SIGSTOP)
 		<-time.After(s.between(200*time.Millisecond, 30*time.Second))

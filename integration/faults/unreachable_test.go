@@ -8,7 +8,7 @@ import (
 // A member can reach the others, but they cannot reach it: its firewall blocks only
 // incoming connections. In half of the runs it is the leader.
 func TestAMemberCanSendAndIsNotReachable(t *testing.T) {
-	play(t, scenario{runs: 20, slice: 1, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 20, slice: 1, fault: func(s *testbed) {
 		m := s.any()
 		fix := s.hosts[m.Name].Refuse(memberPorts, s.hostsOf(s.others(m)...)...)
 		<-time.After(s.between(5*time.Second, 30*time.Second))
@@ -19,7 +19,7 @@ func TestAMemberCanSendAndIsNotReachable(t *testing.T) {
 
 // All packets to a member are lost, so it gets no answers either.
 func TestNothingReachesAMember(t *testing.T) {
-	play(t, scenario{runs: 20, fault: func(s *stage) {
+	runScenario(t, scenario{runs: 20, fault: func(s *testbed) {
 		m := s.any()
 		fix := s.hosts[m.Name].Refuse("", s.hostsOf(s.others(m)...)...)
 		<-time.After(s.between(time.Second, 30*time.Second))

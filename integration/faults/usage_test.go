@@ -18,7 +18,7 @@ import (
 type usage struct{ megabytes, files, goroutines int }
 
 // usage reads these numbers from the kernel and from the member's own metrics.
-func (s *stage) usage(m *cluster.Member) usage {
+func (s *testbed) usage(m *cluster.Member) usage {
 	s.t.Helper()
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", m.PID()))
 	if err != nil {
@@ -74,7 +74,7 @@ func flat(t *testing.T, used map[string][]usage) {
 				figures = append(figures, of(u))
 			}
 			third := len(figures) / 3
-			first, last := middle(figures[:third]), middle(figures[len(figures)-third:])
+			first, last := median(figures[:third]), median(figures[len(figures)-third:])
 			if last > first+first/2+20 {
 				t.Errorf("%s uses more and more %s: %v", member, what, figures)
 			}
@@ -82,7 +82,7 @@ func flat(t *testing.T, used map[string][]usage) {
 	}
 }
 
-func middle(figures []int) int {
+func median(figures []int) int {
 	sorted := slices.Sorted(slices.Values(figures))
 	return sorted[len(sorted)/2]
 }

@@ -158,7 +158,7 @@ func utf16Of(text string) string {
 	return string(out)
 }
 
-func TestAnUnknownKeyIsToldWithTheNearestInEveryFile(t *testing.T) {
+func TestAnUnknownKeyGetsASuggestionInEveryFile(t *testing.T) {
 	for _, f := range files {
 		for key, typo := range map[string]string{"count:": "cuont:", "capacity:": "capactiy:"} {
 			text := f.with("a", "2")

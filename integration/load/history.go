@@ -83,8 +83,8 @@ func (r *register) acknowledged() int {
 	return r.acked
 }
 
-// ask begins a read. The read must return at least the value least.
-func (r *register) ask() (called int64, least int) {
+// beginRead begins a read. The read must return at least the value least.
+func (r *register) beginRead() (called int64, least int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.now(), r.newest

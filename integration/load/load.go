@@ -142,7 +142,7 @@ func (l *Load) read(ctx context.Context, api *client.Client, number int) {
 	nodes := v1.NewNodeServiceClient(api)
 	for ctx.Err() == nil {
 		r := l.registers[rand.IntN(len(l.registers))]
-		called, least := r.ask()
+		called, least := r.beginRead()
 		call, cancel := context.WithTimeout(ctx, readBound)
 		answer, err := nodes.GetNode(call, &v1.GetNodeRequest{Id: r.node})
 		cancel()
@@ -201,7 +201,7 @@ func (l *Load) End() Verdict {
 			l.t.Errorf("read the label of %s at the end: %v", r.node, err)
 			continue
 		}
-		all = all.And(r.judge(final))
+		all = all.And(r.verify(final))
 	}
 	return all
 }

@@ -45,8 +45,8 @@ func (v Verdict) Err() error {
 		v.Lost, v.Twice, v.Stale, v.Disorder)
 }
 
-// judge checks the whole history. final is the value after the last call.
-func (r *register) judge(final int) Verdict {
+// verify checks the whole history. final is the value after the last call.
+func (r *register) verify(final int) Verdict {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v := r.verdict

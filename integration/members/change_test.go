@@ -18,7 +18,7 @@ func gone(t *testing.T, m *cluster.Member) {
 	if m.ExitCode() != 6 { // systemd does not restart the member after this code
 		t.Errorf("%s ended with exit code %d", m.Name, m.ExitCode())
 	}
-	says(t, m.Output(), "was removed from the cluster", "roster join")
+	wantWords(t, m.Output(), "was removed from the cluster", "roster join")
 }
 
 func TestAMemberIsReplacedWhetherItLivesOrNot(t *testing.T) {
@@ -30,7 +30,7 @@ func TestAMemberIsReplacedWhetherItLivesOrNot(t *testing.T) {
 	replace := func(old *cluster.Member, name string) {
 		t.Helper()
 		m := s.NewMember(name, nil)
-		says(t, s.Join(m, "--replace", old.Name).OK(t).Stdout, "It replaces member")
+		wantWords(t, s.Join(m, "--replace", old.Name).OK(t).Stdout, "It replaces member")
 		s.Join(m, "--replace", old.Name).OK(t) // an operator may repeat the command after a fault
 		if status := s.leads("joined"); !slices.ContainsFunc(status.Members, func(m cluster.StatusMember) bool { return m.Name == old.Name }) {
 			t.Errorf("%s is gone before %s was started", old.Name, name)
@@ -79,12 +79,12 @@ func (s *site) refusedReplacements(old *cluster.Member) {
 	if result.Code != 1 {
 		t.Errorf("%s", result)
 	}
-	says(t, result.Stderr, `no member "nobody"`)
+	wantWords(t, result.Stderr, `no member "nobody"`)
 	result = s.Join(s.NewMember(old.Name, nil), "--replace", old.Name)
 	if result.Code != 1 {
 		t.Errorf("%s", result)
 	}
-	says(t, result.Stderr, "has that name", "roster member remove")
+	wantWords(t, result.Stderr, "has that name", "roster member remove")
 }
 
 func TestALeaderLeavesWhileWritesGoOn(t *testing.T) {

@@ -205,8 +205,8 @@ func saved(t *testing.T, file string) map[string]any {
 	return summary
 }
 
-// says fails the test unless a text has all these words.
-func says(t *testing.T, text string, words ...string) {
+// wantWords fails the test unless a text has all these words.
+func wantWords(t *testing.T, text string, words ...string) {
 	t.Helper()
 	for _, word := range words {
 		if !strings.Contains(text, word) {

@@ -77,7 +77,7 @@ func (s *site) busiest(among []*cluster.Member) *cluster.Member {
 	return slices.MaxFunc(among, func(a, b *cluster.Member) int { return cmp.Compare(at[a.Address], at[b.Address]) })
 }
 
-func TestNothingAcknowledgedIsLostWhoeverOfTheMembersIsKilled(t *testing.T) {
+func TestNoAcknowledgedWriteIsLostWhenAnyMemberIsKilled(t *testing.T) {
 	s := newSite(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	o := dialAll(t, s.untilHealthy("all is well", "first", 3))

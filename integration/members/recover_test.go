@@ -40,22 +40,22 @@ func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
 	if result.Code != 1 {
 		t.Errorf("a running member was recovered: %s", result)
 	}
-	says(t, result.Stderr, "in use", fmt.Sprint(survivor.PID()))
+	wantWords(t, result.Stderr, "in use", fmt.Sprint(survivor.PID()))
 	survivor.Stop()
 	result = cluster.Run(t, "member", "recover", "--data", survivor.Data)
 	if result.Code != 1 {
 		t.Errorf("it was not asked: %s", result)
 	}
-	says(t, result.Stdout, "last entry", "of term", "forgotten", gone[0].Name, gone[1].Name)
-	says(t, result.Stderr, "nothing was changed", "--yes")
+	wantWords(t, result.Stdout, "last entry", "of term", "forgotten", gone[0].Name, gone[1].Name)
+	wantWords(t, result.Stderr, "nothing was changed", "--yes")
 	result = cluster.Run(t, "member", "recover", "--data", survivor.Data, "--yes").OK(t)
 	t.Log(result)
-	says(t, result.Stdout, "last entry", "committed", "lost", "roster server --data", "move its data folder away", "roster join")
+	wantWords(t, result.Stdout, "last entry", "committed", "lost", "roster server --data", "move its data folder away", "roster join")
 	result = cluster.Run(t, "member", "recover", "--data", survivor.Data, "--yes")
 	if result.Code != 1 {
 		t.Errorf("a member that needs nobody was recovered: %s", result)
 	}
-	says(t, result.Stderr, "start it")
+	wantWords(t, result.Stderr, "start it")
 
 	s.Members = []*cluster.Member{survivor}
 	survivor.Start()
@@ -91,7 +91,7 @@ func (s *site) noQuorum(left *cluster.Member) {
 		return nil
 	})
 	result := cluster.Run(s.t, append([]string{"status", "--member", left.Address}, s.UserFlags()...)...)
-	says(s.t, result.Stdout, "NO QUORUM")
+	wantWords(s.t, result.Stdout, "NO QUORUM")
 }
 
 // oldMembersRefused starts the lost members with copies of their old data folders. Both must
@@ -109,7 +109,7 @@ func (s *site) oldMembersRefused(gone []*cluster.Member, kept map[*cluster.Membe
 		if result.Code != 1 {
 			t.Errorf("an old folder joined: %s", result)
 		}
-		says(t, result.Stderr, "epoch", "move "+m.Data+" away")
+		wantWords(t, result.Stderr, "epoch", "move "+m.Data+" away")
 	}
 	for _, m := range gone {
 		m.Start() // start both, since together they are a majority of the old group
@@ -121,7 +121,7 @@ func (s *site) oldMembersRefused(gone []*cluster.Member, kept map[*cluster.Membe
 		if m.ExitCode() != 1 {
 			t.Errorf("%s ended with exit code %d", m.Name, m.ExitCode())
 		}
-		says(t, m.Output(), "recovered or restored", "move "+m.Data+" away", "roster join")
+		wantWords(t, m.Output(), "recovered or restored", "move "+m.Data+" away", "roster join")
 	}
 	if status := s.untilHealthy("the old members changed nothing", "first", 1); len(status.Members) != 1 {
 		t.Errorf("members %+v", status.Members)

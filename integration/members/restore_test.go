@@ -33,7 +33,7 @@ func (s *site) restoreAt(lost *cluster.Member, file string) *cluster.Member {
 	s.t.Helper()
 	m := s.NewMember(lost.Name, lost)
 	result := cluster.Run(s.t, append([]string{"member", "restore", "--from", file}, m.Place()...)...).OK(s.t)
-	says(s.t, result.Stdout, "epoch", "forgotten", "roster server --data "+m.Data, "roster join")
+	wantWords(s.t, result.Stdout, "epoch", "forgotten", "roster server --data "+m.Data, "roster join")
 	s.Members = []*cluster.Member{m}
 	m.Start()
 	return m
@@ -83,7 +83,7 @@ func TestASavedClusterIsRestoredAndNothingThatServesIsStopped(t *testing.T) {
 	s.kept(w)
 
 	o.neverFailed("restore")
-	if err := imap.Lives(); err != nil {
+	if err := imap.Ping(); err != nil {
 		t.Errorf("an IMAP session over it all: %v", err)
 	}
 	s.sameAgents()
@@ -133,7 +133,7 @@ func (s *site) refusedRestores(file string) {
 		if result.Code != 1 {
 			t.Errorf("exit code %d: %s", result.Code, result)
 		}
-		says(t, result.Stderr, words...)
+		wantWords(t, result.Stderr, words...)
 		if _, err := os.Stat(m.Data); !os.IsNotExist(err) {
 			t.Errorf("a data folder was made: %v", err)
 		}
@@ -149,7 +149,7 @@ func (s *site) refusedRestores(file string) {
 	if result.Code != 1 {
 		t.Errorf("exit code %d: %s", result.Code, result)
 	}
-	says(t, result.Stderr, "--from")
+	wantWords(t, result.Stderr, "--from")
 }
 
 func TestARestoreOfAnOlderSnapshotStopsNothingAbruptly(t *testing.T) {
@@ -183,7 +183,7 @@ func TestARestoreOfAnOlderSnapshotStopsNothingAbruptly(t *testing.T) {
 		}
 		return nil
 	})
-	if err := imap.Lives(); err != nil {
+	if err := imap.Ping(); err != nil {
 		t.Errorf("a session of what the old topology does not know: %v", err)
 	}
 	imap.End() // now the drain can end

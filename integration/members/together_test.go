@@ -37,7 +37,7 @@ func TestTheLeaderAndAMailNodeDieTogether(t *testing.T) {
 	leader.Start()
 	node.Start()
 	s.pids[node.Name] = node.PID()
-	s.untilHealthy("both are back, and what was borrowed is given back", "first", 3)
+	s.untilHealthy("both are back, and the stand-ins have ended", "first", 3)
 	s.kept(w)
 	o.neverFailed("the leader and a mail node die together")
 	s.sameAgents()

@@ -14,7 +14,7 @@ import (
 // restoreOlderMembers gives all members older data folders, as if their disks were restored from an
 // old copy. The agents have newer assignments. They must continue to serve, and follow
 // the older cluster only after `node adopt`.
-func (s *scene) restoreOlderMembers(older map[*cluster.Member]string) {
+func (s *fixture) restoreOlderMembers(older map[*cluster.Member]string) {
 	t := s.t
 	t.Helper()
 	s.Watcher.Repair(false)
@@ -36,7 +36,7 @@ func (s *scene) restoreOlderMembers(older map[*cluster.Member]string) {
 	}
 	s.Watcher.Applied("an older state of the members")
 	s.Leader(site.Bound)
-	s.told("FIX_ADOPT_NODE")
+	s.untilReason("FIX_ADOPT_NODE")
 	var all []string
 	for _, n := range s.nodes {
 		all = append(all, n.ID)
@@ -90,7 +90,7 @@ func (s *scene) restoreOlderMembers(older map[*cluster.Member]string) {
 	t.Logf("%d agents were ahead, and were let follow again", adopted)
 }
 
-func (s *scene) mustStatus() *cluster.Status {
+func (s *fixture) mustStatus() *cluster.Status {
 	s.t.Helper()
 	return s.Until(site.Bound, "read the status", func(*cluster.Status) error { return nil })
 }

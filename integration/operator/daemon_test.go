@@ -138,9 +138,9 @@ func imap(conn net.Conn) {
 	}
 }
 
-// outliving returns a node whose services are such daemons, so that they continue when
+// nodeWithDaemons returns a node whose services are such daemons, so that they continue when
 // their agent ends.
-func outliving(t *testing.T, dir, id, zone string) cluster.Node {
+func nodeWithDaemons(t *testing.T, dir, id, zone string) cluster.Node {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {

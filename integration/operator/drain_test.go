@@ -25,14 +25,14 @@ services:
   - {name: webdav, floor: 2, drain_timeout: 1s}
 `
 
-func newOrders(t *testing.T) *scene {
+func newOrders(t *testing.T) *fixture {
 	t.Helper()
 	var nodes []cluster.Node
 	for i := range 9 {
 		service := []string{"imap", "imap", "imap", "jmap", "jmap", "webdav", "webdav", "webdav", "webdav"}[i]
 		nodes = append(nodes, cluster.Builtin(t, fmt.Sprintf("node-%d", i+1), "a", fmt.Sprintf("z%d", i+1), service))
 	}
-	s := newScene(t, nodes)
+	s := newFixture(t, nodes)
 	status := s.Apply("orders", s.File("orders.yaml", ordersTopology+policy))
 	s.Watch(nodes)
 	s.Watcher.Floors(site.FloorsOf(status))
@@ -41,7 +41,7 @@ func newOrders(t *testing.T) *scene {
 	return s
 }
 
-func TestDrainsAndFreezesAreCarriedOutAsOrderedWhoeverDies(t *testing.T) {
+func TestDrainsAndFreezesSurviveFailures(t *testing.T) {
 	t.Parallel()
 	s := newOrders(t)
 	s.drainUnderTwoLeaders()
@@ -63,7 +63,7 @@ func spare(all []site.Assignment, among ...string) string {
 
 // drainUnderTwoLeaders kills the leader during a drain. The command that waits for the
 // drain must continue to wait.
-func (s *scene) drainUnderTwoLeaders() {
+func (s *fixture) drainUnderTwoLeaders() {
 	t := s.t
 	t.Helper()
 	before := s.MustAssignments()
@@ -79,8 +79,8 @@ func (s *scene) drainUnderTwoLeaders() {
 	dead := s.leaderDies()
 	s.Leader(site.Bound)
 	t.Logf("a drain: the next leader was there %.1f s after the first was killed", time.Since(begun).Seconds())
-	s.told("NODE_DRAINING", leaves, "new disk", "imap")
-	if err := client.Lives(); err != nil {
+	s.untilReason("NODE_DRAINING", leaves, "new disk", "imap")
+	if err := client.Ping(); err != nil {
 		t.Errorf("a session on the node that is drained: %v", err)
 	}
 	select {
@@ -90,7 +90,7 @@ func (s *scene) drainUnderTwoLeaders() {
 	}
 	client.End()
 	r := (<-waited).OK(t)
-	says(t, "the drain", r.Stdout+r.Stderr, leaves+" is drained")
+	wantWords(t, "the drain", r.Stdout+r.Stderr, leaves+" is drained")
 	s.wanted(leaves, "imap", "")
 	s.until(comes+" has its slot", func(now []site.Assignment) error {
 		if !slices.Contains(now, site.Assignment{Node: comes, Service: "imap", Pool: "imap", Wanted: "serving"}) {
@@ -127,7 +127,7 @@ func (s *scene) drainUnderTwoLeaders() {
 
 // drainCalledOff ends a drain early, under a new leader. All assignments must be as
 // before.
-func (s *scene) drainCalledOff() {
+func (s *fixture) drainCalledOff() {
 	t := s.t
 	t.Helper()
 	before := s.MustAssignments()
@@ -148,7 +148,7 @@ func (s *scene) drainCalledOff() {
 	if err := s.Same(before, nil); err != nil {
 		t.Errorf("a drain that was called off: %v", err)
 	}
-	if err := client.Lives(); err != nil {
+	if err := client.Ping(); err != nil {
 		t.Errorf("a session over it all: %v", err)
 	}
 	session.Open(t, s.address(stays, "imap")).End() // the node accepts new sessions
@@ -157,7 +157,7 @@ func (s *scene) drainCalledOff() {
 
 // drainThatAFloorBlocks drains a node whose jmap no other node can take. Nothing may
 // move, and both the command and status must say why.
-func (s *scene) drainThatAFloorBlocks() {
+func (s *fixture) drainThatAFloorBlocks() {
 	t := s.t
 	t.Helper()
 	before := s.MustAssignments()
@@ -167,9 +167,9 @@ func (s *scene) drainThatAFloorBlocks() {
 		t.Errorf("a drain that a floor blocks: %s", r)
 	}
 	t.Logf("a drain that a floor blocks, after %.1f s: %s", time.Since(begun).Seconds(), r)
-	says(t, "a drain that a floor blocks", r.Stderr, "will not become empty by itself", "jmap", "its floor is 2", "roster node undrain node-4")
-	s.told("FLOOR_BLOCKS_MOVE", "jmap", "node-4", "2")
-	s.told("NODE_DRAINING", "node-4", "true")
+	wantWords(t, "a drain that a floor blocks", r.Stderr, "will not become empty by itself", "jmap", "its floor is 2", "roster node undrain node-4")
+	s.untilReason("FLOOR_BLOCKS_MOVE", "jmap", "node-4", "2")
+	s.untilReason("NODE_DRAINING", "node-4", "true")
 	s.unmoved(3*time.Second, "a drain that a floor blocks", before)
 	status, err := s.Status()
 	if err != nil || status.State == "floor_broken" || status.Settled {

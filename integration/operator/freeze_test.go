@@ -13,7 +13,7 @@ import (
 // frozenThroughADeath checks that a freeze delays the repair of a broken floor until
 // the freeze expires. A freeze of any scope that includes the repair does the same. A
 // freeze of another scope does not.
-func (s *scene) frozenThroughADeath() {
+func (s *fixture) frozenThroughADeath() {
 	t := s.t
 	t.Helper()
 	before := s.MustAssignments()
@@ -91,7 +91,7 @@ func (s *scene) frozenThroughADeath() {
 // zoneOf returns the zone of a node as a scope of a freeze.
 func zoneOf(n cluster.Node) string { return "zone:" + n.Region + "/" + n.Zone }
 
-func (s *scene) freeze(flags ...string) {
+func (s *fixture) freeze(flags ...string) {
 	s.t.Helper()
 	s.CLI(append([]string{"freeze"}, flags...)...).OK(s.t)
 }
@@ -105,7 +105,7 @@ type frozenScope struct {
 }
 
 // frozen returns the freezes that `roster freeze list` shows.
-func (s *scene) frozen() []frozenScope {
+func (s *fixture) frozen() []frozenScope {
 	s.t.Helper()
 	var list struct {
 		Freezes []frozenScope `json:"freezes"`
@@ -116,7 +116,7 @@ func (s *scene) frozen() []frozenScope {
 
 // firstSentence waits until the first sentence of status is the freeze with this scope
 // and reason. The state is still floor_broken, since that is worse than frozen.
-func (s *scene) firstSentence(scope, reason string) {
+func (s *fixture) firstSentence(scope, reason string) {
 	s.t.Helper()
 	s.Until(site.Bound, "the floor is broken, and frozen", func(status *cluster.Status) error {
 		if status.State != "floor_broken" || len(status.Sentences) == 0 || !status.Sentences[0].Is("FROZEN", scope, reason) {
@@ -135,7 +135,7 @@ func (s *scene) firstSentence(scope, reason string) {
 }
 
 // standIn returns the free node that serves webdav as a stand-in.
-func (s *scene) standIn(before []site.Assignment, free []string) string {
+func (s *fixture) standIn(before []site.Assignment, free []string) string {
 	s.t.Helper()
 	for _, d := range s.MustAssignments() {
 		if d.Service == "webdav" && d.StandIn && slices.Contains(free, d.Node) && !slices.Contains(before, d) {

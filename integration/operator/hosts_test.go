@@ -39,9 +39,9 @@ func TestHostsAndTheirAgentsObeyTheOperatorAndNobodyElse(t *testing.T) {
 	dir := loopback.Dir(t)
 	var nodes []cluster.Node
 	for i := range 6 {
-		nodes = append(nodes, outliving(t, dir, fmt.Sprintf("node-%d", i+1), fmt.Sprintf("a%d", i%2+1)))
+		nodes = append(nodes, nodeWithDaemons(t, dir, fmt.Sprintf("node-%d", i+1), fmt.Sprintf("a%d", i%2+1)))
 	}
-	s := newScene(t, nodes)
+	s := newFixture(t, nodes)
 	status := s.Apply("first", s.File("first.yaml", hostsTopology("first", firstThree, lastThree)))
 	s.Watch(nodes)
 	s.Watcher.Floors(site.FloorsOf(status))
@@ -58,7 +58,7 @@ func TestHostsAndTheirAgentsObeyTheOperatorAndNobodyElse(t *testing.T) {
 }
 
 // settles waits until the state is ok and no move is left to do.
-func (s *scene) settles(what string) {
+func (s *fixture) settles(what string) {
 	s.t.Helper()
 	s.Until(site.Bound, what, func(status *cluster.Status) error {
 		if status.State != "ok" || !status.Settled {
@@ -78,13 +78,13 @@ func closed(address string) error {
 	return nil
 }
 
-func (s *scene) freezeFile(node string) string { return filepath.Join(s.Agents[node].Data, "freeze") }
+func (s *fixture) freezeFile(node string) string { return filepath.Join(s.Agents[node].Data, "freeze") }
 
 // frozenByTheHost creates the freeze file on two hosts while no member runs. The agents
 // there must change nothing, even after a restart: they do not continue a drain, and
 // they do not start a crashed service again. It returns copies of the members' data
 // folders from that time.
-func (s *scene) frozenByTheHost() (older map[*cluster.Member]string) {
+func (s *fixture) frozenByTheHost() (older map[*cluster.Member]string) {
 	t := s.t
 	t.Helper()
 	before := s.MustAssignments()
@@ -148,8 +148,8 @@ func (s *scene) frozenByTheHost() (older map[*cluster.Member]string) {
 	for _, m := range s.Members {
 		m.Start()
 	}
-	s.told("NODE_FROZEN_BY_HOST", leaves, "the room is rewired, ann")
-	s.told("FIX_FREEZE_FILE", leaves)
+	s.untilReason("NODE_FROZEN_BY_HOST", leaves, "the room is rewired, ann")
+	s.untilReason("FIX_FREEZE_FILE", leaves)
 	s.Watcher.Healed(crashes)
 	cluster.HoldsFor(t, 3*time.Second, "frozen by the host, with members", untouched)
 	s.wanted(leaves, "imap", "draining")
@@ -172,7 +172,7 @@ func (s *scene) frozenByTheHost() (older map[*cluster.Member]string) {
 // frozenNode applies a new topology while the operator has frozen one node, and another
 // has never_stop in its config. Both must keep their service until the freeze and the
 // setting are removed. A daemon that crashes on the frozen node is restarted.
-func (s *scene) frozenNode() {
+func (s *fixture) frozenNode() {
 	t := s.t
 	t.Helper()
 	carriers := site.NodesServing(s.MustAssignments(), "imap")
@@ -210,8 +210,8 @@ func (s *scene) frozenNode() {
 		return nil
 	})
 	stay := s.MustAssignments()
-	s.told("FROZEN", "node:"+off, "dovecot is debugged")
-	s.told("SERVICE_NEVER_STOPPED", "imap", never)
+	s.untilReason("FROZEN", "node:"+off, "dovecot is debugged")
+	s.untilReason("SERVICE_NEVER_STOPPED", "imap", never)
 	s.unmoved(3*time.Second, "while "+off+" is frozen", stay)
 	for id, pid := range pids {
 		if now := pidOf(s.node(id), "imap"); now != pid {

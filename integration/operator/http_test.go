@@ -21,7 +21,7 @@ type browser struct {
 	http *http.Client
 }
 
-func (s *scene) browser(t *testing.T, role, name string) *browser {
+func (s *fixture) browser(t *testing.T, role, name string) *browser {
 	t.Helper()
 	files := s.Certs(role, name)
 	config, err := identity.ClientTLS(identity.Files{CA: files.CA, Cert: files.Cert, Key: files.Key}, s.Name)
@@ -33,8 +33,8 @@ func (s *scene) browser(t *testing.T, role, name string) *browser {
 	return &browser{&http.Client{Transport: transport, Timeout: time.Minute}}
 }
 
-// nobody returns a browser without a certificate.
-func (s *scene) nobody(t *testing.T) *browser {
+// anonymousBrowser returns a browser without a certificate.
+func (s *fixture) anonymousBrowser(t *testing.T) *browser {
 	t.Helper()
 	b := s.browser(t, "admin", "ann")
 	transport, _ := b.http.Transport.(*http.Transport)
@@ -89,7 +89,7 @@ func (b *browser) page(t *testing.T, m *cluster.Member, path string, status int)
 	}
 }
 
-func (s *scene) refusedHTTP(t *testing.T) {
+func (s *fixture) refusedHTTP(t *testing.T) {
 	m := s.Members[1]
 	as := s.browser(t, "admin", "ann")
 	// ask returns a body with a new request id.
@@ -178,8 +178,8 @@ func (s *scene) refusedHTTP(t *testing.T) {
 		}
 	})
 	t.Run("other roles", func(t *testing.T) {
-		s.nobody(t).refused(t, m, freezes+"ListFreezes", `{}`, 401, "UNAUTHENTICATED")
-		s.nobody(t).refused(t, m, freezes+"CreateFreeze", ask(`"duration": "60s", "reason": "why"`), 401, "UNAUTHENTICATED")
+		s.anonymousBrowser(t).refused(t, m, freezes+"ListFreezes", `{}`, 401, "UNAUTHENTICATED")
+		s.anonymousBrowser(t).refused(t, m, freezes+"CreateFreeze", ask(`"duration": "60s", "reason": "why"`), 401, "UNAUTHENTICATED")
 		agent, member := s.browser(t, "agent", "node-1"), s.browser(t, "member", "member-1")
 		for call, fields := range map[string]string{
 			freezes + "CreateFreeze": `"duration": "60s", "reason": "why"`, freezes + "DeleteFreeze": `"scope": "all"`, safeMode + "ExitSafeMode": `"reason": "why"`,
@@ -193,7 +193,7 @@ func (s *scene) refusedHTTP(t *testing.T) {
 		as.refused(t, m, "/no/such/page", `{}`, 404, "")
 		as.page(t, m, "/readyz", 200)
 		as.page(t, m, "/healthz", 200)
-		if status, text := s.nobody(t).do(t, http.MethodGet, m, "/metrics", "", ""); status != 401 {
+		if status, text := s.anonymousBrowser(t).do(t, http.MethodGet, m, "/metrics", "", ""); status != 401 {
 			t.Errorf("/metrics to nobody: %d: %.200s", status, text)
 		}
 	})

@@ -14,7 +14,7 @@ import (
 
 // okToStop checks that `node ok-to-stop` exits with 0 for yes and with 2 for no, for
 // nodes and for members.
-func (s *scene) okToStop() {
+func (s *fixture) okToStop() {
 	t := s.t
 	t.Helper()
 	now := s.MustAssignments()
@@ -27,7 +27,7 @@ func (s *scene) okToStop() {
 		if r.Code != code {
 			t.Errorf("exit code %d, wanted %d: %s", r.Code, code, r)
 		}
-		says(t, r.String(), r.Stdout+r.Stderr, words...)
+		wantWords(t, r.String(), r.Stdout+r.Stderr, words...)
 	}
 	ask(0, []string{"Yes"}, spare(now, "node-1", "node-2", "node-3"))
 	ask(0, []string{"Yes"}, web[0]) // its floor is one
@@ -51,7 +51,7 @@ func (s *scene) okToStop() {
 }
 
 // instance returns the id of the agent that the members accept for a node.
-func (s *scene) instance(id string) string {
+func (s *fixture) instance(id string) string {
 	s.t.Helper()
 	var got struct {
 		Node struct {
@@ -63,7 +63,7 @@ func (s *scene) instance(id string) string {
 }
 
 // logs waits until the log of a process has these words.
-func logs(s *scene, a *cluster.Agent, words ...string) {
+func logs(s *fixture, a *cluster.Agent, words ...string) {
 	s.t.Helper()
 	cluster.Until(s.t, site.Bound, fmt.Sprintf("%s says %q", a.Name, words), func() error {
 		text, err := os.ReadFile(a.Log)
@@ -77,13 +77,13 @@ func logs(s *scene, a *cluster.Agent, words ...string) {
 // secondInstance starts a second agent for a node. The members refuse it while the
 // first one is up, and accept it after the operator's order. The services of the first
 // agent continue.
-func (s *scene) secondInstance() {
+func (s *fixture) secondInstance() {
 	t := s.t
 	t.Helper()
 	id := site.NodesServing(s.MustAssignments(), "webdav")[0]
 	first, pid, was := s.Agents[id], pidOf(s.node(id), "webdav"), s.instance(id)
 	from := s.Newest()
-	node := outliving(t, loopback.Dir(t), id, s.node(id).Zone)
+	node := nodeWithDaemons(t, loopback.Dir(t), id, s.node(id).Zone)
 	node.Instance = "b"
 	second := s.AddAgent(node)
 	second.Start()
@@ -132,7 +132,7 @@ func (s *scene) secondInstance() {
 
 // removed removes a node from the cluster. The members refuse its agent, and its
 // services continue.
-func (s *scene) removed() {
+func (s *fixture) removed() {
 	t := s.t
 	t.Helper()
 	id := site.NodesServing(s.MustAssignments(), "imap")[0]
@@ -162,7 +162,7 @@ func (s *scene) removed() {
 }
 
 // recent returns the events after an index.
-func (s *scene) recent(after uint64) []cluster.Event {
+func (s *fixture) recent(after uint64) []cluster.Event {
 	s.t.Helper()
 	var list struct {
 		Events []cluster.Event `json:"events"`

@@ -28,7 +28,7 @@ services:
 // None of them may change anything.
 func TestWhatIsWrongIsRefusedInClearWordsAndChangesNothing(t *testing.T) {
 	t.Parallel()
-	s := &scene{Site: site.New(t, cluster.Options{HTTP: true, Heartbeat: heartbeat}, []cluster.Node{
+	s := &fixture{Site: site.New(t, cluster.Options{HTTP: true, Heartbeat: heartbeat}, []cluster.Node{
 		cluster.Builtin(t, "node-1", "a", "a1", "imap"), cluster.Builtin(t, "node-2", "a", "a2", "imap"),
 	}), t: t}
 	s.Apply("refusals", s.File("refusals.yaml", refusalsTopology+policy))
@@ -52,7 +52,7 @@ func TestWhatIsWrongIsRefusedInClearWordsAndChangesNothing(t *testing.T) {
 // fingerprint returns everything that a refused call might have changed: the records of
 // nodes, members, freezes, plans and topologies, and all events except those about
 // which nodes and services answer, about refused callers, and about backups.
-func (s *scene) fingerprint() string {
+func (s *fixture) fingerprint() string {
 	s.t.Helper()
 	var out strings.Builder
 	take := func(into map[string]any, args ...string) map[string]any {
@@ -112,7 +112,7 @@ func refused(t *testing.T, r cluster.Result, code int, words ...string) {
 	}
 }
 
-func (s *scene) refusedVerbs(t *testing.T) {
+func (s *fixture) refusedVerbs(t *testing.T) {
 	long := strings.Repeat("x", 5000)
 	stale := []string{"--expected-generation", "7777"}
 	why := []string{"--reason", "why not"}
@@ -223,7 +223,7 @@ func (s *scene) refusedVerbs(t *testing.T) {
 	})
 }
 
-func (s *scene) refusedSnapshots(t *testing.T) {
+func (s *fixture) refusedSnapshots(t *testing.T) {
 	dir := loopback.Dir(t)
 	file := filepath.Join(dir, "state")
 	s.CLI("member", "snapshot", "save", file).OK(t)
@@ -246,7 +246,7 @@ func (s *scene) refusedSnapshots(t *testing.T) {
 
 // refusedRoles checks that the certificates of agents and members do not allow an
 // operator's commands.
-func (s *scene) refusedRoles(t *testing.T) {
+func (s *fixture) refusedRoles(t *testing.T) {
 	for role, name := range map[string]string{"agent": "node-1", "member": "member-1"} {
 		files := s.Certs(role, name)
 		for _, args := range [][]string{
@@ -264,7 +264,7 @@ func (s *scene) refusedRoles(t *testing.T) {
 	}
 }
 
-func (s *scene) refusedWithoutLeader(t *testing.T) {
+func (s *fixture) refusedWithoutLeader(t *testing.T) {
 	left := s.Members[2]
 	s.Members[0].Kill()
 	s.Members[1].Kill()

@@ -53,7 +53,7 @@ func TestTenMinutesOfProbesAtARealStalwartBanNobody(t *testing.T) {
 	must(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 
-	var asked []question
+	var asked []probeCase
 	for _, p := range ports {
 		asked = append(asked, everyWay(p.service, netns.Hub, p.port, p.speaks)...)
 	}
@@ -64,7 +64,7 @@ func TestTenMinutesOfProbesAtDebiansDaemonsBanNobody(t *testing.T) {
 	require.Slow(t)
 	const starttls, implicit = v1.Tls_TLS_STARTTLS, v1.Tls_TLS_IMPLICIT
 	d, web := startDovecot(t), startApache(t)
-	var asked []question
+	var asked []probeCase
 	for _, p := range []struct {
 		service string
 		port    int
@@ -85,9 +85,9 @@ func TestTenMinutesOfProbesAtDebiansDaemonsBanNobody(t *testing.T) {
 }
 
 // everyWay returns a port with each setting of tls.
-func everyWay(service, host string, port uint32, speaks v1.Tls) (all []question) {
+func everyWay(service, host string, port uint32, speaks v1.Tls) (all []probeCase) {
 	for _, way := range []v1.Tls{v1.Tls_TLS_NONE, v1.Tls_TLS_STARTTLS, v1.Tls_TLS_IMPLICIT} {
-		all = append(all, question{
+		all = append(all, probeCase{
 			&v1.Endpoint{Service: service, Host: host, Port: port, Tls: way},
 			way == speaks || way == v1.Tls_TLS_NONE && speaks == v1.Tls_TLS_STARTTLS,
 		})
@@ -97,7 +97,7 @@ func everyWay(service, host string, port uint32, speaks v1.Tls) (all []question)
 
 // tenMinutes sends probes as often as an agent does. Right settings must work all the
 // time, and wrong ones never.
-func tenMinutes(t *testing.T, asked []question) {
+func tenMinutes(t *testing.T, asked []probeCase) {
 	t.Helper()
 	prober := &probe.Prober{}
 	for _, q := range asked {

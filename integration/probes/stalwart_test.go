@@ -94,30 +94,30 @@ func (c *cluster) endpoint(node int, service string, port uint32, way v1.Tls) *v
 	return &v1.Endpoint{Service: service, Host: host, Port: port, Tls: way}
 }
 
-// question is an endpoint that an operator may have configured, rightly or wrongly.
-type question struct {
+// probeCase is an endpoint that an operator may have configured, rightly or wrongly.
+type probeCase struct {
 	endpoint *v1.Endpoint
 	right    bool
 }
 
-// questions returns the right settings of a node, and every kind of wrong setting.
-func (c *cluster) questions(node int) []question {
-	var all []question
+// probeCases returns the right settings of a node, and every kind of wrong setting.
+func (c *cluster) probeCases(node int) []probeCase {
+	var all []probeCase
 	for _, p := range ports {
 		for _, way := range []v1.Tls{v1.Tls_TLS_NONE, v1.Tls_TLS_STARTTLS, v1.Tls_TLS_IMPLICIT} {
 			e := c.endpoint(node, p.service, p.port, way)
-			all = append(all, question{e, way == p.speaks || way == v1.Tls_TLS_NONE && p.speaks == v1.Tls_TLS_STARTTLS})
+			all = append(all, probeCase{e, way == p.speaks || way == v1.Tls_TLS_NONE && p.speaks == v1.Tls_TLS_STARTTLS})
 		}
 		proxied := c.endpoint(node, p.service, p.port, p.speaks)
 		proxied.ProxyProtocol = []v1.ProxyProtocol{v1.ProxyProtocol_PROXY_PROTOCOL_V1, v1.ProxyProtocol_PROXY_PROTOCOL_V2}[node%2]
-		all = append(all, question{proxied, false})
+		all = append(all, probeCase{proxied, false})
 	}
 	// The port of another service.
 	return append(all,
-		question{c.endpoint(node, "imap", 25, v1.Tls_TLS_NONE), false},
-		question{c.endpoint(node, "imap", 8080, v1.Tls_TLS_NONE), false},
-		question{c.endpoint(node, "jmap", 143, v1.Tls_TLS_NONE), false},
-		question{c.endpoint(node, "webdav", 993, v1.Tls_TLS_IMPLICIT), false},
+		probeCase{c.endpoint(node, "imap", 25, v1.Tls_TLS_NONE), false},
+		probeCase{c.endpoint(node, "imap", 8080, v1.Tls_TLS_NONE), false},
+		probeCase{c.endpoint(node, "jmap", 143, v1.Tls_TLS_NONE), false},
+		probeCase{c.endpoint(node, "webdav", 993, v1.Tls_TLS_IMPLICIT), false},
 	)
 }
 
@@ -142,12 +142,12 @@ func aDay(t *testing.T, nodes int, pace time.Duration) {
 			prober := &probe.Prober{Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
 				return c.hosts[node].Dial(ctx, address)
 			}}
-			questions, start := c.questions(node), time.Now()
-			for i, q := range questions {
+			probeCases, start := c.probeCases(node), time.Now()
+			for i, q := range probeCases {
 				all.Go(func() {
 					// The probes do not begin at the same time, since Stalwart refuses
 					// more than 5 SMTP connections a second.
-					at := start.Add(time.Duration(i) * pace / time.Duration(len(questions)))
+					at := start.Add(time.Duration(i) * pace / time.Duration(len(probeCases)))
 					for ; day.Err() == nil; at = at.Add(pace) {
 						time.Sleep(time.Until(at))
 						if err := prober.Check(t.Context(), q.endpoint); (err == nil) != q.right {

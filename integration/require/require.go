@@ -37,8 +37,8 @@ func required(word string) bool {
 	return slices.Contains(strings.FieldsFunc(os.Getenv("ROSTER_REQUIRE"), func(r rune) bool { return r == ',' || r == ' ' }), word)
 }
 
-// lacking skips the test, or fails it if ROSTER_REQUIRE has the word.
-func lacking(t testing.TB, word, reason string) {
+// skipOrFail skips the test, or fails it if ROSTER_REQUIRE has the word.
+func skipOrFail(t testing.TB, word, reason string) {
 	t.Helper()
 	if required(word) {
 		t.Fatalf("ROSTER_REQUIRE names %s: %s", word, reason)
@@ -50,7 +50,7 @@ func lacking(t testing.TB, word, reason string) {
 func Root(t testing.TB) {
 	t.Helper()
 	if os.Getuid() != 0 {
-		lacking(t, WordRoot, "not running as root")
+		skipOrFail(t, WordRoot, "not running as root")
 	}
 }
 
@@ -58,15 +58,15 @@ func Root(t testing.TB) {
 func Network(t testing.TB) {
 	t.Helper()
 	if os.Getuid() != 0 {
-		lacking(t, WordNetwork, "network namespaces need root")
+		skipOrFail(t, WordNetwork, "network namespaces need root")
 	}
 	for _, program := range []string{"ip", "iptables", "nft", "unshare"} {
 		if _, err := exec.LookPath(program); err != nil {
-			lacking(t, WordNetwork, program+" is not installed (scripts/install-test-daemons.sh installs it)")
+			skipOrFail(t, WordNetwork, program+" is not installed (scripts/install-test-daemons.sh installs it)")
 		}
 	}
 	if out, err := exec.Command("unshare", "--net", "true").CombinedOutput(); err != nil {
-		lacking(t, WordNetwork, "this machine lets nobody make one: "+strings.TrimSpace(string(out)))
+		skipOrFail(t, WordNetwork, "this machine lets nobody make one: "+strings.TrimSpace(string(out)))
 	}
 }
 
@@ -74,11 +74,11 @@ func Network(t testing.TB) {
 func Daemons(t testing.TB) {
 	t.Helper()
 	if os.Getuid() != 0 {
-		lacking(t, WordDaemons, "Postfix runs as root only")
+		skipOrFail(t, WordDaemons, "Postfix runs as root only")
 	}
 	for _, program := range []string{"dovecot", "doveadm", "postfix", PostfixMaster} {
 		if _, err := exec.LookPath(program); err != nil {
-			lacking(t, WordDaemons, program+" is not installed (scripts/install-test-daemons.sh installs it)")
+			skipOrFail(t, WordDaemons, program+" is not installed (scripts/install-test-daemons.sh installs it)")
 		}
 	}
 }
@@ -87,11 +87,11 @@ func Daemons(t testing.TB) {
 func Systemd(t testing.TB) {
 	t.Helper()
 	if os.Getuid() != 0 {
-		lacking(t, WordSystemd, "it needs root")
+		skipOrFail(t, WordSystemd, "it needs root")
 	}
 	for _, program := range []string{"systemd-nspawn", "nsenter", "dovecot", PostfixMaster, "apache2ctl"} {
 		if _, err := exec.LookPath(program); err != nil {
-			lacking(t, WordSystemd, program+" is not installed (scripts/install-test-daemons.sh installs it)")
+			skipOrFail(t, WordSystemd, program+" is not installed (scripts/install-test-daemons.sh installs it)")
 		}
 	}
 }
@@ -112,7 +112,7 @@ func Debian(t testing.TB) {
 func HAProxy(t testing.TB) {
 	t.Helper()
 	if _, err := exec.LookPath("haproxy"); err != nil {
-		lacking(t, WordDaemons, "haproxy is not installed (scripts/install-test-daemons.sh installs it)")
+		skipOrFail(t, WordDaemons, "haproxy is not installed (scripts/install-test-daemons.sh installs it)")
 	}
 }
 
@@ -120,7 +120,7 @@ func HAProxy(t testing.TB) {
 func Browser(t testing.TB) {
 	t.Helper()
 	if _, err := exec.LookPath("chromium"); err != nil {
-		lacking(t, WordBrowser, "chromium is not installed (scripts/install-test-daemons.sh installs it)")
+		skipOrFail(t, WordBrowser, "chromium is not installed (scripts/install-test-daemons.sh installs it)")
 	}
 }
 
@@ -128,6 +128,6 @@ func Browser(t testing.TB) {
 func Slow(t testing.TB) {
 	t.Helper()
 	if os.Getenv("ROSTER_TEST_SLOW") == "" {
-		lacking(t, WordSlow, "takes minutes; set ROSTER_TEST_SLOW=1 (make full does)")
+		skipOrFail(t, WordSlow, "takes minutes; set ROSTER_TEST_SLOW=1 (make full does)")
 	}
 }

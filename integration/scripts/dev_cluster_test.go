@@ -105,8 +105,8 @@ func (d *devCluster) pids() (all []int) {
 	return all
 }
 
-// lives reports whether a process runs and belongs to the dev cluster.
-func (d *devCluster) lives(pid int) bool {
+// alive reports whether a process runs and belongs to the dev cluster.
+func (d *devCluster) alive(pid int) bool {
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	return err == nil && strings.Contains(string(line), d.dir)
 }
@@ -128,7 +128,7 @@ func TestADevClusterComesUpBreaksFixesAndGoesDown(t *testing.T) {
 
 	killed := d.pid("node-1")
 	d.run("kill", "node-1").ok(t)
-	if d.lives(killed) {
+	if d.alive(killed) {
 		t.Error("node-1 lives after kill")
 	}
 	d.until("node-1 is missed", word("DEGRADED"))
@@ -166,7 +166,7 @@ func TestADevClusterComesUpBreaksFixesAndGoesDown(t *testing.T) {
 	running := d.pids()
 	d.run("down").ok(t)
 	for _, pid := range running {
-		if d.lives(pid) {
+		if d.alive(pid) {
 			t.Errorf("process %d lives after down", pid)
 		}
 	}

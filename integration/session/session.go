@@ -37,8 +37,8 @@ func Open(t testing.TB, address string) *Session {
 	return s
 }
 
-// Lives sends a command, and returns an error if the server does not answer it.
-func (s *Session) Lives() error {
+// Ping sends a command, and returns an error if the server does not answer it.
+func (s *Session) Ping() error {
 	s.tag++
 	tag := fmt.Sprintf("a%d", s.tag)
 	if err := s.conn.SetDeadline(time.Now().Add(answerWithin)); err != nil {

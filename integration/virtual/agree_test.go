@@ -13,7 +13,7 @@ func (w *world) agree() {
 		state := m.run.State()
 		before, known := hashes[state.Index()]
 		if known && !bytes.Equal(before, state.Hash()) {
-			w.t.Errorf("seed %d: members differ at index %d\n%s", w.seed, state.Index(), w.tale())
+			w.t.Errorf("seed %d: members differ at index %d\n%s", w.seed, state.Index(), w.logText())
 		}
 		hashes[state.Index()] = state.Hash()
 	}

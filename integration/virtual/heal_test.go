@@ -28,8 +28,8 @@ func (w *world) heal() {
 		h.start()
 	}
 	must := func(what string, call func(context.Context) error) {
-		if err := w.insist(2*time.Minute, call); err != nil {
-			w.t.Fatalf("seed %d: everything is fixed, and %s fails: %v\n%s", w.seed, what, err, w.tale())
+		if err := w.retry(2*time.Minute, call); err != nil {
+			w.t.Fatalf("seed %d: everything is fixed, and %s fails: %v\n%s", w.seed, what, err, w.logText())
 		}
 	}
 	id := w.api.RequestID()
@@ -56,7 +56,7 @@ func (w *world) heal() {
 	t := proto.CloneOf(w.topology)
 	t.Policy.Repair = v1.Automation_AUTOMATION_AUTO
 	if !w.apply(t) {
-		w.t.Fatalf("seed %d: everything is fixed, and no topology can be applied\n%s", w.seed, w.tale())
+		w.t.Fatalf("seed %d: everything is fixed, and no topology can be applied\n%s", w.seed, w.logText())
 	}
 }
 

@@ -110,14 +110,14 @@ func (h *host) end() {
 func (h *host) die() {
 	h.mu.Lock()
 	for name, s := range h.services {
-		h.fall(name, s, judge.Fails)
+		h.endService(name, s, judge.Fails)
 	}
 	h.mu.Unlock()
 	h.end()
 }
 
-// fall ends a service and records it.
-func (h *host) fall(name string, s *service, how judge.Kind) {
+// endService ends a service and records it.
+func (h *host) endService(name string, s *service, how judge.Kind) {
 	h.silence(name, s, how)
 	if s.running {
 		close(s.ended)
@@ -152,7 +152,7 @@ func (h *host) settle(name string, s *service) {
 func (h *host) crash(name string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.fall(name, h.services[name], judge.Fails)
+	h.endService(name, h.services[name], judge.Fails)
 }
 
 // hang makes a running service stop answering, or answer again.
@@ -244,11 +244,11 @@ func (h *host) ensure(name string) error {
 
 // later makes a service answer after a time, unless it has ended by then.
 func (h *host) later(name string, s *service, d time.Duration) {
-	life := s.runNumber
+	serviceState := s.runNumber
 	time.AfterFunc(d, func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		if s.runNumber == life {
+		if s.runNumber == serviceState {
 			h.settle(name, s)
 		}
 	})
@@ -282,7 +282,7 @@ func (h *host) remove(name string) error {
 	if s.ignores && s.running {
 		return errors.New("it ignores every signal")
 	}
-	h.fall(name, s, judge.Stops)
+	h.endService(name, s, judge.Stops)
 	return nil
 }
 

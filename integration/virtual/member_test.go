@@ -48,7 +48,7 @@ func (w *world) createMembers(size int) {
 		m.id = raftnode.NewMemberID()
 		var joined *v1.JoinMemberResponse
 		id := w.api.RequestID()
-		w.must(w.insist(time.Minute, func(ctx context.Context) (err error) {
+		w.must(w.retry(time.Minute, func(ctx context.Context) (err error) {
 			joined, err = v1.NewClusterServiceClient(w.api).JoinMember(ctx, &v1.JoinMemberRequest{
 				RequestId: id, Member: &v1.Member{Id: m.id, Name: m.name, RaftAddress: m.raft, Address: m.address, MaxSchema: fsm.Schema},
 			})

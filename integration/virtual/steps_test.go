@@ -29,9 +29,9 @@ func final(err error) bool {
 // order makes a call of the operator, and repeats it for a while. If done and refused
 // are both false, the outcome is unknown.
 func (w *world) order(call func(context.Context) error) (done, refused bool) {
-	err := w.insist(15*time.Second, call)
+	err := w.retry(15*time.Second, call)
 	if err != nil {
-		w.tell("  … which the cluster did not take: %v", status.Convert(err).Message())
+		w.logf("  … which the cluster did not take: %v", status.Convert(err).Message())
 		if status.Code(err) == codes.Internal {
 			w.t.Errorf("seed %d: %v", w.seed, err)
 		}

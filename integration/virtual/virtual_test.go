@@ -125,7 +125,7 @@ func run(t *testing.T, seed uint64, dir string) judge.Tally {
 		for _, b := range broken {
 			fmt.Fprintf(&text, "%s %s: %s\n%s", b.At.Sub(w.began), b.Rule, b.Text, w.around(b.At))
 		}
-		t.Errorf("seed %d:\n%s%s", seed, text.String(), w.tale())
+		t.Errorf("seed %d:\n%s%s", seed, text.String(), w.logText())
 	}
 	t.Logf("seed %d: %d hosts, %d facts, %s of virtual time, took %s", seed, len(w.hosts), len(w.history.Facts), lasted.Round(time.Second),
 		time.Since(began).Round(time.Millisecond))
@@ -164,7 +164,7 @@ func (w *world) schedule() {
 	w.heal()
 	w.converge()
 	for _, fault := range w.writer.end(w) {
-		w.t.Errorf("seed %d: a write: %s\n%s", w.seed, fault, w.tale())
+		w.t.Errorf("seed %d: a write: %s\n%s", w.seed, fault, w.logText())
 	}
 }
 
@@ -174,12 +174,12 @@ func (w *world) converge() {
 	for end := time.Now().Add(converges); ; {
 		w.pass(5 * time.Second)
 		if why = w.unsettled(); why == "" {
-			w.tell("it is whole again")
+			w.logf("it is whole again")
 			w.agree()
 			return
 		}
 		if time.Now().After(end) {
-			w.t.Errorf("seed %d: not whole within %s of the fixing: %s\n%s\n%s", w.seed, converges, why, w.tale(), w.records())
+			w.t.Errorf("seed %d: not whole within %s of the fixing: %s\n%s\n%s", w.seed, converges, why, w.logText(), w.records())
 			return
 		}
 	}
@@ -219,7 +219,7 @@ func (w *world) unsettled() string {
 			}
 		}
 		if answering < int(one.GetFloorInForce()) || len(one.GetStandIns()) > 0 && !short[name] {
-			return fmt.Sprintf("%s: %d answer, floor in force %d, borrowed on %v; status says %v", name, answering, one.GetFloorInForce(), one.GetStandIns(), reasons.Texts(s.GetSentences()))
+			return fmt.Sprintf("%s: %d answer, floor in force %d, stand-ins %v; status says %v", name, answering, one.GetFloorInForce(), one.GetStandIns(), reasons.Texts(s.GetSentences()))
 		}
 	}
 	if mode := s.GetSafeMode(); mode != nil {

@@ -59,7 +59,7 @@ func newWorld(t *testing.T, seed uint64, dir string) *world {
 func (w *world) must(err error) {
 	w.t.Helper()
 	if err != nil {
-		w.t.Fatalf("seed %d: %v\n%s", w.seed, err, w.tale())
+		w.t.Fatalf("seed %d: %v\n%s", w.seed, err, w.logText())
 	}
 }
 
@@ -78,14 +78,14 @@ func (w *world) noteLocked(f judge.Fact) {
 	w.history.Facts = append(w.history.Facts, f)
 }
 
-// tell adds a line to the log of the schedule.
-func (w *world) tell(format string, args ...any) {
+// logf adds a line to the log of the schedule.
+func (w *world) logf(format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.story = append(w.story, fmt.Sprintf("%8s %s", time.Since(w.began).Round(time.Millisecond), fmt.Sprintf(format, args...)))
 }
 
-func (w *world) tale() string {
+func (w *world) logText() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return strings.Join(w.story, "\n")
@@ -93,13 +93,13 @@ func (w *world) tale() string {
 
 // disturb tells the judge about a change that the cluster must notice first.
 func (w *world) disturb(format string, args ...any) {
-	w.tell(format, args...)
+	w.logf(format, args...)
 	w.note(judge.Fact{Kind: judge.Disturbed, What: fmt.Sprintf(format, args...)})
 }
 
 // dial creates the operator's client.
 func (w *world) dial() {
-	w.operatorHost = w.net.Host("desk")
+	w.operatorHost = w.net.Host("operator")
 	w.api = w.client()
 }
 
@@ -113,8 +113,8 @@ func (w *world) client() *client.Client {
 	return api
 }
 
-// insist repeats a call until it succeeds, fails for good, or the time is over.
-func (w *world) insist(within time.Duration, call func(context.Context) error) error {
+// retry repeats a call until it succeeds, fails for good, or the time is over.
+func (w *world) retry(within time.Duration, call func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
 	for {
@@ -133,7 +133,7 @@ func (w *world) until(what string, within time.Duration, done func() bool) {
 	w.t.Helper()
 	for end := time.Now().Add(within); !done(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(end) {
-			w.t.Fatalf("seed %d: not within %s: %s\n%s", w.seed, within, what, w.tale())
+			w.t.Fatalf("seed %d: not within %s: %s\n%s", w.seed, within, what, w.logText())
 		}
 	}
 }

@@ -67,7 +67,7 @@ func (s *writer) run(ctx context.Context) {
 			s.check(ctx, value)
 		}
 		before, index = now, answer.GetIndex()
-		rest(ctx, time.Second)
+		sleep(ctx, time.Second)
 	}
 }
 
@@ -79,7 +79,7 @@ func (s *writer) until(ctx context.Context, request *v1.UpdateNodeRequest) (*v1.
 		if err == nil {
 			return answer, true
 		}
-		rest(ctx, 300*time.Millisecond)
+		sleep(ctx, 300*time.Millisecond)
 	}
 	return nil, false
 }
@@ -104,7 +104,7 @@ func (s *writer) end(w *world) []string {
 	<-s.done
 	var events []*v1.Event
 	var label string
-	err := w.insist(time.Minute, func(ctx context.Context) error {
+	err := w.retry(time.Minute, func(ctx context.Context) error {
 		node, err := v1.NewNodeServiceClient(w.api).GetNode(ctx, &v1.GetNodeRequest{Id: s.node})
 		if err != nil {
 			return err
@@ -140,7 +140,7 @@ func (s *writer) end(w *world) []string {
 	return s.faults
 }
 
-func rest(ctx context.Context, d time.Duration) {
+func sleep(ctx context.Context, d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {

@@ -41,11 +41,11 @@ func (b *browser) open(url string) {
 // shows waits until the page has a text in the element that a selector names.
 func (b *browser) shows(selector, text string) {
 	b.t.Helper()
-	b.gives("document.querySelector(`"+selector+"`)?.textContent ?? ''", text)
+	b.untilValue("document.querySelector(`"+selector+"`)?.textContent ?? ''", text)
 }
 
-// gives waits until the value of a script in the page contains a text.
-func (b *browser) gives(script, text string) {
+// untilValue waits until the value of a script in the page contains a text.
+func (b *browser) untilValue(script, text string) {
 	b.t.Helper()
 	value := chromedp.Evaluate[string](script)
 	var last string

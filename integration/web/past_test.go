@@ -24,14 +24,14 @@ func TestASliderShowsWhoServedWhat(t *testing.T) {
 			b.shows("tr[data-key=node-1]", "down")
 			c.Cut("revive", "node-1")
 			const whether = "document.querySelector('tr[data-key=node-1]')?.textContent.includes('down') ? 'down' : 'up'"
-			b.gives(whether, "up")
+			b.untilValue(whether, "up")
 
 			b.run("location.hash = '#/history'")
 			b.shows(".past h2", "now")
 			b.run("document.getElementById('moment').focus()")
 			step := func(key string) {
 				b.press(key)
-				b.gives("document.querySelector('.past').ariaBusy", "false")
+				b.untilValue("document.querySelector('.past').ariaBusy", "false")
 			}
 			began := time.Now()
 			for step(kb.ArrowLeft); b.value(whether) != "down"; step(kb.ArrowLeft) {
@@ -44,10 +44,10 @@ func TestASliderShowsWhoServedWhat(t *testing.T) {
 			b.shows(".numbers thead", "after failover")
 
 			b.run("location.hash = '#/plan'")
-			b.gives("document.getElementById('source')?.value ?? ''", "pools:")
+			b.untilValue("document.getElementById('source')?.value ?? ''", "pools:")
 			b.run("{ const editor = document.getElementById('source'); editor.value = 'name: other\\npools: [{name: all, services: [jmap], count: 2}]'; editor.dispatchEvent(new Event('input')) }")
 			b.run("location.hash = '#/whatif'")
-			b.gives("`=${[...document.querySelectorAll('.numbers tbody th')].map((cell) => cell.textContent)}=`", "=jmap=")
+			b.untilValue("`=${[...document.querySelectorAll('.numbers tbody th')].map((cell) => cell.textContent)}=`", "=jmap=")
 
 			b.run("location.hash = '#/history'")
 			b.run("document.getElementById('moment').focus()")

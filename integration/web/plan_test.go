@@ -18,7 +18,7 @@ func TestTheEditorSaysThatANewerRevisionIsInForce(t *testing.T) {
 	b.open(c.PageLink())
 	b.shows("h1", "OK")
 	b.run("location.hash = '#/plan'")
-	b.gives("document.getElementById('source')?.value ?? ''", "pools:")
+	b.untilValue("document.getElementById('source')?.value ?? ''", "pools:")
 	b.run("{ const editor = document.getElementById('source'); editor.value += '# mine'; editor.dispatchEvent(new Event('input')) }")
 
 	file := filepath.Join(t.TempDir(), "newer.yaml")
@@ -27,7 +27,7 @@ func TestTheEditorSaysThatANewerRevisionIsInForce(t *testing.T) {
 	}
 	c.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(t)
 	b.shows("[role=alert]", "Revision 2 came into force")
-	b.gives("document.getElementById('source').value", "# mine")
+	b.untilValue("document.getElementById('source').value", "# mine")
 	b.run("document.querySelector('[role=alert] button').click()")
-	b.gives("document.getElementById('source').value", "name: newer")
+	b.untilValue("document.getElementById('source').value", "name: newer")
 }

@@ -84,7 +84,7 @@ func main() {
 	nSkipped := printSkips(skipped)
 	if len(failed) > 0 {
 		before := topLevel(failed)
-		failed = again(failed)
+		failed = rerun(failed)
 		passed, nFailed = passed+before-topLevel(failed), topLevel(failed)
 	}
 	for _, k := range failed {

@@ -182,7 +182,7 @@ func TestAPausedLeaderMarksNoNodeDown(t *testing.T) {
 			}
 			time.Sleep(time.Minute)
 			awake.Store(true)
-			return errors.New("stood still")
+			return errors.New("paused")
 		})
 		lowest := v1.NodeState_NODE_STATE_UP
 		h.run(80*time.Second, func() {
@@ -194,7 +194,7 @@ func TestAPausedLeaderMarksNoNodeDown(t *testing.T) {
 			}
 		})
 		if !awake.Load() {
-			t.Fatal("the loop never stood still: the test shows nothing")
+			t.Fatal("the loop was never paused: the test shows nothing")
 		}
 		if lowest == v1.NodeState_NODE_STATE_DOWN {
 			t.Error("the node is blamed for the leader's own sleep")

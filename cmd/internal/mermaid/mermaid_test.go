@@ -90,7 +90,7 @@ func TestNoNameBreaksADrawing(t *testing.T) {
 		var nodes []*v1.NodeStatus
 		for range rapid.IntRange(0, 30).Draw(t, "nodes") {
 			n := node(name.Draw(t, "id"), name.Draw(t, "region"), name.Draw(t, "pool"), rapid.SliceOfDistinct(name, rapid.ID).Draw(t, "services")...)
-			if rapid.Bool().Draw(t, "borrows") && len(n.Services) > 0 {
+			if rapid.Bool().Draw(t, "stands in") && len(n.Services) > 0 {
 				n.StandIns = n.Services[:1]
 			}
 			nodes = append(nodes, n)

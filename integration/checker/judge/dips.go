@@ -82,7 +82,7 @@ func (l *timeline) dips() []Dip {
 			count, floor := l.answeringOn(of.service, rule, t), rule.floor
 			switch {
 			case count < floor && open == nil:
-				open = &Dip{Service: of.service, Part: of.part, From: t, Lowest: count, Floor: floor, Cause: l.chargeOf(of, t)}
+				open = &Dip{Service: of.service, Part: of.part, From: t, Lowest: count, Floor: floor, Cause: l.causeOf(of, t)}
 			case count < floor:
 				open.Lowest = min(open.Lowest, count)
 			case open != nil:
@@ -98,8 +98,8 @@ func (l *timeline) dips() []Dip {
 	return dips
 }
 
-// chargeOf returns the cause why a scope is below its floor at time t.
-func (l *timeline) chargeOf(of scope, t float64) string {
+// causeOf returns the cause why a scope is below its floor at time t.
+func (l *timeline) causeOf(of scope, t float64) string {
 	rule := l.ruleAt(of, t)
 	concerns := func(s silence) bool { return s.service == of.service && rule.counts(s.node) }
 	for _, s := range l.silences {

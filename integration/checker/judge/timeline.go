@@ -135,7 +135,7 @@ func read(records []history.Record, blindAfter float64) (*timeline, error) {
 			return nil, fmt.Errorf("%w: target %s was never dialled", ErrUnusable, address)
 		}
 	}
-	line.charge()
+	line.attributeFaults()
 	return line, nil
 }
 
@@ -186,9 +186,9 @@ func (l *timeline) mark(r history.Record) {
 	}
 }
 
-// charge assigns each silence that began during a fault of its node to that fault. It
+// attributeFaults assigns each silence that began during a fault of its node to that fault. It
 // also sorts the silences.
-func (l *timeline) charge() {
+func (l *timeline) attributeFaults() {
 	sort.Slice(l.silences, func(i, j int) bool {
 		a, b := l.silences[i], l.silences[j]
 		if a.ended != b.ended {

@@ -119,7 +119,7 @@ func (w *Watch) Run(ctx context.Context) error {
 			w.follow(ctx, target, offset)
 		})
 	}
-	group.Go(func() { w.proveLooking(ctx) })
+	group.Go(func() { w.recordCoverage(ctx) })
 	select {
 	case <-ctx.Done():
 	case <-w.failedNow:
@@ -259,8 +259,8 @@ func (w *Watch) noteFirst() {
 	}
 }
 
-// proveLooking writes a "looked" record once a second.
-func (w *Watch) proveLooking(ctx context.Context) {
+// recordCoverage writes a "looked" record once a second.
+func (w *Watch) recordCoverage(ctx context.Context) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for {

@@ -127,8 +127,8 @@ type Observation struct {
 	Failed map[string]string
 }
 
-// Broken is one violation of a rule.
-type Broken struct {
+// Violation is one violation of a rule.
+type Violation struct {
 	At   time.Time
 	Rule string
 	Text string

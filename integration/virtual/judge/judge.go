@@ -43,13 +43,13 @@ func (t *Tally) Add(o Tally) {
 }
 
 // Verdict returns the rules that a history breaks.
-func Verdict(h History) ([]Broken, Tally) {
+func Verdict(h History) ([]Violation, Tally) {
 	facts := slices.Clone(h.Facts)
 	slices.SortStableFunc(facts, func(a, b Fact) int {
 		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Kind, b.Kind))
 	})
 	c := &checker{
-		h: h, instances: map[instance]*life{}, wants: map[string]map[string]Want{}, sets: map[string][]Fact{}, held: map[string][]Fact{},
+		h: h, instances: map[instance]*serviceState{}, wants: map[string]map[string]Want{}, sets: map[string][]Fact{}, held: map[string][]Fact{},
 		inForce: map[string]int{}, desired: map[string]int{}, reached: map[string]time.Time{}, under: map[string]time.Time{}, watched: map[string]bool{},
 	}
 	for len(facts) > 0 {
@@ -60,7 +60,7 @@ func Verdict(h History) ([]Broken, Tally) {
 		if facts[0].Kind == Set {
 			c.committed(facts[:n])
 		} else {
-			c.hear(facts[0])
+			c.applyFact(facts[0])
 		}
 		facts = facts[n:]
 	}
@@ -69,8 +69,8 @@ func Verdict(h History) ([]Broken, Tally) {
 
 type instance struct{ node, service string }
 
-// life is the known state of one service on one node.
-type life struct {
+// serviceState is the known state of one service on one node.
+type serviceState struct {
 	answers bool
 	failed  time.Time
 	// stopping is true if a command stops the instance. Then it no longer counts,
@@ -80,9 +80,9 @@ type life struct {
 
 type checker struct {
 	h         History
-	broken    []Broken
+	broken    []Violation
 	tally     Tally
-	instances map[instance]*life
+	instances map[instance]*serviceState
 	wants     map[string]map[string]Want // by node, from its newest set
 	sets      map[string][]Fact          // by node
 	held      map[string][]Fact          // by node, oldest version first
@@ -97,18 +97,18 @@ type checker struct {
 }
 
 func (c *checker) breaks(at time.Time, rule, format string, args ...any) {
-	c.broken = append(c.broken, Broken{At: at, Rule: rule, Text: fmt.Sprintf(format, args...)})
+	c.broken = append(c.broken, Violation{At: at, Rule: rule, Text: fmt.Sprintf(format, args...)})
 }
 
-func (c *checker) life(f Fact) *life {
+func (c *checker) serviceState(f Fact) *serviceState {
 	i := instance{f.Node, f.Service}
 	if c.instances[i] == nil {
-		c.instances[i] = &life{}
+		c.instances[i] = &serviceState{}
 	}
 	return c.instances[i]
 }
 
-func (c *checker) hear(f Fact) {
+func (c *checker) applyFact(f Fact) {
 	switch f.Kind {
 	case Sent:
 		for s, floor := range c.inForce {
@@ -120,10 +120,10 @@ func (c *checker) hear(f Fact) {
 	case Disturbed:
 		c.disturbed = f.At
 	case Answers:
-		l := c.life(f)
+		l := c.serviceState(f)
 		l.answers, l.failed = true, time.Time{}
 	case Fails:
-		if l := c.life(f); l.answers {
+		if l := c.serviceState(f); l.answers {
 			l.answers, l.failed = false, f.At
 		}
 	case Acts:
@@ -148,7 +148,7 @@ func (c *checker) counted(service string, at time.Time) (n int) {
 	return n
 }
 
-func (c *checker) counts(l *life, at time.Time) bool {
+func (c *checker) counts(l *serviceState, at time.Time) bool {
 	return !l.stopping && (l.answers || !l.failed.IsZero() && at.Sub(l.failed) <= 2*c.h.Heartbeat)
 }
 
@@ -194,7 +194,7 @@ func (c *checker) committed(sets []Fact) {
 			services[s] = true
 		}
 		for s := range services {
-			c.life(Fact{Node: f.Node, Service: s}).stopping = f.Wants[s] != Serving
+			c.serviceState(Fact{Node: f.Node, Service: s}).stopping = f.Wants[s] != Serving
 		}
 		c.wants[f.Node] = f.Wants
 		c.sets[f.Node] = append(c.sets[f.Node], f)
@@ -203,7 +203,7 @@ func (c *checker) committed(sets []Fact) {
 
 // stops judges an agent that stopped a service although its set wants it to serve.
 func (c *checker) stops(f Fact) {
-	l := c.life(f)
+	l := c.serviceState(f)
 	if !l.answers {
 		return
 	}

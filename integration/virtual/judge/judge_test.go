@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// book builds a history by hand. Times are in seconds.
-type book struct{ h History }
+// builder builds a history by hand. Times are in seconds.
+type builder struct{ h History }
 
-func newBook() *book {
-	return &book{History{Heartbeat: 2 * time.Second, DownAfter: 10 * time.Second}}
+func newBuilder() *builder {
+	return &builder{History{Heartbeat: 2 * time.Second, DownAfter: 10 * time.Second}}
 }
 
-func (b *book) at(second float64, f Fact) *book {
+func (b *builder) at(second float64, f Fact) *builder {
 	f.At = time.Unix(0, 0).Add(time.Duration(second * float64(time.Second)))
 	b.h.Facts = append(b.h.Facts, f)
 	return b
 }
 
-func (b *book) set(second float64, node string, generation uint64, wants map[string]Want) *book {
+func (b *builder) set(second float64, node string, generation uint64, wants map[string]Want) *builder {
 	return b.at(second, Fact{Kind: Set, Node: node, Version: Version{1, generation}, Wants: wants})
 }
 
 // serve makes nodes answer for imap from the first second on, as their sets ask.
-func (b *book) serve(nodes ...string) *book {
+func (b *builder) serve(nodes ...string) *builder {
 	for _, n := range nodes {
 		b.set(0, n, 1, map[string]Want{"imap": Serving}).at(1, Fact{Kind: Answers, Node: n, Service: "imap"})
 	}
@@ -32,7 +32,7 @@ func (b *book) serve(nodes ...string) *book {
 }
 
 // floor sets a floor that is in force by the tenth second.
-func (b *book) floor(floor, answering int) *book {
+func (b *builder) floor(floor, answering int) *builder {
 	floors := map[string]int{"imap": floor}
 	b.at(0, Fact{Kind: Sent, Floors: floors}).at(0, Fact{Kind: Acked, Floors: floors})
 	for s := 2; s <= 10; s++ {
@@ -43,7 +43,7 @@ func (b *book) floor(floor, answering int) *book {
 
 // look adds an observation: a leader exists, and nothing prevents repair. change may
 // modify it.
-func (b *book) look(second float64, answering int, change func(*Observation)) *book {
+func (b *builder) look(second float64, answering int, change func(*Observation)) *builder {
 	l := Observation{Leader: true, RepairAllowed: true, Sure: map[string]int{"imap": answering}, Eligible: map[string][]string{"imap": {"n9"}}, Starting: map[string]bool{}, Failed: map[string]string{}}
 	if change != nil {
 		change(&l)
@@ -51,14 +51,14 @@ func (b *book) look(second float64, answering int, change func(*Observation)) *b
 	return b.at(second, Fact{Kind: Looked, Look: l})
 }
 
-func (b *book) looks(from, to, answering int, change func(*Observation)) *book {
+func (b *builder) looks(from, to, answering int, change func(*Observation)) *builder {
 	for s := from; s <= to; s++ {
 		b.look(float64(s), answering, change)
 	}
 	return b
 }
 
-func (b *book) breaks(t *testing.T, rules ...string) {
+func (b *builder) breaks(t *testing.T, rules ...string) {
 	t.Helper()
 	var got []string
 	verdict, _ := Verdict(b.h)
@@ -81,63 +81,63 @@ func stops(node string) Fact   { return Fact{Kind: Stops, Node: node, Service: "
 func answers(node string) Fact { return Fact{Kind: Answers, Node: node, Service: "imap"} }
 
 func TestACommandMayTakeWhatIsToSpareAndNoMore(t *testing.T) {
-	newBook().serve("n1", "n2").floor(1, 2).set(20, "n1", 2, nothing).at(20, stops("n1")).breaks(t)
-	newBook().serve("n1", "n2").floor(2, 2).set(20, "n1", 2, nothing).breaks(t, RuleFloor)
-	newBook().serve("n1", "n2").floor(2, 2).set(20, "n1", 2, map[string]Want{"imap": Draining}).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(1, 2).set(20, "n1", 2, nothing).at(20, stops("n1")).breaks(t)
+	newBuilder().serve("n1", "n2").floor(2, 2).set(20, "n1", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(2, 2).set(20, "n1", 2, map[string]Want{"imap": Draining}).breaks(t, RuleFloor)
 }
 
 func TestCommandsOfOneMomentCountTogether(t *testing.T) {
-	newBook().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, nothing).set(20, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, nothing).set(20, "n2", 2, nothing).breaks(t, RuleFloor)
 }
 
-func TestWhatACommandTookCountsNoMoreThoughItAnswersOn(t *testing.T) {
-	newBook().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, nothing).set(30, "n2", 2, nothing).breaks(t, RuleFloor)
+func TestAServiceThatACommandEndedDoesNotCountWhileItStillAnswers(t *testing.T) {
+	newBuilder().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, nothing).set(30, "n2", 2, nothing).breaks(t, RuleFloor)
 }
 
-func TestWhatADrainThatWasCalledOffLeavesCountsAgain(t *testing.T) {
-	newBook().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, map[string]Want{"imap": Draining}).
+func TestAServiceCountsAgainAfterItsDrainIsCancelled(t *testing.T) {
+	newBuilder().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, map[string]Want{"imap": Draining}).
 		set(21, "n1", 3, map[string]Want{"imap": Serving}).set(30, "n2", 2, nothing).breaks(t)
 }
 
 func TestAFailureCountsForTwoHeartbeatsMore(t *testing.T) {
-	newBook().serve("n1", "n2", "n3").floor(2, 3).at(20, fails("n1")).set(23.9, "n2", 2, nothing).breaks(t)
-	newBook().serve("n1", "n2", "n3").floor(2, 3).at(20, fails("n1")).set(24.1, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2", "n3").floor(2, 3).at(20, fails("n1")).set(23.9, "n2", 2, nothing).breaks(t)
+	newBuilder().serve("n1", "n2", "n3").floor(2, 3).at(20, fails("n1")).set(24.1, "n2", 2, nothing).breaks(t, RuleFloor)
 }
 
-func TestToTakeWhatHasFailedAlreadyTakesNothing(t *testing.T) {
-	newBook().serve("n1").floor(1, 1).at(20, fails("n1")).set(21, "n1", 2, nothing).breaks(t)
+func TestStoppingAFailedServiceBreaksNoFloor(t *testing.T) {
+	newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")).set(21, "n1", 2, nothing).breaks(t)
 	// If commands stop a failed instance together with one that answers, both count:
 	// the leader either took both for ready, or knew that the floor would be broken.
-	newBook().serve("n1", "n2").floor(1, 2).at(20, fails("n1")).set(21, "n1", 2, nothing).set(21, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(1, 2).at(20, fails("n1")).set(21, "n1", 2, nothing).set(21, "n2", 2, nothing).breaks(t, RuleFloor)
 }
 
 func TestWithFewerThanTheFloorACommandTakesNone(t *testing.T) {
-	newBook().serve("n1", "n2").floor(2, 2).at(20, fails("n1")).set(40, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(2, 2).at(20, fails("n1")).set(40, "n2", 2, nothing).breaks(t, RuleFloor)
 }
 
 func TestWhatBeginsToAnswerInTheSameMomentCounts(t *testing.T) {
-	newBook().serve("n1").floor(1, 1).set(15, "n2", 1, map[string]Want{"imap": Serving}).
+	newBuilder().serve("n1").floor(1, 1).set(15, "n2", 1, map[string]Want{"imap": Serving}).
 		set(20, "n1", 2, nothing).at(20, answers("n2")).at(20, stops("n1")).breaks(t)
 }
 
 func TestAFloorThatWasNeverReachedIsNotInForce(t *testing.T) {
-	newBook().serve("n1", "n2").floor(3, 2).set(20, "n1", 2, nothing).breaks(t)
+	newBuilder().serve("n1", "n2").floor(3, 2).set(20, "n1", 2, nothing).breaks(t)
 }
 
 func TestALoweredFloorIsInForceAtOnceAndARaisedOneOnceItIsReached(t *testing.T) {
 	lower := map[string]int{"imap": 1}
-	newBook().serve("n1", "n2").floor(2, 2).at(20, Fact{Kind: Sent, Floors: lower}).set(20, "n1", 2, nothing).breaks(t)
+	newBuilder().serve("n1", "n2").floor(2, 2).at(20, Fact{Kind: Sent, Floors: lower}).set(20, "n1", 2, nothing).breaks(t)
 	// The new topology was refused. So the old floor is in force once it is reached
 	// again.
-	newBook().serve("n1", "n2").floor(2, 2).at(20, Fact{Kind: Sent, Floors: lower}).looks(21, 30, 2, nil).set(31, "n1", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(2, 2).at(20, Fact{Kind: Sent, Floors: lower}).looks(21, 30, 2, nil).set(31, "n1", 2, nothing).breaks(t, RuleFloor)
 }
 
 func TestAnAgentThatStopsWhatItsSetWantsIsFound(t *testing.T) {
-	newBook().serve("n1").floor(1, 1).at(20, stops("n1")).breaks(t, RuleFloor)
+	newBuilder().serve("n1").floor(1, 1).at(20, stops("n1")).breaks(t, RuleFloor)
 }
 
 func TestWhatIsUnderItsFloorIsToBeRepaired(t *testing.T) {
-	broken := func() *book { return newBook().serve("n1").floor(1, 1).at(20, fails("n1")) }
+	broken := func() *builder { return newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")) }
 	broken().looks(20, 32, 0, nil).breaks(t)
 	broken().looks(20, 34, 0, nil).breaks(t, RuleRepair)
 	for what, excuse := range map[string]func(*Observation){
@@ -156,29 +156,29 @@ func TestWhatIsUnderItsFloorIsToBeRepaired(t *testing.T) {
 	broken().looks(20, 30, 0, nil).look(31, 0, func(l *Observation) { l.Leader = false }).looks(32, 44, 0, nil).breaks(t)
 }
 
-func TestWhileItHoldsNothingIsTakenAway(t *testing.T) {
+func TestNothingIsTakenAwayInSafeMode(t *testing.T) {
 	inSafeMode := func(wants map[string]Want) Fact {
 		return Fact{Kind: Set, Node: "n1", Version: Version{1, 2}, Wants: wants, SafeMode: true}
 	}
-	newBook().serve("n1", "n2").floor(1, 2).at(20, inSafeMode(nothing)).breaks(t, RuleSafeMode)
-	newBook().serve("n1", "n2").floor(1, 2).at(20, inSafeMode(map[string]Want{"imap": Serving, "jmap": Serving})).breaks(t)
-	newBook().serve("n1", "n2").floor(1, 2).at(20, fails("n1")).at(21, inSafeMode(nothing)).breaks(t)
+	newBuilder().serve("n1", "n2").floor(1, 2).at(20, inSafeMode(nothing)).breaks(t, RuleSafeMode)
+	newBuilder().serve("n1", "n2").floor(1, 2).at(20, inSafeMode(map[string]Want{"imap": Serving, "jmap": Serving})).breaks(t)
+	newBuilder().serve("n1", "n2").floor(1, 2).at(20, fails("n1")).at(21, inSafeMode(nothing)).breaks(t)
 }
 
 func TestNoAgentGoesBack(t *testing.T) {
 	held := func(epoch, generation uint64) Fact {
 		return Fact{Kind: Held, Node: "n1", Version: Version{epoch, generation}}
 	}
-	newBook().at(1, held(1, 1)).at(2, held(1, 2)).at(3, held(2, 1)).breaks(t)
-	newBook().at(1, held(1, 2)).at(2, held(1, 1)).breaks(t, RuleBackward)
-	newBook().at(1, held(2, 1)).at(2, held(1, 9)).breaks(t, RuleBackward)
+	newBuilder().at(1, held(1, 1)).at(2, held(1, 2)).at(3, held(2, 1)).breaks(t)
+	newBuilder().at(1, held(1, 2)).at(2, held(1, 1)).breaks(t, RuleBackward)
+	newBuilder().at(1, held(2, 1)).at(2, held(1, 9)).breaks(t, RuleBackward)
 }
 
 func TestNoAgentActsOnAnOlderSet(t *testing.T) {
 	act := func(v Verb) Fact { return Fact{Kind: Acts, Node: "n1", Service: "imap", Verb: v} }
 	held := Fact{Kind: Held, Node: "n1", Version: Version{1, 2}}
-	history := func() *book {
-		return newBook().set(0, "n1", 1, map[string]Want{"imap": Serving}).set(5, "n1", 2, nothing).set(9, "n1", 3, map[string]Want{"imap": Draining})
+	history := func() *builder {
+		return newBuilder().set(0, "n1", 1, map[string]Want{"imap": Serving}).set(5, "n1", 2, nothing).set(9, "n1", 3, map[string]Want{"imap": Draining})
 	}
 	history().at(6, act(Ensure)).at(6, held).at(7, act(Remove)).at(9, act(Drain)).breaks(t)
 	history().at(6, held).at(7, act(Ensure)).breaks(t, RuleOlder)

@@ -34,7 +34,7 @@ func connected(t *testing.T) (n *Net, near, far net.Conn) {
 	return n, near, far
 }
 
-func TestWhatIsSentOverAWayThatIsCutArrivesOnceItIsFixed(t *testing.T) {
+func TestDataSentOverACutLinkArrivesAfterTheRepair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, near, far := connected(t)
 		n.Cut("a", "b", true)

@@ -11,31 +11,31 @@ import (
 	"roster/integration/site"
 )
 
-// scene is a site with its test.
-type scene struct {
+// fixture is a site with its test.
+type fixture struct {
 	*site.Site
 	t     *testing.T
 	nodes []cluster.Node
 }
 
-func newScene(t *testing.T, nodes []cluster.Node) *scene {
+func newFixture(t *testing.T, nodes []cluster.Node) *fixture {
 	t.Helper()
-	return newSceneOf(t, cluster.Options{}, nodes)
+	return newFixtureOf(t, cluster.Options{}, nodes)
 }
 
-func newSceneOf(t *testing.T, options cluster.Options, nodes []cluster.Node) *scene {
+func newFixtureOf(t *testing.T, options cluster.Options, nodes []cluster.Node) *fixture {
 	t.Helper()
-	return &scene{site.New(t, options, nodes), t, nodes}
+	return &fixture{site.New(t, options, nodes), t, nodes}
 }
 
 // begin applies a model and starts the checker.
-func (s *scene) begin(model string) *cluster.Status {
+func (s *fixture) begin(model string) *cluster.Status {
 	s.t.Helper()
 	status := s.Apply(model, s.TopologyFile(model, nil))
 	s.Watch(s.nodes)
 	s.Watcher.Floors(site.FloorsOf(status))
 	s.Watcher.Expect(model, status.Ready())
-	s.looks(model, serving(s.MustAssignments()))
+	s.untilAnswering(model, serving(s.MustAssignments()))
 	return status
 }
 
@@ -76,7 +76,7 @@ type move struct {
 }
 
 // planOf returns the plan for a topology file.
-func (s *scene) planOf(file string) plan {
+func (s *fixture) planOf(file string) plan {
 	s.t.Helper()
 	var shown struct {
 		Plan plan `json:"plan"`
@@ -85,10 +85,10 @@ func (s *scene) planOf(file string) plan {
 	return shown.Plan
 }
 
-// carry applies exactly the plan that was shown. After an error, the caller should make
+// applyPlan applies exactly the plan that was shown. After an error, the caller should make
 // a new plan, since the cluster may have changed. For example, a node may have been
 // suspect for a moment.
-func (s *scene) carry(file string, shown plan, flags ...string) error {
+func (s *fixture) applyPlan(file string, shown plan, flags ...string) error {
 	s.t.Helper()
 	result := s.CLI(append([]string{"topology", "apply", "-f", file, "--plan", shown.Basis, "--allow-stop"}, flags...)...)
 	switch {
@@ -102,12 +102,12 @@ func (s *scene) carry(file string, shown plan, flags ...string) error {
 }
 
 // applied applies a topology file, and does not wait until it is settled.
-func (s *scene) applied(file string, flags ...string) plan {
+func (s *fixture) applied(file string, flags ...string) plan {
 	s.t.Helper()
 	var shown plan
 	cluster.Until(s.t, site.Bound, "apply "+file, func() error {
 		shown = s.planOf(file)
-		return s.carry(file, shown, flags...)
+		return s.applyPlan(file, shown, flags...)
 	})
 	return shown
 }
@@ -128,8 +128,8 @@ type rollout struct {
 	Stops   int           `json:"stops"`
 }
 
-// rolls waits until the rollout meets a condition.
-func (s *scene) rolls(what string, as func(rollout) bool) rollout {
+// untilRollout waits until the rollout meets a condition.
+func (s *fixture) untilRollout(what string, as func(rollout) bool) rollout {
 	s.t.Helper()
 	var shown struct {
 		Rollout rollout `json:"rollout"`
@@ -148,7 +148,7 @@ func (s *scene) rolls(what string, as func(rollout) bool) rollout {
 }
 
 // until waits until the assignments meet a condition.
-func (s *scene) until(what string, condition func([]site.Assignment) error) {
+func (s *fixture) until(what string, condition func([]site.Assignment) error) {
 	s.t.Helper()
 	cluster.Until(s.t, site.Bound, what, func() error {
 		now, err := s.Assignments()
@@ -160,7 +160,7 @@ func (s *scene) until(what string, condition func([]site.Assignment) error) {
 }
 
 // drains waits until a service drains on a node.
-func (s *scene) drains(service, node string) {
+func (s *fixture) drains(service, node string) {
 	s.t.Helper()
 	s.until(service+" drains on "+node, func(now []site.Assignment) error {
 		if !slices.ContainsFunc(now, func(d site.Assignment) bool { return d.Node == node && d.Service == service && d.Wanted == "draining" }) {
@@ -170,8 +170,8 @@ func (s *scene) drains(service, node string) {
 	})
 }
 
-// says fails the test unless a text has all these words.
-func says(t *testing.T, what, text string, words ...string) {
+// wantWords fails the test unless a text has all these words.
+func wantWords(t *testing.T, what, text string, words ...string) {
 	t.Helper()
 	for _, word := range words {
 		if !strings.Contains(text, word) {
@@ -181,7 +181,7 @@ func says(t *testing.T, what, text string, words ...string) {
 }
 
 // addressOf returns the address of a service on a node.
-func (s *scene) addressOf(service, node string) string {
+func (s *fixture) addressOf(service, node string) string {
 	s.t.Helper()
 	for _, target := range cluster.Targets(s.nodes...) {
 		if target.Node == node && target.Service == service {
@@ -192,11 +192,11 @@ func (s *scene) addressOf(service, node string) string {
 	return ""
 }
 
-// told waits until status has one sentence with this code and all these values.
-func (s *scene) told(code string, values ...string) {
+// untilReason waits until status has one sentence with this code and all these values.
+func (s *fixture) untilReason(code string, values ...string) {
 	s.t.Helper()
 	s.Until(site.Bound, fmt.Sprintf("status says %s %q", code, values), func(status *cluster.Status) error {
-		if status.Sentences.Say(code, values...) {
+		if status.Sentences.Include(code, values...) {
 			return nil
 		}
 		return fmt.Errorf("%s: %s", status.State, status.Sentences.String())

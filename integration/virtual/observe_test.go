@@ -42,7 +42,7 @@ func (w *world) observe() {
 	look.RepairAllowed = len(state.Freezes()) == 0 && state.SafeMode() == nil && state.Effective() != nil &&
 		!w.approves && state.Effective().GetPolicy().GetRepair() == v1.Automation_AUTOMATION_AUTO
 	for _, h := range w.hosts {
-		w.lookAt(&look, state, h)
+		w.observeHost(&look, state, h)
 	}
 	w.note(judge.Fact{Kind: judge.Looked, Look: look})
 }
@@ -99,26 +99,26 @@ func (w *world) connected(h *host) bool {
 	return true
 }
 
-// lookAt adds to an observation what a host can do, and what it does.
-func (w *world) lookAt(look *judge.Observation, state *fsm.State, h *host) {
+// observeHost adds to an observation what a host can do, and what it does.
+func (w *world) observeHost(look *judge.Observation, state *fsm.State, h *host) {
 	n, connected := state.Node(h.id), w.connected(h)
 	if n == nil || h.agent == nil {
 		return
 	}
 	now := time.Now()
-	wanted, lends, borrows := map[string]*v1.Assignment{}, true, false
+	wanted, mayStandIn, busy := map[string]*v1.Assignment{}, true, false
 	for _, a := range n.GetAssignments() {
 		wanted[a.GetService()] = a
-		borrows = borrows || a.GetStandIn() || a.GetWanted() == v1.Wanted_WANTED_DRAINING
+		busy = busy || a.GetStandIn() || a.GetWanted() == v1.Wanted_WANTED_DRAINING
 		for _, p := range state.Effective().GetPools() {
-			lends = lends && (p.GetName() != a.GetPool() || p.StandIn == nil || p.GetStandIn())
+			mayStandIn = mayStandIn && (p.GetName() != a.GetPool() || p.StandIn == nil || p.GetStandIn())
 		}
 	}
 	for _, name := range services {
 		s, a := h.look(name), wanted[name]
 		if a == nil {
 			if connected && n.GetState() == v1.NodeState_NODE_STATE_UP && !s.broken && !s.mute && !s.ignores && !s.running && !n.GetSettings().GetCordoned() && n.GetSettings().GetDrain() == nil &&
-				n.GetHostFreeze() == "" && n.GetAhead() == nil && !n.GetUnconfirmed() && lends && !borrows && backoff(n, name) == "" {
+				n.GetHostFreeze() == "" && n.GetAhead() == nil && !n.GetUnconfirmed() && mayStandIn && !busy && backoff(n, name) == "" {
 				look.Eligible[name] = append(look.Eligible[name], h.id)
 			}
 			if why := backoff(n, name); why != "" {

@@ -22,19 +22,19 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// stage is a cluster that a scenario may break. Each member and each node has its own
+// testbed is a cluster that a scenario may break. Each member and each node has its own
 // host. The test, the load and the checker can reach all of them.
-type stage struct {
+type testbed struct {
 	*site.Site
 	t       *testing.T
 	network *netns.Network
 	// hosts has the hosts of members by name, those of nodes by id, and some other hosts.
-	hosts  map[string]*netns.Host
-	wires  *wires
-	tls    *tls.Config
-	load   *load.Load
-	random *rand.Rand
-	row    *row
+	hosts   map[string]*netns.Host
+	proxies *proxies
+	tls     *tls.Config
+	load    *load.Load
+	random  *rand.Rand
+	row     *row
 	// fleet is how many agents run no service.
 	fleet int
 	// ready is how many nodes of each service are ready when the cluster is healthy.
@@ -54,7 +54,7 @@ services:
 `
 
 // topology writes a topology file in which nodes serve these services.
-func (s *stage) topology(name string, services ...string) (file string) {
+func (s *testbed) topology(name string, services ...string) (file string) {
 	s.t.Helper()
 	all := len(s.Agents)
 	text := fmt.Sprintf(topology, strings.Join(services, ", "), all-1, site.DownAfter, site.ReturnAfter, site.ReplaceAfter, all)
@@ -64,9 +64,9 @@ func (s *stage) topology(name string, services ...string) (file string) {
 	return s.File(name+".yaml", text)
 }
 
-func newStage(t *testing.T, network *netns.Network, sc scenario) *stage {
+func newTestbed(t *testing.T, network *netns.Network, sc scenario) *testbed {
 	t.Helper()
-	s := &stage{t: t, network: network, hosts: map[string]*netns.Host{}, fleet: sc.agents}
+	s := &testbed{t: t, network: network, hosts: map[string]*netns.Host{}, fleet: sc.agents}
 	if sc.nodes == 0 {
 		sc.nodes = 4
 	}
@@ -115,7 +115,7 @@ func at(host *netns.Host) cluster.Place {
 }
 
 // places returns hosts for the members.
-func (s *stage) places(disk disk) []cluster.Place {
+func (s *testbed) places(disk disk) []cluster.Place {
 	var places []cluster.Place
 	for i := range 3 {
 		place := at(s.host(fmt.Sprintf("member-%d", i+1)))
@@ -128,7 +128,7 @@ func (s *stage) places(disk disk) []cluster.Place {
 }
 
 // nodes returns mail hosts.
-func (s *stage) nodes(number int, disk disk) []cluster.Node {
+func (s *testbed) nodes(number int, disk disk) []cluster.Node {
 	var nodes []cluster.Node
 	for i := range number {
 		id := fmt.Sprintf("mail-%d", i+1)
@@ -146,7 +146,7 @@ func (s *stage) nodes(number int, disk disk) []cluster.Node {
 }
 
 // host returns the host with a name, and creates it if necessary.
-func (s *stage) host(name string) *netns.Host {
+func (s *testbed) host(name string) *netns.Host {
 	if s.hosts[name] == nil {
 		s.hosts[name] = s.network.Host()
 	}
@@ -155,13 +155,13 @@ func (s *stage) host(name string) *netns.Host {
 
 // wire puts proxies between all hosts and all members. It restarts the members, since
 // open connections do not use the proxies.
-func (s *stage) wire() {
+func (s *testbed) wire() {
 	s.t.Helper()
-	s.wires = &wires{t: s.t}
+	s.proxies = &proxies{t: s.t}
 	hosts := slices.Collect(maps.Values(s.hosts))
 	for _, m := range s.Members {
-		s.wires.between(m.Address, hosts...)
-		s.wires.between(m.RaftAddress, hosts...)
+		s.proxies.between(m.Address, hosts...)
+		s.proxies.between(m.RaftAddress, hosts...)
 	}
 	for _, m := range s.Members {
 		m.Stop()
@@ -172,7 +172,7 @@ func (s *stage) wire() {
 	s.leader()
 }
 
-func (s *stage) addresses() []string {
+func (s *testbed) addresses() []string {
 	var addresses []string
 	for _, m := range s.Members {
 		addresses = append(addresses, m.Address)
@@ -181,14 +181,14 @@ func (s *stage) addresses() []string {
 }
 
 // begin starts the load of a run.
-func (s *stage) begin() {
+func (s *testbed) begin() {
 	s.t.Helper()
 	s.load = load.Start(s.t, load.Config{Members: s.addresses(), TLS: s.tls, Nodes: slices.Sorted(maps.Keys(s.Agents))[:3]})
 	s.load.Reaches(5)
 }
 
 // note adds a figure to the row of the table.
-func (s *stage) note(what string, length time.Duration) {
+func (s *testbed) note(what string, length time.Duration) {
 	s.t.Logf("%s %s", what, seconds(length))
 	if s.row.Times == nil {
 		s.row.Times = map[string][]time.Duration{}
@@ -198,7 +198,7 @@ func (s *stage) note(what string, length time.Duration) {
 
 // equal waits until every member has applied all entries that the cluster has now. It
 // restarts members that have stopped, as their systemd units would.
-func (s *stage) equal() {
+func (s *testbed) equal() {
 	s.t.Helper()
 	now := s.now()
 	for _, m := range s.Members {
@@ -206,7 +206,7 @@ func (s *stage) equal() {
 			if !m.Running() {
 				m.Start()
 			}
-			status, err := s.ask(true, m)
+			status, err := s.readStatus(true, m)
 			if err == nil && status.GetIndex() < now.GetIndex() {
 				err = fmt.Errorf("at entry %d of %d", status.GetIndex(), now.GetIndex())
 			}
@@ -216,18 +216,18 @@ func (s *stage) equal() {
 }
 
 // now returns the status of the cluster, from a leader.
-func (s *stage) now() (status *v1.Status) {
+func (s *testbed) now() (status *v1.Status) {
 	s.t.Helper()
 	cluster.Until(s.t, site.Bound, "the cluster answers", func() (err error) {
-		status, err = s.ask(false, s.Members...)
+		status, err = s.readStatus(false, s.Members...)
 		return err
 	})
 	return status
 }
 
-// ask reads the status through these members. If stale is true, the member answers from
+// readStatus reads the status through these members. If stale is true, the member answers from
 // its own state.
-func (s *stage) ask(stale bool, members ...*cluster.Member) (*v1.Status, error) {
+func (s *testbed) readStatus(stale bool, members ...*cluster.Member) (*v1.Status, error) {
 	s.t.Helper()
 	var addresses []string
 	for _, m := range members {

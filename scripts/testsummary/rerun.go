@@ -12,11 +12,11 @@ import (
 // the cause.
 const mostAgain = 3
 
-// again tests each failed package a second time, alone, and returns what is still failed.
+// rerun tests each failed package a second time, alone, and returns what is still failed.
 // Tests of whole clusters run beside many others, and time limits of the cluster can pass
 // on an overloaded machine. A package that passes alone is reported, so that somebody looks
 // at it.
-func again(failed []key) (left []key) {
+func rerun(failed []key) (left []key) {
 	var packages []string
 	for _, k := range failed {
 		if !slices.Contains(packages, k.pkg) {

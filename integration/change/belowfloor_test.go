@@ -25,7 +25,7 @@ const twoNodes = `- {id: node-1, region: a, zone: a1, services: [imap, jmap]}
 - {id: node-2, region: a, zone: a1, services: [imap, jmap]}
 `
 
-func TestABelowFloorIsRefusedUntilItIsAcceptedAndThenItIsTheOnlyOne(t *testing.T) {
+func TestGoingBelowAFloorNeedsConsentAndBreaksNoOtherFloor(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	dir := loopback.Dir(t)
 	file := func(name, text string) string {
@@ -48,13 +48,13 @@ func TestABelowFloorIsRefusedUntilItIsAcceptedAndThenItIsTheOnlyOne(t *testing.T
 	}
 	cluster.Until(t, time.Minute, "plan", func() error { return c.JSON(&shown, "topology", "plan", "-f", after) })
 	if shown.Plan.KeepsFloors || len(shown.Plan.BelowFloor) == 0 {
-		t.Fatalf("the plan says nothing of a gap: %+v", shown)
+		t.Fatalf("the plan shows no service below its floor: %+v", shown)
 	}
 	refused := c.CLI("topology", "apply", "-f", after, "--yes", "--allow-stop")
 	if refused.Code != 1 {
 		t.Errorf("applied without a word: %s", refused)
 	}
-	says(t, "the refusal", refused.Stderr, "--allow-below-floor", "floor")
+	wantWords(t, "the refusal", refused.Stderr, "--allow-below-floor", "floor")
 	cluster.HoldsFor(t, time.Second, "after it was refused", func() error {
 		status, err := c.Status()
 		if err == nil && status.Topology.Name != "before" {
@@ -90,7 +90,7 @@ func TestABelowFloorIsRefusedUntilItIsAcceptedAndThenItIsTheOnlyOne(t *testing.T
 		t.Fatal(err)
 	}
 	if len(found.Dips) == 0 {
-		t.Error("nobody saw the gap")
+		t.Error("the checker saw no service below its floor")
 	}
 	for _, dip := range found.Dips {
 		if _, announced := least[dip.Service]; !announced || dip.Cause != "accepted" {

@@ -13,17 +13,17 @@ import (
 	"roster/integration/stalwart/program"
 )
 
-// scene is a cluster in memory with the accounts ann and bob.
-type scene struct {
+// fixture is a cluster in memory with the accounts ann and bob.
+type fixture struct {
 	*Cluster
 	t   *testing.T
 	dir string
 }
 
-// play runs a test in virtual time.
-func play(t *testing.T, test func(t *testing.T, s *scene)) {
+// runVirtual runs a test in virtual time.
+func runVirtual(t *testing.T, test func(t *testing.T, s *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{t: t, dir: t.TempDir()}
+		s := &fixture{t: t, dir: t.TempDir()}
 		var err error
 		if s.Cluster, err = NewCluster(filepath.Join(s.dir, "store")); err != nil {
 			t.Fatal(err)
@@ -49,7 +49,7 @@ func config15(node, id int) string {
 }
 
 // start starts a process of 0.15 with more settings.
-func (s *scene) start(node int, more ...string) *Process {
+func (s *fixture) start(node int, more ...string) *Process {
 	s.t.Helper()
 	config := filepath.Join(s.dir, fmt.Sprintf("%d.toml", node))
 	if err := os.WriteFile(config, []byte(strings.Join(more, "\n")+config15(node, node)), 0o600); err != nil {
@@ -59,7 +59,7 @@ func (s *scene) start(node int, more ...string) *Process {
 }
 
 // start16 starts a process of 0.16, which opens its ports on all addresses.
-func (s *scene) start16(node int, role string) *Process {
+func (s *fixture) start16(node int, role string) *Process {
 	s.t.Helper()
 	config := filepath.Join(s.dir, "config.json")
 	if err := os.WriteFile(config, []byte(`{"@type":"PostgreSql"}`), 0o600); err != nil {
@@ -68,7 +68,7 @@ func (s *scene) start16(node int, role string) *Process {
 	return s.run(node, config, fmt.Sprintf("STALWART_HOSTNAME=mail-%d.example.test", node), "STALWART_ROLE="+role, "STALWART_RECOVERY_ADMIN=admin:secret")
 }
 
-func (s *scene) run(node int, config string, environment ...string) *Process {
+func (s *fixture) run(node int, config string, environment ...string) *Process {
 	s.t.Helper()
 	p, err := s.Start(address(node), config, environment...)
 	if err != nil {
@@ -79,16 +79,16 @@ func (s *scene) run(node int, config string, environment ...string) *Process {
 }
 
 // node returns a function that connects a client to a node.
-func (s *scene) node(node int) server { return s.from(clientAddress, node) }
+func (s *fixture) node(node int) server { return s.from(clientAddress, node) }
 
-func (s *scene) from(client string, node int) server {
+func (s *fixture) from(client string, node int) server {
 	return func(port int) (net.Conn, error) {
 		return s.Host(client).Dial(s.t.Context(), fmt.Sprintf("%s:%d", address(node), port))
 	}
 }
 
 // manage makes a management call on the node itself and returns the answer.
-func (s *scene) manage(node int, call, body string) string {
+func (s *fixture) manage(node int, call, body string) string {
 	s.t.Helper()
 	port := 9000
 	if strings.HasPrefix(call, "POST /jmap") {
@@ -106,13 +106,13 @@ func (s *scene) manage(node int, call, body string) string {
 }
 
 // calls makes JMAP calls of 0.16, such as ["x:Domain/get",{},"0"].
-func (s *scene) calls(node int, calls ...string) string {
+func (s *fixture) calls(node int, calls ...string) string {
 	s.t.Helper()
 	return s.manage(node, "POST /jmap/", `{"using":["urn:ietf:params:jmap:core","urn:stalwart:jmap"],"methodCalls":[`+strings.Join(calls, ",")+`]}`)
 }
 
 // send delivers a message to ann over SMTP and pauses, since more than five connections a second are refused.
-func (s *scene) send(node int, subject string) {
+func (s *fixture) send(node int, subject string) {
 	s.t.Helper()
 	s.node(node).talk(s.t, 25, `
 		< 220 …
@@ -134,7 +134,7 @@ func (s *scene) send(node int, subject string) {
 }
 
 // wantMail checks how many messages ann has.
-func (s *scene) wantMail(want int) {
+func (s *fixture) wantMail(want int) {
 	s.t.Helper()
 	synctest.Wait()
 	messages, err := s.Store.Messages("2")
@@ -144,7 +144,7 @@ func (s *scene) wantMail(want int) {
 }
 
 // greets reports whether an IMAP client gets a greeting.
-func (s *scene) greets(client string, node int) bool {
+func (s *fixture) greets(client string, node int) bool {
 	conn, err := s.from(client, node)(143)
 	if err != nil {
 		return false

@@ -19,8 +19,8 @@ const (
 	dialWithin = 20 * time.Second
 )
 
-// outside dials endpoints all the time. Each dial must succeed.
-type outside struct {
+// prober dials endpoints all the time. Each dial must succeed.
+type prober struct {
 	t    *testing.T
 	stop chan struct{}
 	done sync.WaitGroup
@@ -32,9 +32,9 @@ type outside struct {
 
 // dialAll dials every endpoint that a status lists as ready, except those of some
 // nodes. It continues until halt is called.
-func dialAll(t *testing.T, status *cluster.Status, but ...string) *outside {
+func dialAll(t *testing.T, status *cluster.Status, but ...string) *prober {
 	t.Helper()
-	o := &outside{t: t, stop: make(chan struct{})}
+	o := &prober{t: t, stop: make(chan struct{})}
 	for _, e := range status.Listed {
 		if slices.Contains(but, e.Node) {
 			continue
@@ -82,7 +82,7 @@ func dial(service, address string) error {
 	return err
 }
 
-func (o *outside) halt() {
+func (o *prober) halt() {
 	select {
 	case <-o.stop:
 	default:
@@ -92,7 +92,7 @@ func (o *outside) halt() {
 }
 
 // neverFailed stops dialling, and fails the test unless each dial succeeded.
-func (o *outside) neverFailed(what string) {
+func (o *prober) neverFailed(what string) {
 	o.t.Helper()
 	o.halt()
 	if len(o.failed) > 0 {

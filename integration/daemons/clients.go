@@ -22,14 +22,14 @@ func connect(ctx context.Context, address string) (*textproto.Conn, error) {
 		_ = conn.Close() // never used
 		return nil, fmt.Errorf("set the deadline: %w", err)
 	}
-	return textproto.NewConn(&patient{conn}), nil
+	return textproto.NewConn(&deadlineConn{conn}), nil
 }
 
-// patient gives each command its own deadline, so a session may last longer.
-type patient struct{ net.Conn }
+// deadlineConn gives each command its own deadline, so a session may last longer.
+type deadlineConn struct{ net.Conn }
 
 // Write implements net.Conn.
-func (p *patient) Write(b []byte) (int, error) {
+func (p *deadlineConn) Write(b []byte) (int, error) {
 	if err := p.SetDeadline(time.Now().Add(talkBound)); err != nil {
 		return 0, err
 	}

@@ -26,7 +26,7 @@ func TestNoHostEndsAMajorityThatWorks(t *testing.T) {
 		if result.Code != 1 {
 			t.Errorf("it was not refused: %s", result)
 		}
-		says(t, result.Stderr, words...)
+		wantWords(t, result.Stderr, words...)
 	}
 	refused(cluster.Run(t, "member", "recover", "--data", stopped.Data, "--yes"),
 		"the other members still work", left[0].Name, left[1].Name, "roster server --data "+stopped.Data)
@@ -51,7 +51,7 @@ func TestNoHostEndsAMajorityThatWorks(t *testing.T) {
 		"--ca", certs.CA, "--cert", certs.Cert, "--key", certs.Key),
 		"two processes run as one member", stopped.RaftAddress, "move "+copied+" away")
 	s.Until(bound, "status names both processes", func(status *cluster.Status) error {
-		if !status.Sentences.Say("MEMBER_TWICE", stopped.Name, stopped.RaftAddress) {
+		if !status.Sentences.Include("MEMBER_TWICE", stopped.Name, stopped.RaftAddress) {
 			return fmt.Errorf("%v", status.Sentences)
 		}
 		return nil

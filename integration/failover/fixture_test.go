@@ -10,15 +10,15 @@ import (
 	"roster/integration/site"
 )
 
-// scene is a site with its test.
-type scene struct {
+// fixture is a site with its test.
+type fixture struct {
 	*site.Site
 	t *testing.T
 }
 
-func newSite(t *testing.T, nodes []cluster.Node) *scene {
+func newSite(t *testing.T, nodes []cluster.Node) *fixture {
 	t.Helper()
-	return &scene{site.New(t, cluster.Options{}, nodes), t}
+	return &fixture{site.New(t, cluster.Options{}, nodes), t}
 }
 
 func TestMain(m *testing.M) { cluster.Main(m) }

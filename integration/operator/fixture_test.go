@@ -16,16 +16,16 @@ import (
 // with it.
 const heartbeat = time.Second
 
-// scene is a site with its test.
-type scene struct {
+// fixture is a site with its test.
+type fixture struct {
 	*site.Site
 	t     *testing.T
 	nodes []cluster.Node
 }
 
-func newScene(t *testing.T, nodes []cluster.Node) *scene {
+func newFixture(t *testing.T, nodes []cluster.Node) *fixture {
 	t.Helper()
-	return &scene{site.New(t, cluster.Options{Heartbeat: heartbeat}, nodes), t, nodes}
+	return &fixture{site.New(t, cluster.Options{Heartbeat: heartbeat}, nodes), t, nodes}
 }
 
 // policy has timings that a test can wait for. Only replace_after is long, so that no
@@ -33,7 +33,7 @@ func newScene(t *testing.T, nodes []cluster.Node) *scene {
 var policy = fmt.Sprintf("policy: {drain_delay: 0s, down_after: %s, return_after: %s, replace_after: 30m, max_moving: 100%%}\n", site.DownAfter, site.ReturnAfter)
 
 // node returns the node with an id.
-func (s *scene) node(id string) cluster.Node {
+func (s *fixture) node(id string) cluster.Node {
 	s.t.Helper()
 	for _, n := range s.nodes {
 		if n.ID == id {
@@ -45,7 +45,7 @@ func (s *scene) node(id string) cluster.Node {
 }
 
 // address returns the address of a service on a node.
-func (s *scene) address(node, service string) string {
+func (s *fixture) address(node, service string) string {
 	s.t.Helper()
 	for _, one := range s.node(node).Services {
 		if one.Name == service {
@@ -58,7 +58,7 @@ func (s *scene) address(node, service string) string {
 
 // order runs a command until it succeeds. On a busy machine, a node may be suspect for
 // a moment.
-func (s *scene) order(args ...string) {
+func (s *fixture) order(args ...string) {
 	s.t.Helper()
 	cluster.Until(s.t, site.Bound, strings.Join(args, " "), func() error {
 		if r := s.CLI(args...); r.Code != 0 {
@@ -69,7 +69,7 @@ func (s *scene) order(args ...string) {
 }
 
 // until waits until the assignments meet a condition.
-func (s *scene) until(what string, condition func([]site.Assignment) error) {
+func (s *fixture) until(what string, condition func([]site.Assignment) error) {
 	s.t.Helper()
 	cluster.Until(s.t, site.Bound, what, func() error {
 		now, err := s.Assignments()
@@ -82,7 +82,7 @@ func (s *scene) until(what string, condition func([]site.Assignment) error) {
 
 // wanted waits until a service on a node has this wanted state. Empty: it is not
 // assigned.
-func (s *scene) wanted(node, service, how string) {
+func (s *fixture) wanted(node, service, how string) {
 	s.t.Helper()
 	s.until(fmt.Sprintf("%s of %s is wanted %q", service, node, how), func(now []site.Assignment) error {
 		for _, d := range now {
@@ -101,16 +101,16 @@ func (s *scene) wanted(node, service, how string) {
 }
 
 // unmoved fails the test if an assignment changes within this time.
-func (s *scene) unmoved(d time.Duration, what string, before []site.Assignment) {
+func (s *fixture) unmoved(d time.Duration, what string, before []site.Assignment) {
 	s.t.Helper()
 	cluster.HoldsFor(s.t, d, what, func() error { return s.Same(before, nil) })
 }
 
-// told waits until status has one sentence with this code and all these values.
-func (s *scene) told(code string, values ...string) {
+// untilReason waits until status has one sentence with this code and all these values.
+func (s *fixture) untilReason(code string, values ...string) {
 	s.t.Helper()
 	s.Until(site.Bound, fmt.Sprintf("status says %s %q", code, values), func(status *cluster.Status) error {
-		if !status.Sentences.Say(code, values...) {
+		if !status.Sentences.Include(code, values...) {
 			return fmt.Errorf("%s: %s", status.State, status.Sentences.String())
 		}
 		return nil
@@ -121,8 +121,8 @@ func hasAll(text string, words []string) bool {
 	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 }
 
-// says fails the test unless a text has all these words.
-func says(t *testing.T, what, text string, words ...string) {
+// wantWords fails the test unless a text has all these words.
+func wantWords(t *testing.T, what, text string, words ...string) {
 	t.Helper()
 	for _, word := range words {
 		if !strings.Contains(text, word) {
@@ -132,7 +132,7 @@ func says(t *testing.T, what, text string, words ...string) {
 }
 
 // leaderDies kills the leader and returns it.
-func (s *scene) leaderDies() *cluster.Member {
+func (s *fixture) leaderDies() *cluster.Member {
 	s.t.Helper()
 	m := s.Leader(site.Bound)
 	m.Kill()
