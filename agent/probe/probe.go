@@ -36,7 +36,7 @@ var (
 	// ErrAnswer means that the answer does not belong to this service's
 	// protocol, or reports a failure.
 	ErrAnswer = errors.New("unexpected answer")
-	// ErrUnknown means that the probe has no clear result whether the service works. It
+	// ErrUnknown means that the probe cannot tell whether the service works. It
 	// must not count as a failure of the service. ErrClosed and ErrSetting are
 	// also ErrUnknown.
 	ErrUnknown = errors.New("the probe has no clear result")

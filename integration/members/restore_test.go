@@ -105,7 +105,7 @@ func (s *site) nothingStopped() {
 			s.t.Fatal(err)
 		}
 		for _, line := range strings.Split(string(text), "\n") {
-			if strings.Contains(line, "service stopped") || strings.Contains(line, "service drains") || strings.Contains(line, "ended by itself") {
+			if strings.Contains(line, "service stopped") || strings.Contains(line, "service drains") || strings.Contains(line, "exited unexpectedly") {
 				s.t.Errorf("%s: %s", a.Name, line)
 			}
 		}
