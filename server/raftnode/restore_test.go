@@ -192,7 +192,7 @@ func TestASnapshotOfNoFileOrNoClusterIsRefused(t *testing.T) {
 	o := initOptions(t)
 	like := RestoreOptions{MemberName: o.MemberName, RaftAddress: o.RaftAddress, Address: o.Address}
 	_, err := Restore(dir, t.TempDir(), like)
-	wantError(t, err, nil, "no file")
+	wantError(t, err, nil, "not a file")
 	_, err = Restore(dir, filepath.Join(t.TempDir(), "missing"), like)
 	wantError(t, err, os.ErrNotExist)
 	empty := &testMember{t: t, machine: fsm.New()}
