@@ -51,7 +51,7 @@ var (
 
 	// ErrSuperseded stops a member whose cluster was recovered or restored without it.
 	// The cluster then has a newer epoch.
-	ErrSuperseded = errors.New("the cluster was restored or recovered without this member")
+	ErrSuperseded = errors.New("this member's data is from an older epoch")
 	// ErrMajorityAlive stops or refuses a member that is recovered or restored while the
 	// other members still have a majority.
 	ErrMajorityAlive = errors.New("the other members still work")
