@@ -2,6 +2,7 @@ package placement
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	v1 "roster/proto/roster/v1"
@@ -41,24 +42,29 @@ func (p *poolFacts) wanted(o *opening) int {
 // Wanted returns the services that the slots give to each node, and the pool of each
 // service: node, then service, then pool. If several pools give a node the same service,
 // an exclusive pool comes before shared ones. Among shared pools, the one with the
-// highest priority comes first, then the first in the file.
+// highest priority comes first, then the first in the file. The nodes of a pool share one
+// map, so callers must not change the result.
 func (t *Target) Wanted(top *v1.Topology) map[string]map[string]string {
-	services, order := map[string][]string{}, map[string]int{}
+	if t == nil {
+		return nil
+	}
+	sets, order := map[string]map[string]string{}, map[string]int{}
 	pools, _, _ := inOrder(top.GetPools())
 	for k, p := range pools {
-		services[p.GetName()], order[p.GetName()] = p.GetServices(), k
-	}
-	wanted := map[string]map[string]string{}
-	if t == nil {
-		return wanted
-	}
-	for _, s := range t.Slots {
-		set := wanted[s.GetNode()]
-		if set == nil {
-			set = map[string]string{}
-			wanted[s.GetNode()] = set
+		sets[p.GetName()], order[p.GetName()] = map[string]string{}, k
+		for _, service := range p.GetServices() {
+			sets[p.GetName()][service] = p.GetName()
 		}
-		for _, service := range services[s.GetPool()] {
+	}
+	wanted := make(map[string]map[string]string, len(t.Slots))
+	for _, s := range t.Slots {
+		set := maps.Clone(wanted[s.GetNode()])
+		if set == nil {
+			wanted[s.GetNode()] = sets[s.GetPool()]
+			continue
+		}
+		wanted[s.GetNode()] = set
+		for service := range sets[s.GetPool()] {
 			if first, there := set[service]; !there || order[s.GetPool()] < order[first] {
 				set[service] = s.GetPool()
 			}
