@@ -22,7 +22,7 @@ func (l *Loop) pass(ctx context.Context, liveness *session.Liveness) {
 		return
 	}
 	view := planner.Cluster(state, topology, now).Rollout(topology, l.target)
-	view.Heard = heardNodes(state, liveness, clock)
+	view.Heard = l.heardNodes(state, liveness, clock)
 	// A canary passes after a certain time. So check it even if nothing else is left to
 	// do.
 	if l.settleCanary(ctx, state, view) || l.done || tooEarly(state, l.target, l.cfg.Quiet, now) {

@@ -82,6 +82,8 @@ type Loop struct {
 	returns, returnsSeen time.Time
 	// unheard is since when waves have waited for agents that the leader does not hear.
 	unheard time.Time
+	// unheardSince is when a pass first found each of these nodes unheard.
+	unheardSince map[string]time.Time
 
 	states, waves, freezes, settles, canaries backoff
 }

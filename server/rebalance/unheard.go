@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -12,19 +13,21 @@ import (
 	"roster/server/session"
 )
 
-// longestUnheard is how long a wave waits for agents that the leader does not hear.
+// longestUnheard limits the wait for nodes that the leader does not hear, both for each wave
+// and for each node.
 const longestUnheard = 2 * session.DefaultHeartbeat
 
 // heardNodes returns a function for rollout.View.Heard. Its answers do not change during a
-// pass, so that all decisions of the pass agree.
-func heardNodes(state *fsm.State, liveness *session.Liveness, clock time.Time) func(node string) bool {
-	unheard := map[string]bool{}
+// pass, so that all decisions of the pass agree. It also updates l.unheardSince.
+func (l *Loop) heardNodes(state *fsm.State, liveness *session.Liveness, clock time.Time) func(node string) bool {
+	since := map[string]time.Time{}
 	for _, n := range state.Nodes() {
 		if !liveness.HeardRecently(n.GetId(), n.GetInstance(), clock) {
-			unheard[n.GetId()] = true
+			since[n.GetId()] = cmp.Or(l.unheardSince[n.GetId()], clock)
 		}
 	}
-	return func(node string) bool { return !unheard[node] }
+	l.unheardSince = since
+	return func(node string) bool { return since[node].IsZero() }
 }
 
 // waitsForUnheard reports whether a wave must wait, because it would have other moves if
@@ -33,7 +36,9 @@ func heardNodes(state *fsm.State, liveness *session.Liveness, clock time.Time) f
 // Without the wait, the waves would differ from the plan. Repairs do not wait.
 func (l *Loop) waitsForUnheard(state *fsm.State, view rollout.View, step rollout.Step, clock time.Time) bool {
 	heard := view.Heard
-	late := func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_UP && !heard(n.GetId()) }
+	late := func(n *v1.Node) bool {
+		return n.GetState() == v1.NodeState_NODE_STATE_UP && !heard(n.GetId()) && clock.Sub(l.unheardSince[n.GetId()]) < longestUnheard
+	}
 	view.Heard = func(node string) bool { return heard(node) || late(state.Node(node)) }
 	repairs := slices.ContainsFunc(step.Moves, func(m *v1.Move) bool { return m.GetCause() == v1.Cause_CAUSE_REPAIR })
 	if repairs || len(step.Moves) == 0 || !slices.ContainsFunc(view.Nodes, late) ||

@@ -54,8 +54,15 @@ func TestWavesAreTheSameIfReportsAreConfirmedLate(t *testing.T) {
 func TestWavesGoOnWithoutANodeThatStaysUnheard(t *testing.T) {
 	inWorld(t, example(t, "service-specific"), func(w *world) {
 		w.unconfirmed = "node-4"
+		first, began := len(w.history), time.Now()
 		w.Apply(example(t, "geographic"))
 		w.must("webdav has moved", time.Minute, func() bool { return slices.Equal(w.serving("webdav"), []string{"node-7", "node-8"}) })
+		for i := first + 1; i < len(w.history); i++ {
+			// Only the first of these waves waits for the node. The time is virtual.
+			if at := w.history[i].at; at.Sub(w.history[i-1].at) >= longestUnheard && at.Sub(began) > longestUnheard+time.Second {
+				t.Fatalf("a later wave waited for the same node again:\n%s", w.story())
+			}
+		}
 		if !slices.Contains(w.serving("imap"), "node-2") {
 			t.Errorf("imap left node-2 although its replacement was not heard:\n%s", w.story())
 		}
