@@ -30,12 +30,11 @@ type TimingProfile int32
 
 const (
 	TimingProfile_TIMING_PROFILE_UNSPECIFIED TimingProfile = 0
-	// For members in one region: heartbeat 150 ms, election 150 ms, lease 100 ms.
+	// For members in one region: heartbeat, election and lease are 250 ms each.
 	TimingProfile_TIMING_PROFILE_LAN TimingProfile = 1
 	// For members that are far apart: ten times the longest round trip.
 	TimingProfile_TIMING_PROFILE_WAN TimingProfile = 2
-	// For machines with little CPU: heartbeat 500 ms, election 500 ms, lease 250
-	// ms.
+	// For machines with little CPU: 500 ms each.
 	TimingProfile_TIMING_PROFILE_RELAXED TimingProfile = 3
 )
 
