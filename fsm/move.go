@@ -45,7 +45,7 @@ func (d *draft) impossible(n *v1.Node, m *v1.Move) *v1.Reason {
 		case have != nil:
 			return nil
 		case closed != eligible.Yes:
-			return eligible.Reason{Code: closed, Node: n}.Message()
+			return eligible.NodeReason(closed, n)
 		case record.Claim(n, m.GetService()) == nil:
 			return why(reasons.NodeCannotRun)
 		}

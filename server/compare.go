@@ -96,6 +96,7 @@ func (m *Member) hashes(ctx context.Context, index uint64) map[string]string {
 	for id, err := range failures {
 		m.log.Debug("a member did not report the hash of its state", "of", state.Member(id).GetName(), "error", err)
 	}
+	maps.DeleteFunc(hashes, func(_, hash string) bool { return hash == "" })
 	return hashes
 }
 

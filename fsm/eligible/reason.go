@@ -52,7 +52,7 @@ func (r *Rules) Explain(a Ask, code Code) *v1.Reason {
 	all := r.Reasons(a)
 	at := slices.IndexFunc(all, func(reason Reason) bool { return reason.Code == code })
 	if at < 0 || code.IsNodeState() {
-		return Reason{Code: code, Node: a.Node.Node}.Message()
+		return NodeReason(code, a.Node.Node)
 	}
 	c, s, args := &conditions[code], all[at].Service, []string{"node", a.Node.GetId()}
 	if a.Pool != nil {
@@ -92,14 +92,14 @@ func (c Code) String() string {
 	return conditions[c].reason
 }
 
-// Message returns a reason about the state of a node as the API reports it. For other
-// conditions, use [Rules.Explain].
-func (r Reason) Message() *v1.Reason {
-	m := reasons.New(r.Code.String(), "node", r.Node.GetId())
-	if r.Code == FrozenByHost {
-		return reasons.With(m, reasons.Quote(r.Node.GetHostFreeze()))
+// NodeReason returns the reason for a code about the state of a node. For other codes,
+// use [Rules.Explain].
+func NodeReason(code Code, n *v1.Node) *v1.Reason {
+	r := reasons.New(code.String(), "node", n.GetId())
+	if code == FrozenByHost {
+		return reasons.With(r, reasons.Quote(n.GetHostFreeze()))
 	}
-	return m
+	return r
 }
 
 // Count returns one reason for each code, with the number of nodes that it rules out.

@@ -110,7 +110,7 @@ func Services(f *v1.Freeze, n *v1.Node) []string {
 // stop.
 func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
 	if why := eligible.AgentBlocks(n); why != eligible.Yes {
-		return eligible.Reason{Code: why, Node: n}.Message()
+		return eligible.NodeReason(why, n)
 	}
 	ends := append(effect.Losses(n, m.GetService(), m.GetAction()), effect.Reconnects(n, m.GetService(), m.GetAction())...)
 	if m.GetAction() == v1.Action_ACTION_DRAIN || m.GetAction() == v1.Action_ACTION_STOP {

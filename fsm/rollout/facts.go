@@ -34,7 +34,7 @@ func newFacts(v View) *facts {
 	// Most tasks count only for the floor over all nodes, and share that list.
 	overAll := once(func(service string) []string { return []string{service} })
 	for _, t := range f.tasks {
-		t.floors = append(overAll(t.service), index.Of(t.host.Node, t.service)...)
+		t.floors = append(slices.Clip(overAll(t.service)), index.Of(t.host.Node, t.service)...)
 		if t.wantedHere() {
 			f.wanted[t.service] = append(f.wanted[t.service], t)
 		}

@@ -81,7 +81,7 @@ func (w *wave) listHost(h *host, add func(func() *v1.Reason)) {
 		addServices(reasons.ChangesWaitForNode, enum.Word(h.GetState()), changes)
 		return
 	case h.startsBlocked != eligible.Yes:
-		addServices(reasons.StartsWaitForNode, "", starts, eligible.Reason{Code: h.startsBlocked, Node: h.Node}.Message())
+		addServices(reasons.StartsWaitForNode, "", starts, eligible.NodeReason(h.startsBlocked, h.Node))
 	default:
 		addServices(reasons.StartsPending, "", starts)
 	}

@@ -5,6 +5,7 @@
 package procfs
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -159,8 +160,12 @@ func parseStat(pid int, text string) (stat, error) {
 		return stat{}, fmt.Errorf("stat of process %d has %d fields", pid, len(fields))
 	}
 	s := stat{pid: pid, state: fields[0][0]}
-	numbers := strings.Join([]string{fields[parent-state], fields[session-state], fields[threads-state], fields[start-state]}, " ")
-	if _, err := fmt.Sscan(numbers, &s.parent, &s.session, &s.threads, &s.start); err != nil {
+	var errs [4]error
+	s.parent, errs[0] = strconv.Atoi(fields[parent-state])
+	s.session, errs[1] = strconv.Atoi(fields[session-state])
+	s.threads, errs[2] = strconv.Atoi(fields[threads-state])
+	s.start, errs[3] = strconv.ParseUint(fields[start-state], 10, 64)
+	if err := errors.Join(errs[:]...); err != nil {
 		return stat{}, fmt.Errorf("stat of process %d: %w", pid, err)
 	}
 	return s, nil

@@ -22,10 +22,7 @@ func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
 		return 0, err
 	}
 	defer func() { _ = conn.Close() }()
-	all, err := listFromDiag(Established)
-	if err != nil {
-		return 0, fmt.Errorf("listing connections: %w", err)
-	}
+	all, listErr := listFromDiag(Established)
 	for _, s := range Among(all, endpoints) {
 		if ended >= most {
 			break
@@ -37,6 +34,9 @@ func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
 		if found {
 			ended++
 		}
+	}
+	if listErr != nil && ended < most {
+		return ended, fmt.Errorf("listing connections: %w", listErr)
 	}
 	return ended, nil
 }

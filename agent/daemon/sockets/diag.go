@@ -16,7 +16,8 @@ const (
 	rowSize     = 72
 )
 
-// listFromDiag returns all sockets in a state. It uses the kernel's sock_diag.
+// listFromDiag returns all sockets in a state. It uses the kernel's sock_diag. If only
+// IPv6 fails, it returns the IPv4 sockets with the error.
 func listFromDiag(state State) ([]Socket, error) {
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
 	if err != nil {
@@ -27,7 +28,7 @@ func listFromDiag(state State) ([]Socket, error) {
 	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
 		rows, err := conn.Execute(request(unix.SOCK_DIAG_BY_FAMILY, netlink.Dump, state, family, nil))
 		if err != nil {
-			return nil, err
+			return found, err
 		}
 		for _, row := range rows {
 			if len(row.Data) < rowSize {

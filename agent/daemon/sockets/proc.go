@@ -1,6 +1,8 @@
 package sockets
 
 import (
+	"bufio"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -8,18 +10,26 @@ import (
 	"strings"
 )
 
-// listFromProc returns all sockets in a state. It reads /proc/net/tcp and tcp6.
+// listFromProc returns all sockets in a state. It reads /proc/net/tcp and tcp6 line by
+// line, because they are very large on a busy host.
 func listFromProc(state State) ([]Socket, error) {
 	var found []Socket
 	for _, path := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		text, err := os.ReadFile(path)         //nolint:gosec // one of these two
-		if err != nil && !os.IsNotExist(err) { // a kernel without IPv6 has no tcp6
+		file, err := os.Open(path)
+		if os.IsNotExist(err) { // a kernel without IPv6 has no tcp6
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
-		for line := range strings.Lines(string(text)) {
-			if s, ok := parse(line, state); ok {
+		lines := bufio.NewScanner(file)
+		for lines.Scan() {
+			if s, ok := parse(lines.Text(), state); ok {
 				found = append(found, s)
 			}
+		}
+		if err := errors.Join(lines.Err(), file.Close()); err != nil {
+			return nil, err
 		}
 	}
 	return found, nil

@@ -74,7 +74,7 @@ func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason 
 		return record.Assignment(node, service).GetWanted() == v1.Wanted_WANTED_SERVING
 	}
 	if code := eligible.AgentBlocks(node); code != eligible.Yes {
-		return eligible.Reason{Code: code, Node: node}.Message()
+		return eligible.NodeReason(code, node)
 	}
 	for _, r := range s.GetSentences() {
 		if r.GetCode() == reasons.FloorShort && serves(r.GetArgs()["service"]) {
