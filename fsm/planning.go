@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/reflect/protopath"
 	"google.golang.org/protobuf/reflect/protorange"
 
+	"roster/fsm/eligible"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,7 +30,7 @@ func (s *State) PlanningIndex() uint64 { return s.planningIndex }
 func (s *State) LoopIndex() uint64 { return s.loopIndex }
 
 // noteChange updates the loop index for the current command, which has changed a
-// record. Everything counts except labels that the topology does not name, because
+// record. Everything counts except labels that no rule reads, because
 // thousands of label updates per second must not each cause a plan over all nodes.
 func (d *draft) noteChange() {
 	if c := d.env.GetCommand().GetUpdateNode(); c == nil || d.concernsLoop(c) {
@@ -38,12 +39,13 @@ func (d *draft) noteChange() {
 }
 
 func (d *draft) concernsLoop(c *storev1.UpdateNode) bool {
+	matters := func(key string) bool { return d.texts[key] || slices.Contains(eligible.BuiltinLabels, key) }
 	for key := range c.GetSetLabels() {
-		if d.texts[key] {
+		if matters(key) {
 			return true
 		}
 	}
-	return c.Region != nil || c.Zone != nil || c.Capacity != nil || slices.ContainsFunc(c.GetRemoveLabels(), func(key string) bool { return d.texts[key] })
+	return c.Region != nil || c.Zone != nil || c.Capacity != nil || slices.ContainsFunc(c.GetRemoveLabels(), matters)
 }
 
 // textsOf returns all texts in a topology. They include the keys of all labels that

@@ -14,7 +14,7 @@ import (
 )
 
 // notForPlans has the fields of a node that plans do not depend on, or that
-// plannedAlike compares only in part. Other fields have the effect of an operator's
+// sameForPlans compares only in part. Other fields have the effect of an operator's
 // settings.
 var notForPlans = []protoreflect.Name{
 	"id", "settings", "state", "state_change_time", "assignments", "reports", "reported_generation", "agent_version", "register_time", "index",
@@ -28,7 +28,7 @@ func TestAFieldOfANodeOutdatesPlansUnlessItIsListed(t *testing.T) {
 		n := &v1.Node{}
 		setField(n.ProtoReflect(), fields.Get(i))
 		if name := fields.Get(i).Name(); sameForPlans(&v1.Node{}, n) != slices.Contains(notForPlans, name) {
-			t.Errorf("%s: if plans depend on it, compare it in plannedAlike; otherwise list it in notForPlans", name)
+			t.Errorf("%s: if plans depend on it, compare it in sameForPlans; otherwise list it in notForPlans", name)
 		}
 	}
 }

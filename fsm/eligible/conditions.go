@@ -18,6 +18,7 @@ const (
 	Yes Code = iota
 
 	// The lasting conditions change only with the topology, labels, claims or mailboxes.
+	// A node that one of them rules out also loses the slot that it has.
 	NotListed
 	Excluded
 	OutsideWhere
@@ -40,13 +41,20 @@ const (
 	Ahead
 	FrozenByHost
 
-	// These depend on the time.
+	// Frozen and the codes directly after it only prevent starts, and use ofNode. A node
+	// keeps its slots, and can get one if it already runs all services of the pool.
 	Frozen
+
+	// These are checked only for nodes on which a service has failed.
 	FailsHere
 	FailedLately
 	// Last is the greatest code.
 	Last = FailedLately
 )
+
+// BuiltinLabels are the labels that rules read even if the topology does not name them.
+// The leader's loop and what-if ignore labels that are neither here nor in the topology.
+var BuiltinLabels = []string{"region", "zone"}
 
 // condition is one rule that can prevent a service from starting on a node.
 type condition struct {

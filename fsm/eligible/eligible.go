@@ -45,11 +45,13 @@ func (r *Rules) Fits(a Ask) Code { return r.first(a, a.lasting()...) }
 // Now checks the conditions that can end without a change of the topology: the state of
 // the node, freezes and failures. Start checks them after Fits.
 func (r *Rules) Now(a Ask) Code {
-	switch {
-	case a.Node.blocked != Yes:
+	if a.Node.blocked != Yes {
 		return a.Node.blocked
-	case conditions[Frozen].ofNode(r, a):
-		return Frozen
+	}
+	for code := Frozen; code < FailsHere; code++ {
+		if conditions[code].ofNode(r, a) {
+			return code
+		}
 	}
 	return r.Failed(a)
 }

@@ -74,7 +74,7 @@ func (r *Rules) Explain(a Ask, code Code) *v1.Reason {
 
 // IsNodeState reports whether a condition is about the state of the node, whatever the pool
 // and the service.
-func (c Code) IsNodeState() bool { return c >= Drained && c <= Frozen }
+func (c Code) IsNodeState() bool { return c >= Drained && c < FailsHere }
 
 // missing lists the labels of a `where` that a node does not match.
 func missing(n *v1.Node, where selector) []string {

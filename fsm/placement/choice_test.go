@@ -242,7 +242,8 @@ func TestANewPreferenceNeedsOneEntry(t *testing.T) {
 	before := preferences
 	t.Cleanup(func() { preferences = arrange(before) })
 	isOld := func(n *nodeFacts) bool { return n.GetAgentVersion() == "old" }
-	preferences = arrange(append(slices.Clone(before), &preference{bits: 17, avoids: isOld, reason: "OLD_AGENT"}))
+	// It replaces the last rule, so that the test needs no free room in solver.Cost.
+	preferences = arrange(append(slices.Clone(before[:len(before)-1]), &preference{bits: 17, avoids: isOld, reason: "OLD_AGENT"}))
 
 	v := View{Topology: topologyOf(count("mail", 1, "imap")), Nodes: plainNodes(2)}
 	v.Nodes[0].AgentVersion = "old"

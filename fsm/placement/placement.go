@@ -24,15 +24,7 @@
 // questions. Package solver does the arithmetic of stage 2. In all files, i is the number of a
 // node and k the number of a pool.
 //
-// To add a rule:
-//   - Which nodes may serve something at all? One entry in fsm/eligible/conditions.go.
-//   - Which nodes are better members? One entry in preferences (preference.go).
-//   - Which nodes are better stand-ins? One field of rank (standins_rank.go). Stand-ins are
-//     chosen without preferences.
-//
-// The text of a new reason is in package reasons. Package whatif groups equal nodes, and
-// package fsm skips planning for some changes of a node. Their tests list the fields of a node
-// that no rule reads. If your rule reads such a field, remove it from both lists.
+// docs/extending.md says how to add a rule, or a field of a node that a rule reads.
 //
 // Other packages rely on a property of the costs. A move towards the target lowers the
 // cost of the target by at least as much as the cost of any other choice, and no two

@@ -14,7 +14,7 @@
 //     (restraint_*.go) holds it back.
 //  3. waiting.go lists what the rollout waits for.
 //
-// rules.go lists the conditions and restraints, and says how to add one.
+// rules.go lists the conditions and restraints.
 //
 // [Plan] runs Next on a simulated cluster until nothing more can be done.
 // [EvaluateCanary] decides whether a canary has passed.

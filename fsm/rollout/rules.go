@@ -5,13 +5,7 @@ import v1 "roster/proto/roster/v1"
 // conditions decide whether a change is safe. Only the first refusal counts: operators
 // read its reason. So a condition that usually ends by itself comes after belowFloor.
 //
-// To add a condition, write it into a file of its own, and name it here. See
-// condition_notheard.go for one without state, and restraint_safemode.go for a rule that
-// counts. A new reason needs its code and its text in proto/reasons/rollout.go.
-//
-// No time passes while Plan simulates a rollout. So a plan ends at a condition that waits
-// for a time, and lists it. The stories of fsm/whatif show what a new condition does to
-// plans: run the tests there, too.
+// docs/extending.md says how to add one.
 var conditions = []func(*wave) rule[change]{
 	lastWave,
 	stateless(notHeard),
@@ -36,8 +30,8 @@ var restraints = []func(*wave) rule[move]{
 }
 
 // rule is a condition or a restraint. It is created for each wave, before the wave has
-// moves, and keeps its own counts. It reads the wave and never changes it. Each function
-// may be nil.
+// moves, and keeps its own counts. It reads the wave and never changes it. A rule without
+// check is left out of this wave. The other functions are optional.
 type rule[T any] struct {
 	// check returns nil to allow a change or a move. It can run several times for the
 	// same one, and for thousands in a wave. So it should not loop over all tasks.
@@ -52,8 +46,9 @@ type rule[T any] struct {
 type refusal struct {
 	// nil if the rollout already reports what the change waits for.
 	why *v1.Reason
-	// The refusal ends without operator action. The wave does not try the task again,
-	// and it breaks no floor, because a better order of moves may become possible.
+	// The refusal ends with time alone. The wave does not try the task again, and it
+	// breaks no floor, because a better order of moves may become possible. A rule that
+	// waits for other moves leaves this false: those moves may need the broken floor.
 	temporary bool
 }
 

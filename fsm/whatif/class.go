@@ -34,7 +34,7 @@ func (c *Cluster) classes(nodes []*v1.Node) (of []int, members [][]int) {
 	return of, members
 }
 
-// rules has everything by which placement, rollout and the safe mode guard
+// rules has everything by which placement, rollout and safe mode
 // distinguish nodes.
 type rules struct {
 	labels    []string // labels whose values matter
@@ -47,7 +47,7 @@ type rules struct {
 }
 
 func (c *Cluster) rules() *rules {
-	r := &rules{policy: c.Topology.GetPolicy(), now: c.Now, preferred: map[string]string{}}
+	r := &rules{labels: slices.Clone(eligible.BuiltinLabels), policy: c.Topology.GetPolicy(), now: c.Now, preferred: map[string]string{}}
 	for _, p := range c.Topology.GetPools() {
 		for _, key := range p.GetSpread() {
 			// Ids are unique, so spreading over them has no effect.
@@ -105,7 +105,7 @@ func (r *rules) key(n *v1.Node) string {
 			fmt.Fprint(&b, p, "\x00")
 		}
 	}
-	write(n.GetRegion(), n.GetZone(), n.GetCapacity(), n.GetState(), n.GetMode(), r.preferred[n.GetId()])
+	write(n.GetCapacity(), n.GetState(), n.GetMode(), r.preferred[n.GetId()])
 	write(n.GetSettings().GetCordoned(), n.GetSettings().GetDrain() != nil, n.GetHostFreeze() != "", n.GetAhead() != nil, n.GetUnconfirmed(), n.GetLocalData())
 	if n.GetState() != v1.NodeState_NODE_STATE_UP {
 		write(n.GetStateChangeTime().AsTime().UnixNano())
