@@ -53,7 +53,7 @@ type Agent struct {
 	// process is a random id of this process. A copied data folder has the same instance
 	// id, but never the same process id.
 	process string
-	// observer is true if this process has only the rights to observe.
+	// observer is true if this process may observe daemons, but not change them.
 	observer      bool
 	modes         map[string]changeMode // by daemon
 	claims        *v1.NodeClaims
@@ -64,8 +64,8 @@ type Agent struct {
 	freezing      sync.Mutex
 	membership    *membership
 
-	// renewal is nil if the certificate does not renew itself. renewals counts the
-	// new certificates.
+	// renewal renews the certificate. It is nil unless the certificate files are those in
+	// the data folder. renewals counts the renewals.
 	renewal  *client.Renewal
 	renewals atomic.Uint64
 }

@@ -41,7 +41,7 @@ func (a *Agent) newRenewal() *client.Renewal {
 	}
 	r := client.NewRenewal(a.cfg.TLS)
 	r.Ask, r.Logger = a.askForCertificate, a.log
-	// The session sees at its next heartbeat that it has an old certificate.
+	// The session compares this counter at its next acknowledgement, and reconnects.
 	r.Renewed = func() { a.renewals.Add(1) }
 	return r
 }
@@ -55,12 +55,12 @@ func (a *Agent) askForCertificate(ctx context.Context, publicKey []byte) (*v1.Ce
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = c.Close() }() // the answer is there already
+	defer func() { _ = c.Close() }() // an error here does not affect the result
 	return c.RenewCertificate(ctx, publicKey)
 }
 
-// trust describes the certificate files for the members. It is 0 for files of an
-// external authority.
+// trust returns the trust hash of the certificate files, which the agent sends in its
+// Hello. It returns 0 if the agent does not renew its certificate.
 func (a *Agent) trust() uint32 {
 	if a.renewal == nil {
 		return 0

@@ -36,8 +36,8 @@ type Config struct {
 	// Members are the API addresses, as host:port, of one or more members.
 	// Required.
 	Members []string
-	// TLS names the files of this agent's certificate. Its role is agent and
-	// its name is the node's id. Without TLS the agent connects only to
+	// TLS names the files of this agent's certificate. The certificate must have the role
+	// agent, and the node's id as its name. Without TLS, the agent connects only to
 	// loopback addresses.
 	TLS identity.Files
 	// Claims are the node's region, zone, labels, capacity and mode. If the

@@ -13,22 +13,20 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// gateTestTimeout limits the test whether this host can refuse connections. It is
-// long because a slow test on a busy host must not change the mode: that would
+// gateTestTimeout limits the test of whether the gate works on this host. It is long
+// because a timeout on a busy host would select another change mode, and that mode could
 // restart the daemons.
 const gateTestTimeout = time.Minute
 
-// changeMode says how a daemon starts or stops serving one of its services, and
-// why it does so in that way.
+// changeMode is the change mode of a daemon, with the reason why it was chosen.
 type changeMode struct {
 	v1.ChangeMode
 	why string
 }
 
-// changeModes returns the change mode of each daemon. The config decides;
-// otherwise it is the best mode that the driver and this host support. noGate
-// returns why this host cannot refuse connections, or nil if it can. It is
-// called only if the answer matters.
+// changeModes returns the change mode of each daemon. If the config sets none, it chooses
+// the best mode that the driver and this host support. noGate returns an error if the gate
+// does not work on this host. noGate is called only for daemons that could use the gate.
 func (c Config) changeModes(noGate func() error) (map[string]changeMode, error) {
 	modes := make(map[string]changeMode)
 	for _, d := range c.Daemons {

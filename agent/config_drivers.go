@@ -25,8 +25,8 @@ type driverKind struct {
 	// no section. need lists the keys that are required.
 	check func(*filev1.DaemonConfig) strictyaml.Findings
 	need  string
-	// overlaps reports whether a new process can take over from the old one. If
-	// it is nil, that is only so if the config says it.
+	// overlaps reports whether a new process can start before the old one stops. If
+	// overlaps is nil, the driver uses the change mode overlap only if the config sets it.
 	overlaps func(*filev1.DaemonConfig) bool
 	// alwaysOn lists the services that run whenever the daemon runs. It may be
 	// nil.
@@ -119,9 +119,9 @@ func changesLive(d *filev1.DaemonConfig) bool {
 	return d.GetDriver() == DriverBuiltin || len(commands(d)["apply"]) > 0
 }
 
-// hasFixedServices reports whether a daemon always serves all its services while it runs.
-// That is so if the gate controls its ports and its unit or preset is not made
-// for Roster.
+// hasFixedServices reports whether a daemon always serves all its services while it
+// runs. This is the case for a systemd unit or a preset that uses the gate: such a
+// daemon is not expected to read ROSTER_SERVICES.
 func hasFixedServices(d *filev1.DaemonConfig, mode v1.ChangeMode) bool {
 	return mode == v1.ChangeMode_CHANGE_MODE_GATE && (d.GetDriver() == DriverSystemd || d.GetPreset() != "")
 }

@@ -15,15 +15,15 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// DefaultDir is the agent's data folder, as packages create it.
+// DefaultDir is the data folder that Roster's installation packages create.
 const DefaultDir = "/var/lib/roster/agent"
 
 const firstConfigHeading = `# This agent observes: it reports and changes nothing. To let it do more, list this host's
 # daemons here; docs/agent-config.md describes every key.
 `
 
-// WriteFirstConfig writes the config of a node that has none, and reports whether it did.
-// The agent then observes, and the node has the name of the host.
+// WriteFirstConfig writes a minimal config if path does not exist, and reports whether
+// it wrote one. That config sets observe mode, and uses the host name as the node id.
 func WriteFirstConfig(path string) (bool, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return false, err

@@ -35,10 +35,9 @@ var configFile = &strictyaml.Schema{
 	},
 }
 
-// LoadConfig reads an agent's config file. Errors are strictyaml.Errors: they
-// name line and column and say how to fix the file. Relative paths in the file
-// start at its own folder. A file that other users may change is refused with
-// ErrWritable.
+// LoadConfig reads an agent's config file. Errors are strictyaml.Errors: they name line
+// and column and say how to fix the file. Paths in the file are relative to the file's
+// folder. A file that other users may change is refused with ErrWritable.
 func LoadConfig(path string) (Config, error) {
 	src, err := readConfig(path)
 	if err != nil {
@@ -77,8 +76,8 @@ func parseConfig(path string, src []byte, look func(string) (string, error)) (Co
 	return cfg, file.Check(found)
 }
 
-// configOf converts the file's content to a Config. Relative paths start at
-// base.
+// configOf converts the file's content to a Config. It resolves relative paths against
+// the folder base.
 func configOf(raw *filev1.AgentConfig, base string) Config {
 	under := func(path string) string {
 		if path == "" || filepath.IsAbs(path) {
@@ -106,7 +105,7 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 }
 
 // fillFromJoin adds the certificate and the members that `roster agent join` stored,
-// unless the config has its own.
+// unless the config sets them.
 func (c *Config) fillFromJoin() {
 	own := identity.In(c.Dir)
 	if !c.TLS.IsZero() || c.Dir == "" || !own.Exist() {

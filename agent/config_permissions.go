@@ -14,8 +14,8 @@ import (
 // the agent's user.
 var ErrWritable = errors.New("other users may change the agent's config")
 
-// checkOwnConfig returns an error if another user than root and the agent's own may
-// replace or change the config file.
+// checkOwnConfig returns an error if anyone except root and the agent's user can change
+// or replace the config file.
 func checkOwnConfig(path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -49,7 +49,7 @@ func checkOwner(path string) error {
 }
 
 // readableSecrets returns the files with keys and passwords that every user of the host
-// may read. Group members may read them, as with Debian's ssl-cert.
+// may read. Read access for a group, such as Debian's ssl-cert, is acceptable.
 func (c Config) readableSecrets() (paths []string) {
 	secrets := []string{c.TLS.Key}
 	for _, d := range c.Daemons {

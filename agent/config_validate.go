@@ -236,7 +236,7 @@ func (c *checker) endpoints(d *filev1.DaemonConfig, s *filev1.ServiceConfig, at 
 	}
 }
 
-// orNearest adds the most similar valid word to a fix.
+// orNearest puts "did you mean X?" before fix, if a candidate X is similar to word.
 func orNearest(word string, candidates []string, fix string) string {
 	if near, ok := spelling.Nearest(strings.ToLower(word), candidates); ok {
 		return "did you mean " + near + "? Else " + fix

@@ -41,8 +41,8 @@ func openFolder(path string) (lock *os.File, instance string, err error) {
 	return lock, instance, nil
 }
 
-// instanceID returns the random id of a data folder. It is created once, so
-// that two folders never have the same id.
+// instanceID reads the random id of a data folder from the file at path. If the file
+// does not exist, instanceID creates it with a new id.
 func instanceID(path string) (string, error) {
 	text, err := os.ReadFile(path)
 	if err == nil {

@@ -20,17 +20,16 @@ const (
 	// freezeFile is the default name of the freeze file in the agent's data
 	// folder.
 	freezeFile = "freeze"
-	// freezeEvery is how often the agent checks the freeze file and the ends of
-	// freezes. It also checks them before each change.
+	// freezeEvery is how often the agent reads the freeze file and looks for expired
+	// freezes. The agent also does both before each change.
 	freezeEvery = 500 * time.Millisecond
 	// maxFreezeReason limits how many bytes of the file are read.
 	maxFreezeReason = 200
 )
 
-// refreshFreeze updates which services are frozen, by the host's freeze file, by
-// freezes in the set that have not ended, and because the agent lacks the rights
-// to act. Only one call runs at a time, so that an older result never replaces a
-// newer one.
+// refreshFreeze updates which services are frozen. There are three causes: the host's
+// freeze file, an unexpired freeze in the set, and missing rights of the agent. Only one
+// call runs at a time, so that an older result never replaces a newer one.
 func (a *Agent) refreshFreeze() {
 	a.freezing.Lock()
 	defer a.freezing.Unlock()
@@ -56,9 +55,9 @@ func (a *Agent) watchFreeze(ctx context.Context) {
 	}
 }
 
-// readFreeze returns the reason in the freeze file, or "" if the file does not
-// exist. If it cannot find out, the host counts as frozen: a disk error must
-// not end a freeze while an operator works on the host.
+// readFreeze returns the reason in the freeze file, or "" if the file does not exist. If
+// the file cannot be checked, the host counts as frozen: a disk error must not end a
+// freeze while an operator works on the host.
 func readFreeze(path string) string {
 	unnamed := "freeze file " + path
 	info, err := os.Lstat(path)

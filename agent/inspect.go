@@ -16,18 +16,16 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Inspect returns what an agent would do with a config on this host, and the
-// state of the host's daemons. It probes each endpoint once and changes
-// nothing. An error means that the agent would not start; mistakes of single
-// daemons are in their faults.
+// Inspect returns what an agent would do with a config on this host, and the state of the
+// host's daemons. It probes each endpoint once and changes nothing. An error means that the
+// agent would not start. Problems with one daemon are listed in that daemon's Faults.
 func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	a, err := New(cfg)
 	if err != nil {
 		return nil, err
 	}
-	// A temporary folder is used because a running agent may have locked its
-	// own. The records there are not needed: the drivers find running daemons
-	// without them.
+	// Use a temporary folder, because a running agent may have locked the data folder. The
+	// drivers can find running daemons without the records in the data folder.
 	dir, err := os.MkdirTemp("", "roster-check")
 	if err != nil {
 		return nil, err

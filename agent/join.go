@@ -15,7 +15,8 @@ import (
 // Place is a node's id and the data folder of its agent.
 type Place struct{ Node, Dir string }
 
-// ReadPlace reads the id and the folder from a config file. The rest of the file may be incomplete.
+// ReadPlace reads the node id and the data folder from a config file. The rest of the
+// file may be incomplete.
 func ReadPlace(path string) (Place, error) {
 	src, err := readConfig(path)
 	if err != nil {
@@ -32,8 +33,8 @@ func ReadPlace(path string) (Place, error) {
 	return Place{Node: place.Node, Dir: place.Dir}, nil
 }
 
-// Store writes the certificate and the members' addresses to the data folder. It keeps
-// the set of an agent that joins again.
+// Store writes the certificate and the members' addresses to the data folder. If the
+// agent has joined before, Store keeps its cached set.
 func (p Place) Store(joined *client.Joined) error {
 	if err := os.MkdirAll(p.Dir, 0o755); err != nil { //nolint:gosec // daemons under other users work below it
 		return fmt.Errorf("make data folder: %w", err)

@@ -25,7 +25,7 @@ type membership struct {
 	// configured are the members in the config. The agent always tries them
 	// too.
 	configured []string
-	// loopbackOnly is true without TLS.
+	// loopbackOnly restricts the agent to loopback addresses. It is true without TLS.
 	loopbackOnly bool
 	path         string
 
@@ -89,9 +89,9 @@ func (m *membership) update(ack *v1.HeartbeatAck) error {
 	})
 }
 
-// clampToNow changes revocations in the future to the present. A thief with the key of one
-// member could otherwise make this agent refuse all others forever. This way, it accepts
-// them again when they have new certificates.
+// clampToNow replaces each revocation time in the future with the current time.
+// Otherwise, an attacker with one member's key could make this agent refuse all other
+// members forever. With this limit, the agent accepts their next certificates.
 func clampToNow(revoked []*v1.Revocation) []*v1.Revocation {
 	now := timestamppb.Now()
 	for _, r := range revoked {
@@ -123,8 +123,8 @@ func (m *membership) storeSet(set *v1.AssignmentSet, mode v1.AgentMode) error {
 	return m.modify(func(next *cache) { next.set, next.claimed = set, &v1.NodeClaims{Mode: mode} })
 }
 
-// modify changes the cache and, if that made a difference, writes the file. The
-// cache is correct even if the write fails.
+// modify calls change on the cache, and writes the file if it is out of date. The cache
+// in memory keeps the change even if the write fails.
 func (m *membership) modify(change func(*cache)) error {
 	was := m.cache
 	change(&m.cache)

@@ -14,14 +14,13 @@ import (
 // maxDetail is how many bytes of a daemon's own text a heartbeat may contain.
 const maxDetail = 1000
 
-// reports has the content of the next heartbeat: a report per service, and the
-// newest set that the agent has begun to apply. Both are read under one lock,
-// so a heartbeat never reports a service as serving under a set that restarts
-// it.
+// reports has the content of the next heartbeat: a report per service, and the newest set
+// that the agent has begun to apply. One lock protects both. So if a set restarts a service,
+// no heartbeat combines that set's version with a "serving" report from before the restart.
 type reports struct {
 	mu       sync.Mutex
 	services map[string]*serviceReport
-	// version of the newest set that the agent has begun to apply.
+	// version identifies the newest set that the agent has begun to apply.
 	version    version
 	hostFreeze string
 	ahead      bool
@@ -39,8 +38,8 @@ type serviceReport struct {
 	*v1.ServiceReport
 	configured bool // false if a set names the service but the config does not have it
 	seen       bool
-	// stale is the serial of the newest task before a restart. A probe from
-	// that time does not prove that the service answers now.
+	// stale is the serial of the last task before the daemon's restart. A probe made for
+	// that task, or an older one, does not prove that the service answers now.
 	stale uint64
 }
 
@@ -145,7 +144,7 @@ func (r *reports) put(t task, next *v1.ServiceReport) {
 	}
 }
 
-// set replaces the report. ChangeTime stays the same while the state does.
+// set replaces the report. It updates ChangeTime only if the state has changed.
 func (s *serviceReport) set(next *v1.ServiceReport) {
 	if next.ChangeTime = s.GetChangeTime(); next.ChangeTime == nil || s.GetState() != next.GetState() {
 		next.ChangeTime = timestamppb.Now()
@@ -153,8 +152,8 @@ func (s *serviceReport) set(next *v1.ServiceReport) {
 	s.ServiceReport = next
 }
 
-// heartbeat returns the next heartbeat without its sequence number, and clears
-// changed.
+// heartbeat returns the next heartbeat without its sequence number, and empties the
+// channel r.changed.
 func (r *reports) heartbeat() *v1.Heartbeat {
 	select {
 	case <-r.changed:
@@ -163,7 +162,7 @@ func (r *reports) heartbeat() *v1.Heartbeat {
 	return r.peek()
 }
 
-// peek returns the next heartbeat without clearing changed.
+// peek is like heartbeat, but does not empty r.changed.
 func (r *reports) peek() *v1.Heartbeat {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// observer is the user of the packaged agent until an operator lets the agent act. It has
-// the rights to look at daemons, and none to change them.
+// observer is the system user that runs the installed agent until an operator lets the
+// agent act. This user may inspect daemons, but not change them.
 const observer = "roster-agent"
 
 // mayOnlyObserve explains to operators why an agent does not act.

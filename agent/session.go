@@ -15,14 +15,13 @@ import (
 )
 
 const (
-	// openTimeout limits the time for connecting to a member until its Welcome
-	// arrives.
+	// openTimeout limits the time from dialing a member to receiving its Welcome.
 	openTimeout = 2 * time.Second
 	// defaultHeartbeat is used if neither the member nor the config sets an
 	// interval.
 	defaultHeartbeat = 2 * time.Second
-	// heartbeatGap is the shortest time between heartbeats. It combines reports
-	// that change at almost the same time.
+	// heartbeatGap is the shortest time between heartbeats. Reports that change within
+	// this time are sent in one heartbeat.
 	heartbeatGap = 20 * time.Millisecond
 	// noLeaderTimeout is how long a member may know no leader before the agent tries
 	// other members.
@@ -47,14 +46,14 @@ type session struct {
 	behind bool
 	// renewals is how often the certificate had been renewed when the session began.
 	renewals uint64
-	// sequence of the last heartbeat sent.
+	// sequence is the number of the last heartbeat that was sent.
 	sequence uint64
 	// acked has the newest acknowledgement that watch has not read yet.
 	acked chan *v1.HeartbeatAck
 }
 
-// run keeps the session until it ends. If the member knows no leader for a
-// while, run returns a session to another member that does.
+// run runs the session until it ends. If watch has opened a session that replaces this
+// one, run returns the new session. Otherwise it returns an error.
 func (s *session) run(ctx context.Context) (*session, error) {
 	defer s.close()
 	if s.behind {
@@ -91,8 +90,8 @@ func (s *session) receive() error {
 	}
 }
 
-// nextAck reads the stream up to the next acknowledgement. It passes all messages on,
-// and never waits for their readers.
+// nextAck reads the stream up to the next acknowledgement. It puts sets into the inbox
+// and the acknowledgement into s.acked. Neither of these blocks.
 func (s *session) nextAck() (*v1.HeartbeatAck, error) {
 	for {
 		switch r, err := s.stream.Recv(); {
@@ -107,8 +106,8 @@ func (s *session) nextAck() (*v1.HeartbeatAck, error) {
 	}
 }
 
-// keepAck replaces the acknowledgement that watch has not read yet. A member sends its list
-// of members only once, so the list of the old one is kept.
+// keepAck puts ack into s.acked, replacing any unread acknowledgement. A member sends
+// each member list only once, so an ack without a list inherits the unread list.
 func (s *session) keepAck(ack *v1.HeartbeatAck) {
 	select {
 	case old := <-s.acked:
@@ -149,7 +148,7 @@ func (s *session) ackTimeout() time.Duration { return max(s.heartbeat*5/2, time.
 
 // watch ends the session if acknowledgements stop, and looks for another member if this
 // one knows no leader. It also starts a new session if the claims change or the
-// certificate was renewed, since both count from the start of a session.
+// certificate was renewed, because the agent presents both only when a session opens.
 func (s *session) watch(ctx, outer context.Context) (*session, error) {
 	silence := time.NewTimer(s.ackTimeout())
 	var lost <-chan time.Time // nil while the member knows a leader
@@ -211,8 +210,8 @@ func (s *session) findMemberWithLeader(ctx context.Context) *session {
 	return nil
 }
 
-// knowsLeader sends the first heartbeat and reports whether its acknowledgement
-// names a leader.
+// knowsLeader sends the first heartbeat and reports whether its acknowledgement says
+// that the member knows a leader.
 func (s *session) knowsLeader() bool {
 	timer := time.AfterFunc(openTimeout, s.cancel)
 	defer timer.Stop()

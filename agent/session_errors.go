@@ -22,8 +22,8 @@ type memberError struct {
 func (e *memberError) Error() string { return e.about + ": " + describeError(e.err) }
 func (e *memberError) Unwrap() error { return e.err }
 
-// describeError returns client.Sentence, or the fix for the agent's config if that
-// is the cause.
+// describeError returns the text of an error for operators. If the agent's config causes
+// the error, the text says how to fix the config.
 func describeError(err error) string {
 	switch {
 	case errors.Is(err, client.ErrAsksForCertificate):

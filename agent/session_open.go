@@ -114,8 +114,9 @@ func (s *session) close() {
 	_ = s.conn.Close()
 }
 
-// claimMode tells the members how a daemon changes from now on. This needs a new
-// session. The members use it to plan, and to limit how many nodes restart at once.
+// claimMode updates the change mode in a daemon's claims. If the mode is new, the agent
+// opens a new session to send it. Members use the change mode to plan moves, and to
+// limit how many nodes restart at once.
 func (a *Agent) claimMode(daemon string, mode v1.ChangeMode) {
 	if !a.held.setMode(daemon, mode) {
 		return

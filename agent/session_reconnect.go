@@ -21,7 +21,7 @@ const (
 	// stableSessionAge is the age after which a lost session no longer counts as a
 	// failure to connect.
 	stableSessionAge = 5 * time.Second
-	// repeatLogAfter is how long the same error is not logged again.
+	// repeatLogAfter is the minimum time before the same error is logged again.
 	repeatLogAfter = time.Minute
 )
 
@@ -66,7 +66,7 @@ func (a *Agent) keepSession(ctx context.Context) {
 	}
 }
 
-// retryPause returns the longest pause after that many failures in a row.
+// retryPause returns the maximum pause after the given number of consecutive failures.
 func retryPause(err error, failures int) time.Duration {
 	longest := longestRetry
 	if refused(err) {

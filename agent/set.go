@@ -25,8 +25,8 @@ var (
 	errUnmarkedEmpty = errors.New("the set has no assignments but is not marked as empty")
 )
 
-// heldSet holds the newest set and the task of each daemon. An older set
-// replaces it only if that set explicitly supersedes it.
+// heldSet holds the newest set and the task of each daemon. The function replaces
+// decides whether another set may replace the held set.
 type heldSet struct {
 	mu     sync.Mutex
 	set    *v1.AssignmentSet // nil if there is none
@@ -35,8 +35,8 @@ type heldSet struct {
 	serial uint64
 }
 
-// newHeldSet returns a heldSet without a set. observes is the mode of the config. It
-// applies until there is a set.
+// newHeldSet returns a heldSet without a set. observes is true if the config sets
+// observe mode. The first set overrides this value.
 func newHeldSet(claims []*v1.ServiceClaim, observes bool) *heldSet {
 	h := &heldSet{tasks: make(map[string]*heldTask), limits: changeLimits{observe: observes}}
 	for _, c := range claims {
@@ -51,7 +51,7 @@ func newHeldSet(claims []*v1.ServiceClaim, observes bool) *heldSet {
 	return h
 }
 
-// version returns the version of the set. It is zero if there is none.
+// version returns the version of the held set, or zero if no set is held.
 func (h *heldSet) version() version {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -121,7 +121,7 @@ func (h *heldSet) updateFreezes(host string, now time.Time) (over []freeze, chan
 	return over, changed
 }
 
-// acts reports whether the agent is to start and stop services, rather than only observe.
+// acts reports whether the agent should start and stop services, and not only observe.
 func (h *heldSet) acts() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -172,7 +172,7 @@ func (h *heldSet) mode(daemon string) v1.ChangeMode {
 	return h.tasks[daemon].mode
 }
 
-// setMode stores how a daemon changes, and reports whether that is new.
+// setMode stores the change mode of a daemon, and reports whether the mode has changed.
 func (h *heldSet) setMode(daemon string, mode v1.ChangeMode) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

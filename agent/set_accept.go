@@ -56,8 +56,8 @@ func (a *Agent) acceptSets(ctx context.Context) {
 	}
 }
 
-// accept accepts a newer set. It writes the set to disk before acting on it, so
-// that a restart never uses an older one. It updates the reports before any
+// accept accepts a newer set. If keep is true, it first writes the set to disk, so that
+// a restarted agent does not use an older set. accept updates the reports before any
 // worker sees the set. Only one goroutine calls accept.
 func (a *Agent) accept(set *v1.AssignmentSet, keep bool) error {
 	if err := a.held.validate(set); err != nil {
@@ -96,8 +96,8 @@ func (a *Agent) loadCache() {
 	}
 	set := m.set
 	if a.observes() && m.claimed.GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE {
-		// The set was stored by an agent that acted. This agent only observes
-		// until a member tells it to act.
+		// The config was changed to observe mode after this set was stored. The agent only
+		// observes until a member tells it to act.
 		set = proto.CloneOf(set)
 		set.Observe = true
 	}

@@ -15,10 +15,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// cacheFile stores the last state from the members, so that a restarted agent
-// can work without them. It is readable text: a first line with a checksum,
-// then three lines of JSON. They are the member's Welcome, the set, and the
-// claims that the agent had sent when it received the set.
+// cacheFile stores the last state from the members, so that a restarted agent can work
+// without them. It is readable text: a first line with a checksum, then three lines of
+// JSON. They are the member's Welcome, the set, and the mode that the agent claimed when
+// it received the set.
 const cacheFile = "set"
 
 // maxCacheSize is the largest file that is read.
@@ -26,7 +26,6 @@ const maxCacheSize = 16 << 20
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// errCacheDamaged means that the file is damaged.
 var errCacheDamaged = errors.New("the cached set is damaged")
 
 // cache is the state that an agent stores on disk: its cluster and its set.

@@ -49,7 +49,7 @@ func limitsOf(set *v1.AssignmentSet, now time.Time) changeLimits {
 	for _, f := range set.GetFreezes() {
 		lasts := f.GetRemainingDuration().AsDuration()
 		if f.GetExpireTime() != nil {
-			// If the clock was set back since, the freeze lasts no longer than the member said.
+			// If the clock was set back, the freeze must not exceed the member's duration.
 			lasts = min(lasts, f.GetExpireTime().AsTime().Sub(now))
 		}
 		r.freezes = append(r.freezes, freeze{f, now.Add(lasts)})
@@ -57,9 +57,9 @@ func limitsOf(set *v1.AssignmentSet, now time.Time) changeLimits {
 	return r
 }
 
-// withExpireTimes adds the end time of each freeze, by this host's clock, to a set
-// from a member. A restarted agent may read the stored set after a freeze has
-// ended.
+// withExpireTimes returns a copy of the set in which each freeze has an end time, by
+// this host's clock. A restarted agent needs these times to know which freezes in the
+// stored set have expired.
 func withExpireTimes(set *v1.AssignmentSet, now time.Time) *v1.AssignmentSet {
 	set = proto.CloneOf(set)
 	for _, f := range set.GetFreezes() {
@@ -68,9 +68,9 @@ func withExpireTimes(set *v1.AssignmentSet, now time.Time) *v1.AssignmentSet {
 	return set
 }
 
-// of returns the restraint on a change that affects some services. The host's freeze file
-// and a freeze with no_restart are for manual work on the host, so not even a crashed
-// daemon is started.
+// of returns the restraint on a change to the affected services. The host's freeze file
+// and a freeze with no_restart protect manual work on the host. They forbid even the
+// restart of a crashed daemon.
 func (r changeLimits) of(affected []*v1.ServiceClaim) restraint {
 	is := restraint{observe: r.observe}
 	if r.host != "" {

@@ -10,13 +10,13 @@ import (
 
 // task is the part of the held set that concerns one daemon.
 type task struct {
-	// known is false while the agent has no set. Then it changes nothing, and
-	// does not stop services either.
+	// known is false while the agent has no set. The agent then neither starts nor stops
+	// services.
 	known    bool
 	services map[string]request
 	// version names the first set that had this task. It is only logged.
 	version version
-	// serial increases with each task that asks for something else.
+	// serial increases whenever the daemon's task changes.
 	serial uint64
 }
 
@@ -37,14 +37,14 @@ type request struct {
 	blocked restraint
 }
 
-// equal reports whether both tasks ask for the same.
+// equal reports whether both tasks have the same requests. It ignores version and serial.
 func (t task) equal(u task) bool { return t.known == u.known && maps.Equal(t.services, u.services) }
 
 // heldTask is the current task of one daemon.
 type heldTask struct {
 	task
 	claims []*v1.ServiceClaim
-	// mode is how the daemon makes its next change.
+	// mode is the change mode for the daemon's next change.
 	mode v1.ChangeMode
 	// current ends when another task replaces this one.
 	current   context.Context
@@ -68,8 +68,8 @@ func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]re
 			continue
 		}
 		if next.wanted = a.GetWanted(); next.wanted == v1.Wanted_WANTED_DRAINING {
-			// These fields matter only for a draining service. For a serving
-			// one, a change of them must not look like a new task.
+			// Copy these fields only for a draining service. Otherwise a new value would
+			// change the task of a serving service, and interrupt its worker.
 			next.since, next.delay, next.timeout = a.GetChangeTime().AsTime(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration()
 		}
 		if a.GetRetryTime() != nil {

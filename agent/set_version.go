@@ -22,21 +22,21 @@ func versionOf(m interface {
 	return version{m.GetEpoch(), m.GetGeneration()}
 }
 
-// after reports whether v is newer than other. The epoch counts first.
+// after reports whether v is newer than other. It compares the epochs first.
 func (v version) after(other version) bool {
 	return cmp.Or(cmp.Compare(v.epoch, other.epoch), cmp.Compare(v.generation, other.generation)) > 0
 }
 
-// lastOf returns a version that no set of an epoch is newer than.
+// lastOf returns the highest possible version in an epoch.
 func lastOf(epoch uint64) version { return version{epoch, math.MaxUint64} }
 
 func (v version) String() string {
 	return fmt.Sprintf("epoch %d generation %d", v.epoch, v.generation)
 }
 
-// replaces reports whether a set replaces the held one. It does if it is newer,
-// or if it explicitly supersedes a newer version, as after a restore from a
-// backup. A superseded version is never accepted again.
+// replaces reports whether set replaces held. Normally, set must be newer. After a
+// restore from a backup, an older set can replace held if its Supersedes field covers
+// the version of held. A superseded version is never accepted again.
 func replaces(set, held *v1.AssignmentSet) bool {
 	next, now := versionOf(set), versionOf(held)
 	over, was := versionOf(set.GetSupersedes()), versionOf(held.GetSupersedes())

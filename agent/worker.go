@@ -20,8 +20,8 @@ const shortestPause = 10 * time.Millisecond
 // errSuperseded means that the task has changed.
 var errSuperseded = errors.New("a newer set asks for something else")
 
-// worker brings one daemon to the state that the held set asks for. Each step
-// observes the daemon again and does not depend on earlier steps.
+// worker brings one daemon to the state that the held set asks for. Each step observes
+// the daemon again, and does not assume that earlier steps succeeded.
 type worker struct {
 	a        *Agent
 	name     string
@@ -38,8 +38,8 @@ type worker struct {
 	task task
 	// retry limits how often the driver is asked for the same set of services.
 	retry retry
-	// wanted is the last set that the driver was asked for. got is the state
-	// that it reached.
+	// wanted is the last set that was passed to the driver. got has the modes that were
+	// observed after the last successful Set.
 	wanted, got daemon.Set
 	// process is the daemon's process at the last step. queued is the number of
 	// queued messages at that time.
@@ -137,7 +137,8 @@ func (w *worker) assumeUnchanged(err error) daemon.Observation {
 	return seen
 }
 
-// trackProcess compares the process with the one of the last step.
+// trackProcess updates w.process. It resets the probes if the process has changed, and
+// the retry backoff if the process is stable.
 func (w *worker) trackProcess(seen daemon.Observation) {
 	switch {
 	case !seen.Running && !seen.Adoptable:
@@ -164,10 +165,10 @@ func (w *worker) resetProbes() {
 	}
 }
 
-// settled reports whether the driver has nothing to do. Some drivers cannot
-// refuse new sessions or stop a single service; then one successful Set is
-// enough. The gate can close every port, so an open port means that its rules
-// were deleted.
+// settled reports whether the driver has nothing to do. Some drivers cannot refuse new
+// sessions or stop a single service. For them, one successful Set is enough, even if the
+// service stays open. The gate can close every port, so a port that is wrongly open
+// means that the gate's rules were deleted.
 func (w *worker) settled(t task, seen daemon.Observation, want daemon.Set) bool {
 	if seen.Adoptable {
 		return !t.takesOver()
@@ -240,7 +241,8 @@ func (w *worker) announce(t task, seen daemon.Observation, want daemon.Set) {
 		case want[s.name] == daemon.Absent && is != daemon.Absent:
 			next.State, next.Detail = v1.ServiceState_SERVICE_STATE_DRAINING, "it is being stopped"
 		case is == daemon.Absent && w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_UNSPECIFIED:
-			// The agent has just started. Members write its reports only when each service has a state.
+			// The agent has just started. Members store a node's reports only when every
+			// service has a state.
 			next.State = v1.ServiceState_SERVICE_STATE_STOPPED
 		default:
 			continue

@@ -18,12 +18,11 @@ const (
 // choice is the mode that one service should have now.
 type choice struct {
 	mode daemon.Mode
-	// kept means that the service is not changed, whatever the set asks for.
-	// why is the explanation for operators.
+	// kept means that the service stays in its current mode, regardless of the set. why is
+	// the explanation for operators.
 	kept bool
 	why  string
-	// drains means that the service is draining. drained means that no session
-	// or message is left.
+	// drains means that the service is draining. drained means that its drain is complete.
 	drains, drained bool
 }
 
@@ -101,10 +100,9 @@ func frozenReason(asked request, is daemon.Mode) string {
 	return verb + ": " + asked.blocked.why
 }
 
-// servesUnmanaged reports whether services answer although this driver neither
-// started the daemon nor can take it over. In observe mode, a service that
-// answers belongs to the operator's own daemon. Starting a second copy would be
-// wrong.
+// servesUnmanaged reports whether services may answer from a daemon that the driver did
+// not start and cannot take over. If the config sets observe mode, that daemon is the
+// operator's own, and the agent must not start a second copy.
 func (w *worker) servesUnmanaged(seen daemon.Observation) bool {
 	if seen.Running || seen.Adoptable || !w.a.observes() || w.wanted.Runs() {
 		return false
@@ -118,10 +116,9 @@ func (w *worker) servesUnmanaged(seen daemon.Observation) bool {
 	return false
 }
 
-// keepQueue keeps a daemon running, with its ports closed, until it has
-// delivered the messages that are only on this host. If necessary it starts the
-// daemon for that. If the queue could not be counted, it may have messages,
-// unless the daemon was stopped on purpose.
+// keepQueue keeps a daemon running, with its ports closed, until its local queue is
+// empty. A stopped daemon with queued messages is started again. A queue of unknown
+// length counts as not empty, unless the daemon was stopped on purpose.
 func (w *worker) keepQueue(all choices, seen daemon.Observation) {
 	if seen.Adoptable || seen.Queued == nil && !seen.Running && !seen.Crashed || seen.Queued != nil && *seen.Queued == 0 {
 		return
@@ -182,9 +179,9 @@ func changesProcess(have, want daemon.Set) bool {
 	return false
 }
 
-// nextChangeMode returns how the next change is made. A process that started before
-// the gate was used, or before a service was added to the config, is replaced
-// once.
+// nextChangeMode returns the change mode for the next change. A daemon that uses the
+// gate needs one restart if its process lacks a service. This happens if the process
+// started before the gate was used, or before the service was added to the config.
 func (w *worker) nextChangeMode(seen daemon.Observation) v1.ChangeMode {
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE && seen.Partial {
 		return v1.ChangeMode_CHANGE_MODE_RESTART

@@ -21,8 +21,8 @@ import (
 // clients and load balancers notice the change. Then it refuses them. Near the
 // end, the remaining sessions are closed one by one.
 const (
-	// endWithin limits the time in which sessions are closed. It is the last
-	// tenth of the drain, but not more than this.
+	// endWithin limits the final phase of a drain, in which sessions are closed. That
+	// phase lasts a tenth of the drain timeout, but at most endWithin.
 	endWithin = 30 * time.Second
 	// countEvery is how often the sessions of a drain are counted.
 	countEvery = time.Second
@@ -112,8 +112,8 @@ func (w *worker) drain(s *service, asked request, is daemon.Service, now time.Ti
 	}
 	over := is.Sessions != nil && *is.Sessions == 0 || !now.Before(began.Began.Add(asked.delay+asked.timeout)) ||
 		w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_DRAINED
-	// Some drivers cannot refuse new sessions. Then it is enough that the
-	// driver was asked to.
+	// Some drivers cannot refuse new sessions. For them, a service counts as closed after
+	// a successful Set with the mode Closed.
 	closed := is.Mode == daemon.Closed || w.wanted[s.name] == daemon.Closed && w.retry.why == ""
 	return choice{mode: daemon.Closed, drains: true, drained: closed && over}
 }
@@ -137,8 +137,8 @@ func (w *worker) endSessions(ctx context.Context, t task, seen daemon.Observatio
 	}
 }
 
-// sharesPort reports whether another service stays open on a port of this one.
-// Then the agent cannot tell which service a connection belongs to.
+// sharesPort reports whether another service stays open on a port of s. Then the agent
+// cannot tell which service a connection belongs to.
 func (w *worker) sharesPort(s *service, all choices) bool {
 	for _, other := range w.services {
 		if other == s || all[other.name].mode != daemon.Open || all[other.name].drains {
@@ -153,8 +153,8 @@ func (w *worker) sharesPort(s *service, all choices) bool {
 	return false
 }
 
-// closeSessions ends at most that many sessions. If the driver can, it says goodbye in
-// the protocol; otherwise the connections are closed.
+// closeSessions ends sessions of s, up to the limit most. If the driver cannot end them
+// gracefully, closeSessions resets their TCP connections.
 func (w *worker) closeSessions(ctx context.Context, s *service, most int) error {
 	if ender, ok := w.driver.(daemon.SessionEnder); ok {
 		if err := ender.EndSessions(ctx, s.name, most); !errors.Is(err, errors.ErrUnsupported) {

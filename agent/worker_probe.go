@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// startTimeout is how long a service may start before it counts as failing.
+	// startTimeout is how long a service may take to start before it counts as failing.
 	startTimeout = 60 * time.Second
 	// quickProbe and slowProbe bound the pause between probes while a service starts.
 	quickProbe = 50 * time.Millisecond
@@ -44,10 +44,10 @@ type service struct {
 // resetProbes resets the probe state, because the service starts now.
 func (s *service) resetProbes() { s.since, s.next, s.failures = time.Now(), time.Time{}, 0 }
 
-// unproven reports whether a service may be broken because its port closes connections
-// without an answer. That is so if it has not answered since it started or failed. A
-// service that answered before refuses only this host, which connected too often or is
-// banned. Stalwart bans permanently, so a restart would change nothing there.
+// unproven reports whether probe.ErrClosed should count as a failed probe. It should if
+// the service has not answered since it started or failed. If the service has answered,
+// it probably refuses only this host, because of a rate limit or a ban. Stalwart is an
+// exception: its bans survive a restart, so ErrClosed never counts.
 func (s *service) unproven(was v1.ServiceState, err error) bool {
 	return errors.Is(err, probe.ErrClosed) && s.claim.GetDriver() != DriverStalwart &&
 		(was == v1.ServiceState_SERVICE_STATE_STARTING || was == v1.ServiceState_SERVICE_STATE_FAILING)
@@ -62,7 +62,7 @@ func (s *service) count(report *v1.ServiceReport, seen daemon.Observation) {
 }
 
 // reportServices probes each service, reports its state, and returns the pause until the
-// next call. It changes nothing.
+// next call. It does not change the daemon.
 func (w *worker) reportServices(ctx context.Context, t task, seen daemon.Observation, all choices) time.Duration {
 	pauses := make([]time.Duration, len(w.services))
 	var wait sync.WaitGroup
@@ -114,8 +114,8 @@ func (w *worker) nextReport(ctx context.Context, t task, s *service, seen daemon
 	return &v1.ServiceReport{State: draining, Detail: c.why}, w.a.cfg.ProbeInterval
 }
 
-// probe tests a service that should answer, or may answer, unless the next
-// probe is not due yet.
+// probe tests the endpoints of a service if its next probe is due. It returns the same
+// results as nextReport.
 func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation, c choice, observes bool) (*v1.ServiceReport, time.Duration) {
 	const (
 		stopped  = v1.ServiceState_SERVICE_STATE_STOPPED

@@ -12,8 +12,8 @@ import (
 const (
 	firstBackoff   = time.Second
 	longestBackoff = time.Minute
-	// stableAfter is how long a daemon must run without a change until the
-	// backoff starts again at firstBackoff.
+	// stableAfter is how long a daemon must run without a change before the backoff is
+	// reset to firstBackoff.
 	stableAfter = time.Minute
 )
 
@@ -49,15 +49,14 @@ func (r *retry) tried(want daemon.Set) {
 	r.notBefore = r.at.Add(backoff(r.tries))
 }
 
-// stable reports whether the last attempt succeeded and no other was needed for
-// stableAfter.
+// stable reports whether the last attempt succeeded, and was at least stableAfter ago.
 func (r *retry) stable() bool { return r.why == "" && time.Since(r.at) >= stableAfter }
 
 // reset allows the next attempt at once.
 func (r *retry) reset() { *r = retry{} }
 
-// backoff grows with the number of attempts. A part of it is random, so that
-// many hosts with the same failure do not retry at the same time.
+// backoff returns the pause after the given number of attempts. The pause has random
+// jitter, so that many hosts with the same failure do not retry at the same time.
 func backoff(tries int) time.Duration {
 	d := pause.Doubled(firstBackoff, longestBackoff, tries-1)
 	return d/2 + pause.Jitter(d/2)

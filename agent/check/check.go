@@ -26,8 +26,8 @@ import (
 const (
 	// DefaultInterval is the pause between checks.
 	DefaultInterval = 30 * time.Second
-	// Timeout limits one check. A server that lost its database often needs 15
-	// s to say so.
+	// Timeout limits one check. A server that lost its database often needs 15 seconds to
+	// return an error.
 	Timeout = 25 * time.Second
 	// FirstBackoff is the pause after a refused login. It doubles each time, up to
 	// MaxBackoff. Servers count refused logins for a day, and some count them
@@ -62,8 +62,8 @@ type Config struct {
 	User, PasswordFile string
 	// Interval is the pause between checks. Default: DefaultInterval.
 	Interval time.Duration
-	// Record is a file that stores whether the check has ever passed, so that a
-	// restarted agent knows it. If it is empty, nothing is stored.
+	// Record is the path of a file that tells a restarted agent whether the check has ever
+	// passed. If Record is empty, nothing is stored.
 	Record string
 	// Prober opens the sessions. Default: a new one.
 	Prober *probe.Prober

@@ -43,8 +43,8 @@ func loginEndpoints(services []*v1.ServiceClaim) []*v1.Endpoint {
 // still work.
 var errUnreachable = errors.New("no session for the check")
 
-// login uses the first endpoint that can be reached. The agent's probes report
-// the others.
+// login logs in at the first reachable endpoint. It skips unreachable endpoints, because
+// the agent's probes report them.
 func (c *Check) login(ctx context.Context, password string) error {
 	var err error
 	for _, e := range c.endpoints {
@@ -120,8 +120,8 @@ var failureCodes = []string{"[UNAVAILABLE]", "[CONTACTADMIN]", "[SERVERBUG]", "[
 // about the login or the server.
 var temporaryCodes = []string{"[INUSE]", "[LIMIT]", "[IN-USE]", "[LOGIN-DELAY]"}
 
-// classify returns the error that a failed command stands for. refused is the
-// error for any refusal without a known response code.
+// classify wraps the error of a failed command in ErrUnhealthy if the server is at
+// fault. It wraps a refusal without a known response code in refused, if not nil.
 func classify(err, refused error) error {
 	if errors.Is(err, probe.ErrTimeout) {
 		return fmt.Errorf("%w: %w", ErrUnhealthy, err)
@@ -168,8 +168,8 @@ func web(ctx context.Context, p *probe.Prober, e *v1.Endpoint, method, path, use
 	return err
 }
 
-// password returns the first line of the password file. It is empty if there is no
-// file.
+// password returns the first line of the password file. It returns "" if the config
+// names no file.
 func (c *Check) password() (string, error) {
 	if c.cfg.PasswordFile == "" {
 		return "", nil

@@ -11,8 +11,8 @@ import (
 	"github.com/google/renameio/v2"
 )
 
-// refusal is the record of a refused login on disk. An agent that restarts again and
-// again must not send the same password each time.
+// refusal is the on-disk record of a refused login. It keeps the backoff across restarts
+// of the agent, so that each restart does not send the wrong password again.
 type refusal struct {
 	// Config and Changed identify the login. Changed is the modification time of the
 	// password file.
@@ -46,8 +46,8 @@ func (c *Check) saveRefusal() error {
 	return nil
 }
 
-// loadRefusal continues the pause of an earlier agent process, if there is a record
-// of it.
+// loadRefusal restores the login backoff that an earlier agent process saved, unless the
+// config or the password file has changed.
 func (c *Check) loadRefusal() {
 	text, err := os.ReadFile(c.refusalFile())
 	var was refusal

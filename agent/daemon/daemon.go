@@ -2,10 +2,10 @@
 // run daemons on its host. A daemon is one server process, with its children,
 // that serves one or more services.
 //
-// The package owns the interface, and the errors that callers must handle. It
-// must not know members, assignments or probes. The packages below it are the
-// drivers and the code that they share. Begin reading at Driver; conformance
-// has tests for it that every driver must pass.
+// The package owns the interface, and the errors that callers must handle. It must not
+// know members, assignments or probes. The packages below it are the drivers and the
+// code that they share. Begin reading at Driver. Package conformance has the tests that
+// every driver must pass.
 package daemon
 
 import (
@@ -86,12 +86,11 @@ type Observation struct {
 	// Crashed is true if the daemon does not run although no Set stopped it:
 	// the daemon or its host failed. Its mail queue may still have messages.
 	Crashed bool
-	// Unfinished is true if an interrupted Set left something behind, such as an old
-	// process. It may have been interrupted in an earlier agent process. Set must be
-	// called again.
+	// Unfinished is true if an interrupted Set left something behind, such as an old process.
+	// That Set may have run in an earlier agent process. Set must be called again.
 	Unfinished bool
-	// Partial is true if the process cannot start all services that have ports. It is
-	// replaced when a missing service is wanted.
+	// Partial is true if the running process cannot serve some service that has ports.
+	// Starting such a service requires a new process.
 	Partial bool
 	// PID is the process that serves, or that could be taken over. 0 means
 	// unknown.
@@ -123,12 +122,12 @@ type Watcher interface {
 	Ended() <-chan struct{}
 }
 
-// SessionEnder is a driver that can end single sessions and say goodbye in
-// their protocol. For other drivers the agent closes the connections.
+// SessionEnder is a driver that can end single sessions gracefully, for example with an
+// IMAP BYE. For other drivers the agent closes the connections.
 type SessionEnder interface {
-	// EndSessions ends at most that many sessions of a service. It returns
-	// errors.ErrUnsupported if the daemon's config has no command for it; then
-	// the agent closes the connections.
+	// EndSessions ends sessions of a service, up to the limit most. It returns
+	// errors.ErrUnsupported if the daemon's config has no command for it; then the agent
+	// closes the connections.
 	EndSessions(ctx context.Context, service string, most int) error
 }
 
@@ -178,7 +177,7 @@ func (s Spec) CheckSet(want Set) error {
 	return nil
 }
 
-// Endpoints returns the endpoints of some services. Nil means all services.
+// Endpoints returns the endpoints of the named services, or of all if services is nil.
 func (s Spec) Endpoints(services []string) []*v1.Endpoint {
 	var found []*v1.Endpoint
 	for _, one := range s.Services {

@@ -168,9 +168,9 @@ func (s *Session) expectSilence(ctx context.Context) error {
 	return err
 }
 
-// refusesPlain reports whether a response is a TLS port's refusal of plain
-// HTTP. Some servers redirect to https instead. That proves something only if
-// TLS is configured, because others redirect on every port.
+// refusesPlain reports whether a response is a TLS port's refusal of plain HTTP. Some
+// servers redirect to https instead. Such a redirect counts only if the endpoint is
+// configured for TLS, because plain HTTP ports also redirect to https.
 func refusesPlain(a *Answer, implicit bool) bool {
 	to, err := a.Location()
 	return a.StatusCode == http.StatusBadRequest && (bytes.Contains(a.Content, []byte("HTTPS")) || bytes.Contains(a.Content, []byte("SSL"))) ||

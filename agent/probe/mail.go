@@ -43,7 +43,6 @@ var (
 	}
 )
 
-// readGreeting reads the greeting.
 func (s *Session) readGreeting() error {
 	var err error
 	if s.greeting, err = s.protocol.answer(s, ""); err != nil {
@@ -187,7 +186,7 @@ func readSMTP(s *Session, _ string) ([]string, error) {
 }
 
 // readPOP3 reads an answer in POP3. Of the commands used here, only CAPA has a
-// longer answer than one line.
+// multi-line answer.
 func readPOP3(s *Session, command string) ([]string, error) {
 	verdict, err := s.lines(func(string) bool { return true })
 	if err != nil || command != "CAPA" || !strings.HasPrefix(verdict[0], "+OK") {
@@ -202,7 +201,7 @@ func readSieve(s *Session, _ string) ([]string, error) {
 	return s.lines(func(line string) bool { return !strings.HasPrefix(line, `"`) })
 }
 
-// Close says goodbye, waits a short time for the answer, and closes the
+// Close sends QUIT or LOGOUT, waits a short time for the answer, and closes the
 // connection. The result of the probe is already known, so errors are ignored.
 func (s *Session) Close() {
 	defer s.disconnect()

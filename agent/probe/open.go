@@ -13,11 +13,10 @@ import (
 )
 
 const (
-	// greetingWait is how long a port that should use TLS may take to send a
-	// greeting in plain text instead.
+	// greetingWait is how long the probe waits for a plain-text greeting from a port that
+	// is configured for implicit TLS.
 	greetingWait = time.Second
-	// closeWait is how long a server may take to close a connection that it
-	// refuses.
+	// closeWait is how long the probe waits to see whether the server closes a new connection.
 	closeWait = 200 * time.Millisecond
 	// refusalTime is the part of the timeout that is reserved to find out why a
 	// port sends nothing.
@@ -79,10 +78,10 @@ func (p *Prober) open(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 // connect returns a session whose server is about to send its greeting. If the
 // port begins with TLS, the session uses TLS, whatever the setting says.
 //
-// A mail server sends a greeting first, but with implicit TLS it waits for the
-// client. So connect waits for a greeting. If none arrives, it sends the
-// protocol's goodbye command in plain text. A TLS port refuses that without
-// counting it as an attack, and a slow plain-text server knows the command.
+// A mail server sends a greeting first, but with implicit TLS it waits for the client.
+// So connect waits for a greeting. If none arrives, it sends the protocol's QUIT or
+// LOGOUT command in plain text. A TLS port refuses that without counting it as an
+// attack, and a slow plain-text server knows the command.
 func (p *Prober) connect(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	implicit := e.GetTls() == v1.Tls_TLS_IMPLICIT
 	if implicit && p.answeredAsConfigured(e) {
@@ -174,9 +173,9 @@ func (p *Prober) dialTLS(ctx context.Context, e *v1.Endpoint) (*Session, error) 
 	return s, nil
 }
 
-// openTLSAfterRefusal opens a TLS session with a port that has just refused plain text. If
-// the server closes the new connection before the client sends anything, it
-// refuses this host, not plain text.
+// openTLSAfterRefusal opens a TLS session with a port that has just refused plain text.
+// If the server closes the new connection before the client sends anything, the server
+// is blocking this host, and the first refusal was not about TLS.
 func (p *Prober) openTLSAfterRefusal(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	s, err := p.dial(ctx, e)
 	if err != nil {

@@ -5,7 +5,7 @@
 //   - It starts a TLS handshake only with a port that has refused plain text,
 //     or that has used TLS before. Plain text on a TLS port does no harm, but
 //     TLS on a plain-text port counts as an attack.
-//   - It sends only commands that the server knows, and says goodbye.
+//   - It sends only commands that the server knows, and ends with QUIT or LOGOUT.
 //   - If the `tls` setting is wrong, it reports the correct one and rarely
 //     connects again.
 //
@@ -36,9 +36,9 @@ var (
 	// ErrAnswer means that the answer does not belong to this service's
 	// protocol, or reports a failure.
 	ErrAnswer = errors.New("unexpected answer")
-	// ErrUnknown means that the probe cannot tell whether the service works. It
-	// must not count as a failure of the service. ErrClosed and ErrSetting are
-	// also ErrUnknown.
+	// ErrUnknown means that the probe cannot tell whether the service works. It must not
+	// count as a failure of the service. ErrClosed and ErrSetting errors also match
+	// ErrUnknown in errors.Is.
 	ErrUnknown = errors.New("the probe has no clear result")
 	// ErrSetting means that the endpoint's settings are wrong. TLSError is one
 	// example.
@@ -118,9 +118,8 @@ func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 	return err
 }
 
-// Forget deletes the knowledge about all endpoints, so that the next check of
-// each connects again. Call it after a restart of the daemon, because its
-// config may have changed.
+// Forget discards the stored results of all endpoints, including their backoffs. Call it
+// after a restart of the daemon, because the daemon's config may have changed.
 func (p *Prober) Forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

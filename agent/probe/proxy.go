@@ -8,10 +8,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// proxyHeader returns the PROXY protocol's header for a connection. It never
-// has an invented client address. Version 2 has the command LOCAL for that.
-// Version 1 has UNKNOWN, but Postfix refuses it, so the header has the
-// connection's own addresses.
+// proxyHeader returns the PROXY protocol header for a probe's connection. A probe
+// forwards no client, so version 2 uses the command LOCAL. Version 1 has UNKNOWN for
+// this case, but Postfix refuses it, so version 1 uses the connection's own addresses.
 func proxyHeader(version v1.ProxyProtocol, conn net.Conn) string {
 	switch version {
 	case v1.ProxyProtocol_PROXY_PROTOCOL_V1:

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// goodbye is the timeout for ending a session politely.
+	// goodbye is the timeout of the QUIT or LOGOUT command.
 	goodbye = time.Second
 	// maxLine limits the length of a server's line.
 	maxLine = 16 << 10
@@ -89,7 +89,7 @@ func (s *Session) Encrypted() bool { return s.conn != s.raw }
 // peek waits for the server's first byte, but not longer than wait.
 func (s *Session) peek(ctx context.Context, wait time.Duration) (byte, error) {
 	_ = s.raw.SetReadDeadline(time.Now().Add(wait))
-	if ctx.Err() != nil { // the new deadline has replaced the one that ended the reads
+	if ctx.Err() != nil { // the line above may have overwritten the deadline set on cancellation
 		return 0, context.Cause(ctx)
 	}
 	b, err := s.in.Peek(1)

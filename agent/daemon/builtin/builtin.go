@@ -3,8 +3,8 @@
 // greeting in each protocol, count sessions and drain. They are for `roster
 // dev` and for tests, and store no mail.
 //
-// The claims say how the daemon changes: live, overlap (all sessions are
-// closed) or restart (all ports are closed for a while too).
+// The driver simulates the change mode in the claims. With overlap, a change closes all
+// sessions. With restart, it also closes all ports during the start delay.
 package builtin
 
 import (
@@ -31,7 +31,7 @@ type Driver struct {
 	started time.Time
 	ended   chan struct{}
 	detail  string
-	// running counts the goroutines of listeners and sessions; Close waits.
+	// running counts the goroutines of listeners and sessions. Close waits for them.
 	running sync.WaitGroup
 
 	// startDelay delays the opening of ports after each start.
@@ -143,7 +143,7 @@ func (d *Driver) Ended() <-chan struct{} {
 	return nil
 }
 
-// EndSessions closes connections.
+// EndSessions closes connections of the named service, up to the limit most.
 func (d *Driver) EndSessions(_ context.Context, name string, most int) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -33,8 +33,8 @@ func (ses *session) run() {
 	}
 }
 
-// lines sends a greeting, and answers every command with other until the client
-// sends the last command.
+// lines runs a minimal line-based protocol after sending greeting. It answers the
+// command `last` with `bye` and returns. It answers all other commands with `other`.
 func (ses *session) lines(greeting, last, bye, other string) {
 	for line := range ses.commands(greeting) {
 		if strings.EqualFold(line, last) {

@@ -90,7 +90,6 @@ func (s *service) change(mode daemon.Mode) {
 	s.mode = mode
 }
 
-// closeSessions closes all sessions.
 func (s *service) closeSessions() {
 	for ses := range s.sessions {
 		_ = ses.conn.Close()

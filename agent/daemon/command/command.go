@@ -2,10 +2,10 @@
 // that change its services, and those that count sessions or messages. It also
 // manages the record and the log in the daemon's folder.
 //
-// Every command has a timeout. At the timeout, its child processes are killed
-// too. It gets only a few of the agent's environment variables. The package
-// must not know how a daemon is started. Begin reading at Runner. All methods
-// are safe for concurrent use. Linux only.
+// Every command has a timeout. At the timeout, its child processes are killed too. A
+// command gets only a few of the agent's environment variables. The package must not
+// know how a daemon is started. Begin reading at Runner. All methods are safe for
+// concurrent use. Linux only.
 package command
 
 import (
@@ -38,7 +38,7 @@ type Runner struct {
 	Spec daemon.Spec
 	// Env is added to the agent's PATH, HOME, LANG and TZ.
 	Env map[string]string
-	// PassEnv names more variables of the agent that commands get.
+	// PassEnv names additional environment variables that commands inherit from the agent.
 	PassEnv []string
 	// Within is the timeout of each command. Default: DefaultWithin.
 	Within time.Duration
@@ -84,9 +84,9 @@ func (r Runner) Run(ctx context.Context, argv []string, env ...string) error {
 func (r Runner) command(ctx context.Context, argv, env []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // from this host's own config
 	cmd.Dir, cmd.Env = r.Spec.Dir, r.Environment(env...)
-	// The command gets its own session. Processes that it leaves behind survive
-	// the agent, and signals to the agent's process group do not reach them. At
-	// the timeout the whole group is killed.
+	// The command gets its own Unix session. Processes that it leaves behind survive the
+	// agent, and signals to the agent's process group do not reach them. At the timeout
+	// the whole group is killed.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second

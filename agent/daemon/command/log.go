@@ -25,7 +25,7 @@ func (r Runner) OpenLog() (*os.File, error) {
 	return os.OpenFile(r.LogPath(), os.O_CREATE|os.O_RDWR|os.O_APPEND|unix.O_NOFOLLOW, 0o640) //nolint:gosec // a group may read logs
 }
 
-// RotateLog renames a large log, and replaces the previous one.
+// RotateLog renames a large log to output.log.1, replacing any file of that name.
 func (r Runner) RotateLog() error {
 	info, err := os.Lstat(r.LogPath())
 	if err != nil || info.Size() < longestLog {

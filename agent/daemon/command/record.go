@@ -13,8 +13,8 @@ import (
 
 const recordFile = "daemon.json"
 
-// ReadRecord reads the record that WriteRecord wrote into v. It leaves v
-// unchanged if there is no record.
+// ReadRecord decodes the daemon's record into v. It leaves v unchanged if there is no
+// record.
 func (r Runner) ReadRecord(v any) error {
 	path := filepath.Join(r.Spec.Dir, recordFile)
 	text, err := os.ReadFile(path)

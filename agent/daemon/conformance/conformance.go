@@ -29,9 +29,8 @@ type Subject struct {
 	// that the driver can take it over. It must stop the daemon at the end of
 	// the test. Nil means that the driver cannot take over daemons.
 	ByHand func(t *testing.T)
-	// Variant tells the function that Agent gets how to open the same driver in
-	// another process, which is then killed. Empty means that this is not
-	// possible.
+	// Variant is passed to the open function of Agent, which opens the same driver in a
+	// child process. If Variant is empty, the test that kills this process is skipped.
 	Variant string
 	// Dial connects to the services like a client. Default: a connection from
 	// this host.

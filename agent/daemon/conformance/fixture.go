@@ -134,7 +134,7 @@ func (t *fixture) refuses(services ...*v1.ServiceClaim) {
 	}
 }
 
-// counts waits until the driver reports that number of sessions of a service.
+// counts waits until the driver's session count for s equals want.
 func (t *fixture) counts(s *v1.ServiceClaim, want uint32) {
 	t.Helper()
 	t.eventually(fmt.Sprintf("%d sessions of %s", want, s.GetName()), func() error {

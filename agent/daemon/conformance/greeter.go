@@ -29,19 +29,19 @@ const (
 
 // Simulated faults of a greeter.
 const (
-	// ExitsAtOnce makes it print a message and exit with status 7.
+	// ExitsAtOnce makes the greeter print a message and exit with status 7.
 	ExitsAtOnce = "exits at once"
-	// IgnoresTERM makes it ignore SIGTERM, so that only SIGKILL ends it.
+	// IgnoresTERM makes the greeter ignore SIGTERM, so that only SIGKILL ends it.
 	IgnoresTERM = "ignores TERM"
-	// LeavesChild makes it start a child that listens on its ports and keeps
-	// running after it.
+	// LeavesChild makes the greeter start a child process that listens on the ports and
+	// outlives the greeter.
 	LeavesChild = "leaves a child"
-	// NeverListens makes it run without opening a port.
+	// NeverListens makes the greeter run without opening a port.
 	NeverListens = "never listens"
 )
 
-// GreeterEnv returns the environment that makes a test binary with Greeter a
-// mail server for some services.
+// GreeterEnv returns the environment variables that tell Greeter to serve the given
+// services, and to simulate the given fault.
 func GreeterEnv(services []*v1.ServiceClaim, fault string) map[string]string {
 	var places []string
 	for _, s := range services {

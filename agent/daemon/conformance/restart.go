@@ -29,8 +29,8 @@ func survivesReopen(t *fixture) {
 	session.expectClosed()
 }
 
-// interrupted stops Set after different times and replaces the driver. It
-// checks that the next Set repairs what was left.
+// interrupted cancels Set after various delays, and reopens the driver each time. It
+// checks that the next Set recovers from the unfinished change.
 func interrupted(t *fixture) {
 	other := t.all(daemon.Open)
 	if len(other) > 1 {
@@ -107,8 +107,8 @@ func (t *fixture) reopen() {
 	t.driver = t.Open(t.T)
 }
 
-// agentKilled kills agents while they change the daemon, and checks that the
-// next agent repairs what they left.
+// agentKilled kills agents while they change the daemon, and checks that the next agent
+// recovers from the unfinished change.
 func agentKilled(t *fixture) {
 	if t.Variant == "" {
 		t.Skip("this driver does not open in a process of its own")

@@ -79,8 +79,8 @@ const (
 	settleWithin = 5 * time.Second
 )
 
-// errRuns means that the daemon was running after all. The next Set takes it
-// over.
+// errRuns means that Start found the daemon already running. The next Set takes the
+// daemon over.
 var errRuns = errors.New("`status` said that the daemon does not run, and now says that it does: nothing was started")
 
 // Start runs the start script. It saves the record first, so that the next

@@ -16,9 +16,9 @@ const (
 	DefaultAnswerWithin = 10 * time.Second
 )
 
-// Scripts are the commands that run a daemon. They run without a shell. Their
-// first word is the path of a program, or a name in PATH. A script may be
-// called again after any other, and while another one still runs.
+// Scripts are the commands that run a daemon. They run without a shell. Their first word
+// is the path of a program, or a name in PATH. The driver may call the scripts
+// repeatedly, in any order, and concurrently.
 //
 // All scripts get ROSTER_DAEMON, as owner/name, and ROSTER_INSTANCE. The
 // instance is a or b, and differs between two processes that run at the same

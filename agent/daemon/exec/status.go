@@ -45,9 +45,9 @@ func (r *runner) Look(ctx context.Context, i supervisor.Instance) (supervisor.In
 	return i, id.PID != 0, err
 }
 
-// confirmedStatus runs the status script. If it reports "not running", confirmedStatus runs
-// it again after a pause, because that may happen during a reload or while a
-// new process replaces the old one.
+// confirmedStatus runs the status script, and repeats it after a pause if the result is
+// "not running". That result can be temporary during a reload, or while a new process
+// replaces the old one.
 func (r *runner) confirmedStatus(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
 	now, runs, err := r.status(ctx, i)
 	if err != nil || runs || r.history().stopped == i.Name {
@@ -97,7 +97,7 @@ func (r *runner) Find(ctx context.Context, _ *supervisor.Instance) (*supervisor.
 	return nil, nil
 }
 
-// ExitReason returns a sentence that says where the operator finds the reason.
+// ExitReason returns a sentence that refers the operator to the logs.
 func (r *runner) ExitReason(context.Context, supervisor.Instance) string {
 	return "`status` says that the daemon does not run; see the daemon's own log, or " + r.commands.LogPath()
 }
@@ -139,8 +139,8 @@ type statusHistory struct {
 	// program is the path of the daemon's executable. It is empty if the script
 	// printed no pid.
 	program string
-	// stopped is the name of an instance that certainly does not run: the
-	// script reported that twice, or after a stop.
+	// stopped names an instance that is known not to run: the status script reported "not
+	// running" twice, or once after the stop script.
 	stopped string
 	// gone is the start time of the instance that ended last.
 	gone time.Time

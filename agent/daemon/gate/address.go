@@ -9,8 +9,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// address is a port that the table can close, at one IP address of this host.
-// Without an IP address, it means all of them.
+// address is a port that the table can close, at one IP address of this host. Without an
+// IP address, it means the port at every address of this host.
 type address = netip.AddrPort
 
 // overlap reports whether two addresses have a port and an IP address in common.
@@ -53,8 +53,8 @@ func (p addresses) of(endpoints ...*v1.Endpoint) []address {
 	return all
 }
 
-// below returns the endpoints where the modes of all services are lower than
-// limit.
+// below returns the endpoints at which every service has a mode lower than limit. The
+// order is Absent < Closed < Open, so below(Open, want) returns the endpoints to close.
 func (p addresses) below(limit daemon.Mode, want daemon.Set) []*v1.Endpoint {
 	var below []*v1.Endpoint
 	var rest []address
@@ -72,9 +72,9 @@ func (p addresses) below(limit daemon.Mode, want daemon.Set) []*v1.Endpoint {
 	})
 }
 
-// ended returns the endpoints whose last service was stopped by this change.
-// Sessions at other closed endpoints began while the table was missing, and may
-// continue.
+// ended returns the endpoints at which all services are Absent in want, but were not in
+// before. The caller resets the sessions there. Sessions at endpoints that were already
+// Absent began while the table was missing, and may continue.
 func (p addresses) ended(before, want daemon.Set) []*v1.Endpoint {
 	now := p.below(daemon.Closed, want)
 	if before == nil {

@@ -1,6 +1,6 @@
-// Package gate starts and stops services without a change of the daemon. The
-// daemon keeps the ports of all its services open, and nftables rules refuse
-// new connections to the services that are not wanted. Open sessions continue.
+// Package gate starts and stops services without reconfiguring the daemon. The daemon
+// keeps the ports of all its services open, and nftables rules refuse new connections to
+// the services that are not wanted. Open sessions continue.
 //
 // The package owns the nftables table, and a driver that wraps any other
 // driver. It must not know what that driver runs. The rules are in the kernel,
@@ -24,10 +24,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// New returns a driver that runs a daemon with an inner driver, and opens and
-// closes its services in the table. While any service is wanted, the inner
-// driver must keep all services with endpoints open. It controls services
-// without endpoints itself.
+// New returns a driver that runs a daemon with an inner driver, and opens and closes its
+// services in the table. While any service is wanted, the inner driver must keep all
+// services with endpoints open. Only the inner driver controls services without endpoints.
 //
 // Services that share an endpoint, such as JMAP and WebDAV on one port, are
 // open while one of them is wanted, unless the inner driver is a
@@ -105,10 +104,10 @@ func (d *driver) innerSet(want daemon.Set, closed []*v1.Endpoint) daemon.Set {
 	return all
 }
 
-// keepPartial does not ask the inner driver for services that its process lacks
-// until one of them is wanted. The process may be older than the gate or than
-// the config. It may be replaced only when a missing service starts, because
-// members limit how many nodes do that at once.
+// keepPartial changes the inner driver's set, all, to avoid an unplanned restart. A
+// process that is older than the gate or the config may lack some services. Opening them
+// would replace the process, so they stay off until one of them is wanted. Members plan
+// that start, and limit how many nodes restart at once.
 func (d *driver) keepPartial(want, all daemon.Set) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -25,10 +25,9 @@ func (c closedAddresses) covers(p address) bool {
 	return here || everywhere
 }
 
-// The chain uses the prerouting hook, because an input chain does not see ports
-// that the host forwards to containers. It tests TCP flags instead of
-// connection tracking: when tracking begins, it would treat open sessions as
-// new ones.
+// The chain uses the prerouting hook, because an input chain does not see ports that the
+// host forwards to containers. The rules recognize new connections by their TCP flags.
+// Connection tracking, when first enabled, would treat existing sessions as new.
 var rules = template.Must(template.New("").Parse(`# Written by the Roster agent, which replaces it.
 table inet {{.Name}}
 delete table inet {{.Name}}

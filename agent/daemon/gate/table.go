@@ -34,9 +34,9 @@ type Table struct {
 	changing sync.Mutex
 }
 
-// Open returns the table of the agent with that data folder. daemons are the
-// daemons that use it. Open changes nothing. The next change of the table
-// removes the addresses of daemons that are not in this list.
+// Open returns the table of the agent whose data folder is dir. daemons names the
+// daemons that use the table. Open changes nothing. The next change of the table removes
+// the addresses of all other daemons.
 func Open(dir string, daemons []string) *Table {
 	return &Table{name: tableName(dir), file: filepath.Join(dir, "gate.nft"), daemons: daemons}
 }
@@ -50,9 +50,8 @@ func tableName(dir string) string {
 	return fmt.Sprintf("%s_%08x", usualName, crc32.ChecksumIEEE([]byte(filepath.Clean(dir))))
 }
 
-// set closes these addresses for a daemon and opens all its others in one
-// transaction. If the table was deleted, set also restores the closed addresses of
-// other daemons.
+// set replaces the closed addresses of a daemon in one transaction. If the table was
+// deleted, set first restores the closed addresses of other daemons from the file.
 func (t *Table) set(ctx context.Context, daemon string, closed []address) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()

@@ -41,10 +41,10 @@ func Names() []string {
 	return names
 }
 
-// Apply adds the settings of the named preset to a daemon's config, and reports
-// whether the preset exists. If the config names no driver, it is the one whose
-// section the config has, or else systemd if systemd booted this host, or else
-// process. schema describes a daemon's config.
+// Apply adds the settings of the named preset to a daemon's config, and reports whether
+// the preset exists. If the config names no driver, Apply chooses the driver that has a
+// section in the config. Without a section, it chooses systemd if booted is true, and
+// otherwise process. schema describes a daemon's config.
 func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool {
 	file := path.Join(folder, d.GetPreset()+".yaml")
 	text, err := files.ReadFile(file)
@@ -78,8 +78,8 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 	return true
 }
 
-// fill copies the fields that to does not have. It does not merge lists or
-// maps.
+// fill sets each unset field of `to` to its value in `from`. It merges nested messages,
+// but not lists or maps.
 func fill(to, from protoreflect.Message) {
 	from.Range(func(f protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {

@@ -32,8 +32,8 @@ func (r *runner) Find(_ context.Context, last *Instance) (*Instance, error) {
 	if id.Environment("ROSTER_INSTANCE") == "b" {
 		i.Name = "b" // it was started by an agent whose data folder was lost
 	}
-	// The process must still be alive. Otherwise a later process with the same
-	// pid may have given a part of this data.
+	// Check that the process is still alive. If it has ended, some of the data above may
+	// come from a new process with the same pid.
 	if !id.Alive() {
 		return nil, nil
 	}

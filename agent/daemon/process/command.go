@@ -35,7 +35,7 @@ type Command struct {
 	// ROSTER_SERVICES. A change of the services does not restart it.
 	Fixed bool
 
-	// The fields below are for drivers that use this one.
+	// The fields below are for drivers that build on this package, such as stalwart.
 
 	// Arguments, if set, is called before each start, after `prepare`. Its
 	// results are added to `argv` and to the environment.
@@ -47,7 +47,7 @@ type Command struct {
 	Settle func(context.Context, Instance) error
 }
 
-// Instance is one process of a daemon. The functions of a Command get it.
+// Instance is one process of a daemon. It is passed to Arguments and Settle.
 type Instance = supervisor.Instance
 
 // Check returns all mistakes in the command, with the keys of the agent's

@@ -1,9 +1,8 @@
-// Package process is a driver that runs a daemon as a process of this host. The
-// process has its own session, so it keeps running when the agent ends. Its pid
-// and start time are written to disk before the daemon's program starts. So a
-// restarted agent finds the process and never starts a second copy. The driver
-// can also find a daemon that it did not start, by its ports or a pid file, and
-// take it over without a restart.
+// Package process is a driver that runs a daemon as a process of this host. The process
+// has its own Unix session, so it keeps running when the agent ends. Its pid and start
+// time are written to disk before the daemon's program starts. So a restarted agent
+// finds the process and never starts a second copy. The driver can also find a daemon
+// that it did not start, by its ports or a pid file, and take it over without a restart.
 //
 // The package owns the processes that it started or took over, and never
 // signals any other. Package supervisor decides when they start and end. This
@@ -82,8 +81,7 @@ type runner struct {
 	command  Command
 	commands command.Runner
 
-	// life ends with Close. It stops the goroutines that wait for the end of a
-	// process.
+	// Close cancels life, which stops the goroutines that wait for processes to exit.
 	life     context.Context
 	close    context.CancelFunc
 	watchers sync.WaitGroup

@@ -75,8 +75,8 @@ func (r *runner) launch(argv, env []string, i Instance, save func(Instance) erro
 		Path: "/bin/sh", Args: append([]string{"sh", "-c", startScript, "sh"}, argv...),
 		Dir: r.commands.Spec.Dir, Env: r.commands.Environment(env...),
 		Stdout: out, Stderr: out, ExtraFiles: []*os.File{wait},
-		// With its own session, the process does not get signals to the agent's
-		// process group.
+		// In its own Unix session, the process does not receive signals that are sent to the
+		// agent's process group.
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
 	}
 	if err := cmd.Start(); err != nil {

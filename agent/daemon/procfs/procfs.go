@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// ID identifies one process permanently. The kernel reuses pids, but not a pid
-// with the same start time and boot.
+// ID identifies one process permanently. The kernel reuses pids, but the combination of
+// pid, start time and boot id is unique.
 type ID struct {
 	PID int `json:"pid"`
 	// Start is the start time of the process, in clock ticks since boot.
@@ -49,9 +49,9 @@ func (id ID) Began() time.Time {
 	return bootTime().Add(time.Duration(id.Start) * time.Second / ticksPerSecond) //nolint:gosec // below the uptime
 }
 
-// Family returns the living processes that belong to this one: first the
-// process itself, then its descendants and the members of its session. They may
-// still run after the process has ended.
+// Family returns the process itself, then its descendants and the other processes in its
+// Unix session. It omits processes that have ended. The rest of the family may outlive
+// the process.
 func (id ID) Family() []ID {
 	if id.Boot != bootID() {
 		return nil
@@ -74,8 +74,8 @@ func (id ID) Family() []ID {
 			add(child)
 		}
 	}
-	// The id of a session is the pid of its first process. If another process
-	// has that pid now, the session belongs to that one.
+	// The id of a session is the pid of its first process. If another process has that pid
+	// now, the session belongs to that other process.
 	leader, err := readStat(id.PID)
 	if err == nil && leader.id() != id {
 		return nil
@@ -109,8 +109,8 @@ func (id ID) Parent() (ID, error) {
 	return Find(s.parent)
 }
 
-// Environment returns a variable from the process's initial environment. It
-// returns "" if the variable was not set, or if this process may not read it.
+// Environment returns a variable from the process's initial environment. It returns ""
+// if the variable was not set, or if the caller may not read it.
 func (id ID) Environment(key string) string {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", id.PID))
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"strings"
 )
 
-// ErrOtherProgram means that a process runs another program than the one in
-// question.
+// ErrOtherProgram means that a process does not run the expected program.
 var ErrOtherProgram = errors.New("it runs another program")
 
 // Runs returns nil if the process runs the program of a command. The program is
@@ -76,8 +75,8 @@ func sameFile(x, y string) bool {
 	return err == nil && os.SameFile(a, b)
 }
 
-// Program returns the path of the process's executable, even if the file was
-// replaced since. It returns "" if this process may not read it.
+// Program returns the path of the process's executable, even if the file was replaced
+// since. It returns "" if the caller may not inspect the process.
 func (id ID) Program() string {
 	path, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", id.PID))
 	if err != nil {

@@ -15,10 +15,10 @@ import (
 // quickly.
 const lookupTimeout = time.Second
 
-// Addresses returns the addresses of this host that an endpoint's host name
-// stands for. It returns nothing if there is none, for example with address
-// translation, without DNS, or if /etc/hosts maps the name to 127.0.1.1. Then
-// the endpoint means every address except loopback.
+// Addresses returns the addresses of this host that an endpoint's host name stands for.
+// It returns nothing if there is none, for example with address translation, without
+// DNS, or if /etc/hosts maps the name to 127.0.1.1. Callers then match the endpoint's
+// port at every address except loopback.
 func Addresses(host string) []netip.Addr {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
@@ -43,8 +43,8 @@ func Addresses(host string) []netip.Addr {
 	return here
 }
 
-// Among returns the sockets that are at one of the endpoints. With it, one list
-// from the kernel can serve several calls; the list is long on a busy host.
+// Among returns the sockets that are at one of the endpoints. It lets callers reuse one
+// socket list, which is expensive to get on a busy host.
 func Among(all []Socket, endpoints []*v1.Endpoint) []Socket {
 	// Each host is resolved once, and only if a socket has the endpoint's port.
 	resolved := make(map[string][]netip.Addr)

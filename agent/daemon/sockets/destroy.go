@@ -12,10 +12,9 @@ import (
 
 const sockDestroy = 21 // SOCK_DESTROY of linux/sock_diag.h
 
-// Destroy closes at most that many established connections at the endpoints,
-// and returns how many it closed. The daemon and the client both get a
-// connection reset. It needs CAP_NET_ADMIN and a kernel with
-// CONFIG_INET_DIAG_DESTROY.
+// Destroy closes established connections at the endpoints, up to the limit most, and
+// returns how many it closed. The daemon and the client both get a connection reset. It
+// needs CAP_NET_ADMIN and a kernel with CONFIG_INET_DIAG_DESTROY.
 func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// State of a socket, as in linux/tcp_states.h.
+// State is the state of a TCP socket, as in linux/tcp_states.h.
 type State byte
 
 // States that this package uses.
@@ -53,8 +53,8 @@ func At(state State, endpoints []*v1.Endpoint) ([]Socket, error) {
 	return Among(all, endpoints), err
 }
 
-// Held reports whether a process has one of the sockets open. It returns false
-// if this process may not read that one's descriptors.
+// Held reports whether a process has one of the sockets open. It returns false if the
+// caller may not read the file descriptors of that process.
 func Held(pid int, all []Socket) bool {
 	dir := fmt.Sprintf("/proc/%d/fd", pid)
 	entries, err := os.ReadDir(dir)

@@ -39,8 +39,8 @@ type api struct {
 	*login
 }
 
-// askAgainAfter is how long a refused password is not sent again. Stalwart bans
-// an address after 100 refused logins in a day.
+// askAgainAfter is the pause before a refused password is sent again. Stalwart bans an
+// address after 100 refused logins in a day.
 const askAgainAfter = time.Hour
 
 // login has the credentials for the management API.
@@ -55,8 +55,8 @@ type login struct {
 	at      time.Time
 }
 
-// password returns ErrRefused if Stalwart refused the current password a short
-// time ago.
+// password reads the password file. It returns ErrRefused if Stalwart refused the same
+// password less than askAgainAfter ago.
 func (l *login) password() (string, error) {
 	password, err := readPassword(l.passwordFile)
 	l.mu.Lock()

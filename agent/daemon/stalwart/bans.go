@@ -24,12 +24,12 @@ type Bans struct {
 	Banned []netip.Addr
 	// Exposed has the addresses that can be banned.
 	Exposed []netip.Addr
-	// Fix has the commands that protect them. The operator runs them on this
-	// host.
+	// Fix has shell commands that exempt the Exposed addresses from bans. The operator
+	// runs the commands on this host.
 	Fix []string
 }
 
-// Bans asks Stalwart and changes nothing.
+// Bans returns the ban status of this host's addresses. It changes nothing.
 func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 	a := d.api(d.currentProcess(ctx))
 	allowed, blocked, err := d.version.allowed(ctx, a)

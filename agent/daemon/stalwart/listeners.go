@@ -94,7 +94,7 @@ func missingListeners(all []listener, services []*v1.ServiceClaim, anyAddress bo
 }
 
 // closedListeners returns the listeners whose services are all closed. It ignores
-// listeners without a service of Roster's.
+// listeners that no configured service uses.
 func closedListeners(all []listener, services []*v1.ServiceClaim, open []string) []listener {
 	return slices.DeleteFunc(slices.Clone(all), func(l listener) bool {
 		here, opened := l.services(services, open)

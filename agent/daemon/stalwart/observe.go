@@ -96,8 +96,8 @@ func (d *Driver) observeBlocked(ctx context.Context, a api, o *daemon.Observatio
 	return err
 }
 
-// mode returns the mode of a service that is switched inside the process. If
-// the service is off, the mode is Closed or Absent, as in the wanted set.
+// mode returns the mode of a service that the running process can turn on and off. A
+// service that is off is Absent if the wanted set says so, and otherwise Closed.
 func (d *Driver) mode(service string, on bool) (is daemon.Mode, wanted bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

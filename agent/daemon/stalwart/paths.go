@@ -108,9 +108,9 @@ func (v v015) switchPaths(ctx context.Context, a api) error {
 	if len(values) == 0 {
 		return nil
 	}
-	// Stored settings are later read as the current ones, so they must take
-	// effect. The first reload finds errors in other settings before anything
-	// is written. After that, a newer set must not interrupt the change.
+	// The driver assumes that stored settings are in effect, so the write below must be
+	// followed by a successful reload. Reload once first, to find errors in other
+	// settings. Then ignore cancellation, so that a newer set cannot interrupt the change.
 	if err := a.reload(ctx); err != nil {
 		return err
 	}
@@ -144,9 +144,9 @@ func (v v016) refused(ctx context.Context, a api) ([]string, error) {
 	return refused, nil
 }
 
-// switchPaths changes this node's rules in the cluster's shared list. If two
-// nodes write at the same time, one of them loses its rules. It notices that
-// later and writes them again.
+// switchPaths changes this node's rules in the cluster's shared list. If two nodes write
+// at the same time, one of them loses its rules. That node's agent notices the loss
+// later, and writes the rules again.
 func (v v016) switchPaths(ctx context.Context, a api) error {
 	open := v.opened(v.spec.Names())
 	host, err := v.hostname()
@@ -182,8 +182,8 @@ func (v v016) switchPaths(ctx context.Context, a api) error {
 		return nil
 	}
 	otherwise := cmp.Or(before.text("else"), "200")
-	// As with 0.15, stored settings are later read as the current ones. So
-	// check first whether new settings can take effect.
+	// The driver assumes that stored settings are in effect. So check that a reload works
+	// before writing anything.
 	if err := a.applySettings(ctx); err != nil {
 		return err
 	}

@@ -126,12 +126,11 @@ func (d *Driver) arguments(ctx context.Context, i process.Instance) (argv, env [
 // deliveries is Stalwart's metric for connections to other servers.
 const deliveries = "delivery_active_connections"
 
-// settleWithin is how long settle waits for open work.
+// settleWithin is how long settle waits for connections and deliveries to finish.
 const settleWithin = 10 * time.Second
 
-// settle waits, for a limited time, until a process has no SMTP or HTTP
-// connection and no delivery. Stalwart refuses a message that is still being
-// received when it ends.
+// settle waits, for a limited time, until a process has no SMTP or HTTP connection and no
+// delivery. When Stalwart shuts down, it refuses the messages that it is still receiving.
 func (d *Driver) settle(ctx context.Context, i process.Instance) error {
 	within, cancel := context.WithTimeout(ctx, settleWithin)
 	defer cancel()

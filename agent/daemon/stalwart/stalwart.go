@@ -2,21 +2,20 @@
 // 0.16. One Stalwart process serves all services. Begin reading at Driver.Set.
 //
 // Each process has the listeners of all its services, and one on loopback for
-// management. With package gate around this driver, a change of the services
-// restarts nothing. Without gate, it needs a new process, which takes over from
-// the old one on the same ports. If only one process can use the store (RocksDB
-// or SQLite), Stalwart must restart instead.
+// management. With package gate around this driver, a change of the services restarts
+// nothing. Without the gate, a change needs a new process, which takes over from the old
+// one on the same ports. If only one process can use the store (RocksDB or SQLite),
+// Stalwart must restart instead.
 //
-// Version 0.15 reads listeners from a file. The driver never changes the
-// operator's file. It writes its own file with the operator's settings and the
-// ones that it needs, and starts Stalwart with that. Changes from Stalwart's
-// own web page stay in that file until the operator's file changes. Version
-// 0.16 has listeners and roles in its database. The driver creates the missing
-// ones there before a process starts, and changes only those that it created.
+// Version 0.15 reads listeners from a file. The driver never changes the operator's
+// file. It writes its own file with the operator's settings and Roster's additions, and
+// starts Stalwart with this file. Changes made in Stalwart's web interface stay in that
+// file until the operator's file changes. Version 0.16 has listeners and roles in its
+// database. The driver creates the missing ones there before a process starts, and
+// changes only those that it created.
 //
-// Outbound SMTP is a queue runner without a port. In 0.15 the driver switches
-// it for each node. In 0.16 that is not possible, so it is always on; see
-// Facts.
+// Outbound SMTP is a queue runner without a port. In 0.15 the driver turns it on or off
+// for each node. Version 0.16 cannot do that, so outbound SMTP is always on; see Facts.
 //
 // The package owns Stalwart's processes, through package process. It must not
 // know members, assignments or probes. It never sends SIGHUP, which kills
@@ -50,8 +49,8 @@ import (
 // A second process that takes over uses the next port.
 const DefaultManagementPort = 18080
 
-// runner is an extra service for package process. It stands for the process
-// itself, which must run if any service is wanted.
+// runner is the name of a placeholder service that is passed to package process. It is
+// Open whenever any real service is wanted, which keeps the process running.
 const runner = "stalwart"
 
 // Driver runs one Stalwart.
@@ -65,11 +64,11 @@ type Driver struct {
 	login    *login
 	facts    Facts
 	uid, gid int
-	// onePort is true if JMAP and WebDAV have the same endpoints. Then they are
-	// switched by path.
+	// onePort is true if JMAP and WebDAV have the same endpoints. The driver then opens
+	// and closes them with rules for their URL paths.
 	onePort bool
 
-	// sends is true if the wanted set includes outbound SMTP.
+	// sends is true if the process should deliver mail to other servers.
 	sends atomic.Bool
 	// started is true if the last Set started a new process. That process
 	// already has the wanted settings.
@@ -117,9 +116,9 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	if err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
-	// Package process does not manage outbound SMTP, because that is switched
-	// inside the process. The service runner keeps the process running if only
-	// outbound SMTP is wanted.
+	// Hide outbound SMTP from package process, because switching it needs no new process.
+	// The placeholder service (see runner) keeps the process running if only outbound SMTP
+	// is wanted.
 	all := spec
 	all.Services = append(slices.Clone(spec.Services), &v1.ServiceClaim{Name: runner})
 	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return s.GetName() == outbound })
@@ -207,10 +206,9 @@ func (d *Driver) switchOutbound(ctx context.Context) error {
 	if !serves(d.spec.Services, outbound) || d.facts.AlwaysSends {
 		return nil
 	}
-	// A new process reads the setting from its file. But until the cluster has
-	// its first spam rules, Stalwart may write the defaults over it at each
-	// start, and send mail for a moment. So check it if outbound SMTP should be
-	// off.
+	// A new process reads the setting from its file. But until the cluster has its first
+	// spam rules, Stalwart may reset the setting at each start, and briefly send mail. So
+	// if outbound SMTP should be off, check even a new process.
 	if d.started.Load() && on || !d.awaitAPI(ctx) {
 		return nil
 	}
@@ -220,7 +218,7 @@ func (d *Driver) switchOutbound(ctx context.Context) error {
 	return nil
 }
 
-// Replace starts a new process that replaces the running one. It is for a new
+// Replace starts a new process that replaces the running one. Use it to load a new
 // version or config of Stalwart.
 func (d *Driver) Replace(ctx context.Context) error {
 	d.started.Store(false)
@@ -236,8 +234,8 @@ func (d *Driver) Ended() <-chan struct{} { return d.process.Ended() }
 // Close releases the driver's resources. Stalwart keeps running.
 func (d *Driver) Close() error { return d.process.Close() }
 
-// Check returns an error if Stalwart cannot read its store. A greeting does not
-// show that. The error is ErrRefused or ErrStore if the cause is certain.
+// Check returns an error if Stalwart cannot read its store. A probe cannot detect this
+// failure. The error is ErrRefused or ErrStore if the cause is certain.
 func (d *Driver) Check(ctx context.Context) error {
 	if err := d.version.check(ctx, d.api(d.currentProcess(ctx))); err != nil {
 		return fmt.Errorf("daemon %s: %w", d.spec.Name, err)

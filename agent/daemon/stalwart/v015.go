@@ -33,7 +33,7 @@ func (v v015) arguments(ctx context.Context, i process.Instance) (argv, env []st
 	}
 	other := v.currentProcess(ctx)
 	if other.PID != 0 {
-		_ = v.claimNode(ctx, v.api(other)) // it needs a running process
+		_ = v.claimNode(ctx, v.api(other)) // a claim needs the API of a running process
 	}
 	if err := v.nodeTaken(source["cluster.node-id"]); err != nil {
 		return nil, nil, err
@@ -61,9 +61,8 @@ func (v v015) arguments(ctx context.Context, i process.Instance) (argv, env []st
 
 // queue is the state of outbound SMTP in one process.
 type queue struct {
-	// ours is true if the process reads the file that this driver wrote.
-	// Settings may be changed only then, because Stalwart writes them to its
-	// file.
+	// ours is true if the process reads the file that this driver wrote. Otherwise the driver
+	// must not change settings, because Stalwart would write them to the operator's file.
 	ours bool
 	// threads are the stored settings. If changing is true, they take effect
 	// only with the next reload.

@@ -159,9 +159,8 @@ func switched(key string) bool {
 	return strings.HasPrefix(key, "server.listener.") || strings.HasPrefix(key, "http.allowed-endpoint.") || threads[key] != "" || key == changingKey
 }
 
-// refresh writes the config file that Stalwart is started with. If the source
-// has not changed, it keeps the changes that were made on Stalwart's own web
-// page.
+// refresh writes the config file that Stalwart is started with. If the source has not
+// changed, it keeps the changes that were made in Stalwart's web interface.
 func refresh(path string, source, now settings, uid, gid int) error {
 	sum, err := source.sum()
 	if err != nil {

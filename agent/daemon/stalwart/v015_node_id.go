@@ -12,9 +12,9 @@ import (
 	"roster/agent/daemon"
 )
 
-// nodeKeys is the prefix of keys in the database that all nodes share. Each key
-// belongs to one node. It has the node's id number and the time of the claim.
-// The earliest claim of a number wins.
+// nodeKeys is the prefix of keys in the database that all nodes share. Each key belongs
+// to one node. Its value is the node's cluster.node-id and the time when the node
+// claimed that id. The earliest claim wins.
 const nodeKeys = "roster-nodes"
 
 // nodeTakenError means that another node already has the node id in this node's
@@ -26,9 +26,10 @@ func (e *nodeTakenError) Error() string {
 		e.id, e.file, e.by, maxNodeID)
 }
 
-// claimNode ends a process that was started with the node id of another node. Two kinds
-// of processes continue, and Observe reports them: one that was taken over, and one
-// whose own id is right although the new config has another node's id.
+// claimNode claims the configured cluster.node-id, and stops the process if it runs with
+// another node's id. In two cases the process keeps running, and Observe reports the
+// conflict: the driver did not start the process, or the conflicting id is only in the
+// config and not in use yet.
 func (d *Driver) claimNode(ctx context.Context) error {
 	if !d.facts.SharedStore {
 		return nil
@@ -51,7 +52,7 @@ func (d *Driver) claimNode(ctx context.Context) error {
 	return err
 }
 
-// claimNode returns nodeTakenError if another node claimed the number first.
+// claimNode returns nodeTakenError if another node claimed the same id first.
 func (v v015) claimNode(ctx context.Context, a api) error {
 	source, err := v.source()
 	if err != nil {
@@ -89,8 +90,7 @@ func (v v015) claimNode(ctx context.Context, a api) error {
 	return nil
 }
 
-// nodeTaken returns the error of the last claim if the config still has that
-// number.
+// nodeTaken returns an error if the last claimNode found that id belongs to another node.
 func (v v015) nodeTaken(id string) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -62,8 +62,8 @@ func (s settings) add(key string, value *unstable.Node) {
 	}
 }
 
-// text returns the settings in Stalwart's format, one key per line. Stalwart's
-// parser has other escapes than TOML, so text uses none.
+// text returns the settings in Stalwart's format, one key per line. Stalwart's parser
+// does not follow TOML's escape rules, so the output has no escape sequences.
 func (s settings) text() (string, error) {
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(s)) {

@@ -33,8 +33,8 @@ const (
 	hostVariable = "STALWART_HOSTNAME"
 )
 
-// arguments creates the missing listeners and the role. It reads the role
-// again, because Stalwart opens all listeners if it does not find the role.
+// arguments creates the missing listeners and the role for a new process. It verifies
+// that the role exists, because Stalwart opens all listeners if the role is missing.
 func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []string, err error) {
 	argv = []string{"--config", v.config.GetConfig()}
 	host, err := v.hostname()
@@ -113,13 +113,13 @@ func (v v016) sending(context.Context, api) (bool, error) { return true, nil }
 // claimNode does nothing, because 0.16 assigns the node ids itself.
 func (v v016) claimNode(context.Context, api) error { return nil }
 
-// blockedTestInterval is the pause between two tests of a process whose role
-// has no outboundMta. Each test uses up one of its 1,024 messages.
+// blockedTestInterval is the pause between two tests of a process whose role has no
+// outboundMta. Each test uses up one of the 1,024 messages; see outboundTask.
 const blockedTestInterval = time.Hour
 
-// blocked tests processes that this driver did not start. The driver's own
-// processes have a role with outboundMta. The only certain test that sends no
-// mail is a reload of the settings: a blocked process does not answer it.
+// blocked reports whether the process has stopped accepting mail. It skips processes that
+// this driver started, because they have a role with outboundMta. The only certain test that
+// sends no mail is a reload of the settings: a blocked process does not answer it.
 func (v v016) blocked(ctx context.Context, a api) (is bool, detail string, err error) {
 	p := v.currentProcess(ctx)
 	name := p.Environment(roleVariable)

@@ -14,10 +14,9 @@ import (
 	"roster/proto/pause"
 )
 
-// sharedRole calls role again if it fails, because nodes that start at the same
-// time create the same objects. Stalwart refuses a second object with the same
-// name, or says that the name is not available. The next attempt finds the
-// objects of the other node.
+// sharedRole calls v.role with retries. Nodes that start at the same time try to create
+// the same objects, and Stalwart refuses a duplicate name. The next attempt finds the
+// objects that the other node created.
 func (v v016) sharedRole(ctx context.Context, a api, i process.Instance) (name string, err error) {
 	for tries := range 10 {
 		if name, err = v.role(ctx, a, i); err == nil || !pause.For(ctx, pause.Doubled(20*time.Millisecond, time.Second, tries)) {
@@ -94,8 +93,9 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 	return name, nil
 }
 
-// separatePaths makes each port serve only JMAP or only WebDAV. The rules apply to
-// the whole cluster. It does nothing if the operator has own rules.
+// separatePaths makes each port serve only JMAP or only WebDAV. The rules apply to the
+// whole cluster. It does nothing if path rules already exist. If both services share a
+// port, it calls switchPaths instead.
 func (v v016) separatePaths(ctx context.Context, a api, all []listener) error {
 	if v.onePort {
 		return v.switchPaths(ctx, a)

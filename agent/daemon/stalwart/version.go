@@ -13,18 +13,17 @@ import (
 
 // Facts are the properties of Stalwart's config that decide how it can run.
 type Facts struct {
-	// AlwaysSends is true if outbound SMTP runs whenever Stalwart runs. That is
-	// so for 0.16: there, outbound SMTP can only be stopped on all nodes, and a
-	// process that never sends stops accepting mail after 1,024 messages. It is
-	// also so if no other node can read the queue.
+	// AlwaysSends is true if outbound SMTP runs whenever Stalwart runs. It is true if no
+	// other node can read the queue, and always for 0.16. That version can stop outbound
+	// SMTP only on all nodes together, and a process that never sends stops accepting mail
+	// after 1,024 messages.
 	AlwaysSends bool
 	// SharedStore is true if several processes can use the store at the same
 	// time.
 	SharedStore bool
 
 	is016 bool
-	// ownPaths is true if the operator has own rules for the paths of HTTP
-	// requests.
+	// ownPaths is true if the operator's config already has rules for HTTP paths.
 	ownPaths bool
 }
 
@@ -56,9 +55,8 @@ type version interface {
 	switchOutbound(context.Context, api, bool) error
 	// sending reports whether the process delivers queued mail.
 	sending(context.Context, api) (bool, error)
-	// switchPaths makes the process serve the wanted ones of JMAP and WebDAV on
-	// their shared port. refused returns the services that it currently refuses
-	// there.
+	// switchPaths opens or closes JMAP and WebDAV on their shared port, according to the
+	// wanted set. refused returns the services that the process now refuses on that port.
 	switchPaths(context.Context, api) error
 	refused(context.Context, api) ([]string, error)
 	// blocked reports whether the process no longer accepts mail. detail

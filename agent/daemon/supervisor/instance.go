@@ -42,9 +42,9 @@ func (i Instance) env() []string {
 	return env
 }
 
-// record is the daemon's state on disk. It is never changed, only replaced.
-// While one instance replaces another, it has both, so that the next agent can
-// end one of them if this agent crashes.
+// record is the daemon's state on disk. It is never changed, only replaced. While one
+// instance replaces another, the record has both, so that the next agent can end one of
+// them if this agent crashes.
 type record struct {
 	// Want is the last set that was reached.
 	Want daemon.Set `json:"want"`

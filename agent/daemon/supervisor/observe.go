@@ -99,8 +99,8 @@ func (d *Driver) fits(i Instance, want daemon.Set) bool {
 	})
 }
 
-// find returns an instance that this driver did not start, with the services
-// that it serves, and why it cannot be taken over.
+// find returns a running instance that this driver did not start, or nil. If it returns
+// both an instance and an error, the error says why the instance cannot be taken over.
 func (d *Driver) find(ctx context.Context, last *Instance) (*Instance, error) {
 	i, denied := d.runner.Find(ctx, last)
 	if i == nil {

@@ -10,8 +10,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// listening returns the sockets that listen on the ports of some services. Nil
-// means all services.
+// listening returns the sockets that listen on the ports of the named services, or of
+// all services if services is nil.
 func (d *Driver) listening(services []string) ([]sockets.Socket, error) {
 	open, err := sockets.At(sockets.Listening, d.control.Spec.Endpoints(services))
 	if err != nil {
@@ -52,8 +52,8 @@ func (d *Driver) listensSomewhere(i Instance) (bool, error) {
 	return len(d.control.Spec.Endpoints(nil)) == 0 || len(heldBy(i, open)) > 0, err
 }
 
-// portsTaken returns an error if a process listens on a port of the services
-// and does not belong to the instance own, which may be nil.
+// portsTaken returns an error if a process listens on a port of the services. If own is
+// not nil, the processes of that instance are ignored.
 func (d *Driver) portsTaken(services []string, own *Instance) error {
 	open, err := d.listening(services)
 	if err != nil {

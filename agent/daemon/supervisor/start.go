@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// listenWithin is how long a new instance may take to listen before it
-	// replaces the old one.
+	// listenWithin is how long a new instance may take to open its ports. After this time,
+	// the new instance is stopped and the old one keeps serving.
 	listenWithin = time.Minute
 	// applyAfter is how long apply waits for a new instance to listen before it
 	// runs the apply command anyway.

@@ -61,8 +61,8 @@ type Config struct {
 	// stop, for example at boot. It still belongs to this driver, which stops
 	// it again.
 	MayStartItself bool
-	// Settle, if set, is called before an instance is asked to end. It waits,
-	// for a limited time, until open work is finished.
+	// Settle, if set, is called before an instance is asked to end. It waits, for a
+	// limited time, until work in progress is finished.
 	Settle func(context.Context, Instance) error
 }
 
@@ -71,10 +71,10 @@ type Driver struct {
 	runner  Runner
 	config  Config
 	control command.Control
-	// turn has one element while a goroutine changes the daemon.
+	// turn is a lock that a goroutine holds while it changes the daemon.
 	turn chan struct{}
-	// damaged is the error of reading the record. If it is set, nothing is
-	// changed.
+	// damaged is the error from reading the record. If it is not nil, the driver changes
+	// nothing.
 	damaged error
 	closed  atomic.Bool
 
@@ -104,9 +104,9 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	return d.change(ctx, func() error { return d.set(ctx, want) })
 }
 
-// Replace starts a new instance with the same services to replace the running
-// one. It is for a new version of the program or its config. It does nothing if
-// the daemon does not run.
+// Replace starts a new instance with the same services to replace the running one. Use
+// it to load a new version of the program or its config. Replace does nothing if the
+// daemon does not run.
 func (d *Driver) Replace(ctx context.Context) error {
 	return d.change(ctx, func() error {
 		if err := d.finish(ctx, d.current().Want); err != nil {

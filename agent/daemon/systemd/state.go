@@ -39,9 +39,9 @@ func (r *runner) show(ctx context.Context, unit string) (state, error) {
 	return s, nil
 }
 
-// process returns the unit's main process, or zero if it has none now. systemd
-// does not know the main process of units with GuessMainPID=no, such as
-// Postfix. Then it is the process whose parent does not belong to the unit.
+// process returns the unit's main process, or zero if it has none now. systemd does not
+// know the main process of units with GuessMainPID=no, such as Postfix. For such a unit,
+// the result is the process whose parent does not belong to the unit.
 func (s state) process() procfs.ID {
 	if s.pid != 0 {
 		id, _ := procfs.Find(s.pid)

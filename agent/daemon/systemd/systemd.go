@@ -34,8 +34,8 @@ import (
 // Units has the units of a daemon, and the commands for a running daemon. These
 // commands get the name of the first unit as ROSTER_UNIT.
 //
-// If there is an `other_unit`, it starts for a change before `unit` is stopped, and
-// for the next change in the other direction.
+// If `other_unit` is set, the two units alternate. A change starts the unit that is not
+// running, and then stops the other unit.
 type Units struct {
 	*filev1.SystemdConfig
 	// Fixed is true if the daemon always serves all its services, and the gate
@@ -145,8 +145,7 @@ func (r *runner) systemctl(ctx context.Context, verb, unit string) error {
 // EndLeftovers does nothing, because systemd ends all processes of a unit.
 func (r *runner) EndLeftovers(context.Context, supervisor.Instance) {}
 
-// Look returns the unit's current process. It changes if systemd restarts the
-// unit.
+// Look returns the unit's current process. The process changes if systemd restarts the unit.
 func (r *runner) Look(ctx context.Context, i supervisor.Instance) (supervisor.Instance, bool, error) {
 	s, err := r.show(ctx, r.unit(i))
 	if err != nil || s.stopped() {
