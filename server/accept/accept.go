@@ -1,12 +1,13 @@
-// Package accept bounds the connections of a member's ports. It bounds how many
-// connections a source may open before the caller has proven its identity, and how many
-// connections one certificate may hold.
+// Package accept limits the connections to a member's ports. One limit is for each
+// source address, and applies until the caller has proven its identity. After that, a
+// limit for each caller applies.
 //
-// It always accepts new connections. If a source has too many, its oldest connection is
-// closed. So silent connections never block other callers.
+// A Listener always accepts new connections. If a source has too many, the Listener
+// closes the oldest. So idle connections never block other callers.
 //
-// It does not decide what proves an identity: the server of the port does that, and
-// calls Proven. Everything exported is safe for concurrent use.
+// The package must not know what proves an identity: the port's server decides that, and
+// calls Proven. Begin reading at Listener.Accept. Everything exported is safe for
+// concurrent use.
 package accept
 
 import (
@@ -37,7 +38,7 @@ const (
 	addresses = 1 << 16
 )
 
-// Listener is a port that bounds its connections.
+// Listener is a net.Listener that limits the number of its connections.
 type Listener struct {
 	net.Listener
 	log      *slog.Logger
@@ -50,7 +51,7 @@ type Listener struct {
 	known    map[string]bool
 }
 
-// New bounds the connections of a port.
+// New returns a Listener that wraps port. log may be nil.
 func New(port net.Listener, log *slog.Logger) *Listener {
 	return &Listener{
 		Listener: port, log: cmp.Or(log, slog.New(slog.DiscardHandler)), known: map[string]bool{},
@@ -68,8 +69,8 @@ func (l *Listener) Accept() (net.Conn, error) {
 	c.firstByteTimer = sync.OnceValue(func() *time.Timer { return time.AfterFunc(firstByteTimeout, c.closeIfSilent) })
 	l.mu.Lock()
 	excess := l.bySource.add(c.source, c)
-	// A busy mail host may need more than a second to begin its handshake. The server
-	// bounds that too, but not as strictly.
+	// Skip firstByteTimeout for known addresses: a busy mail host may need more time to
+	// begin its handshake. The server's longer handshake timeout still applies.
 	c.timerDone.Store(l.known[c.source])
 	if excess == nil && !l.known[c.source] {
 		excess = l.unknown.add("", c)
@@ -90,9 +91,9 @@ func (l *Listener) evict(c *Conn, kind, key string) {
 	_ = c.Close() // an error changes nothing
 }
 
-// Proven records the proven identity of a connection's peer, and the certificates that
-// prove it. The connection then counts for its caller, and no longer for its source.
-// Proven does nothing for connections of other listeners, which tests use.
+// Proven records the verified identity and certificates of a connection's peer. The
+// connection then counts against the limit of its caller instead of its source. Proven
+// ignores connections that do not come from a Listener, as in tests.
 func Proven(conn net.Conn, caller string, chain []*x509.Certificate) {
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
@@ -137,8 +138,8 @@ func (l *Listener) Recheck(check func(chain []*x509.Certificate) error) {
 	}
 }
 
-// Subject returns the key under which repeated errors of a source are logged once. The
-// text of a network error has the ports of the connection, which differ each time.
+// Subject returns the key for rate-limiting log messages about err from address. The key
+// omits the port numbers of a network error, which differ for each connection.
 func Subject(address net.Addr, err error) string {
 	if network, ok := errors.AsType[*net.OpError](err); ok {
 		err = network.Err

@@ -12,8 +12,8 @@ const (
 	// firstByteTimeout is how long a connection from an unknown address may take to send its first
 	// byte.
 	firstByteTimeout = time.Second
-	// recheckDelay is how long the process then waits before it checks again. If the process
-	// was paused, the byte may have arrived, but has not been read yet.
+	// recheckDelay is an extra wait after firstByteTimeout. If this process was paused, the
+	// first byte may have arrived, and Read needs a moment to see it.
 	recheckDelay = 100 * time.Millisecond
 )
 
@@ -22,20 +22,19 @@ type Conn struct {
 	net.Conn
 	port   *Listener
 	source string
-	// caller is the identity that was proven on the connection. The port's mutex guards
-	// it.
+	// caller is the peer's proven identity. It is guarded by port.mu.
 	caller string
-	// chain are the certificates that prove it.
+	// chain holds the certificates that prove the caller's identity.
 	chain []*x509.Certificate
 
-	// firstByteTimer starts the timer for the first byte. It starts when the server first reads:
-	// while many handshakes are pending, the first bytes may already wait here.
+	// firstByteTimer starts the timer on its first call. Read calls it, not Accept: a busy
+	// server may begin to read long after the peer's first bytes arrived.
 	firstByteTimer func() *time.Timer
-	// timerDone means that no timer is needed any more.
+	// timerDone is true if the peer has sent data, or if its address is known.
 	timerDone atomic.Bool
 }
 
-// Read also records that the peer has sent something.
+// Read implements net.Conn. It enforces firstByteTimeout.
 func (c *Conn) Read(b []byte) (int, error) {
 	if c.timerDone.Load() {
 		return c.Conn.Read(b)
@@ -73,7 +72,7 @@ func (l *Listener) remove(c *Conn) {
 	l.byCaller.remove(c.caller, c)
 }
 
-// connLimit bounds the open connections of each key. It keeps them oldest first.
+// connLimit limits the number of open connections per key. Each list is oldest first.
 type connLimit struct {
 	most int
 	open map[string][]*Conn
@@ -93,7 +92,6 @@ func (p *connLimit) add(key string, c *Conn) (excess *Conn) {
 	return excess
 }
 
-// remove removes a connection if it is there.
 func (p *connLimit) remove(key string, c *Conn) {
 	taken := p.open[key]
 	i := slices.Index(taken, c)

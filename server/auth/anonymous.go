@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A caller without a certificate may only use a join token. That needs one small request,
-// which the server reads before it knows the method. So such a connection is bounded.
+// These constants limit a connection without a client certificate. Such a caller may only
+// send one small join request, but the server reads a request before Guard checks it.
 const (
 	anonymousBytes = 32 << 10
 	anonymousTime  = time.Minute

@@ -46,26 +46,26 @@ type Config struct {
 	// ClusterID returns the cluster's id, or an empty string while it is not known. It
 	// may be nil.
 	ClusterID func() string
-	// RevokedAt returns when the certificates of a party were last revoked. It may be
-	// nil.
+	// RevokedAt returns when the certificates of a party (see Identity.Party) were last
+	// revoked. It may be nil.
 	RevokedAt func(party string) time.Time
 	// Leaderless returns for how long this member has known no leader. It may be nil.
 	Leaderless func() time.Duration
 	// Secure means that callers need certificates. Otherwise they must call from
 	// loopback.
 	Secure bool
-	// Inner means that only the member's own HTTP port calls the server, in memory.
-	// The HTTP port has checked the caller, and names it under CallerKey.
+	// Inner is true for the in-memory gRPC server behind the member's HTTP port. The HTTP
+	// port authenticates the caller, and sends the identity under CallerKey.
 	Inner bool
-	// Refused receives the caller, the subject and the source of each refusal. It must not block. It
-	// may be nil.
+	// Refused is called with the caller, the method and the source address of each
+	// unauthenticated or forbidden call. It must not block. It may be nil.
 	Refused func(who identity.Identity, what, source string)
 	// Logger receives the refused calls. Nil: they are not logged.
 	Logger *slog.Logger
 }
 
-// CallerKey is the metadata key under which the HTTP port names the caller to an
-// inner server. Any other server ignores it.
+// CallerKey is the metadata key under which the HTTP port sends the caller's identity.
+// Servers without Config.Inner ignore the key.
 const CallerKey = "roster-caller"
 
 // AddressKey is the metadata key under which the HTTP port sends the caller's address to
@@ -91,7 +91,8 @@ type Guard struct {
 	log    *slog.Logger
 	// denied limits how often the log reports the same denied call of one caller.
 	denied loglimit.Limiter
-	// open counts admitted calls. requested counts the calls of agents from their headers on.
+	// open counts the calls that admit has allowed. requested counts the calls of agents as
+	// soon as their headers arrive, see Tap.
 	open, requested calls
 }
 
@@ -130,7 +131,7 @@ type guardedStream struct {
 	check func(req any) error
 }
 
-// RecvMsg also checks the request.
+// RecvMsg receives a request and checks it.
 func (a *guardedStream) RecvMsg(m any) error {
 	if err := a.ServerStream.RecvMsg(m); err != nil {
 		return err
@@ -140,8 +141,8 @@ func (a *guardedStream) RecvMsg(m any) error {
 
 func (a *guardedStream) Context() context.Context { return a.ctx }
 
-// admit decides about one call. The function end must be called when the call is over.
-// A refused caller gets the reason, and the local log gets it at most once a minute.
+// admit authenticates and authorises a call. Call end when the call has finished.
+// Repeated refusals of the same call are logged at most once a minute.
 func (g *Guard) admit(ctx context.Context, method string) (_ context.Context, end func(), err error) {
 	if g.config.Inner {
 		ctx = withAddress(ctx)
@@ -168,7 +169,7 @@ func (g *Guard) admit(ctx context.Context, method string) (_ context.Context, en
 	return context.WithValue(ctx, callerKey{}, caller{identity: who, proven: g.config.Secure}), end, nil
 }
 
-// joining is the role of a caller that has only a join token. No certificate has it.
+// joining is the role of a caller with only a join token. No certificate has this role.
 const joining identity.Role = "joining"
 
 // joins reports whether a caller without a certificate wants to use a join token.
@@ -236,7 +237,7 @@ func (g *Guard) authorise(ctx context.Context, method string, who identity.Ident
 }
 
 // checkClusterID returns an error if the call is for another cluster id. It accepts a
-// call without an id, and any call while this member does not know its own id.
+// call without an id, and any call while this member does not know the cluster's id.
 func (g *Guard) checkClusterID(ctx context.Context) error {
 	meant := metadata.ValueFromIncomingContext(ctx, client.ClusterIDKey)
 	if len(meant) == 0 || g.config.ClusterID == nil {

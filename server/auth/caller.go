@@ -31,8 +31,8 @@ func Caller(ctx context.Context) identity.Identity {
 	return c.identity
 }
 
-// CertificateBegin returns when the caller's certificate began. It is zero for a caller
-// without one.
+// CertificateBegin returns the NotBefore time of the caller's certificate, or the zero
+// time if the caller has no certificate.
 func CertificateBegin(ctx context.Context) time.Time {
 	if state, _ := tlsState(ctx); len(state.PeerCertificates) > 0 {
 		return state.PeerCertificates[0].NotBefore
@@ -40,8 +40,8 @@ func CertificateBegin(ctx context.Context) time.Time {
 	return time.Time{}
 }
 
-// NodeOf returns the node of an agent. An agent may only see its own node. ok is
-// false for all other callers.
+// NodeOf returns the caller's node if the caller is an agent. An agent may only see its
+// own node. ok is false for all other callers.
 func NodeOf(ctx context.Context) (node string, ok bool) {
 	if who := Caller(ctx); who.Role == identity.Agent {
 		return who.Name, true
@@ -49,9 +49,9 @@ func NodeOf(ctx context.Context) (node string, ok bool) {
 	return "", false
 }
 
-// CheckMember returns an error if the caller may not act as a member. Without
-// certificates, every caller on the machine may. Outside of a guarded call, no caller
-// may.
+// CheckMember returns an error unless the caller may act as the named member. If the
+// cluster runs without certificates, every local caller is allowed. CheckMember always
+// fails if no Guard has checked the call.
 func CheckMember(ctx context.Context, name string) error {
 	c, known := ctx.Value(callerKey{}).(caller)
 	switch {
@@ -63,9 +63,9 @@ func CheckMember(ctx context.Context, name string) error {
 	return problem.New(codes.PermissionDenied, problem.WrongRole, "%s may not speak for member %q: only its own certificate may", c.identity, name)
 }
 
-// CheckNode returns an error if the caller may not act as the agent of a node.
-// Without certificates, every caller on the machine may. Outside of a guarded call,
-// no caller may.
+// CheckNode returns an error unless the caller may act as the agent of node. If the
+// cluster runs without certificates, every local caller is allowed. CheckNode always
+// fails if no Guard has checked the call.
 func CheckNode(ctx context.Context, node string) error {
 	c, known := ctx.Value(callerKey{}).(caller)
 	own, isAgent := NodeOf(ctx)
@@ -92,8 +92,8 @@ func tlsState(ctx context.Context) (tls.ConnectionState, bool) {
 	return info.State, ok
 }
 
-// SourceOf returns the address that a call comes from, without the port. It is the
-// network for IPv6. So a limit for each source holds for a whole host.
+// SourceOf returns the caller's IPv4 address or IPv6 /64 network, without the port. A
+// limit per source therefore applies to a whole host.
 func SourceOf(ctx context.Context) string {
 	if p, ok := peer.FromContext(ctx); ok && p.Addr != nil {
 		return accept.Source(p.Addr)

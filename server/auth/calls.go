@@ -19,8 +19,8 @@ const (
 	userCalls  = 512
 )
 
-// agentRequests bounds how many calls one agent may have open before the member knows their
-// requests. It is higher, so that a refused agent usually learns the reason.
+// agentRequests limits an agent's open calls, including those whose request is not read
+// yet. It exceeds agentCalls, so that an agent usually gets Guard.begin's clearer error.
 const agentRequests = 2 * agentCalls
 
 // calls counts the open calls of each caller. The zero value is ready for use.
@@ -29,7 +29,7 @@ type calls struct {
 	open map[string]int
 }
 
-// begin counts a call, unless the caller has as many open as it may.
+// begin counts a new call. It returns false if the caller has reached the limit most.
 func (c *calls) begin(name string, most int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -51,9 +51,9 @@ func (c *calls) end(name string) {
 	}
 }
 
-// Tap is a tap.ServerInHandle. The server reads a whole request, which may have megabytes,
-// before Unary sees the call. Without this bound, one bad mail host could use up the memory
-// of all members.
+// Tap is a tap.ServerInHandle that enforces agentRequests. The server reads a whole
+// request, perhaps several megabytes, before Unary sees the call. Without this limit,
+// one faulty mail host could exhaust the memory of all members.
 func (g *Guard) Tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	state, ok := tlsState(ctx)
 	if !ok {

@@ -18,12 +18,12 @@ import (
 // Credentials returns the TLS credentials of the API port. They log every refused
 // caller, since the caller itself gets only a TLS alert.
 //
-// refused receives the caller, the subject and the source of each refusal. It may be nil.
+// refused is called for each logged refusal, like Config.Refused. It may be nil.
 func Credentials(config *tls.Config, log *slog.Logger, refused func(who identity.Identity, what, source string)) credentials.TransportCredentials {
 	config = config.Clone()
 	choose := config.GetConfigForClient
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		// ServerHandshake made this connection.
+		// The type assertion is safe: ServerHandshake wraps every connection.
 		if err := hello.Conn.(*slotConn).begin(hello); err != nil {
 			return nil, err
 		}
@@ -40,13 +40,13 @@ type loggingCredentials struct {
 	refused func(who identity.Identity, what, source string)
 }
 
-// ServerHandshake does the handshake, and tells the port which caller has proven its
-// identity.
+// ServerHandshake does the TLS handshake, and passes the caller's verified identity to
+// accept.Proven.
 func (w *loggingCredentials) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	slot := &slotConn{Conn: conn}
 	secured, info, err := w.TransportCredentials.ServerHandshake(slot)
 	slot.end()
-	// A port check connects and sends nothing. It is not logged.
+	// Do not log io.EOF: TCP health checks connect and send nothing.
 	if err != nil && !errors.Is(err, io.EOF) && w.denied.Allow(accept.Subject(conn.RemoteAddr(), err), time.Now()) {
 		w.log.Warn("connection denied", "peer", conn.RemoteAddr().String(), "err", err)
 		if w.refused != nil {

@@ -11,13 +11,12 @@ import (
 	"roster/server/problem"
 )
 
-// leaderlessFor is how long a member may have no leader before it refuses the calls of
-// users. It may not know the newest revocations.
+// leaderlessFor is how long a member can be without a leader before it refuses the calls
+// of users. Such a member might not know the newest revocations.
 const leaderlessFor = 10 * time.Second
 
 // checkLeader returns an error if a user calls a member that has had no leader for too
-// long. Health and the member's own status are answered, and requests that accept old
-// data.
+// long. Health checks, reflection, GetStatus and stale reads are still allowed.
 func (g *Guard) checkLeader(who identity.Identity, method string, req any) error {
 	if !g.config.Secure || !who.Role.IsUser() || g.config.Leaderless == nil || g.config.Leaderless() < leaderlessFor {
 		return nil

@@ -12,15 +12,15 @@ import (
 	"roster/client/identity"
 )
 
-// handshakeSlots bounds how many TLS handshakes compute at the same time, over all servers
-// of the process. When a member stops, thousands of agents connect to the others at
-// once. Without this bound, heartbeats between members would wait until most of those
-// handshakes are done, since Go runs goroutines in turn.
+// handshakeSlots limits how many TLS handshakes use the CPU at the same time, across all
+// servers of the process. When a member stops, thousands of agents connect to the other
+// members at once. Goroutines have no priorities, so without this limit the handshakes
+// would delay the heartbeats between members.
 var handshakeSlots = slots{free: max(1, runtime.NumCPU()/2)}
 
-// rank is the order in which handshakes get a slot. Users and members never wait for
-// agents that reconnect. An agent's handshake that has begun continues before others
-// begin. Otherwise all of them would end late, and their agents would give up.
+// rank is the priority of a handshake: the lowest value gets a slot first. Users and
+// members come before agents. Among agents, handshakes in progress come before new ones.
+// Otherwise all handshakes would finish late, after the agents' timeout.
 type rank int
 
 const (
@@ -30,13 +30,13 @@ const (
 	ranks
 )
 
-// agentWaits is how long an agent's handshake may wait before it begins. Agents connect to
-// another member after two seconds, and a handshake without its agent costs as much.
+// agentWaits is how long an agent's handshake may wait for its first slot. After two
+// seconds the agent tries another member, so the handshake would only waste CPU time.
 const agentWaits = 2 * time.Second
 
 var errBusy = errors.New("too many agents connect at the same time")
 
-// slots are places for handshakes that compute.
+// slots is a semaphore with priorities.
 type slots struct {
 	mu   sync.Mutex
 	free int
@@ -74,8 +74,8 @@ func (s *slots) acquire(r rank) bool {
 	return false
 }
 
-// release frees a slot, or passes it on. Of a rank, the newest handshake gets it, since the
-// callers of old ones may have given up.
+// release gives the slot to a waiting handshake, or frees it. Within a rank, the newest
+// handshake comes first, since callers that have waited longer may have given up.
 func (s *slots) release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -89,16 +89,16 @@ func (s *slots) release() {
 	s.free++
 }
 
-// slotConn is a connection during its handshake. It holds a slot from the moment when
-// the caller's first message is read, but not while it waits for the peer. So a silent
-// peer does not block others.
+// slotConn is a connection during its TLS handshake. It takes a slot when the
+// ClientHello arrives, and releases the slot whenever it waits for the peer. So a silent
+// peer does not block other handshakes.
 type slotConn struct {
 	net.Conn
 	rank  rank
 	holds bool
 }
 
-// begin waits for the first slot. It is called before anything is computed.
+// begin acquires the first slot, before the handshake does any cryptography.
 func (c *slotConn) begin(hello *tls.ClientHelloInfo) error {
 	if hello.ServerName == identity.AgentServerName {
 		c.rank = newAgent
@@ -113,7 +113,7 @@ func (c *slotConn) begin(hello *tls.ClientHelloInfo) error {
 	return nil
 }
 
-// end frees the slot for good. After that, the connection behaves as usual.
+// end releases the slot after the handshake. Later reads need no slot.
 func (c *slotConn) end() {
 	if c.holds {
 		c.holds = false
@@ -121,7 +121,7 @@ func (c *slotConn) end() {
 	}
 }
 
-// Read frees the slot while it waits.
+// Read releases the slot while waiting for data, and then acquires a slot again.
 func (c *slotConn) Read(p []byte) (int, error) {
 	if c.holds {
 		handshakeSlots.release()

@@ -20,8 +20,7 @@ var (
 	readers = []identity.Role{identity.Viewer, identity.Operator, identity.Admin, identity.Member}
 	// operators may do the daily work, within the topology that an admin has written.
 	operators = []identity.Role{identity.Operator, identity.Admin}
-	// admins may decide what the cluster is: its topology and its members. They may
-	// also read its secrets.
+	// admins may change the cluster's topology and members, and read its secrets.
 	admins = []identity.Role{identity.Admin}
 	// joiners may add a member to the cluster. The caller is an admin, or the new
 	// member itself.
@@ -110,11 +109,11 @@ var table = map[string][]identity.Role{
 	v1.AuthorityService_GetAuthority_FullMethodName:    readers,
 	v1.AuthorityService_RotateAuthority_FullMethodName: admins,
 
-	// Callers without a certificate may call this one too, and no other.
+	// Join is the only method that needs no client certificate.
 	v1.CertificateService_Join_FullMethodName:             anybody,
 	v1.CertificateService_RenewCertificate_FullMethodName: anybody,
-	// With a member's certificate, root on a member's host can make a new admin where the
-	// certificates of all admins have ended. That host has the authority's key anyway.
+	// Members may call CreateUser, so that root on a member's host can create an admin
+	// after all admin certificates have expired. That host has the authority's key anyway.
 	v1.CertificateService_CreateUser_FullMethodName:      {identity.Admin, identity.Member},
 	v1.CertificateService_ExportAuthority_FullMethodName: admins,
 
@@ -148,8 +147,8 @@ func AllowedCalls(ctx context.Context) []string {
 	return CallsOf(c.identity)
 }
 
-// CallsOf is like AllowedCalls, for the identity of a certificate. An empty one means that
-// there are no certificates.
+// CallsOf is like AllowedCalls for a given identity. The zero identity means that the
+// cluster runs without certificates, so all calls are allowed.
 func CallsOf(who identity.Identity) []string {
 	var allowed []string
 	for method, roles := range table {
@@ -162,8 +161,8 @@ func CallsOf(who identity.Identity) []string {
 	return allowed
 }
 
-// CheckRole returns an error if the caller's role may not call a method. It compares
-// the method's full name with its slashes.
+// CheckRole returns an error if the caller's role may not call method, which is a full
+// name such as "/roster.v1.NodeService/DrainNode".
 func CheckRole(method string, who identity.Identity) error {
 	roles := table[method]
 	switch {

@@ -1,11 +1,11 @@
 // Package authority issues the certificates of a cluster that has its own certificate
 // authority.
 //
-// The certificates of the authorities are in the replicated state, with their private
-// keys sealed. The key that unseals them is a file on each member. It is never in the
-// log or in a snapshot, so a stolen snapshot cannot issue certificates. Any member can
-// issue a certificate. It reads the newest state first, so that it uses the right
-// authority and knows what was revoked. It never signs while an entry is applied.
+// The replicated state has the authorities' certificates and their sealed (encrypted)
+// private keys. The unsealing key is a file on each member. It is never in the log or in
+// a snapshot, so a thief cannot issue certificates with a snapshot alone. Any member can
+// issue a certificate. The member reads the newest state first, to learn the current
+// authority and the revocations. Signing is never part of applying a log entry.
 //
 // The package must not decide who may have a certificate. Begin reading at Signer.Sign.
 // A Signer is safe for concurrent use.
@@ -28,15 +28,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Validity is how long certificates are valid unless init says otherwise.
+// Validity is the default lifetime of a certificate. `roster init` can override it.
 const Validity = 90 * 24 * time.Hour
 
-// mostBackdate is how much earlier than now a certificate begins, at most. So hosts whose
-// clocks are a little behind accept it.
+// mostBackdate limits the usual backdating of a new certificate. Backdating lets hosts
+// whose clocks are a little behind accept the certificate.
 const mostBackdate = 5 * time.Minute
 
-// freshWithin is how long a member waits for a leader before it renews its own certificate
-// without one.
+// freshWithin is how long SignOwn waits for an up-to-date state, which needs a leader.
 const freshWithin = 3 * time.Second
 
 // ErrExternal means that the cluster's certificates come from an external authority.
@@ -51,17 +50,17 @@ type Signer struct {
 	Fresh func(context.Context) error
 }
 
-// Request asks for a certificate. The caller must have checked that the other party may
-// have this identity.
+// Request describes a certificate to issue. Before calling Sign, check that the
+// requester is entitled to the identity.
 type Request struct {
 	Identity identity.Identity
 	// PublicKey is in PKIX form.
 	PublicKey []byte
-	// Hosts are for other programs.
+	// Hosts are the host names and IP addresses to include, see the function Hosts.
 	Hosts []string
-	// Proven is when the party has proven its identity: when its present certificate
-	// began, or when it used a join token. If its certificates were revoked since, it gets
-	// no new one. Zero: somebody else decided that now.
+	// Proven is when the requester proved its identity: the NotBefore time of its current
+	// certificate, or the time when it used a join token. Sign fails if the requester's
+	// certificates were revoked since then. Zero skips this check.
 	Proven time.Time
 }
 
@@ -74,9 +73,9 @@ func (s *Signer) Sign(ctx context.Context, r Request) (*v1.Certificate, error) {
 	return s.signNow(ctx, r, s.Machine.State().Authorities())
 }
 
-// SignOwn issues a certificate for this member itself. Without a leader, it uses the
-// newest authority that it has seen. If the certificates of all members have ended, the
-// members need new ones before they can elect a leader.
+// SignOwn issues a certificate for this member. Without a leader, it uses the newest
+// authority that the member has seen. This is necessary if the certificates of all
+// members have expired: they cannot elect a leader until they have new certificates.
 func (s *Signer) SignOwn(ctx context.Context, r Request) (*v1.Certificate, error) {
 	limited, cancel := context.WithTimeout(ctx, freshWithin)
 	defer cancel()
@@ -104,7 +103,8 @@ func (s *Signer) signNow(ctx context.Context, r Request, authorities *storev1.Au
 	}
 	var earliest time.Time
 	if !revoked.IsZero() {
-		// Certificates have whole seconds. The new one must be valid when the caller gets it.
+		// NotBefore must be after the revocation, and has a resolution of one second. Wait for
+		// the next second, so that the certificate is valid when it is returned.
 		earliest = revoked.Truncate(time.Second).Add(time.Second)
 		if !pause.For(ctx, time.Until(earliest)) {
 			return nil, ctx.Err()
@@ -113,13 +113,13 @@ func (s *Signer) signNow(ctx context.Context, r Request, authorities *storev1.Au
 	return certify(authorities, key, r, beginning(state.Time(), authorities.GetValidity().AsDuration()), earliest)
 }
 
-// beginning returns when a new certificate begins. If this member's clock is ahead, that
-// is the cluster's time: a later revocation must also cover this certificate.
+// beginning returns the NotBefore time of a new certificate. If this member's clock is
+// ahead, it uses the cluster's time, so that a later revocation covers the certificate.
 func beginning(clusterTime time.Time, validity time.Duration) time.Time {
 	now := time.Now()
 	begin := now.Add(-min(mostBackdate, validity/10))
 	if clusterTime.Before(begin) {
-		// A cluster that was off for long has an old time.
+		// Limit the backdating: after a long downtime, the cluster's time is old.
 		begin = latest(clusterTime, now.Add(-validity/10))
 	}
 	return begin
@@ -132,7 +132,7 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-// certify issues a certificate that begins at a time, but not before the earliest one.
+// certify issues a certificate that is valid from begin or earliest, whichever is later.
 func certify(a *storev1.Authorities, unsealKey []byte, r Request, begin, earliest time.Time) (*v1.Certificate, error) {
 	issuer, err := unseal(a.GetAuthorities()[a.GetIssuer()], unsealKey)
 	if err != nil {
@@ -158,8 +158,8 @@ func Trusted(a *storev1.Authorities) (certificates [][]byte) {
 	return certificates
 }
 
-// TrustHash returns the number that certificate files have if they are up to date, or 0
-// if the authority is external.
+// TrustHash returns the identity.TrustHash of up-to-date certificate files, or 0 if the
+// authority is external.
 func TrustHash(a *storev1.Authorities) uint32 {
 	if a == nil {
 		return 0

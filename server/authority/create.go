@@ -17,9 +17,9 @@ import (
 // AdminFolder returns the folder with the certificate of the first admin.
 func AdminFolder(dir string) string { return filepath.Join(dir, "admin") }
 
-// Create makes the authority of a new cluster in the data folder of its first member. It
-// also makes the certificates of this member and of the first admin. If validity is 0,
-// the default applies. The hosts are for other programs.
+// Create creates the authority of a new cluster in the data folder of its first member.
+// It also issues certificates for this member and the first admin. A validity of 0 means
+// Validity. The member's certificate includes hosts, see Hosts.
 func Create(dir, cluster, member string, validity time.Duration, hosts ...string) error {
 	unsealKey := newUnsealKey()
 	made, _, err := newAuthority(cluster, unsealKey)

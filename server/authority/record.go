@@ -18,13 +18,13 @@ import (
 // leader has written it to the replicated state.
 const newFile = "authority.new"
 
-// Unrecorded returns the authority that Create made, if it may not be in the replicated
-// state yet, and nil otherwise.
+// Unrecorded returns the authority that Create wrote to dir. It returns nil if there is
+// none, or if Recorded has deleted it.
 func Unrecorded(dir string) (*storev1.Authorities, error) {
 	return readRecord(filepath.Join(dir, newFile))
 }
 
-// Recorded deletes the file with the new authority, which is in the replicated state now.
+// Recorded deletes the new authority's file. Call it once the state has the authority.
 func Recorded(dir string) error { return os.Remove(filepath.Join(dir, newFile)) }
 
 // newestFile has the newest record of the authorities that this member has seen, with their
@@ -32,8 +32,8 @@ func Recorded(dir string) error { return os.Remove(filepath.Join(dir, newFile)) 
 // there is a leader. Until then, its state may have an old record, or none.
 const newestFile = "authorities"
 
-// Newest returns the newest record that this member has seen, in its state or before its
-// last start. It is nil if there is none.
+// Newest returns the newer of two records of the authorities: the one in the state, and
+// the one that Keep stored. It returns nil if neither exists.
 func (s *Signer) Newest() (*storev1.Authorities, error) {
 	now := s.Machine.State().Authorities()
 	kept, err := readRecord(filepath.Join(s.Dir, newestFile))
@@ -46,7 +46,7 @@ func (s *Signer) Newest() (*storev1.Authorities, error) {
 	return now, nil
 }
 
-// Keep stores a record for the next start.
+// Keep writes the authorities to disk, so that Newest finds them after a restart.
 func (s *Signer) Keep(a *storev1.Authorities) error {
 	path := filepath.Join(s.Dir, newestFile)
 	if err := writeRecord(path, a); err != nil {

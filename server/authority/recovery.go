@@ -18,11 +18,11 @@ var ErrPassphrase = errors.New("the passphrase is wrong, or the file is damaged"
 // ShortestPassphrase is the minimum length of the passphrase of a recovery file.
 const ShortestPassphrase = 12
 
-// rounds makes each guess of a passphrase expensive.
+// rounds is the PBKDF2 iteration count. It makes guessing a passphrase expensive.
 const rounds = 600_000
 
-// recoveryFile has the key that unseals the authority's key. Together with a snapshot, it
-// is everything that new hosts need. It stays valid when the authority is replaced.
+// recoveryFile holds the encrypted unsealing key. This file and a snapshot are enough to
+// restore a cluster on new hosts. The file stays valid after a rotation.
 type recoveryFile struct {
 	About   string `json:"about"`
 	Cluster string `json:"cluster"`
@@ -50,9 +50,9 @@ func (s *Signer) Export(passphrase string) ([]byte, error) {
 	return json.MarshalIndent(file, "", "  ")
 }
 
-// Recover makes the files of a restored member from a recovery file: the certificate of
-// this member, and one for an admin. The agents and users of the cluster continue to
-// trust it.
+// Recover decrypts a recovery file for a restored member. It writes the unsealing key,
+// the member's certificate and an admin's certificate to dir. The authority stays the
+// same, so existing agents and users trust the restored member.
 func Recover(dir string, a *storev1.Authorities, content []byte, passphrase, cluster, member string, hosts ...string) error {
 	var file recoveryFile
 	if err := json.Unmarshal(content, &file); err != nil || file.Rounds <= 0 || file.Rounds > 100*rounds {

@@ -12,16 +12,16 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// A replacement of the authority has three steps. Each one is a new record of the
-// authorities, which every member and agent sees and follows with a new certificate:
+// Replacing (rotating) the authority takes three steps. Each step writes a new record of
+// the authorities. Members and agents then renew their certificates.
 //
 //  1. Both authorities are trusted. The old one issues certificates.
 //  2. The new one issues certificates.
 //  3. Only the new one is trusted.
 //
-// The next step waits until every member and node has followed. The last one also waits
-// until the certificates that the old authority issued to users have ended. Users renew
-// theirs before, so nobody is cut off.
+// Each step waits until all members and nodes have renewed after the previous step. Step
+// 3 also waits until the user certificates from the old authority have expired. Users
+// renew their certificates before then, so they do not lose access.
 
 // ErrReplacing means that a replacement is in progress.
 var ErrReplacing = errors.New("the authority is being replaced already: `roster ca status` says what that waits for")
@@ -73,8 +73,8 @@ func NextStep(now *storev1.Authorities, at time.Time) *storev1.Authorities {
 	return next
 }
 
-// Ending reports whether the cluster should replace its authority by itself, because less
-// than a quarter of its life is left. After its end, no member could reach another one.
+// Ending reports whether less than a quarter of the authority's lifetime is left. The
+// cluster should then replace it: with an expired authority, members cannot connect.
 func Ending(now *storev1.Authorities, at time.Time) bool {
 	if len(now.GetAuthorities()) != 1 {
 		return false
@@ -83,8 +83,8 @@ func Ending(now *storev1.Authorities, at time.Time) bool {
 	return err == nil && at.After(certificate.NotAfter.Add(-certificate.NotAfter.Sub(certificate.NotBefore)/4))
 }
 
-// EndTime returns when the old authority is no longer needed for users. It is zero if the
-// new one does not issue certificates yet.
+// EndTime returns when the last user certificate from the old authority expires. It
+// returns the zero time unless a replacement is in step 2.
 func EndTime(a *storev1.Authorities) time.Time {
 	if len(a.GetAuthorities()) < 2 || a.GetIssuer() == 0 {
 		return time.Time{}
@@ -92,8 +92,8 @@ func EndTime(a *storev1.Authorities) time.Time {
 	return a.GetIssuerTime().AsTime().Add(a.GetValidity().AsDuration())
 }
 
-// Waiting returns the names of the members and the ids of the nodes that have not followed
-// the last change of the authorities.
+// Waiting returns the names of the members and the ids of the nodes whose certificate
+// files do not match the current authorities yet.
 func Waiting(state *fsm.State) (members, nodes []string) {
 	want := TrustHash(state.Authorities())
 	for _, m := range state.Members() {

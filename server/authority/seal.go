@@ -22,7 +22,7 @@ import (
 // snapshot can issue certificates.
 const unsealFile = "unseal.key"
 
-// unsealSize is the size of that key, in bytes.
+// unsealSize is the size of the unsealing key, in bytes.
 const unsealSize = 32
 
 func newUnsealKey() []byte {
@@ -47,7 +47,7 @@ func readUnsealKey(dir string) ([]byte, error) {
 	return key, nil
 }
 
-// WriteUnsealKey stores the key that a member gets when it joins.
+// WriteUnsealKey stores the unsealing key in a member's data folder.
 func WriteUnsealKey(dir string, key []byte) error {
 	if len(key) != unsealSize {
 		return fmt.Errorf("the key that unseals the authority has %d bytes, not %d", len(key), unsealSize)
@@ -59,7 +59,7 @@ func WriteUnsealKey(dir string, key []byte) error {
 	return identity.KeepOwner(dir, path)
 }
 
-// UnsealKey returns the key for a member that joins.
+// UnsealKey returns the unsealing key, so that it can be sent to a joining member.
 func (s *Signer) UnsealKey() ([]byte, error) { return readUnsealKey(s.Dir) }
 
 // seal encrypts an authority's private key. The sealed key belongs to its certificate
@@ -88,7 +88,7 @@ func unseal(a *storev1.Authority, unsealKey []byte) (*identity.Authority, error)
 	return identity.ParseAuthority(a.GetCertificate(), key)
 }
 
-// boxOf returns AES-256 in GCM mode. It puts a random nonce in front of each text.
+// boxOf returns an AES-256-GCM cipher that prepends a random nonce to each ciphertext.
 func boxOf(key []byte) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
@@ -97,7 +97,7 @@ func boxOf(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// newAuthority creates an authority for a cluster. The first result has its sealed key.
+// newAuthority creates an authority, and returns it in sealed and in unsealed form.
 func newAuthority(cluster string, unsealKey []byte) (*storev1.Authority, *identity.Authority, error) {
 	made, err := identity.NewAuthority(cluster, 0)
 	if err != nil {

@@ -1,10 +1,10 @@
-// Package expiry warns before a certificate ends. A member sees the certificates of
-// everybody that connects to it, its own, and that of the authority. It records those that
-// end soon in the replicated state. So status on every member shows them, and each is one
-// event.
+// Package expiry warns before a certificate expires. A member watches its own
+// certificate, the authority's, and those of all callers. If a certificate expires soon,
+// the member records it in the replicated state. So the status of every member shows the
+// warning, and each certificate causes only one event.
 //
-// It does not renew certificates. Begin reading at Watcher.Run. A Watcher is safe for
-// concurrent use.
+// The package does not renew certificates. Begin reading at Watcher.Run. A Watcher is
+// safe for concurrent use.
 package expiry
 
 import (
@@ -26,14 +26,14 @@ import (
 )
 
 const (
-	// warnBefore is how long before its end Roster warns of a certificate that does not renew
-	// itself.
+	// warnBefore is how long before expiry Roster warns about a certificate that is not
+	// renewed automatically.
 	warnBefore = 30 * 24 * time.Hour
 	// checkInterval is how often a Watcher looks at the certificates that it has seen.
 	checkInterval = 30 * time.Second
 	// maxCertificates is how many certificates a Watcher remembers.
 	maxCertificates = 50_000
-	// showAfterEnd is how long status names a certificate after its end.
+	// showAfterEnd is how long the status still lists an expired certificate.
 	showAfterEnd = 7 * 24 * time.Hour
 )
 
@@ -57,7 +57,7 @@ func NewWatcher(machine *fsm.Machine, log *slog.Logger) *Watcher {
 	return &Watcher{Machine: machine, Logger: log, seen: map[string]*x509.Certificate{}, wake: make(chan struct{}, 1)}
 }
 
-// See remembers a certificate. It waits for nothing.
+// See remembers c if it is the newest certificate of its identity. See does not block.
 func (w *Watcher) See(c *x509.Certificate) {
 	name := "authority " + fingerprint(c)
 	if !c.IsCA {
@@ -87,7 +87,7 @@ func fingerprint(c *x509.Certificate) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// record returns what the state should say about a certificate.
+// record builds the state's record for c. own are the cluster's own authorities.
 func record(name string, c *x509.Certificate, own []*x509.Certificate) *v1.ExpiringCertificate {
 	ours := slices.ContainsFunc(own, func(a *x509.Certificate) bool { return c.CheckSignatureFrom(a) == nil })
 	who, _ := identity.Parse(name) // an authority has no identity
@@ -95,7 +95,7 @@ func record(name string, c *x509.Certificate, own []*x509.Certificate) *v1.Expir
 	renews := ours && (who.Role == identity.Member || who.Role == identity.Agent)
 	switch {
 	case renews:
-		// It has renewed itself long before.
+		// Automatic renewal happens earlier, so this warning means that it failed.
 		warn = life / 4
 	case ours && who.Role.IsUser():
 		// A user's certificate is renewed when a command uses it.
@@ -104,7 +104,7 @@ func record(name string, c *x509.Certificate, own []*x509.Certificate) *v1.Expir
 	return &v1.ExpiringCertificate{Identity: name, ExpireTime: timestamppb.New(c.NotAfter), WarnTime: timestamppb.New(c.NotAfter.Add(-warn)), Renews: renews}
 }
 
-// Run records certificates that end soon, until ctx ends.
+// Run records certificates that expire soon, until ctx is done.
 func (w *Watcher) Run(ctx context.Context) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
@@ -129,8 +129,8 @@ func (w *Watcher) Run(ctx context.Context) error {
 	}
 }
 
-// due returns what the state does not say yet: certificates that end soon, and those that
-// were renewed.
+// due returns the records to write: for certificates that expire soon and are not in the
+// state yet, and for recorded certificates that were renewed.
 func (w *Watcher) due(now time.Time) (due []*v1.ExpiringCertificate) {
 	state := w.Machine.State()
 	if state.Cluster() == nil || w.Own && state.Authorities() == nil {
@@ -158,8 +158,8 @@ func (w *Watcher) due(now time.Time) (due []*v1.ExpiringCertificate) {
 	return due
 }
 
-// Soon returns the certificates in the state that end soon or ended lately, soonest first.
-// Nodes and members that were removed do not count.
+// Soon returns the recorded certificates that expire soon or expired recently, in order
+// of expiry. It omits the certificates of removed nodes and members.
 func Soon(state *fsm.State, now time.Time) (soon []*v1.ExpiringCertificate) {
 	for _, c := range state.NotedCertificates() {
 		if now.After(c.GetWarnTime().AsTime()) && now.Before(c.GetExpireTime().AsTime().Add(showAfterEnd)) && exists(state, c.GetIdentity()) {

@@ -1,6 +1,6 @@
-// Package loglimit keeps repeated messages from filling a log. An unknown caller or a
-// refused agent, for example, may try again and again. Each subject gets one message a
-// minute. A Limiter is safe for concurrent use.
+// Package loglimit rate-limits repeated log messages, for example about a refused agent
+// that keeps retrying. Messages are grouped by subject, a key that the caller chooses.
+// Begin reading at Limiter.Allow. A Limiter is safe for concurrent use.
 package loglimit
 
 import (
@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// defaultInterval is the time between two messages about one subject, if the limiter has no other.
+	// defaultInterval applies if Limiter.Every is 0.
 	defaultInterval = time.Minute
-	// subjects is how many subjects are remembered. Further subjects get no message, since
-	// an unknown caller may create any number of them.
+	// subjects limits the remembered subjects, since an attacker can create any number of
+	// them. At the limit, Allow returns false for new subjects.
 	subjects = 1024
 )
 

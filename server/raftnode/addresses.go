@@ -20,8 +20,8 @@ type Addresses struct {
 // Addresses returns this member's own addresses.
 func (n *Node) Addresses() Addresses { return *n.addresses.Load() }
 
-// SetAddresses changes this member's addresses, on disk first. The caller has to tell
-// the cluster.
+// SetAddresses changes this member's addresses, first on disk and then in memory. The
+// caller must announce the new addresses to the cluster.
 func (n *Node) SetAddresses(a Addresses) error {
 	if err := errors.Join(checkAddress("raft address", a.Raft), checkAddress("address", a.API)); err != nil {
 		return err
@@ -34,7 +34,7 @@ func (n *Node) SetAddresses(a Addresses) error {
 }
 
 // RaftListenAddress returns the address on which this member listens for other members.
-// It is empty without a network.
+// It is empty if Config.Memory replaces the network.
 func (n *Node) RaftListenAddress() string {
 	if n.listener == nil {
 		return ""
@@ -45,9 +45,9 @@ func (n *Node) RaftListenAddress() string {
 // RunID returns the random id of this process.
 func (n *Node) RunID() string { return n.run }
 
-// StorePeers stores the API addresses of the other members. A member that restarts knows
-// no records until the leader connects to it. The leader cannot connect if this member
-// has a new address.
+// StorePeers writes the API addresses of the other members to disk. A member that
+// restarts at a new address needs them to announce itself: the leader cannot find it,
+// and its state may have no member records until the leader connects.
 func (n *Node) StorePeers(peers map[string]string) error {
 	return wrap("write peers", writeJSON(filepath.Join(n.cfg.Dir, peersName), peers))
 }

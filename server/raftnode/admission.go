@@ -12,7 +12,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// streamLayer is the Raft port as raft's network transport uses it.
+// streamLayer adapts stream to raft.StreamLayer and raft.ServerAddressProvider.
 type streamLayer struct {
 	*stream
 	node *Node
@@ -28,10 +28,9 @@ func (l streamLayer) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 
 // Dial implements raft.StreamLayer. It also reports a member that lost entries.
 //
-// A member's disk can go back to an older state: somebody restored a snapshot of the
-// virtual machine, or the disk does not keep what it confirmed. The member then lacks
-// committed entries. A leader that knows this sends them again. But if that leader had
-// died, too, the cluster could have lost acknowledged writes, so an operator must know.
+// A member loses committed entries if its virtual machine is reset to a snapshot, or if its
+// disk drops synced writes. The leader then sends the entries again. An operator must still
+// be told: if the leader had failed too, the cluster could have lost acknowledged writes.
 func (l streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	n, address := l.node, string(target)
 	stored := n.transport.commitIndexes() // before the peer says what it has
@@ -50,8 +49,8 @@ func (l streamLayer) Dial(target raft.ServerAddress, timeout time.Duration) (net
 	return conn, nil
 }
 
-// mayHaveAddress reports whether an address can belong to a member. An address of no
-// known member may be its new one.
+// mayHaveAddress reports whether address can belong to member. It accepts an address
+// that no known member has, since member may have moved there.
 func (n *Node) mayHaveAddress(member, address string) bool {
 	known := false
 	for _, s := range n.Servers() {
@@ -66,18 +65,18 @@ func (n *Node) mayHaveAddress(member, address string) bool {
 	return !known
 }
 
-// sendGreeting greets on a dialled connection, and returns which member answered.
+// sendGreeting exchanges greetings on a dialled connection, and returns the peer's.
 func (n *Node) sendGreeting(conn net.Conn, timeout time.Duration, word string) (greeting, error) {
 	peer, err := n.ownGreeting().greet(conn, timeout, word)
-	// Check this first: only the member itself may say why it refuses this one.
+	// Check the certificate before err: trust a refusal only from a verified member.
 	if other := n.checkCertificate(conn, peer.member); other != nil && peer.member != "" {
 		return peer, other
 	}
 	return peer, err
 }
 
-// answerGreeting answers on an accepted connection. If the member only asked who
-// answers, the connection is not used any further.
+// answerGreeting exchanges greetings on an accepted connection. asked is true if the
+// peer sent askingWord. Such a connection is not used any further.
 func (n *Node) answerGreeting(conn net.Conn) (asked bool, err error) {
 	peer, asked, err := n.ownGreeting().answer(conn, handshakeWait, func(peer greeting) error {
 		return n.checkPeer(conn, peer)
@@ -91,7 +90,7 @@ func (n *Node) answerGreeting(conn net.Conn) (asked bool, err error) {
 	return asked, err
 }
 
-// checkPeer returns a reason not to talk to a member of the same history.
+// checkPeer returns an error if a peer of the same history must be refused.
 func (n *Node) checkPeer(conn net.Conn, peer greeting) error {
 	if n.wasRemoved(peer.member) {
 		return fmt.Errorf("member %s: %w", peer.member, errRemovedMember)
@@ -106,8 +105,8 @@ func (n *Node) checkPeer(conn net.Conn, peer greeting) error {
 	return fmt.Errorf("member %s: %w", peer.member, errDuplicate)
 }
 
-// wasRemoved reports whether a member that connects was removed from the group. It is
-// not enough that the configuration lacks the member: this member may lag.
+// wasRemoved reports whether a member was removed from the group. It requires a removal
+// event, since an outdated local configuration also lacks newly added members.
 func (n *Node) wasRemoved(member string) bool {
 	state := n.cfg.Machine.State()
 	if _, in := n.server(member); in || state.Member(member) != nil {
@@ -119,9 +118,8 @@ func (n *Node) wasRemoved(member string) bool {
 	return err == nil && len(found) > 0
 }
 
-// runsElsewhere reports whether another process than the caller answers at the address
-// of the caller's member. That process is then the member, and the caller uses a copy
-// of its data folder.
+// runsElsewhere reports whether a different process with peer's member id answers at
+// that member's address. If so, peer runs from a copy of the member's data folder.
 func (n *Node) runsElsewhere(peer greeting) bool {
 	if peer.member == n.cfg.Identity.ID {
 		return peer.run != n.run
@@ -147,8 +145,9 @@ func (n *Node) ownGreeting() greeting {
 	}
 }
 
-// lastEntry returns the index of the newest entry that this member has. The leader may
-// connect while raft still reads its files, and asks only then. So the files must answer.
+// lastEntry returns the index of this member's newest entry. While raft is starting, the
+// index comes from the files. The leader may already connect then, and it checks the
+// index only once per connection.
 func (n *Node) lastEntry() uint64 {
 	if r := n.raft(); r != nil {
 		return r.LastIndex()

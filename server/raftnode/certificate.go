@@ -10,8 +10,7 @@ import (
 	"roster/client/identity"
 )
 
-// errOtherMember means that a certificate belongs to another member than the one that
-// the greeting names.
+// errOtherMember means that a peer's certificate and greeting name different members.
 var errOtherMember = errors.New("its certificate belongs to another member")
 
 // checkCertificate returns an error unless the certificate on a connection belongs to the
@@ -35,9 +34,8 @@ func (n *Node) checkCertificate(conn net.Conn, member string) error {
 		}
 		return nil
 	}
-	// The record of a new member may still be missing here. If that member leads, this
-	// one gets the record only from it. So an unknown member is accepted while this one
-	// has no leader.
+	// The local state may lack the record of a new member. If the new member is the leader,
+	// only it can send that record. So accept unknown members while no leader is known.
 	if _, led := n.Leader(); led {
 		if _, in := n.server(member); !in {
 			return fmt.Errorf("%w: %s greets as %s, which is no member", errOtherMember, who, member)

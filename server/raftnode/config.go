@@ -42,8 +42,8 @@ type Config struct {
 	// string, the address in the Raft configuration is used. It is called on each dial
 	// and must not block.
 	ResolvePeer func(id string) string
-	// Unreached reports whether most other members cannot reach this one. It must not
-	// block. Nil: they can.
+	// Unreached reports whether most other members cannot reach this member. It must not
+	// block. Nil: this member counts as reachable.
 	Unreached func() bool
 
 	// Profile and RoundTripMS determine the timeouts of the group. Unspecified: the

@@ -7,19 +7,20 @@ import (
 
 // Conflict is a process that this member refuses to talk to, or a member that lost data.
 type Conflict struct {
-	// Member is the id that the process gives.
+	// Member is the member id in the peer's greeting.
 	Member string
-	// Address is where it answered, or the host that it called from.
+	// Address is the address that was dialled, or the host that the peer called from.
 	Address string
-	// Epoch is the epoch of its history. Zero: another process runs as the same member.
+	// Epoch is the peer's epoch if the peer has another history. If Epoch and Lost are both
+	// 0, two processes run as the same member.
 	Epoch uint64
-	// Lost is how many entries a member lacks that it had confirmed. Such a member is not
-	// refused, since it gets them again.
+	// Lost is how many acknowledged entries the member has lost. Such a member is not
+	// refused, since the leader sends the entries again.
 	Lost uint64
 }
 
-// retention returns how long a conflict is reported after it was last seen. Refused processes
-// call again and again, but a loss is seen once.
+// retention returns how long a conflict is reported after it was last seen. A refused
+// process keeps calling, but lost entries are detected only once.
 func (c Conflict) retention() time.Duration {
 	if c.Lost > 0 {
 		return time.Hour
@@ -45,7 +46,7 @@ func (n *Node) recordConflict(c Conflict) {
 	n.conflicts.seen[c] = now
 }
 
-// Conflicts returns what this member saw lately.
+// Conflicts returns the conflicts that this member has seen recently.
 func (n *Node) Conflicts() (all []Conflict) {
 	n.conflicts.Lock()
 	defer n.conflicts.Unlock()

@@ -8,17 +8,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// contact is when a member last answered this one. The term is the newest one in
-// which this member sent it a message. Before the first answer in that term, the time
-// is that of the first message.
+// contact records when a peer last answered. term is the newest term in which this
+// member sent the peer a message. Until the peer answers in that term, at is the time of
+// the term's first message.
 type contact struct {
 	term uint64
 	at   time.Time
 }
 
-// Silent returns for how long each other member has not answered this one. It returns
-// false if this member is not the leader. If a member has never answered, its time
-// begins when this one became the leader, or when that member was added.
+// Silent returns the time since each peer's last answer, by member id. It returns false
+// if this member is not the leader. For a peer that has not answered in this term, the
+// time counts from the first message to that peer.
 func (n *Node) Silent() (map[string]time.Duration, bool) {
 	if current, _ := n.leadership.now(); current == nil || n.raft() == nil {
 		return nil, false
@@ -26,9 +26,8 @@ func (n *Node) Silent() (map[string]time.Duration, bool) {
 	return n.unanswered(), true
 }
 
-// Unanswered returns for how long each other member has not answered the vote
-// requests of this one. Members that it has not asked yet are missing. The result is
-// nil if this member knows a leader.
+// Unanswered returns for how long each peer has not answered this member's vote requests.
+// It omits peers that were not asked yet, and returns nil if a leader is known.
 func (n *Node) Unanswered() map[string]time.Duration {
 	if _, ok := n.Leader(); ok || n.raft() == nil {
 		return nil
@@ -46,7 +45,7 @@ func (n *Node) unanswered() map[string]time.Duration {
 	return silent
 }
 
-// recordRequest records that this member sends a message to another one in a term.
+// recordRequest records that a message is sent to member id in the given term.
 func (w *ackTrackingTransport) recordRequest(id raft.ServerID, term uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -21,8 +21,8 @@ type InitOptions struct {
 	ClusterName string
 	// MemberName is the name that operators see.
 	MemberName string
-	// RaftAddress is the host:port at which other members reach it. Agents and clients
-	// use Address, which is a host:port too.
+	// RaftAddress is the member's host:port for other members. Address is its host:port for
+	// agents and clients.
 	RaftAddress, Address string
 	// Profile determines the timeouts of the group. Unspecified: lan.
 	Profile v1.TimingProfile
@@ -33,9 +33,9 @@ type InitOptions struct {
 	MemberID string
 }
 
-// Init creates a cluster with one member in an empty directory. It chooses random
-// ids, and writes a Raft configuration in which this member is the only voter. It is
-// done once per cluster. Further members join.
+// Init creates a cluster with one member in an empty directory. It chooses random ids,
+// and writes a Raft configuration in which this member is the only voter. Call Init once
+// per cluster. Further members use PrepareJoin.
 func Init(dir string, o InitOptions) (Identity, error) {
 	o.Profile = cmp.Or(o.Profile, v1.TimingProfile_TIMING_PROFILE_LAN)
 	identity := Identity{
@@ -52,8 +52,8 @@ func Init(dir string, o InitOptions) (Identity, error) {
 	return identity, nil
 }
 
-// checkFirstCommands applies the cluster's first commands to a temporary state machine. If that
-// refuses them, for example because of a name, Init fails before it writes anything.
+// checkFirstCommands applies the cluster's first commands to a temporary state machine.
+// So Init detects invalid input, such as a bad name, before it writes anything.
 func checkFirstCommands(identity Identity) error {
 	_, err := applyOffline(fsm.New(), 1, identity.ClusterID, time.Unix(0, 0), firstCommands(identity, identity.record("")))
 	return err
@@ -69,9 +69,9 @@ func PrepareJoin(dir string, identity Identity) error {
 	return wrap("prepare to join", err)
 }
 
-// create creates a member's directory with its log. If the log is missing later, the
-// member has lost its votes, and must not start with an empty log. The identity is
-// written last, so a directory that has one is complete.
+// create creates a member's directory, always with a log file. So a missing log later
+// means that the member has lost its votes and must not start. member.json is written
+// last, and shows that the directory is complete.
 func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStore, Identity) error) (err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("make data directory: %w", err)

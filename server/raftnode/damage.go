@@ -9,7 +9,7 @@ import (
 	"runtime/debug"
 )
 
-// damageError is an ErrDamaged with the path, the cause and an instruction.
+// damageError wraps ErrDamaged with the path, the cause and advice for the operator.
 type damageError struct {
 	path  string
 	cause error
@@ -20,7 +20,6 @@ func damaged(dir, file string, err error) error {
 	return &damageError{path: filepath.Join(dir, file), cause: err, fix: rejoin(dir)}
 }
 
-// Error returns the path, the cause and the instruction.
 func (d *damageError) Error() string {
 	return fmt.Sprintf("%s: %s: %s. Fix: %s", ErrDamaged, d.path, d.cause, d.fix)
 }
@@ -28,15 +27,14 @@ func (d *damageError) Error() string {
 // Unwrap returns ErrDamaged and the cause.
 func (d *damageError) Unwrap() []error { return []error{ErrDamaged, d.cause} }
 
-// wrongIdentity returns the error for a member's log whose member.json is missing or
-// wrong.
+// wrongIdentity returns the error for a missing or wrong member.json.
 func wrongIdentity(dir, why string) error {
 	return &damageError{path: filepath.Join(dir, identityName), cause: errors.New(why),
 		fix: "copy " + identityName + " back from a backup of this folder; it rarely changes. Without one: " + rejoin(dir)}
 }
 
-// rejoin returns the instruction for a member whose files cannot be used any more. The
-// operator keeps the folder: if this was the only member, no other copy exists.
+// rejoin returns the advice for a member whose files are unusable. The advice is to move
+// the folder, not to delete it, since it may hold the only copy of the state.
 func rejoin(dir string) string {
 	me := identityFile{ID: "ID"}
 	if content, err := os.ReadFile(filepath.Join(dir, identityName)); err == nil {

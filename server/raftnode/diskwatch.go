@@ -17,7 +17,7 @@ import (
 // elected again and again.
 const errorsInARow = 3
 
-// ticksPerBound is how often the watch checks the writes within its bound.
+// ticksPerBound is the number of ticks in Config.DiskBound. Each tick checks the writes.
 const ticksPerBound = 10
 
 // ticksUntilSlow is how long a write may take until the leader stops sending
@@ -31,11 +31,11 @@ const ticksUntilSlow = 3
 type diskWatch struct {
 	dir   string
 	bound time.Duration
-	// committed returns the last index that is known to be committed. The probe file
-	// stores it for an operator who must recover this member alone. Nil: it stores 0.
+	// committed returns the commit index for the probe file. A recovery shows this index to
+	// the operator. Nil: the file gets 0.
 	committed func() uint64
-	// periods returns when the group had a leader. The probe file keeps that for the next
-	// process. Nil: it stores no periods.
+	// periods returns when the group had a leader. The probe file preserves these periods
+	// across restarts. Nil: the file gets no periods.
 	periods func() []period
 
 	mu      sync.Mutex
@@ -119,8 +119,8 @@ func (w *diskWatch) slow() bool {
 	return w.slowerThan(ticksUntilSlow) != ""
 }
 
-// DiskSlow reports whether a write to the disk takes so long that another member should
-// lead, and answer clients.
+// DiskSlow reports whether a disk write is taking so long that another member should
+// take over the leadership and the clients.
 func (n *Node) DiskSlow() bool { return n.watch.slow() }
 
 // run checks the writes until ctx ends or a write hangs.
@@ -163,8 +163,8 @@ func (w *diskWatch) writeProbe(now time.Time) (err error) {
 	return wrap("sync probe", file.Sync())
 }
 
-// readProbe returns what the newest probe in a directory says. Missing numbers are 0.
-// More entries may be committed, but not fewer.
+// readProbe returns the values in the probe file of dir, or zero values if they are
+// missing. committed is a lower bound of the real commit index.
 func readProbe(dir string) (committed uint64, periods []period) {
 	content, err := os.ReadFile(filepath.Join(dir, probeName))
 	if err != nil {

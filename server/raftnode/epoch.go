@@ -12,9 +12,9 @@ import (
 // one member by mistake while the others still have a majority. The majority then
 // continues, and refuses the new history.
 
-// handleOlderHistory handles a call from a member of an older history. This member stops if it
-// was recovered or restored while the others had a majority, and if it is still alone:
-// nobody needs its history, and agents must not follow it.
+// handleOlderHistory handles a connection from a member of an older history. It stops
+// this member if its recovery or restore was a mistake: the old members still had a
+// majority, and no member has joined the new history. Agents must not follow it.
 func (n *Node) handleOlderHistory(peer greeting, from net.Addr) {
 	own := n.epoch.Load()
 	worked := peer.leaderSince != 0 && (peer.leaderSince < own || peer.refusedEpoch >= own)
@@ -27,10 +27,10 @@ func (n *Node) handleOlderHistory(peer greeting, from net.Addr) {
 	n.recordConflict(Conflict{Member: peer.member, Address: hostOf(from), Epoch: peer.epoch})
 }
 
-// oldLeaderConfirmed reports whether the other history has had a leader for long enough. A
-// member whose host was suspended may claim so for a moment, although its cluster was
-// recovered meanwhile. A member that has just started does not wait: no agent follows
-// it yet.
+// oldLeaderConfirmed reports whether the old history has claimed a leader for long
+// enough. worked is the latest claim. One claim is not reliable: a member that was
+// suspended during the recovery briefly believes that it still has a leader. Just after
+// this member's start, one claim is enough, since no agent depends on this member yet.
 func (n *Node) oldLeaderConfirmed(worked bool, now time.Time) bool {
 	n.conflicts.Lock()
 	defer n.conflicts.Unlock()
@@ -44,8 +44,8 @@ func (n *Node) oldLeaderConfirmed(worked bool, now time.Time) bool {
 	return now.Sub(n.began) < 2*n.leaderlessTimeout() || now.Sub(n.conflicts.worked) >= 2*n.leaderlessTimeout()
 }
 
-// refuseEpoch stores an epoch that began while this history still had a majority. After
-// a restart, perhaps no other member can tell it.
+// refuseEpoch records an epoch that began while this history still had a majority. It
+// saves the epoch on disk, since no peer may be available to report it after a restart.
 func (n *Node) refuseEpoch(epoch uint64) {
 	if epoch <= n.refusedEpoch.Load() {
 		return
@@ -56,10 +56,10 @@ func (n *Node) refuseEpoch(epoch uint64) {
 	}
 }
 
-// checkCluster compares the member's file with its state, once it has a state. They
-// differ if the file was copied from a member of another cluster. It also stores the
-// epoch for a member that was created before epochs were kept, since perhaps no other
-// member can tell it after the next start.
+// checkCluster waits until the state has a cluster, and compares the cluster id with
+// member.json. The ids differ if the file was copied from another cluster. If
+// member.json has no epoch, checkCluster saves the state's epoch there, so that the
+// member knows its epoch at the next start.
 func (n *Node) checkCluster(ctx context.Context) error {
 	for state := range n.cfg.Machine.States(ctx) {
 		cluster := state.Cluster()

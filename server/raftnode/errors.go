@@ -62,8 +62,8 @@ var (
 	// ErrNothingToRecover means that a recovery of this member would not help.
 	ErrNothingToRecover = errors.New("there is nothing to recover")
 
-	// ErrNotHandedOver means that the other member did not become the leader in time.
-	// This member stays the leader, or an election follows.
+	// ErrNotHandedOver means that the target of a leadership transfer did not become the
+	// leader in time. This member stays the leader, or an election follows.
 	ErrNotHandedOver = errors.New("leadership was not handed over")
 	// ErrUnknownMember means that the member is not in the Raft configuration.
 	ErrUnknownMember = errors.New("no such member")
@@ -85,7 +85,7 @@ func fromRaft(doing string, err error) error {
 	}
 }
 
-// wrap adds to an error what was being done. It returns nil if err is nil.
+// wrap prefixes err with the failed action. It returns nil if err is nil.
 func wrap(doing string, err error) error {
 	if err == nil {
 		return nil

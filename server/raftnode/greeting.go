@@ -27,8 +27,8 @@ type greeting struct {
 	// run is a random id that each process chooses when it starts. Processes that use
 	// copies of one data folder have the same member id, but different run ids.
 	run string
-	// leaderSince is the time since when its group has had a leader, in milliseconds since 1970.
-	// Zero: it has no leader.
+	// leaderSince is the start of the current period in which the member's group has a
+	// leader, in Unix milliseconds. Zero: the group has no leader.
 	leaderSince uint64
 	// refusedEpoch is the newest epoch that began while this history still had a majority.
 	refusedEpoch uint64
@@ -57,8 +57,8 @@ var errRemovedMember = errors.New("it was removed from the cluster")
 // errDuplicate is the answer to a process if another process runs as the same member.
 var errDuplicate = errors.New("another process runs as the same member")
 
-// errEnded means that the calling process ended after its greeting. Its member has a
-// newer process.
+// errEnded means that a peer looked like a duplicate, but its process has already
+// exited. The member was only restarted.
 var errEnded = errors.New("the process that called has ended")
 
 // otherHistoryError means that a peer has another history, or belongs to another
@@ -91,7 +91,7 @@ func (h greeting) checkSameHistory(peer greeting) error {
 	return nil
 }
 
-// greet sends the greeting on a dialled connection, and returns which member answered.
+// greet sends h on a dialled connection, and returns the peer's greeting.
 func (h greeting) greet(conn net.Conn, bound time.Duration, word string) (peer greeting, err error) {
 	err = withDeadline(conn, bound, func() error {
 		if err := writeLine(conn, h.words(word)...); err != nil {
@@ -122,9 +122,9 @@ func (h greeting) greet(conn net.Conn, bound time.Duration, word string) (peer g
 	return peer, err
 }
 
-// answer replies to the greeting on an accepted connection: welcome, or why not. It
-// returns which member dialled, and whether it only asked who answers. The function
-// refuse may return further reasons to refuse a member of the same history.
+// answer reads the peer's greeting on an accepted connection, and welcomes or refuses
+// the peer. asked is true if the peer sent askingWord. Otherwise, refuse makes
+// additional checks on a peer of the same history.
 func (h greeting) answer(conn net.Conn, bound time.Duration, refuse func(peer greeting) error) (peer greeting, asked bool, err error) {
 	err = withDeadline(conn, bound, func() error {
 		line, err := readLine(conn)
@@ -151,8 +151,8 @@ func (h greeting) answer(conn net.Conn, bound time.Duration, refuse func(peer gr
 		}
 		err = writeLine(conn, append([]string{verdict}, h.words(greetingWord)...)...)
 		if verdict == twiceWord {
-			// This process may have been suspended since the greeting was sent. The calling
-			// process may have ended meanwhile, and its member may have been restarted.
+			// Require a reply as proof that the duplicate is alive. If this process was
+			// suspended, the greeting may be from before a normal restart of the peer.
 			if line, readErr := readLine(conn); readErr != nil || !slices.Equal(line, []string{endingWord}) {
 				return fmt.Errorf("member %s: %w", peer.member, errEnded)
 			}

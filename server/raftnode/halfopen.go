@@ -9,23 +9,23 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A connection can be open and carry nothing, for example after a firewall has lost
-// its state. Raft keeps several connections to each member, and waits rpcWait for an
-// answer on each. If it tried them one after the other, a member could not be
-// elected, or could not stay the leader, for that long. So if one request gets no
-// answer in time, all connections to that member that are at least as old are closed.
+// A half-open connection looks open but delivers nothing, for example after a firewall
+// has lost its state. Raft keeps several connections to each member, and would wait
+// rpcWait on each of them in turn. Elections and heartbeats would fail for all that
+// time. So when one request times out, halfOpenGuard closes all connections to that
+// member that were opened before the request.
 
-// halfOpenGuard closes old connections to members.
+// halfOpenGuard closes connections that may be half-open.
 type halfOpenGuard struct {
-	// after is how long a request may take if every member answers it at once. It is
-	// longer than an election and than a lease.
+	// after is the timeout for heartbeats and vote requests. It is longer than the election
+	// timeout and the leader lease.
 	after time.Duration
-	// closeOld closes the connections to a member that were made before a moment.
+	// closeOld closes the connections to member id that are older than the time made.
 	closeOld func(id raft.ServerID, made time.Time)
 }
 
-// call sends a request that every member answers at once: a heartbeat or a vote
-// request. It repeats the call if the connection was closed because of its age.
+// call sends a heartbeat or a vote request, which a healthy member answers at once. It
+// retries if the request failed because closeOld closed the connection.
 func (r halfOpenGuard) call(id raft.ServerID, call func() error) error {
 	if r.closeOld == nil {
 		return call() // this transport has no connections
@@ -47,7 +47,7 @@ func (r halfOpenGuard) call(id raft.ServerID, call func() error) error {
 	return err
 }
 
-// closeOld closes the connections to an address that were made before a moment.
+// closeOld closes the connections to address that are older than the time made.
 func (s *stream) closeOld(address string, made time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

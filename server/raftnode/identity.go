@@ -34,14 +34,14 @@ type Identity struct {
 	// Certificates means that the member has run with certificates. It must not run
 	// without them.
 	Certificates bool
-	// Epoch is the epoch of the history that the member's data belongs to. Members of
-	// different histories do not talk to each other. Zero: the file was written before
-	// it had epochs. Then the epoch in the state counts.
+	// Epoch identifies the history that the member's data belongs to. Members of different
+	// histories do not talk to each other. Zero: member.json has no epoch, and the epoch in
+	// the state applies.
 	Epoch uint64
-	// Replaces is the id of the member that is removed after this one got a vote.
+	// Replaces is the id of an old member to remove once this member is a voter.
 	Replaces string
 	// Refused is the newest epoch that began while this history still had a majority. The
-	// member does not follow it.
+	// member keeps running when it meets a peer of that epoch.
 	Refused uint64
 	// Removed means that the member was removed from its cluster.
 	Removed bool
@@ -89,7 +89,7 @@ func (i Identity) record(version string) *v1.Member {
 	}
 }
 
-// At returns the identity with new addresses. An empty address keeps the old one.
+// At returns a copy of i with the addresses in a. Empty addresses are ignored.
 func (i Identity) At(a Addresses) Identity {
 	i.RaftAddress, i.Address = cmp.Or(a.Raft, i.RaftAddress), cmp.Or(a.API, i.Address)
 	return i

@@ -24,8 +24,8 @@ type leaderPeriods struct {
 	ongoing bool
 }
 
-// record stores whether the group has a leader now. It reports whether the period
-// continues: the group may have no leader for as long as patience.
+// record stores whether the group has a leader now, and reports whether a period is
+// ongoing. A period ends when the group has had no leader for longer than patience.
 func (w *leaderPeriods) record(leader bool, now time.Time, patience time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -56,16 +56,16 @@ func (w *leaderPeriods) times() []period {
 	return w.all()
 }
 
-// covers reports whether the group had a leader when an epoch began, and kept one for
-// the given time after that.
+// covers reports whether the group had a leader when epoch began, and for the given
+// duration afterwards. An epoch is its own start time in Unix milliseconds.
 func (w *leaderPeriods) covers(epoch uint64, while time.Duration) bool {
 	return slices.ContainsFunc(w.times(), func(p period) bool {
 		return p.since < epoch && epoch+uint64(while.Milliseconds()) <= p.last //nolint:gosec // it is positive
 	})
 }
 
-// leaderSince returns the time since when the group has had a leader, in milliseconds
-// since 1970. It is 0 if the group has had no leader for a while.
+// leaderSince updates n.periods and returns the start of the ongoing period, in Unix
+// milliseconds. It returns 0 if the group has had no leader for leaderlessTimeout.
 func (n *Node) leaderSince() uint64 {
 	_, leader := n.Leader()
 	if !n.periods.record(leader, time.Now(), n.leaderlessTimeout()) {

@@ -29,7 +29,7 @@ type leadershipState struct {
 	current *leadership
 	changed chan struct{}
 	closed  bool
-	// leaderless is the time since when no leader is known. Zero: a leader is known.
+	// leaderless is when the time without a known leader began. Zero: a leader is known.
 	leaderless time.Time
 }
 
@@ -93,7 +93,7 @@ func (t *leadershipState) now() (*leadership, <-chan struct{}) {
 	return t.current, t.changed
 }
 
-// close ends the current leadership. No other one begins after it.
+// close ends the current leadership, and prevents new ones.
 func (t *leadershipState) close() {
 	t.mu.Lock()
 	t.closed = true
@@ -166,8 +166,8 @@ func (n *Node) Lead(ctx context.Context, f func(ctx context.Context, term uint64
 	}
 }
 
-// lead runs f during one leadership. It ignores the error of f if the leadership has
-// ended, since that is its cause.
+// lead runs f during one leadership. It ignores f's error after the leadership or ctx
+// has ended, since the cancellation probably caused the error.
 func lead(ctx context.Context, r *leadership, f func(context.Context, uint64) error) error {
 	inner, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -182,9 +182,9 @@ func lead(ctx context.Context, r *leadership, f func(context.Context, uint64) er
 	return err
 }
 
-// transferRefused records whether raft refused a write because of a leadership
-// transfer. After an interrupted transfer, a leader may stay in that state forever,
-// even if it is elected again. So the member stops after a while.
+// transferRefused records whether raft refused a write because of a leadership transfer.
+// After an interrupted transfer, raft may refuse writes forever, even after a new
+// election. So the member stops if the refusals last longer than stuckAfter.
 func (n *Node) transferRefused(err error) {
 	if !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		n.refusedSince.Store(nil)
@@ -199,7 +199,7 @@ func (n *Node) transferRefused(err error) {
 	}
 }
 
-// readyLeadership returns the current leadership when it is ready.
+// readyLeadership waits until the current leadership is ready, and returns it.
 func (n *Node) readyLeadership(ctx context.Context) (*leadership, error) {
 	current, _ := n.leadership.now()
 	if current == nil {
@@ -225,10 +225,9 @@ func (n *Node) notLeader() error {
 	return fmt.Errorf("%w: no leader is known", ErrNotLeader)
 }
 
-// mayRequestVotes reports whether this member may ask for votes. A member that most others
-// cannot reach would be a bad leader. So it first waits for as long as an election may
-// take, and others can be elected. After that it asks, since perhaps no other member
-// can lead.
+// mayRequestVotes reports whether this member may ask for votes. A member that most peers
+// cannot reach would be a bad leader. So it waits for leaderlessTimeout, to let another
+// member win the election. Then it asks anyway, in case no other member can lead.
 func (n *Node) mayRequestVotes() bool {
 	if n.cfg.Unreached == nil || !n.cfg.Unreached() {
 		return true
@@ -240,8 +239,7 @@ func (n *Node) mayRequestVotes() bool {
 	return time.Since(heard) >= n.leaderlessTimeout()
 }
 
-// leading returns the current leadership when it is ready, for a call from outside
-// this package.
+// leading is like readyLeadership, but first waits until raft has started.
 func (n *Node) leading(ctx context.Context) (*leadership, error) {
 	if err := n.waitStarted(ctx); err != nil {
 		return nil, err

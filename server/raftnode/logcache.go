@@ -19,7 +19,7 @@ type logCache struct {
 	raft.LogStore
 
 	mu sync.RWMutex
-	// entries follow one another without a gap.
+	// entries have consecutive indexes.
 	entries []*raft.Log
 	bytes   int
 }

@@ -17,7 +17,7 @@ import (
 // raftLog writes raft's log messages to slog, at lower levels. Raft logs many routine
 // events at info, which are only useful for debugging.
 type raftLog struct {
-	// Logger does nothing. It has the methods that raft does not call.
+	// Logger is a no-op logger. It supplies the methods that raft does not call.
 	hclog.Logger
 	logger *slog.Logger
 	name   string
@@ -51,10 +51,9 @@ func (l *raftLog) Log(level hclog.Level, msg string, args ...any) {
 	l.logger.Log(context.Background(), to, l.name+": "+msg, plain(args)...)
 }
 
-// routineWarning reports whether a warning describes a normal event in the life of a new
-// member. Its log is still empty when the leader first offers the newest entry. It
-// also does not know the records of the others yet, so raft uses the addresses in its
-// configuration.
+// routineWarning reports whether a warning of raft is normal for a new member. Such a
+// member has an empty log, so it cannot find the previous entry. It also has no member
+// records yet, so raft falls back to the addresses in the Raft configuration.
 func routineWarning(msg string, args []any) bool {
 	switch msg {
 	case "unable to get address for server, using fallback address":
@@ -103,18 +102,18 @@ func (l *raftLog) Named(name string) hclog.Logger {
 	return &raftLog{Logger: l.Logger, logger: l.logger, name: l.name + "." + name, limit: l.limit}
 }
 
-// repeatInterval is how long a repeated message is not logged again. Raft repeats some
-// messages for as long as a member is away.
+// repeatInterval is the minimum time between two copies of a message in the log. Raft
+// repeats some messages for as long as a member is unreachable.
 const repeatInterval = 10 * time.Second
 
 // peerKeys lists the arguments in which raft's messages name another member. Raft writes
 // such messages many times a second, for example if a member does not answer.
 var peerKeys = []any{"peer", "target", "from", "candidate", "server-id"}
 
-// repeated lists the messages that raft writes just as often and that name no member.
+// repeated lists the frequent messages of raft that have none of the peerKeys.
 var repeated = []string{"Election timeout reached, restarting election", "heartbeat timeout reached, starting election"}
 
-// repeats reports whether raft repeats a message, and returns what the message is about.
+// repeats reports whether raft logs a message often, and returns its rate-limiting key.
 func repeats(msg string, args []any) (subject string, often bool) {
 	subject, often = msg, slices.Contains(repeated, msg)
 	for i := 0; i+1 < len(args); i += 2 {

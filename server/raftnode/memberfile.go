@@ -31,7 +31,7 @@ type identityFile struct {
 	Address     string `json:"address"`
 	Profile     string `json:"profile"`
 	RoundTripMS uint32 `json:"round_trip_ms,omitempty"`
-	// An operator deletes this to run the cluster without certificates on purpose.
+	// An operator can delete Certificates from the file to run without certificates.
 	Certificates bool   `json:"certificates,omitempty"`
 	Epoch        uint64 `json:"epoch,omitempty"`
 	Replaces     string `json:"replaces,omitempty"`

@@ -14,16 +14,15 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// epochAfter returns the epoch of a new history. This is the time in milliseconds
-// since 1970, but always more than the epoch before.
+// epochAfter returns the epoch of a new history: now in Unix milliseconds, but at least
+// before+1.
 func epochAfter(before uint64, now time.Time) uint64 {
 	return max(before+1, uint64(max(0, now.UnixMilli())))
 }
 
-// beginHistory changes the state of a machine to that of a cluster with one member,
-// in a new epoch. It applies this as the entry after last, and returns the entry. If
-// the first leader did this instead, agents could still get the old epoch from a
-// member of the new history.
+// beginHistory makes self the only member in machine's state, and sets the new epoch. It
+// applies these changes as entry last+1, and returns the entry. The changes cannot wait
+// for the first election: until then, the member would send the old epoch to agents.
 func beginHistory(machine *fsm.Machine, last uint64, self *v1.Member, epoch uint64, reason string, now time.Time) ([]byte, error) {
 	state := machine.State()
 	entry, err := applyOffline(machine, last+1, state.Cluster().GetId(), now, firstOfHistory(state.Members(), self, epoch, reason))
@@ -57,11 +56,10 @@ func firstRefusal(results []*storev1.Result) error {
 	return nil
 }
 
-// firstOfHistory returns the commands that leave one member in the cluster, and raise
-// the epoch. A cluster must always have a member, and two members cannot have the
-// same name or address. If self is new, all old members except one are removed first.
-// If that one has the name or an address of self, it gets other ones. Then self is
-// added, and the last old member is removed.
+// firstOfHistory returns the commands that raise the epoch and make self the only
+// member. A cluster must always have a member, and names and addresses must be unique.
+// So if self is new, one old member is removed only after self was added. If that old
+// member clashes with self, it first gets a placeholder name and placeholder addresses.
 func firstOfHistory(old []*v1.Member, self *v1.Member, epoch uint64, reason string) (envelopes []*storev1.Envelope) {
 	add := func(c *storev1.Command) { envelopes = append(envelopes, &storev1.Envelope{Command: c}) }
 	add(fsm.Command(&storev1.RaiseEpoch{Epoch: epoch, Reason: reasons.Quote(reason)}))
@@ -69,7 +67,7 @@ func firstOfHistory(old []*v1.Member, self *v1.Member, epoch uint64, reason stri
 	if len(old) > 0 && !slices.ContainsFunc(old, func(m *v1.Member) bool { return m.GetId() == self.GetId() }) {
 		last = old[max(0, slices.IndexFunc(old, func(m *v1.Member) bool { return !clash(m, self) }))]
 	}
-	// The others are removed first, since self may have taken the address of one of them.
+	// Remove the other members first, since self may reuse one of their addresses.
 	for _, m := range old {
 		if m != last && m.GetId() != self.GetId() {
 			add(fsm.Command(&storev1.RemoveMember{Id: m.GetId()}))

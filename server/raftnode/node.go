@@ -31,8 +31,8 @@ type Node struct {
 	// node is set before started is closed.
 	node    atomic.Pointer[raft.Raft]
 	started chan struct{}
-	// done is closed when the member begins to stop. gone is closed when calls must
-	// not wait for an answer any more.
+	// done is closed when the shutdown begins. gone is closed when it has finished or timed
+	// out, and releases the calls that still wait for raft.
 	done, gone chan struct{}
 	ran        atomic.Bool
 	// fatal receives the first reason to stop.
@@ -43,14 +43,12 @@ type Node struct {
 
 	clock struct {
 		sync.Mutex
-		// last is the time that was returned last, at is what the member's own clock
-		// showed then.
+		// last is the previous result of Time. at is the local time of that call.
 		last, at time.Time
 	}
-	// epoch is the epoch of the member's data, 0 while it is not known. The member does
-	// not follow newer epochs up to refusedEpoch.
+	// epoch and refusedEpoch are the current values of Identity.Epoch and Identity.Refused.
 	epoch, refusedEpoch atomic.Uint64
-	// identityFile is held while the member's file is changed.
+	// identityFile serializes changes to member.json.
 	identityFile sync.Mutex
 	// run is a random id of this process.
 	run string
@@ -62,11 +60,10 @@ type Node struct {
 	conflicts struct {
 		sync.Mutex
 		seen map[Conflict]time.Time
-		// worked is the time since when members of an older history have said that their
-		// group has a leader.
+		// worked is when members of an older history began to claim that they have a leader.
+		// See oldLeaderConfirmed.
 		worked time.Time
 	}
-	// addresses are the addresses of this member.
 	addresses atomic.Pointer[Addresses]
 	// began is when Run began.
 	began time.Time
@@ -129,7 +126,7 @@ func (n *Node) stopped() bool {
 	}
 }
 
-// waitStarted waits until raft runs. It returns at once after that.
+// waitStarted blocks until raft has started. It returns ErrStopping during shutdown.
 func (n *Node) waitStarted(ctx context.Context) error {
 	if n.stopped() {
 		return ErrStopping
@@ -144,8 +141,8 @@ func (n *Node) waitStarted(ctx context.Context) error {
 	}
 }
 
-// wait runs a call of raft, and returns its error. If ctx ends first, it returns the
-// error of ctx, and the call continues.
+// wait runs a blocking raft call and returns its error. If ctx ends first, wait returns
+// ctx's error, and the call continues in the background.
 func (n *Node) wait(ctx context.Context, doing string, call func() error) error {
 	answer := make(chan error, 1)
 	n.calls.Go(func() { answer <- call() })
@@ -168,8 +165,8 @@ func (n *Node) server(id string) (Server, bool) {
 	return Server{}, false
 }
 
-// Servers returns the members in the newest Raft configuration that this member
-// knows, in the order of that configuration. It may not be committed yet.
+// Servers returns the members in the newest Raft configuration that this member knows,
+// in their order there. The configuration might not be committed yet.
 func (n *Node) Servers() []Server {
 	if n.raft() == nil {
 		return nil
@@ -196,8 +193,8 @@ func (n *Node) Voters() []string {
 	return ids
 }
 
-// leaderlessTimeout returns how long a leader must be missing before this member acts on it. An
-// election takes less time.
+// leaderlessTimeout returns how long the leader must be missing before the group counts
+// as leaderless. A normal election takes less time.
 func (n *Node) leaderlessTimeout() time.Duration {
 	return max(2*time.Second, removedAfter*n.timing.election)
 }

@@ -18,9 +18,9 @@ import (
 // oldMemberWait bounds how long one old member may take to answer.
 const oldMemberWait = 2 * time.Second
 
-// refuseIfOldMajorityAnswers returns an error if enough old members of a cluster answer to form a
-// majority: a new history would lose what they acknowledged. ready is 1 if this
-// member can start again and vote. The others then need one answer less.
+// refuseIfOldMajorityAnswers returns an error if enough old members answer to form a
+// majority. A new history would lose the writes that they acknowledged. ready is 1 if
+// this member could restart and count towards that majority, and 0 otherwise.
 func refuseIfOldMajorityAnswers(cluster *v1.Cluster, old []*v1.Member, ready int, fix string) error {
 	answering := answeringMembers(cluster, old)
 	needed := (len(old)+ready)/2 + 1
@@ -46,10 +46,10 @@ func answeringMembers(cluster *v1.Cluster, members []*v1.Member) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
-// answersWithCertificate reports whether a member of the cluster shows its certificate
-// at an address. The certificate chain is not verified, since the CA may be missing
-// here. A false certificate can only prevent a recovery, and the error names its
-// address.
+// answersWithCertificate reports whether the server at address presents a member
+// certificate of the cluster. The chain is not verified, since this host may lack the
+// authority's certificate. This is safe: a forged certificate can only block a recovery,
+// and the error then shows the forger's address.
 func answersWithCertificate(address, cluster string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), oldMemberWait)
 	defer cancel()

@@ -14,11 +14,10 @@ import (
 // selfQueryInterval is how often a member asks which process answers at its own address.
 const selfQueryInterval = 2 * time.Second
 
-// queryPeers lets a starting member talk to all others once before it asks for votes. Their
-// answers say whether it was removed, whether its cluster continued without it, and
-// whether another process runs as the same member. After that, it regularly asks which
-// process answers at its own address, since two copies may have started at the same
-// time.
+// queryPeers greets all members at startup, before this member asks for votes. The
+// answers show whether this member was removed, belongs to an old history, or already
+// runs in another process. Afterwards, queryPeers regularly checks which process answers
+// at this member's address, since two copies may have started at the same time.
 func (n *Node) queryPeers(ctx context.Context) error {
 	defer n.transport.allowVoting()
 	if n.stream == nil {
@@ -40,8 +39,8 @@ func (n *Node) askAll(word string) []greeting {
 	return parallel.Ask(n.Servers(), func(s Server) greeting { return n.askOne(s.ID, word) })
 }
 
-// askOne asks who answers at a member's address, and acts on what the answer says about
-// this member. The result is empty unless a member of the same history answers.
+// askOne greets member id, and stops this member if the answer shows that it must not
+// run. It returns the peer's greeting, or the zero value after an error or a refusal.
 func (n *Node) askOne(id, word string) greeting {
 	address, ok := n.raftAddress(id)
 	if !ok {
@@ -69,7 +68,7 @@ func (n *Node) othersHaveLeader() bool {
 	})
 }
 
-// duplicateError returns the error for a process if another one answers at its member's address.
+// duplicateError returns the error for when another process already runs as this member.
 func (n *Node) duplicateError() error {
 	address, _ := n.raftAddress(n.cfg.Identity.ID)
 	return fmt.Errorf("%w: member %s (%s) runs already, and answers at %s. %s is a copy of its data folder, and both would vote. "+
@@ -77,9 +76,9 @@ func (n *Node) duplicateError() error {
 		ErrDuplicateProcess, n.cfg.Identity.Name, n.cfg.Identity.ID, cmp.Or(address, n.cfg.Identity.RaftAddress), n.cfg.Dir)
 }
 
-// handleRefusal handles the reason why another member refused this one. It stops this
-// member if the cluster continued without it. Otherwise this member would ask for votes
-// forever.
+// handleRefusal handles an error from greeting a peer. It stops this member if it was
+// removed, is a duplicate, or belongs to a superseded history. Such a member would
+// otherwise ask for votes forever.
 func (n *Node) handleRefusal(address string, err error) {
 	var e *otherHistoryError
 	switch {
@@ -98,9 +97,9 @@ func (n *Node) handleRefusal(address string, err error) {
 	}
 }
 
-// ownHistoryContinues reports whether this member's history continues although a newer one began.
-// It does if a majority works in it, or did so when the newer one began. All members
-// may have restarted since then.
+// ownHistoryContinues reports whether this member should keep running although a newer
+// history exists. That is the case if its own group has a leader now, or had a leader
+// when the newer history began, even if all members have restarted since.
 func (n *Node) ownHistoryContinues(newer greeting) bool {
 	if newer.epoch <= n.refusedEpoch.Load() {
 		return true

@@ -41,23 +41,22 @@ func timingOf(profile v1.TimingProfile, roundTripMS uint32) (timing, error) {
 	}
 }
 
-// lanHeartbeat is the longest heartbeat timeout that replaces a dead leader within a
-// second. In 99 of 100 cases it takes at most 0.7 s. A timeout of 150 ms with a lease
-// of 100 ms was too short: leadership changed seven times while 1,000 agents connected
-// to members on a host with a load of 30. No heartbeat was late by more than 300 ms
-// then.
+// lanHeartbeat is the longest heartbeat timeout with which a dead leader is replaced
+// within a second (0.7 s at the 99th percentile). A timeout of 150 ms with a lease of
+// 100 ms was too short in a test where 1,000 agents connected at a load average of 30.
+// The leader changed seven times, although no heartbeat was more than 300 ms late.
 const lanHeartbeat = 250 * time.Millisecond
 
 const relaxedHeartbeat = 500 * time.Millisecond
 
-// proportional returns the timing for a heartbeat timeout. The lease has the same
-// length: if a leader gave up before the others would elect a new one, that would only
-// cause an extra election. Reads do not rely on the lease, see ReadIndex.
+// proportional derives all timeouts from the heartbeat timeout. The leader lease equals
+// the heartbeat timeout: with a shorter lease, a leader would step down while its
+// followers still accept it. Reads do not rely on the lease, see ReadIndex.
 func proportional(heartbeat time.Duration) timing {
 	return timing{heartbeat: heartbeat, election: heartbeat, lease: heartbeat, commit: heartbeat * 2 / 25}
 }
 
-// ParseProfile returns the profile with a name.
+// ParseProfile parses "lan", "wan" or "relaxed".
 func ParseProfile(name string) (v1.TimingProfile, error) {
 	for _, profile := range []v1.TimingProfile{
 		v1.TimingProfile_TIMING_PROFILE_LAN, v1.TimingProfile_TIMING_PROFILE_WAN, v1.TimingProfile_TIMING_PROFILE_RELAXED,
@@ -69,9 +68,9 @@ func ParseProfile(name string) (v1.TimingProfile, error) {
 	return 0, fmt.Errorf("timing profile %q is not known: use lan, wan or relaxed", name)
 }
 
-// dialer makes connections to other members that notice quickly when the other host is
-// gone. The kernel needs minutes to notice, and raft needs ten seconds. For that long,
-// a member whose host came back would get nothing.
+// dialer returns a dialer whose connections fail quickly when the peer's host is down.
+// By default, the kernel notices after minutes, and raft after ten seconds. Until then,
+// a rebooted member would receive no messages.
 func (t timing) dialer() *net.Dialer {
 	gone := t.connectionTimeout()
 	return &net.Dialer{

@@ -7,11 +7,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// ack is the term and the moment of sending of a message that a member accepted.
+// ack describes a message that a member accepted. sent is a logical time, see now.
 type ack struct{ term, sent uint64 }
 
-// now returns the current moment. It is after all earlier messages, and before all
-// later ones.
+// now advances the logical clock and returns its value. The value is greater than that
+// of all messages sent so far, and less than that of all later messages.
 func (w *ackTrackingTransport) now() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -27,8 +27,8 @@ func (w *ackTrackingTransport) recordAck(id raft.ServerID, a ack) {
 	}
 }
 
-// acksSince returns how many of the members accepted this one as the leader of a
-// term, in answers to messages that were sent after a moment.
+// acksSince returns how many of the members ids accepted this member as the leader of
+// term. Only answers to messages sent after the logical time moment count.
 func (w *ackTrackingTransport) acksSince(moment, term uint64, ids []string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -61,7 +61,7 @@ func (w *ackTrackingTransport) commitIndexes() map[raft.ServerID]uint64 {
 	return maps.Clone(w.committed)
 }
 
-// whileBusy sends entries or a snapshot to a member.
+// whileBusy runs send, and marks member id as busy until send returns. See busyFor.
 func (w *ackTrackingTransport) whileBusy(id raft.ServerID, send func() error) error {
 	w.mu.Lock()
 	w.busy[id] = time.Now()
@@ -74,8 +74,8 @@ func (w *ackTrackingTransport) whileBusy(id raft.ServerID, send func() error) er
 	return send()
 }
 
-// busyFor returns for how long a member has not answered the entries or the snapshot that
-// it got last. It is 0 if it has answered.
+// busyFor returns how long member id has taken so far to answer the pending entries or
+// snapshot. It returns 0 if nothing is pending.
 func (w *ackTrackingTransport) busyFor(id string) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// entriesInFlight is how many entries may wait for their commit at the same time.
-	// While one is being committed, calls collect for the next one.
+	// entriesInFlight is how many entries may wait for their commit at the same time. At
+	// this limit, new calls wait in the queue, and are batched into the next entry.
 	entriesInFlight = 2
-	// entrySize is how many bytes of envelopes share an entry. A larger request gets
-	// its own entry.
+	// entrySize limits the bytes of envelopes that are batched into one entry. A larger
+	// request gets its own entry.
 	entrySize = 1 << 20
 	// requestSize is the maximum size of one call of Propose, in bytes.
 	requestSize = 8 << 20
@@ -34,9 +34,9 @@ const (
 // time, the schema and the cluster id in copies of the envelopes. The caller must not
 // change the commands after the call.
 //
-// If an error wraps ErrUnknownOutcome, the commands may or may not be done. With any
-// other error, they are not done and never will be. A refused command is not an
-// error: its Result says why it was refused.
+// If the error wraps ErrUnknownOutcome, the commands may or may not be applied. After
+// any other error, they are never applied. A refused command is not an error: its Result
+// says why it was refused.
 func (n *Node) Propose(ctx context.Context, envelopes []*storev1.Envelope) ([]*storev1.Result, error) {
 	if err := n.waitStarted(ctx); err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (n *Node) Propose(ctx context.Context, envelopes []*storev1.Envelope) ([]*s
 	if err != nil {
 		return nil, err
 	}
-	// Refuse commands that some member cannot read yet. In the log, they would stop it.
+	// Refuse commands with a newer schema. They would stop members that cannot read them.
 	refused, readable := splitRefused(envelopes, n.cfg.Machine.State().RefuseNewerSchema)
 	written, err := n.propose(ctx, current, readable)
 	if err != nil || len(readable) == len(envelopes) {
@@ -156,8 +156,8 @@ func (n *Node) commit(calls []*call, done func()) {
 	})
 }
 
-// encode puts calls into an entry. It copies their envelopes, since a caller that
-// gave up may use its own again.
+// encode builds one entry from calls. It copies the envelopes, since a caller whose
+// context has ended may reuse them.
 func (n *Node) encode(calls []*call) ([]byte, error) {
 	now := timestamppb.New(n.Time())
 	schema := n.schema()
@@ -192,8 +192,8 @@ func (n *Node) answer(calls []*call, future raft.ApplyFuture) {
 	}
 }
 
-// splitRefused separates the refused commands from the rest. Each refusal has the index of
-// its command, and the other results are nil.
+// splitRefused separates the refused commands from the rest. refused[i] is the refusal
+// of envelopes[i], or nil if that envelope is in rest.
 func splitRefused(envelopes []*storev1.Envelope, refuse func(*storev1.Command) *storev1.Result) (refused []*storev1.Result, rest []*storev1.Envelope) {
 	refused = make([]*storev1.Result, len(envelopes))
 	for i, e := range envelopes {
@@ -204,7 +204,7 @@ func splitRefused(envelopes []*storev1.Envelope, refuse func(*storev1.Command) *
 	return refused, rest
 }
 
-// merge puts the results of the rest into the places that are nil.
+// merge fills the nil elements of refused with the results in rest, in order.
 func merge(refused, rest []*storev1.Result) []*storev1.Result {
 	for i := range refused {
 		if refused[i] == nil {
@@ -214,12 +214,12 @@ func merge(refused, rest []*storev1.Result) []*storev1.Result {
 	return refused
 }
 
-// Time returns the time that a command would get now. The leader must use it to compare
-// the current time with records, since its own clock may differ.
+// Time returns the timestamp that a command would get now. The leader must compare the
+// times in records with Time, not with the local clock, which may differ.
 //
-// It never goes back behind the last applied or the last returned time. If the clock of
-// an earlier leader was ahead, the time continues from there, and runs a tenth slower
-// until this clock has caught up. If it stopped instead, no timeout would end until then.
+// The result is never before the last applied entry or the previous result. If an earlier
+// leader's clock was ahead, Time continues from that leader's time at 90% speed until the
+// local clock catches up. Time must keep running, or timeouts would not expire.
 func (n *Node) Time() time.Time {
 	applied := n.replica.latest()
 	n.clock.Lock()
@@ -233,7 +233,7 @@ func (n *Node) Time() time.Time {
 		n.clock.last = last.Add(gone - gone/10)
 	}
 	n.clock.at = read
-	// Round removes the monotonic part, which continues when the clock is set back.
+	// Round(0) strips the monotonic reading, so that After compares wall clock times.
 	if own := read.Round(0); own.After(n.clock.last) {
 		n.clock.last = own
 	}

@@ -14,11 +14,10 @@ import (
 type call struct {
 	envelopes []*storev1.Envelope
 	size      int
-	// leadership is the one in which the call was made. The call is not moved to a
-	// later one.
+	// leadership is the leadership during which Propose was called. If it ends, the call
+	// fails, even if this member is elected again.
 	leadership *leadership
-	// claimed is set by the loop when it takes the call, or by the caller when it
-	// gives up. Only the first of them has an effect.
+	// claimed is set by queue.take or by giveUp, whichever runs first.
 	claimed atomic.Bool
 	// answer receives exactly one outcome, unless the caller gave up first.
 	answer chan outcome
@@ -37,7 +36,7 @@ func newCall(r *leadership, envelopes []*storev1.Envelope) *call {
 	return &call{envelopes: envelopes, size: size, leadership: r, answer: make(chan outcome, 1)}
 }
 
-// giveUp cancels a call. It returns false if the loop has already taken the call.
+// giveUp cancels a call. It returns false if queue.take has already taken the call.
 func (c *call) giveUp() bool { return c.claimed.CompareAndSwap(false, true) }
 
 func (c *call) fail(err error) { c.answer <- outcome{err: err} }
@@ -47,7 +46,7 @@ type queue struct {
 	mu      sync.Mutex
 	waiting []*call
 	closed  bool
-	// wake receives a value when calls may wait. A buffer of one is enough.
+	// wake tells commitLoop that the queue may have calls. A buffer of one is enough.
 	wake chan struct{}
 }
 
@@ -68,8 +67,8 @@ func (q *queue) put(c *call) bool {
 	return true
 }
 
-// take returns the next calls that fit together into one entry. It never splits a
-// call. A call that is too large for any entry is returned alone.
+// take removes and returns the next calls that together fit the limits on envelopes and
+// size. It never splits a call. A call that exceeds the limits is returned alone.
 func (q *queue) take(envelopes, size int) []*call {
 	q.mu.Lock()
 	defer q.mu.Unlock()

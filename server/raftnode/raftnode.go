@@ -9,19 +9,20 @@
 //   - the check that stops a member whose disk hangs or fails
 //
 // It is the only package that imports hashicorp/raft. It gives entries to the state
-// machine, and writes and reads its snapshots. It must not know what commands mean,
-// except for those that begin a cluster or a new history. It also must not know gRPC,
-// or how a request reaches the leader.
+// machine, and writes and reads the machine's snapshots. It must not know gRPC, or how a
+// request reaches the leader. It must not know what commands mean, except for those that
+// begin a cluster or a new history. A history is the log of one epoch: each restore or
+// recovery begins a new history, see epoch.go.
 //
 // A write goes through propose.go and replica.go, a read through readindex.go. A message
 // to another member goes through transport.go, admission.go and stream.go. The files
 // create.go, recover.go and restore.go work on the directory of a member that does not run.
 //
-// Start reading at Open and Run. Open locks the directory and opens the files. Run
-// does everything else, and blocks. The methods of Node may be called from any
-// goroutine, at any time. Before Run they wait, and after Run they return
-// ErrStopping. When Run returns, all its goroutines have ended. If the disk hangs,
-// some may remain, and the process must end.
+// Start reading at Open and Run. Open locks the directory and opens the files. Run does
+// everything else, and blocks. The methods of Node may be called from any goroutine, at
+// any time. Methods such as Propose wait until Run has started, and return ErrStopping
+// after it ends. When Run returns, all its goroutines have ended, unless the disk hangs.
+// In that case the process must exit.
 package raftnode
 
 import (
@@ -35,8 +36,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Open locks a data directory, and opens its files and the Raft port. It starts
-// nothing. If Run is not called, Close undoes it.
+// Open locks a data directory, and opens its files and the Raft port. It starts nothing.
+// The caller must then call either Run or Close.
 func Open(cfg Config) (_ *Node, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("raft member: %w", err)

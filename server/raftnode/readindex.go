@@ -15,10 +15,10 @@ type readAnswer struct {
 	err         error
 }
 
-// ReadIndex returns an index for a linearizable read. If a member's state has applied
-// it, it contains every write that was acknowledged before the call. Only the leader
-// can return one. Calls that wait at the same time share one verification, which
-// starts after all of them.
+// ReadIndex returns an index for a linearizable read. A state that has applied this
+// index contains every write that was acknowledged before the call. ReadIndex works only
+// on the leader. Waiting calls share one verification of the leadership, which starts
+// after all of them have arrived.
 func (n *Node) ReadIndex(ctx context.Context) (index, term uint64, err error) {
 	if err := n.waitStarted(ctx); err != nil {
 		return 0, 0, err
@@ -41,7 +41,7 @@ func (n *Node) ReadIndex(ctx context.Context) (index, term uint64, err error) {
 	}
 }
 
-// readLoop verifies the leadership for all waiting calls, and repeats this.
+// readLoop answers ReadIndex calls in batches, with one verification per batch.
 func (n *Node) readLoop(ctx context.Context) {
 	for {
 		var waiting []chan readAnswer
@@ -68,11 +68,10 @@ func (n *Node) readLoop(ctx context.Context) {
 	}
 }
 
-// verify makes one verification. The order of its steps is important. First, an entry
-// of this term must be committed, since before that the commit index may lack entries
-// that earlier leaders acknowledged. Then the commit index is read. Last, the
-// leadership is verified, since another leader may have committed more before the
-// index was read.
+// verify computes a read index in three steps, whose order matters. First it waits until
+// an entry of this term is committed: before that, the commit index may miss entries
+// that earlier leaders acknowledged. Then it reads the commit index. Last it verifies
+// the leadership, to prove that no newer leader had committed further entries.
 func (n *Node) verify(ctx context.Context) (index, term uint64, err error) {
 	current, err := n.readyLeadership(ctx)
 	if err != nil {
@@ -92,9 +91,9 @@ func (n *Node) verify(ctx context.Context) (index, term uint64, err error) {
 	return n.lastCommand(commit), term, nil
 }
 
-// waitForMajority waits until a majority has accepted this member as the leader, in answers
-// to messages that were sent after a moment. It may block, for example because of a
-// hung disk. It returns an error when the leadership ends.
+// waitForMajority waits until a majority has accepted this member as the leader. Only
+// answers to messages sent after the logical time moment count. The wait can be long,
+// for example if a disk hangs. It fails when the leadership ends.
 func (n *Node) waitForMajority(r *leadership, moment uint64) error {
 	for {
 		// VerifyLeader makes raft send messages at once, and fails if the leadership is
@@ -113,8 +112,8 @@ func (n *Node) waitForMajority(r *leadership, moment uint64) error {
 	}
 }
 
-// lastCommand returns the index of the newest command up to an index. Raft's own
-// entries never reach the state machine, so a reader must not wait for them.
+// lastCommand returns the index of the newest command at or before index. Raft's
+// internal entries never reach the state machine, so a reader must not wait for them.
 func (n *Node) lastCommand(index uint64) uint64 {
 	var entry raft.Log
 	for ; index > n.replica.index(); index-- {
@@ -128,8 +127,8 @@ func (n *Node) lastCommand(index uint64) uint64 {
 	return min(index, n.replica.index())
 }
 
-// WaitApplied waits until this member's state machine has applied everything up to an
-// index. The entry at that index may be one of raft's own.
+// WaitApplied waits until this member's state machine has applied everything up to
+// index. That entry may be internal to raft, such as a barrier or a configuration.
 func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
 	if err := n.waitStarted(ctx); err != nil {
 		return err
@@ -139,7 +138,7 @@ func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
 		if n.hasApplied(index) {
 			return nil
 		}
-		// Raft does not report when one of its own entries is done, so check again.
+		// Raft's internal entries do not signal changed, so also poll.
 		select {
 		case <-changed:
 		case <-time.After(n.timing.commit / 2):

@@ -21,12 +21,11 @@ type Survivor struct {
 	Identity
 	// Before is the epoch before the recovery.
 	Before uint64
-	// LastIndex and LastTerm describe the member's last entry. To compare several
-	// survivors, take the one with the highest term. If several have that term, take
-	// the one with the highest index.
+	// LastIndex and LastTerm describe the member's last entry. The best survivor to recover
+	// has the highest LastTerm, and among those the highest LastIndex.
 	LastIndex, LastTerm uint64
-	// Committed is the last index that a majority certainly had. Later entries may
-	// never have been acknowledged. This cannot be found out any more.
+	// Committed is the last index that is known to be committed. There is no way to tell
+	// whether later entries were committed.
 	Committed uint64
 	// Time is the cluster's time at the last entry.
 	Time time.Time
@@ -124,7 +123,7 @@ func voters(members []*v1.Member, group []raft.Server) (out []*v1.Member) {
 	return out
 }
 
-// others returns the members that have a record or a place in the group, except me.
+// others returns all members in records or in the Raft configuration, except member me.
 func others(me string, records []*v1.Member, group []raft.Server) []*v1.Member {
 	all := slices.Clone(records)
 	for _, s := range group {
@@ -187,8 +186,8 @@ func (r *Recovery) path(name string) string { return filepath.Join(r.dir, name) 
 // Close releases the directory.
 func (r *Recovery) Close() error { return r.release() }
 
-// unrecoverable replaces the instruction in the error about a damaged file. The usual
-// one needs the other members, which are lost in a recovery.
+// unrecoverable replaces the advice in a damageError. The usual advice is to join the
+// cluster again, which is impossible after the quorum was lost.
 func unrecoverable(err error) error {
 	if d, ok := errors.AsType[*damageError](err); ok {
 		d.fix = "recover another member that survived, or make a new one from a saved snapshot: `roster member restore`"

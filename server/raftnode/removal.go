@@ -8,14 +8,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// removedAfter is how many election timeouts without a leader confirm a removal. The
-// entry that removed this member may have been replaced by another one. In that case,
-// a leader would contact this member again.
+// removedAfter is how many election timeouts a member waits before it treats its removal
+// as final. A new leader may overwrite an uncommitted removal entry, and would contact
+// the member within this time.
 const removedAfter = 10
 
-// superviseMembership stops this member if it was removed from the group. Raft does
-// not report this. A leader that removed itself shuts raft down, and a follower only
-// gets no more messages.
+// superviseMembership stops this member if it was removed from the group. It polls,
+// because raft does not report a removal. On a removed leader, raft shuts down. A
+// removed follower simply receives no more messages.
 func (n *Node) superviseMembership(ctx context.Context) error {
 	begun, warned := time.Now(), false
 	return every(ctx, n.timing.election, func() error {
@@ -35,8 +35,8 @@ func (n *Node) superviseMembership(ctx context.Context) error {
 		case in, len(n.Servers()) == 0:
 		case time.Since(begun) < n.leaderlessTimeout() || time.Since(n.raft().LastContact()) < n.leaderlessTimeout():
 		case n.store.wasMember.Load() && n.CommitIndex() < n.store.removalIndex.Load():
-			// That entry is not committed, and the next leader may replace it. So the member may
-			// start again.
+			// The removal is not known to be committed, so the next leader may overwrite it. Stop
+			// without markRemoved, so that the member can start again.
 			return Removed(n.cfg.Identity, n.cfg.Dir)
 		case n.store.wasMember.Load():
 			return n.markRemoved()
@@ -66,9 +66,7 @@ func Removed(i Identity, dir string) error {
 }
 
 const (
-	// removalWait limits how long the leader waits until a member that is being
-	// removed has all committed entries. It also limits the wait until that member has
-	// the entry that removes it.
+	// removalWait is the timeout of waitCaughtUp and of sendRemovalEntry.
 	removalWait = time.Second
 	// removalRetryPause is the pause before the next attempt.
 	removalRetryPause = 20 * time.Millisecond
@@ -84,10 +82,10 @@ func (n *Node) waitCaughtUp(ctx context.Context, id string) {
 	}
 }
 
-// sendRemovalEntry sends a removed member the entry that removes it. Raft sends this entry
-// too, but gives up if it is busy with that member. The member would then ask for
-// votes forever. The message is safe: like every leader, this one sends only
-// committed entries that nobody can change.
+// sendRemovalEntry sends a removed member the entry that removes it. Raft tries this
+// too, but gives up if another message to that member is pending. Without the entry, the
+// member would ask for votes forever. Bypassing raft is safe here, since the message
+// contains only committed entries, which never change.
 func (n *Node) sendRemovalEntry(ctx context.Context, r *leadership, server Server, removal uint64) {
 	ctx, cancel := context.WithTimeout(ctx, removalWait)
 	defer cancel()
@@ -107,8 +105,8 @@ func (n *Node) sendRemovalEntry(ctx context.Context, r *leadership, server Serve
 	}
 }
 
-// entriesAfter returns a leader's message with the entries after known, up to last,
-// which is committed. It returns false if they are too many, or cannot be read.
+// entriesAfter builds a request with the entries from known+1 to last. last must be
+// committed. It returns false if there are too many entries, or if one cannot be read.
 func (n *Node) entriesAfter(r *leadership, known, last uint64) (*raft.AppendEntriesRequest, bool) {
 	var before raft.Log
 	if last-known > appendAtOnce || n.store.peek(known, &before) != nil {

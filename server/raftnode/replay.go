@@ -10,14 +10,14 @@ import (
 	"roster/fsm"
 )
 
-// replayResult describes the end of a member's files.
+// replayResult describes what replay found in a member's snapshot and log.
 type replayResult struct {
 	// snapshot is the index of the snapshot that was read. Zero: there was none.
 	snapshot    uint64
 	index, term uint64
 	// group is the newest Raft configuration.
 	group raft.Configuration
-	// latest is the latest time in what was read.
+	// latest is the latest timestamp in the snapshot and the entries.
 	latest time.Time
 }
 

@@ -24,7 +24,7 @@ type replica struct {
 	dir  string
 
 	mu sync.Mutex
-	// broken is the reason why nothing is applied, saved or restored any more.
+	// broken is the machine's fatal error. Once set, Apply, Snapshot and Restore return it.
 	broken error
 	// newest is the latest time in the applied entries.
 	newest time.Time
@@ -93,9 +93,9 @@ func (r *replica) Restore(source io.ReadCloser) error {
 	return nil
 }
 
-// restoresInARow is how many restores may fail in a row. When raft starts, it tries
-// an older snapshot after a failure. Later, the leader would send the same one
-// forever.
+// restoresInARow is how many consecutive failed restores stop the member. Without a
+// limit, the leader would send the same snapshot forever. The limit does not apply at
+// startup, where raft tries an older snapshot after a failure.
 const restoresInARow = 3
 
 func (r *replica) recordRestore(err error) error {
@@ -116,15 +116,15 @@ func (r *replica) recordRestore(err error) error {
 	return err
 }
 
-// arm records that raft runs. After that, raft does not use older snapshots.
+// arm records that raft has started. From then on, restoresInARow applies.
 func (r *replica) arm() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.armed, r.failed = true, 0
 }
 
-// explain returns the reason why raft did not start. It is err if no better one is
-// known.
+// explain returns why raft did not start: the state machine's fatal error or schema
+// error if there is one, and err otherwise.
 func (r *replica) explain(err error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -184,7 +184,7 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 // Release implements raft.FSMSnapshot. The state needs no release.
 func (snapshot) Release() {}
 
-// These are the numbers of the fields that lead to an envelope's time, see
+// These protobuf field numbers are the path from an entry to an envelope's time, see
 // command.proto.
 const (
 	fieldEntryItems   = 1

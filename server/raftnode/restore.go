@@ -21,8 +21,8 @@ import (
 type RestoreOptions struct {
 	// MemberName is the name that operators see.
 	MemberName string
-	// RaftAddress is the host:port at which other members reach it. Agents and clients
-	// use Address, which is a host:port too.
+	// RaftAddress is the member's host:port for other members. Address is its host:port for
+	// agents and clients.
 	RaftAddress, Address string
 	// MemberID is the member's id. Empty: a random one.
 	MemberID string

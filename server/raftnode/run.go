@@ -32,8 +32,8 @@ func (n *Node) openTransport() {
 	layer := streamLayer{stream: n.stream, node: n}
 	n.transport = newAckTrackingTransport(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: layer,
-		// Send one message at a time. With more, an error of a follower's disk can stop
-		// the replication to it permanently. Group commit makes up for the lower speed.
+		// Disable pipelining. With it, a disk error on a follower can stop replication to that
+		// follower permanently. Group commit compensates for the lower throughput.
 		MaxRPCsInFlight:         1,
 		MaxPool:                 connsPerPeer,
 		Timeout:                 rpcWait,
@@ -130,10 +130,9 @@ func (n *Node) shutDown(cancel func(), running *sync.WaitGroup, graceful bool) b
 	}
 	n.leadership.close()
 	cancel()
-	// Close the connections first. If the disk hangs, raft would still send
-	// heartbeats, and the others would not elect a new leader. Without connections,
-	// raft notices that it has lost the leadership, and answers the waiting calls.
-	// After Shutdown it would not answer them.
+	// Close the connections before Shutdown. Otherwise, with a hung disk, heartbeats could
+	// continue and prevent a new election. Without connections, raft also loses the leadership
+	// and fails the pending calls. After Shutdown, these calls would never return.
 	_ = n.transport.Close()
 	n.withinStopBound(n.calls.Wait)
 	return n.withinStopBound(func() {

@@ -53,8 +53,8 @@ func (n *Node) entriesWithin(bytes uint64) (count uint64) {
 	return count
 }
 
-// Snapshot writes a snapshot, and returns its last index and its size. If the last
-// snapshot has everything, Snapshot returns the values of that one.
+// Snapshot writes a snapshot, and returns its last index and its size. If nothing has
+// changed since the previous snapshot, it returns that snapshot's index and size.
 func (n *Node) Snapshot(ctx context.Context) (index uint64, size int64, err error) {
 	if err := n.waitStarted(ctx); err != nil {
 		return 0, 0, err

@@ -10,18 +10,18 @@ import (
 // late heartbeats were.
 const StabilityWindow = 10 * time.Minute
 
-// away is how long another member may be silent before it counts as away. A longer
-// silence does not show how quickly members answer.
+// away is the longest pause that recordPause counts. A longer pause means that the
+// member was down, not slow.
 const away = 3 * time.Second
 
-// stability is what a member measured about its group lately.
+// stability holds recent measurements of leader changes and of answer delays.
 type stability struct {
 	mu sync.Mutex
 	// changes are the times at which another term got a leader.
 	changes []time.Time
 	term    uint64
-	// slowest are the longest pauses between two answers of another member while this one
-	// led. The first is for the current half of StabilityWindow, the second for the half before it.
+	// slowest holds the longest pause between two answers of a peer: [0] for the current
+	// half of StabilityWindow, and [1] for the previous half.
 	slowest [2]time.Duration
 	began   time.Time
 }
@@ -63,9 +63,9 @@ func (p *stability) rotate(now time.Time) {
 	}
 }
 
-// Pace returns how often leadership changed lately, and the longest pause between two
-// answers of another member while this one led. The pause is 0 if this one did not
-// lead.
+// Pace returns the number of leader changes within StabilityWindow, and the longest
+// pause between two answers of a peer. Only leaders and candidates measure pauses, so
+// slowest is 0 on a member that was a follower all the time.
 func (n *Node) Pace() (changes int, slowest time.Duration) {
 	if n.raft() == nil {
 		return 0, 0
@@ -80,12 +80,12 @@ func (p *stability) summary(now time.Time) (changes int, slowest time.Duration) 
 	return len(p.recent(now)), max(p.slowest[0], p.slowest[1])
 }
 
-// FittingProfile returns the flags of `roster server` for timeouts that are twice as long
-// as the longest pause that was measured, and longer than those of lan.
+// FittingProfile returns the `roster server` flags for a heartbeat timeout that is at
+// least twice slowest. It never suggests the lan profile.
 func FittingProfile(slowest time.Duration) string {
 	if 2*slowest <= relaxedHeartbeat {
 		return "--profile relaxed"
 	}
-	// The profile wan waits for ten round trips.
+	// The heartbeat timeout of the wan profile is ten round trips.
 	return fmt.Sprintf("--profile wan --round-trip %d", (2*slowest).Milliseconds()/10+1)
 }

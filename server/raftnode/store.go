@@ -22,8 +22,8 @@ const (
 	// already locked the directory, so only a program other than Roster can hold this
 	// lock.
 	fileLockWait = time.Second
-	// mapSize is how much address space the log's file gets at first. If it grows
-	// later, writers must wait for readers.
+	// mapSize is the initial size of the log file's memory map. It is large because writers
+	// must wait for readers whenever the map grows.
 	mapSize = 256 << 20
 	// snapshotsKept is how many snapshots stay on the disk. If the newest one is
 	// damaged, raft uses the one before it.
@@ -47,7 +47,7 @@ type dataFiles struct {
 // neither is missing. The caller has locked the directory.
 func (f *dataFiles) openStores(dir string, logger hclog.Logger) (err error) {
 	if _, err := os.Stat(filepath.Join(dir, logName)); err != nil {
-		// An empty log would not have the votes that this member gave.
+		// Do not create an empty log: the member would forget its votes, and might vote twice.
 		return damaged(dir, logName, err)
 	}
 	if f.log, err = openLog(dir); err != nil {
@@ -71,9 +71,8 @@ func (f *dataFiles) release() error {
 	return errors.Join(faults...)
 }
 
-// openLog opens the log's file, or creates it. The pages of the file have no
-// checksums, and a damaged one makes bbolt panic. openLog then returns an error with
-// an instruction.
+// openLog opens or creates the log file. bbolt's data pages have no checksums, and a
+// damaged page makes bbolt panic. openLog returns a damageError instead.
 func openLog(dir string) (*raftboltdb.BoltStore, error) {
 	path := filepath.Join(dir, logName)
 	if err := boltcheck.File(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -131,8 +130,7 @@ func checkSnapshots(dir string, log raft.LogStore, snapshots raft.SnapshotStore)
 	return nil
 }
 
-// syncDir writes the names in a directory to the disk, so that they survive a power
-// failure.
+// syncDir calls fsync on a directory, so that its entries survive a power failure.
 func syncDir(dir string) (err error) {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -142,22 +140,22 @@ func syncDir(dir string) (err error) {
 	return wrap("sync directory", d.Sync())
 }
 
-// edgeStore also returns the entry just before the log, which is the last one of a
-// snapshot. The snapshot has the term of that entry.
+// edgeStore is a raft.LogStore that also finds the last entry of a snapshot, even if the
+// log lacks that entry. The snapshot's metadata provides the entry's term.
 //
-// Before a follower stores new entries, raft compares the entry before them, and
-// looks for it only in the log. A follower may install a snapshot up to entry N,
-// store N+1, and die before it answers. The leader then asks it for N, and the
-// follower does not find it. So the leader sends the same snapshot again and again,
-// until it has a newer one. See hashicorp/raft#697.
+// This works around hashicorp/raft#697. Before a follower appends entries, raft checks
+// the preceding entry, but looks for it only in the log. Suppose that a follower
+// installs a snapshot up to entry N, stores N+1, and crashes before it answers. The
+// leader sends N+1 again, and the follower cannot find N. The leader then keeps sending
+// the same snapshot until it has a newer one.
 type edgeStore struct {
 	raft.LogStore
 	snapshots raft.SnapshotStore
 }
 
-// GetLog returns an entry. For the last entry of a snapshot, it returns one without
-// content. A leader never sends that entry to a follower: for this it would need the
-// entry before it, which is not in the log either.
+// GetLog implements raft.LogStore. If the log lacks the last entry of a snapshot, GetLog
+// returns an empty placeholder. A leader never replicates the placeholder: it would need
+// the preceding entry, which is not in the log either.
 func (s *edgeStore) GetLog(index uint64, entry *raft.Log) error {
 	err := s.LogStore.GetLog(index, entry)
 	if !errors.Is(err, raft.ErrLogNotFound) || index < 2 {

@@ -92,7 +92,7 @@ func (s *stream) acceptLoop() {
 	}
 }
 
-// admit accepts a connection after its peer has proved its identity.
+// admit authenticates an incoming connection, and then passes it to Accept.
 func (s *stream) admit(conn net.Conn) {
 	tracked := s.track(conn)
 	proven, err := s.handshake(tracked, s.server, tls.Server)
@@ -210,8 +210,8 @@ func (s *stream) track(conn net.Conn) net.Conn {
 	return &trackedConn{Conn: conn, stream: s}
 }
 
-// destination is the address that a connection was made to, and when. It is empty if
-// the connection was accepted, or is not ready yet.
+// destination describes a dialled connection. It is the zero value for accepted
+// connections, and until the greeting is complete.
 type destination struct {
 	address string
 	made    time.Time
@@ -230,7 +230,7 @@ func (c *trackedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// advertisedAddr is a net.Addr that has only a text.
+// advertisedAddr is a host:port string that implements net.Addr.
 type advertisedAddr string
 
 func (advertisedAddr) Network() string  { return "tcp" }
@@ -243,7 +243,7 @@ func (s *stream) connections() map[net.Conn]destination {
 	return maps.Clone(s.conns)
 }
 
-// chainOf returns the certificates that the other side has shown, leaf first.
+// chainOf returns the peer's certificates, leaf first, or nil without TLS.
 func chainOf(conn net.Conn) []*x509.Certificate {
 	if secure, ok := conn.(*tls.Conn); ok {
 		return secure.ConnectionState().PeerCertificates

@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// While a leader transfers its leadership, it refuses all writes. Raft waits for the
-// member that gets the leadership, which may take ten seconds if the disk of that member
-// hangs. So leadership goes only to members that answer everything in time.
+// A leader refuses all writes during a leadership transfer. Raft waits for the target
+// member, for up to ten seconds if the target's disk hangs. So a member can be the
+// target only if it currently answers within the election timeout.
 
 // Transfer transfers the leadership to a member. If id is empty, it takes the member that
 // has the most committed entries. After an interrupted transfer, a leader may refuse all
@@ -46,8 +46,8 @@ func (n *Node) transfer(id string) error {
 	return n.raft().LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address)).Error()
 }
 
-// successor returns the member with an id if it can lead. If id is empty, it returns the
-// best one.
+// successor returns member id if it can take over the leadership. If id is empty, it
+// returns the responsive voter with the most committed entries.
 func (n *Node) successor(id string) (best Server, err error) {
 	silent := n.unanswered()
 	err = fmt.Errorf("%w: no other member has a vote", ErrNotHandedOver)
@@ -71,7 +71,7 @@ func (n *Node) successor(id string) (best Server, err error) {
 	return best, nil
 }
 
-// withinElection runs a call, but does not wait longer for it than an election takes.
+// withinElection runs call, and waits for it for at most one election timeout.
 func (n *Node) withinElection(doing string, call func() error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), n.timing.election)
 	defer cancel()

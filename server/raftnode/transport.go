@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// ackTrackingTransport is a transport that records which members accepted this one as the leader.
-// For each of them it stores the term, and when the accepted message was sent.
+// ackTrackingTransport is a raft.Transport that records which peers accepted this member as
+// the leader. For each peer, it stores the term and send time of the accepted message.
 //
 // Raft's own VerifyLeader also counts answers to messages that were sent before the
 // call. Such an answer may be outdated: while a leader was suspended, another member
@@ -22,40 +22,37 @@ type ackTrackingTransport struct {
 	halfOpen  halfOpenGuard
 
 	mu sync.Mutex
-	// clock counts the sent messages, to order them.
+	// clock is a logical clock that orders the sent messages, see now.
 	clock uint64
 	acks  map[raft.ServerID]ack
-	// committed is the index up to which each member has the committed entries, and knows
-	// that they are committed.
+	// committed holds each peer's commit index, derived from the messages it accepted.
 	committed map[raft.ServerID]uint64
 	// contacts holds when each member last answered.
 	contacts map[raft.ServerID]contact
-	// busy is when a member got entries or a snapshot that it has not answered yet.
+	// busy holds when the pending entries or snapshot were sent to each peer.
 	busy map[raft.ServerID]time.Time
-	// waiters has a channel for each member that a call waits for. The next answer of that
-	// member closes it.
+	// waiters holds the channels of waitForAnswer. A peer's next answer closes its channel.
 	waiters map[raft.ServerID]chan struct{}
 
-	// leadershipEnded returns a channel that is closed when this member stops leading another one.
-	// It is nil if this member does not lead that one.
+	// leadershipEnded is Node.leadershipEnded.
 	leadershipEnded func(id raft.ServerID) <-chan struct{}
 	closed          chan struct{}
 	close           sync.Once
-	// votingAllowed is closed once this member has talked to the others. Before that, it asks no
-	// member for a vote.
+	// votingAllowed is closed once queryPeers has greeted the other members or timed out.
+	// Outgoing vote requests wait until then.
 	votingAllowed chan struct{}
 	allowOnce     sync.Once
 
-	// handling is locked for reading while raft handles a heartbeat. refuses is set when
-	// it may handle no further one.
+	// handling is read-locked while raft handles a heartbeat. It guards refuses, which
+	// refuseHeartbeats sets at shutdown.
 	handling sync.RWMutex
 	refuses  bool
 
-	// mayRequestVotes reports whether this member may ask for votes. Nil: it may.
+	// mayRequestVotes reports whether this member may ask for votes. Nil means true.
 	mayRequestVotes func() bool
-	// diskSlow reports whether this member's disk is too slow to lead. Nil: it is not.
+	// diskSlow reports whether the disk is too slow for a leader. Nil means false.
 	diskSlow func() bool
-	// withinElection runs a call, but does not wait longer for it than an election takes.
+	// withinElection is Node.withinElection.
 	withinElection func(doing string, call func() error) error
 }
 
@@ -71,9 +68,9 @@ func newAckTrackingTransport(t raft.Transport, leads func(raft.ServerID) <-chan 
 	}
 }
 
-// AppendEntries implements raft.Transport. Heartbeats are such messages too. A leader
-// whose disk hangs sends none, so that the others elect another leader. Raft itself would
-// send heartbeats, although it cannot write.
+// AppendEntries implements raft.Transport. It sends both entries and heartbeats. While
+// the disk hangs, it sends nothing, so that the followers elect another leader. Raft
+// itself would keep sending heartbeats, although it cannot write.
 func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if w.diskSlow != nil && w.diskSlow() {
 		return errDiskSlow
@@ -116,7 +113,7 @@ func (w *ackTrackingTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	})
 }
 
-// refuseHeartbeats waits until no heartbeat is handled, and refuses later ones.
+// refuseHeartbeats waits for running heartbeat handlers, and refuses later heartbeats.
 func (w *ackTrackingTransport) refuseHeartbeats() {
 	w.handling.Lock()
 	defer w.handling.Unlock()
@@ -141,7 +138,7 @@ func (w *ackTrackingTransport) InstallSnapshot(id raft.ServerID, target raft.Ser
 	return nil
 }
 
-// TimeoutNow implements raft.Transport. It asks a member to stand for election at once.
+// TimeoutNow implements raft.Transport. It asks a member to start an election at once.
 func (w *ackTrackingTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	return w.withinElection("ask a member to lead", func() error { return w.Transport.TimeoutNow(id, target, args, resp) })
 }
@@ -182,8 +179,8 @@ func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, send fu
 
 func (w *ackTrackingTransport) allowVoting() { w.allowOnce.Do(func() { close(w.votingAllowed) }) }
 
-// waitUntilVotingAllowed waits until this member has talked to the others. It returns false if the
-// transport is closed first.
+// waitUntilVotingAllowed waits for allowVoting. It returns false if the transport is
+// closed first.
 func (w *ackTrackingTransport) waitUntilVotingAllowed() bool {
 	select {
 	case <-w.votingAllowed:

@@ -12,8 +12,8 @@ import (
 	"roster/fsm"
 )
 
-// watchedStore is the log's store with a diskWatch. If a page cannot be read, the
-// member stops with an instruction, and raft does not panic.
+// watchedStore is a logStore that reports its writes to a diskWatch. After a read error,
+// it stops the member with a damageError, so that raft does not panic.
 type watchedStore struct {
 	inner logStore
 	watch *diskWatch
@@ -24,15 +24,14 @@ type watchedStore struct {
 	// was stored.
 	me        raft.ServerID
 	wasMember atomic.Bool
-	// removalIndex is the index of the newest stored configuration if this member is not in it.
-	// Zero: it is.
+	// removalIndex is the index of the newest stored configuration if that configuration
+	// lacks this member, and 0 otherwise.
 	removalIndex atomic.Uint64
 	// written counts the bytes of entries since the log was shortened.
 	written atomic.Uint64
 }
 
-// arm sets the function that stops the member after an error. It is called when raft
-// runs.
+// arm sets the function that stops the member. It is called once raft has started.
 func (s *watchedStore) arm(stop func(error)) { s.stop.Store(&stop) }
 
 func (s *watchedStore) write(what string, f func() error) error {
@@ -45,9 +44,9 @@ func (s *watchedStore) write(what string, f func() error) error {
 	return err
 }
 
-// read runs f. If raft cannot read its log, it panics. This would end the process
-// without an instruction for the operator. So read makes the member stop, and ends
-// only the calling goroutine.
+// read runs f. Raft panics on a read error, and the operator would get no advice. So
+// once raft has started, read does not return such an error. It stops the member, and
+// exits the calling goroutine.
 func (s *watchedStore) read(f func() error) error {
 	err := catchPanic(f)
 	if err == nil || errors.Is(err, raft.ErrLogNotFound) || err.Error() == "not found" {

@@ -1,8 +1,8 @@
-// Package reach records which members can reach which others at their API addresses. A
-// member that sends messages may still be unreachable for others.
+// Package reach records which members can connect to each other's API addresses.
+// Direction matters: A may reach B although B cannot reach A.
 //
-// It keeps the reports of all members, and evaluates them. It makes no connections and
-// has no clock. A Table is safe for concurrent use.
+// The package stores and evaluates the reports of all members. It makes no connections
+// and has no clock. Begin reading at Table, which is safe for concurrent use.
 package reach
 
 import (
@@ -10,33 +10,32 @@ import (
 	"time"
 )
 
-// reportLasts is how long a report counts. Members report every second. A member that
-// stopped reporting no longer counts.
+// reportLasts is how long a report stays valid. Members report every second.
 const reportLasts = 5 * time.Second
 
-// awayAfter is the pause between two reports of a member after which it counts as having
-// been away, for example because it restarted.
+// awayAfter is the longest normal gap between two reports of a member. A longer gap
+// means that the member was away, for example because it restarted.
 const awayAfter = 2500 * time.Millisecond
 
 // Table has the newest report of each member.
 type Table struct {
 	mu      sync.Mutex
 	reports map[string]report
-	// back has the time at which a member that was away reported again. The others then
-	// need a moment to connect to it.
+	// back holds when each member resumed reporting after it was away. By ignores earlier
+	// failures, since the other members need a moment to reconnect.
 	back map[string]time.Time
 }
 
 type report struct {
 	at time.Time
-	// unreached are the members that the reporter cannot reach, with the time since when.
+	// unreached holds the time of the first failure for each unreachable member.
 	unreached map[string]time.Time
 }
 
 // NewTable returns a table without reports.
 func NewTable() *Table { return &Table{reports: map[string]report{}, back: map[string]time.Time{}} }
 
-// Tried records which members a member has just tried to reach, and with what result.
+// Tried records the results of a member's connection attempts. by is that member.
 func (t *Table) Tried(by string, reached map[string]bool, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -80,8 +79,8 @@ func (t *Table) Of(by string, now time.Time) map[string]time.Duration {
 	return out
 }
 
-// By returns which members cannot reach a member, and for how long. The time during which
-// the member itself was away does not count.
+// By returns the members that cannot reach member, and for how long. If member was away,
+// the durations count only from its return.
 func (t *Table) By(member string, now time.Time) map[string]time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -103,8 +102,8 @@ func (t *Table) Reached(member string, voters []string, now time.Time) bool {
 	return t.count(member, voters, now, true) > len(voters)/2
 }
 
-// Unreached reports whether a majority of the voters can certainly not reach a member:
-// the voters that may reach it, including itself, are no majority.
+// Unreached reports whether it is certain that no majority of the voters reaches member.
+// Voters without a valid report, and member itself, count as reaching it.
 func (t *Table) Unreached(member string, voters []string, now time.Time) bool {
 	return t.count(member, voters, now, false) <= len(voters)/2
 }

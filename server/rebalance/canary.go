@@ -9,9 +9,8 @@ import (
 	"roster/proto/reasons"
 )
 
-// settleCanary records the result of the canary nodes, which get a rollout first. They work,
-// they have worked for long enough, or they have failed. It reports whether the state
-// changed.
+// settleCanary records the progress of a rollout's canary nodes: they have begun to
+// work, have passed the bake time, or have failed. It reports whether the state changed.
 func (l *Loop) settleCanary(ctx context.Context, state *fsm.State, view rollout.View) bool {
 	order := state.RolloutOrder()
 	if !order.GetOpen() || order.GetCanary() == nil || order.GetPause() != nil || l.canaries.waiting(time.Now()) {

@@ -7,9 +7,8 @@ import (
 	"roster/fsm/placement"
 )
 
-// The first placement waits until no node has registered for Config.Quiet, but at most
-// until maxFirstWait after the first
-// registration.
+// The first placement waits until no new node has registered for Config.Quiet. The wait
+// ends no later than maxFirstWait after the first registration.
 const (
 	defaultQuiet = 5 * time.Second
 	maxFirstWait = 30 * time.Second

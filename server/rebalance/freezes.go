@@ -11,9 +11,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// expireFreezes deletes freezes whose time has passed. Only the agents of frozen nodes depend
-// on this, since they learn from the record that a freeze has ended. All other code
-// compares the end of a freeze with the time.
+// expireFreezes deletes expired freezes. Only agents depend on the deletion, which tells
+// them that a freeze has ended. All other code checks the freeze's end time.
 func (l *Loop) expireFreezes(ctx context.Context) {
 	now := l.cfg.Now()
 	expired := func(f *v1.Freeze) bool { return !freeze.InForce(f, now) }

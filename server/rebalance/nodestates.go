@@ -13,10 +13,10 @@ import (
 	"roster/server/session"
 )
 
-// updateNodeStates proposes new node states and a change of safe mode in one command. If safe mode
-// came one pass later, the moves that it must prevent could already have begun. If
-// another leader entered safe mode, it continues until this leader has listened long
-// enough itself.
+// updateNodeStates proposes new node states and a change of safe mode in one command. If
+// safe mode began one pass later, the moves that it must prevent could already have
+// started. A new leader does not change an active safe mode until it has had enough time
+// to hear from the agents.
 func (l *Loop) updateNodeStates(ctx context.Context, liveness *session.Liveness) {
 	now := time.Now()
 	if l.states.waiting(now) {
@@ -61,7 +61,7 @@ func (l *Loop) safeModeChange(state *fsm.State, silent map[string]bool, changes 
 	})
 }
 
-// hosts leaves out the old names of renamed hosts, since no agent uses them any more.
+// hosts returns nodes without the old records of renamed nodes, which have no agent.
 func hosts(nodes []*v1.Node) []*v1.Node {
 	renamed := func(n *v1.Node) bool { return n.GetRenamedTo() != "" }
 	if !slices.ContainsFunc(nodes, renamed) {

@@ -23,8 +23,7 @@ func (l *Loop) pass(ctx context.Context, liveness *session.Liveness) {
 	}
 	view := planner.Cluster(state, topology, now).Rollout(topology, l.target)
 	view.Heard = l.heardNodes(state, liveness, clock)
-	// A canary passes after a certain time. So check it even if nothing else is left to
-	// do.
+	// Check the canary even if l.done is true: its bake time ends without a state change.
 	if l.settleCanary(ctx, state, view) || l.done || tooEarly(state, l.target, l.cfg.Quiet, now) {
 		return
 	}
@@ -52,23 +51,22 @@ func (l *Loop) pass(ctx context.Context, liveness *session.Liveness) {
 // safeModeSettles is how long nothing is moved after safe mode began.
 const safeModeSettles = time.Second
 
-// safeModeBegins reports whether safe mode began just now. Nodes that are cut off at
-// the same moment are not marked silent at the same moment, since their last
-// heartbeats are up to an interval apart. Without this pause, one of them could get
-// the services of the first ones that are down.
+// safeModeBegins reports whether safe mode began less than safeModeSettles ago. Nodes
+// that lose the network together are marked silent at different times, since their
+// heartbeats are not synchronized. Without a pause, services could move to a node that
+// is unreachable but not marked yet.
 func safeModeBegins(state *fsm.State, now time.Time) bool {
 	mode := state.SafeMode()
 	return mode != nil && now.Before(mode.GetStartTime().AsTime().Add(safeModeSettles))
 }
 
-// heldMove is a safe move that is not made now, and the reason.
+// heldMove identifies a move that a restraint delays, and the reason.
 type heldMove struct {
 	node, service, why string
 	action             v1.Action
 }
 
-// logHeld logs each move that is not made once, and not again while the reason stays
-// the same.
+// logHeld logs each held move once. It logs a move again if the reason changes.
 func (l *Loop) logHeld(held []rollout.Held) {
 	now := make(map[heldMove]bool, len(held))
 	for _, h := range held {

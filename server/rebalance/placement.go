@@ -12,8 +12,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// replanInterval is how often placement runs again while it depends on the time, even
-// if no change is known.
+// replanInterval is the maximum age of a placement while there are timeDependentNodes.
 const replanInterval = 30 * time.Second
 
 // place computes the placement, and reports whether there is one. It keeps the previous
@@ -41,10 +40,9 @@ func (l *Loop) place(state *fsm.State, now time.Time) bool {
 	return false
 }
 
-// timeDependentNodes returns the nodes whose placement may change with time alone. They are down,
-// have returned recently, or have a service in backoff. Or one of their services is not
-// as wanted, has served only for a short time, or stands in for another node. A healthy
-// cluster has no such nodes.
+// timeDependentNodes returns the nodes whose placement may change only because time
+// passes. Such a node is not up, has returned recently, has a service in backoff, or is
+// not stable. A healthy cluster has no such nodes.
 func timeDependentNodes(nodes []*v1.Node, policy *v1.Policy, now time.Time) (found []*v1.Node) {
 	for _, n := range nodes {
 		if n.GetState() != v1.NodeState_NODE_STATE_UP || n.GetReturnTime() != nil || len(n.GetBackoffs()) > 0 || !stable(n, policy, now) {
@@ -68,10 +66,9 @@ func servedLongEnough(n *v1.Node, service string, policy *v1.Policy, now time.Ti
 	return record.Serving(n, service) && !recently
 }
 
-// timeKey returns a key for everything about these nodes that depends only on
-// the time: which services and slots are lost, which nodes and services are reliable
-// again, and which services must not be placed. While this key and the state stay the
-// same, the placement does too.
+// timeKey returns a cache key for the placement. It encodes the time-dependent facts
+// about nodes: lost services and slots, stability after a return, and backoffs. The
+// placement stays valid while the key and the state are unchanged.
 func timeKey(nodes []*v1.Node, policy *v1.Policy, now time.Time) string {
 	if len(nodes) == 0 {
 		return ""

@@ -4,9 +4,9 @@
 // which steps are safe now, and package safemode when safe mode begins. The state machine
 // refuses steps that no longer fit the state.
 //
-// Between passes, the loop keeps only what saves work or log lines. So a new leader
-// continues where the previous one stopped. The loop runs in one goroutine while its
-// member leads. Begin reading at Loop.Run.
+// Between passes, the loop keeps only caches and short timers in memory. So a new leader
+// continues where the previous leader stopped. The loop runs in one goroutine, and only
+// on the leader. Begin reading at Loop.Run.
 package rebalance
 
 import (
@@ -23,8 +23,8 @@ import (
 	"roster/server/session"
 )
 
-// Proposer writes a command of the loop, and only while this member leads. A later
-// leader must not write a command that this member decided.
+// Proposer writes the loop's commands to the Raft log. If this member has lost the
+// leadership, Propose must fail. It must not forward the command to the new leader.
 type Proposer interface {
 	Propose(ctx context.Context, caller, requestID string, command *storev1.Command) (*storev1.Result, error)
 }
@@ -40,9 +40,8 @@ type Config struct {
 	// Quiet is how long the first placement waits after the last node has registered.
 	// Default 5 s.
 	Quiet time.Duration
-	// Now returns the time that a command gets. Times in records are compared with it.
-	// The silence of agents is measured with this process's own clock. If Now is nil,
-	// time.Now is used.
+	// Now returns the cluster's time, for comparisons with the times in records. The
+	// silence of agents is measured with the local clock instead. Default time.Now.
 	Now func() time.Time
 	// Timings override the topology's policy. They are for roster dev.
 	Timings Timings
@@ -61,28 +60,27 @@ const (
 type Loop struct {
 	cfg Config
 
-	// target is the last placement. placedIndex is the loop index of the state that it was
-	// computed from. For the other two, see timeDependentNodes and timeKey.
+	// These fields cache the last placement, target. placedIndex is the LoopIndex of the
+	// state that target was computed from. See also timeDependentNodes and timeKey.
 	placedIndex   uint64
 	timeDependent []*v1.Node
 	timeKey       string
 	target        *placement.Target
-	// done is true if the last pass found nothing left to do for that placement.
+	// done is true if the last pass found nothing left to do for target.
 	done bool
 	// placementError is the last placement error. It is kept so that it is logged only once.
 	placementError string
-	// held are the moves that are not made now. They are kept so that each is logged only
-	// once.
+	// held is the set of held moves that logHeld has already logged.
 	held map[heldMove]bool
 	// settled is the loop index of the last state that settleRollout has handled.
 	settled uint64
 	cached  topologyCache
-	// returns is since when waves have waited for nodes that come back. returnsSeen is
-	// when a pass last found that.
+	// returns is when waves began to wait for returning nodes. returnsSeen is when a pass
+	// last saw such nodes.
 	returns, returnsSeen time.Time
-	// unheard is since when waves have waited for agents that the leader does not hear.
+	// unheard is when waves began to wait for unheard nodes, see waitsForUnheard.
 	unheard time.Time
-	// unheardSince is when a pass first found each of these nodes unheard.
+	// unheardSince holds, by node id, when a pass first found no recent heartbeat.
 	unheardSince map[string]time.Time
 
 	states, waves, freezes, settles, canaries backoff
@@ -126,8 +124,7 @@ func (l *Loop) Run(ctx context.Context, liveness *session.Liveness) error {
 	return ctx.Err()
 }
 
-// wait returns at the next tick, or earlier if something has changed since the state
-// with the loop index seen.
+// wait blocks until the next tick, or until the state's LoopIndex differs from seen.
 func (l *Loop) wait(ctx context.Context, seen uint64, changed <-chan struct{}, tick <-chan time.Time) {
 	for l.cfg.Machine.State().LoopIndex() == seen {
 		select {

@@ -7,8 +7,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// maxWindows bounds how long the loop waits in total for nodes that come back. If many
-// nodes are unstable, some of them are always coming back.
+// maxWindows limits the total wait for returning nodes, in multiples of down_after. If
+// many nodes are unstable, some are always returning, and the wait would never end.
 const maxWindows = 3
 
 // waitsForReturning reports whether the next wave must wait for nodes that come back.
@@ -18,7 +18,7 @@ func (l *Loop) waitsForReturning(state *fsm.State, now time.Time) bool {
 		l.returns = time.Time{}
 		return false
 	}
-	// If no pass has looked for a while, other nodes are coming back now.
+	// Begin a new wait if the last check is old: it saw different returning nodes.
 	if l.returns.IsZero() || now.Sub(l.returnsSeen) > window {
 		l.returns = now
 	}
@@ -30,9 +30,9 @@ func (l *Loop) waitsForReturning(state *fsm.State, now time.Time) bool {
 // cause.
 const minReturning = 3
 
-// returning reports whether several nodes have just come back, or one of them in safe
-// mode. Probably a network fault has ended, and the leader will soon hear the other
-// nodes, too. If Roster started replacements now, they would be surplus a moment later.
+// returning reports whether at least minReturning nodes came back within window. In safe
+// mode, one node is enough while others are still down. A network fault has then probably
+// ended, and the other nodes will return soon. Replacing them would be needless.
 func returning(state *fsm.State, window time.Duration, now time.Time) bool {
 	back, away := 0, 0
 	for _, n := range state.Nodes() {

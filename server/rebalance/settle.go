@@ -18,8 +18,8 @@ import (
 // when no possible move remains. It stays open while a freeze, safe mode, a pause or a
 // canary delays moves. settleRollout writes at most once per state.
 //
-// It also deletes approvals that no longer apply. They must not permit moves after a
-// later loss.
+// It also deletes obsolete approvals, so that they cannot permit moves after a later
+// failure.
 func (l *Loop) settleRollout(ctx context.Context, state *fsm.State, view rollout.View, step rollout.Step, now time.Time) {
 	open := state.RolloutOrder().GetOpen()
 	if open && (state.RolloutOrder().GetPause() != nil || state.RolloutOrder().GetCanary() != nil) {
@@ -28,8 +28,8 @@ func (l *Loop) settleRollout(ctx context.Context, state *fsm.State, view rollout
 	if !open && len(state.Approvals()) == 0 || l.settles.waiting(time.Now()) || l.settled == state.LoopIndex() {
 		return
 	}
-	// The rollout ends no service because of a node that it does not hear. A new leader has
-	// heard no nodes yet.
+	// An unheard node can delay moves that stop services, so the order may be unfinished
+	// although there are no moves. To a new leader, all nodes are unheard at first.
 	unheard := func(n *v1.Node) bool {
 		return n.GetState() != v1.NodeState_NODE_STATE_DOWN && !view.Heard(n.GetId())
 	}
@@ -62,8 +62,8 @@ func orderIsHeld(state *fsm.State, step rollout.Step, now time.Time) bool {
 }
 
 // moving reports whether a service is still starting or draining within its time limit.
-// A lost service that is no longer wanted also counts until its time to start has
-// passed, since it is stopped only then.
+// A lost service that the target no longer wants also counts until its start timeout
+// expires, since the rollout stops the service only then.
 func moving(view rollout.View) bool {
 	now, policy := view.Now, view.Topology.GetPolicy()
 	wanted, standIns := view.Target.Wanted(view.Topology), view.Target.StandInServices()

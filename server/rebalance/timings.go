@@ -19,8 +19,7 @@ type Timings struct {
 	ReturnAfter  time.Duration
 }
 
-// topologyCache caches a topology with the loop's own timings. of is the topology without
-// them.
+// topologyCache caches the result of Timings.Over: topology is Over(of).
 type topologyCache struct {
 	of, topology *v1.Topology
 }
@@ -35,8 +34,8 @@ func (l *Loop) topology(state *fsm.State) *v1.Topology {
 	return l.cached.topology
 }
 
-// Over returns a topology with these timings. If all of them are 0, it returns the same
-// topology.
+// Over returns a copy of effective in which the non-zero timings override the policy. If
+// all timings are 0, it returns effective itself.
 func (t Timings) Over(effective *v1.Topology) *v1.Topology {
 	if t == (Timings{}) || effective == nil {
 		return effective

@@ -30,10 +30,10 @@ func (l *Loop) heardNodes(state *fsm.State, liveness *session.Liveness, clock ti
 	return func(node string) bool { return since[node].IsZero() }
 }
 
-// waitsForUnheard reports whether a wave must wait, because it would have other moves if
-// the leader heard all nodes that are up. This often lasts only a moment: an agent has
-// just reported, and its member has not yet told the leader that the report is recorded.
-// Without the wait, the waves would differ from the plan. Repairs do not wait.
+// waitsForUnheard reports whether a wave must wait for nodes that are up but were not
+// heard recently. The wave waits only if hearing them would change its moves, so that
+// the waves match the plan. The wait is usually short: an agent has just reported, and
+// its member has not told the leader yet. Repairs never wait.
 func (l *Loop) waitsForUnheard(state *fsm.State, view rollout.View, step rollout.Step, clock time.Time) bool {
 	heard := view.Heard
 	late := func(n *v1.Node) bool {

@@ -57,8 +57,8 @@ func basis(n *v1.Node) *storev1.NodeBasis {
 	return &storev1.NodeBasis{Node: n.GetId(), Generation: n.GetGeneration(), State: n.GetState()}
 }
 
-// partsDiffer reports whether the target asks for other floors over parts of the nodes
-// than the state has stored. The state must then store the new ones, even if there are
+// partsDiffer reports whether the floors for parts of the cluster, such as zones, differ
+// between asked and the state. If so, a wave must store the new floors, even if it has
 // no moves.
 func partsDiffer(state *fsm.State, asked []*storev1.FloorInForce) bool {
 	return len(floor.PartsOf(state.Floors())) != len(asked) || slices.ContainsFunc(asked, func(p *storev1.FloorInForce) bool {

@@ -1,7 +1,7 @@
-// Package boltcheck checks the structure of a bbolt file. When bbolt opens a file, it reads
-// the whole tree to find the free pages. It does this in its own goroutine, and panics
-// there if a page is damaged. This would end the process without an instruction for
-// the operator. A file that passes this check does not cause such a panic.
+// Package boltcheck checks the structure of a bbolt file. When bbolt opens a file, it
+// reads the whole tree in a separate goroutine, which panics on a damaged page. The
+// caller cannot recover from that panic to tell the operator what to do. A file that
+// passes the check in File does not cause such a panic.
 package boltcheck
 
 import (
@@ -65,7 +65,7 @@ func File(path string) (err error) {
 	return p.walk(root, 0, nil, nil)
 }
 
-// meta finds the newest undamaged state, as bbolt does, and returns its root page.
+// meta finds the newest valid meta page, as bbolt does, and returns its root page id.
 func (p *pages) meta() (root uint64, err error) {
 	var newest uint64
 	found := false
@@ -126,8 +126,8 @@ func (p *pages) read(id uint64) ([]byte, error) {
 	return page, nil
 }
 
-// walk checks a page and all pages below it. Each key must be at least from, and less
-// than to. Nil means no limit.
+// walk checks a page and its subtree. All keys must be in the range [from, to). A nil
+// bound means no limit.
 func (p *pages) walk(id uint64, depth int, from, to []byte) error {
 	if depth > deepestTree {
 		return fmt.Errorf("page %d lies %d levels deep", id, depth)
@@ -139,8 +139,7 @@ func (p *pages) walk(id uint64, depth int, from, to []byte) error {
 	return p.elements(page, fmt.Sprintf("page %d", id), depth, from, to)
 }
 
-// element is one entry of a page. It has a key, and either a value or a page below
-// it.
+// element is one entry of a page: a key with either a value or a child page.
 type element struct {
 	key, value []byte
 	flags      uint32
@@ -208,8 +207,8 @@ func (e *element) parse(page []byte, i int, branch bool) error {
 	return nil
 }
 
-// bucket checks a bucket. A large bucket has its own tree. A small one is a page
-// inside the value.
+// bucket checks a bucket. A large bucket has its own tree. A small bucket is stored
+// inline, as a page in e.value.
 func (p *pages) bucket(e element, name string, depth int) error {
 	if len(e.value) < bucketSize {
 		return fmt.Errorf("%s: bucket %q has no head", name, e.key)
