@@ -7,10 +7,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// serves reports whether an assignment wants its service to serve.
+// serves reports whether the wanted state of an assignment is serving.
 func serves(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
 
-// edit replaces an assignment in a new record that is not published yet.
+// edit replaces an assignment of n with a changed copy. n must not be published yet.
 func edit(n *v1.Node, service string, change func(a *v1.Assignment)) {
 	n.Assignments = slices.Clone(n.GetAssignments())
 	for i, a := range n.GetAssignments() {

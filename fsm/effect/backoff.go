@@ -15,8 +15,8 @@ import (
 // maxBackoffs limits the backoffs in a record. A node cannot have more services.
 const maxBackoffs = 64
 
-// failure returns why a service that a move ends did not work on its node. It returns
-// nil if the service worked, or may still be starting.
+// failure returns why a service did not work on its node before a move ends it. It
+// returns nil if the service worked or may still be starting, or if the node is down.
 func failure(n *v1.Node, a *v1.Assignment, at At) *v1.Reason {
 	if !serves(a) || n.GetState() == v1.NodeState_NODE_STATE_DOWN || record.Ready(n, a.GetService()) {
 		return nil
@@ -52,7 +52,7 @@ func withFailure(backoffs []*v1.Backoff, next *v1.Backoff) []*v1.Backoff {
 	return out
 }
 
-// Retry changes a new record so that the agent tries to start the services again now.
+// Retry changes an unpublished record so that the agent retries the services now.
 func Retry(n *v1.Node, services []string, now time.Time) {
 	for _, service := range services {
 		edit(n, service, func(a *v1.Assignment) { a.RetryTime = timestamppb.New(now) })

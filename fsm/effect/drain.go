@@ -10,7 +10,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// longestDrain is the longest drain that an operator's deadline can set.
+// longestDrain is the upper limit for a drain that an operator's deadline shortens.
 const longestDrain = 30 * 24 * time.Hour
 
 // drainTimes returns how long a service that begins to drain accepts new sessions, and
@@ -40,7 +40,7 @@ func drainOf(top *v1.Topology, service string) *durationpb.Duration {
 	return nil
 }
 
-// within shortens a drain so that it ends at the operator's deadline for the node.
+// within returns bound, or the time until the node's drain deadline if that is shorter.
 func within(n *v1.Node, bound time.Duration, from time.Time) time.Duration {
 	deadline := n.GetSettings().GetDrain().GetDeadlineTime()
 	if deadline == nil {
@@ -53,8 +53,8 @@ func within(n *v1.Node, bound time.Duration, from time.Time) time.Duration {
 	return min(left, longestDrain).Round(time.Millisecond)
 }
 
-// ShortenDrains shortens the drains in progress on a new record, so that they end at the
-// operator's deadline. The new generation makes the agent read the new times.
+// ShortenDrains shortens the drains in progress in an unpublished record, so that they
+// end at the operator's deadline. The new generation makes the agent read the new times.
 func ShortenDrains(n *v1.Node) {
 	changed := false
 	for _, a := range n.GetAssignments() {

@@ -1,10 +1,10 @@
 // Package effect computes how a move changes the record of its node, and which other
 // services on the node it affects.
 //
-// The state machine uses it to apply moves. Plans and what-if use it to predict them, so
-// both always agree. The package must not know why a move is made, or whether it is
-// allowed. It is pure: it takes the time as an argument and never changes a published
-// record. Functions that change a record say so. Begin reading at [Moves].
+// The state machine uses it to apply moves, and plans and what-if use it to predict them.
+// So predictions match the real result. The package must not know why a move is made, or
+// whether it is allowed. It is pure: it takes the time as an argument and never changes a
+// published record. Functions that change a record say so. Begin reading at [Moves].
 package effect
 
 import (
@@ -99,8 +99,8 @@ func Assignment(n *v1.Node, have *v1.Assignment, m *v1.Move, at At) *v1.Assignme
 			}
 			next.ChangeTime, next.UnreadyTime, next.RestartTime = have.GetChangeTime(), have.GetUnreadyTime(), have.GetRestartTime()
 			if drainOf(at.Topology, m.GetService()) == nil {
-				// The topology in force has no drain time for the service. So keep the
-				// revision that has one.
+				// The topology in force has no drain timeout for the service. Keep the old
+				// revision, so that a later drain finds the timeout there.
 				next.Revision = have.GetRevision()
 			}
 		}
@@ -108,8 +108,7 @@ func Assignment(n *v1.Node, have *v1.Assignment, m *v1.Move, at At) *v1.Assignme
 		if serves(have) {
 			return have
 		}
-		// Undrain keeps the pool and whether it is a stand-in. Only CHANGE_POOL changes
-		// them.
+		// UNDRAIN keeps the stand-in flag, and also the pool unless the move names one.
 		next.StandIn = have.GetStandIn()
 		if next.GetPool() == "" {
 			next.Pool = have.GetPool()

@@ -9,17 +9,17 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// forgetFlapsAfter is how long a node must stay up until its earlier returns no longer count.
+// forgetFlapsAfter is the time between two returns of a node that resets its flap count.
 const forgetFlapsAfter = time.Hour
 
-// Down marks a node in a new record as down.
+// Down marks a node as down in an unpublished record.
 func Down(n *v1.Node, now time.Time) {
 	n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_DOWN, timestamppb.New(now)
 }
 
-// Returned marks a node in a new record as up again after it was down. It counts the
-// recent returns. Services that were not ready get the time of the return as their
-// start, so the time while the node was down does not count.
+// Returned marks a node as up again in an unpublished record, and counts the return as a
+// flap. It resets each UnreadyTime that is set to now, so that the node's downtime does
+// not count as a failure of the service.
 func Returned(n *v1.Node, now time.Time) {
 	if last := n.GetReturnTime(); last == nil || now.Sub(last.AsTime()) > forgetFlapsAfter {
 		n.Flaps = 0

@@ -10,11 +10,11 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Ready updates a new record after a service became ready, or stopped being ready.
+// Ready updates an unpublished record after the readiness of a service changed.
 //
-// If it stopped, Ready records the leader's time, since the agent only reports when its
-// last attempt began. If it became ready, Ready removes its backoff. With local storage,
-// it also records that the mailboxes are on this node's disk.
+// If the service is no longer ready, Ready records the leader's time, since the agent
+// only reports when its last attempt began. If the service became ready, Ready removes
+// its backoff. With local storage, Ready also records that this node has the mailboxes.
 func Ready(n *v1.Node, service string, ready bool, now time.Time) {
 	a := record.Assignment(n, service)
 	if !ready {
@@ -32,8 +32,8 @@ func Ready(n *v1.Node, service string, ready bool, now time.Time) {
 	keepMailboxes(n, service)
 }
 
-// KeepMailboxes records, in a new record, that the ready services with local storage
-// have mailboxes on the node's disk.
+// KeepMailboxes records, in an unpublished record, that the ready services with local
+// storage have mailboxes on the node's disk.
 func KeepMailboxes(n *v1.Node) {
 	for _, a := range n.GetAssignments() {
 		if record.Ready(n, a.GetService()) {

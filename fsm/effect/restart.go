@@ -5,13 +5,13 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Restarts lists the other services on a node that restart because of a command for one
+// Restarts lists the other services on a node that restart because of an action on one
 // service. They are not ready until their probes pass again.
 //
-// This only happens to services that share a daemon, when the command starts or removes
+// This only happens to services that share a daemon, when the action starts or removes
 // one of them. An UNDRAIN restarts them if the service has already ended. A DRAIN
-// restarts nothing. A START of a service that is already wanted serving only changes its
-// pool, and restarts nothing either.
+// restarts nothing. A START of a service that is already assigned to serve only changes
+// its pool, and restarts nothing either.
 func Restarts(n *v1.Node, service string, action v1.Action) []string {
 	if siblings, ready := interrupted(n, service, action); !ready {
 		return siblings
@@ -19,8 +19,8 @@ func Restarts(n *v1.Node, service string, action v1.Action) []string {
 	return nil
 }
 
-// Reconnects lists the other services on a node whose sessions end because of a command
-// for one service, while a second process of their daemon takes over. Their clients
+// Reconnects lists the other services on a node whose sessions end because of an action
+// on one service, while a second process of their daemon takes over. Their clients
 // reconnect. The services stay ready and count for floors.
 func Reconnects(n *v1.Node, service string, action v1.Action) []string {
 	if siblings, ready := interrupted(n, service, action); ready {
@@ -29,15 +29,15 @@ func Reconnects(n *v1.Node, service string, action v1.Action) []string {
 	return nil
 }
 
-// SessionsEndedBy lists the other services whose sessions end because of a command for one
-// service: those of Restarts and of Reconnects.
+// SessionsEndedBy lists the other services whose sessions end because of an action on one
+// service. The result combines [Restarts] and [Reconnects].
 func SessionsEndedBy(n *v1.Node, service string, action v1.Action) []string {
 	siblings, _ := interrupted(n, service, action)
 	return siblings
 }
 
-// interrupted lists the other services of the daemon, if a command replaces its process.
-// ready reports whether they stay ready meanwhile.
+// interrupted lists the other services of a daemon if the action replaces the daemon's
+// process. ready reports whether these services stay ready meanwhile.
 func interrupted(n *v1.Node, service string, action v1.Action) (siblings []string, ready bool) {
 	daemon, ready := record.ReplacedDaemon(record.Claim(n, service))
 	if daemon == "" {
@@ -63,9 +63,9 @@ func interrupted(n *v1.Node, service string, action v1.Action) (siblings []strin
 	return siblings, ready
 }
 
-// Losses lists the services that are ready on a node and will not be after a command:
-// the service itself if it ends, and those that restart. Before the leader proposes the
-// command, it must be sure that the other ready nodes still serve them.
+// Losses lists the ready services of a node that an action makes unready: the service
+// itself if it ends, and the services that restart. Before the leader proposes the
+// action, it must be sure that the other ready nodes still serve these services.
 func Losses(n *v1.Node, service string, action v1.Action) []string {
 	var lost []string
 	if (action == v1.Action_ACTION_DRAIN || action == v1.Action_ACTION_STOP) && record.Ready(n, service) {

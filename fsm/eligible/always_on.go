@@ -8,9 +8,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// forbiddenAlwaysOn returns an always-on service that would run on the node although the node
-// lacks the labels that it requires. This happens when one daemon runs both services. It
-// returns nil if there is none.
+// forbiddenAlwaysOn returns an always-on service that shares a daemon with s and requires
+// labels that the node lacks. Starting s would start that service too. The result is nil
+// if there is no such service.
 func (r *Rules) forbiddenAlwaysOn(n *v1.Node, s *Service) *v1.Service {
 	daemon := record.Claim(n, s.GetName()).GetDaemon()
 	for _, c := range n.GetClaims().GetServices() {

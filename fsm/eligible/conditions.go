@@ -17,8 +17,8 @@ const (
 	// Yes means that the service may start.
 	Yes Code = iota
 
-	// The lasting conditions change only with the topology, labels, claims or mailboxes.
-	// A node that one of them rules out also loses the slot that it has.
+	// These are the lasting conditions: they change only with the topology, labels, claims
+	// or mailboxes. A node that they exclude also loses its current slot.
 	NotListed
 	Excluded
 	OutsideWhere
@@ -30,8 +30,8 @@ const (
 	OtherStore
 	KeptByPool
 
-	// These depend only on the record of the node (ofRecord). Apply checks them, so a new
-	// one needs a new schema version.
+	// These conditions depend only on the node's record (ofRecord). The state machine
+	// checks them, so adding one requires a new schema version.
 	Drained
 	Observes
 	Cordoned
@@ -41,8 +41,8 @@ const (
 	Ahead
 	FrozenByHost
 
-	// Frozen and the codes directly after it only prevent starts, and use ofNode. A node
-	// keeps its slots, and can get one if it already runs all services of the pool.
+	// The codes from Frozen to just before FailsHere use ofNode and only prevent starts. A
+	// node keeps its slots, and can join a pool whose services it already runs.
 	Frozen
 
 	// These are checked only for nodes on which a service has failed.
@@ -62,14 +62,14 @@ type condition struct {
 	// applies reports whether a lasting condition can rule out any node for this question.
 	// nil means that it always can.
 	applies func(r *Rules, a Ask) bool
-	// Each condition has one of these three. It reports whether the node is ruled out.
+	// Exactly one of these three functions is set. It returns true to exclude the node.
 	ofNode    func(r *Rules, a Ask) bool
 	ofService func(r *Rules, a Ask, s *Service) bool
 	ofRecord  func(n *v1.Node) bool
-	// agent is true if the agent carries out no assignments at all, stops included.
+	// agent is true if the condition means that the agent makes no changes, not even stops.
 	agent bool
-	// where returns the labels that the node should have, and args further arguments of the
-	// reason. Both may be nil.
+	// where returns the labels that the node should have. args returns more arguments for
+	// the reason. Both may be nil.
 	where func(r *Rules, a Ask, s *Service) selector
 	args  func(r *Rules, a Ask, s *Service) []string
 }
@@ -178,7 +178,7 @@ func anyService(is func(*Service) bool) func(*Rules, Ask) bool {
 	return func(_ *Rules, a Ask) bool { return slices.ContainsFunc(a.services(), is) }
 }
 
-// first returns the first of some conditions that rules out the node, or Yes.
+// first returns the first of codes whose condition excludes the node, or Yes.
 func (r *Rules) first(a Ask, codes ...Code) Code {
 	for _, code := range codes {
 		switch c := &conditions[code]; {

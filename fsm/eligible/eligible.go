@@ -17,9 +17,9 @@ package eligible
 
 import v1 "roster/proto/roster/v1"
 
-// Ask is a question about one node. With Pool: may all services of the pool start there, as
-// on a member, or on a stand-in for a whole member? With Service: may this service start
-// there, as on a stand-in for the one service?
+// Ask is a question about one node. If Pool is set, it asks whether all services of the
+// pool may start there, as a member or as a stand-in for a whole member. Otherwise it
+// asks whether Service alone may start there, as a stand-in.
 type Ask struct {
 	Node    *Node
 	Pool    *Pool

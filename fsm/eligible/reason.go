@@ -72,8 +72,8 @@ func (r *Rules) Explain(a Ask, code Code) *v1.Reason {
 	return reasons.New(c.reason, args...)
 }
 
-// IsNodeState reports whether a condition is about the state of the node, whatever the pool
-// and the service.
+// IsNodeState reports whether a condition is about the state of the node, and so is the
+// same for all pools and services.
 func (c Code) IsNodeState() bool { return c >= Drained && c < FailsHere }
 
 // missing lists the labels of a `where` that a node does not match.

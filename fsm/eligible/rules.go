@@ -35,7 +35,7 @@ type Service struct {
 	Number int
 	// MailboxNodes are the nodes that have its mailboxes on their own disks.
 	MailboxNodes []string
-	// The stores in which nodes have its mailboxes; empty if no agent names one.
+	// The stores that hold the service's mailboxes; empty if no agent names a store.
 	stores  []string
 	pools   []*Pool // the pools with the service
 	lasting []Code  // conditions to check for a stand-in
@@ -50,8 +50,8 @@ type Pool struct {
 	Excluded map[string]bool
 	stores   []string // the store for each service, by number; see chooseStores
 	lasting  []Code   // conditions to check for a member
-	// A stand-in must match the properties of one pool with its service. They leave out
-	// the location, so nodes in another region can replace a lost region.
+	// properties is the pool's `where` without the location, so that another region can
+	// replace a lost one. A stand-in must match the properties of a pool with its service.
 	properties selector
 }
 

@@ -7,8 +7,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// checkStorage reports whether a node's storage allows it to serve a service for a pool. It
-// returns Yes, OtherStore or DataElsewhere. A pool serves each service from one store.
+// checkStorage checks whether a node's storage allows it to serve a service for a pool.
+// It returns Yes, OtherStore or DataElsewhere. A pool serves each service from one store.
 // Mailboxes on local disks can only be served by the nodes that have them.
 func (s *Service) checkStorage(n *v1.Node, p *Pool) Code {
 	has, wants := record.Store(n, s.GetName()), p.stores[s.Number]
@@ -23,9 +23,8 @@ func (s *Service) checkStorage(n *v1.Node, p *Pool) Code {
 	return DataElsewhere
 }
 
-// Bound reports whether only nodes with a service's mailboxes on their own disks may
-// serve it for the pool. While no node has such mailboxes, the service may start on any
-// node.
+// Bound reports whether the pool may serve s only from nodes that have the mailboxes of s
+// on their own disks. Until some node has such mailboxes, s may start on any node.
 func (p *Pool) Bound(s *Service) bool {
 	wants := p.stores[s.Number]
 	return len(s.MailboxNodes) > 0 && (wants == record.Local || wants == "")
@@ -44,8 +43,7 @@ func (a Ask) storage(s *Service) Code {
 	return best
 }
 
-// Reaches reports whether a node can reach the mailboxes that a pool serves with a
-// service.
+// Reaches reports whether the node can access the mailboxes of service s in pool p.
 func (n *Node) Reaches(p *Pool, s *Service) bool {
 	return len(s.stores) == 0 || s.checkStorage(n.Node, p) == Yes
 }

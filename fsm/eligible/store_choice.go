@@ -48,10 +48,9 @@ type storeVoter struct {
 	fits bool
 }
 
-// majorityStore returns the store that most members of the pool reach. If the pool has no
-// members, the nodes that could be members decide, beginning with those that already
-// serve the service. If there are none, all nodes decide in the same order. If two
-// stores have equal counts, the first by name wins.
+// majorityStore returns the most common store in the first of these groups that names a
+// store: the pool's members; nodes that fit the pool and already have the service; nodes
+// that fit; nodes that have the service; all nodes. In a tie, the first store by name wins.
 func majorityStore(p *Pool, s *Service, voters []storeVoter) string {
 	count := [...]map[string]int{{}, {}, {}, {}, {}}
 	for _, n := range voters {

@@ -12,8 +12,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Demands has the floors over parts of the nodes for each service that a topology
-// places.
+// Demands maps each service in a pool to its `floors` entries in the topology.
 type Demands map[string][]*v1.Floor
 
 // DemandsOf returns the demands of a topology that has all defaults filled in.
@@ -43,8 +42,8 @@ func (a Demands) Of(service string, where map[string]*v1.LabelValues) uint32 {
 	return least
 }
 
-// partOf reports whether a floor can apply to exactly this part. That part is one place
-// of the floor's `per`, and only nodes that match its `where`.
+// partOf reports whether where is one of the parts that a floor defines. For example, a
+// floor with `per: region` and `where: {disk: ssd}` defines `disk=ssd,region=eu`.
 func partOf(floor *v1.Floor, where map[string]*v1.LabelValues) bool {
 	part := maps.Clone(floor.GetWhere())
 	if part == nil {
@@ -71,8 +70,8 @@ func placeKeys(floor *v1.Floor, where map[string]*v1.LabelValues) []string {
 	})
 }
 
-// Fixed returns the floors whose parts depend on the topology alone, and not on where
-// nodes are.
+// Fixed returns the floors that have a `where` and no `per`. Their parts do not depend on
+// the locations of nodes.
 func (a Demands) Fixed() []*storev1.FloorInForce {
 	var parts []*storev1.FloorInForce
 	for service, floors := range a {
@@ -85,8 +84,8 @@ func (a Demands) Fixed() []*storev1.FloorInForce {
 	return parts
 }
 
-// PartsUnder returns the floors over parts that apply under a topology, each with its
-// target. It includes those of others that the topology still defines.
+// PartsUnder returns the floors over parts that apply under a topology, with their
+// targets: the fixed floors, and each floor in others that the topology still defines.
 func PartsUnder(top *v1.Topology, others []*storev1.FloorInForce) []*storev1.FloorInForce {
 	asked, all := map[string]*storev1.FloorInForce{}, DemandsOf(top)
 	for _, f := range append(all.Fixed(), others...) {

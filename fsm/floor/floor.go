@@ -23,9 +23,9 @@ type Refusal struct {
 }
 
 // Refuse returns the moves that would take a service below min(floor in force, ready
-// before). It checks the moves together, in order, and leaves out those that it refuses.
-// ready has the ready counts of all floors. Apply enforces this rule for every caller. Refuse
-// ignores moves that name an unknown node.
+// before). It checks the moves in order, each together with the earlier allowed moves.
+// ready has the ready counts of all floors. The state machine enforces this rule for
+// every caller. Refuse ignores moves that name an unknown node.
 func Refuse(ready map[string]uint32, node func(id string) *v1.Node, floors map[string]*storev1.FloorInForce, moves []*v1.Move) []Refusal {
 	type instance struct{ node, service string }
 	l, parts, taken := NewLedger(ready, floors), PartsAmong(floors), map[instance]bool{}

@@ -11,7 +11,7 @@ import (
 // A higher floor comes into force when enough nodes are ready for the first time. Until
 // then, the lower of the old and the new floor applies. A floor that the topology no
 // longer defines is removed. Advance does not change its arguments, and returns floors
-// itself if nothing changed. All maps are by Key.
+// itself if nothing changed. All map keys come from [Key].
 //
 // A part without an entry in ready has no ready nodes. So a caller that adds parts must
 // call Count with the result, and then Advance again.
@@ -37,9 +37,9 @@ func Advance(floors map[string]*storev1.FloorInForce, top *v1.Topology, parts []
 	return next
 }
 
-// WithParts returns the floors in force after the floors over parts are replaced by
-// these. Floors over all nodes do not change. Apply does the same before it checks a
-// wave. All maps are by Key.
+// WithParts returns floors with all floors over parts replaced by parts. Floors over all
+// nodes do not change. The state machine does the same before it checks a wave. All map
+// keys come from [Key].
 func WithParts(floors, parts map[string]*storev1.FloorInForce, ready map[string]uint32) map[string]*storev1.FloorInForce {
 	next := make(map[string]*storev1.FloorInForce, len(floors)+len(parts))
 	for key, f := range floors {

@@ -9,10 +9,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Ledger counts how many ready nodes remain above each floor while the moves of a wave
-// are added to it. A service on a node counts for the floor over all nodes, and for the
-// floor of each part that contains the node. Services that the wave starts are not
-// counted: they are not ready until their probes pass.
+// Ledger counts how many ready nodes remain for each floor while the moves of a wave are
+// added to it. A service on a node counts for the floor over all nodes, and for the floor
+// of each part that contains the node. Services that the wave starts are not counted:
+// they are not ready until their probes pass.
 type Ledger struct {
 	Floors map[string]*storev1.FloorInForce
 	// Ready nodes before the wave, by Key.
@@ -43,7 +43,7 @@ func (l *Ledger) Allows(keys []string) (blocked string, ok bool) {
 	return "", true
 }
 
-// Take counts one ready node less for each of these floors.
+// Take subtracts one ready node from each of the given floors.
 func (l *Ledger) Take(keys []string) {
 	for _, key := range keys {
 		if l.Left[key] > 0 {

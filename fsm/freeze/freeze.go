@@ -24,7 +24,7 @@ import (
 )
 
 // Forbidden returns why a move on a node is forbidden now, or nil. Plans and approvals
-// cannot override it. Apply checks it again for every move of a wave.
+// cannot override the result. The state machine repeats this check for every move.
 func Forbidden(freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.Reason {
 	if f := Covering(freezes, n, m, now); f != nil {
 		return Reason(f)
@@ -33,7 +33,7 @@ func Forbidden(freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.
 }
 
 // Covering returns a freeze in force that covers a move on a node, or nil. If m is nil,
-// the freeze covers the whole node.
+// it looks for a freeze that covers the whole node.
 func Covering(freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.Freeze {
 	for _, f := range freezes {
 		if InForce(f, now) && Covers(f.GetScope(), n, m) {
@@ -69,14 +69,13 @@ func Covers(scope string, n *v1.Node, m *v1.Move) bool {
 		return m.GetService() == name || slices.Contains(effect.SessionsEndedBy(n, m.GetService(), m.GetAction()), name)
 	}
 	place, err := location.Parse(scope)
-	// If this build does not know the scope, it freezes everything, which is the safe
-	// choice.
+	// To be safe, a scope that this build does not know covers everything.
 	return err != nil || place.Has(n)
 }
 
-// Services returns the sorted services of a node that a freeze covers, among those that
-// are claimed or assigned. With no_restart it covers either all services of a daemon or
-// none, since starting one of them would start the others too.
+// Services returns the claimed or assigned services of a node that a freeze covers,
+// sorted. A freeze with no_restart covers either all services of a daemon or none, since
+// starting one of them would start the others too.
 func Services(f *v1.Freeze, n *v1.Node) []string {
 	var services, others []string
 	daemons := map[string]bool{}
@@ -124,10 +123,9 @@ func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
 	return nil
 }
 
-// FrozenPlaces returns a func that reports whether a node is in a frozen node, zone or region.
-// Placement then chooses other nodes. Freezes of everything, a pool or a service are
-// left out, since other nodes would be frozen too. The result is nil if no place is
-// frozen.
+// FrozenPlaces returns a func that reports whether a node, its zone or its region is frozen.
+// Placement then chooses other nodes. Freezes of the cluster, a pool or a service are
+// ignored, since they cover the other nodes too. The result is nil if no place is frozen.
 func FrozenPlaces(freezes []*v1.Freeze, now time.Time) func(*v1.Node) bool {
 	var scopes []string
 	for _, f := range freezes {

@@ -66,8 +66,8 @@ func narrowest(where map[string]*v1.LabelValues) string {
 	return narrowest
 }
 
-// Index finds the parts of the nodes to which a node belongs. Each part is a `where` with a
-// value. Without the index, each node would be compared with each part, which is quadratic.
+// Index stores values under `where` selectors, called parts, and finds the parts that
+// match a node. It avoids comparing every node with every part.
 type Index[T cmp.Ordered] map[string]map[string][]part[T] // by narrowest label, then its value
 
 type part[T any] struct {
@@ -75,7 +75,7 @@ type part[T any] struct {
 	value T
 }
 
-// Add adds a part.
+// Add stores a value for the nodes that match where.
 func (x Index[T]) Add(where map[string]*v1.LabelValues, value T) {
 	key := narrowest(where)
 	if x[key] == nil {

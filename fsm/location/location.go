@@ -101,9 +101,9 @@ func Names(nodes []*v1.Node) map[Place]string {
 	return names
 }
 
-// Exactly returns the zone or region whose nodes are exactly those for which is returns
-// true, in the form of a reason's argument: `zone=a1`. It is empty if there is none, or if
-// is returns true for all nodes.
+// Exactly returns the zone or region that contains all selected nodes and no others, such
+// as `zone=a1`. The func `is` selects the nodes. The result is empty if there is no such
+// place, or if all nodes are selected.
 func Exactly(nodes []*v1.Node, is func(*v1.Node) bool) string {
 	first := slices.IndexFunc(nodes, is)
 	if first < 0 || !slices.ContainsFunc(nodes, func(n *v1.Node) bool { return !is(n) }) {

@@ -5,14 +5,14 @@ import (
 	"roster/fsm/solver"
 )
 
-// choice is the question which nodes become members of some pools. It has everything that
-// the cost of an answer depends on.
+// choice is the input for choosing the members of a group of pools. It has everything
+// that the cost of a solution depends on.
 type choice struct {
 	*cluster
 	group    []int     // the pools whose members are chosen together
 	openings []opening // by pool
-	// keep is true if slots are open or lost. Then members keep their slots, whatever the
-	// spread.
+	// keep is true if slots are open or lost. Members then keep their slots, even if the
+	// spread is uneven.
 	keep bool
 	// given reports, by node and then service, whether an earlier choice gives the service
 	// to the node. It is nil for exclusive pools.
@@ -45,8 +45,8 @@ func (x *choice) cheapest() (members []int, ok bool) {
 	return members, ok
 }
 
-// classify groups nodes in the same place that cost the same as members of any of the
-// pools. It returns the class of each node.
+// classify groups nodes into classes. The nodes of a class are in the same place and have
+// the same cost in each pool. The result `of` has the class of each node.
 func (x *choice) classify() (classes []solver.Class, of []int32) {
 	p := partitionBy(len(x.nodes), x.signature)
 	for _, i := range p.samples {

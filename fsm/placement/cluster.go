@@ -34,8 +34,7 @@ type cluster struct {
 	now       time.Time
 	// refusals has, by pool and then node, why the node may not be a member of the pool.
 	refusals [][]eligible.Code
-	// The members at the beginning of a rollout that is now being aborted, by pool, then
-	// node; else nil.
+	// prefer is View.Prefer by pool, then node id. It is nil unless a rollout is aborted.
 	prefer []map[string]bool
 }
 

@@ -23,8 +23,8 @@ func Conflicts(v View) []*v1.Conflict {
 	var found []*v1.Conflict
 	for competitors := c.competitors(pools); competitors != nil; competitors = c.competitors(pools) {
 		conflict, sized := c.rulesOf(competitors, -1, nil).conflict()
-		// A shared pool can have members in any state if they run its services already. So
-		// the rules alone do not decide whether it is short.
+		// A node in any state can be a member of a shared pool if it already runs the pool's
+		// services. The rules do not model this, so ask Place about the shortage.
 		if !c.pools[sized[0]].GetShared() || isShort(v, c.pools[sized[0]].GetName()) {
 			found = append(found, conflict)
 		}
@@ -58,8 +58,8 @@ func (c *cluster) mayFallShort(s int) bool {
 	return sum < int(c.services[s].GetFloor())
 }
 
-// conflict removes the rules that the conflict does not need. It returns the others, and
-// the pools whose sizes are among them.
+// conflict removes the rules that the conflict does not need. It returns the remaining
+// rules, and in sized the pools whose size rule remains.
 func (r *ruleSystem) conflict() (c *v1.Conflict, sized []int) {
 	c, active := &v1.Conflict{}, r.allRules()
 	for rule := range r.list {

@@ -12,7 +12,7 @@ type ruleSet []bool
 
 func (s ruleSet) has(rule int) bool { return rule != noRule && s[rule] }
 
-// nodeClass is a number of nodes to which the same rules apply.
+// nodeClass is a group of nodes to which the same rules apply.
 type nodeClass struct {
 	nodes   int
 	against [][]int // by index in the group: the rules that exclude these nodes from the pool
@@ -101,8 +101,8 @@ func (c *cluster) keysAgainst(i, k int) (keys []ruleKey) {
 	return keys
 }
 
-// againstUnregistered returns the rules that exclude a node from a pool if the node is not
-// registered. id is empty for a node that no pool names.
+// againstUnregistered returns the rules that exclude an unregistered node from a pool. id
+// is empty for a node that no pool names.
 func (r *ruleSystem) againstUnregistered(id string, k int) []int {
 	pool, rules := &r.pools[k], []int{r.registered}
 	addIf := func(excludes bool, key ruleKey) {

@@ -7,7 +7,7 @@ import (
 	"roster/fsm/solver"
 )
 
-// competitors returns pools that together need more nodes than fit them, or nil.
+// competitors returns pools that together need more eligible nodes than exist, or nil.
 func (c *cluster) competitors(pools []int) []int {
 	m := solver.MatchingOf(len(c.nodes), len(c.pools), func(i, k int) bool { return c.refusals[k][i] == eligible.Yes })
 	for _, k := range pools {

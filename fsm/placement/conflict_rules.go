@@ -16,12 +16,12 @@ const maxListedNodes = 8
 // unlimited stands for an unlimited number of nodes.
 const unlimited = 1 << 30
 
-// ruleSystem has the rules that apply to some pools, and the nodes, grouped into classes to
-// which the same rules apply. Rules are tried for removal in the order of their numbers.
-// So the most helpful rules come last.
+// ruleSystem has the rules that apply to some pools, and the nodes, grouped into classes
+// to which the same rules apply. conflict tries to remove the rules in list order, so the
+// rules that help an operator most come last.
 //
-// The classes also include nodes that are not registered. Among the rules that exclude
-// them is the rule registered. So a conflict can say that more nodes are needed.
+// The classes also include nodes that are not registered. The rule in the field
+// registered excludes them. So a conflict can say that more nodes are needed.
 type ruleSystem struct {
 	*cluster
 	group     []int        // the pools to which the rules apply
@@ -30,7 +30,7 @@ type ruleSystem struct {
 	list      []*v1.Rule
 	classes   []nodeClass
 
-	// The following have indexes into list.
+	// The values of the following fields are indexes into list.
 	byKey      map[ruleKey]int // rules of the topology, and conditions of package eligible
 	state      []int           // by node: the rule for its state, if its state excludes it from a pool
 	floor      int
@@ -38,9 +38,9 @@ type ruleSystem struct {
 	registered int
 }
 
-// ruleKey says what a rule refuses: a condition of package eligible, the pool or service
-// that has it, and the label that it asks for. of is empty if the condition is about the
-// whole node.
+// ruleKey identifies a rule by its condition in package eligible, the name of its pool or
+// service (the field `of`), and the label that it requires. `of` is empty if the
+// condition is about the whole node.
 type ruleKey struct {
 	code      eligible.Code
 	of, label string
@@ -165,9 +165,9 @@ func (r *ruleSystem) ruledOut() map[ruleKey][]int {
 	return out
 }
 
-// addOthers adds a rule for each lasting condition about a service that has no rule of its
-// own. It names the nodes that the condition excludes. service is empty for conditions
-// about the whole node.
+// addOthers adds a rule for each lasting condition of a service that rulesOf does not
+// handle itself. The rule names the excluded nodes. service is empty for conditions about
+// the whole node.
 func (r *ruleSystem) addOthers(out map[ruleKey][]int, service string) {
 	for code := eligible.Drained - 1; code > eligible.Yes; code-- {
 		switch code {

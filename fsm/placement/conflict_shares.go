@@ -12,8 +12,8 @@ import (
 // them so many nodes that another pool stays short, although the minimums of all pools
 // could be met together.
 //
-// It tests this with Place. It reduces other pools to their minimum, and checks whether
-// the shortage disappears. Pools in explained belong to other conflicts, and get no nodes.
+// shareConflicts reduces other pools to their minimum, and asks Place whether the
+// shortage disappears. Pools in explained belong to other conflicts, and get no nodes.
 func (c *cluster) shareConflicts(v View, explained map[int]bool) []*v1.Conflict {
 	v.Topology = proto.CloneOf(v.Topology)
 	for _, pool := range v.Topology.GetPools() {
@@ -43,8 +43,8 @@ func (c *cluster) shareConflicts(v View, explained map[int]bool) []*v1.Conflict 
 	return found
 }
 
-// withShares returns the view with a fixed size for the pools in others that are not in
-// kept.
+// withShares returns a view in which each pool in others has its `min` as a fixed count.
+// The pools in kept are not changed.
 func (c *cluster) withShares(v View, others, kept []int) View {
 	v.Topology = proto.CloneOf(v.Topology)
 	for _, pool := range v.Topology.GetPools() {
@@ -55,9 +55,8 @@ func (c *cluster) withShares(v View, others, kept []int) View {
 	return v
 }
 
-// minimal returns a minimal set of rules for which holds is true, together with kept. It
-// needs few calls of holds, since it divides the rules in halves (QuickXplain, Junker,
-// 2004).
+// minimal returns a minimal subset of rules such that holds(kept + subset) is true. It
+// splits the rules in halves, so it calls holds rarely (QuickXplain, Junker, 2004).
 func minimal(kept, tried, rules []int, holds func(kept []int) bool) []int {
 	if len(tried) > 0 && holds(kept) {
 		return nil

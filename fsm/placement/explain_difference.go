@@ -11,16 +11,16 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// difference compares the members that were chosen with the best choice that has a further
-// node in a pool.
+// difference compares the chosen members (before) with the best choice that puts a given
+// node into a given pool (after).
 type difference struct {
 	*choice
 	node, pool    int
 	before, after []int // by node: its pool
 }
 
-// reason returns why it would cost more to have the node in the pool: the first preference
-// that is against it.
+// reason returns why it would cost more to have the node in the pool: the first
+// preference whose cost rises.
 func (d *difference) reason() *v1.Reason {
 	if d.after == nil || d.after[d.node] != d.pool {
 		return reasons.New(reasons.ObserversKeepSlots)
@@ -28,7 +28,7 @@ func (d *difference) reason() *v1.Reason {
 	before, more := d.cost(d.before), d.cost(d.after)
 	more.Sub(&before)
 	for _, r := range preferences {
-		// Less important rules in the same part can reduce the sum a little.
+		// Round, because less important rules in the same part can lower the sum a little.
 		switch n := (more[r.part] + r.unit/2) / r.unit; {
 		case n <= 0:
 			continue

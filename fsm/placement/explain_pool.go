@@ -77,8 +77,8 @@ func (x *explainer) shortWithout(k int) []int {
 // cheapestWith returns the cheapest choice in which node i is a member of pool k. The other
 // pools must be able to have their sizes without the node.
 func (x *choice) cheapestWith(i, k int) []int {
-	// Members that observe keep their slots before all others. So this makes the node a
-	// member, unless it would have to replace such a node.
+	// Pretend that the node observes, because observing members have the highest
+	// preference. The node then gets a slot, unless it must replace a real observer.
 	c := *x.cluster
 	c.nodes, c.pools = slices.Clone(c.nodes), slices.Clone(c.pools)
 	c.nodes[i].observes, c.pools[k].observed = true, true

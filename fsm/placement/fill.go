@@ -9,7 +9,7 @@ import (
 // opening says how many slots of a pool can be filled, and which nodes may have them.
 type opening struct {
 	wanted int // the size of the pool
-	got    int // the slots that the available nodes can fill, together with those of all other pools
+	got    int // how many slots the available nodes can fill while they also fill the other pools
 	// competitors are the pools that compete for the same nodes if there are too few.
 	competitors []int
 	refusals    []eligible.Code // by node: why it may not be a member, or Yes
@@ -33,8 +33,8 @@ func (c *cluster) fill(s sizing) (openings []opening, keep bool) {
 }
 
 // fillAnew fills the pools without regard to their present members. Pools of higher
-// priority come first. Weights of equal priority get slots in the order of s.awards.
-// `all` pools get the remaining nodes.
+// priority come first. Weighted pools of equal priority get slots in the order of
+// s.awards. `all` pools get the remaining nodes.
 func (c *cluster) fillAnew(s sizing) []opening {
 	openings := make([]opening, c.exclusive)
 	for k := range openings {

@@ -19,7 +19,8 @@ import (
 //
 // An `all` pool has no fixed size. Its size is the number of nodes that the other pools
 // would leave if all nodes were up. It may get more nodes because other pools cannot use
-// them. Then it has a surplus: it keeps that number of members, but not the same nodes.
+// them. Such a pool has a surplus: its number of members is kept, but the nodes may be
+// exchanged.
 func (c *cluster) fillKeepingMembers(s sizing) []opening {
 	hasSlot, surplus := c.oneSlotEach(s.wanted), make([]bool, c.exclusive)
 	for {
@@ -45,8 +46,8 @@ func (c *cluster) fillLevels(s sizing, hasSlot [][]bool, surplus []bool) (openin
 		k := at % c.exclusive
 		return c.refusals[k][i] == eligible.Yes && (at < c.exclusive || hasSlot[k][i])
 	})
-	// Each class has two flags for each pool: its nodes may be members, and they are members.
-	// The matching reads the second flag. So a pool gets only its members until useAll.
+	// Each class has two flags per pool: "may be a member" and "is a member". The matching
+	// reads the second, so a pool gets only its current members until useAll is called.
 	for class, flags := range classes {
 		m.Add(flags[c.exclusive:], sizes[class])
 	}
@@ -122,8 +123,8 @@ func (c *cluster) keepApart(openings []opening, growing []bool) []opening {
 }
 
 // oneSlotEach returns, by pool and then node, which slots nodes have now. A node that
-// moves from one pool to another has slots in both for a time. oneSlotEach leaves it only
-// one of them: that of the first pool by priority that still needs members.
+// moves from one pool to another has slots in both for a time. Such a node keeps only the
+// slot in the pool of highest priority that still needs members.
 func (c *cluster) oneSlotEach(most []int) [][]bool {
 	hasSlot := make([][]bool, c.exclusive)
 	for k := range hasSlot {

@@ -8,9 +8,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// fillOrder returns the exclusive pools in the order in which they get nodes. `all`
-// pools come last. Else pools of higher priority come first, then counts before weights,
-// then the order of the file.
+// fillOrder returns the exclusive pools in the order in which they get nodes. `all` pools
+// come last. Pools are then sorted by priority (highest first), by kind (count before
+// weight), and by their order in the file.
 func (c *cluster) fillOrder() []int {
 	order := indexes(c.exclusive)
 	slices.SortStableFunc(order, func(a, b int) int {
@@ -30,15 +30,15 @@ func (c *cluster) levels() [][]int {
 	return c.runs(order, func(x, y *v1.Pool) bool { return x.GetPriority() == y.GetPriority() })
 }
 
-// groups divides pools into groups that are filled together: weights of equal priority
-// share the available nodes. Every other pool is a group of its own.
+// groups divides pools into groups that are filled together: weighted pools of equal
+// priority share the available nodes. Every other pool is a group of its own.
 func (c *cluster) groups(order []int) [][]int {
 	return c.runs(order, func(x, y *v1.Pool) bool {
 		return kind(x) == byWeight && kind(y) == byWeight && x.GetPriority() == y.GetPriority()
 	})
 }
 
-// runs divides a list of pools wherever two neighbours do not belong together.
+// runs splits a list of pools between each two neighbours for which together is false.
 func (c *cluster) runs(order []int, together func(x, y *v1.Pool) bool) [][]int {
 	var runs [][]int
 	for at, k := range order {

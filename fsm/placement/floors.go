@@ -16,10 +16,10 @@ type floorCount struct {
 	where    map[string]*v1.LabelValues // nil: all nodes
 	name     string                     // of the part
 	least    int
-	nodes    int // registered nodes in it
-	ready    int // nodes that serve it now
+	nodes    int // registered nodes in the part
+	ready    int // nodes on which the service is ready now
 	have     int // nodes that count for this floor
-	standIns int // the number of stand-ins among have
+	standIns int // how many of the counted nodes are stand-ins
 }
 
 // serviceFloors has the floors of one service. The floor over all nodes comes first, then
@@ -29,7 +29,7 @@ type serviceFloors struct {
 	parts location.Index[int] // the floors over parts, as indexes into all; nil if there are none
 }
 
-// readFloors returns the floors for each service. No node counts for them yet, see withMembers.
+// readFloors returns the floors of each service. withMembers sets floorCount.have later.
 func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFloors {
 	all := make([]serviceFloors, len(c.services))
 	for s, service := range c.services {
@@ -65,7 +65,7 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 	return all
 }
 
-// withMembers returns a copy of the floors in which some nodes count.
+// withMembers returns a copy of the floors that includes each node i with counts(i) true.
 func (d *serviceFloors) withMembers(nodes []nodeFacts, counts func(i int) bool) *serviceFloors {
 	all := slices.Clone(d.all)
 	for i := range nodes {
@@ -79,7 +79,7 @@ func (d *serviceFloors) withMembers(nodes []nodeFacts, counts func(i int) bool) 
 	return &serviceFloors{all, d.parts}
 }
 
-// everywhere has only the floor over all nodes.
+// everywhere is the shared result of serviceFloors.of if there are no floors over parts.
 var everywhere = []int{0}
 
 // of returns the floors for which a node counts. The floor over all nodes comes first.

@@ -12,8 +12,8 @@ import (
 // addFloorsAboveSlots adds a shortage for each floor that is greater than the number of
 // slots with the service, even when all pools are full. Stand-ins fill the gap while the
 // floor is in force. Roster cannot end this state by itself: the operator must change the
-// topology. If open slots would be enough, it adds nothing, since the pool already has a
-// shortage.
+// topology. If filling the open slots would meet the floor, nothing is added, since the
+// pool already has a shortage.
 func (m *membership) addFloorsAboveSlots(shortages []*v1.Shortage, t *Target, all []standIn) []*v1.Shortage {
 	floors := map[string]uint32{}
 	var parts []Part

@@ -2,7 +2,7 @@ package placement
 
 import "slices"
 
-// losses has what the members of the pools cannot serve now.
+// losses records the services that the members of the pools cannot serve now.
 type losses struct {
 	*membership
 	lostMembers [][]int        // by pool: members that have lost one of its services
@@ -12,11 +12,11 @@ type losses struct {
 // lostMember is a node that has lost a service of its pool.
 type lostMember struct{ node, pool int }
 
-// noNode stands for the lost node if a floor is not met although no node was lost.
+// noNode is used in place of a lost node when a floor is not met but no node was lost.
 const noNode = -1
 
-// findLosses finds the services that nodes have lost, or give up because they are drained. If
-// several pools of a node have the same service, it only counts for the first of them.
+// findLosses finds the services that nodes have lost, or give up because they are drained.
+// If several pools of a node have the same service, the loss counts only for the first pool.
 func (m *membership) findLosses() *losses {
 	l := &losses{membership: m, lostMembers: make([][]int, len(m.pools)), lostFrom: make([][]lostMember, len(m.services))}
 	for i := range m.nodes {
@@ -50,8 +50,8 @@ func (l *losses) vacant(k int) int {
 	return l.openings[k].wanted - l.openings[k].got - len(l.reserved[k])
 }
 
-// firstInNeed returns the first of some pools that has an open slot or a member that has lost
-// a service. If there is none, it returns the first pool.
+// firstInNeed returns the first of the given pools that has an open slot or a member that
+// has lost a service. If there is none, it returns the first pool.
 func (l *losses) firstInNeed(pools []int) int {
 	at := slices.IndexFunc(pools, func(k int) bool { return l.vacant(k) > 0 || len(l.lostMembers[k]) > 0 })
 	return pools[max(at, 0)]

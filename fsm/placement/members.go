@@ -5,14 +5,14 @@ import "slices"
 // membership has the members of all pools.
 type membership struct {
 	*cluster
-	// openings and choices have, by pool, what the choice of its members was based on.
+	// openings and choices hold the inputs from which each pool's members were chosen.
 	openings []opening
 	choices  []*choice
 	chosen   [][]int // by pool and then node: the pool that the choice gave to the node, or noPool
 	slots    [][]int // by node: its pools; the exclusive one comes first
 	members  [][]int // by pool: the nodes with a slot
-	// reserved has, by pool and in order, nodes that lost their slot, and for which it stays
-	// reserved. They are in slots too.
+	// reserved lists, by pool, the failed nodes whose slots stay reserved for them. Each
+	// list is sorted. slots and members include these nodes too.
 	reserved [][]int
 }
 

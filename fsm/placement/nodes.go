@@ -31,7 +31,7 @@ type serviceFacts struct {
 	assigned presence
 	asMember presence // like assigned, but absent for a stand-in
 	daemon   uint8    // the number of its daemon if the daemon restarts for each change; else 0
-	expired  bool     // it is assigned, and has been lost for replace_after
+	expired  bool     // the service is assigned, and has been lost for replace_after
 }
 
 // presence is the wanted state of a service on a node.
@@ -43,8 +43,8 @@ const (
 	serving
 )
 
-// readNodes reads the records of all nodes. Nodes with a greater capacity come first (see
-// bucket), then nodes are in the order of Compare.
+// readNodes reads the records of all nodes. It sorts the nodes by capacity, largest first
+// (see bucket), and then by id (see Compare).
 func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 	records = slices.Clone(records)
 	slices.SortFunc(records, func(a, b *v1.Node) int {
@@ -71,7 +71,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 	return nodes, nil
 }
 
-// chunk returns the i-th run of size elements.
+// chunk splits all into pieces of the given size, and returns piece i.
 func chunk[T any](all []T, i, size int) []T { return all[i*size : (i+1)*size] }
 
 // readDaemons records which services of a node restart together.
@@ -105,8 +105,8 @@ func (c *cluster) readAssignments(n *nodeFacts) {
 		if !there || !a.GetStandIn() {
 			f.asMember = f.assigned
 		}
-		// The node has no slot for a service that its pool no longer has. The service stops
-		// during the rollout, and the slot would disappear with it.
+		// A service that its pool no longer has does not count as a slot. Otherwise the slot
+		// would disappear when the rollout stops the service.
 		if there && slices.Contains(c.pools[k].services, s) {
 			f.pool = int32(k)
 			n.hasSlot[k] = n.hasSlot[k] || f.asMember == serving
@@ -137,8 +137,8 @@ func capacity(n *v1.Node) uint32 {
 	return n.GetCapacity()
 }
 
-// bucket rounds a capacity to a power of two. Nodes in the same bucket count as equally
-// large.
+// bucket returns the bit length of a node's capacity, for example 7 for 64 to 127. Nodes
+// in the same bucket count as equally large.
 func bucket(n *v1.Node) int { return bits.Len32(capacity(n)) }
 
 // membersNow returns which nodes have a slot in a pool now.
@@ -166,7 +166,6 @@ func (c *cluster) nodeList(nodes []int) string {
 	return reasons.List(sorted(ids))
 }
 
-// records returns the records of all nodes.
 func (c *cluster) records() []*v1.Node {
 	records := make([]*v1.Node, len(c.nodes))
 	for i := range c.nodes {

@@ -2,10 +2,10 @@
 // of each pool, the stand-ins for lost nodes, and the slots and floors that the
 // registered nodes cannot fill, each with its reason.
 //
-// The package owns this target, but not the way to it: package rollout plans the moves.
-// It takes the time as an argument. It is pure: equal views give equal targets, whatever
-// the order of the nodes, and it never changes the messages in a view. It keeps no
-// state, so all functions are safe for concurrent use.
+// The package owns this target. It must not know the moves that reach it; package rollout
+// plans them. Placement is pure: the time is an argument, and equal views give equal
+// targets for any order of the nodes. It never changes the messages in a view. It keeps
+// no state, so all functions are safe for concurrent use.
 //
 // Begin reading at [Place]. It works in stages. Each stage takes values and returns new ones:
 //
@@ -40,19 +40,19 @@ import (
 
 // View is the input of a placement.
 type View struct {
-	// The topology with all defaults filled in (topology.Effective). nil: there is no
-	// topology, so no node gets a slot.
+	// The topology with all defaults filled in (topology.Effective). If it is nil, no node
+	// gets a slot.
 	Topology *v1.Topology
 	// All registered nodes, in any order.
 	Nodes []*v1.Node
-	// The leader's time. If it is zero, no node has been down for long.
+	// The leader's time. If it is zero, timeouts such as replace_after never expire.
 	Now time.Time
 	// Floors in force over all nodes, by service. A service without an entry has no
 	// floor.
 	Floors map[string]uint32
 	// Floors in force over parts of the nodes, in any order.
 	Parts []Part
-	// The slots at the beginning of a rollout that is now being aborted; else nil.
+	// While a rollout is being aborted, Prefer has the slots from before it; otherwise nil.
 	Prefer []*v1.Slot
 	// Frozen reports whether a freeze covers a node. A frozen node keeps its services
 	// and gets no new ones. nil: no node is frozen.
@@ -84,7 +84,7 @@ type Target struct {
 // PoolSize has the number of members that a pool should have, and that it gets.
 type PoolSize struct {
 	Pool string
-	// Wanted follows from the topology and the registered nodes, up or down.
+	// Wanted follows from the topology and all registered nodes, even if they are down.
 	Wanted uint32
 	// Got is the number of its slots that are filled.
 	Got uint32

@@ -55,7 +55,6 @@ func (c *cluster) poolsByService() [][]int {
 	return pools
 }
 
-// poolNames returns the names of some pools.
 func (c *cluster) poolNames(pools []int) []string {
 	names := make([]string, len(pools))
 	for at, k := range pools {
@@ -81,7 +80,7 @@ func (c *cluster) preferred(slots []*v1.Slot) []map[string]bool {
 	return prefer
 }
 
-// anyHas reports whether any of some pools has a service.
+// anyHas reports whether any of the given pools has service s.
 func (c *cluster) anyHas(pools []int, s int) bool {
 	return slices.ContainsFunc(pools, func(k int) bool { return slices.Contains(c.pools[k].services, s) })
 }

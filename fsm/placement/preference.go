@@ -8,24 +8,23 @@ import (
 	"roster/proto/reasons"
 )
 
-// preference is one of the rules that decide which nodes become members. Nodes that a rule
-// is against cost more.
+// preference is a rule for choosing members. It adds a cost to less suitable nodes.
 type preference struct {
-	// avoids reports whether the rule is against a node. It may read any field of the
-	// record. nil means all nodes. Without against, each such member costs 1.
+	// avoids reports whether the rule applies to a node; nil means all nodes. It may read
+	// any field of the record. If against is nil, each such node costs 1.
 	avoids func(n *nodeFacts) bool
-	// against returns how much the rule is against node i as a member of pool k. Of the node,
-	// it may only read what signature encodes. A rule that depends on the other members of a
-	// pool has neither function, see areas.
+	// against returns the cost of node i as a member of pool k. It may read only the node
+	// fields that signature encodes. A rule that depends on the other members of a pool
+	// sets neither avoids nor against; see choice.areas.
 	against func(x *choice, i, k int) int64
 	// reason is the code that explains a choice which the rule prevents. If hasAmount is true,
 	// its argument `more` says how much more that choice would cost.
 	reason    string
 	hasAmount bool
-	// bits is the room that the sum over 100,000 nodes needs: 17 for a rule that a node
-	// either breaks or not.
+	// bits is the number of bits reserved for the rule's total cost. For example, 17 bits
+	// are enough for 100,000 nodes that each cost 0 or 1.
 	bits int
-	// part and unit are the place of the sum in the cost, see arrange.
+	// part is the rule's index in solver.Cost, and unit its multiplier; see arrange.
 	part int
 	unit int64
 }
@@ -35,7 +34,7 @@ type preference struct {
 // the bits of all rules do not fit, arrange panics: make solver.Cost longer.
 //
 // A rollout must not make another choice cheaper than its own target. So a rule may only
-// depend on what moves do not change, or on changes that each move makes fewer.
+// depend on facts that moves do not change, or count the work that is left, such as starts.
 //
 // Stops need no rule of their own: for given pool sizes, the choice with the fewest starts
 // also has the fewest stops.
@@ -55,8 +54,8 @@ var preferences = arrange(slices.Concat([]*preference{
 var (
 	// missingForFloors counts the members that floors over parts of the nodes lack.
 	missingForFloors = &preference{bits: 17, reason: reasons.FloorNeedsOthers}
-	// unevenSpread has, for each spread key, the sum of the squares of the members that
-	// each value has.
+	// unevenSpread has one rule per spread key. Its cost is the sum of the squared member
+	// counts: two zones with 3 and 1 members cost 10, but with 2 and 2 only 8.
 	unevenSpread = func() (all []*preference) {
 		for range maxSpread {
 			all = append(all, &preference{bits: 31, reason: reasons.SpreadWorse})
@@ -65,8 +64,8 @@ var (
 	}()
 )
 
-// arrange gives each rule a place in the cost. One part of the cost has room for several
-// rules.
+// arrange packs the rules into solver.Cost as bit fields, the first rule in the highest
+// bits. Several rules can share one part of the cost.
 func arrange(rules []*preference) []*preference {
 	part, free := 0, 62
 	for _, r := range rules {
@@ -123,11 +122,11 @@ func (x *choice) signature(b []byte, i int) []byte {
 // isActive reports whether the agent of a node does more than observe.
 func isActive(n *nodeFacts) bool { return !n.observes }
 
-// hasObserver is against members of a pool in which a node that only observes has a slot.
+// hasObserver returns 1 if an observing node has a slot in pool k.
 func hasObserver(x *choice, _, k int) int64 { return oneIf(x.pools[k].observed) }
 
-// isNewWhileSlotsAreLost is against new members while slots are open or lost. In pools of
-// higher priority, it is more against them.
+// isNewWhileSlotsAreLost returns the cost of a new member while slots are open or lost.
+// The cost is higher in pools of higher priority.
 func isNewWhileSlotsAreLost(x *choice, i, k int) int64 {
 	o := &x.openings[k]
 	switch {
@@ -141,15 +140,15 @@ func isNewWhileSlotsAreLost(x *choice, i, k int) int64 {
 	return 1 << (2 * max(5-o.level, 0))
 }
 
-// isBlocked reports whether a node is cordoned or not up. It can get slots for which it needs
-// no start, but a node that is up is better.
+// isBlocked reports whether a node is drained, cordoned or not up. Some of these nodes
+// can get slots that need no start, but other nodes are preferred.
 func isBlocked(n *nodeFacts) bool { return eligible.OperatorOrStateBlocks(n.Node) != eligible.Yes }
 
-// isNew is against new members.
+// isNew returns 1 if node i has no slot in pool k, unless other slots give it all services.
 func isNew(x *choice, i, k int) int64 { return oneIf(!x.openings[k].hasSlot[i] && !x.givesAll(i, k)) }
 
-// differsFromAbort is against members that differ from those to which an aborted rollout
-// returns.
+// differsFromAbort returns 1 if a rollout is being aborted, and node i was not in pool k
+// before that rollout.
 func differsFromAbort(x *choice, i, k int) int64 {
 	return oneIf(x.prefer != nil && !x.prefer[k][x.nodes[i].GetId()])
 }
@@ -160,12 +159,12 @@ func starts(x *choice, i, k int) int64 { return x.servicesThat(i, k, absent) }
 // undrains counts the services whose drain would be cancelled.
 func undrains(x *choice, i, k int) int64 { return x.servicesThat(i, k, draining) }
 
-// movesSlot is against nodes that have no slot in the pool. In a shared pool, a node that
-// serves the pool anyway comes before a stand-in.
+// movesSlot returns a cost for nodes that have no slot in the pool. In a shared pool, a
+// node that gets all services from its other slots costs less than a stand-in.
 func movesSlot(x *choice, i, k int) int64 {
 	switch {
 	case x.givesAll(i, k):
-		// The node's record will not show the slot, before and after the rollout.
+		// The node's record shows this slot neither before nor after the rollout.
 		return 1
 	case x.openings[k].hasSlot[i]:
 		return 0
@@ -199,7 +198,7 @@ func restarts(x *choice, i, k int) int64 {
 	return sum
 }
 
-// servicesThat counts the services of a pool with this state on a node.
+// servicesThat counts the services of pool k that have the given presence on node i.
 func (x *choice) servicesThat(i, k int, is presence) int64 {
 	sum := int64(0)
 	for _, s := range x.pools[k].services {

@@ -28,7 +28,7 @@ func (q *quota) lacks(k int, members []int) int64 {
 	return int64(max(0, q.least-have))
 }
 
-// areas returns the part of the quota as an area.
+// areas converts the quota into a solver area that covers the quota's nodes.
 func (q *quota) areas(samples, fitting []int) solver.Areas {
 	areas := solver.Areas{Of: make([]int, len(samples)), Part: missingForFloors.part, Unit: missingForFloors.unit, Least: q.least}
 	for place, i := range samples {
@@ -67,9 +67,9 @@ func (x *choice) partFloors() [][]quota {
 	return quotas
 }
 
-// shareFloor divides a floor among the pools that have the service. They fill it in the
-// order of the file, as far as their sizes and nodes allow. Nodes count up or down, as
-// they do for sizes. Otherwise an outage would move members of the other pools.
+// shareFloor divides a floor among the pools that have the service. Each pool in turn
+// takes as much as its size and its nodes allow. Nodes that are down count too, as they
+// do for sizes. Otherwise an outage would move members of the other pools.
 func (x *choice) shareFloor(quotas [][]quota, s int, all quota) {
 	for _, k := range x.group {
 		if all.least <= 0 || !slices.Contains(x.pools[k].services, s) {

@@ -34,7 +34,7 @@ func (x *choice) nest(quotas [][]quota) [][]quota {
 }
 
 // overlapPartly reports whether an area of a and an area of b have places in common,
-// although neither contains the other. Both have the area of each place.
+// although neither contains the other. a and b map each place to its area.
 func overlapPartly(a, b []int) bool {
 	inA, inB, both := map[int]int{}, map[int]int{}, map[[2]int]int{}
 	for place, x := range a {
@@ -53,10 +53,9 @@ func overlapPartly(a, b []int) bool {
 	return false
 }
 
-// divide divides a quota among places. Places with present members come first. Other
-// members come from the places with the fewest members, which keeps the pool spread. If
-// the pool has all its members, nodes count up or down. Otherwise an outage would move
-// members.
+// divide divides a quota among places. Places with current members come first. Other members
+// come from the places with the fewest members, which keeps the pool spread. If the pool has
+// all its members, nodes that are down count too. Otherwise an outage would move members.
 func (x *choice) divide(k int, q *quota, p partition, spread []solver.Areas) []quota {
 	room, present, least := make([]int, len(p.samples)), make([]int, len(p.samples)), make([]int, len(p.samples))
 	o, members := &x.openings[k], 0

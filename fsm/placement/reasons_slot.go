@@ -35,8 +35,8 @@ func (m *membership) newSlotReasons() *slotReasons {
 	return r
 }
 
-// reason returns why a node is a member of a pool. If the node replaces another one, it
-// names that node and removes it from left.
+// reason returns why a node is a member of a pool. If the node replaces a former member,
+// the reason names that member, which is then removed from r.left.
 func (r *slotReasons) reason(i, k int) *v1.Reason {
 	if r.isReserved(i, k) {
 		return reasons.With(reasons.New(reasons.SlotKeptForNode), r.awayReason(i, k))
@@ -71,7 +71,8 @@ func (c *cluster) awayReason(i, k int) *v1.Reason {
 	return c.lossReason(i, c.pools[k].services, "duration", reasons.Duration(c.top.GetPolicy().GetReplaceAfter().AsDuration()))
 }
 
-// lossReason returns why some services are lost on a node. args are added to failures.
+// lossReason returns why services are lost on a node. args are added to the reason if the
+// node is down or a service fails.
 func (c *cluster) lossReason(i int, services []int, args ...string) *v1.Reason {
 	n := &c.nodes[i]
 	switch {

@@ -38,8 +38,8 @@ func (s *standIns) onlyNodeReason(service, i int) *v1.Reason {
 	return reasons.With(reasons.New(reasons.NoOtherNode, "service", name), reasons.New(reasons.ServiceNotReady, "service", name, "node", s.nodes[i].GetId()))
 }
 
-// chosenBy returns why a node was chosen, as an argument for the reason. one is true if it
-// takes only one service.
+// chosenBy returns why a node was chosen, as an argument for the reason. The parameter
+// `one` is true if the node stands in for a single service.
 func (a *rank) chosenBy(one bool) string {
 	switch {
 	case a.presence == serving && one:

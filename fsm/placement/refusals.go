@@ -10,7 +10,7 @@ import (
 // codes are further reasons why a node may not be a member of a pool. They depend on the
 // slots that nodes have now.
 const (
-	// The node had a slot in the pool, and lost it to another node.
+	// The node has failed for replace_after, so another node may get its slot in the pool.
 	slotLost = eligible.Last + 1 + iota
 	// The node must first give up the slot that it has.
 	leavesFirst
@@ -26,8 +26,8 @@ func isTemporary(r eligible.Code) bool { return r > eligible.Observes && r != pl
 // other pools.
 func isAvailable(r eligible.Code) bool { return r == eligible.Yes || r == plannedElsewhere }
 
-// countsForSize reports whether a node counts for the size of a pool. It does not count if it is
-// drained or observed, or if the topology, labels, claims or mailboxes rule it out.
+// countsForSize reports whether a node counts for the size of a pool. It does not if it
+// is drained or only observes, or if a lasting condition (see eligible.Code) excludes it.
 func countsForSize(r eligible.Code) bool { return r == eligible.Yes || r > eligible.Observes }
 
 // findRefusals finds out why nodes may not be members of pools.
@@ -49,8 +49,7 @@ func (c *cluster) findRefusals() {
 	}
 }
 
-// member returns the question whether a node may start the services of a pool as its
-// member.
+// member builds the eligible.Ask for node i as a member of pool k.
 func (c *cluster) member(i, k int) eligible.Ask {
 	return eligible.Ask{Node: c.nodes[i].host, Pool: c.pools[k].rules}
 }

@@ -6,13 +6,13 @@ import (
 	"roster/fsm/eligible"
 )
 
-// openShared says how many slots of a shared pool can be filled, and which nodes may have
-// them, in addition to the slots that they have. given has the services that these slots
-// give to each node. lost is true if slots are open or lost.
+// openShared returns the opening of a shared pool, whose members may have other slots
+// too. given has the services that each node gets from pools that were filled earlier.
+// lost is true if slots are open or lost.
 //
 // If an earlier slot already gives a node a service, the shared pool neither starts nor
-// stops it. Such a slot does not show in the node's record, and its cost does not change
-// during a rollout. Services for shared pools that are filled later do not count.
+// stops it. The shared slot then does not show in the node's record, and its cost does not
+// change during a rollout. Services for shared pools that are filled later do not count.
 // Otherwise the rollout of those pools would change the costs, and thus the choice.
 func (c *cluster) openShared(k int, given []bool) (o opening, lost bool) {
 	o = opening{refusals: make([]eligible.Code, len(c.nodes)), hasSlot: make([]bool, len(c.nodes))}

@@ -12,10 +12,10 @@ type sizing struct {
 	awards []int // the pool of each slot that was given by weight, in order
 }
 
-// sizes decides how many members each pool should have. It counts registered nodes, up or
-// down, so a failure never changes the size of a pool. Pools with a count come first.
-// Weights share the remaining nodes by Sainte-Laguë: each slot goes to the pool with the
-// best claim, if the slot can be filled together with all slots so far.
+// sizes decides how many members each pool should have. It counts all registered nodes, even
+// if they are down, so a failure never changes a size. Pools with a count come first.
+// Weighted pools share the remaining nodes by the Sainte-Laguë method. Each slot goes to the
+// pool with the highest quotient (see hasBetterClaim) that can still fill a slot.
 //
 // No pool shrinks when a node is added. Slots and nodes are the two sides of a matching,
 // so every slot that could be filled before can still be filled (Shapley, Complements

@@ -8,8 +8,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// findPlaces finds the places that the group distinguishes: by spread keys, and by the
-// parts of quotas.
+// findPlaces groups the nodes into places. The nodes of a place have the same values for
+// all spread keys of the pools, and count for the same quotas.
 func (x *choice) findPlaces(quotas [][]quota) partition {
 	var keys []string
 	for _, k := range x.group {
@@ -73,7 +73,7 @@ func (x *choice) spreadAreas(k int, p partition, fitting []int) (all []solver.Ar
 	return all, levels
 }
 
-// spreadLevels returns the levels of a pool's spread keys that separate nodes.
+// spreadLevels returns the indexes of the pool's spread keys that can affect the cost.
 func (x *choice) spreadLevels(k int) []int {
 	_, levels := x.spreadAreas(k, x.places, x.fitting(k, x.places))
 	return levels

@@ -21,7 +21,7 @@ type standIns struct {
 	of   map[int][]int // by node: the services for which it stands in
 }
 
-// newStandIns returns a list that begins with the result of the stage before.
+// newStandIns returns a list that begins with the result of the previous stage.
 func (l *losses) newStandIns(before []standIn) *standIns {
 	s := &standIns{losses: l, list: slices.Clip(before), of: map[int][]int{}}
 	for _, x := range before {
@@ -49,7 +49,7 @@ func (s *standIns) standInRefusal(i, service int) eligible.Code {
 	return s.rules.Start(s.standsInFor(i, service))
 }
 
-// standsInFor returns the question whether a node may start a service as a stand-in.
+// standsInFor builds the eligible.Ask for node i as a stand-in for a service.
 func (m *membership) standsInFor(i, service int) eligible.Ask {
 	return eligible.Ask{Node: m.nodes[i].host, Service: m.services[service], MayNotStandIn: m.mayNotStandIn(i)}
 }
@@ -59,8 +59,7 @@ func (m *membership) mayNotStandIn(i int) bool {
 	return slices.ContainsFunc(m.slots[i], func(k int) bool { return m.pools[k].StandIn != nil && !m.pools[k].GetStandIn() })
 }
 
-// reaches reports whether a node can reach the mailboxes that a pool serves with a
-// service.
+// reaches reports whether node i can access the mailboxes of a service in pool k.
 func (c *cluster) reaches(i, k, service int) bool {
 	return c.nodes[i].host.Reaches(c.pools[k].rules, c.services[service])
 }

@@ -16,7 +16,7 @@ type candidate struct {
 }
 
 // candidates returns the nodes that may stand in with a service, for each floor that is
-// not met. They are in the order of the properties that do not depend on the lost node.
+// not met. Each list is sorted by rank, ignoring the location of the lost node.
 func (s *standIns) candidates(service int, d *serviceFloors) [][]*candidate {
 	var all []*candidate
 	for i := range s.nodes {
@@ -51,16 +51,16 @@ func (s *standIns) lostIn(service int) [][]lostMember {
 	return byFloor
 }
 
-// row is a group of candidates that differ only in their fixed order. They have the same
-// distance to a lost node, count for the same floors and reach the same mailboxes. So
-// only the first candidate of each row must be compared when a stand-in is chosen.
+// row is a group of candidates whose order is the same for every lost node. They are in
+// the same zone, count for the same floors and reach the same mailboxes. So only the
+// first candidate of each row must be compared when a stand-in is chosen.
 type row struct {
 	pending    []int // floors that are handled later and for which they count
 	pools      []int // see candidate
 	candidates []*candidate
 }
 
-// rowKey has the properties of a row that matter more than the order within it.
+// rowKey has the properties that all candidates of a row share.
 type rowKey struct {
 	mustWait, hasSlot bool
 	presence          presence

@@ -15,7 +15,7 @@ func (l *losses) coverFloors(before, failing []standIn) (all []standIn, shortage
 	for service := range s.services {
 		d := s.floorsWithStandIns(service)
 		s.coverFloorsOf(service, d)
-		// No other node can serve it, so keep the stand-in whose service fails.
+		// If a floor is still not met, no other node can help. Keep its failing stand-ins.
 		for _, x := range failing {
 			if x.service == service && slices.ContainsFunc(d.of(s.nodes[x.node].Node), d.isShort) {
 				x.reason = s.onlyNodeReason(service, x.node)
@@ -33,7 +33,7 @@ func (l *losses) coverFloors(before, failing []standIn) (all []standIn, shortage
 
 // coverFloorsOf adds stand-ins for a service until its floors are met, or no node is left.
 // It begins with the smallest parts. If parts are nested or do not overlap, this needs the
-// fewest stand-ins. If they overlap partly, removeUnneeded removes the others.
+// fewest stand-ins. If they overlap partly, removeUnneeded drops the extra ones.
 func (s *standIns) coverFloorsOf(service int, d *serviceFloors) {
 	short := d.short()
 	if len(short) == 0 {
@@ -91,8 +91,7 @@ func (s *standIns) nextLoss(service int, x *floorCount, lost []lostMember, skipp
 	return lostMember{noNode, noPool}, len(skipped) == 0
 }
 
-// removeUnneeded removes the stand-ins from index since on, if all floors are
-// met without them.
+// removeUnneeded removes each stand-in in s.list[since:] that no floor needs.
 func (s *standIns) removeUnneeded(d *serviceFloors, since int) {
 	for at := len(s.list) - 1; at >= since; at-- {
 		n := s.nodes[s.list[at].node].Node
@@ -103,10 +102,10 @@ func (s *standIns) removeUnneeded(d *serviceFloors, since int) {
 	}
 }
 
-// poolFor returns the pool that a stand-in serves for. It prefers a pool with an open
-// slot or a lost member: first the one that the node stands in for already, then the one
-// that lost the service, then any other. Otherwise the stand-in would belong to a pool
-// that does not need it.
+// poolFor returns the pool to which a new stand-in belongs. It takes the first pool with
+// an open slot or a lost member, in this order: the pool for which the node already
+// stands in, the pool that lost the service, any other pool. This avoids giving the
+// stand-in to a pool that does not need it.
 func (s *standIns) poolFor(service, i int, from lostMember) int {
 	var first []int
 	reached := s.reachedPools(i, service)

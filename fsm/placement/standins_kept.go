@@ -23,7 +23,7 @@ func (l *losses) keepNeeded() (kept, failing []standIn) {
 			k, name := int(f.pool), l.services[service].GetName()
 			x := standIn{node: i, service: service, pool: k, counted: !n.hasLost(service)}
 			if record.HasMailboxes(n.Node, name) && l.mayKeepMailboxes(i, service) {
-				// It stays even if it is lost, since no other node can take over.
+				// Keep the service even if it has failed, since no other node can take over.
 				x.pool, x.reason = l.mailboxPool(x), reasons.New(reasons.StandInHasMailboxes, "service", name)
 				kept = append(kept, x)
 				continue
@@ -116,7 +116,7 @@ func (l *losses) mayGetMember(k int) bool {
 	return false
 }
 
-// CameBack returns the reason that a node came back too recently to be relied on.
+// CameBack returns a reason that says that a node was down too recently to be stable.
 func CameBack(n *v1.Node, policy *v1.Policy) *v1.Reason {
 	return reasons.New(reasons.NodeCameBack, "node", n.GetId(), "until", reasons.Time(record.SettledAt(n, policy)), "failures", reasons.NumberOrEmpty(n.GetFlaps()))
 }

@@ -95,11 +95,11 @@ func (s *standIns) compareReplacements(k, from, a, b int, c spreadCount) int {
 // spreadCount counts the nodes that serve a pool, for each value of its spread keys.
 type spreadCount struct {
 	keys   []string
-	levels []int          // the levels of keys that separate nodes
+	levels []int          // see spreadLevels
 	counts map[string]int // by spreadValue, which differs between levels
 }
 
-// countSpread counts the members of a pool that work, and their replacements.
+// countSpread counts a pool's healthy members and the replacements of its lost members.
 func (l *losses) countSpread(k int, replacements []int) spreadCount {
 	c := spreadCount{keys: l.pools[k].GetSpread(), levels: l.choices[k].spreadLevels(k), counts: map[string]int{}}
 	for _, i := range l.members[k] {

@@ -15,9 +15,9 @@ type rank struct {
 	mustWait     bool     // a start would have to wait for a floor, or for a service that must never stop
 	presence     presence // the least among the services: absent needs a start, draining an undrain
 	covers       int      // how many unmet floors it would count for
-	hasSlot      bool     // in any pool
-	otherZone    bool     // than the lost node
-	otherRegion  bool     // than the lost node
+	hasSlot      bool     // the node has a slot in some pool
+	otherZone    bool     // it is not in the zone of the lost node
+	otherRegion  bool     // it is not in the region of the lost node
 	priority     int32    // the highest priority of its pools
 	load         int      // the number of its services, compared relative to capacity
 	capacity     uint32   // see load
@@ -41,8 +41,8 @@ func (a *rank) compare(b *rank) int {
 	)
 }
 
-// rank returns the properties of node i as a stand-in for the lost node from. from is noNode if
-// no node was lost.
+// rank returns the properties of node i as a stand-in. The parameter `from` is the lost
+// node, or noNode.
 func (s *standIns) rank(from, i int, services []int) rank {
 	n := &s.nodes[i]
 	r := rank{presence: serving, hasSlot: len(s.slots[i]) > 0, capacity: capacity(n.Node), id: n.GetId()}
@@ -89,7 +89,7 @@ func (s *standIns) mustNotRestart(i int, daemon string) bool {
 	})
 }
 
-// unassigned returns how many of some services would have to start on a node.
+// unassigned returns how many of the given services would have to start on a node.
 func (n *nodeFacts) unassigned(services []int) int {
 	sum := 0
 	for _, s := range services {

@@ -39,11 +39,10 @@ func (p *poolFacts) wanted(o *opening) int {
 	return max(o.got, int(p.GetMin()))
 }
 
-// Wanted returns the services that the slots give to each node, and the pool of each
-// service: node, then service, then pool. If several pools give a node the same service,
-// an exclusive pool comes before shared ones. Among shared pools, the one with the
-// highest priority comes first, then the first in the file. The nodes of a pool share one
-// map, so callers must not change the result.
+// Wanted returns the services that the slots give to each node, as result[node][service] =
+// pool. If several pools give a node the same service, an exclusive pool comes before shared
+// ones. Among shared pools, the one with the highest priority comes first, then the first in
+// the file. The nodes of a pool share one map, so callers must not change the result.
 func (t *Target) Wanted(top *v1.Topology) map[string]map[string]string {
 	if t == nil {
 		return nil
@@ -73,8 +72,8 @@ func (t *Target) Wanted(top *v1.Topology) map[string]map[string]string {
 	return wanted
 }
 
-// StandInServices returns the services that each node runs as a stand-in, and the pool of each:
-// node, then service, then pool. None of them is in Wanted.
+// StandInServices returns the services that each node runs as a stand-in, as
+// result[node][service] = pool. None of these services is in Wanted.
 func (t *Target) StandInServices() map[string]map[string]string {
 	standIns := map[string]map[string]string{}
 	if t == nil {

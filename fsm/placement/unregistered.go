@@ -46,8 +46,8 @@ func UnregisteredIDs(patterns []string, nodes []*v1.Node) []string {
 	return sorted(unknown)
 }
 
-// NotRegistered returns the reason that a key of a pool names nodes which are not
-// registered. It suggests similar ids.
+// NotRegistered returns a reason that lists the unregistered nodes in a pool's setting,
+// such as `nodes`. It suggests similar ids.
 func NotRegistered(pool, key string, unknown []string, nodes []*v1.Node) *v1.Reason {
 	ids := make([]string, len(nodes))
 	for i, n := range nodes {

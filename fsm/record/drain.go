@@ -25,17 +25,17 @@ func InUse(n *v1.Node) Remaining {
 	return leftOf(n, func(*v1.ServiceReport) bool { return true })
 }
 
-// Ending returns what is left of the services that are not wanted serving on a node.
-// This includes services without an assignment: their daemon runs on without a port
-// until its queue is empty.
+// Ending returns the sessions and messages of the services that should no longer serve on
+// a node. This includes services without an assignment: their daemon keeps running
+// without a port until its queue is empty.
 func Ending(n *v1.Node) Remaining {
 	return leftOf(n, func(r *v1.ServiceReport) bool {
 		return Assignment(n, r.GetService()).GetWanted() != v1.Wanted_WANTED_SERVING
 	})
 }
 
-// leftOf adds up the chosen services. All services of a daemon report the same queue, so
-// it counts once.
+// leftOf adds up the sessions and messages of the chosen services. All services of a
+// daemon report the same queue, so each queue counts once.
 func leftOf(n *v1.Node, chosen func(*v1.ServiceReport) bool) Remaining {
 	l, queues := Remaining{Sessions: map[string]uint32{}}, map[string]uint32{}
 	for _, r := range n.GetReports() {

@@ -14,16 +14,16 @@ const StartDeadline = 60 * time.Second
 
 // After a failure, a service is not placed on the same node again for backoffWait. The
 // time doubles with each further failure, up to longestWait. A node that came back from
-// being down waits in the same way before it gets its services back.
+// being down has a similar backoff, which begins at return_after.
 const (
 	backoffWait = 5 * time.Minute
 	longestWait = time.Hour
 )
 
-// Lost reports whether a service on a node must be replaced. This is so if the node is
-// down or drained. It is also so if the service is wanted serving, but has failed for
-// down_after, did not start within StartDeadline, or stopped being ready down_after ago.
-// A service that is not assigned to a live node is not lost there.
+// Lost reports whether a service on a node must be replaced. All services are lost on a
+// node that is down or drained. On other nodes, only a service that should serve can be
+// lost. It is lost if it has failed for down_after, did not start within StartDeadline,
+// or stopped being ready down_after ago. A failed check must last at least checkPatience.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN || drained(n) {
 		return true
@@ -63,14 +63,13 @@ func StableAfterReturn(n *v1.Node, policy *v1.Policy, now time.Time) bool {
 	return n.GetReturnTime() == nil || !now.Before(SettledAt(n, policy))
 }
 
-// SettledAt returns when a node that came back counts as stable, if it does not go down
-// again before.
+// SettledAt returns when a node that came back counts as stable, provided that it stays up.
 func SettledAt(n *v1.Node, policy *v1.Policy) time.Time {
 	return n.GetReturnTime().AsTime().Add(Doubled(policy.GetReturnAfter().AsDuration(), n.GetFlaps()))
 }
 
-// ReadyRecently reports whether a ready service has not served for return_after yet, and
-// until when. It ignores an agent's time that is in the future, since that clock is wrong.
+// ReadyRecently reports whether a service became ready less than return_after ago, and
+// when that period ends. It ignores a report from the future: the agent's clock is wrong.
 func ReadyRecently(n *v1.Node, service string, policy *v1.Policy, now time.Time) (until time.Time, recently bool) {
 	since := Report(n, service).GetChangeTime().AsTime()
 	until = since.Add(policy.GetReturnAfter().AsDuration())
@@ -89,8 +88,8 @@ func BackoffUntil(n *v1.Node, service string, now time.Time) (until time.Time, b
 	return time.Time{}, false
 }
 
-// Doubled returns the wait after a number of failures: first after one, twice as long
-// after two, and so on up to longestWait.
+// Doubled returns an exponential backoff. The wait is `first` after one failure, and
+// doubles with each further failure, up to longestWait.
 func Doubled(first time.Duration, times uint32) time.Duration {
 	wait := first
 	for ; times > 1 && wait < longestWait; times-- {
@@ -150,8 +149,8 @@ func relapsedUntil(n *v1.Node, a *v1.Assignment, policy *v1.Policy) time.Time {
 }
 
 // MayStillStart reports whether a service that should serve on a live node may still become
-// ready in time. For a first start, the time counts from when the agent reported that it
-// began. For a service that was ready before, see relapsedUntil. r is its last report.
+// ready in time. For a first start, the time counts from when the agent reported the start.
+// For a service that was ready before, see relapsedUntil. r is its last report.
 func MayStillStart(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1.Policy, now time.Time) bool {
 	since := a.GetChangeTime().AsTime()
 	if r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING {

@@ -14,8 +14,8 @@ import (
 )
 
 // Ready reports whether a node counts for the floor of a service. The service must be
-// wanted serving there, its probe must have passed in the last report, and the node must
-// be up or suspect. All packages use this definition of ready.
+// assigned to serve there, its last report must pass [Serves], and the node must be up or
+// suspect. All packages use this definition of ready.
 func Ready(n *v1.Node, service string) bool {
 	return Live(n) && Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING && Serving(n, service)
 }

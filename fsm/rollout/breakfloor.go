@@ -8,9 +8,9 @@ import (
 )
 
 // breakFloor makes the least harmful change that only a floor prevents, and returns a
-// reason that names the floor. It changes one node. It is never a repair, and it never
-// affects a floor that is already broken. It is always a restart: a service is drained
-// only after enough other nodes are ready.
+// reason that names the floor. The change affects one node, is never a repair, and never
+// affects a floor that is already broken. It is always a restart, because a drain always
+// waits until enough other nodes are ready.
 //
 // breakFloor returns nil if no such change exists. It also returns nil while other
 // moves are in progress or will soon be possible, because a better change may follow.

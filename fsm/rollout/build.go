@@ -6,8 +6,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// build returns the wave of all changes that are safe now. Changes that come first have
-// the first choice, for example of the nodes that floors can spare.
+// build returns the wave of all changes that are safe now. The order sets the priority:
+// an earlier change can use up the ready nodes above a floor.
 func build(f *facts) *wave {
 	b := newBuilder(f)
 	b.tryAll(v1.Action_ACTION_CHANGE_POOL)

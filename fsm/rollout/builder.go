@@ -22,15 +22,15 @@ type builder struct {
 type change struct {
 	*action
 	task *task
-	// Other services of the daemon that start with it, because together they need only
-	// one restart.
+	// Other services of the daemon that start together with the task, so that the daemon
+	// restarts only once.
 	with []*task
-	// A drain may leave only as many ready nodes as the floor requires.
+	// If useSpare is true, a drain may remove the last ready node above the floor.
 	useSpare bool
 
 	// try sets these fields from the wave so far.
 	cause v1.Cause // few conditions should delay a repair
-	lost  []*task  // the losses of the action that no earlier move causes
+	lost  []*task  // action.losses, without those that earlier moves of the wave cause
 }
 
 func newBuilder(f *facts) *builder {

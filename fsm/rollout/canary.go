@@ -77,9 +77,9 @@ func (w *wave) canaryFails() *v1.Reason {
 	return nil
 }
 
-// canaryHealthy reports whether the canary nodes are up, serve everything that
-// they should, and need no more moves. was says whether the canary was healthy
-// before. If it was, moves in progress on other nodes do not matter.
+// canaryHealthy reports whether the canary nodes are up, serve everything that they
+// should, and need no more moves. The parameter `was` is true if the canary was already
+// healthy. In that case, moves in progress on other nodes do not matter.
 func (w *wave) canaryHealthy(was bool) bool {
 	for _, m := range w.moves {
 		if m.GetCause() != v1.Cause_CAUSE_REPAIR {

@@ -15,8 +15,8 @@ func (w *wave) cause(t *task, action v1.Action) v1.Cause {
 		case w.Restraints.ordered():
 			repair = l.vacant
 		case w.Restraints.Open:
-			// The rollout is paused or still tries its canary. A start is a repair only if
-			// it takes over a lost slot or its floor lacks nodes.
+			// The rollout is paused or in its canary phase. A start is a repair only if it
+			// takes over a lost slot or its floor lacks nodes.
 			repair = l.vacant || w.floorNeeds(t)
 		default:
 			repair = l.vacant || t.belowFloor
@@ -30,7 +30,7 @@ func (w *wave) cause(t *task, action v1.Action) v1.Cause {
 	return v1.Cause_CAUSE_REBALANCE
 }
 
-// ordered reports whether a rollout that the operator ordered is changing all
-// nodes. Services are then missing because of the rollout, not because of a
-// failure. This is not so while the rollout is paused or tries its canary.
+// ordered reports whether a rollout that the operator ordered is changing all nodes.
+// Services are then missing because of the rollout, not because of a failure. The result
+// is false during a pause and during the canary phase.
 func (r Restraints) ordered() bool { return r.Open && r.Pause == nil && r.Canary == nil }

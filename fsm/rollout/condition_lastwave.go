@@ -26,10 +26,10 @@ var waitsForLastWave = &refusal{}
 
 // unfinished is what the last wave has not finished yet.
 type unfinished struct {
-	// Every change waits for it.
+	// everything is true if all changes must wait.
 	everything bool
-	// Otherwise only changes of services that are tied to a long drain wait. busy has
-	// the roots of these ties.
+	// Otherwise, a change waits only if its service is in the same group (see ties) as a
+	// long drain. busy has the root of each such group.
 	ties *ties
 	busy map[tie]bool
 }
@@ -43,8 +43,8 @@ func (u unfinished) delays(t *task) bool {
 // changes for StartDeadline. After that, it delays only the services that are tied to
 // it.
 //
-// Drains that this wave cancels, that an older topology began, or that empty a node
-// for the operator delay nothing. The last two may take long.
+// A drain delays nothing if this wave cancels it. Drains from an older topology and from
+// `roster node drain` delay nothing either, because they may take a long time.
 func findUnfinished(w *wave) unfinished {
 	var long []*task
 	for _, t := range w.tasks {
@@ -68,10 +68,10 @@ func findUnfinished(w *wave) unfinished {
 	return u
 }
 
-// ties groups services and pools that can affect each other. A pool is tied to
-// each service that it has in the target or in a record. Services of one daemon
-// are tied if the daemon restarts when one of them changes. Different groups
-// share no floor, no max_moving and no process.
+// ties is a union-find structure that groups services and pools that can affect each
+// other. A pool is tied to each service that it has in the target or in a record.
+// Services of one daemon are tied if the daemon restarts when one of them changes.
+// Different groups share no floor, no max_moving and no process.
 type ties struct {
 	parent map[tie]tie
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // maxMoving refuses a start or a drain if too many nodes of a pool move already. The
-// policy max_moving sets the limit. Repairs have none. A stop needs no room: the drain
-// before it has counted its restart, and a stuck service does not count.
+// policy max_moving sets the limit. Repairs have none. Stops have none either: the drain
+// before a stop already counts the restart, and a stuck service does not count.
 func maxMoving(w *wave) rule[change] {
 	m := &movingPools{wave: w, sizes: poolSizes(w.facts), pools: map[string]*movingNodes{}}
 	for _, t := range w.tasks {
@@ -54,7 +54,7 @@ func (m *movingPools) observe(c change, o outcome) {
 	}
 }
 
-// summarize names the pools in which a change waits for room.
+// summarize names the pools in which max_moving delays a change.
 func (m *movingPools) summarize() (full []*v1.Reason) {
 	for _, name := range slices.SortedFunc(maps.Keys(m.pools), placement.Compare) {
 		if p := m.pools[name]; p.full {
@@ -120,9 +120,9 @@ func (t *task) pools() []string {
 // movingNodes has the nodes that are changing in one pool. A node counts for the pool
 // that it joins from start to ready, and for the pool that it leaves from drain to stop.
 //
-// If the change restarts other services on the node, it also counts for their
-// pools. A start counts until they are ready again. A drain counts from its
-// beginning, so that the stop never has to wait for room.
+// If the change restarts other services on the node, it also counts for their pools. A
+// start counts until they are ready again. A drain counts from its beginning, so that the
+// stop never has to wait for max_moving.
 //
 // A wave first counts what moves already (count), then each change that it adds
 // (observe). The stop of a service ends its move (leave).
@@ -133,10 +133,10 @@ type movingNodes struct {
 	// No service of the pool is ready anywhere. The first placement has no limit,
 	// because it cannot interrupt anything.
 	unlimited bool
-	full      bool // a change waits for room
+	full      bool // the limit has delayed a change
 }
 
-// movement says why a node counts.
+// movement says why a node counts towards max_moving.
 type movement uint8
 
 const (
@@ -145,8 +145,8 @@ const (
 	// stopBlocked means that a floor blocks the stop of a service. Starts do not count
 	// the node, because the stop may need a start first. All other moves count it.
 	stopBlocked
-	// maybeRepaired means that the node may restart only because of a repair, which does
-	// not count. Any other move on the node must still ask for room.
+	// maybeRepaired means that a repair may be the only cause of the node's restart.
+	// Repairs are exempt, so any other move on the node is still checked against the limit.
 	maybeRepaired
 )
 
@@ -164,7 +164,7 @@ func (p *movingNodes) set(node string, to movement) {
 	p.nodes[node] = to
 }
 
-// hasRoom reports whether a node may begin to move in the pool, next to the others.
+// hasRoom reports whether a node may begin to move without exceeding the pool's limit.
 func (p *movingNodes) hasRoom(node string, action v1.Action) bool {
 	others, isStart := len(p.nodes), action == v1.Action_ACTION_START
 	if isStart {

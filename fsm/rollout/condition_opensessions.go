@@ -2,10 +2,9 @@ package rollout
 
 import v1 "roster/proto/roster/v1"
 
-// openSessions refuses a restart of a daemon that would end the sessions of a service
-// that drains, and a drain that a restart of this wave would cut short. A repair does
-// not wait for sessions if the service is below its floor, or if the daemon stays
-// ready.
+// openSessions refuses to restart a daemon while one of its services drains. It also
+// refuses a drain if this wave restarts the daemon. Both would end sessions early. A
+// repair does not wait if the service is below its floor, or if the daemon stays ready.
 func openSessions(w *wave, c change) *refusal {
 	t, cut := c.task, false
 	switch c.kind {

@@ -12,7 +12,7 @@ import (
 // unstable node fails and returns. A stand-in also stays until the service has been
 // ready for return_after on the nodes of the pool.
 //
-// The rule ignores what the operator orders.
+// The rule does not delay `roster node drain`. In a rollout, it delays only stand-ins.
 func recentReturn(w *wave) rule[change] {
 	unstable := once(w.findUnstable)
 	return rule[change]{check: func(c change) *refusal {

@@ -5,8 +5,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// noReplacement refuses to drain a ready service until as many nodes are ready as the
-// target has nodes for it that can be ready.
+// noReplacement refuses to drain a ready service until its replacement is ready. After
+// the drain, at least min(countExpected, ready before the wave) nodes must be ready.
 func noReplacement(w *wave) rule[change] {
 	expected := once(w.countExpected)
 	return rule[change]{check: func(c change) *refusal {

@@ -20,9 +20,9 @@ func noSpareNode(w *wave) rule[change] {
 	}}
 }
 
-// findRestartsAhead returns the keys of the floors that count a node where a service
-// must still restart. The service stays on that node, but another service of its daemon
-// starts or stops there.
+// findRestartsAhead finds the nodes on which a service must still restart, and returns
+// the keys of their floors. The service stays on such a node, but another service of its
+// daemon starts or stops there.
 func (f *facts) findRestartsAhead(service string) map[string]bool {
 	floors := map[string]bool{}
 	for _, t := range f.wanted[service] {

@@ -5,8 +5,8 @@ import "roster/fsm/record"
 // poolService identifies a service of a pool.
 type poolService struct{ pool, service string }
 
-// loss says how a pool lost nodes for one service, according to the node records. A
-// move that makes up for a loss is a repair. All other moves are rebalancing.
+// loss says how a pool lost nodes for one service, according to the node records. A move
+// that replaces a failed node is a repair. All other moves are rebalancing.
 type loss struct {
 	// A node of the pool is down, or the service fails there.
 	failed bool
@@ -44,8 +44,8 @@ func (f *facts) fails(t *task) bool {
 		t.phase == starting && record.Lost(t.host.Node, t.service, f.policy, f.Now))
 }
 
-// repairs reports whether the service is starting to make up for a loss. Such a start
-// does not count for max_moving.
+// repairs reports whether the service is starting as a repair. Such a start does not
+// count for max_moving.
 func (f *facts) repairs(t *task) bool {
 	if t.phase != starting || !t.serves() {
 		return false

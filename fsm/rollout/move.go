@@ -6,7 +6,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// move is a move with the facts behind it.
+// move is a v1.Move with the action and the task from which it was made.
 type move struct {
 	*v1.Move
 	*action

@@ -11,7 +11,7 @@ import (
 // action is what brings a task closer to the target, with its effect on the node.
 type action struct {
 	kind v1.Action
-	// It replaces the process of a daemon, which ends the sessions of other services.
+	// The action replaces a daemon's process, which ends the sessions of other services.
 	endsSessions bool
 	// Tasks that are ready and will not be after the action.
 	losses []*task
@@ -26,7 +26,7 @@ func (f *facts) nextAction(t *task) *action {
 	}
 	lost := effect.Losses(t.host.Node, t.service, kind)
 	if kind == v1.Action_ACTION_STOP && t.phase == stuck && len(lost) > 0 {
-		// A stop that restarts ready services counts for max_moving from its drain on.
+		// This stop would restart ready services. Drain first, so that max_moving applies.
 		return drainStuck
 	}
 	a := &action{kind: kind, endsSessions: t.daemon != "" && len(effect.SessionsEndedBy(t.host.Node, t.service, kind)) > 0}
@@ -39,7 +39,7 @@ func (f *facts) nextAction(t *task) *action {
 // drainStuck is the drain of a service that is not ready. It affects no other service.
 var drainStuck = &action{kind: v1.Action_ACTION_DRAIN}
 
-// neededKind compares a task with the target.
+// neededKind returns the kind of action that brings a task closer to the target.
 func (f *facts) neededKind(t *task) v1.Action {
 	switch wanted := t.wantedHere(); {
 	case t.phase == absent:
@@ -63,8 +63,8 @@ func (f *facts) neededKind(t *task) v1.Action {
 	return v1.Action_ACTION_UNSPECIFIED
 }
 
-// slotTaken reports whether other nodes now hold the slot of a node that is down.
-// The record of that node must then say so before the node comes back. The slot
+// slotTaken reports whether other nodes now hold the slot of a node that is down. The
+// record of that node must then give up the slot before the node comes back. The slot
 // counts as lost until its new holder has started.
 func (f *facts) slotTaken(t *task) bool {
 	pool := t.assignment.GetPool()

@@ -1,6 +1,6 @@
 package rollout
 
-// once returns a function that computes each value only once.
+// once returns a function that calls compute once for each key, and caches the result.
 func once[K comparable, V any](compute func(K) V) func(K) V {
 	known := map[K]V{}
 	return func(key K) V {

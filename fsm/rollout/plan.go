@@ -79,8 +79,8 @@ func addTarget(p *v1.Plan, target *placement.Target) {
 }
 
 // addWave carries out a wave in the simulation and adds it to the plan, with the
-// ready nodes that it leaves. A plan that waits for approval does not list moves
-// that an operator's drain causes, because they need no approval.
+// resulting ready counts. A plan that waits for approval does not list moves that an
+// operator's drain causes, because they need no approval.
 func (s *simulation) addWave(p *v1.Plan, step Step) *v1.Wave {
 	listed := step.Moves
 	if s.view.only != v1.Cause_CAUSE_UNSPECIFIED {

@@ -89,8 +89,8 @@ func (v View) when() effect.At {
 	return effect.At{Now: v.Now, Topology: v.Topology, Revision: v.Revision, Kept: v.Kept}
 }
 
-// commit carries out a wave in the simulation. Nodes that it changes join the
-// canary, except for repairs.
+// commit carries out a wave in the simulation. The node of each move joins the canary,
+// unless the move is a repair.
 func (s *simulation) commit(moves []*v1.Move) {
 	var joined []string
 	byNode := map[string][]*v1.Move{}

@@ -29,8 +29,8 @@ var (
 	revertRecordChange = reasons.New(reasons.RevertRecordChange)
 )
 
-// addSteps adds to a planned move what happens, how long the rollout waits for it,
-// and how to revert it. It must run before the wave changes the simulated node.
+// addSteps sets the steps, the timeout and the revert description of a planned move. It
+// must run before the wave changes the simulated node.
 func (s *simulation) addSteps(m *v1.Move) {
 	n := s.node(m.GetNode())
 	var restarts []*v1.Reason

@@ -10,9 +10,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Propose returns the plan that Roster would carry out for one cause if the
-// policy allowed it. The plan has only moves that nothing except the policy holds
-// back. Its state is the operator's decision on exactly these moves.
+// Propose returns the plan that Roster would carry out for one cause if the policy
+// allowed it. The plan leaves out moves that another restraint holds back. Its state is
+// the operator's decision on exactly these moves.
 //
 // Propose returns nil if nothing is to be done, or if the policy needs no
 // approval.
@@ -29,8 +29,7 @@ func Propose(v View, cause v1.Cause) *v1.ProposedPlan {
 		return nil // the rollout that the operator ordered already makes these moves
 	}
 	v.only = cause
-	// An approval does not allow broken floors. The operator must order a rollout
-	// that does.
+	// An approval never allows breaking a floor. Only an operator's order can.
 	v.Restraints.AllowBelowFloor = false
 	proposed.Plan, _ = Forward(v)
 	if len(proposed.Plan.GetWaves()) == 0 {

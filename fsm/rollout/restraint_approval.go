@@ -5,8 +5,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// otherCause leaves out moves that a proposed plan for one cause does not list. It never
-// leaves out what an operator's drain of a node needs.
+// otherCause leaves out moves with another cause while Propose plans for one cause. It
+// never leaves out the moves for an operator's drain of a node.
 func otherCause(w *wave, m move) *refusal {
 	if w.only == v1.Cause_CAUSE_UNSPECIFIED || m.GetCause() == w.only || m.forDrain {
 		return nil
@@ -14,9 +14,9 @@ func otherCause(w *wave, m move) *refusal {
 	return waits
 }
 
-// notApproved holds back moves that need the operator's approval by policy. What the
-// operator ordered or approved needs none. A rollout that the operator ordered does not
-// approve repairs.
+// notApproved holds back moves that need the operator's approval by policy. Moves that
+// the operator ordered or already approved pass. Repairs need their own approval, even
+// during an ordered rollout.
 func notApproved(w *wave) rule[move] {
 	approved := approvedMoves(w.Restraints.Approvals...)
 	return rule[move]{check: func(m move) *refusal {

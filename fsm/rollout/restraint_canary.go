@@ -12,8 +12,8 @@ import (
 // canaryFirst holds back rebalancing on most nodes until a few have proved healthy. In
 // each pool, only as many nodes may change as the policy says.
 //
-// A service that only leaves a node tells little about the new topology. It may
-// leave a canary node. It may leave another node only while the canary has fewer
+// Removing a service from a node is a poor test of the new topology. So a removal is
+// allowed on a canary node, but on another node only while the whole canary has fewer
 // nodes than the policy says.
 func canaryFirst(w *wave) rule[move] {
 	if w.Restraints.Canary == nil {

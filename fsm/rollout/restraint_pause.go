@@ -14,8 +14,8 @@ func paused(w *wave, m move) *refusal {
 	return &refusal{why: PauseReason(p)}
 }
 
-// PauseReason returns who paused a rollout, since when and why. It does not repeat the
-// failure of a canary, which the rollout has too.
+// PauseReason returns who paused a rollout, since when and why. It omits the details of a
+// canary failure, because the rollout reports them separately.
 func PauseReason(p *v1.Pause) *v1.Reason {
 	args := []string{"actor", p.GetActor(), "since", reasons.Time(p.GetCreateTime().AsTime())}
 	if p.GetReason().GetCode() == reasons.CanaryNotWell {

@@ -71,8 +71,8 @@ type View struct {
 	only v1.Cause
 }
 
-// Restraints are the conditions that hold back a move even though it is safe:
-// freezes, safe mode, policy, and a rollout that is paused or tries its canary.
+// Restraints are the conditions that hold back a move even though it is safe: freezes,
+// safe mode, policy, and a rollout that is paused or in its canary phase.
 type Restraints struct {
 	// Freezes that the operator set. Expired ones are ignored.
 	Freezes []*v1.Freeze

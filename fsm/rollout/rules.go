@@ -2,8 +2,8 @@ package rollout
 
 import v1 "roster/proto/roster/v1"
 
-// conditions decide whether a change is safe. Only the first refusal counts: operators
-// read its reason. So a condition that usually ends by itself comes after belowFloor.
+// conditions decide whether a change is safe. Operators see only the reason of the first
+// refusal. So put a condition that usually ends by itself after belowFloor.
 //
 // docs/extending.md says how to add one.
 var conditions = []func(*wave) rule[change]{
@@ -33,10 +33,10 @@ var restraints = []func(*wave) rule[move]{
 // moves, and keeps its own counts. It reads the wave and never changes it. A rule without
 // check is left out of this wave. The other functions are optional.
 type rule[T any] struct {
-	// check returns nil to allow a change or a move. It can run several times for the
-	// same one, and for thousands in a wave. So it should not loop over all tasks.
+	// check returns nil to allow a change or a move. It can run several times per change,
+	// and a wave can have thousands of changes. So check should not loop over all tasks.
 	check func(T) *refusal
-	// observe learns the outcome, after all rules were asked.
+	// observe is called with the outcome, after the rules have decided.
 	observe func(T, outcome)
 	// summarize returns reasons about the whole wave. They are listed last.
 	summarize func() []*v1.Reason
@@ -46,9 +46,9 @@ type rule[T any] struct {
 type refusal struct {
 	// nil if the rollout already reports what the change waits for.
 	why *v1.Reason
-	// The refusal ends with time alone. The wave does not try the task again, and it
-	// breaks no floor, because a better order of moves may become possible. A rule that
-	// waits for other moves leaves this false: those moves may need the broken floor.
+	// temporary is true if the refusal ends after some time. The wave then does not retry
+	// the task and breaks no floor, because a better order of moves may become possible. A
+	// rule that waits for other moves must not set it: they may need to break a floor.
 	temporary bool
 }
 

@@ -7,7 +7,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// wave has the moves so far, and what they leave for the next ones.
+// wave has the moves chosen so far, and the counts that limit further moves.
 type wave struct {
 	*facts
 	moves    []*v1.Move
@@ -42,7 +42,7 @@ func newWave(f *facts) *wave {
 		case t.phase == starting:
 			w.countStart(t)
 		case t.phase == ready && !t.host.heard:
-			// No other node may stop serving because this one counts as ready.
+			// This node may have failed. Do not count it when other nodes want to stop.
 			w.ledger.Take(t.floors)
 		}
 	}

@@ -134,7 +134,7 @@ func (v View) findSilence() silence {
 	return s
 }
 
-// suspicious reports whether so many are lost that a common cause is likely: the
+// suspicious reports whether so many nodes are lost that a common cause is likely: the
 // network, or a shared database.
 func (s silence) suspicious(v View) bool {
 	return s.lost() >= minLost && s.lost()*100 > v.safeModeAbove()*s.registered && s.place == ""

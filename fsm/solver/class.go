@@ -8,12 +8,12 @@ type Class struct {
 	// Pools that the nodes may join, sorted, and the cost of each node there.
 	Pools []int
 	Costs []Cost
-	// Now is the pool in which the nodes are, or None. It only makes the search faster.
+	// Now is the nodes' current pool, or None. It only makes the search faster.
 	Now int
 }
 
-// class has the numbers of nodes of a [Class]. Its lists have one entry for each pool that
-// the nodes may join, and a last one for nodes without a pool.
+// class counts the nodes of a [Class] in each pool. Its lists have one entry for each
+// pool that the nodes may join, and a last entry for nodes without a pool.
 type class struct {
 	place  int
 	pools  []int // without the last entry

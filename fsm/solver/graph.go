@@ -15,8 +15,8 @@ type graph struct {
 	classes  []class
 	here     [][]members // by vertex
 
-	// Adding the potentials makes the cost of each edge zero or more, see augment. They
-	// are zero while no node has a pool, since a member never costs less than none.
+	// Adding the potentials makes the cost of each edge zero or more, see augment. They are
+	// zero while no node has a pool, since adding a member never lowers the cost.
 	potential []Cost
 	idleNodes *idleNodes // nil until the search needs it
 	steps     []step     // the steps of the last search, and the vertices that it reached
@@ -63,7 +63,7 @@ func (g *graph) addClasses() {
 	}
 }
 
-// vertexOf returns the vertex at which some members are.
+// vertexOf returns the leaf vertex of m, or the idle vertex if m has no pool.
 func (g *graph) vertexOf(m members) int {
 	c := &g.classes[m.class]
 	if m.pool == len(c.pools) {

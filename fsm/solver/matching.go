@@ -18,8 +18,8 @@ type Matching struct {
 	held  [][]int  // by class, then pool
 	fixed [][]bool // by class, then pool: the pool has nodes that Grow must not move
 
-	// The last search of Grow. via has the class through which it reached each pool, and
-	// from the pool from which it reached each class.
+	// The result of the last search. via[pool] is the class through which the search
+	// reached the pool. from[class] is the pool from which it reached the class.
 	via, from []int
 }
 
@@ -28,8 +28,8 @@ const (
 	unknown = -2
 )
 
-// MatchingOf returns a matching of nodes with the pools that they fit, in which no pool has
-// a node.
+// MatchingOf returns a matching in which all nodes are still idle. fits reports whether a
+// node may join a pool.
 func MatchingOf(nodes, pools int, fits func(node, pool int) bool) *Matching {
 	m := NewMatching(pools)
 	classes, sizes := Classes(nodes, pools, fits)
@@ -45,16 +45,16 @@ func NewMatching(pools int) *Matching {
 }
 
 // Add adds a class of nodes that fit the same pools. The caller may change fits between
-// the calls of Grow. Nodes stay where they are then.
+// the calls of Grow. Such a change does not remove nodes from their pools.
 func (m *Matching) Add(fits []bool, nodes int) {
 	m.fits, m.idle, m.from = append(m.fits, fits), append(m.idle, nodes), append(m.from, unknown)
 	m.held, m.fixed = append(m.held, make([]int, len(m.Got))), append(m.fixed, make([]bool, len(m.Got)))
 	m.nodes = append(m.nodes, nodes)
 }
 
-// Grow gives a pool more nodes until it has size nodes. If that is not possible, it
-// returns the pools that compete for the same nodes, this one included. All nodes that
-// any of them could use are in one of them (Hall, On representatives of subsets, 1935).
+// Grow gives a pool more nodes until it has size nodes. If that is not possible, it returns
+// the pools that compete for the same nodes, this one included. These pools already hold
+// every node that they could use (Hall, On representatives of subsets, 1935).
 func (m *Matching) Grow(pool, size int) (competitors []int) {
 	for m.Got[pool] < size {
 		reached, end := m.search(pool)
@@ -97,7 +97,7 @@ func (m *Matching) search(pool int) (reached []int, end int) {
 	return reached, start
 }
 
-// move makes the exchange that search found, for as many nodes as possible up to most.
+// move applies the exchange that search found. The pool gains up to `most` nodes.
 func (m *Matching) move(pool, end, most int) {
 	amount := min(most, m.idle[end])
 	for c := end; m.from[c] != pool; c = m.via[m.from[c]] {
@@ -139,8 +139,7 @@ func (m *Matching) Competitors(pool int) []int {
 	return competitors
 }
 
-// Fitting returns the number of nodes that fit any of some pools, whatever pool they are
-// in.
+// Fitting counts the nodes, idle or not, that fit at least one of the given pools.
 func (m *Matching) Fitting(pools ...int) int {
 	sum := 0
 	for c, fits := range m.fits {

@@ -69,7 +69,7 @@ func (g *graph) augment(from int, end func(pool int) bool) bool {
 		d = g.direct(end)
 	}
 	if d.ok && (d.cost == Cost{}) {
-		// No path can cost less than nothing.
+		// No path has a negative cost, so a direct path with cost zero is optimal.
 		g.move(d.class, len(g.classes[d.class].pools), d.pool, 1)
 		return true
 	}
@@ -95,7 +95,7 @@ func (g *graph) augment(from int, end func(pool int) bool) bool {
 	return true
 }
 
-// search finds the nearest end, and returns None if the direct path costs less.
+// search returns the cheapest end vertex to reach, or None if none is cheaper than d.
 func (g *graph) search(from int, end func(pool int) bool, d *direct) int {
 	steps := g.steps
 	for _, v := range g.touched {

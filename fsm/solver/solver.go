@@ -1,4 +1,4 @@
-// Package solver gives nodes to pools. It answers two questions:
+// Package solver assigns nodes to pools. It answers two questions:
 //
 //   - How many nodes can all pools get at the same time? See [Matching].
 //   - Which nodes should they get, if each choice has a cost? See [Cheapest].
@@ -6,14 +6,14 @@
 // The package knows only numbers. Pools, places and nodes are counted from 0. It must not
 // know topologies, records or reasons: package placement translates them.
 //
-// Nodes that no number distinguishes form a class. So the work depends on the number of
-// classes, and hardly on the number of nodes.
+// Interchangeable nodes form a class. So the running time depends mostly on the number of
+// classes, not on the number of nodes.
 package solver
 
 // None stands for the pool of a node that has none.
 const None = -1
 
-// Choice is the question which nodes some pools should get.
+// Choice is the input of [Cheapest]: the pools, and the nodes that may join them.
 type Choice struct {
 	Pools   []Pool
 	Classes []Class
@@ -27,8 +27,8 @@ type Choice struct {
 type Pool struct {
 	// Size is the number of nodes that the pool gets.
 	Size int
-	// Areas must be nested: any two areas of a pool contain one another, or have no place
-	// in common.
+	// Areas must be nested: if two areas of a pool share a place, one of them must contain
+	// the other.
 	Areas []Areas
 }
 
@@ -37,9 +37,8 @@ type Pool struct {
 type Areas struct {
 	// Of has the area of each place, or None.
 	Of []int
-	// Part and Unit say what is added to the cost of the choice. If Least is 0, it is Unit
-	// times the square of the number of nodes in an area. Otherwise there is one area, and
-	// it is Unit for each node that the area has less than Least.
+	// Each area adds a cost to Cost[Part]. With n nodes in the area, the cost is Unit*n*n if
+	// Least is 0. Otherwise there is only one area, and its cost is Unit*max(0, Least-n).
 	Part  int
 	Unit  int64
 	Least int
@@ -56,9 +55,9 @@ type Areas struct {
 // vertex for each pool and area, so it does not grow with the number of nodes. An edge
 // stands for the nodes of a class that can move between two vertices.
 //
-// The search begins with the present members. These are usually the cheapest choice for
-// their number, so only the differences must be computed. If they are not, the search
-// begins without members.
+// The search begins with the current members. They are usually optimal for the current
+// pool sizes, so only the differences must be computed. If a few exchanges do not make
+// them optimal, the search begins again with empty pools.
 func Cheapest(c *Choice) (pools []int, ok bool) {
 	if len(c.Nodes) == 0 {
 		return nil, true
@@ -87,8 +86,7 @@ func Cheapest(c *Choice) (pools []int, ok bool) {
 	return g.firstOfEqual(), true
 }
 
-// start puts nodes into the pools in which they are now, and reports whether there are
-// any.
+// start puts nodes into their current pools, and reports whether any node has a pool.
 func (g *graph) start() bool {
 	found := false
 	for number := range g.classes {

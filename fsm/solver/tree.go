@@ -17,9 +17,10 @@ type vertex struct {
 	least int
 }
 
-// price returns the cost of one more member when there are count members. For a minimum,
-// it counts each member that does not help, here or outside the area. Their number is
-// the number of missing members plus a constant.
+// price returns the cost of one more member when the vertex has count members. With a
+// minimum, each member above it costs unit, as does each member outside the area (see
+// addClasses). The pool's size is fixed, so this equals the cost of the missing members
+// plus a constant.
 func (v *vertex) price(count int) int64 {
 	switch {
 	case v.least == 0:
