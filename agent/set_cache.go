@@ -62,7 +62,7 @@ func decodeCache(text []byte) (cache, error) {
 	var welcomed, held bool
 	var sum uint32
 	if _, err := fmt.Sscanf(string(head), "roster agent %d %t %t %x", &version, &welcomed, &held, &sum); err != nil || version != 1 {
-		return cache{}, fmt.Errorf("%w: its first line is not one of this version (%w)", errCacheDamaged, err)
+		return cache{}, fmt.Errorf("%w: its first line has an unknown format or version", errCacheDamaged)
 	}
 	if got := crc32.Checksum(body, castagnoli); got != sum {
 		return cache{}, fmt.Errorf("%w: checksum is %08x, written was %08x", errCacheDamaged, got, sum)

@@ -25,9 +25,13 @@ func newCheck(d *filev1.DaemonConfig, dir string, services []*v1.ServiceClaim, o
 	} else if c == nil && own == nil {
 		return nil, nil
 	}
+	passwordFile := c.GetPasswordFile()
+	if own != nil {
+		passwordFile = d.GetStalwart().GetPasswordFile() // a new password ends the login backoff
+	}
 	return check.New(check.Config{
 		Func:    own,
-		Command: c.GetCommand(), User: c.GetUser(), PasswordFile: c.GetPasswordFile(), Interval: c.GetInterval().AsDuration(),
+		Command: c.GetCommand(), User: c.GetUser(), PasswordFile: passwordFile, Interval: c.GetInterval().AsDuration(),
 		Record: filepath.Join(dir, "check"),
 	}, services)
 }

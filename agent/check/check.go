@@ -49,7 +49,7 @@ var (
 )
 
 // Config describes the check of one daemon. Set Func, or Command, or both User
-// and PasswordFile.
+// and PasswordFile. If Func logs in, PasswordFile should name its password too.
 type Config struct {
 	// Func is a check that the driver provides. It returns nil, ErrUnhealthy,
 	// ErrLogin, or any other error if the result is unknown.

@@ -79,7 +79,7 @@ var mailLogins = map[string]func(s *probe.Session, user, password string) error{
 
 func imap(s *probe.Session, user, password string) error {
 	if disabled, err := s.Offers("LOGINDISABLED"); err != nil || disabled {
-		return fmt.Errorf("%w: the server allows no login there (%w)", errUnreachable, err)
+		return fmt.Errorf("%w: %w", errUnreachable, cmp.Or(err, errors.New("the server allows no login there")))
 	}
 	if _, err := s.Ask("LOGIN " + quoted(user) + " " + quoted(password)); err != nil {
 		return classify(err, ErrLogin)
@@ -101,7 +101,7 @@ func pop3(s *probe.Session, user, password string) error {
 
 func submission(s *probe.Session, user, password string) error {
 	if offered, err := s.Offers("AUTH "); err != nil || !offered {
-		return fmt.Errorf("%w: the server offers no login there (%w)", errUnreachable, err)
+		return fmt.Errorf("%w: %w", errUnreachable, cmp.Or(err, errors.New("the server offers no login there")))
 	}
 	_, err := s.Ask("AUTH PLAIN " + base64.StdEncoding.EncodeToString([]byte("\x00"+user+"\x00"+password)))
 	return classify(err, ErrLogin)
