@@ -13,11 +13,11 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// adoptNode lets an agent that holds a newer set than the cluster follow the
-// cluster again. The node's set gets a higher generation than the agent's, and
-// its field Supersedes names the agent's set. Before that, services that the
-// agent serves outside the set join it, so that they are drained in order:
-// their replacements may not be ready yet.
+// adoptNode makes an agent follow the cluster again when the agent has a newer assignment
+// set than the cluster. The node's set gets a higher generation than the agent's, and
+// Node.Supersedes names the agent's set. Services that the agent serves without an
+// assignment are added to the set. Roster can then drain them when their replacements are
+// ready.
 func (d *draft) adoptNode(before *v1.Node, c *storev1.AdoptNode) *storev1.Result {
 	ahead := before.GetAhead()
 	if ahead == nil {
@@ -68,10 +68,9 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-// confirm handles the first report of an agent after a restore. Services that
-// the node serves outside its set join the set without a slot, so that they are
-// drained in order. Assigned services that the node does not serve stay
-// assigned.
+// confirm handles the first report of an agent after a restore. Services that the node
+// serves without an assignment become stand-ins, so that Roster can drain them safely.
+// Assigned services that the node does not serve stay assigned.
 func (d *draft) confirm(n *v1.Node) {
 	n.Unconfirmed = false
 	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
@@ -102,7 +101,7 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 		set = append(set, a)
 	}
 	for _, r := range n.GetReports() {
-		// For an agent in observe mode, mirror adds them.
+		// For an agent in observe mode, draft.mirror adds the assignments.
 		if service := r.GetService(); serves(service) && record.Assignment(n, service) == nil && !record.Observes(n) {
 			a := d.servingAssignment(n, service, "", reason)
 			a.StandIn = true

@@ -87,8 +87,9 @@ func checkMove(m *v1.Move) error {
 	return cmp.Or(naming.Err(naming.NodeID(m.GetNode())), naming.Err(naming.Plain(m.GetService())), checkText("pool", m.GetPool(), maxName))
 }
 
-// forgetDecisions deletes decisions whose moves are all done or impossible. It
-// also deletes the plans in void, which the leader found to be useless.
+// forgetDecisions deletes the approvals and rejections of plans whose moves are all done or
+// impossible. It also deletes those whose plan id is in void. It reports whether it deleted
+// any.
 func (d *draft) forgetDecisions(void ...string) bool {
 	left := slices.DeleteFunc(slices.Clone(d.approvals), func(a *v1.Approval) bool {
 		return slices.Contains(void, a.GetId()) || !slices.ContainsFunc(a.GetMoves(), d.pending)
@@ -109,7 +110,7 @@ func (d *draft) pending(m *v1.Move) bool {
 	}
 	have := record.Assignment(n, m.GetService())
 	if m.GetAction() == v1.Action_ACTION_STOP {
-		// A drain comes before the stop.
+		// A stop is pending while the assignment exists, even if a drain must come first.
 		return have != nil
 	}
 	if m.GetAction() == v1.Action_ACTION_START && have == nil {

@@ -20,8 +20,8 @@ const maxAuthority = 16 << 10
 // certificates come from an external one.
 func (s *State) Authorities() *storev1.Authorities { return s.authorities }
 
-// putAuthorities replaces the authorities, unless they have changed since the leader
-// looked at them. Join tokens end with the authority that they were created under.
+// putAuthorities replaces the authorities, unless they have changed since the leader read
+// them. When the old authority is removed, all join tokens are deleted.
 func (d *draft) putAuthorities(c *storev1.PutAuthorities) *storev1.Result {
 	if err := checkAuthorities(c.GetAuthorities()); err != nil {
 		return invalid(err)
@@ -35,15 +35,16 @@ func (d *draft) putAuthorities(c *storev1.PutAuthorities) *storev1.Result {
 	d.authorities = after
 	kind := authorityEvent(before, after)
 	if kind == EventAuthorityReplaced {
-		// Somebody with the old authority's key may have created some.
+		// Somebody with the old authority's key may have created tokens.
 		d.tokens.dropFunc(func(*storev1.Token) bool { return true })
 	}
 	d.emit(&v1.Event{Kind: kind})
 	return &storev1.Result{Changed: true}
 }
 
-// authorityEvent returns what a change of the authorities means. A replacement has three
-// steps: both are trusted, the new one issues, the old one is no longer trusted.
+// authorityEvent returns the event kind for a change of the authorities. A rotation has
+// three steps: the new authority is added, it starts to issue certificates, and the old
+// authority is removed.
 func authorityEvent(before, after *storev1.Authorities) string {
 	switch were, are := len(before.GetAuthorities()), len(after.GetAuthorities()); {
 	case were == 0:
@@ -79,7 +80,7 @@ func (d *draft) noteAuthorityExported(*storev1.NoteAuthorityExported) *storev1.R
 	return &storev1.Result{Changed: true}
 }
 
-// keepCertificate is how long the record of a certificate that has ended is kept.
+// keepCertificate is how long the record of an expired certificate is kept.
 const keepCertificate = 30 * 24 * time.Hour
 
 // NotedCertificates returns the certificates that were about to expire when a member saw
@@ -93,8 +94,8 @@ func (s *State) NotedCertificate(identity string) *v1.ExpiringCertificate {
 	return tableCertificates.find(s.db.Txn(false), identity)
 }
 
-// noteCertificate records when a certificate ends. Only the newest certificate of an
-// identity counts, since a member may have seen an older one.
+// noteCertificate records when an identity's certificate expires. It keeps only the latest
+// expiry time, because a member may report a certificate that was already renewed.
 func (d *draft) noteCertificate(c *storev1.NoteCertificate) *storev1.Result {
 	noted, now := c.GetCertificate(), d.now()
 	if err := checkIdentifier("identity", noted.GetIdentity()); err != nil {

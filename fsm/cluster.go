@@ -45,8 +45,8 @@ func checkCluster(c *v1.Cluster) error {
 	return nil
 }
 
-// checkClusterName accepts only names that are valid as the host of a URI,
-// because certificates contain the name in one.
+// checkClusterName accepts only names that are valid as the host of a URI, because
+// certificates contain a URI with the cluster name as its host.
 func checkClusterName(name string) error {
 	ok := name != "" && len(name) <= maxName
 	for i, c := range []byte(name) {

@@ -35,8 +35,8 @@ func (d *draft) do(env *storev1.Envelope) (*storev1.Result, error) {
 		d.noteChange()
 	}
 	d.complete(result)
-	// A refusal with a text is only for the caller, because the state contains
-	// no texts.
+	// A refusal with an English text is returned but not stored. The wording may differ
+	// between builds, and the state must be the same on all members.
 	if key != (requestKey{}) && result.GetRefusal().GetReason().GetText() == "" {
 		d.recordRequest(key, digest, result)
 	}
@@ -108,8 +108,8 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetNoteAuthorityExported, (*draft).noteAuthorityExported),
 }
 
-// on returns a function that calls a handler with the content of a command. It returns nil
-// if the command has other content.
+// on builds an entry of handlers from a getter and a handler for one type of command. The
+// returned function returns nil for all other types.
 func on[T any](content func(*storev1.Command) *T, handle func(*draft, *T) *storev1.Result) func(*draft, *storev1.Command) *storev1.Result {
 	return func(d *draft, c *storev1.Command) *storev1.Result {
 		if content(c) == nil {
@@ -126,8 +126,8 @@ type nodeCommand interface {
 	GetExpectedGeneration() uint64
 }
 
-// withNode returns a handler that looks up the command's node first. It refuses the command
-// if the node does not exist, or has another generation than the caller expected.
+// withNode returns a handler that looks up the command's node first. The handler refuses
+// the command if the node does not exist, or does not have the expected generation.
 func withNode[C nodeCommand](handle func(*draft, *v1.Node, C) *storev1.Result) func(*draft, C) *storev1.Result {
 	return func(d *draft, c C) *storev1.Result {
 		n := d.nodes.get(c.GetId())

@@ -10,7 +10,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// draft is the changed state while one entry is applied.
+// draft is a working copy of the state. It collects the changes of one Raft entry.
 type draft struct {
 	core
 	base   *State
@@ -37,9 +37,9 @@ type draft struct {
 	// compares says that members compare the state after this entry.
 	compares bool
 
-	// env is the envelope of the current command. touched has the floors that
-	// the command affected, by key, with the number of nodes that were ready
-	// before it. frozen caches the freezes.
+	// env is the envelope of the current command. touched maps the key of each floor that the
+	// command affected to the number of ready nodes before the command. frozen caches the
+	// freezes.
 	env     *storev1.Envelope
 	touched map[string]uint32
 	frozen  []*v1.Freeze

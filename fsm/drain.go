@@ -14,8 +14,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// drainNode starts a drain of a node, or cancels it. Waves of moves then take
-// the services away. They start replacements first and keep floors.
+// drainNode starts or cancels the drain of a node. It stops no service itself: later waves
+// start the replacements and then stop the node's services, without breaking a floor.
 func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result {
 	if err := checkText("reason", c.GetReason(), maxText); err != nil {
 		return invalid(err)
@@ -65,9 +65,9 @@ func (d *draft) undrainNode(before *v1.Node) *storev1.Result {
 	return result
 }
 
-// cancelDrains cancels the drains of single services that began with the node's own drain.
-// For each pool in which the node still has its slot, the newest replacement loses its slot
-// and becomes a stand-in. It leaves when the node is ready again.
+// cancelDrains lets a node's draining services serve again, in the pools where the node
+// still has a slot. In each such pool, the newest replacement node loses its slot and
+// becomes a stand-in until n is ready again.
 func (d *draft) cancelDrains(n *v1.Node, since time.Time) {
 	var back []*v1.Move
 	slots := map[string]bool{}
@@ -84,8 +84,8 @@ func (d *draft) cancelDrains(n *v1.Node, since time.Time) {
 		}
 		slots[a.GetPool()] = true
 	}
-	// A stopped service needs a new start of its daemon. If that would break a
-	// floor, a later wave does it.
+	// To serve a stopped service again, its daemon may have to restart. If the restart would
+	// break a floor, the move is left to a later wave.
 	for _, r := range floor.Refuse(d.ready, d.nodes.get, d.floors, back) {
 		back = slices.DeleteFunc(back, func(m *v1.Move) bool { return m.GetService() == r.Service })
 	}
@@ -97,8 +97,8 @@ func (d *draft) cancelDrains(n *v1.Node, since time.Time) {
 	}
 }
 
-// newestReplacement returns the node that last got a slot in a pool after the given
-// time. It ignores the node except.
+// newestReplacement returns the node that most recently got a slot in a pool, or nil. It
+// ignores slots from before since, and the node whose id is except.
 func (d *draft) newestReplacement(pool, except string, since time.Time) (newest *v1.Node) {
 	var at time.Time
 	for _, n := range d.nodes.list() {

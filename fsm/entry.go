@@ -99,8 +99,8 @@ func decodeEntry(raw []byte) ([]*storev1.Envelope, error) {
 	return envelopes, nil
 }
 
-// checkEnvelope checks conditions that every leader has met in all versions of
-// Roster.
+// checkEnvelope returns an error for an envelope with a newer schema, or for one that no
+// correct leader can have written.
 func checkEnvelope(env *storev1.Envelope) error {
 	switch {
 	case env.GetSchema() > Schema:
@@ -115,8 +115,8 @@ func checkEnvelope(env *storev1.Envelope) error {
 	return nil
 }
 
-// Command returns the command with this content, such as a *storev1.PutMember. It
-// panics if no command has such a content.
+// Command wraps a message, such as a *storev1.PutMember, in a Command. It panics if Command
+// has no field of the message's type.
 func Command(content proto.Message) *storev1.Command {
 	c, m := &storev1.Command{}, content.ProtoReflect()
 	fields := c.ProtoReflect().Descriptor().Fields()

@@ -13,9 +13,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// eventOverhead is the assumed size of an event without its names. It includes
-// the sentences. Their real length must not decide which events are stored,
-// because the wording may differ between builds.
+// eventOverhead is the assumed size, in bytes, of the fields that eventSize does not
+// measure, such as the message and the reason. Their real size must not decide which events
+// are stored, because it may differ between builds.
 const eventOverhead = 512
 
 // eventSize returns the size of an event as it counts towards
@@ -38,10 +38,10 @@ func (d *draft) emit(e *v1.Event) {
 	d.eventBytes += eventSize(e)
 }
 
-// trimEvents deletes the oldest events, whole entries at a time. So a reader that
-// continues after an index gets all events of an entry or none. Events about what
-// operators did are kept longer, in their own list. Agents can cause any number of
-// events, and must not push them out.
+// trimEvents deletes the oldest events until the limits are met. It deletes all events of a
+// Raft entry together, so that a reader never gets only some of them. Events about
+// operators' actions move to d.audit, where the many events that agents cause cannot
+// displace them.
 func (d *draft) trimEvents() {
 	for d.events.len() > 0 {
 		oldest := d.events.at(0)
@@ -70,9 +70,9 @@ func (s *State) Time() time.Time {
 	return s.events.at(s.events.len() - 1).GetTime().AsTime()
 }
 
-// Later returns the time of a member's clock, or Time if that is later. The clock of the
-// leader may be ahead. With the earlier time, something would still seem to be in force
-// that has already ended for the leader.
+// Later returns the later of clock and s.Time(). The leader's clock may be ahead of this
+// member's. By its own clock, the member could then treat an expired freeze, for example,
+// as still in force.
 func (s *State) Later(clock time.Time) time.Time {
 	if written := s.Time(); written.After(clock) {
 		return written
@@ -129,8 +129,8 @@ func (s *State) keptAfter(after uint64) (oldest uint64, err error) {
 	return oldest, nil
 }
 
-// EventsCompleteSince returns the time from which all events are still stored, or nil
-// if none was deleted yet. Of the time before, only operators' actions are stored.
+// EventsCompleteSince returns the time from which all events are still stored, or nil if
+// none was deleted yet. Older events are stored only if they are about operators' actions.
 func (s *State) EventsCompleteSince() *timestamppb.Timestamp {
 	if s.eventsDropped == 0 || s.events.len() == 0 {
 		return nil
@@ -138,10 +138,10 @@ func (s *State) EventsCompleteSince() *timestamppb.Timestamp {
 	return s.events.at(0).GetTime()
 }
 
-// LastEvents returns the newest events after an index that keep accepts (nil
-// accepts all), newest first, at most limit. It returns ErrCompacted in the
-// same case as Events. With after 0, events about operators' actions come last.
-// They may be older than all other stored events.
+// LastEvents returns up to limit events after an index, newest first. If keep is not nil,
+// it filters the events. With after 0, the result may also have older events about
+// operators' actions, which are stored longer. LastEvents returns ErrCompacted in the same
+// case as Events.
 func (s *State) LastEvents(after uint64, limit int, keep func(*v1.Event) bool) (events []*v1.Event, oldest uint64, err error) {
 	if oldest, err = s.keptAfter(after); err != nil {
 		return nil, oldest, err

@@ -120,8 +120,8 @@ var operatorEvents = map[string]bool{
 	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true,
 }
 
-// byOperator reports whether an event says what an operator did. An agent can also
-// update its node, but such an event has the argument claims.
+// byOperator reports whether an event is about an operator's action. Agents cause
+// EventNodeUpdated too, but their events have the argument "claims".
 func byOperator(e *v1.Event) bool {
 	return operatorEvents[e.GetKind()] || e.GetKind() == EventNodeUpdated && e.GetMessage().GetArgs()["claims"] == ""
 }

@@ -12,11 +12,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// maxParts is the maximum number of floors over parts of the nodes. It allows a
-// few services with one zone or rack for each node.
+// maxParts is the maximum number of floors over parts of the nodes, such as one zone. It is
+// enough for a few services, even if each node has its own zone or rack.
 const maxParts = 50_000
 
-// maxFloors adds the floors over all nodes. A topology has at most 256 of them.
+// maxFloors is the maximum number of all floors: maxParts, plus one cluster-wide floor for
+// each of at most 256 services.
 const maxFloors = maxParts + 256
 
 // checkParts checks that the topology in force has each of the given floors

@@ -16,7 +16,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Scopes of freezes. All but the first are prefixes that a name follows.
+// Scopes of freezes. All except scopeAll are followed by a name, as in "node:mail-1".
 const (
 	scopeAll     = "all"
 	scopeNode    = "node:"

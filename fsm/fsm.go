@@ -92,10 +92,9 @@ func (m *Machine) States(ctx context.Context) iter.Seq[*State] {
 	}
 }
 
-// publish commits a transaction and makes the result the newest state. It holds
-// the lock during the commit, because the commit wakes goroutines that watch
-// nodes. Without the lock, they could read the old state and would have to poll
-// for the new one.
+// publish commits a transaction and makes the result the newest state. It holds the lock
+// during the commit, because the commit wakes goroutines that watch nodes. Without the
+// lock, these goroutines could still get the old state from Machine.State.
 func (m *Machine) publish(c core, txn *memdb.Txn, compares bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

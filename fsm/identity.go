@@ -12,15 +12,15 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// A host's disk can be copied, together with its agent's folder. Then two agents have
-// the same identity. Only the random id that each process chooses differs. It also
-// differs after a restart.
+// A host's disk can be copied, together with its agent's data folder. Two agents then have
+// the same node id and instance. They differ only in Process, a random id that an agent
+// chooses at each start. So a copy looks like a restarted agent.
 
 // SecondAgentLasts is how long a second agent is remembered after it was last refused.
 const SecondAgentLasts = 5 * refusedEventInterval / 2
 
-// SecondAgent returns another running agent with the identity of a node's agent, or
-// nil.
+// SecondAgent returns the agent that was recently refused because the node already has an
+// agent, or nil.
 func SecondAgent(n *v1.Node, now time.Time) *v1.SecondAgent {
 	if s := n.GetSecondAgent(); s != nil && now.Sub(s.GetRefuseTime().AsTime()) < SecondAgentLasts {
 		return s
@@ -34,16 +34,16 @@ func otherAgent(n *v1.Node, c *storev1.RegisterNode) bool {
 	return n.GetInstance() != c.GetInstance() || n.GetProcess() != c.GetProcess()
 }
 
-// live reports whether the node has a connected agent. After a restore, that is unknown
-// until the agent has reported.
+// live reports whether the node is known to have a connected agent. After a restore, it
+// returns false until the agent has reported.
 func live(n *v1.Node) bool {
 	return n.GetState() == v1.NodeState_NODE_STATE_UP && !n.GetUnconfirmed()
 }
 
-// mayTakeOver reports whether a new agent may become the node's agent. The current
-// agent keeps the node while it is live. If a second running agent is known, the current
-// one also keeps the node while its session is broken for a moment. A restarted agent
-// on the same host may take over at once.
+// mayTakeOver reports whether a new agent may become the node's agent. A live agent keeps
+// its node, unless an operator has replaced the agent. If the node is suspect and a second
+// agent is known, only an agent with the current address may take over. That allows a
+// restart on the same host.
 func (d *draft) mayTakeOver(n *v1.Node, c *storev1.RegisterNode) bool {
 	switch {
 	case d.retired(n):
@@ -54,8 +54,8 @@ func (d *draft) mayTakeOver(n *v1.Node, c *storev1.RegisterNode) bool {
 	return !live(n)
 }
 
-// FormerName returns the node that an agent had before its host was renamed, or nil.
-// That node has the same data folder and address, and still counts.
+// FormerName returns the node that an agent had before its host was renamed, or nil. That
+// node has the same instance and address, and is not yet marked as renamed.
 func FormerName(nodes []*v1.Node, id, instance, address string) *v1.Node {
 	for _, n := range nodes {
 		if n.GetInstance() == instance && n.GetId() != id && n.GetAddress() == address && address != "" && n.GetRenamedTo() == "" {
@@ -65,8 +65,8 @@ func FormerName(nodes []*v1.Node, id, instance, address string) *v1.Node {
 	return nil
 }
 
-// formerName is FormerName for an agent that registers. If the node is up, it belongs
-// to another host, and the folder was copied.
+// formerName is FormerName for an agent that registers. It returns nil if the old node is
+// still up, because the data folder was then copied to another host.
 func (d *draft) formerName(before *v1.Node, c *storev1.RegisterNode) *v1.Node {
 	if c.GetReportedGeneration() == 0 || before != nil && before.GetRenamedTo() == "" {
 		return nil
@@ -82,8 +82,8 @@ func (d *draft) formerName(before *v1.Node, c *storev1.RegisterNode) *v1.Node {
 	return old
 }
 
-// rename moves everything that a node has to the record of its new name. Running
-// services continue, and count once.
+// rename moves a node's assignments, settings and reports to the record with its new id.
+// Running services continue, and are not counted twice for floors.
 func (d *draft) rename(old, before *v1.Node, c *storev1.RegisterNode, claims *v1.NodeClaims) *storev1.Result {
 	after := record.Copy(old)
 	after.Id, after.Claims, after.RegisterTime = c.GetId(), claims, d.env.GetTime()
@@ -109,14 +109,14 @@ func (d *draft) rename(old, before *v1.Node, c *storev1.RegisterNode, claims *v1
 		d.emit(&v1.Event{Kind: EventNodeUp, Node: c.GetId(), Before: enum.Word(before.GetState())})
 	}
 	d.emit(&v1.Event{Kind: EventNodeRenamed, Node: old.GetId(), Before: enum.Word(old.GetState()), Message: reasons.OfEvent(EventNodeRenamed, "name", c.GetId())})
-	d.putNode(before, after) // first, so that each service always has its ready nodes
+	d.putNode(before, after) // before the old record, so that no ready count drops
 	d.putNode(old, left)
 	return &storev1.Result{Generation: after.GetGeneration(), Changed: true}
 }
 
-// replaceNode lets a new agent take over a node and its slots. The old agent is
-// refused from now on. Its services continue to run, and count until the node
-// is down.
+// replaceNode lets a new agent take over a node and its slots. The old agent is refused
+// from now on. The node's services continue to run, and count for floors until the node is
+// down.
 func (d *draft) replaceNode(before *v1.Node, c *storev1.ReplaceNode) *storev1.Result {
 	if d.retired(before) {
 		return &storev1.Result{Generation: before.GetGeneration()}

@@ -5,11 +5,9 @@ import "slices"
 // chunkSize is the number of values that one allocation of a journal holds.
 const chunkSize = 1024
 
-// journal is a queue: push adds values at the end, pop removes them from the
-// front. A copy of the struct is an immutable view. A push to one copy never
-// changes another copy, because each slot is written only once and lies beyond
-// the end of every earlier copy. Only the newest copy may be pushed to. The
-// zero value is empty.
+// journal is a queue: push adds values at the end, pop removes them from the front. A copy
+// of the struct is an immutable view, because push writes only beyond the end of every
+// earlier copy. Callers may push only to the newest copy. The zero value is empty.
 //
 // Events and request results are many, small, and always read in order. A radix
 // tree for them would need ten times the memory and time.
@@ -22,7 +20,7 @@ type journal[T any] struct {
 
 func (j *journal[T]) len() int { return int(j.next - j.first) }
 
-// at returns the i-th value, 0 the oldest.
+// at returns the i-th value. The oldest value has index 0.
 func (j *journal[T]) at(i int) T {
 	seq := j.first + uint64(i)
 	return j.chunks[seq/chunkSize-j.first/chunkSize][seq%chunkSize]

@@ -112,8 +112,8 @@ func checkText(what, text string, most int) error {
 	return nil
 }
 
-// boundReason returns a reason that is small enough for a record: the reason
-// itself, or one with a shortened text.
+// boundReason limits the size of a reason. If r is larger than maxReason, a quoted text is
+// shortened, and any other reason keeps only its code.
 func boundReason(r *v1.Reason) *v1.Reason {
 	if proto.Size(r) <= maxReason {
 		return r
@@ -130,8 +130,8 @@ func quotedText(r *v1.Reason) string { return r.GetArgs()["text"] }
 // clip shortens and cleans text from other hosts, so that it can be stored and printed.
 func clip(text string) string { return readable.Line(text, maxText) }
 
-// checkReason returns an error for an empty reason, because other operators
-// need it to understand the status.
+// checkReason is like checkText, but also refuses an empty reason. Other operators need the
+// reason to understand the status.
 func checkReason(reason string) error {
 	if strings.TrimSpace(reason) == "" {
 		return errors.New("there is no reason; say why, for whoever reads status")
@@ -141,8 +141,9 @@ func checkReason(reason string) error {
 
 var errNoEnd = errors.New("has an end; give it one")
 
-// endTime returns the end of something that an operator asked for: the given
-// time, or the command's time plus within. It returns errNoEnd if neither is given.
+// endTime returns when a freeze, drain, override or token expires. The result is at, or the
+// command's time plus within if at is nil. The duration must be between least and most. If
+// at and within are both nil, the error wraps errNoEnd.
 func (d *draft) endTime(what string, at *timestamppb.Timestamp, within *durationpb.Duration, least, most time.Duration) (*timestamppb.Timestamp, error) {
 	if at == nil && within == nil {
 		return nil, fmt.Errorf("%s %w", what, errNoEnd)

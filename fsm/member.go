@@ -69,8 +69,8 @@ func checkMember(m *v1.Member) error {
 	return checkText("version", m.GetVersion(), maxName)
 }
 
-// sameIdentity returns the name of a field that two members must not share but
-// do, or "".
+// sameIdentity returns the name of a field that must be unique but is equal in a and b. It
+// returns "" if there is no such field.
 func sameIdentity(a, b *v1.Member) string {
 	switch {
 	case a.GetName() == b.GetName():
@@ -92,8 +92,8 @@ func (d *draft) removeMember(c *storev1.RemoveMember) *storev1.Result {
 		return refused(codeFailedPrecondition, reasons.LastMember, "member", before.GetName())
 	}
 	d.members.drop(c.GetId())
-	// A recovery or a restore also forgets members. Nobody removed those on purpose, and
-	// they may join again with their certificates.
+	// A command without a caller comes from a recovery or a restore. The members that it
+	// removes keep their certificates, so that they can join again.
 	if d.env.GetCaller() != "" {
 		d.revoke(partyMember + before.GetName())
 	}

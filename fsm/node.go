@@ -43,8 +43,8 @@ func oneIf(yes bool) int {
 	return 0
 }
 
-// takeEffect computes the values in force. The operator's settings override the
-// agent's claims.
+// takeEffect sets a node's region, zone, capacity, mode and labels. The operator's settings
+// override the agent's claims.
 func takeEffect(n *v1.Node) {
 	claims, settings := n.GetClaims(), n.GetSettings()
 	n.Region = cmp.Or(settings.GetRegion(), claims.GetRegion())

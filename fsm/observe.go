@@ -26,8 +26,8 @@ func (d *draft) activateNode(before *v1.Node, c *storev1.ActivateNode) *storev1.
 	after := record.Copy(before)
 	after.Settings = settings
 	takeEffect(after)
-	// The agent learns its mode together with its set. A higher generation
-	// tells it that this set is newer.
+	// The agent receives its mode together with its assignment set. The higher generation
+	// makes the agent accept the set as new.
 	after.Generation++
 	event := &v1.Event{Kind: EventNodeActivated, Node: c.GetId()}
 	if c.GetObserve() {
@@ -60,8 +60,8 @@ func (d *draft) mirror(n *v1.Node) {
 			kept = append(kept, d.servingAssignment(n, r.GetService(), "", reasons.New(reasons.ServedAlready)))
 		}
 	}
-	// All services get the name of the pool that an import would create for
-	// this set, unless they have a slot in another pool already.
+	// Put the services into the pool that a topology import would create for this node.
+	// Services that already have a slot in another pool stay there.
 	old, now := poolNameOf(n.GetAssignments()), poolNameOf(kept)
 	for i, a := range kept {
 		if a.GetPool() != now && (a.GetPool() == "" || a.GetPool() == old) {
@@ -96,8 +96,8 @@ func (d *draft) servingAssignment(n *v1.Node, service, pool string, reason *v1.R
 	}
 }
 
-// emitMirrored records a change of an assignment that follows the agent's reports. n still
-// has the assignments from before.
+// emitMirrored emits the event for an assignment that was changed to match the agent's
+// reports. n must still have its old assignments.
 func (d *draft) emitMirrored(n *v1.Node, a *v1.Assignment, kind string) {
 	d.emit(&v1.Event{
 		Kind: kind, Node: n.GetId(), Service: a.GetService(), Pool: a.GetPool(), Revision: d.revision(),

@@ -12,9 +12,9 @@ import (
 // RolloutOrder returns the operator's last order that moves services, or nil.
 func (s *State) RolloutOrder() *storev1.RolloutOrder { return s.order }
 
-// openOrder records an operator's order that moves services of nodes. Until its
-// moves are done, they need no approval. If another order is open, both
-// continue as one, and a pause applies to both.
+// openOrder records an operator's order, such as a drain. The moves of an open order need
+// no approval. If another order is still open, the two are merged, and a pause applies to
+// both.
 func (d *draft) openOrder() {
 	if !d.order.GetOpen() {
 		d.order = &storev1.RolloutOrder{Order: d.index, Open: true}
@@ -60,8 +60,8 @@ func (d *draft) slots() []*v1.Slot {
 	return slots
 }
 
-// editOrder replaces the order with a copy and returns it. The caller may set its fields.
-// The values that they point to are shared and must not be changed.
+// editOrder replaces the order with a shallow copy and returns the copy. The caller may set
+// its fields, but must not change the messages and slices in it.
 func (d *draft) editOrder() *storev1.RolloutOrder {
 	o := d.order
 	d.order = &storev1.RolloutOrder{

@@ -17,14 +17,14 @@ type Past struct {
 	Time time.Time
 	// Oldest is the oldest moment that can be computed. It is nil before init.
 	Oldest *timestamppb.Timestamp
-	// Nodes have only their id, place, state and assignments, and a report for each
-	// service that was ready.
+	// Nodes has the nodes by id. Each has only its id, region, zone, state and assignments,
+	// and a report for each service that was ready.
 	Nodes map[string]*v1.Node
 	// Revision is the number of the topology in force, or 0.
 	Revision uint64
 	// Broken has the services that had fewer ready nodes than their floor in force.
 	Broken map[string]bool
-	// Changes are the events that led to this state, newest first. They have the same time.
+	// Changes has the events of the last change at or before Time, newest first.
 	Changes []*v1.Event
 	// ChangeTimes are the times of all stored changes, newest first.
 	ChangeTimes []*timestamppb.Timestamp
@@ -71,8 +71,8 @@ func (s *State) At(t time.Time) *Past {
 	return p
 }
 
-// undoFunc returns a function that undoes an event. It returns nil if the event changes
-// nothing that a Past has.
+// undoFunc returns a function that undoes an event. It returns nil if the event affects no
+// field of Past.
 func undoFunc(e *v1.Event) func(*Past) {
 	switch kind := e.GetKind(); {
 	case kind == EventTopologyApplied, kind == EventTopologyRolledBack:
@@ -96,8 +96,8 @@ func undoFunc(e *v1.Event) func(*Past) {
 	return nil
 }
 
-// setState gives a node the state that it had before an event. If the node was removed,
-// it is there again.
+// setState gives a node the state that it had before an event. If the event removed the
+// node, setState adds the node again.
 func (p *Past) setState(e *v1.Event) {
 	n := p.Nodes[e.GetNode()]
 	if n == nil {
@@ -147,8 +147,8 @@ func servingReport(service string) *v1.ServiceReport {
 
 const stateStandIn = "stand_in"
 
-// assignmentState returns what a node does with an assigned service, as a word for Event.before. It
-// is empty if the assignment is nil.
+// assignmentState returns the state of an assignment for Event.Before: "serving",
+// "draining" or "stand_in". It returns "" for nil.
 func assignmentState(a *v1.Assignment) string {
 	switch {
 	case a == nil:
@@ -159,7 +159,7 @@ func assignmentState(a *v1.Assignment) string {
 	return enum.Word(a.GetWanted())
 }
 
-// assignmentIn returns an assignment for which assignmentState returns the same word.
+// assignmentIn is the inverse of assignmentState: it builds an assignment from a state.
 func assignmentIn(service, held string) *v1.Assignment {
 	a := &v1.Assignment{Service: service, Wanted: v1.Wanted_WANTED_SERVING, StandIn: held == stateStandIn}
 	if held == enum.Word(v1.Wanted_WANTED_DRAINING) {

@@ -29,9 +29,9 @@ func (s *State) PlanningIndex() uint64 { return s.planningIndex }
 // Each member computes it for itself, so snapshots and hashes do not have it.
 func (s *State) LoopIndex() uint64 { return s.loopIndex }
 
-// noteChange updates the loop index for the current command, which has changed a
-// record. Everything counts except labels that no rule reads, because
-// thousands of label updates per second must not each cause a plan over all nodes.
+// noteChange updates the loop index after a command has changed a record. It ignores a
+// command that changes only labels that no rule reads. Otherwise, thousands of label
+// updates per second would each make the leader plan for all nodes.
 func (d *draft) noteChange() {
 	if c := d.env.GetCommand().GetUpdateNode(); c == nil || d.concernsLoop(c) {
 		d.loopIndex = d.index
@@ -48,8 +48,8 @@ func (d *draft) concernsLoop(c *storev1.UpdateNode) bool {
 	return c.Region != nil || c.Zone != nil || c.Capacity != nil || slices.ContainsFunc(c.GetRemoveLabels(), matters)
 }
 
-// textsOf returns all texts in a topology. They include the keys of all labels that
-// it uses.
+// textsOf returns all strings and map keys in a topology. The result includes the key of
+// every label that the topology uses.
 func textsOf(t *v1.Topology) map[string]bool {
 	texts := map[string]bool{}
 	_ = protorange.Range(t.ProtoReflect(), func(path protopath.Values) error { // the function returns no error

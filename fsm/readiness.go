@@ -44,7 +44,7 @@ func (d *draft) trackReady(before, after *v1.Node) bool {
 	return changed
 }
 
-// samePlace reports whether both records belong to the same parts of the nodes.
+// samePlace reports whether two node records have the same region, zone and labels.
 func samePlace(a, b *v1.Node) bool {
 	return a.GetRegion() == b.GetRegion() && a.GetZone() == b.GetZone() && maps.Equal(a.GetLabels(), b.GetLabels())
 }
@@ -71,8 +71,8 @@ func assignedServices(nodes ...*v1.Node) []string {
 	return slices.Compact(services)
 }
 
-// countParts updates the ready counts of all parts of the nodes that the node
-// belongs to.
+// countParts calls countReady for each of the service's floors over a part of the nodes,
+// such as a zone, that contains n.
 func (d *draft) countParts(n *v1.Node, service string, up bool) {
 	for _, key := range d.parts.Of(n, service) {
 		d.countReady(key, up)
@@ -102,7 +102,7 @@ func (d *draft) ownReady() {
 	}
 }
 
-// touch stores the number of ready nodes from before the current command.
+// touch marks a floor as affected by the current command, and saves its old ready count.
 func (d *draft) touch(key string) {
 	if _, ok := d.touched[key]; !ok {
 		d.touched[key] = d.ready[key]

@@ -55,8 +55,8 @@ func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 		after.Process, after.Address, after.SecondAgent = c.GetProcess(), clip(c.GetAddress()), nil
 	}
 	if before.GetRenamedTo() != "" {
-		// The node's set moved to the new name. So the services that it runs are added to the
-		// set first.
+		// The old name is in use again, but its assignments moved to the new name. Mark the
+		// node as unconfirmed, so that the first report assigns the running services.
 		after.RenamedTo, after.Unconfirmed = "", c.GetReportedGeneration() > 0
 	}
 	if !proto.Equal(before.GetClaims(), claims) {

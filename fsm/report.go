@@ -18,10 +18,9 @@ import (
 // reportNode records the states of an agent's services. Each report has all
 // services.
 //
-// Two rules prevent wrong results from old reports. A report that is older than
-// the stored one is refused. And if the agent does not hold the node's newest
-// set yet, its report cannot make a service ready: the newest set may restart
-// that service, and the agent does not know it yet.
+// Two rules prevent wrong results from old reports. First, a report with a lower generation
+// than the stored report is refused. Second, an agent that lacks the node's newest set
+// cannot make a service ready, because that set may restart the service.
 func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	before := d.nodes.get(c.GetId())
 	if before == nil {
@@ -44,8 +43,8 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	if err != nil {
 		return invalid(fmt.Errorf("node %s: %w", c.GetId(), err))
 	}
-	// An agent in observe mode, or without a set since a restore, has restarted
-	// nothing.
+	// The second rule does not apply to observing or unconfirmed nodes, because Roster
+	// restarts nothing there.
 	if c.GetReportedGeneration() < before.GetGeneration() && !record.Observes(before) && !before.GetUnconfirmed() {
 		reports = effect.MarkStarting(reports, func(service string) bool { return !record.Serving(before, service) }, d.now())
 	}

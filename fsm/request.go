@@ -26,9 +26,9 @@ func keyOf(r *storev1.RequestRecord) requestKey {
 	return requestKey{r.GetCaller(), id}
 }
 
-// maxRequestIDAhead is how far the time in a request id may be ahead of the cluster's
-// time. After an id from the far future was evicted, every later id of the same
-// caller would be refused as too old.
+// maxRequestIDAhead is how far the time in a request id may be ahead of the cluster's time.
+// Without this limit, trimRequests could remember an id from the far future, and all new
+// ids of that caller would be refused as too old.
 const maxRequestIDAhead = 24 * time.Hour
 
 // parseRequestID reads a UUIDv7 (RFC 9562) in its usual form.

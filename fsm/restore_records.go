@@ -53,8 +53,8 @@ func (l *loader) takeCluster(c *v1.Cluster) error {
 	return nil
 }
 
-// appendSorted appends a record to those of its kind. It returns an error if the keys are
-// not in order, or if there are more than most records.
+// appendSorted appends row to rows. It returns an error if the keys are not in ascending
+// order, or if the number of rows exceeds the limit most.
 func appendSorted[T any](rows *[]*T, row *T, key func(*T) string, most int) error {
 	if n := len(*rows); key(row) == "" || n > 0 && key((*rows)[n-1]) >= key(row) {
 		return errOrder

@@ -11,7 +11,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Prefixes of the parties whose certificates are revoked when they are removed.
+// A party is the owner of a certificate, such as "agent/mail-1". Removing a node or a
+// member revokes the certificates of the party with one of these prefixes.
 const (
 	partyAgent  = "agent/"
 	partyMember = "member/"
@@ -26,7 +27,8 @@ func (s *State) Revocations() []*v1.Revocation {
 	return out
 }
 
-// RevokedMembers returns the revocations of members, sorted by party. Agents get them.
+// RevokedMembers returns the revocations of members, sorted by party. Members send this
+// list to agents.
 func (s *State) RevokedMembers() []*v1.Revocation { return s.revokedMembers }
 
 // RevokedAt returns when the certificates of a party, such as user/anna, were last
@@ -52,7 +54,7 @@ func (d *draft) revokeCertificates(c *storev1.RevokeCertificates) *storev1.Resul
 	return &storev1.Result{Changed: true}
 }
 
-// revoke records a revocation. Above the limit, the oldest one is forgotten.
+// revoke records a revocation. If there are too many, it deletes the oldest revocation.
 func (d *draft) revoke(party string) {
 	d.revocations = maps.Clone(d.revocations)
 	if d.revocations == nil {

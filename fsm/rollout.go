@@ -28,7 +28,7 @@ func (d *draft) pauseRollout(c *storev1.PauseRollout) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-// pause pauses the rollout. by is empty if Roster pauses it itself.
+// pause pauses the rollout. by is the operator, or empty for an automatic pause.
 func (d *draft) pause(by string, reason *v1.Reason) {
 	d.editOrder().Pause = &v1.Pause{Actor: by, CreateTime: d.env.GetTime(), Reason: reason}
 	d.emit(&v1.Event{
@@ -51,7 +51,7 @@ func (d *draft) resumeRollout(reason string) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-// abortRollout returns the rollout in progress to its start.
+// abortRollout undoes the rollout in progress; see abort.
 func (d *draft) abortRollout(c *storev1.AbortRollout) *storev1.Result {
 	if err := checkText("reason", c.GetReason(), maxText); err != nil {
 		return invalid(err)
@@ -59,9 +59,9 @@ func (d *draft) abortRollout(c *storev1.AbortRollout) *storev1.Result {
 	return d.abort(reasons.Quote(c.GetReason()))
 }
 
-// abort creates a new revision with the topology from before the rollout. Until
-// that is rolled out, the planner prefers the slots from before the rollout. If
-// abort returns a refusal, nothing has changed.
+// abort creates a new revision with the topology from before the rollout. Until the new
+// revision is rolled out, the planner prefers to give nodes their old slots. If abort
+// returns a refusal, nothing has changed.
 func (d *draft) abort(reason *v1.Reason) *storev1.Result {
 	from := d.order.GetFromRevision()
 	switch {
@@ -92,7 +92,7 @@ func (d *draft) abort(reason *v1.Reason) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-// joinCanary adds the nodes that a wave moved to the canary.
+// joinCanary adds nodes to the canary, if the rollout has a canary.
 func (d *draft) joinCanary(nodes []string) {
 	c := d.order.GetCanary()
 	if c == nil || len(nodes) == 0 {
@@ -140,9 +140,8 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-// handleCanaryFailure does what the policy says about a failed canary: it goes back to
-// the previous topology or pauses the rollout. If it cannot go back, it pauses
-// too.
+// handleCanaryFailure aborts or pauses the rollout, as the policy says. If the abort is
+// refused, it pauses the rollout instead.
 func (d *draft) handleCanaryFailure(reason *v1.Reason) {
 	if d.effective.GetPolicy().GetRollout().GetOnFail() == v1.OnFail_ON_FAIL_REVERT && d.abort(reason).GetRefusal() == nil {
 		return
@@ -150,8 +149,8 @@ func (d *draft) handleCanaryFailure(reason *v1.Reason) {
 	d.pause("", reason)
 }
 
-// settleRollout closes the operator's order, and deletes decisions that have no
-// moves left.
+// settleRollout closes the operator's order, and deletes the approvals and rejections of
+// plans that have no moves left.
 func (d *draft) settleRollout(c *storev1.SettleRollout) *storev1.Result {
 	if c.GetRevision() != d.revision() || c.GetOrder() != d.order.GetOrder() {
 		return d.staleOrder()

@@ -90,9 +90,8 @@ func (d *draft) cordonNode(before *v1.Node, c *storev1.CordonNode) *storev1.Resu
 	return d.setSettings(before, settings, event)
 }
 
-// setSettings stores the operator's new settings for a node. If the node stays
-// open for new services, it also clears the backoffs, because the operator has
-// just examined the node.
+// setSettings stores the operator's new settings for a node. Unless the node is cordoned or
+// drained, it also clears the backoffs, because the operator has just examined the node.
 func (d *draft) setSettings(before *v1.Node, settings *v1.NodeSettings, event *v1.Event) *storev1.Result {
 	forgets := len(before.GetBackoffs()) > 0 && !settings.GetCordoned() && settings.GetDrain() == nil
 	if proto.Equal(cmp.Or(before.GetSettings(), &v1.NodeSettings{}), settings) && !forgets {
@@ -125,8 +124,8 @@ func orNil[T comparable](v T) *T {
 	return &v
 }
 
-// retryNode ends the backoff of failed services on a node. It also tells the
-// agent to retry services immediately that should serve but do not.
+// retryNode ends the backoff of failed services on a node. If a service should serve but is
+// not ready, retryNode also tells the agent to try it again immediately.
 func (d *draft) retryNode(before *v1.Node, c *storev1.RetryNode) *storev1.Result {
 	chosen := func(service string) bool { return c.GetService() == "" || c.GetService() == service }
 	after := record.Copy(before)

@@ -28,7 +28,7 @@ type core struct {
 	index    uint64
 	cluster  *v1.Cluster
 	topology *v1.TopologyRevision
-	// The topology in force with all defaults, and all texts in it, computed once.
+	// effective is the topology in force with all defaults. texts caches textsOf(effective).
 	effective *v1.Topology
 	texts     map[string]bool
 	// See PlanningIndex.
@@ -66,8 +66,7 @@ type core struct {
 	eventBytes int
 	// Index of the newest deleted event.
 	eventsDropped uint64
-	// audit has the events about operators' actions that are no longer in
-	// events.
+	// audit has the events about operators' actions that trimEvents took out of events.
 	audit    journal[*v1.Event]
 	requests journal[*storev1.RequestRecord]
 }
@@ -130,9 +129,9 @@ func (s *State) Retired(id, instance string) bool {
 	return tableRemoved.find(s.db.Txn(false), removedKeyOf(id, instance)) != nil
 }
 
-// ChangedNodes returns the nodes that changed after an index, and removals
-// after it of nodes that do not exist now. Both are sorted by the time of the
-// change.
+// ChangedNodes returns the nodes that changed after an index, and the nodes that were
+// removed after that index and have not registered again. Both lists are sorted by the
+// index of the change.
 func (s *State) ChangedNodes(after uint64) (nodes []*v1.Node, removed []*storev1.RemovedNode) {
 	txn := s.db.Txn(false)
 	nodes = tableNodes.changedAfter(txn, after)

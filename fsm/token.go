@@ -19,8 +19,8 @@ const (
 	maxTokenUses = 10_000
 	minToken     = time.Second
 	maxToken     = 365 * 24 * time.Hour
-	// keepToken is how long a token is kept after its end, so that a caller learns why it is
-	// refused.
+	// keepToken is how long an expired token is kept, so that a refusal can say "expired"
+	// instead of "unknown".
 	keepToken = 7 * 24 * time.Hour
 )
 
@@ -55,7 +55,7 @@ func refuseToken(t *storev1.Token, secretHash []byte, kind v1.TokenKind, now tim
 	return nil
 }
 
-// createToken stores a join token, and deletes those that ended long ago.
+// createToken stores a join token, and deletes tokens that expired more than keepToken ago.
 func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	hash, asked := c.GetToken().GetSecretHash(), c.GetToken().GetToken()
 	kind := asked.GetKind()
@@ -98,8 +98,9 @@ func (d *draft) deleteToken(c *storev1.DeleteToken) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-// useToken counts a use. All members apply it in the same order, so two of them cannot
-// both accept the last use. An agent cannot use a token to get the id of a live node.
+// useToken counts one use of a join token. Uses go through the Raft log, so two members
+// cannot both accept the last use. An agent cannot use a token to get the id of a live
+// node.
 func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 	agent := c.GetKind() == v1.TokenKind_TOKEN_KIND_AGENT
 	err := checkIdentifier("name", c.GetName())
@@ -129,8 +130,8 @@ func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 	return &storev1.Result{Changed: true}
 }
 
-// noteTokenRefused records that a join token was refused. The refusal itself needs no
-// entry in the log, so that an unknown caller cannot fill it.
+// noteTokenRefused emits an event about a refused join token. Members can refuse a token
+// without this command, so that an unknown caller cannot fill the Raft log.
 func (d *draft) noteTokenRefused(c *storev1.NoteTokenRefused) *storev1.Result {
 	d.emit(&v1.Event{Kind: EventTokenRefused, Reason: boundReason(c.GetReason()), Message: reasons.OfEvent(EventTokenRefused,
 		"address", clip(c.GetAddress()), "name", clip(c.GetName()))})

@@ -15,9 +15,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// applyTopology puts a topology in force, or the content of a stored revision.
-// The leader has already checked that today's nodes can fill it and that the
-// operator accepts its consequences, because that needs a plan; see PlanBasis.
+// applyTopology puts a new topology in force, or rolls back to a stored revision. It does
+// not check for shortages or for the operator's consent. These checks need a plan, so the
+// leader has already made them; see storev1.PlanBasis.
 func (d *draft) applyTopology(c *storev1.ApplyTopology) *storev1.Result {
 	if c.ExpectedRevision != nil && c.GetExpectedRevision() != d.revision() {
 		return refused(codeAborted, reasons.StaleRevision, "revision", reasons.Number(d.revision()), "expected", reasons.Number(c.GetExpectedRevision()))

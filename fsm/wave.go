@@ -19,9 +19,9 @@ type wave struct {
 	moves []*v1.Move
 	// belowFloor says that the wave may break floors.
 	belowFloor bool
-	// uncertainCounts maps services to a node on which they are ready. The node has
-	// changed since the leader planned the wave, so the number of ready nodes
-	// is uncertain. The wave must not stop these services on other nodes.
+	// uncertainCounts has the services whose number of ready nodes is uncertain. Each maps to
+	// a ready node that is unconfirmed, or has changed since the leader planned the wave. The
+	// wave must not stop these services on other nodes.
 	uncertainCounts map[string]string
 }
 
@@ -83,8 +83,8 @@ func (w *wave) refuse(node, service string, why *v1.Reason) {
 	w.parts = append(w.parts, &storev1.PartRefusal{Node: clip(node), Service: clip(service), Message: why})
 }
 
-// uncertainCounts returns the services that are ready on a node that has changed since
-// the leader planned the wave.
+// uncertainCounts computes wave.uncertainCounts. counted has the nodes as the leader saw
+// them when it planned the wave.
 func (d *draft) uncertainCounts(counted []*storev1.NodeBasis) map[string]string {
 	uncertain := map[string]string{}
 	for _, b := range counted {
@@ -170,8 +170,8 @@ func (w *wave) uncertainLoss(n *v1.Node, m *v1.Move) (service string, risky bool
 	return "", false
 }
 
-// admitWave checks the wave's floors. It refuses the whole wave if they are
-// wrong.
+// admitWave returns a refusal for the whole wave, or nil. The wave's floors must be in the
+// topology. A wave that may break floors needs consent and may have only one node.
 func (d *draft) admitWave(c *storev1.MoveAssignments) *storev1.Result {
 	if err := d.checkParts(c.GetParts()); c.GetWithParts() && err != nil {
 		return invalid(err)

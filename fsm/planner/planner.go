@@ -1,9 +1,9 @@
 // Package planner builds the input for planning from the replicated state: a
 // [whatif.Cluster].
 //
-// The leader's loop, status, plans and what-if use it. Apply must not use it: the state
-// machine must give the same result however the planner changes. Begin reading at
-// [Cluster].
+// The leader's loop, status, plans and what-if queries use this package. The state machine
+// must not use it, because a change to the planner must not change the result of an entry.
+// Begin reading at [Cluster].
 package planner
 
 import (
@@ -18,9 +18,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Cluster returns the cluster that a state describes, ready for planning. effective is
-// the topology in force with all defaults filled in; callers may change its durations.
-// The caller must add which members have a vote.
+// Cluster returns the cluster that a state describes, ready for planning. effective is the
+// topology in force with all defaults filled in; callers may change its durations. The
+// state does not know which members vote, so the caller must add this information.
 func Cluster(s *fsm.State, effective *v1.Topology, now time.Time) *whatif.Cluster {
 	order := s.RolloutOrder()
 	c := &whatif.Cluster{

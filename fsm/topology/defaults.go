@@ -39,9 +39,9 @@ func KnownServices() []string {
 	return names
 }
 
-// Effective returns a copy with all defaults: an entry for each service that a
-// pool names, a complete policy, and stand_in and min of each pool. It adds no
-// canary. Values from the file stay. Added entries follow in the order in which
+// Effective returns a copy of t with all defaults filled in: an entry for each service that
+// a pool names, a complete policy, and stand_in and min of each pool. It adds no canary,
+// and keeps all values that are set. New service entries are appended in the order in which
 // the pools name the services.
 func Effective(t *v1.Topology) *v1.Topology {
 	if t == nil {
@@ -85,7 +85,7 @@ func completePolicy(p *v1.Policy) {
 	p.SafeModeMax = cmp.Or(p.SafeModeMax, seconds(15*60))
 	p.Repair = cmp.Or(p.Repair, v1.Automation_AUTOMATION_AUTO)
 	p.Rebalance = cmp.Or(p.Rebalance, v1.Automation_AUTOMATION_AUTO)
-	// Without this key, there is no canary and no default to add.
+	// A policy without `rollout` has no canary, and needs no defaults for it.
 	if r := p.Rollout; r != nil {
 		r.Bake = cmp.Or(r.Bake, seconds(10*60))
 		r.OnFail = cmp.Or(r.OnFail, v1.OnFail_ON_FAIL_PAUSE)

@@ -40,8 +40,8 @@ const MaxSampleNodes = maxNodes
 // example nodes. The nodes of the third region have the label egress. n must be
 // 1 to MaxSampleNodes.
 func SampleNodes(n int) []*v1.Node {
-	// The k-th node goes to this region. Seven nodes are enough for each pool
-	// of the geographic model.
+	// order has the region of each node, and repeats after ten nodes. With this order, seven
+	// nodes are enough to give every pool of the geographic model a node.
 	order := [10]int{0, 1, 2, 0, 1, 2, 2, 0, 1, 2}
 	var sizes [3]int
 	for k := range n {

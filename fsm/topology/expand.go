@@ -14,8 +14,8 @@ const bothSMTP = "smtp"
 
 var smtpServices = []string{"smtp-inbound", "smtp-outbound"}
 
-// expandServices replaces `smtp` with the two SMTP services. Messages about
-// either of them refer to the place of `smtp` in the file.
+// expandServices replaces `smtp` with the two SMTP services. Errors about either service
+// point to the position of `smtp` in the file.
 func expandServices(t *v1.Topology, at *strictyaml.Place) {
 	for i, pool := range t.GetPools() {
 		list := at.Find(path{"pools"}.Item(i).To("services"))
@@ -40,8 +40,8 @@ func expandServices(t *v1.Topology, at *strictyaml.Place) {
 	}
 }
 
-// expandNames replaces `smtp` in a list of names, and repeats the place of its
-// entry. at may be nil.
+// expandNames replaces `smtp` in a list of names with the two SMTP services. at has the
+// file position of each name, or is nil. Both services get the position of `smtp`.
 func expandNames(names []string, at []*strictyaml.Place) ([]string, []*strictyaml.Place) {
 	var wide []string
 	var places []*strictyaml.Place

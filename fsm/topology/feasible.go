@@ -11,7 +11,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// checkAllPools reports pools that would each take all of the same remaining nodes.
+// checkAllPools reports a pool with `all: true` that competes for the same nodes with
+// another such pool, or with a pool that has a weight.
 func (f *findings) checkAllPools(t *v1.Topology, sets []nodeSet) {
 	for i, pool := range t.GetPools() {
 		if !pool.GetAll() || pool.GetShared() {
@@ -123,8 +124,8 @@ func maxNodesOf(t *v1.Topology, sets []nodeSet, service string, where map[string
 	return most
 }
 
-// checkNamedNodes reports pools that together need more nodes than they name. It ignores
-// pools with the key shared.
+// checkNamedNodes reports pools that together need more nodes than they list by id. It
+// ignores shared pools.
 func (f *findings) checkNamedNodes(t *v1.Topology, sets []nodeSet) {
 	named := map[string]bool{}
 	for i, pool := range t.GetPools() {

@@ -23,7 +23,8 @@ type findings struct{ strictyaml.Findings }
 
 type path = strictyaml.Path
 
-// check reports a value that a function of package naming does not allow.
+// check validates a value with allows, a function of package naming. For an invalid value,
+// it adds a finding and returns false.
 func (f *findings) check(rule string, at path, value string, allows func(string) (message, fix string)) bool {
 	message, fix := allows(value)
 	if message != "" {
@@ -74,7 +75,7 @@ func (f *findings) enumValue(value protoreflect.Enum, at path) {
 	}
 }
 
-// duration reports a duration that is out of range. It allows one that is not set.
+// duration adds a finding and returns false if d is out of range. A nil d is valid.
 func (f *findings) duration(rule string, at path, what string, d *durationpb.Duration, least, most time.Duration) bool {
 	have := d.AsDuration()
 	if d == nil || d.CheckValid() == nil && have%time.Millisecond == 0 && have >= least && have <= most {

@@ -8,9 +8,9 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// LineTable has the line number of each part of a topology in its file. Pools
-// and services are named in the paths, such as `pools.imap.count` or
-// `services.imap.floors`. Entries of other lists have their number, from 0.
+// LineTable maps each path in a topology to its line number in the file. Paths identify
+// pools and services by name, as in `pools.imap.count`. They identify entries of other
+// lists by index, as in `services.imap.floors.0`.
 type LineTable map[string]uint32
 
 // Lines returns the table for a file. It is empty if the file is not valid.
@@ -41,7 +41,7 @@ func Lines(fileName string, src []byte) LineTable {
 	return lines
 }
 
-// put adds the lines of a part and of everything in it.
+// put adds the line of a path, and the lines of all paths below it.
 func (l LineTable) put(path string, at *strictyaml.Place) {
 	l[path] = uint32(at.Key.Line)
 	for key, below := range at.Fields {
@@ -52,8 +52,8 @@ func (l LineTable) put(path string, at *strictyaml.Place) {
 	}
 }
 
-// Line returns the line of a part. If the part is not in the file, it returns
-// the line of the closest part that contains it, or 0.
+// Line returns the line of a path. If the path is not in the file, Line returns the line of
+// the closest parent, or 0.
 func (l LineTable) Line(path string) uint32 {
 	for {
 		if line, ok := l[path]; ok {
@@ -67,8 +67,8 @@ func (l LineTable) Line(path string) uint32 {
 	}
 }
 
-// Mark sets the line numbers in the rules of conflicts. It changes the
-// conflicts, so only their creator may call it, before others can read them.
+// Mark sets the line numbers in the rules of conflicts. It changes the conflicts in place,
+// so call it before other goroutines can read them.
 func (l LineTable) Mark(conflicts []*v1.Conflict) {
 	for _, c := range conflicts {
 		for _, r := range c.GetRules() {

@@ -26,8 +26,8 @@ func (f *findings) nodeSet(pool *v1.Pool, at path, budget *int) nodeSet {
 	set.listed = len(pool.GetNodes()) > 0
 	set.excluded = f.ids(pool.GetExclude(), at.To("exclude"), budget, nil)
 	for i, pattern := range pool.GetNodes() {
-		// It is correct to exclude some ids of a range. But a node that is
-		// named by itself must not also be excluded.
+		// A pool may exclude some ids of a range. But it must not exclude an id that has its
+		// own entry under `nodes`.
 		if singly[pattern] && set.excluded[pattern] {
 			f.Add(ruleExcluded, at.To("nodes").Item(i), fmt.Sprintf("%s names %s under nodes and under exclude", poolTitle(pool), pattern), "keep one of them")
 		}
@@ -47,8 +47,8 @@ func (f *findings) nodeSet(pool *v1.Pool, at path, budget *int) nodeSet {
 	return set
 }
 
-// ids expands patterns. If singly is not nil, ids adds the patterns without a
-// range to it.
+// ids expands patterns, and subtracts the number of ids from budget. Patterns without a
+// range are also added to singly, unless singly is nil.
 func (f *findings) ids(patterns []string, at path, budget *int, singly map[string]bool) map[string]bool {
 	if f.tooMany(len(patterns), maxIDPatterns, "entries", at) {
 		return nil

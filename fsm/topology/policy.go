@@ -78,9 +78,9 @@ func (f *findings) rollout(r *v1.RolloutPolicy, at path) {
 	f.enumValue(r.GetOnFail(), at.To("on_fail"))
 }
 
-// survives checks the promised losses. Higher numbers are refused. With
-// thousands of nodes, there are too many combinations of three lost nodes to
-// check, and very few clusters keep their floors without two regions.
+// survives checks the promised losses against their limits, such as maxLostNodes. With
+// thousands of nodes, there are too many combinations of three lost nodes to check. Very
+// few clusters keep their floors after the loss of two regions.
 func (f *findings) survives(s *v1.Survives) {
 	at := path{"survives"}
 	for _, bound := range []struct {

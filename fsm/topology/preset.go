@@ -101,11 +101,10 @@ func templateOf(model string) (modelTemplate, error) {
 	return modelTemplate{}, fmt.Errorf("%w\n  fix: the models are %s", err, strings.Join(Models(), ", "))
 }
 
-// Preset returns the topology of a model for the given nodes. Each pool gets at
-// least one node. Counts and regions come from the nodes. A node without
-// claimed services can run every service. The result depends only on the nodes'
-// claims and regions, not on their order. The caller may change it. Errors are
-// ErrUnknownModel and ErrTooFewNodes.
+// Preset returns the topology of a model for the given nodes. Each pool gets at least one
+// node. Counts and regions come from the nodes. A node without claimed services can run
+// every service. The order of the nodes does not matter. The caller may change the result.
+// The error may wrap ErrUnknownModel or ErrTooFewNodes.
 func Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
 	b, err := templateOf(model)
 	if err != nil {

@@ -30,7 +30,7 @@ func geographicPools(nodes []*v1.Node) ([]*v1.Pool, error) {
 	regions := regionsOf(nodes)
 	switch {
 	case len(regions) < 2:
-		// Even two regions have all sets of pools.
+		// The minimum counts the pools of all regionMixes, because two regions use all of them.
 		return nil, fmt.Errorf("%w: it needs %s at least, one for each of its pools, in 2 regions or more, and %s",
 			ErrTooFewNodes, english.Count(len(slices.Concat(regionMixes...)), "node"), describeRegions(len(nodes), regions))
 	case len(regions) > maxRegions:
@@ -109,7 +109,7 @@ func prefixesOf(names []string) []string {
 		}
 		prefixes[i] = p
 		if len(p) > naming.MaxName-len("-mailbox") || seen[naming.Skeleton(p)] {
-			// Generated names say less but are always different.
+			// Use generated prefixes (regionaa, regionab, ...), which are short and unique.
 			for i := range names {
 				prefixes[i] = fmt.Sprintf("region%c%c", 'a'+i/26, 'a'+i%26)
 			}
@@ -120,9 +120,9 @@ func prefixesOf(names []string) []string {
 	return prefixes
 }
 
-// mixesOf assigns the sets of pools to the regions in the given order. With two
-// regions, one of them gets two sets. It returns both possibilities, first the
-// one in which the second region gets two.
+// mixesOf returns the ways to assign regionMixes to the regions in the given order. With
+// three or more regions, there is one way. With two regions, either the second or the first
+// region gets two sets of pools.
 func mixesOf(order []int, regions int) [][][]poolTemplate {
 	if regions == 2 {
 		one, two := regionMixes[order[0]], slices.Concat(regionMixes[order[1]], regionMixes[order[2]])

@@ -10,11 +10,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// slotsOf divides nodes among a few pools. Each pool gets one node first. The
-// others follow by the Sainte-Laguë method: each slot goes to the pool with the
-// highest claim that can still be filled together with all earlier slots. If
-// some pool gets no node, slotsOf returns a smallest set of pools that causes
-// this.
+// slotsOf divides nodes among a few pools. Each pool gets one node first. The other nodes
+// are divided by the Sainte-Laguë method: among the pools that can still grow, the pool
+// with the highest share/(2·count+1) gets the next slot. If some pool gets no node, lack is
+// a smallest set of pools that have too few suitable nodes.
 func slotsOf(pools []poolTemplate, nodes []*v1.Node) (counts []int, lack *shortage) {
 	m := solver.MatchingOf(len(nodes), len(pools), func(node, pool int) bool { return canRun(nodes[node], pools[pool].services) })
 	for i := range pools {
@@ -32,7 +31,7 @@ func slotsOf(pools []poolTemplate, nodes []*v1.Node) (counts []int, lack *shorta
 				best = i
 			}
 		}
-		full[best] = m.Grow(best, m.Got[best]+1) != nil // later slots cannot make room again
+		full[best] = m.Grow(best, m.Got[best]+1) != nil // a pool that cannot grow now never can
 	}
 	return m.Got, nil
 }

@@ -9,10 +9,9 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// PresetSource returns the topology of Preset as a file. Comments in the file
-// describe the model and the size of each pool. Set assumed if the nodes'
-// regions were invented; the file then mentions it where it matters. Parse
-// returns the same topology as Preset.
+// PresetSource returns the topology of Preset as a file, with comments that describe the
+// model and the size of each pool. Set assumed if the nodes' regions were invented; a
+// geographic file then says so. Parsing the file gives the same topology as Preset.
 func PresetSource(model string, nodes []*v1.Node, assumed bool) ([]byte, error) {
 	t, err := Preset(model, nodes)
 	if err != nil {

@@ -61,8 +61,8 @@ func (f *findings) service(s *v1.Service, at path) {
 	f.parts(s, at.To("floors"))
 }
 
-// parts checks the further floors of a service, each of which is for a part of
-// the nodes.
+// parts checks the entries under a service's `floors`. Each entry is for a part of the
+// nodes, such as a zone.
 func (f *findings) parts(s *v1.Service, at path) {
 	if f.tooMany(len(s.GetFloors()), maxLabels, "floors of a service", at) {
 		return

@@ -39,7 +39,7 @@ var topologyFile = &strictyaml.Schema{
 	},
 }
 
-// Error is one fault in a topology, with its place and a fix.
+// Error is one fault in a topology, with its position in the file and a fix.
 type Error = strictyaml.Error
 
 // Parse reads a topology file. It returns all faults that it finds at once,

@@ -56,9 +56,8 @@ func validate(t *v1.Topology) findings {
 	f.policy(t.GetPolicy())
 	f.survives(t.GetSurvives())
 	if len(f.Findings) == 0 {
-		// These rules look for requirements that no nodes could meet. They run
-		// only on a topology without other faults, because they would only
-		// repeat those.
+		// These rules look for requirements that no nodes could meet. They run only if there
+		// are no other faults, so that one mistake is not reported twice.
 		f.checkAllPools(t, sets)
 		f.checkFeasible(t, sets)
 		f.checkRequires(t)

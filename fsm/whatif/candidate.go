@@ -120,8 +120,8 @@ func (m *fixer) pools(services []string) []*v1.Pool {
 	return pools
 }
 
-// elsewhere proposes a new pool with the services, where none of them is ready
-// now: in another region, in another zone, or on another node.
+// elsewhere proposes a new pool for the services. The pool is in a region, in a zone or on
+// a node where none of the services is ready now.
 func (m *fixer) elsewhere(services []string) []candidate {
 	servers := m.servingNodes(services)
 	var all []candidate
@@ -139,9 +139,9 @@ func (m *fixer) elsewhere(services []string) []candidate {
 	return all
 }
 
-// properties returns the labels that the pools of some services require of a
-// node, without its location. A new pool must require them too. Otherwise it
-// could, for example, send mail from a host that must not do so.
+// properties returns the labels, except location labels, that the first pool of each
+// service requires. A new pool must require these labels too. Otherwise it could, for
+// example, send mail from a host that must not do so.
 func (m *fixer) properties(services []string) map[string]*v1.LabelValues {
 	properties := map[string]*v1.LabelValues{}
 	for _, service := range services {
@@ -155,8 +155,7 @@ func (m *fixer) properties(services []string) map[string]*v1.LabelValues {
 	return properties
 }
 
-// newPools proposes a pool of one node: first with a node of its own, then with a
-// shared one.
+// newPools proposes a new pool with one node, in two variants: not shared, then shared.
 func (m *fixer) newPools(outside string, like *v1.Pool) []candidate {
 	name := like.GetServices()[0] + "-elsewhere"
 	for slices.ContainsFunc(m.s.c.Topology.GetPools(), func(p *v1.Pool) bool { return p.GetName() == name }) {
@@ -186,8 +185,8 @@ func (m *fixer) servingNodes(services []string) map[string]*v1.Node {
 	return servers
 }
 
-// values returns the values of a label that servers have, and the values that
-// only other nodes have.
+// values returns the values of a label. taken has the values of the nodes in servers, and
+// free has the values that only other nodes have.
 func (m *fixer) values(label string, servers map[string]*v1.Node) (taken, free []string) {
 	all := map[string]bool{}
 	for _, n := range m.s.nodes {
@@ -205,9 +204,9 @@ func (m *fixer) values(label string, servers map[string]*v1.Node) (taken, free [
 	return taken, free
 }
 
-// extraNode returns a new node that is a copy of a node that serves now. If a zone
-// or region can be lost, the new node is in another one. extraNode returns nil if
-// no other zone or region exists.
+// extraNode returns a copy of a node that serves one of the services. For the loss of a
+// zone or region, the copy is in a different zone or region. extraNode returns nil if there
+// is no such place, or no node to copy.
 func (m *fixer) extraNode(services []string, of v1.LossKind) (extra *v1.Node, as, place string) {
 	servers := m.servingNodes(services)
 	if len(servers) == 0 {

@@ -34,8 +34,8 @@ func (c *Cluster) classes(nodes []*v1.Node) (of []int, members [][]int) {
 	return of, members
 }
 
-// rules has everything by which placement, rollout and safe mode
-// distinguish nodes.
+// rules has the criteria that make placement, rollout and safe mode treat nodes
+// differently.
 type rules struct {
 	labels    []string // labels whose values matter
 	wheres    []map[string]*v1.LabelValues
@@ -43,7 +43,7 @@ type rules struct {
 	scopes    []string          // scopes of freezes
 	policy    *v1.Policy
 	now       time.Time
-	preferred map[string]string // by node: pools in which an abort gives it back its slot
+	preferred map[string]string // by node id: the pools that the node returns to after an abort
 }
 
 func (c *Cluster) rules() *rules {
@@ -94,10 +94,10 @@ func listOf(patterns []string) map[string]bool {
 	return list
 }
 
-// key returns the same string for nodes that no rule distinguishes. It names the
-// fields that rules read, not those that they ignore. Most fields, such as ids and
-// times, differ between any two nodes. One such field in the key would put each node
-// into a class of its own, and then each loss of a node would be simulated.
+// key returns the same string for nodes that all rules treat alike. The key must contain
+// only fields that rules read. Most other fields, such as ids and times, differ between any
+// two nodes. With such a field, each node would be its own class and would need its own
+// simulation.
 func (r *rules) key(n *v1.Node) string {
 	var b strings.Builder
 	write := func(parts ...any) {
@@ -142,7 +142,7 @@ func (r *rules) key(n *v1.Node) string {
 	return b.String()
 }
 
-// set adds the services that a node should serve, and their state.
+// set writes a node's assignments and their states to b.
 func (r *rules) set(b *strings.Builder, n *v1.Node) {
 	for _, a := range n.GetAssignments() {
 		fmt.Fprint(b, "\x01", a.GetService(), "\x00", a.GetPool(), "\x00", a.GetStandIn(), a.GetWanted())

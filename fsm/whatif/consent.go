@@ -41,9 +41,9 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	return needs
 }
 
-// shortages returns the slots that today's nodes cannot fill, and the nodes that
-// a topology names but that are not registered. Before the first node registers,
-// it returns nothing, because missing nodes are then no mistake.
+// shortages returns the slots that the current nodes cannot fill, and the unregistered
+// nodes that a topology names. It returns nil for a cluster without nodes, because an
+// operator may apply the topology before the first node registers.
 func (c *Cluster) shortages(effective *v1.Topology, target *placement.Target) []*v1.Shortage {
 	if len(c.Nodes) == 0 {
 		return nil
@@ -120,8 +120,8 @@ func stops(n *v1.Node, slots, standIns map[string]string) (stopped []*v1.Assignm
 	return stopped
 }
 
-// Blockers lists the drained nodes that cause shortages. Without the drains, they
-// would have a slot in a pool that lacks nodes.
+// Blockers lists the drained nodes that cause shortages. Without its drain, each of these
+// nodes would have a slot in a pool that lacks nodes.
 func (c *Cluster) Blockers(effective *v1.Topology) (blockers []string) {
 	then, drained := *c, map[string]bool{}
 	then.Nodes = slices.Clone(c.Nodes)

@@ -12,8 +12,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// maxTried limits how many harmful losses are simulated to test a fix. A fix
-// that leaves more of them is rejected.
+// maxTried limits how many harmful losses are simulated to test a fix. A fix is rejected if
+// more harmful losses remain.
 const maxTried = 200
 
 // fixer searches for changes that make losses survivable. It tests each change on
@@ -34,9 +34,10 @@ func (s *lossAnalysis) fixer() *fixer {
 	return m
 }
 
-// fixes returns changes that make a loss like this one survivable. First come the nodes
-// that are down now. If one change protects all services, it returns only that one. Otherwise it returns one for
-// each service that can be protected.
+// fixes returns changes that make the losses of g survivable. The list begins with starting
+// nodes that are down and with sharing a store, where these apply. Then it has one change
+// that protects all services or, if there is none, one change for each service that can be
+// protected.
 func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
 	broken := slices.Concat(g.atOnce, g.after)
 	slices.Sort(broken)
@@ -86,8 +87,8 @@ func sharedStore(gone []mailboxes) *v1.Reason {
 	return reasons.New(reasons.FixStorage, "services", reasons.List(slices.Compact(services)))
 }
 
-// search returns the smallest change that protects some services from every loss
-// of the same type. It returns nil if no candidate does.
+// search returns the smallest change that protects the floors in keys from every loss of
+// the same kind as g. It returns nil if there is no such candidate.
 func (m *fixer) search(g *lossGroup, keys []int) *v1.Reason {
 	asked := fmt.Sprint(g.kind, keys)
 	if found, known := m.found[asked]; known {
@@ -103,8 +104,8 @@ func (m *fixer) search(g *lossGroup, keys []int) *v1.Reason {
 	return nil
 }
 
-// try applies a candidate to today's nodes. It returns nil if the candidate is
-// not possible, or if it causes new shortages.
+// try returns the analysis of the cluster with a candidate applied. It returns nil if the
+// candidate is not possible, or causes more shortages.
 func (m *fixer) try(c candidate) *lossAnalysis {
 	asked := reasons.Key(c.fix)
 	if after, known := m.tried[asked]; known {
@@ -126,17 +127,16 @@ func (m *fixer) try(c candidate) *lossAnalysis {
 	return m.tried[asked]
 }
 
-// validWithoutPolicy reports whether the changed topology is valid. It ignores the policy,
-// which no fix makes invalid: the durations in force may be shorter than a file
-// may ask for.
+// validWithoutPolicy reports whether a topology is valid, apart from its policy. No fix
+// makes the policy invalid, but the durations in force may be shorter than Validate allows.
 func validWithoutPolicy(top *v1.Topology) bool {
 	checked := proto.CloneOf(top)
 	checked.Policy = nil
 	return topology.Validate(checked) == nil
 }
 
-// protects reports whether a change protects the services from every loss of this
-// type, and makes no other service fragile.
+// protects reports whether a change protects the floors in keys from every loss of one
+// kind. The change must not put another service at risk; see fragile.
 func (m *fixer) protects(after *lossAnalysis, of v1.LossKind, keys []int) bool {
 	saved := map[string]bool{}
 	for _, key := range keys {

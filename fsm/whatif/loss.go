@@ -15,13 +15,11 @@ type lossAnalysis struct {
 	nodes  []*v1.Node // sorted by id
 	keys   []string   // keys of the floors
 	floors []uint32
-	serves [][]int  // by node: the floors that it counts for now
+	serves [][]int  // by node: indexes of the floors for which the node is ready
 	ready  []uint32 // by floor, before anything is lost
 	served map[mailboxes]int
-	// Nodes in one group are examined together. In a small cluster, each node is a
-	// group of its own. In a large one, a group has all nodes that no rule
-	// distinguishes. of has the group of each node, and members has the nodes of
-	// each group.
+	// Nodes in one group are examined together; see the method group. The field of has each
+	// node's group, and members has each group's nodes.
 	of      []int
 	members [][]int
 	// The class of each group. All nodes that no rule distinguishes are one class.
@@ -54,11 +52,10 @@ func (c *Cluster) newLossAnalysis() *lossAnalysis {
 	return s
 }
 
-// group decides which nodes are examined together. Nodes that all rules treat alike
-// form a class, and their losses have nearly the same consequences. Large clusters are
-// therefore examined by class. This is not exact: the smaller id decides between equally
-// good replacements, which may be in different places. So small clusters are examined
-// node by node.
+// group decides which nodes are examined together. In a large cluster, a group is a class:
+// all nodes that the rules treat alike. This is an approximation, because node ids break
+// ties between replacements, which may be in different zones or regions. So in a small
+// cluster, each node is its own group.
 func (s *lossAnalysis) group() {
 	of, members := s.c.classes(s.nodes)
 	for _, m := range members {
@@ -98,9 +95,9 @@ type outcome struct {
 	void []bool
 }
 
-// simulateLoss computes the consequences of a loss. Roster first replaces services when the
-// nodes are down. After replace_after, it gives their slots to other nodes. It also returns
-// the cluster at the end, or nil if nothing happened.
+// simulateLoss returns the outcome of a loss, and the cluster at the end. It simulates two
+// steps: the failover after down_after, and the transfer of the slots after replace_after.
+// The cluster is nil if no node is lost, or if placement fails.
 func (s *lossAnalysis) simulateLoss(lost []int) (outcome, *Cluster) {
 	o := outcome{ready: s.atOnce(lost), void: make([]bool, len(s.keys))}
 	o.recovered = o.ready
@@ -160,9 +157,8 @@ func (s *lossAnalysis) partGone(key string, lost map[string]bool) bool {
 	})
 }
 
-// hasNoReadyNode reports whether a service has no ready node left. Floors over parts of
-// the nodes do not count. A service can be lost even if its floor is not in force
-// yet, so it is enough that a node was ready before.
+// hasNoReadyNode reports whether a service has no ready node left, although it has a floor
+// in force or had a ready node before. It returns false for floors over parts of the nodes.
 func (s *lossAnalysis) hasNoReadyNode(key int, ready uint32) bool {
 	return ready == 0 && (s.floors[key] > 0 || s.ready[key] > 0) && len(s.c.Floors[s.keys[key]].GetWhere()) == 0
 }

@@ -57,8 +57,8 @@ func (s *lossAnalysis) single() []*lossGroup {
 	return groups
 }
 
-// pairs returns the losses of two nodes. If harmful is true, it leaves out
-// harmless losses and returns how many.
+// pairs returns the losses of two nodes. If harmful is true, it leaves out the groups for
+// which costless is true, and counts them in skipped.
 func (s *lossAnalysis) pairs(harmful bool) (groups []*lossGroup, skipped int) {
 	for a, first := range s.members {
 		for b := a; b < len(s.members); b++ {
@@ -146,8 +146,8 @@ func (s *lossAnalysis) examine(groups []*lossGroup, o SurviveOptions) bool {
 	return true
 }
 
-// each calls write with the names of every loss in a group. If concrete is false,
-// it names only one of them.
+// each calls write once for every loss in a group, with the names of the lost nodes, zone
+// or region. If concrete is false, it calls write for only one loss.
 func (s *lossAnalysis) each(g *lossGroup, concrete bool, write func(lost ...string)) {
 	id := func(i int) string { return s.nodes[i].GetId() }
 	switch {
@@ -173,9 +173,9 @@ func (s *lossAnalysis) each(g *lossGroup, concrete bool, write func(lost ...stri
 	}
 }
 
-// unreachable returns the mailboxes and accepted messages that a loss makes
-// unavailable. Losses of one group differ here, because each node has other data
-// on its disk.
+// unreachable returns the mailboxes and accepted messages that a loss makes unavailable.
+// The result differs between the losses of a group, because each node has its own data on
+// its disk.
 func (s *lossAnalysis) unreachable(g *lossGroup, lost []string) []*v1.Reason {
 	var nodes []*v1.Node
 	if len(g.nodeGroups) == 0 {

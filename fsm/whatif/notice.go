@@ -51,9 +51,9 @@ func regionsWith(zone string, nodes []*v1.Node) (regions []string) {
 	return regions
 }
 
-// alwaysOn returns notices about services that always run with their daemon. A
-// node may run such a service although all its pools exclude the node. The
-// service may also run without a pool, or with a floor of 0.
+// alwaysOn returns notices about services that always run with their daemon. There are
+// three cases: the service runs on a node that all pools of the service exclude, it has no
+// pool, or it has a floor of 0.
 func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*v1.Reason {
 	slots, standIns := target.Wanted(effective), target.StandInServices()
 	wants := func(n *v1.Node, service string) bool {
@@ -65,7 +65,7 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 	}
 	rules, err := eligible.New(effective, effective.GetPools(), c.Nodes, c.Now, nil)
 	if err != nil {
-		return nil // the same rules have already placed the target
+		return nil // cannot happen: placement has already built these rules
 	}
 	placed := topology.Placed(effective)
 	var notices []*v1.Reason
@@ -95,8 +95,8 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 	return notices
 }
 
-// runsAlways lists the nodes on which each such service runs under a target,
-// because the target wants a service of the same daemon there.
+// runsAlways maps each always-on service to the nodes where it runs. It runs on a node if
+// wants is true for any service of the same daemon.
 func (c *Cluster) runsAlways(wants func(n *v1.Node, service string) bool) map[string][]*v1.Node {
 	runs := map[string][]*v1.Node{}
 	for _, n := range c.Nodes {

@@ -13,10 +13,9 @@ import (
 // nodes is checked.
 const maxPairGroups = 1000
 
-// BrokenPromises lists the promises in a topology's `survives` that it does not keep,
-// each with a fatal loss and a fix. It assumes that the rollout of the topology
-// is complete on today's nodes, whatever is in progress now. The error wraps
-// placement.ErrImpossible.
+// BrokenPromises lists the promises under `survives` that a topology does not keep, each
+// with a fatal loss and a fix. It assumes that the topology is completely rolled out on the
+// current nodes. The error wraps placement.ErrImpossible.
 func (c *Cluster) BrokenPromises(top *v1.Topology) ([]*v1.Reason, error) {
 	if top.GetSurvives() == nil || len(c.Nodes) == 0 {
 		// Before the first node registers, no loss can be survived. This is not a
@@ -90,8 +89,8 @@ func (s *lossAnalysis) brokenPromises(groups []*lossGroup, p *v1.Survives) []*v1
 	return broken
 }
 
-// worst returns the fatal loss of the fewest nodes, the name of one such loss,
-// and how many other losses are fatal. It returns nil if no loss is fatal.
+// worst returns the group of fatal losses with the fewest lost nodes, or nil if no loss is
+// fatal. name identifies one loss of that group, and others counts all other fatal losses.
 func (s *lossAnalysis) worst(groups []*lossGroup, of []v1.LossKind) (worst *lossGroup, name []string, others int) {
 	others = -1
 	for _, g := range groups {

@@ -40,7 +40,7 @@ func votersOf(members []*v1.Member) voters {
 // tolerates returns how many answering members may be lost without losing the quorum.
 func (e voters) tolerates() int { return max(0, e.answering-e.needed()) }
 
-// brokenPromise returns the promise about members if it is not kept, or nil.
+// brokenPromise returns why the promise `survives.members` is broken, or nil.
 func (e voters) brokenPromise(p *v1.Survives) *v1.Reason {
 	if len(e.voters) == 0 || e.tolerates() >= int(p.GetMembers()) {
 		return nil
@@ -53,15 +53,15 @@ func (e voters) brokenPromise(p *v1.Survives) *v1.Reason {
 	return r
 }
 
-// LossOfMembers returns how many answering members may be lost at the same time, and the
-// promise about members if it is not kept.
+// LossOfMembers returns how many answering members may be lost at the same time. If this is
+// fewer than promised, broken has the reason.
 func LossOfMembers(members []*v1.Member, promised *v1.Survives) (tolerated uint32, broken *v1.Reason) {
 	e := votersOf(members)
 	return uint32(e.tolerates()), e.brokenPromise(promised)
 }
 
-// without returns how many voters still answer after some members are lost, and
-// whether they are a quorum. A cluster without members counts as having one.
+// without returns how many voters still answer after some members are lost, and whether
+// they are a quorum. For a cluster without members, quorum is true.
 func (e voters) without(lost map[string]bool) (left int, quorum bool) {
 	left = e.answering
 	for _, m := range e.voters {

@@ -23,7 +23,7 @@ var (
 	ErrUnknownKind   = errors.New("this cannot be lost")
 )
 
-// lossSet is everything that one simulation loses.
+// lossSet has the nodes, zones, regions and members that fail in one simulation.
 type lossSet struct {
 	kind    v1.LossKind // UNSPECIFIED if the kinds differ
 	lost    []lostItem
@@ -31,7 +31,7 @@ type lossSet struct {
 	members map[string]bool // by id
 }
 
-// lostItem is one thing that is lost.
+// lostItem is one lost node, zone, region or member.
 type lostItem struct{ kind, name string }
 
 // kindWords lists the kinds of things that can be lost, the widest first.
@@ -50,7 +50,7 @@ func (s *lossSet) names() []string {
 	return names
 }
 
-// resolve parses the names of everything to lose.
+// resolve parses names such as `node-3` or `zone:a1`, and finds their nodes and members.
 func (c *Cluster) resolve(fail []string) (lossSet, error) {
 	s := lossSet{nodes: map[string]bool{}, members: map[string]bool{}}
 	for i, word := range fail {

@@ -17,8 +17,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// maxRounds limits how often a target is computed again until it no longer
-// changes. Even a second round is rare; see package placement.
+// maxRounds limits the loops that compute the target again until it is stable. Even a
+// second round is rare; see package placement.
 const maxRounds = 8
 
 // Under returns the cluster as if the rollout of a topology were complete. On
@@ -58,10 +58,10 @@ func sameTarget(a, b *placement.Target) bool {
 		slices.EqualFunc(a.StandIns, b.StandIns, func(x, y *v1.StandIn) bool { return x.GetService() == y.GetService() && x.GetNode() == y.GetNode() })
 }
 
-// nodesAtTarget returns the nodes with exactly the services that the target wants
-// there. On live nodes, these services have been ready for so long that nothing
-// waits for them. Their assignments have no change time, because no real change
-// happened. Nodes that need no change keep their records.
+// nodesAtTarget returns the nodes with exactly the services that the target gives them. On
+// live nodes, the services became ready long ago, so all waiting times are over. The
+// assignments have no change time, because no real change happened. Nodes that need no
+// change keep their records.
 func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 	long := timestamppb.New(c.Now.Add(-longAgo))
 	wanted, standIns := target.Wanted(c.Topology), target.StandInServices()
@@ -70,7 +70,7 @@ func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 		nodes[i] = old
 		want := map[string]string{}
 		maps.Copy(want, standIns[old.GetId()])
-		maps.Copy(want, wanted[old.GetId()]) // a slot comes first
+		maps.Copy(want, wanted[old.GetId()]) // a slot overrides a stand-in
 		n := proto.CloneOf(old)
 		n.Assignments, n.Reports, n.Backoffs, n.ReturnTime, n.Flaps = nil, nil, nil, nil, 0
 		for _, service := range slices.Sorted(maps.Keys(want)) {

@@ -14,8 +14,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// maxReturnRounds limits the rounds after lost nodes return. Each round waits until
-// the returned nodes may be relied on again.
+// maxReturnRounds limits the rounds after lost nodes return. Each round waits until the
+// returned nodes are stable; see record.StableAfterReturn.
 const maxReturnRounds = 16
 
 // Simulate shows, move by move, what follows from a loss. fail names what is
@@ -94,8 +94,8 @@ func (s *simulation) addStagesWithoutQuorum(why *v1.Reason) {
 	s.stage(reasons.StageAfterReplace, s.now, nothing)
 }
 
-// conclude adds the ready nodes right after the loss and at its end, and the data
-// that is out of reach.
+// conclude adds the summary to the answer: the ready counts right after the loss and after
+// the failover, and the unavailable mailboxes and messages.
 func (s *simulation) conclude() {
 	recovered := readyCounts(s.now.Nodes, s.begin.Floors, s.keys)
 	for i, key := range s.keys {
@@ -105,8 +105,7 @@ func (s *simulation) conclude() {
 	s.answer.Loss.Unreachable = append(unreachable(missing(served(s.begin.Nodes), served(s.now.Nodes))), undelivered(lost)...)
 }
 
-// comeBack brings back everything that was lost, and waits until it may be relied
-// on again.
+// comeBack adds the stage in which the lost nodes return and become stable.
 func (s *simulation) comeBack() error {
 	at := *s.now
 	if !s.answer.GetLoss().GetQuorum() {
@@ -137,8 +136,7 @@ func (s *simulation) comeBack() error {
 	return nil
 }
 
-// timeUntilSettled returns how long it takes until all returned nodes may be relied on
-// again.
+// timeUntilSettled returns how long it takes until all returned nodes are stable.
 func (c *Cluster) timeUntilSettled(back map[string]bool) time.Duration {
 	wait := time.Duration(0)
 	for _, n := range c.Nodes {

@@ -75,7 +75,7 @@ func (c *Cluster) withSafeModeUpdated() *Cluster {
 	return &j
 }
 
-// actions is everything that Roster does at one moment, and what it waits for then.
+// actions has the waves that Roster makes at one moment, and why it cannot do more.
 type actions struct {
 	waves   []*v1.Wave
 	waiting []*v1.Reason

@@ -20,8 +20,8 @@ var ErrUnknownNode = errors.New("there is no such node")
 // StopCheck says whether some nodes may stop at the same time.
 type StopCheck struct {
 	OK bool
-	// The floors that the stop would break. If it breaks none, what every floor
-	// would have left. Also the mailboxes that no node would serve.
+	// Reasons lists the floors that the stop would break, and the mailboxes that no node
+	// would serve. If OK is true, it has the remaining ready count for every floor.
 	Reasons []*v1.Reason
 	// Number of ready nodes left, by service. It has every service with a floor or
 	// with a ready node now. Floors over parts of the nodes are only in Reasons.

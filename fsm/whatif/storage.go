@@ -51,8 +51,8 @@ func unreachable(gone []mailboxes) []*v1.Reason {
 	return append(byPlaces(reasons.DataOnNodes, "nodes", nodes), byPlaces(reasons.StoreNotServed, "stores", stores)...)
 }
 
-// byPlaces returns one reason for all services whose mailboxes are in the same places.
-// The argument with the given name lists the places.
+// byPlaces groups services whose mailboxes are on the same nodes or stores, and returns one
+// reason for each group. name is the reason's argument that lists these places.
 func byPlaces(code, name string, places map[string][]string) []*v1.Reason {
 	var all []*v1.Reason
 	services := map[string][]string{}
@@ -101,7 +101,8 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 	return unreachable(missing(served(c.Nodes), after))
 }
 
-// retainedMailboxes lists the mailboxes that keep a service on nodes without a slot for it.
+// retainedMailboxes lists the local mailboxes on nodes that have no slot for the service.
+// The service stays there as a stand-in.
 func retainedMailboxes(target *placement.Target) []*v1.Reason {
 	var there []mailboxes
 	for _, x := range target.StandIns {

@@ -114,7 +114,7 @@ func (s *lossAnalysis) services(o outcome) []*v1.ServiceLoss {
 	return services
 }
 
-// lostMembers returns the loss of each number of members. The nodes continue to
+// lostMembers returns the losses of one voter, two voters, and so on. The nodes continue to
 // serve, but without a quorum nothing is repaired.
 func (s *lossAnalysis) lostMembers() []*v1.Loss {
 	e := votersOf(s.c.Members)
@@ -143,10 +143,9 @@ func choose(n, k int) uint32 {
 // maxFatalListed limits how many fatal losses Survivability names.
 const maxFatalListed = 5
 
-// Survivability returns which losses the cluster would survive now: one node, one zone,
-// or one region. If no node names a zone or region, Survivability does not claim that
-// such a loss is survived. It does not check promises about two nodes. LossOfMembers
-// looks at the members, which change at other times.
+// Survivability returns whether the cluster would now survive the loss of any one node,
+// zone or region. AnyZone is false if no node has a zone, and likewise AnyRegion. It does
+// not check promises about two nodes. For the loss of members, see LossOfMembers.
 func (c *Cluster) Survivability() *v1.Survival {
 	s := c.newLossAnalysis()
 	groups := s.harmful(slices.Concat(s.single(), s.zones(), s.regions()))

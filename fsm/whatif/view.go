@@ -9,9 +9,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Placement returns the view from which a topology is placed. If the topology is
-// only planned, the view has the floors that would be in force right after
-// applying it.
+// Placement returns the input for placement.Place. If the topology is not in force yet, the
+// view has the floors that would be in force right after applying it.
 func (c *Cluster) Placement(effective *v1.Topology) placement.View {
 	v := placement.View{
 		Topology: effective, Nodes: c.Nodes, Now: c.Now, Floors: map[string]uint32{}, Frozen: freeze.FrozenPlaces(c.Restraints.Freezes, c.Now),
@@ -35,12 +34,12 @@ func (c *Cluster) place(effective *v1.Topology) (*placement.Target, error) {
 	return placement.Place(c.Placement(effective))
 }
 
-// Rollout returns the view from which the next moves are decided.
+// Rollout returns the input from which package rollout decides the next moves.
 //
-// If the topology is only planned, the view assumes that the operator applies it
-// now. Its rollout then needs no approval, and replaces the pause, the canary and
-// the consent of the rollout before. If the policy says so, it begins with a
-// canary, unless it is the first topology.
+// If the topology is not in force yet, the view assumes that the operator applies it now.
+// The new rollout needs no approval, and does not keep the pause, canary or consent of the
+// previous rollout. It begins with a canary if the policy asks for one, except for the
+// cluster's first topology.
 func (c *Cluster) Rollout(effective *v1.Topology, target *placement.Target) rollout.View {
 	v := rollout.View{
 		Now: c.Now, Topology: effective, Target: target, Nodes: c.Nodes, Floors: c.floorsUnder(effective), Restraints: c.Restraints,

@@ -33,9 +33,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Cluster is a hypothetical cluster: a copy of a live one, or one that never
-// existed. Its methods change neither the cluster nor any message reached from
-// it.
+// Cluster is a copy of a live cluster, or an invented cluster. Its methods change neither
+// the Cluster nor the messages in it.
 type Cluster struct {
 	// Topology in force, with every default filled in; nil if none is.
 	Topology *v1.Topology
@@ -43,8 +42,8 @@ type Cluster struct {
 	Nodes []*v1.Node
 	// Floors in force, by floor.Key.
 	Floors map[string]*storev1.FloorInForce
-	// Members of the Raft cluster. Voter and State must have the values that a list
-	// of members shows.
+	// Members of the Raft cluster. The caller must fill in Voter and State, which the stored
+	// records do not have.
 	Members []*v1.Member
 	// Current time in this cluster.
 	Now time.Time
@@ -58,7 +57,8 @@ type Cluster struct {
 	// Kept returns an older topology with every default filled in, or nil if that
 	// revision was not kept. Kept itself may be nil.
 	Kept func(revision uint64) *v1.Topology
-	// Planning index of the live state that this is a copy of; 0 if it is no copy.
+	// Planning index of the state that the cluster was copied from; 0 for an invented
+	// cluster.
 	PlanningIndex uint64
 	// The slots from before the current rollout, if it is being aborted; otherwise
 	// nil.
