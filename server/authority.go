@@ -15,8 +15,8 @@ import (
 	"roster/server/rpc"
 )
 
-// keepAuthorities stores the authority from init or restore in the replicated state. It begins
-// a replacement before the authority expires, and takes each further step of it.
+// keepAuthorities stores the authority that init or restore created in the replicated state.
+// It also starts a rotation before the authority expires, and advances the rotation.
 func (m *Member) keepAuthorities(ctx context.Context) error {
 	if m.signer == nil {
 		return nil
@@ -36,7 +36,7 @@ func (m *Member) keepAuthorities(ctx context.Context) error {
 	return nil
 }
 
-// nextAuthorities returns the record that must replace the one in the state, or nil.
+// nextAuthorities returns the Authorities record to write, or nil if no change is due.
 func (m *Member) nextAuthorities(state *fsm.State) (*storev1.Authorities, error) {
 	now := state.Authorities()
 	made, err := authority.Unrecorded(m.cfg.Dir)
@@ -59,7 +59,7 @@ func (m *Member) nextAuthorities(state *fsm.State) (*storev1.Authorities, error)
 	return authority.NextStep(now, m.raft.Time()), nil
 }
 
-// renewCertificate renews this member's own certificate. It issues the new one itself.
+// renewCertificate keeps this member's certificate valid. The member signs its own renewals.
 func (m *Member) renewCertificate(ctx context.Context) error {
 	if m.signer == nil {
 		return nil
@@ -87,7 +87,7 @@ func (m *Member) renewCertificate(ctx context.Context) error {
 	return nil
 }
 
-// followAuthorities makes the certificate renew itself when the authorities change.
+// followAuthorities triggers a renewal of the certificate when the authorities change.
 func (m *Member) followAuthorities(ctx context.Context, r *client.Renewal) {
 	var known *storev1.Authorities
 	for state := range m.machine.States(ctx) {

@@ -55,7 +55,7 @@ func (m *Member) compareStates(ctx context.Context) error {
 	return err
 }
 
-// diverged lists the members that are known to have another state, sorted.
+// diverged returns the sorted ids of the members that are recorded as diverged.
 func (m *Member) diverged() (ids []string) {
 	for _, member := range m.machine.State().Members() {
 		if member.GetDiverged() {
@@ -100,8 +100,8 @@ func (m *Member) hashes(ctx context.Context, index uint64) map[string]string {
 	return hashes
 }
 
-// errUndecided prevents wrong advice: an operator who replaces the wrong member loses
-// the correct state.
+// errUndecided means that too few members answered to tell which state is correct. A
+// guess could make the operator replace the member that has the correct state.
 var errUndecided = errors.New("members have different states, and too few answered to say which is right: start the others")
 
 // diverging returns the members whose hash differs from the most common one, sorted. If

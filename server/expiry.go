@@ -14,11 +14,11 @@ import (
 	"roster/server/rpc"
 )
 
-// watchCertificates makes a port remember the certificates of its callers.
+// watchCertificates passes each verified client certificate to the expiry watcher.
 func (m *Member) watchCertificates(port *tls.Config) {
 	usual := port.GetConfigForClient
 	port.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		config, err := usual(hello) // a new one for each connection
+		config, err := usual(hello) // a new config for each connection
 		if err != nil || config.VerifyConnection == nil {
 			return config, err
 		}
@@ -34,8 +34,8 @@ func (m *Member) watchCertificates(port *tls.Config) {
 	}
 }
 
-// watchExpiry warns before certificates end. It looks at this member's own files again and
-// again, since they may be replaced.
+// watchExpiry warns before certificates expire. It rereads this member's certificate
+// files every minute, since the files may be replaced.
 func (m *Member) watchExpiry(ctx context.Context) error {
 	if !m.cfg.secure() {
 		return nil
@@ -60,8 +60,8 @@ func (m *Member) noteCertificate(ctx context.Context, c *v1.ExpiringCertificate)
 	return err
 }
 
-// certificateEnd returns when this member's own certificate ends. It is zero if there is
-// none.
+// certificateEnd returns when this member's certificate expires, or the zero time if the
+// member has no certificate.
 func (m *Member) certificateEnd() time.Time {
 	if !m.cfg.secure() {
 		return time.Time{}

@@ -12,8 +12,7 @@ import (
 	"roster/server/session"
 )
 
-// lead runs the tasks that only the leader has. After ctx ends, it returns when all of
-// them have ended.
+// lead runs the leader's tasks until ctx ends, and waits for all of them to return.
 func (m *Member) lead(ctx context.Context, term uint64) error {
 	m.log.Info("this member is the leader", "term", term)
 	defer m.log.Info("this member is no longer the leader", "term", term)
@@ -54,10 +53,10 @@ func (m *Member) relay(ctx context.Context) error {
 	return nil
 }
 
-// relayTo relays to a leader until the relay breaks or another member is known to lead. It
-// goes on while no leader is known: the same member may continue to lead, and the end of the
-// relay would make every node of this member suspect. A leader that loses leadership ends the
-// relay itself.
+// relayTo reports this member's sessions to leader until the stream breaks or another
+// member leads. The stream stays open while no leader is known, because leader may still
+// be leading. Closing it would make all nodes connected to this member suspect. A leader
+// that loses leadership closes the stream itself.
 func (m *Member) relayTo(ctx context.Context, leader string) error {
 	record := m.machine.State().Member(leader)
 	if record == nil {
@@ -74,6 +73,6 @@ func (m *Member) relayTo(ctx context.Context, leader string) error {
 		m.leader.WaitForOtherLeader(ctx, leader)
 	})
 	defer watch.Wait()
-	defer cancel() // before the wait
+	defer cancel() // runs before watch.Wait
 	return m.hub.Relay(ctx, m.identity.ID, peer, m.relayEvery())
 }

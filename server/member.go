@@ -50,14 +50,14 @@ type Member struct {
 	// recheckMu lets only one check of the open connections run at a time.
 	recheckMu sync.Mutex
 	recheck   *identity.Recheck
-	// trust describes the certificate files; see HeartbeatAck.trust.
+	// trust is the TrustHash of the certificate files. See HeartbeatAck.trust.
 	trust    atomic.Uint32
 	reach    *reach.Table
 	refusals *refusals
 	// storedPeers are the stored API addresses of the other members. They are used until a
 	// leader has sent the members' records.
 	storedPeers map[string]string
-	// unreachableLogged is set once the log says that others cannot reach this member.
+	// unreachableLogged keeps locate from logging the same warning repeatedly.
 	unreachableLogged atomic.Bool
 
 	abandoned atomic.Bool

@@ -34,7 +34,7 @@ func (m *Member) updateOwnRecord(ctx context.Context) error {
 		}
 		switch {
 		case refused != nil:
-			// Each attempt writes an entry to the log.
+			// Back off, because even a refused attempt adds an entry to the Raft log.
 			wait = min(max(2*wait, 2*time.Second), time.Minute)
 			every = wait
 			if text := status.Convert(refused.error).Message(); text != logged {
@@ -48,7 +48,7 @@ func (m *Member) updateOwnRecord(ctx context.Context) error {
 			every = 100 * time.Millisecond
 		}
 		if m.machine.State().Member(m.identity.ID) == nil {
-			// The record comes with the log.
+			// Wait for Raft to replicate this member's record.
 			waitForChange(ctx, changed, every)
 			every = 20 * time.Millisecond
 		}
@@ -57,8 +57,8 @@ func (m *Member) updateOwnRecord(ctx context.Context) error {
 	return nil
 }
 
-// recordRefusal is the reason why the cluster refuses this member's record. An early
-// retry does not help.
+// recordRefusal means that the cluster refused this member's record. An immediate retry
+// would be refused too.
 type recordRefusal struct{ error }
 
 // updateOwnRecordOnce writes the member's record if it has changed, and asks for a vote if the
@@ -122,8 +122,8 @@ func (m *Member) announce(ctx context.Context) (refused error) {
 	return refused
 }
 
-// locate asks the other members at which addresses they reach this one. If all that
-// answer agree on addresses other than its own, the member has moved, and takes those.
+// locate asks the other members at which addresses they can reach this member. If all
+// answers name the same new addresses, this member has moved and stores those addresses.
 func (m *Member) locate(ctx context.Context, others map[string]string) {
 	own, found := m.raft.Addresses(), map[raftnode.Addresses]bool{}
 	answers, _ := askMembers(ctx, m.peers, others, announceWithin, func(ctx context.Context, _ string, peer peerv1.PeerServiceClient) (*peerv1.LocateResponse, error) {
@@ -153,9 +153,9 @@ func (m *Member) locate(ctx context.Context, others map[string]string) {
 	m.log.Info("this member has a new address", "address", at.API, "raft_address", at.Raft, "old_address", own.API, "old_raft_address", own.Raft)
 }
 
-// candidateAddresses returns the addresses at which others try to reach a member: its own
-// address, and the address where it listens. If its own address has a host name, the
-// name stays, since DNS may fail for a moment. Only the port can then be different.
+// candidateAddresses returns the addresses that other members should try: the advertised
+// address (own) and the listen address. A host name in own is kept, since a DNS failure
+// may be temporary. For example, m1:7000 and 0.0.0.0:7001 give m1:7000 and m1:7001.
 func candidateAddresses(own, listens string) []string {
 	host, _, errOwn := net.SplitHostPort(own)
 	_, port, errListens := net.SplitHostPort(listens)

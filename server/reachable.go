@@ -21,11 +21,11 @@ const (
 	// unreachedFor is how long a majority must be unable to reach the leader before it
 	// transfers leadership.
 	unreachedFor = 5 * time.Second
-	// locateAfter is how long another member must be unable to reach this one before this
-	// one asks for its new addresses. locateEvery is how often it asks.
+	// locateAfter is how long this member must be unreachable before it calls locate.
+	// locateEvery is the minimum time between two such calls.
 	locateAfter = 2 * time.Second
 	locateEvery = 5 * time.Second
-	// announceWithin bounds a call that writes, or that tries addresses.
+	// announceWithin is the timeout for Announce, Locate, and recording a refused call.
 	announceWithin = 5 * time.Second
 )
 
@@ -49,8 +49,8 @@ func (m *Member) probeMembers(ctx context.Context) error {
 			m.locate(ctx, others)
 		}
 		if len(others) == 0 {
-			// The records come with the log. Their addresses are stored at once, since this
-			// member may stop soon and start again at another address.
+			// Wake up as soon as Raft replicates the other members' records. This member needs
+			// their addresses on disk in case it restarts soon at a new address.
 			waitForChange(ctx, changed, reachEvery)
 			pause.For(ctx, 20*time.Millisecond)
 			continue
@@ -82,9 +82,9 @@ func (m *Member) probeOnce(ctx context.Context, others map[string]string) (led b
 	return led
 }
 
-// mayHaveMoved reports whether others cannot reach this member at its addresses. Either they
-// fail to reach its API address, or it hears no leader although there is one, so its
-// raft address is wrong.
+// mayHaveMoved reports whether one of this member's addresses seems to be wrong. The API
+// address seems wrong if another member cannot reach it. The Raft address seems wrong if
+// other members know a leader (led) but this member does not.
 func (m *Member) mayHaveMoved(now time.Time, led bool) bool {
 	for _, lasting := range m.reach.By(m.identity.ID, now) {
 		if lasting >= locateAfter {
@@ -94,7 +94,7 @@ func (m *Member) mayHaveMoved(now time.Time, led bool) bool {
 	return led && !m.leader.HasLeader()
 }
 
-// unreached reports whether most members with a vote cannot reach this one.
+// unreached reports whether a majority of the voters cannot reach this member.
 func (m *Member) unreached() bool {
 	return m.reach.Unreached(m.identity.ID, m.raft.Voters(), time.Now())
 }
@@ -116,7 +116,7 @@ func (m *Member) stayReachable(ctx context.Context) error {
 		case now.Sub(since) < unreachedFor:
 			continue
 		}
-		since = now // the next attempt waits as long again
+		since = now // wait another unreachedFor before the next attempt
 		to := m.successor(now)
 		if to == "" {
 			m.log.Warn("most members do not reach this leader; no reachable member has caught up, so none can take over", "address", m.raft.Addresses().API)

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// refusalEvery is how often the refusals of one source become an event.
+	// refusalEvery is the minimum time between two refusal events for one source address.
 	refusalEvery = 10 * time.Minute
-	// anyRefusalEvery is the least time between two such events of this member. So an
-	// attacker with many addresses cannot push other events out.
+	// anyRefusalEvery is the minimum time between two refusal events for all sources. It
+	// keeps an attacker with many addresses from flooding the event history.
 	anyRefusalEvery = 10 * time.Second
 )
 
-// refusals turns some of the refused calls into events. The local log has more of them.
+// refusals records refused calls as events, with rate limits.
 type refusals struct {
 	sources, all loglimit.Limiter
 	next         chan *storev1.Envelope
@@ -31,14 +31,14 @@ func newRefusals() *refusals {
 	}
 }
 
-// note records a refusal if the limits allow it. It does not wait.
+// note queues an event for a refused call if the rate limits allow it. It never blocks.
 func (r *refusals) note(who identity.Identity, what, source string) {
 	now := time.Now()
 	if !r.sources.Allow(source, now) {
 		return
 	}
 	if !r.all.Allow("", now) {
-		r.sources.Forget(source) // a later one is recorded
+		r.sources.Forget(source) // not recorded, so it must not count against the source
 		return
 	}
 	caller := ""
@@ -53,8 +53,8 @@ func (r *refusals) note(who identity.Identity, what, source string) {
 	}
 }
 
-// recordRefusals writes the events until ctx ends. Without a leader, they are only in the
-// local log.
+// recordRefusals proposes the queued events until ctx ends. If a write fails, for example
+// without a leader, the event is dropped.
 func (m *Member) recordRefusals(ctx context.Context) error {
 	for {
 		select {

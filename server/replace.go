@@ -13,16 +13,14 @@ import (
 )
 
 const (
-	// replaceEvery is how often a member that replaces another one tries to remove the
-	// old one.
+	// replaceEvery is the pause between attempts to remove the replaced member.
 	replaceEvery = 200 * time.Millisecond
-	// replaceWithin bounds one attempt.
+	// replaceWithin is the timeout of one attempt.
 	replaceWithin = 15 * time.Second
 )
 
-// replace removes the member that this one replaces. It waits until this member has a
-// vote, which it gets when it has caught up. So the cluster never has fewer votes than
-// before.
+// replace removes the old member if this member joined as its replacement. It first waits
+// until this member is a voter, so the cluster never has fewer voters than before.
 func (m *Member) replace(ctx context.Context) error {
 	old := m.identity.Replaces
 	if old == "" {

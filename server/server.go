@@ -63,10 +63,9 @@ func New(cfg Config) (*Member, error) {
 	return m, nil
 }
 
-// open creates the parts of the member. Each part is created after the parts that it
-// needs. The data folder comes before the port. If this same member already runs, the
-// error then says that its data folder is in use. That helps more than an error about the
-// port.
+// open creates the parts of the member in dependency order. It opens the data folder
+// before the API port. If the member is already running, the error then says that the
+// data folder is in use, which is more helpful than an error about the port.
 func (m *Member) open() error {
 	certs, err := m.certificates()
 	if err != nil {

@@ -92,8 +92,7 @@ func (m *Member) HTTPAddress() string {
 	return m.web.port.Address()
 }
 
-// notReady returns why the member cannot answer for the cluster. It is empty if the
-// member can.
+// notReady returns the reason why /readyz must fail, or "" if the member is ready.
 func (m *Member) notReady() string {
 	if !m.leader.HasLeader() {
 		return "this member knows no leader: it answers with what it knew last"

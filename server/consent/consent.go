@@ -1,10 +1,10 @@
 // Package consent decides whether the operator accepted the consequences of a command.
 //
-// The leader calls it before it writes a command whose consequences only a plan can
-// show. Examples are slots that the present nodes cannot fill, services that would
-// stop, floors that cannot be kept during the change, and promises under `survives`
-// that would be broken. Apply never plans. It gets the versions that the plan relied
-// on, and refuses the command if they have changed since.
+// The leader calls Check before it writes a command whose consequences only a plan can
+// show. Examples are slots that the present nodes cannot fill, services that would stop,
+// floors that cannot be kept during the change, and broken promises under `survives`. The
+// state machine never plans. It receives the versions that the plan was based on, and
+// refuses the command if those versions have changed.
 //
 // Package consent must not know Raft, or which member forwards a request. It is pure:
 // the time is an argument. Begin reading at Check.
@@ -43,13 +43,13 @@ func Needed(c *storev1.Command) bool {
 	return false
 }
 
-// Check refuses a command if the operator did not accept all its consequences.
-// Otherwise it returns what this decision relied on. It does not check what Apply
-// checks itself.
+// Check returns a refusal if the operator did not accept all consequences of a command.
+// The PlanBasis holds the topology revision and node generation that Check looked at.
+// Check does not repeat the state machine's own validation.
 func Check(state *fsm.State, env *storev1.Envelope, now time.Time) (*storev1.PlanBasis, *storev1.Refusal) {
 	basis := &storev1.PlanBasis{Revision: state.Topology().GetRevision()}
 	if state.StoredResult(env.GetCaller(), env.GetRequestId()) != nil {
-		return basis, nil // Apply repeats the answer
+		return basis, nil // a retry: the state machine returns the stored result
 	}
 	switch c := env.GetCommand().GetCommand().(type) {
 	case *storev1.Command_ApplyTopology:
@@ -77,7 +77,7 @@ func checkTopology(state *fsm.State, c *storev1.ApplyTopology, now time.Time) *s
 		proto.Equal(force.GetTopology(), wanted) && bytes.Equal(force.GetSource(), source),
 		c.ExpectedRevision != nil && c.GetExpectedRevision() != force.GetRevision(),
 		c.GetBasis() != 0 && c.GetBasis() != state.PlanningIndex():
-		return nil // Apply refuses it, or changes nothing
+		return nil // the state machine will refuse the command or change nothing
 	}
 	cluster := planner.Cluster(state, state.Effective(), now)
 	plan, err := cluster.Plan(wanted)

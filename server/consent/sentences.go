@@ -22,8 +22,7 @@ func joinFirst(sentences []string) string {
 	return strings.Join(sentences, "; ")
 }
 
-// shortageSentence says which rules conflict. If that is not known, it says what is
-// missing.
+// shortageSentence lists the plan's conflicts, or its shortages if it has no conflicts.
 func shortageSentence(file string, plan *v1.Plan) string {
 	var sentences []string
 	for _, c := range plan.GetConflicts() {
@@ -83,8 +82,8 @@ func stopSentence(c *whatif.Cluster, wanted *v1.Topology) string {
 	return fmt.Sprintf("stops %d of %d assignments, more than %d %%", stopped, serving, whatif.MostStops)
 }
 
-// shortageFix says what would fill a topology that has too few nodes. If drained nodes
-// could help, it names them.
+// shortageFix returns advice for resolving a shortage. drained are the drained nodes that
+// could fill the empty slots.
 func shortageFix(drained []string) string {
 	if len(drained) == 0 {
 		return "add nodes, ask for less"

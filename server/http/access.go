@@ -18,9 +18,9 @@ import (
 	"roster/server/auth"
 )
 
-// sameHost protects a port without certificates. A page of another website can make a
-// browser on this host send requests, which then come from loopback too. Such a
-// request has the name of that website as its host, and is refused.
+// sameHost protects a port without TLS against DNS rebinding. A malicious website can
+// make a browser on this host send requests to a loopback address. The Host header of
+// such a request names that website, so sameHost refuses every host except loopback.
 func (c Config) sameHost(next http.Handler) http.Handler {
 	if c.TLS != nil {
 		return next
@@ -38,9 +38,9 @@ func (c Config) sameHost(next http.Handler) http.Handler {
 	})
 }
 
-// fromOwnPage refuses the requests of other websites. A browser sends such a request with
-// the user's certificate or cookie. The other website cannot read the answer, but could
-// keep the members busy. Programs other than browsers do not send this header.
+// fromOwnPage refuses cross-site requests, which a browser sends with the user's
+// certificate or cookie. The other website cannot read the response, but could overload
+// the members. Only browsers send Sec-Fetch-Site, so requests without it are allowed.
 func fromOwnPage(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "none" && site != "same-origin" {
@@ -51,9 +51,8 @@ func fromOwnPage(next http.Handler) http.Handler {
 	})
 }
 
-// onlyJSON refuses requests that a form on another website could send. Before a
-// browser sends JSON to another site, it asks for permission. This port never gives
-// it.
+// onlyJSON accepts only JSON POST requests, to prevent cross-site request forgery. A browser
+// sends JSON to another site only after a CORS preflight, which this port refuses.
 func onlyJSON(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
@@ -104,7 +103,8 @@ func (c Config) caller(r *http.Request) (identity.Identity, error) {
 	return who, nil
 }
 
-// requireRole accepts only callers that may make a call. Without certificates, these are all.
+// requireRole accepts only callers whose role allows the gRPC method named by call.
+// Without certificates, it accepts every caller.
 func requireRole(call string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who := callerIn(r.Context())
@@ -125,7 +125,7 @@ func callerIn(ctx context.Context) identity.Identity {
 	return who
 }
 
-// callerOf sends the caller's identity and address to the gRPC server in memory.
+// callerOf returns the caller's identity and address as metadata for the gRPC server.
 func callerOf(ctx context.Context, r *http.Request) metadata.MD {
 	sent := metadata.Pairs(auth.AddressKey, r.RemoteAddr)
 	if who := callerIn(ctx); !who.IsZero() {
@@ -134,8 +134,8 @@ func callerOf(ctx context.Context, r *http.Request) metadata.MD {
 	return sent
 }
 
-// markProven tells the port which caller a connection belongs to, once the caller sends a
-// request. A connection without a certificate stays unproven.
+// markProven marks a connection as authenticated in the accept.Listener when a request
+// arrives. It does nothing for a connection without a client certificate.
 func markProven(conn net.Conn, state http.ConnState) {
 	secure, ok := conn.(*tls.Conn)
 	if !ok || state != http.StateActive {

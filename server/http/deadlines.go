@@ -9,11 +9,10 @@ import (
 	"time"
 )
 
-// A caller that sends or reads nothing must not hold a request forever. A stream may
-// last for any time, so each part has its own bound: the header, the whole body, and
-// each write of an answer.
+// A stalled client must not keep a request open forever. Streams have no total timeout,
+// so the header, the body and each write of the response have separate deadlines.
 
-// withDeadlines bounds how long a request's body may take, and each write of its answer.
+// withDeadlines sets a deadline for reading the body and for each write of the response.
 func withDeadlines(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer := &deadlineWriter{ResponseWriter: w, control: http.NewResponseController(w)}

@@ -10,7 +10,7 @@ import (
 //go:embed gateway/roster.swagger.json
 var openAPIDocument []byte
 
-// alertRules are rules for Prometheus. They use the same words as the status.
+// alertRules are the alerting rules for Prometheus. They use the terms of `roster status`.
 //
 //go:embed alerts.rules.yaml
 var alertRules []byte
@@ -20,7 +20,7 @@ var alertRules []byte
 //go:embed grafana.json
 var grafanaDashboard []byte
 
-// document serves a file that has no data of the cluster.
+// document serves a static file. The file must contain no cluster data.
 func document(contentType string, content []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", contentType)
@@ -31,9 +31,9 @@ func document(contentType string, content []byte) http.HandlerFunc {
 // healthz reports that the process answers.
 func healthz(w http.ResponseWriter, _ *http.Request) { writeText(w, http.StatusOK, "ok") }
 
-// readyz reports whether the member can answer for the cluster, which needs a leader.
-// This is for load balancers in front of the HTTP port. It must never cause a restart
-// of the member, since a member without a leader is still needed to elect one.
+// readyz reports whether the member knows a leader. It is meant for load balancers in
+// front of the HTTP port. Never restart a member because readyz fails: a member without a
+// leader is still needed for the election.
 func (c Config) readyz(w http.ResponseWriter, _ *http.Request) {
 	if why := c.Ready(); why != "" {
 		writeText(w, http.StatusServiceUnavailable, why)

@@ -44,9 +44,8 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 	)
 }
 
-// forwardedHeader reports which HTTP headers are passed to the gRPC server. This is only the
-// cluster id that a call is for. Callers must not set any other header, above all not
-// the caller's name.
+// forwardedHeader passes only the cluster id header to the gRPC server. With other
+// headers, a client could forge gRPC metadata such as the caller's identity.
 func forwardedHeader(header string) (string, bool) {
 	if strings.EqualFold(header, client.ClusterIDKey) {
 		return client.ClusterIDKey, true
@@ -57,8 +56,8 @@ func forwardedHeader(header string) (string, bool) {
 // callPrefix begins the path of every call.
 const callPrefix = "/roster.v1."
 
-// notFoundUnlessCall returns an error for a page that does not exist, even to callers without a
-// certificate, since the list of pages is not secret. It passes API calls on.
+// notFoundUnlessCall lets API calls through, and answers other requests with 404. The 404
+// needs no certificate, since the list of pages is not secret.
 func notFoundUnlessCall(calls http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost || strings.HasPrefix(r.URL.Path, callPrefix) {

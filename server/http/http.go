@@ -1,10 +1,9 @@
 // Package http serves a member's HTTP port: the web page, the public API as JSON, its
 // OpenAPI description, metrics and health.
 //
-// It makes no decisions. It sends every call to the member's own gRPC server, in
-// memory, together with the caller's identity. So both ports have the same access
-// rules. They are separate ports, since a shared one would halve the throughput of
-// gRPC.
+// The package forwards every API call, with the caller's identity, to the member's
+// in-memory gRPC server. So HTTP and gRPC have the same access rules. They use separate
+// ports, since a shared port would halve the throughput of gRPC.
 //
 // The package must not know Raft or the commands of the state machine. Start reading
 // at New and routes. Everything exported is safe for concurrent use.
@@ -44,8 +43,7 @@ type Config struct {
 	API grpc.ClientConnInterface
 	// Collect returns the metrics that the status does not have. Required.
 	Collect func() MemberMetrics
-	// Ready returns why the member cannot answer for the cluster, or an empty string
-	// if it can. Required.
+	// Ready returns the reason why /readyz must fail, or "" if the member is ready. Required.
 	Ready  func() string
 	Logger *slog.Logger
 }
@@ -117,7 +115,7 @@ func (s *Server) Recheck(check func(chain []*x509.Certificate) error) {
 	}
 }
 
-// Close closes the port of a server that never runs.
+// Close closes the port. Use it only if Run is never called.
 func (s *Server) Close() error { return s.listener.Close() }
 
 // Run serves until ctx ends. Then it gives open calls two seconds to end, and closes

@@ -17,8 +17,8 @@ import (
 	"roster/server/auth"
 )
 
-// liveHandler sends the cluster's status as server-sent events: at once, and then each time it
-// has changed. New events of the cluster are sent with it.
+// liveHandler streams the cluster's status and new events to the web page as server-sent
+// events. It sends the status immediately, and again after each change.
 type liveHandler struct {
 	reader *statusReader
 	pages  openPages
@@ -35,7 +35,7 @@ func (l *liveHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for ctx.Err() == nil {
 		now := l.reader.read(ctx)
 		if !who.IsZero() {
-			now.allowed = auth.CallsOf(who) // another page may have asked
+			now.allowed = auth.CallsOf(who) // the reading may have been made for another caller
 		}
 		name, data := now.message(sent)
 		if _, err := fmt.Fprintf(w, "event: %s\ndata: %s\n\n", name, data); err != nil {
@@ -57,8 +57,8 @@ type update struct {
 	AllowedCalls []string `json:"allowed_calls"`
 }
 
-// message returns the message for a page that knows an older reading, and its name:
-// `status`, `unchanged` with only the time, or `failed` with an error like that of a call.
+// message returns the server-sent event that updates a page from its previous reading to r.
+// The name is `status` (an update), `unchanged` (only the time) or `failed` (a problemBody).
 func (r reading) message(sent reading) (name string, data []byte) {
 	var body any
 	switch {
@@ -87,9 +87,9 @@ func (r reading) message(sent reading) (name string, data []byte) {
 // changes.
 const maxPages = 16
 
-// openPages are the live pages of each caller. The newest one ends the oldest one: after
-// its network was lost, a page can look open for a quarter of an hour. The zero value is
-// ready for use.
+// openPages tracks the live pages of each caller. When a caller exceeds maxPages, the
+// oldest page is closed instead of refusing the new page: a dead connection can look open
+// for 15 minutes. The zero value is ready for use.
 type openPages struct {
 	mu   sync.Mutex
 	open map[string][]*livePage // oldest first
@@ -108,7 +108,7 @@ func (p *openPages) begin(ctx context.Context, caller string) (_ context.Context
 	}
 	p.open[caller] = append(p.open[caller], page)
 	for _, oldest := range p.open[caller][:max(0, len(p.open[caller])-maxPages)] {
-		oldest.end() // it removes itself
+		oldest.end() // the page's handler removes it from p.open
 	}
 	return ctx, func() {
 		cancel()

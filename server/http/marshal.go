@@ -29,7 +29,7 @@ func (marshaler) Marshal(v any) ([]byte, error) {
 		b, err := jsonform.Marshal(m)
 		return append(b, '\n'), err
 	}
-	// A stream's message comes as {"result": message}, on a line of its own.
+	// The gateway wraps each stream message as {"result": message}. Unwrap it.
 	if wrapped, ok := v.(map[string]any); ok {
 		if m, ok := wrapped["result"].(proto.Message); ok {
 			return jsonform.MarshalCompact(m)

@@ -26,13 +26,12 @@ type MemberMetrics struct {
 	Version string
 	// Sessions is how many agents are connected to this member.
 	Sessions int
-	// LeaderChanges counts changes of leadership in the last ten minutes. SlowestAnswer is
-	// the longest pause between two answers of another member in that time, while this one
-	// led.
+	// LeaderChanges counts leader changes in the last ten minutes. SlowestAnswer is the
+	// longest pause between two answers of a follower to this member in that time.
 	LeaderChanges int
 	SlowestAnswer time.Duration
-	// Identity and CertificateEnd are about this member's own certificate. Without one, the
-	// time is zero.
+	// Identity and CertificateEnd are the identity and expiry time of this member's
+	// certificate. CertificateEnd is zero if the member has no certificate.
 	Identity       string
 	CertificateEnd time.Time
 }
@@ -156,9 +155,8 @@ func flag(is bool) float64 {
 	return 0
 }
 
-// raftSeries returns the registry with the series of Raft's library. The library
-// supports only one for each process. So members that share a process, as in roster
-// dev, also share the registry.
+// raftSeries returns the registry with the Raft library's metrics. The library has one
+// global metrics sink, so members in the same process (roster dev) share the registry.
 var raftSeries = sync.OnceValue(func() *prometheus.Registry {
 	registry := prometheus.NewRegistry()
 	sink, err := raftsink.NewPrometheusSinkFrom(raftsink.PrometheusOpts{Registerer: registry})

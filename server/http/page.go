@@ -10,7 +10,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// pageFiles are the web page. They have no data of the cluster.
+// pageFiles are the static files of the web page. They contain no cluster data.
 //
 //go:embed page
 var pageFiles embed.FS
@@ -49,15 +49,15 @@ func routePage(mux *http.ServeMux, api grpc.ClientConnInterface, allow func(http
 	return nil
 }
 
-// withPolicy makes the browser refuse every script and style that is not a file of the
-// page. So text from a host can never become one.
+// withPolicy sets a Content Security Policy that allows only the page's own script and
+// style files. So text that a node reports can never run as a script.
 func withPolicy(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
 		header.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("Referrer-Policy", "no-referrer")
-		header.Set("Cache-Control", "no-cache") // a newer member has newer files
+		header.Set("Cache-Control", "no-cache") // the files change when the member is upgraded
 		next.ServeHTTP(w, r)
 	})
 }

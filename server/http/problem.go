@@ -17,8 +17,7 @@ import (
 type problemBody struct {
 	// Code is gRPC's code in lower case, for example `not_found`.
 	Code string `json:"code"`
-	// Reason is a word for programs, the same as on the gRPC port. docs/api.md lists
-	// all of them.
+	// Reason is the same machine-readable code as on the gRPC port. See docs/api.md.
 	Reason string `json:"reason"`
 	// Message is a sentence that says what is wrong and how to fix it.
 	Message string `json:"message"`
@@ -62,7 +61,7 @@ func snakeCase(code string) string {
 	return strings.ToLower(b.String())
 }
 
-// writeRoutingError answers a request that is for no existing call.
+// writeRoutingError answers a request that matches no API method.
 func writeRoutingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {
 	if code == http.StatusNotFound {
 		refuse(w, code, "not_found", "NO_SUCH_CALL", "there is no call "+r.URL.Path+": see /openapi.json")

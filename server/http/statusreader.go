@@ -17,19 +17,19 @@ import (
 const (
 	// liveInterval is the pause between two reads of the status.
 	liveInterval = 500 * time.Millisecond
-	// answerWithin bounds one read of the status, for the page and for metrics. While the
-	// members elect a leader, both should say so.
+	// answerWithin is the timeout for reading the status, for the page and for metrics. It
+	// is long enough for GetStatus to report that there is no leader.
 	answerWithin = 5 * time.Second
-	// liveEvents is the number of events that a page gets first.
+	// liveEvents is how many recent events a newly opened page receives.
 	liveEvents = 100
 )
 
-// statusReader reads the cluster's status for all open pages. The first page that needs a
-// new reading makes it, and the others wait for it. So many pages cost the members as much
-// as one, and nothing is read while none is open.
+// statusReader reads the cluster's status once for all open pages. The first page that
+// needs a new reading calls the API, and the other pages wait for the result. So the load
+// does not grow with the number of pages, and is zero while no page is open.
 type statusReader struct {
 	api  grpc.ClientConnInterface
-	turn chan struct{} // has a value while a page reads last
+	turn chan struct{} // a lock that protects last
 	last reading
 }
 
@@ -37,16 +37,16 @@ func newStatusReader(api grpc.ClientConnInterface) *statusReader {
 	return &statusReader{api: api, turn: make(chan struct{}, 1)}
 }
 
-// reading is what the API answered at one moment. It never changes.
+// reading is an immutable snapshot of the status and the recent events.
 type reading struct {
 	ended time.Time
 	err   error
-	// version is higher than that of the reading before if something has changed.
+	// version increases whenever the status or the events change.
 	version uint64
 	status  *v1.Status
-	json    json.RawMessage // of the status
+	json    json.RawMessage // status, encoded
 	events  []liveEvent     // newest first
-	// allowed are the calls that the page that asked may make.
+	// allowed are the API methods permitted to the caller who made this reading.
 	allowed []string
 }
 
@@ -81,15 +81,15 @@ func (r *statusReader) read(ctx context.Context) reading {
 		next = r.last
 	}
 	next.err, next.ended = err, time.Now()
-	// The other pages need no error that is only about this one: it was closed, or its
-	// caller has too many calls open.
+	// Do not share an error that concerns only this page: the page was closed, or its
+	// caller has too many open calls.
 	if ctx.Err() == nil && status.Code(err) != codes.ResourceExhausted {
 		r.last = next
 	}
 	return next
 }
 
-// next returns the reading after this one.
+// next calls the API and returns the reading that follows r.
 func (r reading) next(ctx context.Context, api grpc.ClientConnInterface) (reading, error) {
 	answer, err := v1.NewClusterServiceClient(api).GetStatus(ctx, &v1.GetStatusRequest{})
 	if err != nil {
@@ -98,12 +98,12 @@ func (r reading) next(ctx context.Context, api grpc.ClientConnInterface) (readin
 	before := r.status
 	r.status, r.allowed = answer.GetStatus(), answer.GetAllowedCalls()
 	if before.GetEpoch() != r.status.GetEpoch() {
-		r.events = nil // the cluster was restored, and counts from an older index
+		r.events = nil // after a restore, indexes may start again from a lower value
 	}
 	request := &v1.ListEventsRequest{AfterIndex: r.newest(), PageSize: liveEvents, Stale: true}
 	recent, err := v1.NewEventServiceClient(api).ListEvents(ctx, request)
 	if status.Code(err) == codes.OutOfRange && request.GetAfterIndex() != 0 {
-		r.events, request.AfterIndex = nil, 0 // some events after the last one are no longer kept
+		r.events, request.AfterIndex = nil, 0 // some unread events were deleted: start again
 		recent, err = v1.NewEventServiceClient(api).ListEvents(ctx, request)
 	}
 	if err != nil || len(recent.GetEvents()) == 0 && sameStatus(before, r.status) {

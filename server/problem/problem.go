@@ -1,6 +1,5 @@
-// Package problem builds the errors that a member returns over gRPC. Each has a code,
-// a sentence that says what to do, and a reason word for programs in
-// google.rpc.ErrorInfo.
+// Package problem builds the errors that a member returns over gRPC. Each error has a
+// gRPC code, a message that says what to do, and a Reason in google.rpc.ErrorInfo.
 //
 // The package must not know where errors come from. It has no state, and all its
 // functions are safe for concurrent use. Start reading at New.
@@ -18,7 +17,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 )
 
-// New returns an error for a caller, with a code, a reason word and a sentence.
+// New returns a gRPC error with the given code, reason and formatted message.
 func New(code codes.Code, reason Reason, format string, args ...any) error {
 	return build(code, string(reason), fmt.Sprintf(format, args...))
 }
@@ -28,23 +27,22 @@ func Invalid(format string, args ...any) error {
 	return New(codes.InvalidArgument, InvalidArgument, format, args...)
 }
 
-// FromRefusal returns the error for a command that the state machine refused. It
-// keeps the state machine's reason word. Without a refusal, it returns nil.
+// FromRefusal converts a refusal of the state machine to a gRPC error with the same
+// reason. It returns nil if r is nil.
 func FromRefusal(r *storev1.Refusal) error {
 	if r == nil {
 		return nil
 	}
 	code := codes.Code(r.GetCode())
 	if code == codes.OK || code > codes.Unauthenticated {
-		// With this code, the caller would take the refusal for a success, or would not
-		// know the code.
+		// The caller would take OK for a success, and would not understand an undefined code.
 		return build(codes.Internal, string(Internal),
 			fmt.Sprintf("a command was refused with code %d, which is none: %s", r.GetCode(), reasons.Text(r.GetReason())))
 	}
 	return build(code, r.GetReason().GetCode(), reasons.Text(r.GetReason()))
 }
 
-// Is reports whether an error has a reason word.
+// Is reports whether err has the given reason.
 func Is(err error, reason Reason) bool {
 	return err != nil && client.Reason(err) == string(reason)
 }
@@ -56,8 +54,7 @@ func build(code codes.Code, reason, sentence string) error {
 	}
 	detailed, err := s.WithDetails(&errdetails.ErrorInfo{Reason: reason, Domain: client.Domain})
 	if err != nil {
-		// This happens only with code OK, which is not an error. Show the mistake in
-		// the calling code.
+		// WithDetails fails only for codes.OK, which is a bug in the calling code.
 		return status.Error(codes.Internal, "an error was made with code OK: "+sentence)
 	}
 	return detailed.Err()

@@ -2,16 +2,16 @@ package problem
 
 import "roster/client"
 
-// Reason is a word for programs. The words are part of the API: new ones may be
-// added, but no word ever changes. docs/api.md lists them.
+// Reason is a machine-readable error code. Reasons are part of the API: new reasons may
+// be added, but existing reasons never change. docs/api.md lists them.
 type Reason string
 
-// These are the reasons that members return themselves. The state machine has its own
-// ones, see package fsm. If two of them mean the same, they have the same word.
+// These are the reasons for errors outside the state machine. Package fsm returns further
+// reasons. Both packages use the same string for the same meaning.
 const (
 	// NoLeader means that the members have no leader, and that nothing was done.
 	NoLeader Reason = client.NoLeader
-	// NotLeader means that the called member is not the leader. Only members get it.
+	// NotLeader means that the called member is not the leader, is stopping, or lags.
 	NotLeader Reason = "NOT_LEADER"
 	// NoQuorum means that the quorum is lost, or that the change would lose it.
 	NoQuorum Reason = "NO_QUORUM"
@@ -29,8 +29,7 @@ const (
 	Conflict Reason = "IMPOSSIBLE"
 	// Shortage means that the topology needs more nodes than are available now.
 	Shortage Reason = "SHORTAGE"
-	// NeedsAllowStop means that the change stops more than is allowed without a
-	// confirmation.
+	// NeedsAllowStop means that the change would stop services and needs --allow-stop.
 	NeedsAllowStop Reason = "NEEDS_ALLOW_STOP"
 	// NeedsAllowBelowFloor means that some service would be below its floor during the
 	// change.
@@ -46,7 +45,7 @@ const (
 	StaleBasis Reason = "STALE_BASIS"
 	// StalePlan means that the named plan is not proposed any more.
 	StalePlan Reason = "STALE_PLAN"
-	// NotAsked means that the policy does not ask the operator about such plans.
+	// NotAsked means that the plan cannot be approved or rejected, since its policy is off.
 	NotAsked Reason = "NOT_ASKED"
 	// RequestIDReused means that the request id was already used for another request.
 	RequestIDReused Reason = "REQUEST_ID_REUSED"
@@ -57,8 +56,8 @@ const (
 	WrongCluster Reason = "WRONG_CLUSTER"
 	// NoAuthority means that the cluster's certificates come from an external authority.
 	NoAuthority Reason = "NO_AUTHORITY"
-	// Replacing means that a replacement of the authority is in progress, or that there is
-	// none to go on with.
+	// Replacing means that a rotation of the authority cannot start because another is in
+	// progress, or cannot be advanced because none is in progress.
 	Replacing Reason = "REPLACING"
 	// Unauthenticated means that the caller's identity is not known.
 	Unauthenticated Reason = "UNAUTHENTICATED"

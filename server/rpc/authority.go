@@ -32,7 +32,7 @@ const (
 	maxTokenLifetime     = 365 * 24 * time.Hour
 )
 
-// readWithAuthority returns a fresh state, or an error if the cluster has no authority of its own.
+// readWithAuthority is like read, but fails if the cluster has no authority of its own.
 func (a *Authorities) readWithAuthority(ctx context.Context, stale bool) (*fsm.State, error) {
 	state, err := a.read(ctx, stale)
 	if err != nil || a.Signer != nil && state.Authorities() != nil {
@@ -46,8 +46,8 @@ func (a *Authorities) readWithAuthority(ctx context.Context, stale bool) (*fsm.S
 	return nil, errExternalAuthority
 }
 
-// CreateToken implements AuthorityService. The member never sees the secret of the
-// token, so it cannot be in a log.
+// CreateToken implements AuthorityService. The request contains only the hash of the
+// token's secret, so the secret cannot leak into a log.
 func (a *Authorities) CreateToken(ctx context.Context, r *v1.CreateTokenRequest) (*v1.CreateTokenResponse, error) {
 	if err := checkDuration("lifetime", r.GetLifetime(), maxTokenLifetime); err != nil {
 		return nil, err

@@ -22,8 +22,7 @@ const (
 	// maxConcurrentCalls is how many calls of Propose to one member may run at the same time.
 	// Further proposals wait, and share the next call.
 	maxConcurrentCalls = 4
-	// maxBatchBytes is how many bytes of envelopes share a call. A larger request gets its
-	// own call.
+	// maxBatchBytes is the maximum size of a batch. A larger proposal is sent alone.
 	maxBatchBytes = 1 << 20
 )
 
@@ -50,7 +49,7 @@ type pendingProposal struct {
 type proposalResult struct {
 	results []*storev1.Result
 	err     error
-	sent    bool // the leader may have seen it
+	sent    bool // the leader may have received the proposal
 }
 
 // Propose implements PeerServiceClient. A command for which the leader must make a
@@ -132,8 +131,7 @@ func (c *batchingClient) sendBatch(batch []*pendingProposal) {
 	for _, p := range batch {
 		envelopes = append(envelopes, p.envelopes...)
 	}
-	// This context belongs to no caller. If one caller gives up, the others still get
-	// their results.
+	// Do not use a caller's context: its cancellation would fail the whole batch.
 	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	defer cancel()
 	attempt, sent := client.Attempt(ctx)

@@ -23,16 +23,16 @@ import (
 type Certificates struct {
 	v1.UnimplementedCertificateServiceServer
 	Member
-	// attempts limits how often a source may try tokens that this member would refuse.
-	// sourceEvents limits the events about refusals of one source. allEvents limits them for
-	// all sources together, since an attacker may have many addresses.
+	// These limiters apply to refused tokens. attempts limits the attempts per source
+	// address, and sourceEvents the recorded events per source address. allEvents limits
+	// the events of all sources together, since an attacker may have many addresses.
 	attempts, sourceEvents, allEvents *loglimit.Limiter
 }
 
-// refusedEvery is how often one source may try a token that this member would refuse.
+// refusedEvery is the minimum time between two attempts with a bad token from one source.
 const refusedEvery = time.Second
 
-// refusalEventEvery is the least time between two events about refused tokens of this member.
+// refusalEventEvery is the minimum time between two events about refused tokens.
 const refusalEventEvery = 10 * time.Second
 
 func newCertificates(m Member) *Certificates {
@@ -41,8 +41,8 @@ func newCertificates(m Member) *Certificates {
 	}
 }
 
-// Join implements CertificateService. The caller has no certificate. Only the token says
-// that it may join.
+// Join implements CertificateService. The caller has no certificate yet, and
+// authenticates with the join token.
 func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinResponse, error) {
 	if err := requireRequestID(r.GetRequestId()); err != nil {
 		return nil, err
@@ -81,8 +81,8 @@ func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinRes
 	return response, nil
 }
 
-// usedAt returns when the entry with an index used a token. A caller may repeat its request
-// after its certificate was revoked, and the use is not counted again.
+// usedAt returns the time of the log entry that used a token. A repeated Join gets the
+// time of the first attempt, so repeating a request cannot bypass a later revocation.
 func (c *Certificates) usedAt(ctx context.Context, index uint64) (time.Time, error) {
 	if err := c.Leader.raft.WaitApplied(ctx, index); err != nil {
 		return time.Time{}, toStatus(err)
@@ -94,8 +94,8 @@ func (c *Certificates) usedAt(ctx context.Context, index uint64) (time.Time, err
 	return events[0].GetTime().AsTime(), nil
 }
 
-// useToken counts one use of the token, or refuses it. It returns the index of the entry
-// with the use. An attacker may try any number of tokens, and must not fill the log with them.
+// useToken records one use of the token and returns the index of that log entry. It
+// refuses an unknown token without proposing UseToken, so guesses cannot fill the log.
 func (c *Certificates) useToken(ctx context.Context, r *v1.JoinRequest) (index uint64, err error) {
 	hash, source := identity.HashSecret(r.GetSecret()), auth.SourceOf(ctx)
 	refused := func() *storev1.Refusal {
@@ -135,7 +135,7 @@ func (c *Certificates) recordRefusal(ctx context.Context, reason *v1.Reason, sou
 		return
 	}
 	if !c.allEvents.Allow("", time.Now()) {
-		c.sourceEvents.Forget(source) // a later one is recorded
+		c.sourceEvents.Forget(source) // not recorded, so it must not count against the source
 		return
 	}
 	_, err := c.Leader.Propose(ctx, "", "", fsm.Command(&storev1.NoteTokenRefused{
@@ -173,8 +173,8 @@ func (c *Certificates) sign(ctx context.Context, r authority.Request) (*v1.Certi
 	return certificate, nil
 }
 
-// ExportAuthority implements CertificateService. The event is written first, so that no
-// file exists without it.
+// ExportAuthority implements CertificateService. It writes the audit event first, so that
+// every export is recorded.
 func (c *Certificates) ExportAuthority(ctx context.Context, r *v1.ExportAuthorityRequest) (*v1.ExportAuthorityResponse, error) {
 	if c.Signer == nil {
 		return nil, errExternalAuthority
@@ -189,8 +189,8 @@ func (c *Certificates) ExportAuthority(ctx context.Context, r *v1.ExportAuthorit
 	return &v1.ExportAuthorityResponse{File: file}, toStatus(err)
 }
 
-// CreateUser implements CertificateService. The event is written first: no certificate
-// exists without one.
+// CreateUser implements CertificateService. It writes the audit event first, so that
+// every user certificate is recorded.
 func (c *Certificates) CreateUser(ctx context.Context, r *v1.CreateUserRequest) (*v1.CreateUserResponse, error) {
 	state := c.Machine.State()
 	who := identity.Identity{Cluster: state.Cluster().GetName(), Role: identity.Role(r.GetRole()), Name: r.GetName()}

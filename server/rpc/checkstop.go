@@ -55,7 +55,7 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	for _, m := range stopping {
 		answer.Members = append(answer.Members, cmp.Or(m.GetName(), m.GetId()))
 	}
-	// If there are reasons against the stop, the answer has only those.
+	// against are objections to the stop. known are notes, shown only without objections.
 	var against, known []*v1.Reason
 	add := func(ok bool, why ...*v1.Reason) {
 		if ok {
@@ -82,9 +82,9 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	return answer, nil
 }
 
-// remainingSessions returns the sessions that a stop of nodes would cut, and those that it
-// must wait for. It must wait for messages that are stored only on a node's own disk,
-// and for sessions of services that are draining.
+// remainingSessions describes the work that is still on the nodes. left blocks a stop:
+// messages that are queued only on the node's disk, and sessions of draining services.
+// cut does not block a stop: the other sessions, which would be disconnected.
 func remainingSessions(state *fsm.State, nodes []string) (cut, left []*v1.Reason) {
 	for _, id := range slices.Compact(slices.SortedFunc(slices.Values(nodes), placement.Compare)) {
 		n := state.Node(id)
@@ -99,8 +99,8 @@ func remainingSessions(state *fsm.State, nodes []string) (cut, left []*v1.Reason
 	return cut, left
 }
 
-// quorumWithout reports whether the other members still have a quorum: more than half
-// of all voters must answer. The reason has the details. It is nil if no voter stops.
+// quorumWithout reports whether a majority of all voters is still available after the
+// given members stop. why explains the result, and is nil if no voter stops.
 func (n *Nodes) quorumWithout(ctx context.Context, state *fsm.State, stopping []*v1.Member) (why *v1.Reason, ok bool) {
 	voters := n.Members.voters()
 	left := slices.Clone(voters)

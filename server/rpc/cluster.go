@@ -112,7 +112,7 @@ func (c *Cluster) SnapshotMember(ctx context.Context, _ *v1.SnapshotMemberReques
 	return &v1.SnapshotMemberResponse{Index: index, SizeBytes: uint64(size)}, nil
 }
 
-// PaceOf returns what a member measured about its group lately.
+// PaceOf returns a member's recent measurements of leader changes and response times.
 func PaceOf(raft *raftnode.Node) status.Pace {
 	changes, slowest := raft.Pace()
 	return status.Pace{Changes: changes, Window: raftnode.StabilityWindow, Slowest: slowest, Flags: raftnode.FittingProfile(slowest)}
@@ -122,8 +122,8 @@ func PaceOf(raft *raftnode.Node) status.Pace {
 // clients accept far larger messages.
 const chunkSize = 256 << 10
 
-// SaveSnapshot implements ClusterService. It sends the state at the beginning of the
-// call, however long that takes. Writes do not wait for it.
+// SaveSnapshot implements ClusterService. It streams the state as it was at the start of
+// the call. A slow download does not block writes.
 func (c *Cluster) SaveSnapshot(r *v1.SaveSnapshotRequest, stream v1.ClusterService_SaveSnapshotServer) error {
 	ctx := stream.Context()
 	// A member that has just started has nothing worth saving yet.
@@ -133,7 +133,7 @@ func (c *Cluster) SaveSnapshot(r *v1.SaveSnapshotRequest, stream v1.ClusterServi
 	if _, err := c.read(ctx, r.GetStale()); err != nil {
 		return err
 	}
-	// An event records each snapshot. Only a stale snapshot without a leader has none.
+	// Write an audit event. A stale snapshot is allowed without it if there is no leader.
 	access := &storev1.NoteAccess{Kind: fsm.EventSnapshotSaved, Address: auth.SourceOf(ctx)}
 	if _, err := c.Leader.writeOnce(ctx, access); err != nil && !(r.GetStale() && grpcstatus.Code(err) == codes.Unavailable) {
 		return err
@@ -147,12 +147,12 @@ func (c *Cluster) SaveSnapshot(r *v1.SaveSnapshotRequest, stream v1.ClusterServi
 // chunkWriter is an io.Writer that sends the written bytes in messages.
 type chunkWriter struct {
 	stream grpc.ServerStreamingServer[v1.SaveSnapshotResponse]
-	index  uint64 // only the first message has it
+	index  uint64 // sent only in the first message
 }
 
 func (p *chunkWriter) Write(b []byte) (written int, err error) {
 	for data := range slices.Chunk(b, chunkSize) {
-		// Send does not need data any more when it returns.
+		// Send does not keep data after it returns, so no copy is needed.
 		if err := p.stream.Send(&v1.SaveSnapshotResponse{Data: data, Index: p.index}); err != nil {
 			return written, err
 		}

@@ -64,8 +64,8 @@ func (c *Cluster) contacts(ctx context.Context, leader string) (map[string]statu
 	return contacts, conflicts
 }
 
-// contactsOf asks the leader. If the leader does not answer quickly, the result is
-// empty: a status must not wait for it.
+// contactsOf asks the leader for its contacts and conflicts. It returns nil after
+// answersWithin, so that a slow leader does not delay the status.
 func (c *Cluster) contactsOf(ctx context.Context, leader string) (map[string]status.Contact, []*peerv1.Conflict) {
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
@@ -96,8 +96,8 @@ func (c *Cluster) ownContacts() map[string]status.Contact {
 	return nil
 }
 
-// reached returns which members answer this one while there is no leader. If the
-// address of a member is not known yet, its answers to vote requests count.
+// reached returns which members answer this member. It is used while there is no leader.
+// Members that have no record yet are judged by their answers to Raft vote requests.
 func (c *Cluster) reached(ctx context.Context) map[string]status.Contact {
 	var known []string
 	for _, m := range c.Machine.State().Members() {
@@ -130,8 +130,8 @@ func (c *Cluster) unrecorded() (out []*v1.Member) {
 const (
 	// answersWithin is how long a running member may take to answer.
 	answersWithin = time.Second
-	// appliesWithin is how long a member may take to apply the entries that were committed
-	// when it is asked. A healthy member needs a few milliseconds.
+	// appliesWithin is how long WaitApplied waits for the requested entry. A healthy member
+	// needs a few milliseconds.
 	appliesWithin = 700 * time.Millisecond
 )
 

@@ -40,7 +40,7 @@ func (e *Events) ListEvents(ctx context.Context, r *v1.ListEventsRequest) (*v1.L
 	newestFirst := func(e *v1.Event) string {
 		return fmt.Sprintf("%020d %010d", math.MaxUint64-e.GetIndex(), math.MaxUint32-e.GetOrdinal())
 	}
-	// Read one more than a page has, to know whether there is another page.
+	// Read one extra event to find out whether there is another page.
 	events, oldest, err := state.LastEvents(r.GetAfterIndex(), eventsAtOnce+1, func(e *v1.Event) bool {
 		return matches(e, r.GetNode(), r.GetKind()) && (r.GetService() == "" || e.GetService() == r.GetService()) &&
 			(r.GetStartTime() == nil || !e.GetTime().AsTime().Before(r.GetStartTime().AsTime())) && newestFirst(e) > last
@@ -111,10 +111,10 @@ func (e *Events) WatchEvents(r *v1.WatchEventsRequest, stream v1.EventService_Wa
 	}
 }
 
-// eventParts splits events into messages of a bounded size. It splits between log
-// entries, and within an entry only if the entry is far too large, for example when a
-// big site goes silent. The index of a message says up to which entry a watcher has
-// everything. So a watcher that stops within an entry gets all of that entry again.
+// eventParts splits events into messages of limited size. The events of one log entry
+// stay together unless they exceed largestPage, for example when a big site goes silent.
+// A message's Index is the last entry that was sent completely. So a watcher that
+// disconnects in the middle of an entry receives the whole entry again.
 func eventParts(events []*v1.Event, upTo uint64) (parts []*v1.WatchEventsResponse) {
 	size, from := 0, 0
 	for i, e := range events {

@@ -51,8 +51,7 @@ func (g *Freezes) CreateFreeze(ctx context.Context, r *v1.CreateFreezeRequest) (
 		return nil, err
 	}
 	answer := &v1.CreateFreezeResponse{Index: result.GetIndex()}
-	// Return the freeze as it was recorded, with its start and its end by the leader's
-	// time.
+	// Return the stored freeze, whose start and end times come from the leader's clock.
 	if err := g.Leader.Fresh(ctx); err == nil {
 		answer.Freeze = findBy(g.Machine.State().Freezes(), (*v1.Freeze).GetId, id)
 	}

@@ -28,9 +28,9 @@ const timeHeader = "roster-time"
 // shows.
 const clusterHeader = "roster-cluster"
 
-// interceptor wraps every call that the guard accepted. It sets the headers, recovers from
-// panics, and adds the text to reasons. Reasons are stored without text. The member adds
-// it, so that every client shows the same sentence.
+// interceptor wraps every call that auth.Guard accepted. It sets the headers, recovers
+// from panics, and fills in the text of reasons. Reasons are stored without text. The
+// member renders the text, so that every client shows the same sentence.
 type interceptor struct {
 	machine *fsm.Machine
 	log     *slog.Logger
@@ -65,10 +65,9 @@ func (i interceptor) headers() metadata.MD {
 // finish returns the error of a call. It logs only faults of the server. Callers learn about
 // their own mistakes from the answer.
 //
-// If a request makes a handler panic, the member must continue. Otherwise the caller
-// would repeat the request, and stop the next member too. The state stays correct,
-// since handlers change it only through the log. A panic while an entry is applied
-// still stops the member.
+// A panic in a handler must not crash the member. The client would retry on the next
+// member and crash that member too. Recovering is safe, since handlers change the state
+// only through the Raft log. A panic in the state machine still stops the member.
 func (i interceptor) finish(ctx context.Context, method string, panicked any, err error) error {
 	if panicked != nil {
 		i.log.Error("a handler panicked", "method", method, "panic", panicked, "stack", string(debug.Stack()))
@@ -93,8 +92,8 @@ func (s textSender) SendMsg(m any) error {
 	return s.ServerStream.SendMsg(m)
 }
 
-// isPublicAPI reports whether a method belongs to the public API. Members and agents
-// do not show reasons to anyone.
+// isPublicAPI reports whether a method is meant for users. Only their responses need the
+// text of reasons: members and agents do not display reasons.
 func isPublicAPI(method string) bool {
 	return strings.HasPrefix(method, "/roster.v1.") && !strings.HasPrefix(method, "/"+v1.AgentService_ServiceDesc.ServiceName+"/")
 }

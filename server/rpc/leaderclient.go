@@ -55,7 +55,7 @@ func (l *LeaderClient) write(ctx context.Context, requestID string, command prot
 	return Accepted(l.Propose(ctx, auth.Caller(ctx).URI(), requestID, fsm.Command(command)))
 }
 
-// writeOnce proposes a command of the caller that has no request id.
+// writeOnce is like write without a request id. It does not retry an unknown outcome.
 func (l *LeaderClient) writeOnce(ctx context.Context, command proto.Message) (*storev1.Result, error) {
 	return Accepted(l.Propose(ctx, auth.Caller(ctx).URI(), "", fsm.Command(command)))
 }
@@ -96,8 +96,8 @@ func (l *LeaderClient) ProposeAll(ctx context.Context, envelopes []*storev1.Enve
 	return results, nil
 }
 
-// maxPlanAttempts is how often the leader plans a command at most. It must plan again if
-// the topology or the node has changed meanwhile.
+// maxPlanAttempts limits how many times the leader plans one command. The leader plans
+// again if the topology or the node changed during planning.
 const maxPlanAttempts = 5
 
 // ProposeHere writes commands on this member, which must be the leader. If a command
@@ -121,8 +121,8 @@ func needPlan(envelopes []*storev1.Envelope) bool {
 	return slices.ContainsFunc(envelopes, func(e *storev1.Envelope) bool { return consent.Needed(e.GetCommand()) })
 }
 
-// planAndPropose plans a command and proposes it. The plan is based on a state that has every
-// write that was acknowledged before.
+// planAndPropose runs consent.Check on a linearizable read of the state, and proposes the
+// command if the check passes.
 func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope) (*storev1.Result, error) {
 	for try := 1; ; try++ {
 		index, _, err := l.raft.ReadIndex(ctx)
@@ -185,8 +185,8 @@ func (l *LeaderClient) HasLeader() bool {
 	return ok
 }
 
-// Local writes only on this member. If a leader decided something and then lost the
-// leadership, the next leader must not write it.
+// Local proposes commands without forwarding them. So the decisions of a member that has
+// lost leadership are never sent to the next leader.
 type Local struct{ Raft *raftnode.Node }
 
 // Propose writes one command. It fails if this member is not the leader.
@@ -202,5 +202,5 @@ func single(results []*storev1.Result, err error) (*storev1.Result, error) {
 	return results[0], nil
 }
 
-// timeOf returns the current time, but never a time before the last one that a leader wrote.
+// timeOf returns the current time, or the time of the state if that is later.
 func timeOf(state *fsm.State) time.Time { return state.Later(time.Now()) }

@@ -9,19 +9,19 @@ import (
 	"roster/server/problem"
 )
 
-// largestPage limits the items of one answer, in bytes. Standard gRPC clients refuse
-// answers of more than 4 MiB, and the texts of reasons are added later.
+// largestPage is the maximum size of a page, in bytes. It leaves room for the texts of
+// reasons, which are added later: by default, gRPC clients accept at most 4 MiB.
 const largestPage = 1 << 20
 
-// listRequest is a request of a list in pages.
+// listRequest is a paginated request.
 type listRequest interface {
 	GetPageSize() int32
 	GetPageToken() string
 }
 
-// pageOf returns the page of a list that a request asks for, and the token of the
-// next one. The items are sorted by key. A token names the last item that was
-// sent, so that no item is left out or sent twice when others come and go.
+// pageOf returns the requested page of items, and the token for the next page. items must
+// be sorted by key. The token holds the key of the last item sent, so insertions and
+// deletions between two requests do not skip or repeat other items.
 func pageOf[T proto.Message](items []T, key func(T) string, r listRequest) (page []T, next string, err error) {
 	last, err := lastSent(r)
 	if err != nil {

@@ -20,14 +20,13 @@ type Member struct {
 	Peers   *Peers
 	Hub     *session.Hub
 	Peer    *Peer
-	// WithTimings returns a topology with the shorter timings of roster dev. Nil: there are
-	// none.
+	// WithTimings applies the shorter timings of roster dev to a topology. It may be nil.
 	WithTimings func(*v1.Topology) *v1.Topology
 	// Survival returns what is known about the losses that a state would survive.
 	Survival func(*fsm.State) *v1.Survival
 	// Queries is the queue for what-if queries. All servers of a member share it.
 	Queries *QueryQueue
-	// Signer issues certificates. Nil: the cluster's authority is external.
+	// Signer issues certificates. It is nil if the cluster's authority is external.
 	Signer *authority.Signer
 }
 

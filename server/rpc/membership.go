@@ -29,7 +29,7 @@ func (c *Cluster) JoinMember(ctx context.Context, r *v1.JoinMemberRequest) (*v1.
 	if m.GetId() == "" {
 		return nil, problem.Invalid("a member that joins names its id")
 	}
-	// A member's certificate can add this member only. An admin can add any.
+	// A caller with a member certificate may add only itself. An admin may add any member.
 	if auth.Caller(ctx).Role == identity.Member {
 		recorded := c.Machine.State().Member(m.GetId()).GetName()
 		for _, name := range []string{m.GetName(), cmp.Or(recorded, m.GetName())} {
@@ -68,9 +68,9 @@ func (c *Cluster) RemoveMember(ctx context.Context, r *v1.RemoveMemberRequest) (
 	return &v1.RemoveMemberResponse{Index: result.GetIndex()}, err
 }
 
-// keepsQuorum returns an error if the voters that remain do not have a majority that
-// answers. Raft counts only those voters as soon as the change begins. Without a
-// majority it could not even finish the change.
+// keepsQuorum returns an error unless a majority of the remaining voters is available.
+// Raft uses the new configuration as soon as the removal begins. Without that majority,
+// Raft could not even commit the removal.
 func (c *Cluster) keepsQuorum(ctx context.Context, leaving string) error {
 	voters := c.voters()
 	if !slices.Contains(voters, leaving) {
@@ -85,7 +85,7 @@ func (c *Cluster) keepsQuorum(ctx context.Context, leaving string) error {
 	fix := "Bring them back, or remove those first"
 	for _, id := range missing {
 		if id == leaving {
-			fix = "Bring them back" // removing one of them first would be refused, too
+			fix = "Bring them back" // removing another unavailable voter would be refused too
 			continue
 		}
 		silent = append(silent, cmp.Or(c.Machine.State().Member(id).GetName(), id))
@@ -130,7 +130,7 @@ func (c *Cluster) TransferLeadership(ctx context.Context, r *v1.TransferLeadersh
 
 // change makes a change of membership on the leader.
 func (c *Cluster) change(ctx context.Context, r *peerv1.MembershipRequest) error {
-	policy := repeatable // adding and removing twice is the same as once
+	policy := repeatable // adding and removing are idempotent
 	if _, ok := r.GetChange().(*peerv1.MembershipRequest_Transfer); ok {
 		policy = once
 	}
@@ -143,8 +143,8 @@ func (c *Cluster) change(ctx context.Context, r *peerv1.MembershipRequest) error
 	}))
 }
 
-// changeHere makes a change of membership on this member, which must be the leader. A
-// change may come twice. The second one does nothing.
+// changeHere changes the membership on this member, which must be the leader. Adding and
+// removing are idempotent.
 func changeHere(ctx context.Context, raft *raftnode.Node, r *peerv1.MembershipRequest) error {
 	switch change := r.GetChange().(type) {
 	case *peerv1.MembershipRequest_Add:
@@ -184,8 +184,8 @@ func (c *Cluster) Retire(ctx context.Context, caller, requestID, id string) (*st
 			return nil, err
 		}
 	}
-	// If there is neither a record nor a vote, the state machine knows whether the
-	// same request removed them earlier.
+	// If the member is already gone, only propose the command. For a repeated request, the
+	// state machine returns the stored result.
 	inGroup := slices.ContainsFunc(c.Raft.Servers(), func(s raftnode.Server) bool { return s.ID == id })
 	if inGroup || c.Machine.State().Member(id) != nil {
 		if err := c.keepsQuorum(ctx, id); err != nil {

@@ -30,8 +30,7 @@ type Peer struct {
 	Peers  *Peers
 	// Table records which members can reach which others.
 	Table *reach.Table
-	// Recheck closes the connections of revoked certificates. Nil: there are no
-	// certificates.
+	// Recheck closes the connections of revoked certificates. It may be nil.
 	Recheck func()
 
 	mu       sync.Mutex
@@ -39,15 +38,14 @@ type Peer struct {
 	lost     <-chan struct{}
 }
 
-// Lead lets other members report to view which agents they hear, until lost is
-// closed.
+// Lead makes Relay accept session reports and store them in view, until lost is closed.
 func (p *Peer) Lead(view *session.Liveness, lost <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.liveness, p.lost = view, lost
 }
 
-// Follow stops what Lead began.
+// Follow makes Relay refuse new streams, since this member no longer leads.
 func (p *Peer) Follow() { p.Lead(nil, nil) }
 
 // Propose implements PeerService.
@@ -85,8 +83,8 @@ func (p *Peer) Membership(ctx context.Context, r *peerv1.MembershipRequest) (*pe
 	return &peerv1.MembershipResponse{}, nil
 }
 
-// Promote implements PeerService. A member has caught up if it has applied what the
-// leader had committed at the time of the call.
+// Promote implements PeerService. It gives a member its vote if the member is at most
+// promoteWithin entries behind the leader's commit index.
 func (p *Peer) Promote(ctx context.Context, r *peerv1.PromoteRequest) (*peerv1.PromoteResponse, error) {
 	commit, _, err := p.Raft.ReadIndex(ctx)
 	if err != nil {
@@ -112,7 +110,7 @@ const promoteWithin = 64
 
 func caughtUp(applied, commit uint64) bool { return applied+promoteWithin >= commit }
 
-// ownReports refuses reports in the name of another member than the caller.
+// ownReports is a relay stream that fails if the caller claims to be another member.
 type ownReports struct {
 	peerv1.PeerService_RelayServer
 	peer *Peer
@@ -149,8 +147,8 @@ func (p *Peer) Relay(stream peerv1.PeerService_RelayServer) error {
 	}
 }
 
-// HashState implements PeerService. It waits until the member has applied the entry.
-// It computes the hash itself, so that Apply does not wait for it.
+// HashState implements PeerService. It waits until this member has applied the entry. The
+// hash is computed here instead of in Apply, where it would delay later entries.
 func (p *Peer) HashState(ctx context.Context, r *peerv1.HashStateRequest) (*peerv1.HashStateResponse, error) {
 	if err := p.Raft.WaitApplied(ctx, r.GetIndex()); err != nil {
 		return nil, toStatus(err)
@@ -162,12 +160,12 @@ func (p *Peer) HashState(ctx context.Context, r *peerv1.HashStateRequest) (*peer
 	return &peerv1.HashStateResponse{Hash: state.Hash()}, nil
 }
 
-// requireCurrentMember returns an error if the caller's certificate belongs to a member
-// that the cluster does not have.
+// requireCurrentMember returns an error if the caller has a member certificate but no
+// member record, for example because it was removed.
 func (p *Peer) requireCurrentMember(ctx context.Context) error {
 	who := auth.Caller(ctx)
 	if who.Role != identity.Member || p.recordOf(who.Name) != nil {
-		return nil // other roles come this far only without certificates
+		return nil // with certificates, package auth has already refused other roles
 	}
 	// The record may be in the log, and not applied here yet.
 	if err := p.Leader.Fresh(ctx); err != nil {
@@ -183,9 +181,9 @@ func (p *Peer) recordOf(name string) *v1.Member {
 	return findBy(p.Leader.machine.State().Members(), (*v1.Member).GetName, name)
 }
 
-// checkForwarded returns an error if the caller forwards a change of another member's
-// record. Only an admin, or the new member itself, may add a record. After that, only
-// the member itself may change it: its own certificate must answer at the new address.
+// checkForwarded keeps a member from forging the record of another voter. A forwarded
+// PutMember must not rename that voter. Other changes are accepted only if the voter
+// answers with its own certificate at the address in the new record.
 func (p *Peer) checkForwarded(ctx context.Context, envelopes []*storev1.Envelope) error {
 	who := auth.Caller(ctx)
 	if who.Role != identity.Member {

@@ -23,7 +23,7 @@ import (
 // Peers keeps one connection to each other member's API address.
 type Peers struct {
 	tls *tls.Config // nil: no encryption, loopback only
-	// Dial replaces the network. It must be set before the first use.
+	// Dial replaces TCP in tests. It must be set before the first call of Client.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 
 	mu      sync.Mutex
@@ -59,8 +59,7 @@ func (p *Peers) connect(address string) (*batchingClient, error) {
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(creds),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second, PermitWithoutStream: true}),
-		// If a member comes back, this one must reach it before an election timeout
-		// ends.
+		// Keep the backoff short, to reach a restarted member within an election timeout.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 			MinConnectTimeout: 2 * time.Second,

@@ -83,9 +83,8 @@ func (p *Plans) RejectPlan(ctx context.Context, r *v1.RejectPlanRequest) (*v1.Re
 	return &v1.RejectPlanResponse{Index: index}, err
 }
 
-// decide records an operator's decision about a plan. It returns an error if that
-// plan is not proposed any more, since the operator has seen other moves than those
-// that would be made now.
+// decide records an operator's approval or rejection of a plan. It fails if the plan is
+// no longer proposed, because Roster would now make moves that the operator has not seen.
 func (p *Plans) decide(ctx context.Context, requestID, id, reason string, rejected bool) (uint64, error) {
 	if err := requireID("plan", id); err != nil {
 		return 0, err
@@ -125,9 +124,9 @@ func (p *Plans) decide(ctx context.Context, requestID, id, reason string, reject
 	return result.GetIndex(), err
 }
 
-// decided reports whether the same request has already decided on the plan, and at
-// which index. The command cannot be built again from a later state, since another
-// plan is proposed after this one was carried out.
+// decided reports whether this request was already executed, and at which index. A retry
+// cannot simply propose the same command again: the command contains the plan's moves,
+// and the plan no longer exists after it was carried out.
 func decided(state *fsm.State, caller, requestID, id string, rejected bool) (index uint64, ok bool) {
 	result := state.StoredResult(caller, requestID)
 	if result == nil || result.GetRefusal() != nil {

@@ -11,9 +11,8 @@ import (
 const (
 	// maxQueries is how many what-if queries may wait or run.
 	maxQueries = 8
-	// maxPlans is how many plans may wait or run. A plan takes far less time than a
-	// what-if query, and operators' changes wait for plans. This bound only stops callers
-	// that never stop asking.
+	// maxPlans is how many plans may wait or run. It is high because plans are fast, and
+	// operators' writes need them. It only protects against a flood of requests.
 	maxPlans = 64
 )
 
@@ -28,13 +27,13 @@ type QueryQueue struct {
 // NewQueryQueue returns the queue for what-if queries.
 func NewQueryQueue() *QueryQueue { return queryQueue(maxQueries) }
 
-// queryQueue returns an empty queue for a number of queries.
+// queryQueue returns an empty queue with the given capacity.
 func queryQueue(most int) *QueryQueue {
 	return &QueryQueue{running: make(chan struct{}, 1), admitted: make(chan struct{}, most)}
 }
 
-// runQueued runs a query when its turn comes. If the caller gives up, the next query
-// starts only after the current one has ended.
+// runQueued waits for its turn and then runs work. If ctx ends, runQueued returns at
+// once. Work that has started continues, and blocks the queue until it finishes.
 func runQueued[T any](ctx context.Context, d *QueryQueue, work func() (T, error)) (T, error) {
 	type outcome struct {
 		answer   T
@@ -57,7 +56,7 @@ func runQueued[T any](ctx context.Context, d *QueryQueue, work func() (T, error)
 	go func() {
 		var o outcome
 		defer func() {
-			o.panicked = recover() // raised again in the caller; here it would stop the member
+			o.panicked = recover() // re-raised below; in this goroutine it would crash the member
 			<-d.running
 			<-d.admitted
 			done <- o

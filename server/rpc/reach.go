@@ -139,7 +139,7 @@ func (p *Peer) Announce(ctx context.Context, r *peerv1.AnnounceRequest) (*peerv1
 	return &peerv1.AnnounceResponse{}, err
 }
 
-// ownRecord returns the record of a member that calls about itself.
+// ownRecord returns a member's record, and an error if the caller is not that member.
 func (p *Peer) ownRecord(ctx context.Context, member string) (*v1.Member, error) {
 	record := p.Leader.machine.State().Member(member)
 	if record == nil {
@@ -148,7 +148,7 @@ func (p *Peer) ownRecord(ctx context.Context, member string) (*v1.Member, error)
 	return record, auth.CheckMember(ctx, record.GetName())
 }
 
-// runs reports whether this member can reach another one at its API address.
+// runs reports whether this member can reach the given member at its API address.
 func (c *Cluster) runs(member string) bool {
 	return c.Peer.Table.Reached(member, []string{c.Self}, time.Now())
 }

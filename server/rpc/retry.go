@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// leaderTimeout is how long a member may have no leader before writes and linearizable
-	// reads fail. Elections on one site take less time. Later calls fail at once.
+	// leaderTimeout is how long writes and linearizable reads wait for a leader. An
+	// election within one site is faster. Once a member has had no leader for this long,
+	// new calls fail immediately.
 	leaderTimeout = 1500 * time.Millisecond
-	// oldLeaderGrace is the shortest time that a call to the leader gets after another member
-	// became leader. The old leader may have the answer ready.
+	// oldLeaderGrace is how long a call must have run before a leader change cancels it.
+	// The old leader may be about to answer.
 	oldLeaderGrace = 500 * time.Millisecond
-	// writeTimeout is how long a write that was sent may take. A leader whose
-	// disk hangs stops itself sooner.
+	// writeTimeout is the timeout of a write, including retries. A leader whose disk hangs
+	// shuts down before this timeout.
 	writeTimeout = 30 * time.Second
-	// retryPause is the pause before the next search for the leader, if no change of
-	// the leader was reported.
+	// retryPause is the pause between two attempts. A leader change ends the pause early.
 	retryPause = 20 * time.Millisecond
 )
 

@@ -2,12 +2,11 @@
 // and reads, sends both to the leader, and maps errors to gRPC codes. The guard in
 // package auth checks each caller first.
 //
-// The package must not decide placements, or whether a node is alive. Its only own
-// state is the connections to other members.
+// The package must not decide placements, or whether a node is alive. It owns the
+// connections to other members, but no cluster state.
 //
-// Start reading at NewServer and Register. Each service has a file with its name. Every
-// write of a service goes through LeaderClient.ProposeAll. Everything exported is safe for
-// concurrent use.
+// Start reading at NewServer and Register. Each service has its own file. All writes go
+// through LeaderClient.ProposeAll. Everything exported is safe for concurrent use.
 package rpc
 
 import (
@@ -124,9 +123,9 @@ func (h healthServer) Check(ctx context.Context, r *healthv1.HealthCheckRequest)
 	return h.Server.Check(ctx, r)
 }
 
-// knownFields drops the fields of requests that this build does not know. Apply would
-// ignore them, but the log and the state would keep them. A caller could store
-// megabytes there, which no limit counts.
+// knownFields is a codec that discards unknown protobuf fields in requests. Otherwise the
+// Raft log and the state would keep those fields, and a caller could use them to store
+// megabytes and bypass the size limits.
 type knownFields struct{ encoding.CodecV2 }
 
 // Unmarshal implements encoding.CodecV2.

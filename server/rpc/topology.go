@@ -126,8 +126,8 @@ func (t *Topology) RollbackTopology(ctx context.Context, r *v1.RollbackTopologyR
 		RollbackTo: r.GetRevision(), ExpectedRevision: r.ExpectedRevision,
 		AllowStop: r.GetAllowStop(), AllowShortage: r.GetAllowShortage(), AllowBelowFloor: r.GetAllowBelowFloor(),
 	}
-	// If the revision is not stored any more, the state machine decides. It may have
-	// been stored when the same request was executed for the first time.
+	// A missing revision is not an error here. The request may be a retry of a rollback
+	// that succeeded before the revision was deleted, so the state machine decides.
 	if kept := t.Machine.State().Revision(r.GetRevision()); kept != nil {
 		var err error
 		if command.Basis, err = basisIndex(r.GetBasis(), kept.GetTopology()); err != nil {

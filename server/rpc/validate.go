@@ -41,7 +41,7 @@ func requireReason(reason, example string) error {
 	return nil
 }
 
-// checkDuration returns an error if a request has a duration that is not from 1 s to most.
+// checkDuration returns an error if d is set and is outside the range [1s, most].
 func checkDuration(field string, d *durationpb.Duration, most time.Duration) error {
 	if d != nil && (d.CheckValid() != nil || d.AsDuration() < time.Second || d.AsDuration() > most) {
 		return problem.Invalid("%s is %s: give one from %s to %s", field, duration.Text(d.AsDuration()), duration.Text(time.Second), duration.Text(most))
@@ -57,7 +57,7 @@ func checkAddress(what, address string) error {
 	return nil
 }
 
-// checkParty returns an error if a request does not name a party, as user/anna.
+// checkParty returns an error unless party has the form KIND/NAME, such as user/anna.
 func checkParty(party string) error {
 	kind, name, _ := strings.Cut(party, "/")
 	if !slices.Contains([]string{"user", "agent", "member"}, kind) || identity.ValidateName(name) != nil {

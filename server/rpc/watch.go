@@ -13,12 +13,12 @@ import (
 
 // change is a set of changes that a watcher of node records gets at once.
 type change struct {
-	// The change has everything that is later than after, up to index.
+	// The change covers the log entries in the range (after, index].
 	after, index, epoch uint64
 	nodes               []*v1.Node
 	removed             []string
-	// first means that it is sent even if nothing changed. reset means that the
-	// watcher must forget all earlier records.
+	// first marks the first change of a watch, which is sent even if it is empty. reset
+	// means that the watcher must discard all earlier records.
 	first, reset bool
 }
 
@@ -27,9 +27,8 @@ type change struct {
 // above 32 KiB, gRPC allocates a buffer of a whole MiB.
 const maxWatchBytes = 30 << 10
 
-// parts splits a change into messages of a limited size. All except the last one
-// still have the old index. So a watcher that stops in between gets the same nodes
-// again.
+// parts splits a change into messages of limited size. Only the last part has the new
+// index. So a watcher that disconnects between two parts receives all parts again.
 func (c change) parts() []change {
 	var parts []change
 	for {
@@ -56,10 +55,10 @@ func countFitting(nodes []*v1.Node) int {
 	return len(nodes)
 }
 
-// watchNodes calls send with everything that changed after an index, and then with
-// each new change. It returns when the call ends or send fails. A watcher must start
-// again if it knows another epoch. Without an epoch, it must also do so if its index
-// is newer than this member's. An agent gets only its own node.
+// watchNodes calls send with the changes since index after, and then with each new
+// change, until ctx ends or send fails. It sends a reset and all nodes if the watcher's
+// epoch differs from the cluster's. It does the same if epoch is 0 and after is beyond
+// this member's index. An agent receives only its own node.
 func watchNodes(ctx context.Context, machine *fsm.Machine, after, epoch uint64, send func(change) error) error {
 	own, limited := auth.NodeOf(ctx)
 	if err := waitForCluster(ctx, machine); err != nil {
@@ -72,7 +71,7 @@ func watchNodes(ctx context.Context, machine *fsm.Machine, after, epoch uint64, 
 		if epoch != 0 && epoch != c.epoch || ahead && epoch == 0 {
 			after, ahead, c.reset = 0, false, true
 		}
-		if !ahead { // otherwise this member lags, and waits until it has the watcher's index
+		if !ahead { // if the watcher is ahead, wait until this member catches up
 			c.after = after
 			c.nodes, c.removed = changes(state, after, own, limited)
 			if first || c.reset || len(c.nodes)+len(c.removed) > 0 {
@@ -88,9 +87,8 @@ func watchNodes(ctx context.Context, machine *fsm.Machine, after, epoch uint64, 
 	return ctx.Err()
 }
 
-// waitForCluster waits until this member knows its cluster. Just after its start, it
-// has not read its own state yet. It must not tell a watcher that the cluster is
-// empty.
+// waitForCluster waits until the state has the cluster record. A member's state is empty
+// just after startup, and a watcher must not mistake that for an empty cluster.
 func waitForCluster(ctx context.Context, machine *fsm.Machine) error {
 	for state := range machine.States(ctx) {
 		if state.Cluster() != nil {

@@ -74,9 +74,8 @@ func simulate[T any](ctx context.Context, w *WhatIf, r simulationRequest, query 
 	})
 }
 
-// simulated returns the cluster that a request is about, and the topology that it serves.
-// If the request names nodes, the cluster has only those, without their present drains
-// and failures.
+// simulated returns the cluster to simulate, and the topology to roll out first, if any.
+// If the request names nodes, the cluster has only those nodes, healthy and undrained.
 func (w *WhatIf) simulated(ctx context.Context, r simulationRequest) (*whatif.Cluster, *v1.Topology, error) {
 	c, top, err := w.cluster(ctx, r.GetSource(), r.GetFileName(), r.GetStale())
 	if err != nil || len(r.GetNodes()) == 0 {
@@ -104,7 +103,7 @@ func (w *WhatIf) simulated(ctx context.Context, r simulationRequest) (*whatif.Cl
 	return simulated, cmp.Or(top, c.Topology), err
 }
 
-// withVotes returns copies of the members that say who has a vote, and who answers.
+// withVotes returns copies of the members with the fields Voter and State filled in.
 func withVotes(ctx context.Context, members []*v1.Member, from voterStatus) []*v1.Member {
 	voters := from.voters()
 	silent := from.unavailable(ctx, voters)

@@ -18,16 +18,15 @@ const (
 	// diffCounts means that only counts of sessions and messages differ, for services that do
 	// not drain.
 	diffCounts
-	// diffTexts means that texts of probes and drivers differ, which may change each time, or
-	// counts of services that drain. An operator who waits for a drain wants to see those
-	// counts fall.
+	// diffTexts means that the texts of probes or drivers differ, or the counts of a
+	// draining service. Those counts are written more often than diffCounts, because an
+	// operator may be watching the drain.
 	diffTexts
 	// diffState means that a state has changed, for example that of a service.
 	diffState
 )
 
-// every returns how many heartbeats must pass between reports that differ only this
-// much.
+// every returns the minimum number of heartbeats between two writes for this difference.
 func (n difference) every() int {
 	switch n {
 	case diffCounts:
@@ -79,9 +78,9 @@ func differenceOf(node *v1.Node, beat *v1.Heartbeat) difference {
 	return most
 }
 
-// heldBack reports whether the record must change because the agent stopped following
-// its set, or follows it again. It is also true while the cluster waits for the agent's
-// first report after a restore.
+// heldBack reports whether the heartbeat changes a condition that keeps the agent from
+// following its set: a freeze file, or being ahead of the cluster. It is also true while
+// the node is unconfirmed after a restore.
 func heldBack(record *v1.Node, beat *v1.Heartbeat) bool {
 	return record.GetUnconfirmed() || record.GetHostFreeze() != beat.GetHostFreeze() || !proto.Equal(record.GetAhead(), ahead(beat))
 }

@@ -6,25 +6,24 @@ import (
 	"roster/fsm"
 )
 
-// termHistory is what a new leader learns about the time before its term. Without it, a
-// dead node might never be silent for long enough to be down while leaders change
-// often.
+// termHistory is what a new leader learns about the time before its term. Without it,
+// each election would reset the silence of all nodes. With frequent elections, a dead
+// node would never be marked down.
 //
-// At first, a node's silence counts from the beginning of the term: some member may
-// have heard its agent, and has not reported yet. That changes when every member has
-// reported, and one heartbeat has passed, so that agents that were changing members are
-// heard again. From then on, the silence counts from the newest moment at which some
-// member heard the agent, or began to listen.
+// At first, the leader measures a node's silence from the start of the term, because a
+// member that has not reported yet may have heard the agent. The leader uses the history
+// once all members have reported and agents have had one heartbeat to reconnect. The
+// silence then starts at the later of two times: when any member last heard the agent,
+// and the field listening.
 type termHistory struct {
-	// awaited are the members that have not reported yet. If it is nil, the leader does
-	// not use earlier times.
+	// awaited are the members that have not reported yet. It is nil until Inherit is
+	// called, and the history is not used while it is nil.
 	awaited map[string]bool
-	// listening is the time since when all members that reported have listened.
+	// listening is the latest sessionHistory.since that a member has reported.
 	listening time.Time
 }
 
-// Inherit makes the leader count the silence of nodes before its term, as soon as that
-// is safe.
+// Inherit lets the leader count silence from before its term. See termHistory.
 func (l *Liveness) Inherit(state *fsm.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -35,14 +34,14 @@ func (l *Liveness) Inherit(state *fsm.State) {
 	for _, n := range state.Nodes() {
 		h := l.node(n.GetId())
 		h.instance, h.since = n.GetInstance(), n.GetStateChangeTime().AsTime()
-		// Both times come from the log, so the difference does not depend on this member's
-		// clock. The state is at least as old.
+		// Both times come from the log, so their difference does not depend on this member's
+		// clock. The node has been in its current state for at least that long.
 		h.noticed = l.began.Add(-max(0, state.Time().Sub(h.since)))
 	}
 }
 
-// RecordPast records what a member reports first in a term: since when it has listened, and
-// the sessions that ended.
+// RecordPast stores the history from a member's first report in a term: the time when the
+// member began to listen for agents, and its ended sessions.
 func (l *Liveness) RecordPast(member string, since time.Time, past []Seen) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -60,14 +59,13 @@ func (l *Liveness) RecordPast(member string, since time.Time, past []Seen) {
 	}
 }
 
-// sessionHistory is what a member knows about agents that it no longer hears. It reports that
-// to each new leader, so that the silence of a node does not start again from zero
-// after an election.
+// sessionHistory is what a member remembers about ended sessions. The member sends it to
+// each new leader, so that an election does not reset the silence of a node.
 type sessionHistory struct {
 	// past is the last session of each node that has no session here now.
 	past map[string]Seen
-	// since is when the member began to listen, or continued after a break. It may have
-	// missed what agents sent before. looked is when it last listened for certain.
+	// since is when the member began to listen for agents, or resumed after an
+	// interruption. lastCall is the time of the last call of pastSessions.
 	since, lastCall time.Time
 }
 
@@ -75,10 +73,10 @@ func newSessionHistory(now time.Time) sessionHistory {
 	return sessionHistory{past: map[string]Seen{}, since: now, lastCall: now}
 }
 
-// pastSessions returns since when this member has listened without a break, and the last
-// sessions of agents that it no longer hears. While a leader is known, it is called
-// many times per heartbeat. A longer pause between two calls is a break: the process
-// was suspended, or agents were looking for another member.
+// pastSessions returns the start of this member's uninterrupted listening, and the last
+// session of each disconnected agent. It is called several times per heartbeat while a
+// leader is known. A gap of more than two heartbeats counts as an interruption: the
+// process was suspended, or agents were looking for another member.
 func (h *Hub) pastSessions(now time.Time) (since time.Time, past []Seen) {
 	state := h.cfg.Machine.State()
 	h.mu.Lock()

@@ -26,8 +26,8 @@ type Config struct {
 	Proposer Proposer
 	// HasLeader reports whether the member knows a leader now.
 	HasLeader func() bool
-	// Fresh returns when Machine has everything that the cluster knew at the time of the
-	// call. It returns an error if it cannot find that out now.
+	// Fresh waits until Machine has applied all writes acknowledged before the call. It
+	// returns an error if it cannot confirm this, for example without a leader.
 	Fresh func(ctx context.Context) error
 	// Heartbeat is how often agents report. Default 2 s.
 	Heartbeat time.Duration
@@ -53,13 +53,13 @@ type Hub struct {
 	v1.UnimplementedAgentServiceServer
 	cfg        Config
 	handshakes *rateLimiter
-	// writes limits log entries by node, so an agent gains nothing from a new session.
+	// writes limits the log entries per node, so reconnecting does not reset the limit.
 	writes *rateLimiter
-	// registering bounds how many registrations are written at the same time. Each of them
-	// wakes up whenever the state changes. A thousand of them at once would delay the
+	// registering is a semaphore that limits concurrent registrations. Each waiting
+	// registration wakes up on every state change, and a thousand of them would delay the
 	// member's own heartbeats.
 	registering chan struct{}
-	// refusalLog limits how often the log reports a refused agent of one node.
+	// refusalLog limits how often recordSecondAgent writes to the Raft log for one node.
 	refusalLog loglimit.Limiter
 	refused    refusedAgents
 
@@ -75,8 +75,8 @@ type sessionEntry struct {
 	// The hub's mutex protects the fields below.
 	instance string
 	heard    time.Time
-	// The newest heartbeat, and the newest one that needed no change of the record. The
-	// index is that of the record at that time.
+	// beat is the newest heartbeat. recorded is the newest heartbeat that needs no further
+	// write, and index is the index of the node record that it was compared with.
 	beat, recorded *v1.Heartbeat
 	index          uint64
 }
@@ -155,8 +155,8 @@ func (h *Hub) lastHeard(l *sessionEntry) time.Time {
 	return l.heard
 }
 
-// markRecorded stores that a heartbeat needs no change of the record. If this member
-// lagged, it may find later that the record had changed.
+// markRecorded notes that beat needs no further write. The note is valid only while the
+// node record has the given index, since a lagging member may have seen an old record.
 func (h *Hub) markRecorded(l *sessionEntry, beat *v1.Heartbeat, index uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

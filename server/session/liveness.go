@@ -19,7 +19,7 @@ import (
 // whose clock was ahead.
 type Liveness struct {
 	heartbeat time.Duration
-	relays    atomic.Uint64 // numbers the relays
+	relays    atomic.Uint64 // counter that gives each relay stream an id
 
 	mu      sync.Mutex
 	began   time.Time
@@ -30,14 +30,14 @@ type Liveness struct {
 
 // nodeContact is what the leader knows about the agents of one node.
 type nodeContact struct {
-	// The node's agents. There is nearly always only one.
+	// agents are the node's agents. There is almost always exactly one.
 	agents []*agentContact
 	// instance and since identify the record that was checked last. noticed is when the
 	// leader first saw that record.
 	instance string
 	since    time.Time
 	noticed  time.Time
-	// The last session that ended, as the members remember it.
+	// past is the node's last ended session, as reported by the members.
 	past Seen
 }
 
@@ -45,9 +45,8 @@ type nodeContact struct {
 type agentContact struct {
 	instance string
 	at       time.Time
-	// sources are the members, or more exactly their relays, that have a session with the
-	// agent now. It is empty if the session broke. The value is true if the record still
-	// lacks something that the agent reports there.
+	// sources are the sources (see Heard) that have a session with the agent now. The map
+	// is empty if the session broke. Each value is the source's Seen.Unrecorded.
 	sources map[string]bool
 }
 
@@ -80,8 +79,8 @@ func (l *Liveness) node(id string) *nodeContact {
 	return h
 }
 
-// Heard records that a source heard a node's agent. A source is a member, or one relay
-// of it.
+// Heard records that a source heard a node's agent. A source is either the leader itself
+// or one relay stream from another member.
 func (l *Liveness) Heard(source string, s Seen) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -117,9 +116,9 @@ func (l *Liveness) endAll(source string) {
 	}
 }
 
-// HeardRecently reports whether a node's agent was heard within two heartbeats, and the
-// record has what it reported. Without a leader nothing is recorded. So a new leader
-// finds old service states in the records, although it hears the agents at once.
+// HeardRecently reports whether a node's agent was heard within two heartbeats and its
+// report is in the node record. The second condition matters after an election: no
+// reports are written without a leader, so the record of a connected agent may be old.
 func (l *Liveness) HeardRecently(node, instance string, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -155,8 +154,8 @@ func (l *Liveness) Silent(nodes []*v1.Node, now time.Time) map[string]bool {
 	return silent
 }
 
-// Listened reports whether the term is old enough that every running agent was heard in
-// it. Before that, a node may be dead although Silent does not list it.
+// Listened reports whether the term has lasted long enough to hear every running agent.
+// Until then, Silent may miss dead nodes.
 func (l *Liveness) Listened(now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -183,8 +182,8 @@ func (l *Liveness) ExcludePause(d time.Duration, now time.Time) {
 	}
 }
 
-// Transitions lists the nodes whose state differs from their records. down is how long
-// a node may be silent before it is down, at least three heartbeats.
+// Transitions returns a state change for each node whose recorded state is out of date. down
+// is the silence after which a node is down. It is raised to three heartbeats if lower.
 func (l *Liveness) Transitions(nodes []*v1.Node, down time.Duration, now time.Time) []*storev1.NodeStateChange {
 	down = max(down, 3*l.heartbeat)
 	l.mu.Lock()
@@ -200,8 +199,9 @@ func (l *Liveness) Transitions(nodes []*v1.Node, down time.Duration, now time.Ti
 	return changes
 }
 
-// notice stores when the leader first saw the present record of a node. If a node has
-// just registered, some member has heard its agent, but may not have reported that yet.
+// notice stores when the leader first saw a node's current instance and state. For a node
+// that is up, silence counts from that time at the earliest. The node may have just
+// registered through a member that has not relayed the session yet.
 func (l *Liveness) notice(h *nodeContact, n *v1.Node, now time.Time) {
 	since := n.GetStateChangeTime().AsTime()
 	if h.instance == n.GetInstance() && h.since.Equal(since) {
@@ -244,7 +244,7 @@ func (l *Liveness) stateOf(n *v1.Node, down time.Duration, now time.Time) (v1.No
 	}
 }
 
-// lastHeard returns when an agent was last heard, or could have been heard.
+// lastHeard returns the time from which an agent's silence is measured. See termHistory.
 func (l *Liveness) lastHeard(h *nodeContact, instance string, now time.Time) time.Time {
 	at := l.began
 	if l.awaited != nil && len(l.awaited) == 0 && now.Sub(l.began) > l.heartbeat && l.listening.Before(at) {

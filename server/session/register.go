@@ -18,8 +18,8 @@ import (
 	"roster/server/problem"
 )
 
-// checkCluster refuses agents of another cluster. It accepts agents that have a newer
-// set than the cluster. They keep their services as they are, and can report that.
+// checkCluster refuses agents of another cluster. It accepts an agent whose set is newer
+// than the cluster's, so that the agent can report that it is ahead.
 func (h *Hub) checkCluster(hello *v1.Hello) error {
 	cluster := h.cfg.Machine.State().Cluster()
 	if cluster == nil {
@@ -33,10 +33,10 @@ func (h *Hub) checkCluster(hello *v1.Hello) error {
 	return nil
 }
 
-// register records the agent, unless the state already has the same record. So
-// thousands of agents that only reconnect cause no writes. When it returns, this
-// member's own state includes the agent. If the record later names another agent, or is
-// missing, the cluster has changed it, and this member does not lag.
+// register writes the agent's registration, unless the state already has it. So agents
+// that only reconnect cause no writes. On success, this member's state includes the
+// agent. If the record is later missing or names another agent, the cause is therefore a
+// real change and not replication lag.
 func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	state := h.cfg.Machine.State()
 	command := registration(ctx, hello)

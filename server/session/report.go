@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// textsEvery is how many heartbeats must pass between reports that differ only in
-	// texts or counts. The text of a probe may change each time.
+	// textsEvery is the minimum number of heartbeats between two writes for diffTexts.
+	// Without this limit, a probe whose text always changes would fill the log.
 	textsEvery = 10
 	// firstRetry is the pause after a report could not be written. It doubles with each
 	// failure, up to one heartbeat.
@@ -53,9 +53,9 @@ type reporter struct {
 
 	// writtenAt is when the last report was written.
 	writtenAt time.Time
-	// lastReport is the last report that the state machine has answered, and lastIndex is the
-	// index of the record after it. While both stay the same, the state machine would
-	// give the same answer again.
+	// lastReport is the last report that was applied or refused, and lastIndex is the index
+	// of the node record afterwards. While neither changes, writing the report again would
+	// have the same result.
 	lastIndex  uint64
 	lastReport *v1.Heartbeat
 	failures   int
@@ -98,8 +98,8 @@ func (r *reporter) write(ctx context.Context, beat *v1.Heartbeat) time.Duration 
 		return pause.Doubled(firstRetry, r.c.hub.cfg.Heartbeat, r.failures)
 	}
 	r.failures, r.writtenAt = 0, time.Now()
-	// If the record has changed again since, for example because the node was marked down
-	// and up, the answer no longer applies.
+	// Remember the report only if the node record has not changed since the write. For
+	// example, the node may have been marked down and up again.
 	if r.lastReport = nil; r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex() <= result.GetIndex() {
 		r.lastReport, r.lastIndex = beat, r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex()
 	}
@@ -109,7 +109,7 @@ func (r *reporter) write(ctx context.Context, beat *v1.Heartbeat) time.Duration 
 	return 0
 }
 
-// sameReports reports whether two heartbeats report the same, in the same order.
+// sameReports reports whether two heartbeats have equivalent reports in the same order.
 func sameReports(a, b *v1.Heartbeat) bool {
 	if a.GetGeneration() != b.GetGeneration() || a.GetHostFreeze() != b.GetHostFreeze() || !proto.Equal(ahead(a), ahead(b)) {
 		return false

@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// endsWithin is how long a new agent waits until the session of the previous one ends.
-	// The leader learns about that end half a second later.
+	// endsWithin is how long a new agent waits for the previous agent's session to end. The
+	// leader learns of an ended session up to half a second late.
 	endsWithin = 1200 * time.Millisecond
-	// provenAfter is for how many heartbeats an agent must be refused before the other
-	// agent is certainly running, too. The end of a dead agent is noticed sooner.
+	// provenAfter is how many heartbeats an agent must keep being refused to prove that two
+	// agents are running. If the other agent were dead, the leader would notice sooner.
 	provenAfter = 3
 )
 
@@ -77,8 +77,8 @@ func (h *Hub) recordSecondAgent(ctx context.Context, c *storev1.RegisterNode) {
 	}
 }
 
-// awaitSessionEnd waits for a moment until the session of a node's agent has ended, and reports
-// whether it has.
+// awaitSessionEnd waits up to endsWithin for the node to leave the state up, which
+// happens when its session ends. It returns false on timeout.
 func (h *Hub) awaitSessionEnd(ctx context.Context, node string) bool {
 	ctx, cancel := context.WithTimeout(ctx, endsWithin)
 	defer cancel()
@@ -95,9 +95,9 @@ func (h *Hub) awaitSessionEnd(ctx context.Context, node string) bool {
 	}
 }
 
-// awaitFormerName refuses an agent while the previous name of its host counts as up.
-// Otherwise the host would be counted twice. If that lasts, the previous name belongs
-// to another host.
+// awaitFormerName refuses the agent of a renamed host while the node with the old name is
+// still up. Otherwise the host would be counted twice. If the old node stays up for
+// provenAfter heartbeats, it must be a different host, and the agent is accepted.
 func (h *Hub) awaitFormerName(ctx context.Context, c *storev1.RegisterNode) error {
 	state := h.cfg.Machine.State()
 	if c.GetReportedGeneration() == 0 || state.Node(c.GetId()) != nil {

@@ -46,10 +46,9 @@ func (c *agentSession) send(ctx context.Context) error {
 			// After a restore, the set may lack services that the agent runs. So the agent
 			// must report first.
 		case sent == nil && !c.held.before(now.version) && !c.fresh:
-			// This member may lag. The agent may have a newer set, or know a newer freeze,
-			// which does not change the version. So this member sends nothing until its state
-			// is up to date. If the agent is ahead of the whole cluster, it learns that from
-			// the set.
+			// The agent's set is at least as new as this member's, so this member may lag. Even
+			// with equal versions, the agent may know a newer freeze. Send no set until this
+			// member has caught up. The set then shows the agent whether it is ahead.
 			if fresh == nil {
 				fresh = c.catchUp(ctx)
 			}

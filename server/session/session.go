@@ -31,15 +31,14 @@ const (
 
 // Session implements AgentService.
 func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
-	// Check this before anything is read or written, since a refusal must cost almost
-	// nothing.
+	// Check the rate limit first, so that refusing an agent is cheap.
 	if h.handshakes.take("", time.Now()) > 0 {
 		return errBusy
 	}
 	ctx, end := context.WithCancelCause(stream.Context())
 	defer end(nil)
 	c := newAgentSession(h, stream, end)
-	// The receiver returns after this handler has returned, since that ends the stream.
+	// This goroutine may outlive the handler: Recv unblocks only when the stream ends.
 	go func() { end(c.receive()) }()
 
 	hello, err := c.hello(ctx)
@@ -88,8 +87,7 @@ type agentSession struct {
 	// members and revoked are what the agent received last.
 	members []string
 	revoked []*v1.Revocation
-	// fresh is true once this member's state is at least as new as the start of the
-	// session.
+	// fresh is true once catchUp has finished.
 	fresh bool
 }
 

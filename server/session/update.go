@@ -20,8 +20,8 @@ func (v version) before(w version) bool {
 	return v.epoch < w.epoch || v.epoch == w.epoch && v.generation < w.generation
 }
 
-// agentUpdate is what an agent receives: its set, and what it may do with the set. The second
-// part can change while the set stays the same.
+// agentUpdate is the version of an agent's set, and the conditions that are sent with the
+// set, such as freezes. The conditions can change while the version stays the same.
 type agentUpdate struct {
 	version
 	observe    bool
@@ -38,7 +38,7 @@ func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate
 	}
 }
 
-// newerThan reports whether w must follow an update that was sent.
+// newerThan reports whether w has changes that the agent has not received yet.
 func (w agentUpdate) newerThan(sent agentUpdate) bool {
 	if w.version != sent.version {
 		return sent.before(w.version)

@@ -31,9 +31,9 @@ func sanitize(m *v1.SessionRequest) error {
 	return nil
 }
 
-// complete reports whether a heartbeat has the state of every service. An agent that has
-// just started may not have probed all of them yet. Until it has, nothing that it reports
-// is written, since a service without a state would count as stopped.
+// complete reports whether a heartbeat has a state for every service. An agent that has
+// just started may not have probed all services yet. Incomplete heartbeats are not
+// written, since a service without a state would count as stopped.
 func complete(beat *v1.Heartbeat) bool {
 	return !slices.ContainsFunc(beat.GetReports(), func(r *v1.ServiceReport) bool {
 		return r.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED

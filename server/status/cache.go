@@ -24,14 +24,14 @@ type Cache struct {
 // cachedPlacement is the placement of a state at a time, and the plans that follow from it.
 type cachedPlacement struct {
 	target *placement.Target
-	// refilled is how many more slots running nodes have after replace_after, by pool.
+	// refilled is the result of the function refilled.
 	refilled map[string]int
 	plans    []*v1.ProposedPlan
 	err      error
 }
 
-// place returns the placement of the topology in force, and the plans that the policy
-// leaves to the operator.
+// place returns the placement of the current topology, and the plans that Roster may not
+// carry out without the operator.
 func (c *Cache) place(in Input) cachedPlacement {
 	state, now := in.State, in.Now
 	c.mu.Lock()
@@ -51,8 +51,8 @@ func (c *Cache) place(in Input) cachedPlacement {
 	return c.last
 }
 
-// refilled returns how many more slots running nodes have after replace_after, by pool. By
-// then, nodes that are down have lost their slots.
+// refilled returns, for each pool, how many slots running nodes will gain once
+// replace_after has passed and the nodes that are down have lost their slots.
 func refilled(view placement.View, now *placement.Target) map[string]int {
 	down := map[string]bool{}
 	for _, n := range view.Nodes {
@@ -61,7 +61,7 @@ func refilled(view placement.View, now *placement.Target) map[string]int {
 	if !slices.ContainsFunc(view.Nodes, isDown) {
 		return nil
 	}
-	view.Frozen = nil // a freeze is a reason of its own
+	view.Frozen = nil // freezes are reported separately, by forbidsReplacement
 	view.Now = view.Now.Add(view.Topology.GetPolicy().GetReplaceAfter().AsDuration())
 	later, err := placement.Place(view)
 	if err != nil {

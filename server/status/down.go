@@ -27,7 +27,7 @@ func (t *sentenceWriter) addDownNodes() {
 		place = location.Exactly(t.f.nodes, isDown)
 	}
 	r := reasons.New(reasons.NodeDown, "nodes", ids, "place", place)
-	if t.s.GetSafeMode() == nil { // otherwise, the network may be the cause
+	if t.s.GetSafeMode() == nil { // in safe mode, the cause may be the network
 		reasons.With(r, reasons.New(reasons.FixStartAgents, "nodes", ids))
 	}
 	reasons.With(r, limitedReasons(t.mailboxes(isDown), itself)...)
@@ -46,7 +46,7 @@ func (t *sentenceWriter) addDownNodes() {
 	t.add(r)
 }
 
-// slots are places of nodes in pools.
+// slots collects the nodes and pools that one sentence names.
 type slots struct{ nodes, pools []string }
 
 func (s *slots) add(n *v1.Node, pools ...string) {
@@ -61,10 +61,10 @@ func (s *slots) args() []string {
 	return []string{"nodes", reasons.List(s.nodes), "pools", reasons.List(slices.Compact(s.pools))}
 }
 
-// atStake returns what happens to the slots of nodes that are down. Other nodes take them at a
-// certain time, or something forbids that, or no node can take them. Slots with the same
-// condition share one reason, with the earliest time. At the beginning of safe mode it returns
-// nothing, since another sentence says when Roster makes repairs again.
+// atStake explains what will happen to each slot of the nodes that are down: another node
+// takes it at a certain time, a freeze or policy prevents that, or no node can take it.
+// Slots with the same outcome share one reason, which shows the earliest time. In the
+// first phase of safe mode, atStake returns nil: addRestraints says when repairs resume.
 func (t *sentenceWriter) atStake(lost []*v1.Node) (all []*v1.Reason) {
 	if h := t.s.GetSafeMode(); h != nil && !h.GetSlow() {
 		return nil
@@ -87,7 +87,7 @@ func (t *sentenceWriter) atStake(lost []*v1.Node) (all []*v1.Reason) {
 				continue
 			}
 			if record.SlotGone(n, t.f.pools[pool], t.f.policy, t.in.Now) {
-				continue // another node takes it now
+				continue // the slot is already being reassigned
 			}
 			why := t.forbidsReplacement(pool, at)
 			i := slices.IndexFunc(groups, func(g *group) bool { return reasons.Key(g.why) == reasons.Key(why) })
@@ -126,7 +126,7 @@ func poolsGone(n *v1.Node) (pools []string) {
 // from giving away a slot of the pool at that time, or nil if nothing will.
 func (t *sentenceWriter) forbidsReplacement(pool string, at time.Time) *v1.Reason {
 	for _, f := range t.s.GetFreezes() {
-		// The other node is not known yet, so only a freeze of the cluster or of the pool counts.
+		// The replacement node is not known yet, so only cluster and pool freezes count.
 		if freeze.InForce(f, at) && freeze.Covers(f.GetScope(), &v1.Node{}, &v1.Move{Pool: pool}) {
 			return reasons.New(reasons.Frozen, t.until(f.GetExpireTime(), "scope", f.GetScope())...)
 		}

@@ -11,31 +11,30 @@ import (
 	"roster/fsm/rollout"
 )
 
-// findings are the facts behind the status state and the sentences.
+// findings are the facts from which the overall state and the sentences are derived.
 type findings struct {
 	now    time.Time
 	nodes  []*v1.Node // sorted so that mx-2 comes before mx-10
 	policy *v1.Policy
-	// Services of each pool.
+	// pools maps each pool to its services.
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.
 	standIns map[string]map[string]string
-	// refilled is how many more slots running nodes have after replace_after, by pool.
+	// refilled is the result of the function refilled.
 	refilled map[string]int
 	// short are the pools that have too few nodes.
 	short map[string]bool
-	// floorShort are the services with a floor that their slots do not cover, over all
-	// nodes or a part of them.
+	// floorShort are the services that have too few slots for one of their floors.
 	floorShort map[string]bool
 	// losses caches the result of findLosses.
 	losses *losses
-	// moves would be made next. held are safe moves that are not made now.
+	// moves are Roster's next moves. held are the moves that a restraint delays.
 	moves []*v1.Move
 	held  []rollout.Held
 	// failing are the services that should be ready by now, but are not. Services on
 	// nodes that are down do not count.
 	failing []serviceFailure
-	// Endpoints that several nodes claim.
+	// claimedTwice describes the endpoints that several nodes claim.
 	claimedTwice []*v1.Reason
 	// waiting is what the next step waits for. impossible is why there is no placement.
 	waiting    []*v1.Reason
@@ -101,8 +100,8 @@ func leftToOperator(r *v1.Reason) bool {
 	return r.GetCode() == reasons.MoveHeld && slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return why.GetCode() == reasons.NodeObserves })
 }
 
-// alreadyReported reports whether a reason is about a service that the status already reports
-// as not ready, about a node that it reports as down, or about a paused rollout.
+// alreadyReported reports whether r would repeat another sentence of the status: that a
+// service is not ready, a node is down, or the rollout is paused.
 func (f *findings) alreadyReported(r *v1.Reason) bool {
 	switch r.GetCode() {
 	case reasons.ChangesWaitForNode:

@@ -58,8 +58,8 @@ func isUndecided(p *v1.ProposedPlan) bool {
 	return p.GetState() == v1.PlanState_PLAN_STATE_PENDING || p.GetState() == v1.PlanState_PLAN_STATE_OFF
 }
 
-// withoutSlot reports whether a node only observes, and something on it would be ended if
-// its agent acted.
+// withoutSlot reports whether a node is in observe mode and runs a service that Roster
+// would drain or stop after activation.
 func (t *sentenceWriter) withoutSlot(n *v1.Node) bool {
 	return record.Observes(n) && slices.ContainsFunc(t.f.held, func(h rollout.Held) bool {
 		ends := h.Move.GetAction() == v1.Action_ACTION_DRAIN || h.Move.GetAction() == v1.Action_ACTION_STOP

@@ -10,9 +10,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// claimedTwice returns the endpoints that several nodes claim to serve, each pair of
-// nodes once. A copied config names the address of the original host, so its probes
-// reach that host.
+// claimedTwice returns one reason for each pair of nodes that claim the same endpoint.
+// The usual cause is a copied agent config, whose probes then test the original host.
 func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
 	type server struct{ service, address string }
 	first, reported := map[server]string{}, map[[2]string]bool{}
@@ -39,7 +38,7 @@ func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
 	return all
 }
 
-// addIdentities reports hosts that are mistaken for other hosts.
+// addIdentities reports nodes with two agents, duplicate endpoints, and renamed nodes.
 func (t *sentenceWriter) addIdentities() {
 	addEach(t, filter(t.f.nodes, t.f.hasSecondAgent), func(n *v1.Node) *v1.Reason {
 		return reasons.New(reasons.TwoAgents, "node", n.GetId(), "address", n.GetAddress(), "second", n.GetSecondAgent().GetAddress())

@@ -34,11 +34,9 @@ type Input struct {
 	// Unrecorded are members that the state does not have yet. Their names may be
 	// unknown.
 	Unrecorded []*v1.Member
-	// UnreachedBy returns which members cannot reach a member's address. If it is nil,
-	// that is unknown.
+	// UnreachedBy returns the members that cannot reach the given member. It may be nil.
 	UnreachedBy func(member string) []*v1.UnreachedBy
-	// Runs reports whether a member answers at its API address. If it is nil, that is
-	// unknown.
+	// Runs reports whether a member answers at its API address. It may be nil.
 	Runs func(member string) bool
 	// Survival is which losses of nodes the cluster would survive. It is nil if that is not
 	// known yet.
@@ -47,8 +45,8 @@ type Input struct {
 	Pace Pace
 }
 
-// cluster returns the same input for planning as in the leader's loop, except that it
-// does not say which nodes the leader hears.
+// cluster returns the planner's input. Unlike the input in the leader's control loop, it
+// does not say which agents the leader hears.
 func (in Input) cluster() *whatif.Cluster { return planner.Cluster(in.State, in.effective(), in.Now) }
 
 func (in Input) effective() *v1.Topology {
@@ -71,8 +69,8 @@ type Contact struct {
 	Behind bool
 }
 
-// Heard converts the times for which a leader has not heard the other members. The
-// leader itself always counts as heard.
+// Heard converts each member's duration of silence to a Contact. The leader itself always
+// counts as heard.
 func Heard(leader string, silent map[string]time.Duration) map[string]Contact {
 	out := map[string]Contact{leader: {}}
 	for id, d := range silent {
@@ -106,18 +104,18 @@ func Shown(contacts map[string]Contact, m *v1.Member) (v1.MemberState, *duration
 
 // Pace tells how stable leadership is, and how quickly members answer.
 type Pace struct {
-	// Changes of leadership within Window.
+	// Changes is the number of leader changes within Window.
 	Changes int
 	Window  time.Duration
 	// Slowest is the longest pause between two answers of another member. 0 means
 	// unknown.
 	Slowest time.Duration
-	// Flags are the flags of `roster server` that would fit.
+	// Flags are the timing flags of `roster server` to recommend for Slowest.
 	Flags string
 }
 
-// tooManyChanges is how many changes of leadership are too many. An upgrade of five members, one
-// after the other, causes fewer.
+// tooManyChanges is the number of leader changes at which the status warns. A rolling
+// upgrade of five members causes fewer changes.
 const tooManyChanges = 5
 
 func (p Pace) unsteady() bool { return p.Changes >= tooManyChanges }

@@ -12,8 +12,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// keepsLeading is how long a leader may be unreachable for most members before status
-// reports that it found no successor. It looks for one after five seconds.
+// keepsLeading is how long a majority must fail to reach the leader before the status
+// reports that no member took over. The leader tries to hand over after five seconds.
 const keepsLeading = 10 * time.Second
 
 // membersIn returns the members in a state.
@@ -21,7 +21,7 @@ func membersIn(s *v1.Status, state v1.MemberState) []*v1.StatusMember {
 	return filter(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetState() == state })
 }
 
-// voteMissing reports whether a member with a vote could not vote now.
+// voteMissing reports whether any voter is unavailable.
 func voteMissing(s *v1.Status) bool {
 	return slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetVoter() && !whatif.Available(m.GetState()) })
 }
@@ -29,7 +29,7 @@ func voteMissing(s *v1.Status) bool {
 // unreached returns the rows of members that run, but that others cannot reach.
 func unreached(s *v1.Status) []*v1.StatusMember {
 	return filter(s.GetMembers(), func(m *v1.StatusMember) bool {
-		// If the leader does not answer this member, Raft still shows that it runs.
+		// Raft shows that the leader is running, even if its API does not answer.
 		runs := m.GetState() != v1.MemberState_MEMBER_STATE_UNSPECIFIED || m.GetLeader()
 		return runs && m.GetState() != v1.MemberState_MEMBER_STATE_SILENT && len(m.GetUnreachedBy()) > 0
 	})

@@ -47,8 +47,8 @@ func Past(state *fsm.State, r *v1.GetPastStatusRequest, now time.Time) *v1.GetPa
 	return answer
 }
 
-// thinned leaves out times that are closer than a gap to the one before, if there are too
-// many.
+// thinned drops each time that is less than gap after the last kept time. It does nothing
+// if there are at most mostChangeTimes times.
 func thinned(times []*timestamppb.Timestamp, gap time.Duration) []*timestamppb.Timestamp {
 	if len(times) <= mostChangeTimes {
 		return times

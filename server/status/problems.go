@@ -44,7 +44,7 @@ func (t *sentenceWriter) addProblems() {
 	}
 }
 
-// floorShort returns why no further node can serve a service whose floor needs one, or nil.
+// floorShort returns why too few nodes are available for a service's floor, or nil.
 func (t *sentenceWriter) floorShort(service string) *v1.Reason {
 	for _, short := range t.s.GetShortages() {
 		if short.GetPool() == "" && short.GetService() == service {
@@ -68,7 +68,7 @@ func (t *sentenceWriter) failureReason(x serviceFailure) *v1.Reason {
 	return r
 }
 
-// certificate reports a certificate that ends soon or has ended, and what to do.
+// certificate reports a certificate that expires soon or has expired, and what to do.
 func (t *sentenceWriter) certificate(c *v1.ExpiringCertificate) *v1.Reason {
 	code := reasons.CertificateEnds
 	if !t.in.Now.Before(c.GetExpireTime().AsTime()) {

@@ -40,7 +40,7 @@ func (t *sentenceWriter) addRestraints() {
 	if failing := h.GetFailingNodeCount(); failing > 0 {
 		t.addNew(reasons.SafeModeFailing, "failing", reasons.Number(failing), "registered", reasons.Number(h.GetRegisteredNodeCount()), "nodes", reasons.List(h.GetFailingNodes()))
 	}
-	if n := h.GetSilentNodeCount(); n > 0 && int(n) != len(t.nodeIDs(isDown)) { // a later sentence names those that are down
+	if n := h.GetSilentNodeCount(); n > 0 && int(n) != len(t.nodeIDs(isDown)) { // otherwise addDownNodes names these nodes
 		t.addNew(reasons.SafeModeSilent, "silent", reasons.Number(h.GetSilentNodeCount()), "registered", reasons.Number(h.GetRegisteredNodeCount()), "nodes", reasons.List(h.GetSilentNodes()))
 	}
 	if h.GetSlow() {

@@ -131,10 +131,9 @@ func (t *sentenceWriter) addRolloutFixes() {
 	t.addNew(reasons.FixResumeRollout, "revision", back)
 }
 
-// reverted returns a reason if the revision in force is one that Roster restored by
-// itself, because a canary failed. Otherwise it returns nil. The details come from an
-// event, and are missing once that event is deleted. The event and the revision come from one
-// command, so they have the same index.
+// reverted returns a reason if the current revision is an automatic rollback after a
+// failed canary, and otherwise nil. The details come from the event that has the same
+// index as the revision. They are missing once that event is deleted.
 func reverted(in Input) *v1.Reason {
 	now := in.State.Topology()
 	if now.GetRollbackOf() == 0 || now.GetIndex() == 0 {
@@ -155,8 +154,8 @@ func reverted(in Input) *v1.Reason {
 		"restored", reasons.Number(now.GetRollbackOf()), "current", reasons.Number(now.GetRevision())), why)
 }
 
-// isMember reports whether a member is the author of a revision. Only the leader may
-// restore a revision by itself, and only because a canary failed.
+// isMember reports whether author is the identity of a member. A member writes a revision
+// only when the leader rolls back after a failed canary.
 func isMember(author string) bool {
 	who, err := identity.Parse(author)
 	return err == nil && who.Role == identity.Member

@@ -94,7 +94,7 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 	}
 }
 
-// added returns the sum of two counts. nil means that something is not counted.
+// added returns the sum of two optional counts. The result is nil only if both are nil.
 func added(sum, count *uint32) *uint32 {
 	if sum == nil || count == nil {
 		return cmp.Or(sum, count)
@@ -114,8 +114,8 @@ func anyBelow(s *v1.Status, floor func(*v1.ServiceStatus) uint32) bool {
 	return false
 }
 
-// memberRows returns the members for the table. A member that has found no leader since
-// it started has no records yet. It knows from Raft which members have a vote.
+// memberRows returns the rows of the member table. It includes members known only from
+// the Raft configuration, since the state may have no records until a leader is found.
 func memberRows(in Input) []*v1.StatusMember {
 	var rows []*v1.StatusMember
 	for _, m := range slices.Concat(in.State.Members(), in.Unrecorded) {
@@ -132,7 +132,7 @@ func memberRows(in Input) []*v1.StatusMember {
 	return rows
 }
 
-// survival adds the loss of members to the losses that the cluster would survive.
+// survival returns in.Survival plus the number of members that the cluster can lose.
 func survival(rows []*v1.StatusMember, in Input) *v1.Survival {
 	if in.Survival == nil {
 		return nil

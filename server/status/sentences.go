@@ -29,8 +29,8 @@ func addEach[T any](t *sentenceWriter, all []T, sentence func(T) *v1.Reason) {
 	t.add(limitedReasons(all, sentence)...)
 }
 
-// limitedReasons returns one reason for each element. It returns at most maxSimilar, and then the
-// number of the others.
+// limitedReasons returns a reason for each of the first maxSimilar elements. If there are
+// more elements, a final reason says how many were left out.
 func limitedReasons[T any](all []T, sentence func(T) *v1.Reason) (out []*v1.Reason) {
 	for i, one := range all {
 		if i == maxSimilar {

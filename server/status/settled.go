@@ -9,13 +9,14 @@ import (
 	"roster/fsm/record"
 )
 
-// settled reports whether nothing moves and nothing will move soon. No move is in
-// progress, possible, forbidden or blocked on nodes that Roster manages. The agents of
-// running nodes have applied their sets, all wanted services are ready, and every floor
-// in force is kept. No timer runs that would move something at its end. A cluster that
-// lost a node for good, and has replaced what it can, is settled even if slots are
-// empty. A cluster with a drain in progress, or with a stand-in that will go back, is
-// not.
+// settled reports whether nothing moves and nothing will move soon. This requires that:
+//   - no move is in progress, possible, held or blocked on nodes that Roster manages;
+//   - the agents of running nodes have applied their sets;
+//   - all wanted services are ready, and every floor in force is kept;
+//   - no running timer will cause a move.
+//
+// A cluster that has lost a node permanently can be settled although slots are empty. A
+// cluster with a drain in progress, or with a stand-in that will end, is not settled.
 func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 	if in.Leader == "" || len(f.moves) > 0 || anyBelow(s, (*v1.ServiceStatus).GetFloorInForce) {
 		return false
@@ -57,7 +58,7 @@ func setPending(n *v1.Node) bool {
 			return false
 		}
 		daemon, _ := record.ReplacedDaemon(record.Claim(n, r.GetService()))
-		// A process with a service that must never stop is never replaced.
+		// The agent never replaces a daemon that has a NeverStop service, so do not wait.
 		return daemon != "" && !slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
 			return c.GetDaemon() == daemon && c.GetNeverStop()
 		})

@@ -21,7 +21,7 @@ type standIn struct {
 	ready    bool
 	since    *timestamppb.Timestamp
 	reason   *v1.Reason
-	wanted   bool // it replaces something that was lost
+	wanted   bool // see standInNeeded
 }
 
 // addActionsTaken reports what Roster has done about losses.
@@ -45,9 +45,8 @@ func (t *sentenceWriter) standIn(l standIn) *v1.Reason {
 	return reasons.With(r, l.reason)
 }
 
-// keptFor returns why a stand-in still runs that is no longer needed: a node came back,
-// and is not trusted yet. If there are several such nodes, it names the one that will
-// be trusted last.
+// keptFor explains why an unneeded stand-in still runs: a node has returned, but has not
+// been up long enough to count as stable. It names the node that will be stable last.
 func (t *sentenceWriter) keptFor(l standIn) *v1.Reason {
 	var last *v1.Node
 	var until time.Time
@@ -91,12 +90,11 @@ func (t *sentenceWriter) standIns() (standIns []standIn) {
 	return standIns
 }
 
-// losses are the services that pools have lost, and the nodes that are not trusted yet.
+// losses are the services that pools have lost, and the nodes that returned recently.
 type losses struct {
-	// slots are the nodes that hold a slot, but have lost a service of it.
+	// slots are the nodes that have a slot in the pool, but have lost the service.
 	slots map[poolService][]*v1.Node
-	// back are the running nodes that hold a slot, but came back too recently to be
-	// trusted.
+	// back are the nodes of each pool that have returned, but do not count as stable yet.
 	back map[string][]*v1.Node
 }
 
@@ -129,15 +127,14 @@ func (f *findings) cameBackLately(n *v1.Node) bool {
 	return !isDown(n) && !record.StableAfterReturn(n, f.policy, f.now)
 }
 
-// standsIn reports whether this node serves something that was lost elsewhere. A
-// stand-in that is no longer needed does not count.
+// standsIn reports whether n runs a stand-in that is still needed.
 func (f *findings) standsIn(n *v1.Node) bool {
 	return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetStandIn() && f.standInNeeded(n, a) })
 }
 
-// standInNeeded reports whether a stand-in is needed now: its pool has too few nodes, the
-// slots do not cover a floor of its service, or another node has lost the service. The
-// planner keeps other stand-ins, too, while a node that came back is not trusted yet.
+// standInNeeded reports whether a stand-in is needed now: its pool has too few nodes, its
+// service has too few slots for a floor, or another node has lost the service. It is
+// false for a stand-in that only stays until a returned node is stable.
 func (f *findings) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
 	if f.standIns[n.GetId()][a.GetService()] == "" {
 		return false
@@ -146,8 +143,7 @@ func (f *findings) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
 	return f.short[a.GetPool()] || f.floorShort[a.GetService()] || slices.ContainsFunc(lost, func(other *v1.Node) bool { return other != n })
 }
 
-// kept reports whether a stand-in is no longer needed, and stays only until a node has
-// worked for long enough.
+// kept reports whether a stand-in stays only until a returned node is stable.
 func (f *findings) kept(n *v1.Node, a *v1.Assignment) bool {
 	return a.GetStandIn() && (f.standIns[n.GetId()][a.GetService()] != "" && !f.standInNeeded(n, a) || len(f.recentlyReturned(n, a.GetPool())) > 0)
 }
@@ -166,8 +162,8 @@ func (f *findings) missing(beside *v1.Node, pool string, services []string) (ids
 	return slices.Compact(ids)
 }
 
-// recentlyReturned returns the running nodes that came back too recently to be trusted. A node
-// keeps its stand-ins of the pool because of them.
+// recentlyReturned returns the nodes, among n and those of the pool, that have returned
+// but are not stable yet. n keeps its stand-ins for the pool until they are stable.
 func (f *findings) recentlyReturned(n *v1.Node, pool string) []*v1.Node {
 	back := f.findLosses().back[pool]
 	if f.cameBackLately(n) && !slices.Contains(back, n) {

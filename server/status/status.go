@@ -61,9 +61,8 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	return s
 }
 
-// describe writes the sentences after the status state. They say what prevents Roster
-// from acting, what was lost, what Roster did, what it waits for, and what the operator
-// can do.
+// describe fills in s.Sentences, in this order: what prevents Roster from acting, what is
+// wrong, what Roster did, what Roster waits for, and what the operator can do.
 func describe(s *v1.Status, in Input, f findings) {
 	t := &sentenceWriter{s: s, in: in, f: f}
 	t.addRestraints()
@@ -85,7 +84,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 		return v1.StatusState_STATUS_STATE_FROZEN
 	case s.GetSafeMode() != nil:
 		return v1.StatusState_STATUS_STATE_SAFE_MODE
-	// A service that is still starting does not count, but a floor that was not reached yet does.
+	// A starting service does not degrade the cluster, unless it is below its floor.
 	case anyBelow(s, (*v1.ServiceStatus).GetFloor), len(s.GetShortages()) > 0, f.impossible != nil, len(f.failing) > 0,
 		voteMissing(s), len(unreached(s)) > 0, len(in.Conflicts) > 0, len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0,
 		CanaryFailed(s.GetRollout()), len(f.claimedTwice) > 0, len(s.GetExpiringCertificates()) > 0,

@@ -29,7 +29,7 @@ func (t *sentenceWriter) addWaits() {
 	t.addNodes(reasons.NodeCordoned, isCordoned)
 }
 
-// mailboxes returns which mailboxes on these nodes no node serves.
+// mailboxes returns a reason for each matching node whose local mailboxes are not served.
 func (t *sentenceWriter) mailboxes(on func(*v1.Node) bool) (away []*v1.Reason) {
 	placed := slices.Concat(slices.Collect(maps.Values(t.f.pools))...)
 	for _, n := range filter(t.f.nodes, on) {
@@ -86,8 +86,8 @@ func (t *sentenceWriter) backoffs() (all []nodeBackoff) {
 	return all
 }
 
-// suits reports whether a node may get a service back after its backoff. It will not if it
-// has a slot, and no pool of its slots has the service.
+// suits reports whether a node may get a service back after the backoff. This is true if
+// the node is in a pool that has the service, or is in no pool.
 func (f *findings) suits(n *v1.Node, service string) bool {
 	elsewhere := false
 	for _, a := range n.GetAssignments() {

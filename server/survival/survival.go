@@ -39,7 +39,7 @@ type Cache struct {
 	lastKey atomic.Pointer[stateKey]
 }
 
-// stateKey stores the key of the last state, which every status needs.
+// stateKey caches the key of the last state, since every status request needs the key.
 type stateKey struct {
 	state *fsm.State
 	key   string
@@ -77,7 +77,7 @@ func (c *Cache) Run(ctx context.Context) error {
 			case <-ctx.Done():
 			case <-changed:
 			}
-			// Thousands of irrelevant changes per second must not cause as many comparisons.
+			// Pause, since thousands of changes per second must not each recompute the key.
 			pause.For(ctx, quietPeriod)
 			continue
 		}
