@@ -30,8 +30,8 @@ const (
 	OtherStore
 	KeptByPool
 
-	// These conditions depend only on the node's record (ofRecord). The state machine
-	// checks them, so adding one requires a new schema version.
+	// These prevent all starts on a node, and use ofRecord. The rollout and Apply check
+	// them too, so a new one needs a new schema version.
 	Drained
 	Observes
 	Cordoned
@@ -41,8 +41,8 @@ const (
 	Ahead
 	FrozenByHost
 
-	// The codes from Frozen to just before FailsHere use ofNode and only prevent starts. A
-	// node keeps its slots, and can join a pool whose services it already runs.
+	// Frozen and the codes directly after it prevent new slots and stand-ins, and use
+	// ofNode. Only placement checks them: a member still starts the services of its pool.
 	Frozen
 
 	// These are checked only for nodes on which a service has failed.

@@ -71,8 +71,8 @@ func (x *choice) class(i int) solver.Class {
 	return class
 }
 
-// areas returns the areas that affect the cost of a pool's members: those of its spread
-// keys, then those of floors over parts.
+// areas returns the groups of places in which the solver counts pool k's members to
+// compute costs. Groups for spread keys come first. Groups for the pool's quotas follow.
 func (x *choice) areas(k int) []solver.Areas {
 	fitting := x.fitting(k, x.places)
 	all, _ := x.spreadAreas(k, x.places, fitting)

@@ -98,8 +98,8 @@ func (x *choice) memberCost(i, k int) solver.Cost {
 	return c
 }
 
-// signature encodes a node's place and everything that preferences read. Nodes with equal
-// signatures cost the same, and belong to the same class.
+// signature encodes a node's place (see findPlaces) and all facts that the preferences
+// use. Nodes with equal signatures have the same cost and form one class.
 func (x *choice) signature(b []byte, i int) []byte {
 	n := &x.nodes[i]
 	b = appendNumbers(b, int(x.places.of[i]))

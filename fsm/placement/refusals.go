@@ -54,10 +54,10 @@ func (c *cluster) member(i, k int) eligible.Ask {
 	return eligible.Ask{Node: c.nodes[i].host, Pool: c.pools[k].rules}
 }
 
-// refusal returns why a node may not be a member of a pool, or Yes. hasSlot says whether it
-// is a member now. Cordoned nodes, and nodes that are not up, may get a slot if they run
-// all services of the pool already, since nothing must start there. A node that is down
-// does not get another slot in this way.
+// refusal returns why a node may not be a member of a pool, or Yes. hasSlot says whether
+// it is a member now. A node that already runs all services of the pool need not start
+// any. So it may get a slot even if it is cordoned or not up. This does not apply to a
+// node that is down and has another slot, or is a stand-in for this pool.
 func (c *cluster) refusal(i, k int, hasSlot bool) eligible.Code {
 	if r := c.rules.Fits(c.member(i, k)); r != eligible.Yes {
 		return r

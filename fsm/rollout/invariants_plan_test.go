@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 
@@ -48,7 +49,7 @@ func (c *cluster) mustBeDone(step Step) {
 				set[a.Service] = "draining"
 			}
 		}
-		want := wanted[n.Id]
+		want := maps.Clone(wanted[n.Id])
 		if want == nil {
 			want = map[string]string{}
 		}

@@ -27,9 +27,9 @@ func Unrecorded(dir string) (*storev1.Authorities, error) {
 // Recorded deletes the new authority's file. Call it once the state has the authority.
 func Recorded(dir string) error { return os.Remove(filepath.Join(dir, newFile)) }
 
-// newestFile has the newest record of the authorities that this member has seen, with their
-// sealed keys. A member that starts does not know which entries of its log are committed until
-// there is a leader. Until then, its state may have an old record, or none.
+// newestFile stores this member's newest record of the authorities, including their sealed
+// keys. After a restart, the member needs a leader to learn which log entries are
+// committed. Until then, its state may have an old record, or none.
 const newestFile = "authorities"
 
 // Newest returns the newer of two records of the authorities: the one in the state, and

@@ -56,8 +56,8 @@ func (w *leaderPeriods) times() []period {
 	return w.all()
 }
 
-// covers reports whether the group had a leader when epoch began, and for the given
-// duration afterwards. An epoch is its own start time in Unix milliseconds.
+// covers reports whether one leader period includes the start of the epoch and the given
+// duration after it. The epoch's number is its start time in Unix milliseconds.
 func (w *leaderPeriods) covers(epoch uint64, while time.Duration) bool {
 	return slices.ContainsFunc(w.times(), func(p period) bool {
 		return p.since < epoch && epoch+uint64(while.Milliseconds()) <= p.last //nolint:gosec // it is positive

@@ -27,8 +27,8 @@ func (w *ackTrackingTransport) recordAck(id raft.ServerID, a ack) {
 	}
 }
 
-// acksSince returns how many of the members ids accepted this member as the leader of
-// term. Only answers to messages sent after the logical time moment count.
+// acksSince counts the members in ids that accepted this member as leader in the given
+// term. It counts only answers to messages sent after moment, a logical time from now.
 func (w *ackTrackingTransport) acksSince(moment, term uint64, ids []string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -32,8 +32,8 @@ func requireID(noun, id string) error {
 	return nil
 }
 
-// requireReason returns an error if a request has no reason, since other operators
-// read it in the status.
+// requireReason returns an error if the reason is blank. Other operators need to see the
+// reason in the status.
 func requireReason(reason, example string) error {
 	if strings.TrimSpace(reason) == "" {
 		return problem.Invalid("reason is missing: say why, for whoever reads status, as `--reason %q`", example)

@@ -36,7 +36,8 @@ type findings struct {
 	failing []serviceFailure
 	// claimedTwice describes the endpoints that several nodes claim.
 	claimedTwice []*v1.Reason
-	// waiting is what the next step waits for. impossible is why there is no placement.
+	// waiting lists why the next step waits, except for reasons that are already reported or
+	// left to the operator. impossible explains why the placement failed.
 	waiting    []*v1.Reason
 	impossible *v1.Reason
 	// paused means that the rollout waits for the operator.
