@@ -273,7 +273,7 @@ func TestAServiceThatIsNeverStoppedIsNeitherDrainedNorStopped(t *testing.T) {
 		m.sendSet(set(10, "imap", serving))
 		r.waitFor("generation 10 is held", func() bool { _, g := r.agent.Held(); return g == 10 })
 		r.driver.crash("imap")
-		r.waitFor("imap is started anew", func() bool { return r.driver.state("imap").starts == 2 })
+		r.waitFor("imap is started again", func() bool { return r.driver.state("imap").starts == 2 })
 	})
 }
 

@@ -114,7 +114,7 @@ func TestAnAgentThatIsActivatedTakesOverWhatRunsWithoutARestart(t *testing.T) {
 		r.stop()
 		r.driver.crash("imap")
 		r.start()
-		r.waitFor("imap is started anew", func() bool { return r.driver.state("imap").starts == 1 && r.hasState("imap", isServing)() })
+		r.waitFor("imap is started again", func() bool { return r.driver.state("imap").starts == 1 && r.hasState("imap", isServing)() })
 		// The agent observes again.
 		back := r.net.member(t, "127.0.0.1:2")
 		back.sendSet(observed(9, "imap", serving))

@@ -221,7 +221,7 @@ func TestADaemonThatRunsAlreadyIsTakenOverOnceForAllOfItsServices(t *testing.T) 
 		}
 		from := m.count()
 		m.sendSet(set(8, "imap", serving, "jmap", serving))
-		r.waitFor("what nobody asks for is closed", r.hasState("webdav", isStopped))
+		r.waitFor("the unassigned service stops", r.hasState("webdav", isStopped))
 		neverBut(t, m, from, "imap", isServing)
 		neverBut(t, m, from, "jmap", isServing)
 		if got := r.driver.callLog(); got != "adopt imap, adopt jmap, adopt webdav, stop webdav" {

@@ -48,7 +48,7 @@ func TestACrashedServiceIsStartedAtOnceAndACrashLoopIsSlowedDown(t *testing.T) {
 		advance(2 * time.Minute)
 		began := time.Now()
 		r.driver.crash("imap")
-		r.waitFor("imap was started anew", func() bool { return r.driver.state("imap").starts == 2 && r.hasState("imap", isServing)() })
+		r.waitFor("imap was started again", func() bool { return r.driver.state("imap").starts == 2 && r.hasState("imap", isServing)() })
 		if took := time.Since(began); took > time.Second {
 			t.Fatalf("the first restart took %s", took)
 		}

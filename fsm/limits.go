@@ -134,7 +134,7 @@ func clip(text string) string { return readable.Line(text, maxText) }
 // reason to understand the status.
 func checkReason(reason string) error {
 	if strings.TrimSpace(reason) == "" {
-		return errors.New("there is no reason; say why, for whoever reads status")
+		return errors.New("the reason is missing; other operators need it in the status")
 	}
 	return checkText("reason", reason, maxText)
 }

@@ -108,7 +108,7 @@ func (sh *shell) printNextSteps(dir string, made raftnode.Identity) {
 // memberList returns a list of members as one line.
 func memberList(members []*v1.Member) string {
 	names := word.Each(members, func(m *v1.Member) string { return memberLabel(m) + " at " + m.GetAddress() })
-	return cmp.Or(strings.Join(names, ", "), "nobody")
+	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
 // timeText returns a time as text.

@@ -12,7 +12,6 @@ import (
 // Reason is a condition that rules out a node.
 type Reason struct {
 	Code Code
-	Node *v1.Node
 	// The service that the condition is about; nil if it is about the whole node.
 	Service *Service
 	// Labels that are missing on the node or have other values, sorted.
@@ -24,7 +23,7 @@ type Reason struct {
 func (r *Rules) Reasons(a Ask) []Reason {
 	var all []Reason
 	add := func(code Code, s *Service) {
-		reason := Reason{Code: code, Node: a.Node.Node, Service: s}
+		reason := Reason{Code: code, Service: s}
 		if where := conditions[code].where; where != nil {
 			reason.Labels = missing(a.Node.Node, where(r, a, s))
 		}

@@ -36,7 +36,7 @@ func requireID(noun, id string) error {
 // reason in the status.
 func requireReason(reason, example string) error {
 	if strings.TrimSpace(reason) == "" {
-		return problem.Invalid("reason is missing: say why, for whoever reads status, as `--reason %q`", example)
+		return problem.Invalid("reason is missing: tell other operators why, for example `--reason %q`", example)
 	}
 	return nil
 }

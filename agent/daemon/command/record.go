@@ -25,7 +25,7 @@ func (r Runner) ReadRecord(v any) error {
 		return fmt.Errorf("read the daemon's record: %w", err)
 	}
 	if err := json.Unmarshal(text, v); err != nil {
-		return fmt.Errorf("the daemon's record %s is damaged (%w): remove the file; a daemon that runs is then taken over anew", path, err)
+		return fmt.Errorf("the daemon's record %s is damaged (%w): remove the file; the agent then takes over the running daemon again", path, err)
 	}
 	return nil
 }

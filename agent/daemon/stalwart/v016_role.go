@@ -88,7 +88,7 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 		return "", err
 	}
 	if role == nil || !role.sendsMail() || !reflect.DeepEqual(role.inner("listeners").inner("listenerIds"), ids) {
-		return "", fmt.Errorf("Stalwart's role %s is not as this node needs it: give the services of all nodes the same ports, or remove the role, and it is made anew", name)
+		return "", fmt.Errorf("Stalwart's role %s does not match this node: give the services of all nodes the same ports, or remove the role so that the agent creates it again", name)
 	}
 	return name, nil
 }
