@@ -24,8 +24,8 @@ vulncheck: ## look for known vulnerabilities; GOVULNDB names another database
 setup: ## as root: install the Debian packages for tests with real daemons
 	@scripts/install-test-daemons.sh
 
-test: setup ## run every test, with real daemons if they are installed
-	@scripts/test.sh
+test: setup ## run all but the long tests, with real daemons if they are installed
+	@scripts/test.sh -short
 
 full: setup ## run the checks that take too long for every commit; PARTS="mutants fuzz" selects some
 	@scripts/full.sh $(PARTS)

@@ -8,6 +8,7 @@
 #
 # Parts, in their order:
 #   race        every test under the race detector
+#   long        the tests that call require.Long, which `make test` skips
 #   slow        the tests that take minutes: live changes between all models, failover
 #   schedules   random failures of a whole cluster in virtual time (ROSTER_SCHEDULES: how many)
 #   properties  every property test with more cases (RAPID_CHECKS: how many)
@@ -27,11 +28,16 @@ fi
 packages() { # packages TEXT: prints the packages whose tests contain TEXT
   git grep -lF "$1" -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's,^,./,'
 }
+names() { # names TEXT: prints the tests that contain TEXT, separated by |
+  git grep -hF -e 'func Test' -e "$1" -- '*_test.go' |
+    awk -F '[ (]' '/^func Test/ {name = $2} !/^func Test/ {print name}' | sort -u | paste -sd '|'
+}
 tests() { # tests ARGUMENT…: runs go test and prints a summary
   GOGC=400 go run ./scripts/testsummary -vet=off -count=1 "$@"
 }
 
 race() { scripts/test.sh -race -timeout 60m; }
+long() { scripts/test.sh -run "^($(names 'require.Long('))\$"; }
 slow() {
   local only=.
   if $slice; then only='BetweenAnyTwoModels|TenTransitions|AbortsReturn|DevCluster'; fi
@@ -66,7 +72,7 @@ bench() {
   ROSTER_BENCH=${ROSTER_BENCH:-$($slice && echo short || echo full)} go test -count=1 -timeout 60m -v -run Bench ./integration/bench | grep -vE '^=== '
 }
 
-all=(race slow schedules properties mutants fuzz faults bench)
+all=(race long slow schedules properties mutants fuzz faults bench)
 parts=("$@")
 if [ ${#parts[@]} -eq 0 ]; then parts=("${all[@]}"); fi
 for part in "${parts[@]}"; do

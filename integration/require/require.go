@@ -131,3 +131,13 @@ func Slow(t testing.TB) {
 		skipOrFail(t, WordSlow, "takes minutes; set ROSTER_TEST_SLOW=1 (make full does)")
 	}
 }
+
+// Long skips a test that takes more than about ten seconds, if the tests run with -short.
+// `make test` sets that flag; .ci/run and `make full` run the test. Call Long in the test
+// function itself, because scripts/full.sh finds these tests by this call.
+func Long(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("takes long; `make full PARTS=long` and .ci/run run it")
+	}
+}
