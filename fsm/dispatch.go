@@ -57,8 +57,8 @@ func (d *draft) dispatch(c *storev1.Command) (*storev1.Result, error) {
 	if _, first := c.GetCommand().(*storev1.Command_InitCluster); !first && d.cluster == nil {
 		return refused(codeFailedPrecondition, reasons.NotInitialised), nil
 	}
-	if needs := SchemaOf(c); needs > d.env.GetSchema() {
-		return schemaRefusal(needs, nil), nil
+	if !d.since(Schema) && !d.since(SchemaOf(c)) {
+		return schemaRefusal(SchemaOf(c), nil), nil
 	}
 	for _, handle := range handlers {
 		if result := handle(d, c); result != nil {

@@ -8,33 +8,23 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Schema is the newest schema of commands and snapshots that this build reads.
-// It reads all schemas from 1. See newerSchemas for how to add one.
-const Schema = 1
+// The schemas. docs/state.md says when a change needs one.
+const (
+	schema1 = 1
+	schema2 = 2
 
-// schemaFeature describes the changes of one schema after the first.
-type schemaFeature struct {
-	schema uint32
-	// in reports whether a command uses a feature of this schema.
-	in func(*storev1.Command) bool
-}
+	// Schema is the newest schema of commands and snapshots that this build reads.
+	// It reads all schemas from 1.
+	Schema = schema2
+)
 
-// newerSchemas lists every schema after the first, newest first. There are none yet. A
-// new feature must not affect the state before every member can read it, so its
-// handler must check the schema of the envelope.
-var newerSchemas []schemaFeature
+// since reports whether the rules of a schema apply to the current command.
+func (d *draft) since(schema uint32) bool { return d.env.GetSchema() >= schema }
 
 // SchemaOf returns the lowest schema that a member must read to apply a command.
 // A leader never writes a command with a newer schema than the cluster's,
 // because a member that cannot read it would have to stop.
-func SchemaOf(c *storev1.Command) uint32 {
-	for _, l := range newerSchemas {
-		if l.in(c) {
-			return l.schema
-		}
-	}
-	return 1
-}
+func SchemaOf(c *storev1.Command) uint32 { return needOf(c).schema }
 
 // RefuseNewerSchema returns the refusal of a command that some member cannot read yet, or
 // nil. The leader calls it before it writes the command. Apply raises the

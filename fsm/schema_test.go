@@ -10,11 +10,10 @@ import (
 
 // In this test, DrainNode is the new feature of schema 2.
 func TestANewSchemaIsWrittenOnceEveryMemberReadsIt(t *testing.T) {
-	newerSchemas = []schemaFeature{{2, func(c *storev1.Command) bool { return c.GetDrainNode() != nil }}}
-	t.Cleanup(func() { newerSchemas = nil })
-	next := standardLimits
-	next.schema = 2
-	b := blank(t, next)
+	additions["roster.store.v1.Command.drain_node"] = need{schema: 2}
+	t.Cleanup(func() { delete(additions, "roster.store.v1.Command.drain_node") })
+	b := blank(t, standardLimits)
+	b.schema = 1
 	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: 1}})
 	b.nodes(1)
 	reads := func(id string, schema uint32) {
@@ -46,5 +45,7 @@ func TestANewSchemaIsWrittenOnceEveryMemberReadsIt(t *testing.T) {
 	if s := b.m.State(); s.Cluster().GetSchema() != 2 || s.RefuseNewerSchema(Command(drain)) != nil {
 		t.Errorf("every member reads schema 2, and schema %d is written", s.Cluster().GetSchema())
 	}
-	b.refuse(reasons.SchemaNotRead, &storev1.PutMember{Member: member("m3")}) // reads schema 1 only
+	old := member("m3")
+	old.MaxSchema = 1
+	b.refuse(reasons.SchemaNotRead, &storev1.PutMember{Member: old})
 }

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -15,7 +16,7 @@ func (d *testCluster) elected() *Liveness {
 	if d.Machine.State().Node("n") == nil {
 		for _, id := range []string{"m1", "m2"} {
 			d.Must(&storev1.Command{Command: &storev1.Command_PutMember{PutMember: &storev1.PutMember{
-				Member: &v1.Member{Id: id, Name: id, Address: id + ":1", RaftAddress: id + ":2", MaxSchema: 1},
+				Member: &v1.Member{Id: id, Name: id, Address: id + ":1", RaftAddress: id + ":2", MaxSchema: fsm.Schema},
 			}}})
 		}
 		d.Register("n", "imap")

@@ -1,0 +1,57 @@
+package fsm
+
+import (
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// need says which programs a cluster must run before it can use a feature.
+type need struct {
+	// schema is the schema that the cluster must have.
+	schema uint32
+	// agents is the capability that agents must have. 0: agents take no part.
+	agents uint32
+}
+
+// additions has every field, command and enum value that stored messages gained after
+// schema 1, by its full name in the proto files. A test fails if one is missing.
+var additions = map[protoreflect.FullName]need{}
+
+// needOf returns what the fields and enum values that are set in m need together.
+func needOf(m proto.Message) need {
+	most := need{schema: schema1}
+	eachAddition(m.ProtoReflect(), func(_ protoreflect.Message, _ protoreflect.FieldDescriptor, n need) {
+		most = need{max(most.schema, n.schema), max(most.agents, n.agents)}
+	})
+	return most
+}
+
+// eachAddition calls visit for each field of m and its submessages that is an addition
+// and is set, or whose value is an addition. visit may clear the field.
+func eachAddition(m protoreflect.Message, visit func(protoreflect.Message, protoreflect.FieldDescriptor, need)) {
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		element := func(kind protoreflect.FieldDescriptor, v protoreflect.Value) {
+			if kind.Message() != nil {
+				eachAddition(v.Message(), visit)
+			} else if kind.Enum() != nil {
+				if known := kind.Enum().Values().ByNumber(v.Enum()); known != nil && additions[known.FullName()] != (need{}) {
+					visit(m, field, additions[known.FullName()])
+				}
+			}
+		}
+		switch {
+		case field.IsMap():
+			value.Map().Range(func(_ protoreflect.MapKey, v protoreflect.Value) bool { element(field.MapValue(), v); return true })
+		case field.IsList():
+			for i := range value.List().Len() {
+				element(field, value.List().Get(i))
+			}
+		default:
+			element(field, value)
+		}
+		if n, added := additions[field.FullName()]; added {
+			visit(m, field, n)
+		}
+		return true
+	})
+}
