@@ -9,6 +9,8 @@ import (
 	"net"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"roster/fsm"
 	"roster/proto/loopback"
 	v1 "roster/proto/roster/v1"
@@ -72,6 +74,8 @@ type Config struct {
 
 	// wrapStore lets tests wrap the log's store.
 	wrapStore func(logStore) logStore
+	// wrapMemory lets tests wrap this member's port of Memory.
+	wrapMemory func(raft.Transport) raft.Transport
 }
 
 const (

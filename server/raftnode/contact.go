@@ -14,6 +14,9 @@ import (
 type contact struct {
 	term uint64
 	at   time.Time
+	// waiting is when the wait for the next answer began. Unlike at, it begins again after
+	// a failed message and with each election.
+	waiting time.Time
 }
 
 // Silent returns the time since each peer's last answer, by member id. It returns false
@@ -45,13 +48,25 @@ func (n *Node) unanswered() map[string]time.Duration {
 	return silent
 }
 
-// recordRequest records that a message is sent to member id in the given term.
-func (w *ackTrackingTransport) recordRequest(id raft.ServerID, term uint64) {
+// recordRequest records that a message is sent to member id in the given term. It returns
+// since when this member has been waiting for an answer.
+func (w *ackTrackingTransport) recordRequest(id raft.ServerID, term uint64) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if c, ok := w.contacts[id]; !ok || c.term < term {
-		w.contacts[id] = contact{term: term, at: time.Now()}
+		now := time.Now()
+		w.contacts[id] = contact{term: term, at: now, waiting: now}
 	}
+	return w.contacts[id].waiting
+}
+
+// restartWait begins the wait for an answer of member id again.
+func (w *ackTrackingTransport) restartWait(id raft.ServerID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	c := w.contacts[id]
+	c.waiting = time.Now()
+	w.contacts[id] = c
 }
 
 // recordAnswer records that a member answered, even if it refused.
@@ -60,7 +75,7 @@ func (w *ackTrackingTransport) recordAnswer(id raft.ServerID) {
 	defer w.mu.Unlock()
 	c, now := w.contacts[id], time.Now()
 	w.stability.recordPause(now.Sub(c.at), now)
-	c.at = now
+	c.at, c.waiting = now, now
 	w.contacts[id] = c
 	w.wakeWaiters(id)
 }

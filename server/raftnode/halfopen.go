@@ -17,9 +17,9 @@ import (
 
 // halfOpenGuard closes connections that may be half-open.
 type halfOpenGuard struct {
-	// after is the timeout for heartbeats and vote requests. It is longer than the election
+	// after returns the timeout for heartbeats and vote requests. It is longer than the election
 	// timeout and the leader lease.
-	after time.Duration
+	after func() time.Duration
 	// closeOld closes the connections to member id that are older than the time made.
 	closeOld func(id raft.ServerID, made time.Time)
 }
@@ -32,7 +32,7 @@ func (r halfOpenGuard) call(id raft.ServerID, call func() error) error {
 	}
 	var late atomic.Bool
 	asked := time.Now()
-	defer time.AfterFunc(r.after, func() {
+	defer time.AfterFunc(r.after(), func() {
 		late.Store(true)
 		r.closeOld(id, asked)
 	}).Stop()

@@ -78,7 +78,7 @@ func TestOneSilentConnectionEndsAllThatAreAsOld(t *testing.T) {
 			must(t, transport.Close())
 		}()
 		w := newAckTrackingTransport(transport, nil)
-		w.halfOpen = halfOpenGuard{after: time.Second, closeOld: func(id raft.ServerID, made time.Time) { p.closeOld(string(id), made) }}
+		w.halfOpen = halfOpenGuard{after: func() time.Duration { return time.Second }, closeOld: func(id raft.ServerID, made time.Time) { p.closeOld(string(id), made) }}
 		ask := func() error {
 			return w.RequestPreVote("m", "m", &raft.RequestPreVoteRequest{Term: 1}, &raft.RequestPreVoteResponse{})
 		}

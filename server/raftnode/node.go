@@ -15,6 +15,10 @@ import (
 type Node struct {
 	cfg    Config
 	timing timing
+	// timeout replaces the timeouts of timing while answers are late.
+	timeout adaptiveTimeout
+	// configuring serializes changes to raft's configuration.
+	configuring sync.Mutex
 
 	dataFiles
 	listener net.Listener

@@ -72,7 +72,7 @@ func ParseProfile(name string) (v1.TimingProfile, error) {
 // By default, the kernel notices after minutes, and raft after ten seconds. Until then,
 // a rebooted member would receive no messages.
 func (t timing) dialer() *net.Dialer {
-	gone := t.connectionTimeout()
+	gone := connectionTimeout(t.heartbeat)
 	return &net.Dialer{
 		Timeout: gone,
 		Control: func(_, _ string, raw syscall.RawConn) error {
@@ -88,4 +88,4 @@ func (t timing) dialer() *net.Dialer {
 }
 
 // connectionTimeout returns how long this member waits for an answer before it closes a connection.
-func (t timing) connectionTimeout() time.Duration { return max(time.Second, 2*t.heartbeat) }
+func connectionTimeout(heartbeat time.Duration) time.Duration { return max(time.Second, 2*heartbeat) }

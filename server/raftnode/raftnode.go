@@ -55,6 +55,7 @@ func Open(cfg Config) (_ *Node, err error) {
 	if n.timing, err = timingOf(cfg.Profile, cfg.RoundTripMS); err != nil {
 		return nil, err
 	}
+	n.timeout.base = n.timing.heartbeat
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, n.closeFiles())
@@ -128,6 +129,7 @@ func (n *Node) Run(ctx context.Context) error {
 	n.began = time.Now()
 	n.openTransport()
 	n.transport.mayRequestVotes, n.transport.withinElection, n.transport.diskSlow = n.mayRequestVotes, n.withinElection, n.DiskSlow
+	n.transport.answered = n.answered
 	if err := n.start(notices); err != nil {
 		close(n.done)
 		close(n.gone)

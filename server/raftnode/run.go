@@ -25,7 +25,11 @@ const (
 // the port and all connections.
 func (n *Node) openTransport() {
 	if n.cfg.Memory != nil {
-		n.transport = newAckTrackingTransport(n.cfg.Memory.attach(n.cfg.Identity.RaftAddress), n.leadershipEnded)
+		port := n.cfg.Memory.attach(n.cfg.Identity.RaftAddress)
+		if n.cfg.wrapMemory != nil {
+			port = n.cfg.wrapMemory(port)
+		}
+		n.transport = newAckTrackingTransport(port, n.leadershipEnded)
 		return
 	}
 	n.stream.loops.Go(n.stream.acceptLoop)
@@ -41,7 +45,8 @@ func (n *Node) openTransport() {
 		Logger:                  newRaftLog(n.cfg.Logger),
 		MsgpackUseNewTimeFormat: true,
 	}), n.leadershipEnded)
-	n.transport.halfOpen = halfOpenGuard{after: n.timing.connectionTimeout(), closeOld: func(id raft.ServerID, made time.Time) {
+	after := func() time.Duration { return connectionTimeout(n.timeout.current()) }
+	n.transport.halfOpen = halfOpenGuard{after: after, closeOld: func(id raft.ServerID, made time.Time) {
 		if address, ok := n.raftAddress(string(id)); ok {
 			n.stream.closeOld(address, made)
 		}
@@ -96,6 +101,7 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 		for {
 			select {
 			case <-observations:
+				n.applyTimeout()
 				leader, known := n.Leader()
 				if known {
 					n.transport.stability.recordLeader(n.Term(), time.Now())
@@ -109,7 +115,7 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 	running.Go(func() { n.commitLoop(ctx) })
 	running.Go(func() { n.readLoop(ctx) })
 	running.Go(func() { n.prepareLeadership(ctx) })
-	for _, loop := range []func(context.Context) error{n.compact, n.watch.run, n.watch.probe, n.superviseMembership, n.checkCluster, n.queryPeers} {
+	for _, loop := range []func(context.Context) error{n.compact, n.watch.run, n.watch.probe, n.superviseMembership, n.checkCluster, n.queryPeers, n.shrinkTimeout} {
 		running.Go(func() {
 			if err := loop(ctx); err != nil {
 				n.stop(err)

@@ -49,7 +49,7 @@ func (n *Node) transfer(id string) error {
 // successor returns member id if it can take over the leadership. If id is empty, it
 // returns the responsive voter with the most committed entries.
 func (n *Node) successor(id string) (best Server, err error) {
-	silent := n.unanswered()
+	silent, timeout := n.unanswered(), n.timeout.current()
 	err = fmt.Errorf("%w: no other member has a vote", ErrNotHandedOver)
 	if id != "" {
 		err = fmt.Errorf("%w: %s", ErrUnknownMember, id)
@@ -59,7 +59,7 @@ func (n *Node) successor(id string) (best Server, err error) {
 		case s.ID == n.cfg.Identity.ID, id != "" && s.ID != id, id == "" && !s.Voter:
 		case !s.Voter:
 			err = fmt.Errorf("%w: member %s has no vote yet", ErrNotHandedOver, s.ID)
-		case silent[s.ID] >= n.timing.election || n.transport.busyFor(s.ID) >= n.timing.election:
+		case silent[s.ID] >= timeout || n.transport.busyFor(s.ID) >= timeout:
 			err = fmt.Errorf("%w: member %s does not answer in time", ErrNotHandedOver, s.ID)
 		case best.ID == "" || n.transport.commitIndex(s.ID) > n.transport.commitIndex(best.ID):
 			best = s
@@ -73,7 +73,7 @@ func (n *Node) successor(id string) (best Server, err error) {
 
 // withinElection runs call, and waits for it for at most one election timeout.
 func (n *Node) withinElection(doing string, call func() error) error {
-	ctx, cancel := context.WithTimeout(context.Background(), n.timing.election)
+	ctx, cancel := context.WithTimeout(context.Background(), n.timeout.current())
 	defer cancel()
 	return n.wait(ctx, doing, call)
 }

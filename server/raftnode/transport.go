@@ -52,6 +52,8 @@ type ackTrackingTransport struct {
 	mayRequestVotes func() bool
 	// diskSlow reports whether the disk is too slow for a leader. Nil means false.
 	diskSlow func() bool
+	// answered is Node.answered.
+	answered func(id raft.ServerID, since time.Time)
 	// withinElection is Node.withinElection.
 	withinElection func(doing string, call func() error) error
 }
@@ -65,6 +67,7 @@ func newAckTrackingTransport(t raft.Transport, leads func(raft.ServerID) <-chan 
 	return &ackTrackingTransport{
 		Transport: t, acks: map[raft.ServerID]ack{}, committed: map[raft.ServerID]uint64{}, contacts: map[raft.ServerID]contact{},
 		busy: map[raft.ServerID]time.Time{}, waiters: map[raft.ServerID]chan struct{}{}, leadershipEnded: leads, closed: make(chan struct{}), votingAllowed: make(chan struct{}),
+		answered: func(raft.ServerID, time.Time) {},
 	}
 }
 
@@ -76,7 +79,7 @@ func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.Serve
 		return errDiskSlow
 	}
 	term, asked := args.Term, w.now()
-	w.recordRequest(id, term)
+	since := w.recordRequest(id, term)
 	commit := min(args.LeaderCommitIndex, args.PrevLogEntry+uint64(len(args.Entries)))
 	send := func() error { return w.Transport.AppendEntries(id, target, args, resp) }
 	var err error
@@ -88,10 +91,15 @@ func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.Serve
 	switch {
 	case err == nil:
 		w.recordAnswer(id)
-	case !heartbeat(args):
+	case heartbeat(args):
+		w.restartWait(id)
+	default:
 		w.waitForAnswer(id)
 	}
 	if err == nil && resp.Success {
+		if heartbeat(args) {
+			w.answered(id, since)
+		}
 		w.recordAck(id, ack{term: term, sent: asked})
 		w.recordCommit(id, commit)
 	}
@@ -156,6 +164,7 @@ func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.Serv
 		resp.Term, resp.Granted = args.Term, false
 		return nil
 	}
+	w.restartWait(id)
 	return w.askForVote(id, args.Term, func() error { return t.RequestPreVote(id, target, args, resp) })
 }
 
@@ -169,12 +178,14 @@ func (w *ackTrackingTransport) RequestVote(id raft.ServerID, target raft.ServerA
 
 // askForVote sends a vote request or a pre-vote request.
 func (w *ackTrackingTransport) askForVote(id raft.ServerID, term uint64, send func() error) error {
-	w.recordRequest(id, term)
-	err := w.halfOpen.call(id, send)
-	if err == nil {
-		w.recordAnswer(id)
+	since := w.recordRequest(id, term)
+	if err := w.halfOpen.call(id, send); err != nil {
+		w.restartWait(id)
+		return err
 	}
-	return err
+	w.recordAnswer(id)
+	w.answered(id, since)
+	return nil
 }
 
 func (w *ackTrackingTransport) allowVoting() { w.allowOnce.Do(func() { close(w.votingAllowed) }) }
