@@ -27,7 +27,8 @@ const (
 // After UNAVAILABLE, or if a member stops answering, it tries the others in turn. It
 // stops when the context ends, or when it has reached no member for Config.GiveUp, and
 // returns an *UnansweredError. It returns that error at once if trust is missing at
-// every member, or if every member was dialled in the wrong way.
+// every member, or if every member was dialled in the wrong way. If a member gave no
+// answer, for whatever reason, the next call begins with another one.
 //
 // A call that may have reached a member is repeated only if that is safe. It must be a
 // read, or carry a request id.
@@ -52,7 +53,9 @@ func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opt
 		}
 		for _, m := range members {
 			began := time.Now()
-			sent, err := c.invoke(ctx, m, method, args, reply, opts)
+			attempt, end := c.leaveInTime(ctx, m, members, safe)
+			sent, err := c.invoke(attempt, m, method, args, reply, opts)
+			end()
 			if Reason(err) == NoLeader {
 				search = time.Since(began)
 			}
@@ -61,13 +64,15 @@ func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opt
 			}
 			switch {
 			case ended(err) && contextEnd(ctx) != nil:
+				c.avoid(m)
 				unanswered.add(m.address, errSilent, write && sent)
 				unanswered.Cause = contextEnd(ctx)
 				return unanswered
-			case status.Code(err) != codes.Unavailable:
+			case !unavailable(err):
 				c.prefer(m)
 				return err
 			}
+			c.avoid(m)
 			unanswered.add(m.address, err, write && sent)
 			c.log.DebugContext(ctx, "member did not do a call", "member", m.address, "method", method, "err", err)
 			if sent && !safe && Reason(err) != NoLeader {
@@ -122,7 +127,10 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 			c.prefer(m)
 			return s, nil
 		}
-		if status.Code(err) != codes.Unavailable {
+		if unavailable(err) || ended(err) {
+			c.avoid(m)
+		}
+		if !unavailable(err) {
 			return nil, err
 		}
 		unanswered.add(m.address, err, false)
@@ -160,6 +168,8 @@ func (c *Client) storeClusterName(header metadata.MD) {
 		}
 	}
 }
+
+func unavailable(err error) bool { return status.Code(err) == codes.Unavailable }
 
 // ended reports whether an error can mean that the context ended.
 func ended(err error) bool {

@@ -132,3 +132,73 @@ func slow(ctx context.Context, _ *fake) error {
 	pause.For(ctx, 2500*time.Millisecond)
 	return ctx.Err()
 }
+
+// stalledFirst returns a client that begins with a suspended member, and the address of
+// the member that works.
+func stalledFirst(t *testing.T, connected bool) (*client.Client, string) {
+	t.Helper()
+	a, stall := startStallable(t)
+	b := start(t)
+	c := newClient(t, client.Config{Members: []string{a.address, b.address}})
+	begin(t, c, a.address)
+	if connected {
+		if who, err := get(within(t, patient), c); err != nil || who != a.address {
+			t.Fatalf("%s, %v", who, err)
+		}
+	}
+	stall()
+	return c, b.address
+}
+
+func TestAfterACallWithoutAnAnswerTheNextOneBeginsElsewhere(t *testing.T) {
+	transfer := func(ctx context.Context, c *client.Client) {
+		_, _ = v1.NewClusterServiceClient(c).TransferLeadership(ctx, &v1.TransferLeadershipRequest{Id: "m"})
+	}
+	const short = 50 * time.Millisecond
+	for name, call := range map[string]func(t *testing.T, c *client.Client){
+		"a read":                          func(t *testing.T, c *client.Client) { _, _ = get(within(t, short), c) },
+		"a write":                         func(t *testing.T, c *client.Client) { _ = cordon(within(t, short), c, c.RequestID()) },
+		"a write that cannot be repeated": func(t *testing.T, c *client.Client) { transfer(within(t, short), c) },
+		"the same with a long deadline":   func(t *testing.T, c *client.Client) { transfer(within(t, patient), c) },
+		"a call that is canceled": func(t *testing.T, c *client.Client) {
+			ctx, cancel := context.WithCancel(t.Context())
+			time.AfterFunc(short, cancel)
+			_, _ = get(ctx, c)
+		},
+		"a stream": func(t *testing.T, c *client.Client) {
+			if s, err := v1.NewEventServiceClient(c).WatchEvents(within(t, short), &v1.WatchEventsRequest{}); err == nil {
+				_, _ = s.Recv()
+			}
+		},
+	} {
+		for state, connected := range map[string]bool{"connected": true, "not connected": false} {
+			t.Run(name+", "+state, func(t *testing.T) {
+				t.Parallel()
+				c, working := stalledFirst(t, connected)
+				// On a busy host, the first call may also run out of time at the working member.
+				for try := 0; c.Current() != working; try++ {
+					if try == 3 {
+						t.Fatal("the client stays with the suspended member")
+					}
+					call(t, c)
+				}
+			})
+		}
+	}
+}
+
+func TestACallWithAShortDeadlineLeavesASuspendedMemberInTime(t *testing.T) {
+	for state, connected := range map[string]bool{"connected": true, "not connected": false} {
+		t.Run(state, func(t *testing.T) {
+			t.Parallel()
+			var err error
+			for range 3 { // a busy host may use up the deadline
+				c, _ := stalledFirst(t, connected)
+				if err = cordon(within(t, 1900*time.Millisecond), c, c.RequestID()); err == nil {
+					return
+				}
+			}
+			t.Error(err)
+		})
+	}
+}

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
@@ -45,6 +46,12 @@ func (m *member) acquire() (*grpc.ClientConn, error) {
 		m.conn = conn
 	}
 	return m.conn, nil
+}
+
+// connected reports whether a request can be sent to the member now.
+func (m *member) connected() bool {
+	conn, err := m.acquire()
+	return err == nil && conn.GetState() == connectivity.Ready
 }
 
 func (m *member) close() error {

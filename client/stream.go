@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"sync"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -12,9 +11,10 @@ import (
 // stream is a stream on one member. It also stores the cluster's time from the reply.
 type stream struct {
 	grpc.ClientStream
-	client     *Client
-	member     *member
-	headerOnce sync.Once
+	client *Client
+	member *member
+	// answered means that a message has arrived.
+	answered bool
 }
 
 func (c *Client) open(ctx context.Context, m *member, desc *grpc.StreamDesc, method string, opts []grpc.CallOption) (grpc.ClientStream, error) {
@@ -33,17 +33,15 @@ func (c *Client) open(ctx context.Context, m *member, desc *grpc.StreamDesc, met
 // RecvMsg receives the next message.
 func (s *stream) RecvMsg(m any) error {
 	err := s.ClientStream.RecvMsg(m)
-	if status.Code(err) == codes.Unavailable {
+	switch {
+	case unavailable(err), ended(err) && !s.answered:
 		s.client.avoid(s.member)
-	}
-	if err == nil {
-		s.headerOnce.Do(func() {
-			// A message has arrived, so the header has arrived too, and Header does not
-			// block.
-			if header, err := s.Header(); err == nil {
-				s.client.storeClusterTime(header)
-			}
-		})
+	case err == nil && !s.answered:
+		s.answered = true
+		// A message has arrived, so the header has arrived too, and Header does not block.
+		if header, err := s.Header(); err == nil {
+			s.client.storeClusterTime(header)
+		}
 	}
 	return err
 }
