@@ -151,7 +151,9 @@ func newDevControl(sh *shell, verb, short string) *cobra.Command {
 		Example: "  roster dev " + verb + " node-3\n  roster dev " + verb + " m1",
 		Args:    arguments(1, 1),
 		RunE: sh.withLink(func(ctx context.Context, _ *connect.Link, args []string) error {
-			return dev.Ask(ctx, verb, args[0], sh.connect.Members)
+			ctx, cancel := sh.connect.Long(ctx, time.Minute)
+			defer cancel()
+			return dev.Ask(ctx, verb, args[0], sh.connect.Members, sh.connect.ClusterID)
 		}),
 	}
 }
