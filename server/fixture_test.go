@@ -3,9 +3,11 @@ package server
 import (
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"roster/fsm"
 	"roster/integration/leak"
 	"roster/integration/loopback"
+	"roster/integration/virtual/wire"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )
@@ -28,10 +31,15 @@ type group struct {
 	files func(name string) identity.Files
 	// raft replaces TCP between the members' Raft ports. If it is nil, they use TCP.
 	raft *raftnode.Memory
+	// wire replaces TCP between API ports, for a group in virtual time. It needs raft too.
+	wire *wire.Net
+	// dropped holds the API addresses to which members on the wire get no new connection.
+	dropped sync.Map
 }
 
 type testMember struct {
 	name, dir, address, raft string
+	host                     *wire.Host // nil without group.wire
 	member                   *Member
 	stop                     context.CancelFunc
 	done                     chan error
@@ -55,6 +63,10 @@ func (g *group) startAll(n int) {
 	for i := range n {
 		name := fmt.Sprintf("m%d", i+1)
 		r := &testMember{name: name, dir: filepath.Join(dir, name), address: loopback.FreeAddress(t), raft: loopback.FreeAddress(t)}
+		if g.wire != nil {
+			r.host = g.wire.Host(name)
+			r.address, r.raft = r.host.Address(7401), r.host.Address(7400)
+		}
 		g.members = append(g.members, r)
 		if i == 0 {
 			if _, err := raftnode.Init(r.dir, raftnode.InitOptions{
@@ -67,6 +79,26 @@ func (g *group) startAll(n int) {
 			continue
 		}
 		g.join(r)
+	}
+}
+
+// startVirtualGroup is like startGroup, for a bubble of testing/synctest. A busy host has
+// no effect on such a group.
+func startVirtualGroup(t *testing.T, n int) *group {
+	t.Helper()
+	g := &group{t: t, raft: raftnode.NewMemory(), wire: wire.New()}
+	t.Cleanup(func() { time.Sleep(time.Minute) }) // raft's last goroutines end meanwhile
+	g.startAll(n)
+	return g
+}
+
+func (g *group) dialFrom(host *wire.Host) func(context.Context, string) (net.Conn, error) {
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		if _, dropped := g.dropped.Load(address); dropped {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		return host.Dial(ctx, address)
 	}
 }
 
@@ -112,6 +144,9 @@ func (g *group) startAs(r *testMember, cfg Config) {
 	}
 	if g.raft != nil {
 		cfg.Network = Network{Raft: g.raft}
+	}
+	if g.wire != nil {
+		cfg.HTTPListen, cfg.Network.Listen, cfg.Network.Dial = "", r.host.Listen, g.dialFrom(r.host)
 	}
 	m, err := New(cfg)
 	if err != nil {
@@ -190,6 +225,9 @@ func (g *group) follower() *testMember {
 func (g *group) client(name string, addresses ...string) *client.Client {
 	g.t.Helper()
 	cfg := client.Config{Members: addresses}
+	if g.wire != nil {
+		cfg.Dial = g.wire.Host("client").Dial
+	}
 	if g.files != nil {
 		tls, err := identity.ClientTLS(g.files(name), testCluster)
 		if err != nil {

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"maps"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -30,9 +31,14 @@ const (
 )
 
 // probeMembers regularly calls the other members. In each call, both sides tell which
-// members they cannot reach.
+// members they cannot reach. A round does not wait for the one before it, nor for locate.
+// Both take seconds if packets are dropped, and the others would conclude from the gap in
+// this member's reports that it had restarted.
 func (m *Member) probeMembers(ctx context.Context) error {
-	var located time.Time
+	var rounds sync.WaitGroup
+	defer rounds.Wait()
+	moved := make(chan struct{})
+	rounds.Go(func() { m.locateOn(ctx, moved) })
 	kept := m.storedPeers
 	for ctx.Err() == nil {
 		changed := m.machine.Changed()
@@ -43,11 +49,14 @@ func (m *Member) probeMembers(ctx context.Context) error {
 				m.log.Warn("the addresses of the other members were not stored", "error", err)
 			}
 		}
-		elsewhere := m.probeOnce(ctx, others)
-		if now := time.Now(); m.mayHaveMoved(now, elsewhere) && now.Sub(located) >= locateEvery {
-			located = now
-			m.locate(ctx, others)
-		}
+		rounds.Go(func() {
+			if led := m.probeOnce(ctx, others); m.mayHaveMoved(time.Now(), led) {
+				select {
+				case moved <- struct{}{}:
+				default: // locateOn is busy
+				}
+			}
+		})
 		if len(others) == 0 {
 			// Wake up as soon as Raft replicates the other members' records. This member needs
 			// their addresses on disk in case it restarts soon at a new address.
@@ -58,6 +67,20 @@ func (m *Member) probeMembers(ctx context.Context) error {
 		pause.For(ctx, reachEvery)
 	}
 	return nil
+}
+
+// locateOn calls locate for each signal, with a pause after each call.
+func (m *Member) locateOn(ctx context.Context, moved <-chan struct{}) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-moved:
+			next := time.Now().Add(locateEvery)
+			m.locate(ctx, m.otherMembers())
+			pause.For(ctx, time.Until(next))
+		}
+	}
 }
 
 // probeOnce calls every other member. It reports whether one of them knows a leader other

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -133,4 +136,40 @@ func TestALeaderThatOthersDoNotReachHandsOver(t *testing.T) {
 		at, _ := recorded(g, leader, cut)
 		return at != nil && len(at.GetUnreachedBy()) == 0
 	})
+}
+
+func TestStatusStaysDegradedWhileAFirewallDropsAPIPorts(t *testing.T) {
+	for name, c := range map[string]struct{ members, dropped, dead int }{
+		"of a follower":                 {members: 3, dropped: 1},
+		"of two followers":              {members: 5, dropped: 2},
+		"of one, while another is dead": {members: 5, dropped: 1, dead: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				g := startVirtualGroup(t, c.members)
+				leader := g.leader()
+				followers := slices.DeleteFunc(slices.Clone(g.members), func(r *testMember) bool { return r == leader })
+				for _, r := range followers[:c.dropped] {
+					g.dropped.Store(r.address, true)
+					g.end(r) // this closes its connections
+					g.start(r)
+				}
+				for _, r := range followers[c.dropped:][:c.dead] {
+					g.kill(r)
+				}
+				api := v1.NewClusterServiceClient(g.client("", leader.address))
+				named := func() bool {
+					answer, err := api.GetStatus(g.within(), &v1.GetStatusRequest{})
+					unreached := slices.DeleteFunc(answer.GetStatus().GetSentences(), func(r *v1.Reason) bool { return r.GetCode() != reasons.MemberUnreached })
+					return err == nil && answer.GetStatus().GetState() == v1.StatusState_STATUS_STATE_DEGRADED && len(unreached) == c.dropped
+				}
+				g.until("status names the members", named)
+				for since := time.Now(); time.Since(since) < 30*time.Second; time.Sleep(100 * time.Millisecond) {
+					if !named() {
+						t.Fatalf("after %s, status no longer names them", time.Since(since))
+					}
+				}
+			})
+		})
+	}
 }
