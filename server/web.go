@@ -104,7 +104,7 @@ func (m *Member) notReady() string {
 func (m *Member) metrics() http.MemberMetrics {
 	pace := rpc.PaceOf(m.raft)
 	return http.MemberMetrics{
-		Member: m.identity.Name, Version: m.cfg.Version, Sessions: len(m.hub.Sessions()),
+		Cluster: m.identity.ClusterName, Member: m.identity.Name, Version: m.cfg.Version, Sessions: len(m.hub.Sessions()),
 		Identity: m.uri(), CertificateEnd: m.certificateEnd(),
 		LeaderChanges: pace.Changes, SlowestAnswer: pace.Slowest,
 	}

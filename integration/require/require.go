@@ -14,7 +14,7 @@ import (
 
 // These are the words of ROSTER_REQUIRE, which are separated by commas.
 const (
-	// WordDaemons requires Dovecot, Postfix and HAProxy, and the right to run them.
+	// WordDaemons requires Dovecot, Postfix, HAProxy and promtool, and the right to run them.
 	WordDaemons = "daemons"
 	// WordRoot requires user id 0.
 	WordRoot = "root"
@@ -113,6 +113,14 @@ func HAProxy(t testing.TB) {
 	t.Helper()
 	if _, err := exec.LookPath("haproxy"); err != nil {
 		skipOrFail(t, WordDaemons, "haproxy is not installed (scripts/install-test-daemons.sh installs it)")
+	}
+}
+
+// Promtool skips the test unless the command line of Prometheus is installed.
+func Promtool(t testing.TB) {
+	t.Helper()
+	if _, err := exec.LookPath("promtool"); err != nil {
+		skipOrFail(t, WordDaemons, "promtool is not installed (scripts/install-test-daemons.sh installs it)")
 	}
 }
 

@@ -2,102 +2,114 @@
 # `roster status`; docs/3am.md says of each what to do. Scrape every member:
 # one that is alone sees less than the others, so most rules take the best.
 # The label `state` is the least that the first word of status says meanwhile.
+#
+# One Prometheus may scrape several clusters if their names or their jobs differ.
+# Each rule takes the name from roster_info, and each alert has the labels `job` and `cluster`.
 groups:
   - name: roster
     rules:
       - alert: RosterNoQuorum
-        expr: (max(roster_leader_known) or vector(0)) == 0
+        # The second and third line are for a cluster of which no member can be scraped: while
+        # its members are targets, and for ten minutes after that.
+        expr: |
+          (max by (job, cluster) (roster_info * on(job, instance) group_left() roster_leader_known
+            or last_over_time(roster_info{cluster!=""}[7d]) * on(job, instance) group_left() (up == 0)
+            or last_over_time(roster_info{cluster!=""}[10m]) * 0
+          ) or on() vector(0)) == 0
         for: 15s
         labels: {severity: page, state: no_quorum}
         annotations:
           summary: NO QUORUM, nodes keep serving
           description: No member that can be scraped knows a leader. Nothing can be changed and nothing is repaired. Start the missing members.
       - alert: RosterFloorBroken
-        expr: max(roster_status{state="floor_broken"} and on(instance) roster_leads == 1) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="floor_broken"} and on(job, instance) roster_leads == 1) == 1
         for: 15s
         labels: {severity: page, state: floor_broken}
         annotations:
           summary: FLOOR BROKEN
           description: A service has fewer ready nodes than its floor. `roster status` says which and why.
       - alert: RosterServiceUnserved
-        expr: max by (service) (roster_service_ready_nodes and on(instance) roster_leads == 1) == 0 and max by (service) (roster_service_floor) > 0
+        expr: |
+          max by (job, cluster, service) (
+            (roster_service_ready_nodes == 0 and roster_service_floor > 0 and on(job, instance) roster_leads == 1)
+            * on(job, instance) group_left(cluster) max by (job, instance, cluster) (roster_info))
         for: 5s
         labels: {severity: page, state: floor_broken}
         annotations:
           summary: no node is ready for {{ $labels.service }}
           description: Nobody serves {{ $labels.service }}.
       - alert: RosterLeaderChanges
-        expr: max(roster_leader_changes) >= 5
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_leader_changes) >= 5
         for: 5m
         labels: {severity: ticket, state: ok}
         annotations:
           summary: leadership changes often
           description: Members answer each other late, as on busy hosts. Each change delays writes for a moment. `roster status` says what to do.
       - alert: RosterFrozen
-        expr: max(roster_freezes and on(instance) roster_leads == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_freezes and on(job, instance) roster_leads == 1) > 0
         for: 4h
         labels: {severity: ticket, state: frozen}
         annotations:
           summary: FROZEN for over four hours
           description: Nothing is repaired in the frozen scope. `roster status` names the owner, the reason and the end.
       - alert: RosterSafeMode
-        expr: max(roster_safe_mode and on(instance) roster_leads == 1) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_safe_mode and on(job, instance) roster_leads == 1) == 1
         for: 1m
         labels: {severity: page, state: safe_mode}
         annotations:
           summary: SAFE MODE
           description: So many nodes are silent at once that the network may be at fault. Roster only restores minimums. If the nodes are really down, type `roster safe-mode exit`.
       - alert: RosterDegraded
-        expr: max(roster_status{state="degraded"} and on(instance) roster_leads == 1) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="degraded"} and on(job, instance) roster_leads == 1) == 1
         for: 10m
         labels: {severity: ticket, state: degraded}
         annotations:
           summary: DEGRADED, floors kept
           description: Something is lost or short, and has been for ten minutes. `roster status` says what.
       - alert: RosterCertificateExpires
-        expr: max(roster_certificates_expiring) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_certificates_expiring) > 0
         for: 5m
         labels: {severity: ticket, state: degraded}
         annotations:
           summary: a certificate ends soon
           description: After its end, its owner cannot connect. `roster status` names it and says what to do.
       - alert: RosterPlanWaits
-        expr: max(roster_plans_pending and on(instance) roster_leads == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_plans_pending and on(job, instance) roster_leads == 1) > 0
         for: 5m
         labels: {severity: ticket, state: ok}
         annotations:
           summary: a plan waits for approval
           description: policy says `approve`. `roster plan list` shows what Roster would do.
       - alert: RosterCanaryFailed
-        expr: max(roster_canary_failed and on(instance) roster_leads == 1) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_canary_failed and on(job, instance) roster_leads == 1) == 1
         for: 1m
         labels: {severity: ticket, state: degraded}
         annotations:
           summary: the canary of a rollout failed
           description: The nodes that a new topology was tried on first are not well, and the rollout waits. `roster rollout resume` or `roster rollout abort`.
       - alert: RosterRolloutPaused
-        expr: max(roster_rollout{state="paused"} and on(instance) roster_leads == 1) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_rollout{state="paused"} and on(job, instance) roster_leads == 1) == 1
         for: 4h
         labels: {severity: ticket, state: ok}
         annotations:
           summary: a rollout has been paused for over four hours
           description: Somebody may have forgotten it. `roster status` names who paused it and why; `roster rollout resume` or `roster rollout abort`.
       - alert: RosterPromiseBroken
-        expr: max(roster_survives_unkept and on(instance) roster_leads == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_survives_unkept and on(job, instance) roster_leads == 1) > 0
         for: 30m
         labels: {severity: ticket, state: ok}
         annotations:
           summary: the cluster would not survive what its topology promises
           description: What `survives` promises is not true as the nodes are. `roster survive` shows which loss would cost what, and the fix.
       - alert: RosterMemberSilent
-        expr: max(roster_members{state="silent"} and on(instance) roster_leads == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_members{state="silent"} and on(job, instance) roster_leads == 1) > 0
         for: 1m
         labels: {severity: ticket, state: degraded}
         annotations:
           summary: a member does not answer
           description: One more loss may cost the quorum. `roster status` names the member.
       - alert: RosterMemberDiverged
-        expr: max(roster_members{state="diverged"}) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_members{state="diverged"}) > 0
         for: 1m
         labels: {severity: ticket, state: degraded}
         annotations:

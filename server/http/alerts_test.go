@@ -10,6 +10,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"roster/integration/require"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -111,15 +112,12 @@ func TestEveryAlertAndEveryWordOfStatusHasItsSectionOfThePageForTheNight(t *test
 }
 
 func TestPromtoolAcceptsTheAlertRules(t *testing.T) {
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip("needs promtool: install Debian's prometheus")
-	}
+	require.Promtool(t)
 	file := filepath.Join(t.TempDir(), "alerts.rules.yaml")
 	if err := os.WriteFile(file, alertRules, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.CommandContext(t.Context(), promtool, "check", "rules", file).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "promtool", "check", "rules", file).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -5,9 +5,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/goccy/go-yaml"
+
+	"roster/integration/require"
 )
 
 // boardQueries returns the queries of the Grafana board, by panel.
@@ -38,6 +41,9 @@ func TestEveryPanelOfTheBoardShowsASeriesThatExists(t *testing.T) {
 	metrics := metricsOf(t)
 	for title, queries := range boardQueries(t) {
 		for _, query := range queries {
+			if !strings.Contains(query, `cluster="$cluster"`) {
+				t.Errorf("%s mixes the clusters of one Prometheus", title)
+			}
 			for _, name := range missingSeries(query, metrics) {
 				t.Errorf("%s: there is no series %s", title, name)
 			}
@@ -46,10 +52,7 @@ func TestEveryPanelOfTheBoardShowsASeriesThatExists(t *testing.T) {
 }
 
 func TestPromtoolAcceptsTheQueriesOfTheBoard(t *testing.T) {
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip("needs promtool: install Debian's prometheus")
-	}
+	require.Promtool(t)
 	var rules []map[string]string
 	for _, queries := range boardQueries(t) {
 		for _, query := range queries {
@@ -64,7 +67,7 @@ func TestPromtoolAcceptsTheQueriesOfTheBoard(t *testing.T) {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.CommandContext(t.Context(), promtool, "check", "rules", "--lint=none", file).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "promtool", "check", "rules", "--lint=none", file).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -1,6 +1,7 @@
 package http
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -22,6 +23,8 @@ import (
 
 // MemberMetrics are the metrics of one member that the cluster's status lacks.
 type MemberMetrics struct {
+	// Cluster is the name of the cluster. A member knows it before it has any state.
+	Cluster string
 	Member  string
 	Version string
 	// Sessions is how many agents are connected to this member.
@@ -71,7 +74,7 @@ func (g gauges) put(name, help string, value float64, labels ...string) {
 // collect adds the series of a member and its cluster.
 func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	leads := slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetLeader() && m.GetId() == s.GetAnsweredBy() })
-	g.put("info", "Always 1; its labels name the member.", 1, "cluster", s.GetCluster(), "member", f.Member, "version", f.Version)
+	g.put("info", "Always 1; its labels name the member.", 1, "cluster", cmp.Or(s.GetCluster(), f.Cluster), "member", f.Member, "version", f.Version)
 	for _, state := range enum.Words(s.GetState().Descriptor()) {
 		g.put("status", "1 for the first word of status, 0 for the others.", flag(enum.Word(s.GetState()) == state), "state", state)
 	}

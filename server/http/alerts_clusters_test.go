@@ -1,0 +1,124 @@
+package http
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+
+	"roster/integration/require"
+)
+
+// healthy has the values of a healthy cluster, for the series that the rules read.
+var healthy = map[string]int{
+	"roster_leader_known{": 1, `roster_status{state="floor_broken",`: 0, `roster_status{state="degraded",`: 0,
+	`roster_service_ready_nodes{service="imap",`: 2, `roster_service_floor{service="imap",`: 1, "roster_leader_changes{": 0,
+	"roster_freezes{": 0, "roster_safe_mode{": 0, "roster_certificates_expiring{": 0, "roster_plans_pending{": 0, "roster_canary_failed{": 0,
+	`roster_rollout{state="paused",`: 0, "roster_survives_unkept{": 0, `roster_members{state="silent",`: 0, `roster_members{state="diverged",`: 0,
+}
+
+// troubles has, for each alert, the values that must cause it.
+var troubles = map[string]map[string]int{
+	"RosterNoQuorum":           {"roster_leader_known{": 0, "roster_leads{": 0},
+	"RosterFloorBroken":        {`roster_status{state="floor_broken",`: 1},
+	"RosterServiceUnserved":    {`roster_service_ready_nodes{service="imap",`: 0},
+	"RosterLeaderChanges":      {"roster_leader_changes{": 5},
+	"RosterFrozen":             {"roster_freezes{": 1},
+	"RosterSafeMode":           {"roster_safe_mode{": 1},
+	"RosterDegraded":           {`roster_status{state="degraded",`: 1},
+	"RosterCertificateExpires": {"roster_certificates_expiring{": 1},
+	"RosterPlanWaits":          {"roster_plans_pending{": 1},
+	"RosterCanaryFailed":       {"roster_canary_failed{": 1},
+	"RosterRolloutPaused":      {`roster_rollout{state="paused",`: 1},
+	"RosterPromiseBroken":      {"roster_survives_unkept{": 1},
+	"RosterMemberSilent":       {`roster_members{state="silent",`: 1},
+	"RosterMemberDiverged":     {`roster_members{state="diverged",`: 1},
+}
+
+// scraped is a cluster of two members, as Prometheus sees it for 30 minutes.
+type scraped struct {
+	job, name string
+	values    map[string]int
+	// lost means that the members cannot be scraped after one minute. up is then the rest of
+	// Prometheus' own series.
+	lost bool
+	up   string
+}
+
+func (c scraped) series() (all []map[string]string) {
+	for member := range 2 {
+		values := maps.Clone(healthy)
+		values["roster_leads{"] = 1 - member
+		values[fmt.Sprintf(`roster_info{cluster=%q,member="m%d",version="1",`, c.name, member)] = 1
+		values["up{"] = 1
+		maps.Copy(values, c.values)
+		for name, value := range values {
+			samples := fmt.Sprintf("%d+0x30", value)
+			switch {
+			case c.lost && name == "up{":
+				samples = "1 " + c.up
+			case c.lost:
+				samples = fmt.Sprintf("%d stale", value)
+			}
+			all = append(all, map[string]string{"series": fmt.Sprintf(`%sjob=%q,instance="m%d.%[2]s.%[4]s"}`, name, c.job, member, c.name), "values": samples})
+		}
+	}
+	return all
+}
+
+func TestEachAlertNamesTheOneOfTwoClustersThatHasTheTrouble(t *testing.T) {
+	require.Promtool(t)
+	var file ruleFile
+	if err := yaml.Unmarshal(alertRules, &file); err != nil {
+		t.Fatal(err)
+	}
+	var tests []map[string]any
+	// expect adds a test in which every rule is silent, except that alert has these labels.
+	expect := func(name, at, alert, labels string, clusters ...scraped) {
+		var series []map[string]string
+		for _, c := range clusters {
+			series = append(series, c.series()...)
+		}
+		var queries []map[string]any
+		for _, rule := range file.Groups[0].Rules {
+			samples := []map[string]any{}
+			if rule.Alert == alert {
+				samples = append(samples, map[string]any{"labels": labels, "value": 1})
+			}
+			queries = append(queries, map[string]any{"expr": "count by (job, cluster) (" + rule.Expr + ")", "eval_time": at, "exp_samples": samples})
+		}
+		tests = append(tests, map[string]any{"name": name, "interval": "1m", "input_series": series, "promql_expr_test": queries})
+	}
+	const labels = `{job="roster",cluster="sick"}`
+	for _, well := range []scraped{{job: "roster", name: "well"}, {job: "other", name: "sick"}} {
+		for _, rule := range file.Groups[0].Rules {
+			if troubles[rule.Alert] == nil {
+				t.Errorf("add %s to troubles", rule.Alert)
+			}
+			expect(rule.Alert, "2m", rule.Alert, labels, well, scraped{job: "roster", name: "sick", values: troubles[rule.Alert]})
+		}
+		expect("no member answers", "25m", "RosterNoQuorum", labels, well, scraped{job: "roster", name: "sick", lost: true, up: "0+0x30"})
+		removed := scraped{job: "roster", name: "sick", lost: true, up: "stale"}
+		expect("the targets have just vanished", "5m", "RosterNoQuorum", labels, well, removed)
+		expect("the targets were removed", "25m", "", "", well, removed)
+	}
+	expect("nothing was ever scraped", "2m", "RosterNoQuorum", "{}")
+
+	text, err := yaml.Marshal(map[string]any{"tests": tests})
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "tests.yaml")
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", path).CombinedOutput(); err != nil {
+		lines := strings.Split(string(out), "\n")
+		t.Errorf("%v\n%s", err, strings.Join(lines[:min(len(lines), 40)], "\n"))
+	}
+}
