@@ -62,7 +62,8 @@ func onlyJSON(next http.Handler) http.Handler {
 		}
 		kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 		if err != nil || kind != "application/json" {
-			refuse(w, http.StatusUnsupportedMediaType, "invalid_argument", "CONTENT_TYPE", "send JSON and say so: with curl, -H 'Content-Type: application/json'")
+			refuse(w, http.StatusUnsupportedMediaType, "invalid_argument", "CONTENT_TYPE", "the Content-Type is not application/json; "+
+				"fix: send a JSON object, with curl -H 'Content-Type: application/json'. For a topology, "+topologyFix)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -3,6 +3,7 @@ package http
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -62,6 +63,9 @@ func readBodyFirst(next http.Handler) http.Handler {
 		switch {
 		case errors.As(err, &late) && late.Timeout():
 			refuse(w, http.StatusRequestTimeout, "deadline_exceeded", "DEADLINE", "the body took longer than "+readTimeout.String()+": send it at once")
+			return
+		case errors.As(err, new(*http.MaxBytesError)):
+			refuse(w, http.StatusBadRequest, "invalid_argument", "INVALID", fmt.Sprintf("the body is too large, over %d MiB; fix: send less in each call", maxBody>>20))
 			return
 		case err != nil:
 			refuse(w, http.StatusBadRequest, "invalid_argument", "INVALID", "read the body: "+err.Error())

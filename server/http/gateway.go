@@ -2,12 +2,18 @@ package http
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"roster/client"
 	v1 "roster/proto/roster/v1"
@@ -55,6 +61,36 @@ func forwardedHeader(header string) (string, bool) {
 
 // callPrefix begins the path of every call.
 const callPrefix = "/roster.v1."
+
+// requests returns the request message of each call, by the call's path.
+var requests = sync.OnceValue(func() map[string]protoreflect.MessageDescriptor {
+	var document struct{ Paths map[string]json.RawMessage }
+	if err := json.Unmarshal(openAPIDocument, &document); err != nil {
+		panic("http: the generated OpenAPI document is no JSON: " + err.Error())
+	}
+	byPath := map[string]protoreflect.MessageDescriptor{}
+	for path := range document.Paths {
+		found, _ := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(strings.ReplaceAll(path[1:], "/", ".")))
+		if method, ok := found.(protoreflect.MethodDescriptor); ok {
+			byPath[path] = method.Input()
+		}
+	}
+	return byPath
+})
+
+// noKeysInQuery refuses a call whose URL has a key of its request. The gateway reads only
+// the body, so it would do the call without that key.
+func noKeysInQuery(calls http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		for _, key := range slices.Sorted(maps.Keys(r.URL.Query())) {
+			if request := requests()[r.URL.Path]; request != nil && fieldFor(request, strings.ReplaceAll(key, "-", "_")) != nil {
+				refuse(w, http.StatusBadRequest, "invalid_argument", "INVALID", key+" is in the query of the URL, which calls do not read; fix: put it into the JSON body")
+				return
+			}
+		}
+		calls.ServeHTTP(w, r)
+	})
+}
 
 // notFoundUnlessCall lets API calls through, and answers other requests with 404. The 404
 // needs no certificate, since the list of pages is not secret.

@@ -2,11 +2,12 @@ package http
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
+	statuspb "google.golang.org/genproto/googleapis/rpc/status"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
@@ -35,6 +36,15 @@ func (marshaler) Marshal(v any) ([]byte, error) {
 			return jsonform.MarshalCompact(m)
 		}
 	}
+	// The error of a stream has the keys of every other error, and gRPC's own form.
+	if wrapped, ok := v.(map[string]proto.Message); ok {
+		if s, ok := wrapped["error"].(*statuspb.Status); ok {
+			return json.Marshal(struct {
+				problemBody
+				Error *statuspb.Status `json:"error"`
+			}{bodyOf(status.FromProto(s)), s})
+		}
+	}
 	return json.Marshal(v)
 }
 
@@ -44,10 +54,10 @@ func (marshaler) Unmarshal(data []byte, v any) error {
 	if !ok {
 		return fmt.Errorf("read JSON into %T", v)
 	}
-	if len(data) == 0 {
-		return errors.New("the body is empty: send a JSON object, {} at least")
+	if protojson.Unmarshal(data, m) != nil {
+		return explainBody(data, m.ProtoReflect().Descriptor())
 	}
-	return protojson.Unmarshal(data, m)
+	return nil
 }
 
 // NewDecoder implements runtime.Marshaler. A body has exactly one object.

@@ -4,13 +4,19 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
+	"github.com/google/uuid"
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
 	"google.golang.org/grpc/status"
 
 	"roster/client"
+	"roster/proto/readable"
+	"roster/proto/reasons"
+	"roster/proto/spelling"
 )
 
 // problemBody is the body of the answer to a failed call.
@@ -45,7 +51,12 @@ func writeError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w h
 
 func bodyOf(s *status.Status) problemBody {
 	code := snakeCase(s.Code().String())
-	return problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
+	body := problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
+	if body.Reason == reasons.RequestIDInvalid {
+		// A caller with curl has no library that makes one.
+		body.Message += "; fix: send a new UUIDv7 as request_id, such as " + uuid.Must(uuid.NewV7()).String()
+	}
+	return body
 }
 
 // snakeCase returns a gRPC code in the form of JSON enums, for example not_found for
@@ -64,7 +75,11 @@ func snakeCase(code string) string {
 // writeRoutingError answers a request that matches no API method.
 func writeRoutingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {
 	if code == http.StatusNotFound {
-		refuse(w, code, "not_found", "NO_SUCH_CALL", "there is no call "+r.URL.Path+": see /openapi.json")
+		fix := "choose one from /openapi.json"
+		if near, ok := spelling.Nearest(readable.Clip(r.URL.Path, 200), slices.Sorted(maps.Keys(requests()))); ok {
+			fix = "call " + near
+		}
+		refuse(w, code, "not_found", "NO_SUCH_CALL", "there is no call "+r.URL.Path+"; fix: "+fix)
 		return
 	}
 	refuse(w, code, "invalid_argument", "INVALID", http.StatusText(code))

@@ -1,0 +1,102 @@
+package http
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/google/uuid"
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"roster/client"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestABadRequestIsAnsweredWithThePlaceAndTheFix(t *testing.T) {
+	p := open(t)
+	for name, c := range map[string]struct {
+		call, body string
+		code       int
+		place, fix string
+	}{
+		"minutes":                 {"NodeService/DrainNode", `{"timeout": "10m"}`, 400, "timeout", `"600s"`},
+		"a duration of an answer": {"NodeService/DrainNode", `{"timeout": "1h30m"}`, 400, "timeout", `"5400s"`},
+		"a duration as a number":  {"NodeService/DrainNode", `{"timeout": 30}`, 400, "timeout", `"30s"`},
+		"no duration at all":      {"NodeService/DrainNode", `{"timeout": "soon"}`, 400, "timeout", "unit s"},
+		"a day as a time":         {"EventService/ListEvents", `{"start_time": "2030-01-31"}`, 400, "start_time", "T12:00:00Z"},
+		"a byte order mark":       {"ClusterService/GetStatus", "\ufeff{}", 400, "byte order mark", "without BOM"},
+		"UTF-16":                  {"ClusterService/GetStatus", "\xff\xfe{\x00}\x00", 400, "UTF-16", "UTF-8"},
+		"Latin-1":                 {"NodeService/GetNode", "{\"id\": \"\xe4\"}", 400, "body", "UTF-8"},
+		"only a line break":       {"ClusterService/GetStatus", "\n", 400, "empty", "{}"},
+		"a source as text":        {"TopologyService/ApplyTopology", `{"source": "name: x\n"}`, 400, "source", "base64 -w0"},
+		"a topology as the body":  {"TopologyService/ApplyTopology", "name: x\n", 400, "body", "base64 -w0"},
+		"a list as the body":      {"NodeService/GetNode", `["node-1"]`, 400, "body", "id"},
+		"a comma too many":        {"NodeService/GetNode", "{\n \"id\": \"a\",\n}", 400, "line 3, column 1", "comma"},
+		"two objects":             {"NodeService/GetNode", `{} {}`, 400, "column 4", "one complete object"},
+		"a misspelt key":          {"NodeService/CordonNode", `{"request_di": "a"}`, 400, "request_di", `"request_id"`},
+		"an unknown key":          {"NodeService/GetNode", `{"colour": "a"}`, 400, "colour", "stale"},
+		"a key twice":             {"NodeService/CordonNode", `{"request_id": "a", "requestId": "b"}`, 400, "requestId", "remove"},
+		"a boolean in quotes":     {"NodeService/GetNode", `{"stale": "true"}`, 400, "stale", "without quotes"},
+		"a negative number":       {"NodeService/CordonNode", `{"expected_generation": -1}`, 400, "expected_generation", "sign"},
+		"one, not a list":         {"WhatIfService/Simulate", `{"fail": "node-3"}`, 400, "fail", `["node-3"]`},
+		"null in a list":          {"WhatIfService/Simulate", `{"fail": ["a", null]}`, 400, "fail[1]", "quotes"},
+		"deep inside":             {"NodeService/UpdateNodes", `{"updates": [{}, {"set_labels": {"rack": 1}}]}`, 400, `updates[1].set_labels["rack"]`, "quotes"},
+		"the word of an enum":     {"AuthorityService/CreateToken", `{"kind": "agent"}`, 400, "kind", `write "TOKEN_KIND_AGENT"`},
+		"no word of an enum":      {"AuthorityService/CreateToken", `{"kind": "x"}`, 400, "kind", `"TOKEN_KIND_MEMBER"`},
+		"a key in the query":      {"NodeService/GetNode?stale=true", `{}`, 400, "stale", "body"},
+		"a misspelt call":         {"NodeService/GetNod", `{}`, 404, "GetNod", "NodeService/GetNode"},
+		"too much":                {"NodeService/GetNode", strings.Repeat(" ", maxBody+1), 400, "4 MiB", "less"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			code, body := p.call(t, "POST", callPrefix+c.call, asJSON, c.body)
+			var problem problemBody
+			if err := json.Unmarshal([]byte(body), &problem); err != nil {
+				t.Fatal(body, err)
+			}
+			fault, fix, _ := strings.Cut(problem.Message, "; fix: ")
+			if code != c.code || !strings.Contains(fault, c.place) || !strings.Contains(fix, c.fix) {
+				t.Errorf("%d %s", code, problem.Message)
+			}
+		})
+	}
+}
+
+func TestAnOrdinaryUUIDIsAnsweredWithAnIDThatWorks(t *testing.T) {
+	s, err := status.New(codes.InvalidArgument, "no").WithDetails(&errdetails.ErrorInfo{Reason: reasons.RequestIDInvalid, Domain: client.Domain})
+	if err != nil {
+		t.Fatal(err)
+	}
+	words := strings.Fields(bodyOf(s).Message)
+	if id, err := uuid.Parse(words[len(words)-1]); err != nil || id.Version() != 7 {
+		t.Errorf("%v", words)
+	}
+}
+
+func TestTheErrorOfAStreamHasTheKeysOfOtherErrors(t *testing.T) {
+	text, err := marshaler{}.Marshal(map[string]proto.Message{"error": status.New(codes.OutOfRange, "gone").Proto()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string]string{"code": `"out_of_range"`, "message": `"gone"`, "error.code": "11"} {
+		if got := at(t, string(text), path); got != want {
+			t.Errorf("%s is %s in %s", path, got, text)
+		}
+	}
+}
+
+func FuzzEveryRefusedBodyHasAFix(f *testing.F) {
+	for _, seed := range []string{``, `{`, `{"updates": [{"id": 1}]}`, `{"updates": [{"set_labels": {"a": "b", "a": "c"}}]}`, `{"updates": null, "x": {}}`} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, body []byte) {
+		err := marshaler{}.Unmarshal(body, &v1.UpdateNodesRequest{})
+		if (err == nil) != (protojson.Unmarshal(body, &v1.UpdateNodesRequest{}) == nil) || err != nil && !strings.Contains(err.Error(), "; fix: ") {
+			t.Error(err)
+		}
+	})
+}
