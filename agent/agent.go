@@ -63,6 +63,7 @@ type Agent struct {
 	inbox         inbox
 	freezing      sync.Mutex
 	membership    *membership
+	started       chan struct{}
 
 	// renewal renews the certificate. It is nil unless the certificate files are those in
 	// the data folder. renewals counts the renewals.
@@ -86,6 +87,7 @@ func New(cfg Config) (*Agent, error) {
 		observer: runsAsObserver(),
 
 		claimsChanged: make(chan struct{}, 1),
+		started:       make(chan struct{}),
 	}
 	modes, err := cfg.changeModes(gateWorks)
 	if err == nil {
@@ -140,6 +142,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		}
 		workers = append(workers, w)
 	}
+	close(a.started)
 
 	var wait sync.WaitGroup
 	for _, w := range workers {
@@ -161,6 +164,10 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	wait.Wait()
 	return nil
 }
+
+// Started returns a channel that is closed when Run has opened the data folder and the
+// drivers. The agent needs no member and no running daemon for that.
+func (a *Agent) Started() <-chan struct{} { return a.started }
 
 // openGate returns the gate's table for the daemons that use the gate. It opens
 // ports of services that are no longer in the config, and removes the table if

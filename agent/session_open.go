@@ -19,6 +19,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// Capability tells members which features this agent has. Each feature that members must
+// not ask of older agents raises it by one. Agents of the first release send none.
+//
+//	1: the agent sends its capability, and ignores unknown fields in its cached set.
+const Capability = 1
+
 // open opens a session with a member.
 func (a *Agent) open(ctx context.Context, address string) (*session, error) {
 	renewals := a.renewals.Load() // before the handshake
@@ -64,6 +70,7 @@ func (s *session) handshake(ctx context.Context) (err error) {
 		Version:    a.cfg.Version,
 		Process:    a.process,
 		Trust:      a.trust(),
+		Capability: Capability,
 	}
 	// A failed Send returns only io.EOF. Recv returns the reason.
 	_ = s.stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Hello{Hello: hello}})

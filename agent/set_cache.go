@@ -26,7 +26,13 @@ const maxCacheSize = 16 << 20
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-var errCacheDamaged = errors.New("the cached set is damaged")
+// cacheFormat is the number in the first line. New fields do not change it.
+const cacheFormat = 1
+
+var (
+	errCacheDamaged = errors.New("the cached set is damaged")
+	errCacheNewer   = errors.New("a newer version of Roster wrote the cached set")
+)
 
 // cache is the state that an agent stores on disk: its cluster and its set.
 type cache struct {
@@ -49,7 +55,7 @@ func encodeCache(m cache) ([]byte, error) {
 		body.Write(text)
 		body.WriteByte('\n')
 	}
-	head := fmt.Sprintf("roster agent 1 %t %t %08x\n", m.welcome != nil, m.set != nil, crc32.Checksum(body.Bytes(), castagnoli))
+	head := fmt.Sprintf("roster agent %d %t %t %08x\n", cacheFormat, m.welcome != nil, m.set != nil, crc32.Checksum(body.Bytes(), castagnoli))
 	return append([]byte(head), body.Bytes()...), nil
 }
 
@@ -61,8 +67,10 @@ func decodeCache(text []byte) (cache, error) {
 	var version int
 	var welcomed, held bool
 	var sum uint32
-	if _, err := fmt.Sscanf(string(head), "roster agent %d %t %t %x", &version, &welcomed, &held, &sum); err != nil || version != 1 {
-		return cache{}, fmt.Errorf("%w: its first line has an unknown format or version", errCacheDamaged)
+	if _, err := fmt.Sscanf(string(head), "roster agent %d %t %t %x", &version, &welcomed, &held, &sum); version > cacheFormat {
+		return cache{}, fmt.Errorf("%w: it has format %d, and this version reads format %d", errCacheNewer, version, cacheFormat)
+	} else if err != nil || version != cacheFormat {
+		return cache{}, fmt.Errorf("%w: its first line cannot be read", errCacheDamaged)
 	}
 	if got := crc32.Checksum(body, castagnoli); got != sum {
 		return cache{}, fmt.Errorf("%w: checksum is %08x, written was %08x", errCacheDamaged, got, sum)
@@ -73,7 +81,8 @@ func decodeCache(text []byte) (cache, error) {
 	}
 	m := cache{&v1.Welcome{}, &v1.AssignmentSet{}, &v1.NodeClaims{}}
 	for i, part := range []proto.Message{m.welcome, m.set, m.claimed} {
-		if err := protojson.Unmarshal(lines[i], part); err != nil {
+		// The checksum fits, so an unknown field is from a newer agent.
+		if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(lines[i], part); err != nil {
 			return cache{}, fmt.Errorf("%w: %w", errCacheDamaged, err)
 		}
 	}

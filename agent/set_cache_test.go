@@ -2,6 +2,8 @@ package agent
 
 import (
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"testing"
@@ -111,4 +113,15 @@ func FuzzCache(f *testing.F) {
 			t.Fatalf("not the same after writing: %v", err)
 		}
 	})
+}
+
+func TestACacheOfANewerAgentIsNotCalledDamaged(t *testing.T) {
+	body := `{"clusterId":"c","newField":1}` + "\n" + `{"generation":"4","assignments":[{"service":"imap","newField":{}}]}` + "\n{}\n"
+	got, err := decodeCache(fmt.Appendf(nil, "roster agent 1 true true %08x\n%s", crc32.Checksum([]byte(body), castagnoli), body))
+	if err != nil || got.welcome.GetClusterId() != "c" || got.set.GetGeneration() != 4 || len(got.set.GetAssignments()) != 1 {
+		t.Errorf("with new fields: got %v, %v", got, err)
+	}
+	if _, err := decodeCache([]byte("roster agent 2 sha256:00\n{}\n")); !errors.Is(err, errCacheNewer) || errors.Is(err, errCacheDamaged) {
+		t.Errorf("with a new format: %v", err)
+	}
 }

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"roster/proto/reasons"
@@ -26,22 +28,46 @@ func (d *draft) since(schema uint32) bool { return d.env.GetSchema() >= schema }
 // because a member that cannot read it would have to stop.
 func SchemaOf(c *storev1.Command) uint32 { return needOf(c).schema }
 
-// RefuseNewerSchema returns the refusal of a command that some member cannot read yet, or
-// nil. The leader calls it before it writes the command. Apply raises the
-// cluster's schema as soon as the records of all members say that they can read
-// a newer one. The schema never decreases.
+// RefuseNewerSchema returns the refusal of a command that needs newer members or agents
+// than the cluster has, or nil. The refusal names them. A member calls it before it forwards
+// a command, because an older leader would drop the fields that it does not know. The
+// leader calls it before it writes the command.
 func (s *State) RefuseNewerSchema(c *storev1.Command) *storev1.Result {
-	needs, written := SchemaOf(c), s.cluster.GetSchema()
-	if written == 0 || needs <= written {
-		return nil
+	needs := needOf(c)
+	if needs.schema > max(schema1, s.cluster.GetSchema()) {
+		return s.complete(schemaRefusal(needs.schema, s.MembersBelow(needs.schema)))
 	}
-	var behind []string
+	if old := s.agentsBelow(needs.agents, c); len(old) > 0 {
+		return s.complete(refused(codeFailedPrecondition, reasons.AgentsTooOld, "nodes", reasons.List(old), "capability", reasons.Number(needs.agents)))
+	}
+	return nil
+}
+
+// MembersBelow returns the names of the members that keep the cluster below a schema.
+func (s *State) MembersBelow(schema uint32) (names []string) {
 	for _, m := range s.Members() {
-		if m.GetMaxSchema() < needs {
-			behind = append(behind, m.GetName())
+		if m.GetMaxSchema() < schema {
+			names = append(names, m.GetName())
 		}
 	}
-	return s.complete(schemaRefusal(needs, behind))
+	slices.Sort(names)
+	return names
+}
+
+// agentsBelow returns the nodes that a command concerns and whose agents lack a capability.
+// A command that names no node concerns all of them.
+func (s *State) agentsBelow(capability uint32, c *storev1.Command) (ids []string) {
+	if capability == 0 {
+		return nil
+	}
+	m := c.ProtoReflect()
+	one, named := m.Get(m.WhichOneof(m.Descriptor().Oneofs().ByName("command"))).Message().Interface().(nodeCommand)
+	for _, n := range s.Nodes() {
+		if n.GetAgentCapability() < capability && n.GetRenamedTo() == "" && (!named || one.GetId() == n.GetId()) {
+			ids = append(ids, n.GetId())
+		}
+	}
+	return ids
 }
 
 func schemaRefusal(needs uint32, behind []string) *storev1.Result {
@@ -49,7 +75,7 @@ func schemaRefusal(needs uint32, behind []string) *storev1.Result {
 }
 
 // raiseSchema raises the cluster's schema to the newest one that every member
-// can read.
+// can read. The schema never decreases.
 func (d *draft) raiseSchema() {
 	reads := d.limits.schema
 	for _, m := range d.members.list() {

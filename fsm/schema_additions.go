@@ -15,7 +15,10 @@ type need struct {
 
 // additions has every field, command and enum value that stored messages gained after
 // schema 1, by its full name in the proto files. A test fails if one is missing.
-var additions = map[protoreflect.FullName]need{}
+var additions = map[protoreflect.FullName]need{
+	"roster.store.v1.RegisterNode.capability": {schema: schema2},
+	"roster.v1.Node.agent_capability":         {schema: schema2},
+}
 
 // needOf returns what the fields and enum values that are set in m need together.
 func needOf(m proto.Message) need {
@@ -24,6 +27,23 @@ func needOf(m proto.Message) need {
 		most = need{max(most.schema, n.schema), max(most.agents, n.agents)}
 	})
 	return most
+}
+
+// DropNewerFields clears the fields of m that the cluster's schema does not have yet. It is
+// for what agents send: a newer agent must work in a cluster that still has old members.
+// An operator's command is refused instead; see RefuseNewerSchema.
+func (s *State) DropNewerFields(m proto.Message) {
+	if s.cluster.GetSchema() < Schema {
+		dropAfter(s.cluster.GetSchema(), m)
+	}
+}
+
+func dropAfter(schema uint32, m proto.Message) {
+	eachAddition(m.ProtoReflect(), func(in protoreflect.Message, field protoreflect.FieldDescriptor, n need) {
+		if n.schema > schema {
+			in.Clear(field)
+		}
+	})
 }
 
 // eachAddition calls visit for each field of m and its submessages that is an addition

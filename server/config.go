@@ -47,7 +47,10 @@ type Config struct {
 	Quiet time.Duration
 	// Version is the software version that this member reports to the others.
 	Version string
-	Logger  *slog.Logger
+	// MaxSchema is the newest schema that this member lets the cluster use. If it is 0, that
+	// is the newest one that it reads.
+	MaxSchema uint32
+	Logger    *slog.Logger
 
 	// Network is zero in production.
 	Network Network

@@ -102,10 +102,11 @@ func (g *group) dialFrom(host *wire.Host) func(context.Context, string) (net.Con
 	}
 }
 
-func (g *group) join(r *testMember) {
+// add makes r a member without a vote, and creates its folder.
+func (g *group) add(r *testMember) (id string) {
 	g.t.Helper()
 	api := g.client(r.name, g.members[0].address)
-	id := raftnode.NewMemberID()
+	id = raftnode.NewMemberID()
 	answer, err := v1.NewClusterServiceClient(api).JoinMember(g.within(), &v1.JoinMemberRequest{
 		RequestId: api.RequestID(), Member: &v1.Member{Id: id, Name: r.name, RaftAddress: r.raft, Address: r.address, MaxSchema: fsm.Schema},
 	})
@@ -118,6 +119,12 @@ func (g *group) join(r *testMember) {
 	}); err != nil {
 		g.t.Fatal(err)
 	}
+	return id
+}
+
+func (g *group) join(r *testMember) {
+	g.t.Helper()
+	id, api := g.add(r), g.client(r.name, g.members[0].address)
 	g.start(r)
 	g.until("a vote for "+r.name, func() bool {
 		list, err := v1.NewClusterServiceClient(api).ListMembers(g.within(), &v1.ListMembersRequest{})

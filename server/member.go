@@ -66,6 +66,10 @@ type Member struct {
 // ID returns the member's own id.
 func (m *Member) ID() string { return m.identity.ID }
 
+// Started returns a channel that is closed when the member has read its data folder and
+// answers. It needs no leader and no other member for that.
+func (m *Member) Started() <-chan struct{} { return m.raft.Started() }
+
 // Leader returns the id of the leader, if one is known.
 func (m *Member) Leader() (string, bool) { return m.raft.Leader() }
 

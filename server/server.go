@@ -104,7 +104,7 @@ func (m *Member) openRaft(certs certificates) (err error) {
 		Dir: m.cfg.Dir, Identity: m.identity, Machine: m.machine, Bind: m.cfg.RaftListen,
 		ServerTLS: certs.raft, ClientTLS: certs.client, VerifyPeer: m.onlyMembers,
 		ResolvePeer: m.raftAddress, Logger: m.log, Version: m.cfg.Version, Memory: m.cfg.Network.Raft,
-		Profile: m.cfg.Profile, RoundTripMS: m.cfg.RoundTripMS,
+		MaxSchema: m.cfg.MaxSchema, Profile: m.cfg.Profile, RoundTripMS: m.cfg.RoundTripMS,
 		Unreached: m.unreached,
 	})
 	if err != nil {

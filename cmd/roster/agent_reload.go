@@ -28,6 +28,7 @@ func runWithReload(ctx context.Context, logger *slog.Logger, load func() (*agent
 func runUntilReloaded(ctx context.Context, a *agent.Agent, logger *slog.Logger, hangups <-chan os.Signal, load func() (*agent.Agent, error)) (*agent.Agent, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	defer notifyWhenReady(a.Started(), logger)()
 	ended := make(chan error, 1)
 	go func() { ended <- a.Run(ctx) }()
 	for {

@@ -30,7 +30,11 @@ authority, give --ca, --cert and --key. A member without a certificate accepts o
 connections from its own host.
 
 If the member has new addresses, give them once with --address and --raft-address. The
-member stores them and tells the others.`,
+member stores them and tells the others.
+
+When all members run a new version, the cluster moves to that version's schema, and older
+versions can no longer run. To try a new version first, start it with --max-schema and the
+cluster's present schema. See docs/upgrades.md.`,
 		Example: `  roster server --data /var/lib/roster/member
   roster server --data /var/lib/roster/member --ca ca.pem --cert member-m1.pem --key member-m1-key.pem`,
 	}
@@ -41,6 +45,7 @@ member stores them and tells the others.`,
 	cmd.Flags().StringVar(&config.RaftAddress, "raft-address", "", "new `host:port` at which other members reach the member (default: as before)")
 	cmd.Flags().StringVar(&config.HTTPListen, "http-listen", "", "`address` to listen on for JSON over HTTP, metrics and health checks (default: none)")
 	cmd.Flags().DurationVar(&config.Heartbeat, "heartbeat", 2*time.Second, "`duration` between two reports of an agent; use the same value on all members")
+	cmd.Flags().Uint32Var(&config.MaxSchema, "max-schema", 0, "keep the cluster at or below this schema `number`, so that you can go back to the older version (default: no limit)")
 	must(cmd.MarkFlagDirname("data"))
 	timing.addTo(cmd, "", "timing `profile` (lan, wan or relaxed), instead of the one from \"roster init\"; use the same one on all members")
 	logging.addTo(cmd)
@@ -51,6 +56,9 @@ member stores them and tells the others.`,
 		if cmd.Flags().Changed("cert") || !identity.In(config.Dir).Exist() {
 			config.TLS = sh.connect.Files
 			err = errors.Join(err, sh.connect.Validate())
+		}
+		if cmd.Flags().Changed("max-schema") && config.MaxSchema == 0 {
+			err = errors.Join(err, errors.New("--max-schema must be at least 1; fix: give the cluster's schema, which `roster status -o json` shows"))
 		}
 		if err != nil {
 			return err
@@ -69,6 +77,7 @@ member stores them and tells the others.`,
 			return withPermanentExitCode(err)
 		}
 		logger.Info("member listens", "address", member.Address(), "http", member.HTTPAddress(), "member", member.ID())
+		defer notifyWhenReady(member.Started(), logger)()
 		return withPermanentExitCode(member.Run(cmd.Context()))
 	}
 	return cmd

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/agent"
 	"roster/fsm"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -25,6 +26,7 @@ func build() *filev1.Build {
 	b := &filev1.Build{
 		Version: version, Commit: commit,
 		GoVersion: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Schema: fsm.Schema,
+		AgentCapability: agent.Capability,
 	}
 	made, modified := commitTime, false
 	if info, ok := debug.ReadBuildInfo(); ok && commit == "" {
@@ -63,8 +65,8 @@ func newVersion(sh *shell) *cobra.Command {
 		Short: "Print the version of this binary and how it was built",
 		RunE: func(*cobra.Command, []string) error {
 			b := build()
-			return sh.printResult(b, "roster %s\n  commit  %s\n  built   with %s for %s\n  schema  %d",
-				b.GetVersion(), commitOf(b), b.GetGoVersion(), b.GetPlatform(), b.GetSchema())
+			return sh.printResult(b, "roster %s\n  commit  %s\n  built   with %s for %s\n  schema  %d\n  agent   capability %d",
+				b.GetVersion(), commitOf(b), b.GetGoVersion(), b.GetPlatform(), b.GetSchema(), b.GetAgentCapability())
 		},
 	}
 }

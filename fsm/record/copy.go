@@ -13,7 +13,7 @@ func Copy(n *v1.Node) *v1.Node {
 		State: n.GetState(), StateChangeTime: n.GetStateChangeTime(),
 		Assignments: n.GetAssignments(), Generation: n.GetGeneration(),
 		Reports: n.GetReports(), ReportedGeneration: n.GetReportedGeneration(),
-		AgentVersion: n.GetAgentVersion(), RegisterTime: n.GetRegisterTime(),
+		AgentVersion: n.GetAgentVersion(), AgentCapability: n.GetAgentCapability(), RegisterTime: n.GetRegisterTime(),
 		Index: n.GetIndex(), AssignmentIndex: n.GetAssignmentIndex(),
 		Mode: n.GetMode(), ReturnTime: n.GetReturnTime(), Flaps: n.GetFlaps(), Backoffs: n.GetBackoffs(),
 		Ahead: n.GetAhead(), HostFreeze: n.GetHostFreeze(), Supersedes: n.GetSupersedes(), Unconfirmed: n.GetUnconfirmed(), LocalData: n.GetLocalData(),

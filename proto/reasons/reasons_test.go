@@ -46,6 +46,7 @@ var samples = map[string]string{
 	"id": "f-1a2b", "second": "10.0.0.2:7401", "other": "10.0.0.2:7401", "on": "mail-3", "kinds": "1200", "most": "1000", "regions": "eu,us", "zone": "1",
 	"REQUEST_ID_AHEAD id": "0193…", "REQUEST_ID_INVALID id": "7", "REQUEST_ID_REUSED id": "0193…", "REQUEST_ID_TOO_OLD id": "0193…", "time": "2030-01-01T12:00:00Z",
 	"count": "4", "PROMISE_BROKEN count": "1", "PROMISE_MEMBERS_BROKEN count": "1", "PROMISE_MEMBERS_BROKEN answering": "1", "PROMISE_NOT_CHECKED count": "2", "PROMISE_WITHOUT_PLACES count": "1", "PROMISE_WITHOUT_PLACES label": "zone", "MEMBER_UNREACHED by": "m2,m3", "PAIRS_LEFT_OUT count": "1200", "moves": "4", "FULL count": "256", "FULL kind": "freezes", "field": "address", "automation": "auto", "SCHEMA members": "m2,m3", "joined": "2",
+	"version": "0.2.0", "names": "m1,m2", "SCHEMA_HELD current": "1", "SCHEMA_HELD members": "m2,m3",
 	"left": "5m", "age": "2m", "member": "m1", "address": "10.0.0.1:7401", "freeze": "f-1a2b", "plan": "9c41", "serving": "imap", "draining": "jmap",
 }
 

@@ -26,6 +26,7 @@ const (
 	MemberExists         = "MEMBER_EXISTS"
 	LastMember           = "LAST_MEMBER"
 	SchemaNotRead        = "SCHEMA"
+	AgentsTooOld         = "AGENTS_TOO_OLD"
 	Full                 = "FULL"
 	FreezeExists         = "FREEZE_EXISTS"
 	NoFreeze             = "NO_SUCH_FREEZE"
@@ -75,7 +76,8 @@ var refusalTexts = map[string]string{
 	NoMember:             "there is no member {{.member}}; `roster member list` shows all members",
 	MemberExists:         `member {{.member}} has the same {{.field}}; use another one, or remove that member first`,
 	LastMember:           `member {{.member}} is the last one; a cluster keeps at least one`,
-	SchemaNotRead:        `{{with .members}}{{list .}}{{else}}a member{{end}} cannot read schema {{.schema}} yet; upgrade every member first`,
+	SchemaNotRead:        "this needs schema {{.schema}}, which {{with .members}}{{list .}}{{else}}a member{{end}} cannot use yet; fix: upgrade every member, and start it without --max-schema",
+	AgentsTooOld:         "this needs agents with capability {{.capability}}, and those of {{list .nodes}} are older; fix: upgrade Roster there, and restart the agent",
 	Full:                 `there are {{.count}} {{.kind}} already, which is the limit; remove one first`,
 	FreezeExists:         `there is a freeze with the id {{.id}} already; use another one`,
 	NoFreeze:             "there is no such freeze{{with .id}}: {{.}}{{end}}{{with .scope}} of {{.}}{{end}}; `roster freeze list` shows all freezes",

@@ -41,6 +41,11 @@ const (
 	SameEndpoint    = "SAME_ENDPOINT"
 	NodeRenamed     = "NODE_RENAMED"
 
+	MemberVersions = "MEMBER_VERSIONS"
+	AgentVersions  = "AGENT_VERSIONS"
+	RunVersion     = "RUN_VERSION"
+	SchemaHeld     = "SCHEMA_HELD"
+
 	CertificateEnds  = "CERTIFICATE_ENDS"
 	CertificateEnded = "CERTIFICATE_ENDED"
 )
@@ -77,6 +82,11 @@ const inLeft = `{{with .left}} (in {{.}}){{end}}`
 var statusTexts = map[string]string{
 	CertificateEnds:  "the certificate of {{.identity}} expires at {{.until}}{{with .left}}, in {{.}}{{end}}; {{if .renews}}it should have renewed itself, and the log of its host says why it did not{{else}}renew it before, as docs/trust.md says{{end}}",
 	CertificateEnded: "the certificate of {{.identity}} expired at {{.until}}; {{if .renews}}let it join again with a new token of `roster token create`{{else}}issue a new one, as docs/trust.md says{{end}}",
+
+	MemberVersions: `members run different versions{{with .details}}: {{join . "; "}}{{end}}`,
+	AgentVersions:  `agents run another version than members{{with .details}}: {{join . "; "}}{{end}}`,
+	RunVersion:     `{{.version}} on {{list .names}}`,
+	SchemaHeld:     `the cluster stays at schema {{.current}} until {{list .members}} run{{if not (several .members)}}s{{end}} a version with schema {{.schema}}, without --max-schema`,
 
 	SafeModeOn:      `Roster is in safe mode`,
 	SafeModeSilent:  `{{.silent}} of {{plural .registered "node"}} are silent: {{list .nodes}}`,

@@ -82,5 +82,7 @@ func (n *Node) raftAddress(id string) (address string, ok bool) {
 
 // Self returns the record that this member should have in the state.
 func (n *Node) Self() *v1.Member {
-	return n.cfg.Identity.At(n.Addresses()).record(n.cfg.Version)
+	self := n.cfg.Identity.At(n.Addresses()).record(n.cfg.Version)
+	self.MaxSchema = n.cfg.MaxSchema
+	return self
 }

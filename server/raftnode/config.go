@@ -54,6 +54,9 @@ type Config struct {
 	RoundTripMS uint32
 	// Version is the version of this program, for the member's record.
 	Version string
+	// MaxSchema is the newest schema that this member lets the cluster use. Zero: the newest
+	// one that it reads.
+	MaxSchema uint32
 	// Now returns the time for proposals. Nil: time.Now.
 	Now func() time.Time
 
@@ -95,6 +98,7 @@ func (c Config) withDefaults() Config {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+	c.MaxSchema = min(cmp.Or(c.MaxSchema, fsm.Schema), fsm.Schema)
 	c.DiskBound = cmp.Or(c.DiskBound, defaultDiskBound)
 	c.StopBound = cmp.Or(c.StopBound, defaultStopBound)
 	c.SnapshotThreshold = cmp.Or(c.SnapshotThreshold, defaultThreshold)

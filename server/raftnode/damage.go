@@ -36,7 +36,7 @@ func wrongIdentity(dir, why string) error {
 // rejoin returns the advice for a member whose files are unusable. The advice is to move
 // the folder, not to delete it, since it may hold the only copy of the state.
 func rejoin(dir string) string {
-	me := identityFile{ID: "ID"}
+	me := checkedFields{ID: "ID"}
 	if content, err := os.ReadFile(filepath.Join(dir, identityName)); err == nil {
 		_ = json.Unmarshal(content, &me) // if it cannot be read, the text says ID
 	}

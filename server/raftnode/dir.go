@@ -56,7 +56,9 @@ func holder(file *os.File) string {
 // refuseUsed returns an error if a directory may have a member's data, so that nothing
 // is overwritten.
 func refuseUsed(dir string) error {
-	if identity, err := Load(dir); err == nil {
+	if identity, err := Load(dir); errors.Is(err, ErrNewerFormat) {
+		return fmt.Errorf("%w: %w", ErrDirNotEmpty, err)
+	} else if err == nil {
 		return fmt.Errorf("%s: %w: it holds member %s (%s) of cluster %s; init, join and restore are done once",
 			dir, ErrDirNotEmpty, identity.Name, identity.ID, identity.ClusterName)
 	}

@@ -20,8 +20,21 @@ import (
 // identityFormat is the format of member.json that this program writes.
 const identityFormat = 1
 
-// identityFile is the content of member.json. The profile is stored as a word.
+// ErrNewerFormat means that a newer version of Roster wrote a file that this one cannot read.
+var ErrNewerFormat = errors.New("a newer version of Roster wrote this file")
+
+// identityFile is the content of member.json. A new field belongs here and not in
+// checkedFields: then existing files stay valid, and older versions can read new ones.
 type identityFile struct {
+	checkedFields
+	// An operator can delete Certificates from the file to run without certificates.
+	Certificates bool   `json:"certificates,omitempty"`
+	Checksum     string `json:"checksum"`
+}
+
+// checkedFields are the fields that the checksum covers. They never change. The profile is
+// stored as a word.
+type checkedFields struct {
 	Format      int    `json:"format"`
 	ID          string `json:"id"`
 	Name        string `json:"name"`
@@ -31,23 +44,21 @@ type identityFile struct {
 	Address     string `json:"address"`
 	Profile     string `json:"profile"`
 	RoundTripMS uint32 `json:"round_trip_ms,omitempty"`
-	// An operator can delete Certificates from the file to run without certificates.
-	Certificates bool   `json:"certificates,omitempty"`
-	Epoch        uint64 `json:"epoch,omitempty"`
-	Replaces     string `json:"replaces,omitempty"`
-	Refused      uint64 `json:"refused_epoch,omitempty"`
-	Removed      bool   `json:"removed,omitempty"`
-	// Checksum covers all other fields except Certificates.
-	Checksum string `json:"checksum"`
+	Epoch       uint64 `json:"epoch,omitempty"`
+	Replaces    string `json:"replaces,omitempty"`
+	Refused     uint64 `json:"refused_epoch,omitempty"`
+	Removed     bool   `json:"removed,omitempty"`
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // sum returns the checksum of the file. A file with a damaged id or epoch may still
 // parse, and the member could then not take part in its Raft group.
-func (f identityFile) sum() string {
-	f.Certificates, f.Checksum = false, ""
-	text, _ := json.Marshal(f) // texts and numbers can always be encoded
+func (f checkedFields) sum() string {
+	text, _ := json.Marshal(struct { // texts and numbers can always be encoded
+		checkedFields
+		Checksum string `json:"checksum"`
+	}{checkedFields: f})
 	return fmt.Sprintf("%08x", crc32.Checksum(text, castagnoli))
 }
 
@@ -65,13 +76,15 @@ func Load(dir string) (Identity, error) {
 		return Identity{}, fmt.Errorf("read member: %w", err)
 	}
 	var file identityFile
-	if err := json.Unmarshal(content, &file); err != nil {
-		return Identity{}, damaged(dir, identityName, err)
-	}
-	if file.Format != identityFormat {
-		return Identity{}, fmt.Errorf("read %s: format %d is not known to this version of roster: use a newer one", path, file.Format)
-	}
-	if file.Checksum != file.sum() {
+	// Unmarshal reads the format even if other fields have types that it does not expect.
+	err = json.Unmarshal(content, &file)
+	switch {
+	case file.Format > identityFormat:
+		return Identity{}, fmt.Errorf("%s: %w: it has format %d, and this version reads format %d; fix: run the version that this member ran before",
+			path, ErrNewerFormat, file.Format, identityFormat)
+	case err != nil:
+		return Identity{}, wrongIdentity(dir, err.Error())
+	case file.Checksum != file.sum():
 		return Identity{}, wrongIdentity(dir, "its checksum does not fit: the disk damaged it, or somebody changed it")
 	}
 	profile, err := ParseProfile(file.Profile)
@@ -137,12 +150,11 @@ func (n *Node) updateMemberFile(change func(*Identity)) error {
 
 // write replaces member.json as a whole, so that a crash never leaves a partial file.
 func (i Identity) write(dir string) error {
-	file := identityFile{
+	file := identityFile{Certificates: i.Certificates, checkedFields: checkedFields{
 		Format: identityFormat, ID: i.ID, Name: i.Name, ClusterID: i.ClusterID, ClusterName: i.ClusterName,
 		RaftAddress: i.RaftAddress, Address: i.Address, Profile: enum.Word(i.Profile), RoundTripMS: i.RoundTripMS,
-		Certificates: i.Certificates, Epoch: i.Epoch, Replaces: i.Replaces,
-		Refused: i.Refused, Removed: i.Removed,
-	}
+		Epoch: i.Epoch, Replaces: i.Replaces, Refused: i.Refused, Removed: i.Removed,
+	}}
 	file.Checksum = file.sum()
 	if err := writeJSON(filepath.Join(dir, identityName), file); err != nil {
 		return fmt.Errorf("write member: %w", err)

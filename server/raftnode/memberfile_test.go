@@ -1,6 +1,8 @@
 package raftnode
 
 import (
+	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -58,4 +60,27 @@ func TestAFolderThatWasNeverUsedIsNoLostMember(t *testing.T) {
 	wantError(t, err, ErrNoMember)
 	_, err = Init(dir, initOptions(t))
 	wantError(t, err, ErrDirNotEmpty, "did not end", "move "+dir+" away")
+}
+
+func TestAMemberFileOfANewerVersionIsNotCalledDamaged(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "m")
+	want, err := Init(dir, initOptions(t))
+	must(t, err)
+	path := filepath.Join(dir, identityName)
+	content, err := os.ReadFile(path)
+	must(t, err)
+
+	must(t, os.WriteFile(path, bytes.Replace(content, []byte("{"), []byte(`{"new_field": [1],`), 1), 0o600))
+	if got, err := Load(dir); err != nil || got != want {
+		t.Errorf("with a new field: got %v, %v", got, err)
+	}
+	must(t, os.WriteFile(path, []byte(`{"id": {"random": "7f"}, "format": 2}`), 0o600))
+	_, loaded := Load(dir)
+	_, recovered := OpenRecovery(dir)
+	_, initialised := Init(dir, initOptions(t))
+	for _, err := range []error{loaded, recovered, initialised} {
+		if !errors.Is(err, ErrNewerFormat) || errors.Is(err, ErrDamaged) {
+			t.Errorf("with a new format: %v", err)
+		}
+	}
 }

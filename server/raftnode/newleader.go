@@ -87,7 +87,7 @@ func firstCommands(identity Identity, self *v1.Member) []*storev1.Envelope {
 	return []*storev1.Envelope{
 		{Command: fsm.Command(&storev1.InitCluster{Cluster: &v1.Cluster{
 			Id: identity.ClusterID, Name: identity.ClusterName,
-			Epoch: identity.Epoch, Profile: identity.Profile, RoundTripMs: identity.RoundTripMS, Schema: fsm.Schema,
+			Epoch: identity.Epoch, Profile: identity.Profile, RoundTripMs: identity.RoundTripMS, Schema: self.GetMaxSchema(),
 		}})},
 		{Command: fsm.Command(&storev1.PutMember{Member: self})},
 	}

@@ -239,12 +239,3 @@ func (n *Node) Time() time.Time {
 	}
 	return n.clock.last
 }
-
-// schema returns the schema version that the leader writes, on which the cluster has
-// agreed. The state machine raises it when every member can read a newer one.
-func (n *Node) schema() uint32 {
-	if agreed := n.cfg.Machine.State().Cluster().GetSchema(); agreed != 0 {
-		return min(agreed, fsm.Schema)
-	}
-	return fsm.Schema
-}

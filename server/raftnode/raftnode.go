@@ -102,6 +102,9 @@ func (n *Node) openFiles() (err error) {
 	if err := n.openStores(n.cfg.Dir, newRaftLog(n.cfg.Logger)); err != nil {
 		return err
 	}
+	if err := n.checkStoredSchema(); err != nil {
+		return err
+	}
 	inner := logStore(n.log)
 	if n.cfg.wrapStore != nil {
 		inner = n.cfg.wrapStore(inner)

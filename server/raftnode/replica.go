@@ -61,7 +61,7 @@ func (r *replica) Apply(entry *raft.Log) any {
 
 func fixBroken(dir string, err error) string {
 	if errors.Is(err, fsm.ErrSchema) {
-		return "run the version of roster that the other members run"
+		return "run the version of roster that wrote this data, or a newer one"
 	}
 	return rejoin(dir)
 }

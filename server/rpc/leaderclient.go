@@ -68,8 +68,18 @@ func (l *LeaderClient) Propose(ctx context.Context, caller, requestID string, co
 	return single(l.ProposeAll(ctx, []*storev1.Envelope{{Caller: caller, RequestId: requestID, Command: command}}))
 }
 
-// ProposeAll sends commands to the leader. Their order stays the same.
+// ProposeAll sends commands to the leader. Their order stays the same. If one of them needs
+// newer members or agents, all are refused.
 func (l *LeaderClient) ProposeAll(ctx context.Context, envelopes []*storev1.Envelope) ([]*storev1.Result, error) {
+	if l.refuseNewer(envelopes) != nil {
+		// This member may not have applied the last upgrade yet.
+		if err := l.Fresh(ctx); err != nil {
+			return nil, err
+		}
+		if refused := l.refuseNewer(envelopes); refused != nil {
+			return slices.Repeat([]*storev1.Result{refused}, len(envelopes)), nil
+		}
+	}
 	policy := repeatable
 	for _, e := range envelopes {
 		if e.GetRequestId() == "" {
@@ -94,6 +104,17 @@ func (l *LeaderClient) ProposeAll(ctx context.Context, envelopes []*storev1.Enve
 		return nil, fmt.Errorf("the leader answered %d results to %d commands", len(results), len(envelopes))
 	}
 	return results, nil
+}
+
+// refuseNewer returns the first refusal of fsm.State.RefuseNewerSchema, or nil.
+func (l *LeaderClient) refuseNewer(envelopes []*storev1.Envelope) *storev1.Result {
+	state := l.machine.State()
+	for _, e := range envelopes {
+		if refused := state.RefuseNewerSchema(e.GetCommand()); refused != nil {
+			return refused
+		}
+	}
+	return nil
 }
 
 // maxPlanAttempts limits how many times the leader plans one command. The leader plans

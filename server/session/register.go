@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"roster/client"
 	"roster/fsm"
@@ -40,6 +41,7 @@ func (h *Hub) checkCluster(hello *v1.Hello) error {
 func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	state := h.cfg.Machine.State()
 	command := registration(ctx, hello)
+	state.DropNewerFields(command)
 	if state.AlreadyRegistered(command) && !state.Retired(hello.GetNode(), hello.GetInstance()) {
 		return nil
 	}
@@ -60,10 +62,27 @@ func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	return err
 }
 
+// registerAgain adds to the node's record what the Hello could not store under an older
+// schema. It does nothing unless the cluster's schema has risen since the registration.
+func (c *agentSession) registerAgain(ctx context.Context) {
+	state := c.hub.cfg.Machine.State()
+	if state.Cluster().GetSchema() <= c.schema {
+		return
+	}
+	hello := proto.CloneOf(c.first)
+	hello.Generation = state.Node(c.node).GetReportedGeneration()
+	if err := c.hub.register(ctx, hello); err != nil {
+		c.log.Debug("not registered under the new schema yet", "error", err)
+		return
+	}
+	c.schema = state.Cluster().GetSchema()
+}
+
 func registration(ctx context.Context, hello *v1.Hello) *storev1.RegisterNode {
 	return &storev1.RegisterNode{
-		Id: hello.GetNode(), Instance: hello.GetInstance(), Claims: hello.GetClaims(), Version: hello.GetVersion(),
+		Id: hello.GetNode(), Instance: hello.GetInstance(), Claims: proto.CloneOf(hello.GetClaims()), Version: hello.GetVersion(),
 		ReportedGeneration: hello.GetGeneration(), Process: hello.GetProcess(), Address: callerHost(ctx), Trust: hello.GetTrust(),
+		Capability: hello.GetCapability(),
 	}
 }
 

@@ -43,6 +43,7 @@ func (c *agentSession) report(ctx context.Context) {
 		} else {
 			c.hub.markRecorded(c.entry, beat, index)
 		}
+		c.registerAgain(ctx)
 	}
 }
 

@@ -51,6 +51,7 @@ func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
 	if err := h.checkCluster(hello); err != nil {
 		return err
 	}
+	c.schema = h.cfg.Machine.State().Cluster().GetSchema()
 	if err := h.register(ctx, hello); err != nil {
 		return err
 	}
@@ -75,7 +76,11 @@ type agentSession struct {
 	beats  chan *v1.Heartbeat // holds only the newest value
 	acks   chan uint64        // holds only the newest value
 
+	// schema is the cluster's schema before the agent was last registered.
+	schema uint32
+
 	// Set by begin.
+	first    *v1.Hello
 	log      *slog.Logger
 	node     string
 	instance string
@@ -112,7 +117,7 @@ func (c *agentSession) hello(ctx context.Context) (*v1.Hello, error) {
 
 // begin stores what the Hello says about the agent.
 func (c *agentSession) begin(hello *v1.Hello) {
-	c.node, c.instance, c.process = hello.GetNode(), hello.GetInstance(), hello.GetProcess()
+	c.first, c.node, c.instance, c.process = hello, hello.GetNode(), hello.GetInstance(), hello.GetProcess()
 	c.held = version{hello.GetEpoch(), hello.GetGeneration()}
 	c.log = c.hub.cfg.Logger.With("node", c.node, "instance", c.instance)
 }
@@ -172,6 +177,7 @@ func (c *agentSession) receive() error {
 		if err := sanitize(m); err != nil {
 			return err
 		}
+		c.hub.cfg.Machine.State().DropNewerFields(beat)
 		c.hub.touch(c.entry, beat)
 		newest(c.acks, beat.GetSequence())
 		if complete(beat) {

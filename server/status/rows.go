@@ -22,7 +22,8 @@ func nodeRows(nodes []*v1.Node, freezes []*v1.Freeze, now time.Time) []*v1.NodeS
 		row := &v1.NodeStatus{
 			Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState(),
 			Cordoned: n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: record.Drained(n), BeingDrained: isDrained(n) && !record.Drained(n),
-			Frozen: n.GetHostFreeze() != "" || freeze.Covering(freezes, n, nil, now) != nil,
+			Frozen:       n.GetHostFreeze() != "" || freeze.Covering(freezes, n, nil, now) != nil,
+			AgentVersion: n.GetAgentVersion(), AgentCapability: n.GetAgentCapability(),
 		}
 		pools := map[string]bool{}
 		for _, a := range n.GetAssignments() {
@@ -122,6 +123,7 @@ func memberRows(in Input) []*v1.StatusMember {
 		row := &v1.StatusMember{
 			Id: m.GetId(), Name: m.GetName(), Address: m.GetAddress(),
 			Leader: m.GetId() == in.Leader, Voter: slices.Contains(in.Voters, m.GetId()),
+			Version: m.GetVersion(), MaxSchema: m.GetMaxSchema(),
 		}
 		row.State, row.SilentDuration = Shown(in.Contacts, m)
 		if in.UnreachedBy != nil {

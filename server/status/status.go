@@ -21,6 +21,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		Cluster:    cluster.GetName(),
 		ClusterId:  cluster.GetId(),
 		Epoch:      cluster.GetEpoch(),
+		Schema:     cluster.GetSchema(),
 		Index:      in.State.Index(),
 		Term:       in.Term,
 		Profile:    cluster.GetProfile(),
@@ -62,13 +63,14 @@ func (c *Cache) Compute(in Input) *v1.Status {
 }
 
 // describe fills in s.Sentences, in this order: what prevents Roster from acting, what is
-// wrong, what Roster did, what Roster waits for, and what the operator can do.
+// wrong, what Roster did, what Roster waits for, how far an upgrade is, and what the operator can do.
 func describe(s *v1.Status, in Input, f findings) {
 	t := &sentenceWriter{s: s, in: in, f: f}
 	t.addRestraints()
 	t.addProblems()
 	t.addActionsTaken()
 	t.addWaits()
+	t.addVersions()
 	t.addFixes()
 	s.Sentences = t.sentences
 }

@@ -29,4 +29,5 @@ process: ""
 address: ""
 second_agent: null
 renamed_to: ""
+agent_capability: 0
 trust: 0

@@ -21,4 +21,5 @@ freezes: []
 plans: []
 rollout: null
 survival: null
+schema: 0
 expiring_certificates: []

@@ -41,6 +41,8 @@ nodes:
     drained: false
     frozen: false
     being_drained: false
+    agent_version: ""
+    agent_capability: 0
   - id: node-2
     region: ""
     zone: ""
@@ -54,6 +56,8 @@ nodes:
     drained: false
     frozen: false
     being_drained: false
+    agent_version: ""
+    agent_capability: 0
 endpoints:
   ready: 0
   not_ready: 1
@@ -68,6 +72,8 @@ members:
     state: unspecified
     silent_duration: null
     unreached_by: []
+    version: ""
+    max_schema: 0
 sentences:
   - code: SERVICE_NOT_READY
     args:
@@ -89,4 +95,5 @@ freezes: []
 plans: []
 rollout: null
 survival: null
+schema: 0
 expiring_certificates: []

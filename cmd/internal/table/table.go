@@ -4,6 +4,7 @@ package table
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -69,6 +70,19 @@ func (t *Table) Row(cells ...any) {
 		row[i] = styled
 	}
 	t.rows = append(t.rows, row)
+}
+
+// DropIfSame removes a column if all rows have the same text in it.
+func (t *Table) DropIfSame(column string) *Table {
+	i := slices.Index(t.columns, column)
+	if slices.ContainsFunc(t.rows, func(row []Styled) bool { return row[i].text != t.rows[0][i].text }) {
+		return t
+	}
+	t.columns, t.right = slices.Delete(t.columns, i, i+1), slices.Delete(t.right, i, i+1)
+	for r := range t.rows {
+		t.rows[r] = slices.Delete(t.rows[r], i, i+1)
+	}
+	return t
 }
 
 // String returns the table as text. It returns "" if there are no rows. If no

@@ -17,13 +17,13 @@ import (
 
 // Nodes returns a table with one node per line.
 func Nodes(look Look, nodes []*v1.Node) string {
-	t := look.table("NODE", "REGION", "ZONE", "STATE", "SINCE", ">CAPACITY", ">GENERATION", "SERVICES")
+	t := look.table("NODE", "REGION", "ZONE", "STATE", "SINCE", ">CAPACITY", ">GENERATION", "VERSION", "SERVICES")
 	for _, node := range slices.SortedStableFunc(slices.Values(nodes), byID) {
 		t.Row(node.GetId(), word.Or(node.GetRegion()), word.Or(node.GetZone()),
 			nodeState(look, node.GetState(), nodeNotes(node)), word.Time(node.GetStateChangeTime()),
-			fmt.Sprint(node.GetCapacity()), node.GetGeneration(), assigned(node))
+			fmt.Sprint(node.GetCapacity()), node.GetGeneration(), word.Or(node.GetAgentVersion()), assigned(node))
 	}
-	return orNone(t, "No node has registered yet.")
+	return orNone(t.DropIfSame("VERSION"), "No node has registered yet.")
 }
 
 func byID(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) }
@@ -84,6 +84,9 @@ func Node(look Look, node *v1.Node) string {
 	rest.Row("instance", word.Or(node.GetInstance()))
 	rest.Row("generation", fmt.Sprintf("%d, its agent holds %d", node.GetGeneration(), node.GetReportedGeneration()))
 	rest.Row("agent", word.Or(node.GetAgentVersion()))
+	if capability := node.GetAgentCapability(); capability > 0 {
+		rest.Row("capability", capability)
+	}
 	rest.Row("registered", word.Time(node.GetRegisterTime()))
 	section(&out, rest)
 	return out.String()

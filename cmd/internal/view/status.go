@@ -127,12 +127,12 @@ func statusNodes(out *strings.Builder, look Look, s *v1.Status, most int) {
 	if len(nodes) > most {
 		nodes = unhealthy[:min(len(unhealthy), most)]
 	}
-	t := look.table("NODE", "REGION", "ZONE", "STATE", "POOLS", "SERVICES")
+	t := look.table("NODE", "REGION", "ZONE", "STATE", "VERSION", "POOLS", "SERVICES")
 	for _, node := range nodes {
 		t.Row(node.GetId(), word.Or(node.GetRegion()), word.Or(node.GetZone()),
-			NodeState(look, node), word.List(node.GetPools()), nodeServices(node))
+			NodeState(look, node), word.Or(node.GetAgentVersion()), word.List(node.GetPools()), nodeServices(node))
 	}
-	section(out, t)
+	section(out, t.DropIfSame("VERSION"))
 	left, hiddenUnhealthy := len(s.GetNodes())-len(nodes), len(unhealthy)-len(nodes)
 	switch {
 	case left <= 0:
@@ -213,9 +213,9 @@ func statusEndpoints(out *strings.Builder, s *v1.Status) {
 }
 
 func statusMembers(look Look, s *v1.Status) *table.Table {
-	t := look.table("MEMBER", "ID", "ADDRESS", "ROLE")
+	t := look.table("MEMBER", "ID", "ADDRESS", "VERSION", "ROLE")
 	for _, member := range ByName(s.GetMembers()) {
-		t.Row(word.Or(member.GetName()), member.GetId(), member.GetAddress(), memberRole(look, member, s.GetMembers()))
+		t.Row(word.Or(member.GetName()), member.GetId(), member.GetAddress(), word.Or(member.GetVersion()), memberRole(look, member, s.GetMembers()))
 	}
-	return t
+	return t.DropIfSame("VERSION")
 }

@@ -125,7 +125,9 @@ type Hello struct {
 	// have the same identity; this number tells them apart.
 	Process string `protobuf:"bytes,8,opt,name=process,proto3" json:"process,omitempty"`
 	// Describes the agent's certificate files; see HeartbeatAck.trust.
-	Trust         uint32 `protobuf:"varint,9,opt,name=trust,proto3" json:"trust,omitempty"`
+	Trust uint32 `protobuf:"varint,9,opt,name=trust,proto3" json:"trust,omitempty"`
+	// Says which features the agent has; see Node.agent_capability.
+	Capability    uint32 `protobuf:"varint,10,opt,name=capability,proto3" json:"capability,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +221,13 @@ func (x *Hello) GetProcess() string {
 func (x *Hello) GetTrust() uint32 {
 	if x != nil {
 		return x.Trust
+	}
+	return 0
+}
+
+func (x *Hello) GetCapability() uint32 {
+	if x != nil {
+		return x.Capability
 	}
 	return 0
 }
@@ -787,7 +796,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0eSessionRequest\x12(\n" +
 	"\x05hello\x18\x01 \x01(\v2\x10.roster.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.roster.v1.HeartbeatH\x00R\theartbeatB\t\n" +
-	"\amessage\"\x85\x02\n" +
+	"\amessage\"\xa5\x02\n" +
 	"\x05Hello\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x12\n" +
@@ -800,7 +809,11 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"generation\x12\x18\n" +
 	"\aversion\x18\a \x01(\tR\aversion\x12\x18\n" +
 	"\aprocess\x18\b \x01(\tR\aprocess\x12\x14\n" +
-	"\x05trust\x18\t \x01(\rR\x05trust\"\xc8\x01\n" +
+	"\x05trust\x18\t \x01(\rR\x05trust\x12\x1e\n" +
+	"\n" +
+	"capability\x18\n" +
+	" \x01(\rR\n" +
+	"capability\"\xc8\x01\n" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x1e\n" +

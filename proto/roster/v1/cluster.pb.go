@@ -319,7 +319,8 @@ type Member struct {
 	RaftAddress string `protobuf:"bytes,3,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
 	// Where agents and clients reach it, host:port.
 	Address string `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
-	// The newest command schema that it can read. It reads all schemas from 1.
+	// The newest schema that it can read, or the lower one of its --max-schema. It
+	// reads all schemas from 1.
 	MaxSchema uint32 `protobuf:"varint,5,opt,name=max_schema,json=maxSchema,proto3" json:"max_schema,omitempty"`
 	Version   string `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`
 	// Computed for each answer.
@@ -823,9 +824,12 @@ type NodeStatus struct {
 	// or its host has a freeze file.
 	Frozen bool `protobuf:"varint,12,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// An operator is draining it, and something is left on it.
-	BeingDrained  bool `protobuf:"varint,13,opt,name=being_drained,json=beingDrained,proto3" json:"being_drained,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BeingDrained bool `protobuf:"varint,13,opt,name=being_drained,json=beingDrained,proto3" json:"being_drained,omitempty"`
+	// As in Node.
+	AgentVersion    string `protobuf:"bytes,14,opt,name=agent_version,json=agentVersion,proto3" json:"agent_version,omitempty"`
+	AgentCapability uint32 `protobuf:"varint,15,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *NodeStatus) Reset() {
@@ -949,6 +953,20 @@ func (x *NodeStatus) GetBeingDrained() bool {
 	return false
 }
 
+func (x *NodeStatus) GetAgentVersion() string {
+	if x != nil {
+		return x.AgentVersion
+	}
+	return ""
+}
+
+func (x *NodeStatus) GetAgentCapability() uint32 {
+	if x != nil {
+		return x.AgentCapability
+	}
+	return 0
+}
+
 // EndpointCounts counts the endpoints by state. ListEndpoints returns each
 // endpoint.
 type EndpointCounts struct {
@@ -1031,7 +1049,10 @@ type StatusMember struct {
 	// How long a silent member has not answered. Null if not known.
 	SilentDuration *durationpb.Duration `protobuf:"bytes,7,opt,name=silent_duration,json=silentDuration,proto3" json:"silent_duration,omitempty"`
 	// The members that cannot reach its address.
-	UnreachedBy   []*UnreachedBy `protobuf:"bytes,8,rep,name=unreached_by,json=unreachedBy,proto3" json:"unreached_by,omitempty"`
+	UnreachedBy []*UnreachedBy `protobuf:"bytes,8,rep,name=unreached_by,json=unreachedBy,proto3" json:"unreached_by,omitempty"`
+	// As in Member.
+	Version       string `protobuf:"bytes,9,opt,name=version,proto3" json:"version,omitempty"`
+	MaxSchema     uint32 `protobuf:"varint,10,opt,name=max_schema,json=maxSchema,proto3" json:"max_schema,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1122,6 +1143,20 @@ func (x *StatusMember) GetUnreachedBy() []*UnreachedBy {
 	return nil
 }
 
+func (x *StatusMember) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *StatusMember) GetMaxSchema() uint32 {
+	if x != nil {
+		return x.MaxSchema
+	}
+	return 0
+}
+
 // Status is a summary of the whole cluster.
 type Status struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1158,6 +1193,8 @@ type Status struct {
 	Rollout *Rollout `protobuf:"bytes,22,opt,name=rollout,proto3" json:"rollout,omitempty"`
 	// The losses that the cluster would survive. Null while Roster computes them.
 	Survival *Survival `protobuf:"bytes,23,opt,name=survival,proto3" json:"survival,omitempty"`
+	// The cluster's schema. It rises when the max_schema of every member allows it.
+	Schema uint32 `protobuf:"varint,24,opt,name=schema,proto3" json:"schema,omitempty"`
 	// The certificates that end soon, and those that have ended, soonest first.
 	ExpiringCertificates []*ExpiringCertificate `protobuf:"bytes,40,rep,name=expiring_certificates,json=expiringCertificates,proto3" json:"expiring_certificates,omitempty"`
 	unknownFields        protoimpl.UnknownFields
@@ -1353,6 +1390,13 @@ func (x *Status) GetSurvival() *Survival {
 		return x.Survival
 	}
 	return nil
+}
+
+func (x *Status) GetSchema() uint32 {
+	if x != nil {
+		return x.Schema
+	}
+	return 0
 }
 
 func (x *Status) GetExpiringCertificates() []*ExpiringCertificate {
@@ -2289,7 +2333,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\bsessions\x18\a \x01(\rH\x00R\bsessions\x88\x01\x01\x12,\n" +
 	"\x0fqueued_messages\x18\b \x01(\rH\x01R\x0equeuedMessages\x88\x01\x01B\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\xfc\x02\n" +
+	"\x10_queued_messages\"\xcc\x03\n" +
 	"\n" +
 	"NodeStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -2305,12 +2349,14 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	" \x01(\x0e2\x14.roster.v1.AgentModeR\x04mode\x12\x18\n" +
 	"\adrained\x18\v \x01(\bR\adrained\x12\x16\n" +
 	"\x06frozen\x18\f \x01(\bR\x06frozen\x12#\n" +
-	"\rbeing_drained\x18\r \x01(\bR\fbeingDrained\"y\n" +
+	"\rbeing_drained\x18\r \x01(\bR\fbeingDrained\x12#\n" +
+	"\ragent_version\x18\x0e \x01(\tR\fagentVersion\x12)\n" +
+	"\x10agent_capability\x18\x0f \x01(\rR\x0fagentCapability\"y\n" +
 	"\x0eEndpointCounts\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\rR\x05ready\x12\x1b\n" +
 	"\tnot_ready\x18\x02 \x01(\rR\bnotReady\x12\x1a\n" +
 	"\bdraining\x18\x03 \x01(\rR\bdraining\x12\x18\n" +
-	"\aunknown\x18\x04 \x01(\rR\aunknown\"\xa7\x02\n" +
+	"\aunknown\x18\x04 \x01(\rR\aunknown\"\xe0\x02\n" +
 	"\fStatusMember\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x16\n" +
@@ -2319,7 +2365,11 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x05voter\x18\x05 \x01(\bR\x05voter\x12,\n" +
 	"\x05state\x18\x06 \x01(\x0e2\x16.roster.v1.MemberStateR\x05state\x12B\n" +
 	"\x0fsilent_duration\x18\a \x01(\v2\x19.google.protobuf.DurationR\x0esilentDuration\x129\n" +
-	"\funreached_by\x18\b \x03(\v2\x16.roster.v1.UnreachedByR\vunreachedBy\"\xee\b\n" +
+	"\funreached_by\x18\b \x03(\v2\x16.roster.v1.UnreachedByR\vunreachedBy\x12\x18\n" +
+	"\aversion\x18\t \x01(\tR\aversion\x12\x1d\n" +
+	"\n" +
+	"max_schema\x18\n" +
+	" \x01(\rR\tmaxSchema\"\x86\t\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2346,7 +2396,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\afreezes\x18\x14 \x03(\v2\x11.roster.v1.FreezeR\afreezes\x12-\n" +
 	"\x05plans\x18\x15 \x03(\v2\x17.roster.v1.ProposedPlanR\x05plans\x12,\n" +
 	"\arollout\x18\x16 \x01(\v2\x12.roster.v1.RolloutR\arollout\x12/\n" +
-	"\bsurvival\x18\x17 \x01(\v2\x13.roster.v1.SurvivalR\bsurvival\x12S\n" +
+	"\bsurvival\x18\x17 \x01(\v2\x13.roster.v1.SurvivalR\bsurvival\x12\x16\n" +
+	"\x06schema\x18\x18 \x01(\rR\x06schema\x12S\n" +
 	"\x15expiring_certificates\x18( \x03(\v2\x1e.roster.v1.ExpiringCertificateR\x14expiringCertificates\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +

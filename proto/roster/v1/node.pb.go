@@ -842,6 +842,9 @@ type Node struct {
 	// The new id of the host, if it was renamed. Its agent now uses that node id.
 	// Empty if it was not renamed.
 	RenamedTo string `protobuf:"bytes,31,opt,name=renamed_to,json=renamedTo,proto3" json:"renamed_to,omitempty"`
+	// Says which features the agent has. An agent has all features of lower
+	// numbers. 0: an agent of the first release, or the cluster has schema 1.
+	AgentCapability uint32 `protobuf:"varint,32,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
 	// Describes the agent's certificate files; see HeartbeatAck.trust.
 	Trust         uint32 `protobuf:"varint,40,opt,name=trust,proto3" json:"trust,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1093,6 +1096,13 @@ func (x *Node) GetRenamedTo() string {
 		return x.RenamedTo
 	}
 	return ""
+}
+
+func (x *Node) GetAgentCapability() uint32 {
+	if x != nil {
+		return x.AgentCapability
+	}
+	return 0
 }
 
 func (x *Node) GetTrust() uint32 {
@@ -3213,7 +3223,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\xbe\n" +
+	"refuseTime\"\xe9\n" +
 	"\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
@@ -3255,7 +3265,8 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\aaddress\x18\x1d \x01(\tR\aaddress\x129\n" +
 	"\fsecond_agent\x18\x1e \x01(\v2\x16.roster.v1.SecondAgentR\vsecondAgent\x12\x1d\n" +
 	"\n" +
-	"renamed_to\x18\x1f \x01(\tR\trenamedTo\x12\x14\n" +
+	"renamed_to\x18\x1f \x01(\tR\trenamedTo\x12)\n" +
+	"\x10agent_capability\x18  \x01(\rR\x0fagentCapability\x12\x14\n" +
 	"\x05trust\x18( \x01(\rR\x05trust\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -35,9 +35,11 @@ type Build struct {
 	// Operating system and processor, such as linux/amd64.
 	Platform string `protobuf:"bytes,5,opt,name=platform,proto3" json:"platform,omitempty"`
 	// The newest format of the replicated log that this program can read.
-	Schema        uint32 `protobuf:"varint,6,opt,name=schema,proto3" json:"schema,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Schema uint32 `protobuf:"varint,6,opt,name=schema,proto3" json:"schema,omitempty"`
+	// The capability number of its agent.
+	AgentCapability uint32 `protobuf:"varint,7,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Build) Reset() {
@@ -112,11 +114,18 @@ func (x *Build) GetSchema() uint32 {
 	return 0
 }
 
+func (x *Build) GetAgentCapability() uint32 {
+	if x != nil {
+		return x.AgentCapability
+	}
+	return 0
+}
+
 var File_roster_file_v1_build_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_build_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/build.proto\x12\x0eroster.file.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc9\x01\n" +
+	"\x1aroster/file/v1/build.proto\x12\x0eroster.file.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf4\x01\n" +
 	"\x05Build\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12;\n" +
@@ -125,7 +134,8 @@ const file_roster_file_v1_build_proto_rawDesc = "" +
 	"\n" +
 	"go_version\x18\x04 \x01(\tR\tgoVersion\x12\x1a\n" +
 	"\bplatform\x18\x05 \x01(\tR\bplatform\x12\x16\n" +
-	"\x06schema\x18\x06 \x01(\rR\x06schemaB$Z\"roster/proto/roster/file/v1;filev1b\x06proto3"
+	"\x06schema\x18\x06 \x01(\rR\x06schema\x12)\n" +
+	"\x10agent_capability\x18\a \x01(\rR\x0fagentCapabilityB$Z\"roster/proto/roster/file/v1;filev1b\x06proto3"
 
 var (
 	file_roster_file_v1_build_proto_rawDescOnce sync.Once

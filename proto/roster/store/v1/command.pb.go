@@ -1219,6 +1219,7 @@ type RegisterNode struct {
 	Process       string `protobuf:"bytes,6,opt,name=process,proto3" json:"process,omitempty"`
 	Address       string `protobuf:"bytes,7,opt,name=address,proto3" json:"address,omitempty"`
 	Trust         uint32 `protobuf:"varint,8,opt,name=trust,proto3" json:"trust,omitempty"`
+	Capability    uint32 `protobuf:"varint,9,opt,name=capability,proto3" json:"capability,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1305,6 +1306,13 @@ func (x *RegisterNode) GetAddress() string {
 func (x *RegisterNode) GetTrust() uint32 {
 	if x != nil {
 		return x.Trust
+	}
+	return 0
+}
+
+func (x *RegisterNode) GetCapability() uint32 {
+	if x != nil {
+		return x.Capability
 	}
 	return 0
 }
@@ -4292,7 +4300,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"rollbackTo\x12*\n" +
 	"\x11allow_below_floor\x18\b \x01(\bR\x0fallowBelowFloor\x12\x1b\n" +
 	"\tfile_name\x18\t \x01(\tR\bfileNameB\x14\n" +
-	"\x12_expected_revision\"\xfe\x01\n" +
+	"\x12_expected_revision\"\x9e\x02\n" +
 	"\fRegisterNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -4301,7 +4309,10 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x13reported_generation\x18\x05 \x01(\x04R\x12reportedGeneration\x12\x18\n" +
 	"\aprocess\x18\x06 \x01(\tR\aprocess\x12\x18\n" +
 	"\aaddress\x18\a \x01(\tR\aaddress\x12\x14\n" +
-	"\x05trust\x18\b \x01(\rR\x05trust\"\xeb\x01\n" +
+	"\x05trust\x18\b \x01(\rR\x05trust\x12\x1e\n" +
+	"\n" +
+	"capability\x18\t \x01(\rR\n" +
+	"capability\"\xeb\x01\n" +
 	"\n" +
 	"ReportNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
