@@ -202,12 +202,33 @@ func waitUntilSettled(ctx context.Context, api *client.Client) (*v1.Status, erro
 			return false, err
 		}
 		last = answer.GetStatus()
-		return last.GetSettled(), nil
+		return last.GetSettled() && undisturbed(last), nil
 	})
 	if err != nil && last != nil {
 		return nil, fmt.Errorf("%w\n%s", err, strings.Join(reasons.Texts(last.GetSentences()), "\n"))
 	}
 	return last, err
+}
+
+// undisturbed reports whether a status shows no trace of a late heartbeat. On a busy host,
+// a cluster can be settled while a node is suspect or another one stands in for it.
+func undisturbed(s *v1.Status) bool {
+	for _, n := range s.GetNodes() {
+		if n.GetState() != v1.NodeState_NODE_STATE_UP {
+			return false
+		}
+	}
+	for _, m := range s.GetMembers() {
+		if m.GetState() != v1.MemberState_MEMBER_STATE_UP || len(m.GetUnreachedBy()) > 0 {
+			return false
+		}
+	}
+	for _, service := range s.GetServices() {
+		if len(service.GetStandIns()) > 0 && len(s.GetShortages()) == 0 {
+			return false
+		}
+	}
+	return !s.GetStale() && s.GetSafeMode() == nil
 }
 
 // notes returns the commands for a second shell.
