@@ -14,6 +14,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	v1 "roster/proto/roster/v1"
+
+	"roster/integration/require"
 )
 
 // freezeHost creates the agent's freeze file.
@@ -146,6 +148,7 @@ func TestAFreezeEndsTheWaitOfADrainAndItsBoundRunsOn(t *testing.T) {
 }
 
 func TestAFreezeFileWorksWithoutAnyMember(t *testing.T) {
+	require.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")
@@ -171,6 +174,7 @@ func TestAFreezeFileWorksWithoutAnyMember(t *testing.T) {
 // The stored set has the end time of the freeze. So the freeze ends without
 // members, even after a restart of the agent.
 func TestAFreezeEndsWithoutMembers(t *testing.T) {
+	require.Long(t)
 	for name, noRestart := range map[string]bool{"a crashed daemon is started": false, "a crashed daemon stays down": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/daemon"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -156,6 +157,7 @@ func TestWhatRosterDidNotStartIsReportedAndNeverStopped(t *testing.T) {
 }
 
 func TestWithoutMembersTheHeldSetIsServedAfterARestart(t *testing.T) {
+	require.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := newFixture(t, "imap", "jmap")
 		m := r.net.member(t, "127.0.0.1:1")
@@ -181,6 +183,7 @@ func TestWithoutMembersTheHeldSetIsServedAfterARestart(t *testing.T) {
 }
 
 func TestTheReturnOfTheMembersChangesNothing(t *testing.T) {
+	require.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		r := newFixture(t, "imap")
 		m := r.net.member(t, "127.0.0.1:1")

@@ -4,10 +4,10 @@
 #
 #   scripts/full.sh                 all parts
 #   scripts/full.sh mutants fuzz    these parts
-#   scripts/full.sh --slice fuzz    a short slice of these parts; .ci/run does this
+#   scripts/full.sh --slice fuzz    a short slice of mutants, fuzz or faults; .ci/run does this
 #
 # Parts, in their order:
-#   race        every test under the race detector
+#   race        the tests of `make test` and the long ones, under the race detector
 #   long        the tests that call require.Long, which `make test` skips
 #   slow        the tests that take minutes: live changes between all models, failover
 #   schedules   random failures of a whole cluster in virtual time (ROSTER_SCHEDULES: how many)
@@ -30,22 +30,33 @@ packages() { # packages TEXT: prints the packages whose tests contain TEXT
 }
 names() { # names TEXT: prints the tests that contain TEXT, separated by |
   git grep -hF -e 'func Test' -e "$1" -- '*_test.go' |
-    awk -F '[ (]' '/^func Test/ {name = $2} !/^func Test/ {print name}' | sort -u | paste -sd '|'
+    awk -F '[ (]' -v text="$1" '/^func Test/ {name = $2} index($0, text) {print name}' | sort -u | paste -sd '|'
 }
 tests() { # tests ARGUMENT…: runs go test and prints a summary
   GOGC=400 go run ./scripts/testsummary -vet=off -count=1 "$@"
 }
 
-race() { scripts/test.sh -race -timeout 60m; }
-long() { scripts/test.sh -run "^($(names 'require.Long('))\$"; }
-slow() {
-  local only=.
-  if $slice; then only='BetweenAnyTwoModels|TenTransitions|AbortsReturn|DevCluster'; fi
-  # One package at a time, since these tests watch how quickly a cluster reacts.
-  ROSTER_TEST_SLOW=1 tests -p 1 -timeout 60m -run "$only" $(packages 'require.Slow(')
+# The race detector makes programs several times slower. So the tests that compute run
+# first. Then the clusters of real processes run, fewer at a time than in `make test`.
+race() {
+  local cpus computing clusters
+  cpus=$(getconf _NPROCESSORS_ONLN)
+  computing=$(go list ./... | sed 's,^roster/,./,' | awk '!/^\.\/integration\// || /^\.\/integration\/virtual/')
+  clusters=$(go list ./integration/... | sed 's,^roster/,./,' | grep -v '^\./integration/virtual')
+  RAPID_CHECKS=${RAPID_CHECKS:-30} ROSTER_SCHEDULES=${ROSTER_SCHEDULES:-2} scripts/test.sh \
+    -race -p $((cpus + 1)) $computing "then" \
+    -race -vet=off -count=1 -timeout 30m -p "$cpus" -parallel 2 $clusters
 }
-schedules() { ROSTER_SCHEDULES=${ROSTER_SCHEDULES:-$($slice && echo 100 || echo 1000)} tests -timeout 3h -run RandomSchedules ./integration/virtual; }
-properties() { RAPID_CHECKS=${RAPID_CHECKS:-$($slice && echo 2000 || echo 20000)} tests -timeout 24h $(packages 'rapid.Check('); }
+# The clusters come first, since they wait most of the time.
+long() {
+  local all
+  all=$(packages 'require.Long(')
+  scripts/test.sh -run "^($(names 'require.Long('))\$" $(grep '^\./integration/' <<<"$all") $(grep -v '^\./integration/' <<<"$all")
+}
+# One package at a time, since these tests watch how quickly a cluster reacts.
+slow() { ROSTER_TEST_SLOW=1 tests -p 1 -timeout 60m $(packages 'require.Slow('); }
+schedules() { ROSTER_SCHEDULES=${ROSTER_SCHEDULES:-1000} tests -timeout 3h -run RandomSchedules ./integration/virtual; }
+properties() { RAPID_CHECKS=${RAPID_CHECKS:-20000} tests -timeout 24h $(packages 'rapid.Check('); }
 mutants() { MUTANTS_EVERY=${MUTANTS_EVERY:-$($slice && echo 4 || echo 1)} scripts/mutants.sh; }
 fuzz() {
   local file target failed=0
@@ -69,7 +80,7 @@ faults() {
   return $code
 }
 bench() {
-  ROSTER_BENCH=${ROSTER_BENCH:-$($slice && echo short || echo full)} go test -count=1 -timeout 60m -v -run Bench ./integration/bench | grep -vE '^=== '
+  ROSTER_BENCH=${ROSTER_BENCH:-full} go test -count=1 -timeout 60m -v -run Bench ./integration/bench | grep -vE '^=== '
 }
 
 all=(race long slow schedules properties mutants fuzz faults bench)
@@ -81,6 +92,14 @@ for part in "${parts[@]}"; do
     exit 2
   fi
 done
+
+# The last lines name the tests that any part repeated. .ci/run does this itself.
+repeated=""
+if [ -z "${ROSTER_REPEATED:-}" ]; then
+  repeated=$(mktemp)
+  trap 'rm -f "$repeated"' EXIT
+  export ROSTER_REPEATED=$repeated
+fi
 
 summary=() code=0 number=0
 for part in "${parts[@]}"; do
@@ -94,4 +113,5 @@ for part in "${parts[@]}"; do
 done
 printf '\n%s\n' "All parts, $SECONDS s:"
 printf '  %s\n' "${summary[@]}"
+if [ -n "$repeated" ]; then cat "$repeated"; fi
 exit $code

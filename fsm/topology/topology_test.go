@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
@@ -294,6 +295,7 @@ func TestADecodedTopologyIsHeldToTheSameRules(t *testing.T) {
 // TestHostileFilesCostNoMoreThanTheirSize measures all allocated memory for
 // files that are designed to be expensive.
 func TestHostileFilesCostNoMoreThanTheirSize(t *testing.T) {
+	require.Long(t)
 	// fill repeats a text until the file reaches the limit for its size or for
 	// its parts.
 	fill := func(s string) string {

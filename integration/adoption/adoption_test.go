@@ -21,6 +21,7 @@ import (
 const bound = 2 * time.Minute
 
 func TestFiveHostsThatServeAlreadyAreAdoptedAndChanged(t *testing.T) {
+	require.Long(t)
 	require.Daemons(t)
 	network, inside := netns.Enter(t)
 	if !inside {

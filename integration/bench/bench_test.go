@@ -15,6 +15,7 @@ import (
 
 	"roster/client"
 	"roster/integration/cluster"
+	"roster/integration/require"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -45,6 +46,7 @@ func sizeOf(name string) size {
 }
 
 func TestBenchMembersAsProcesses(t *testing.T) {
+	require.Long(t)
 	size := sizeOf(os.Getenv("ROSTER_BENCH"))
 	profile := "lan"
 	if size.name == "tiny" {

@@ -17,6 +17,7 @@ import (
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -182,6 +183,7 @@ func (d decision) measure(t *testing.T, atMost int) measurement {
 }
 
 func TestBenchDecisions(t *testing.T) {
+	require.Long(t)
 	sizes := map[string][]int{"full": {10, 100, 1_000, 10_000, 100_000}, "short": {10, 100, 1_000, 10_000}}[os.Getenv("ROSTER_BENCH")]
 	if sizes == nil {
 		sizes = []int{10, 100}

@@ -92,6 +92,7 @@ func (s *fixture) aborted(from, to string) {
 }
 
 func TestAnAbortInTheMiddleReturnsToTheVerySameSets(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	s := newFixture(t, site.Hosts(t))
 	status := s.begin("mixed")

@@ -11,6 +11,7 @@ import (
 	"roster/integration/checker/judge"
 	"roster/integration/cluster"
 	"roster/integration/loopback"
+	"roster/integration/require"
 )
 
 // In places, two nodes exchange their services. Each node restarts all its services
@@ -26,6 +27,7 @@ const twoNodes = `- {id: node-1, region: a, zone: a1, services: [imap, jmap]}
 `
 
 func TestGoingBelowAFloorNeedsConsentAndBreaksNoOtherFloor(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	dir := loopback.Dir(t)
 	file := func(name, text string) string {

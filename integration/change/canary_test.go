@@ -79,6 +79,7 @@ func (s *fixture) onlyOn(before []site.Assignment, nodes ...string) error {
 
 // If a canary fails, the rollout is paused or reverted, as the policy says.
 func TestACanaryThatDiesPausesOrReverts(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	s := fourNodes(t)
 	before := s.MustAssignments()

@@ -8,6 +8,7 @@ import (
 
 	"roster/integration/checker/history"
 	"roster/integration/cluster"
+	"roster/integration/require"
 	"roster/integration/site"
 	v1 "roster/proto/roster/v1"
 )
@@ -43,6 +44,7 @@ policy: {drain_delay: 0s, down_after: %s, return_after: %s, replace_after: %s, m
 // The floor of each zone is kept while imap moves within the zones. When a zone loses
 // imap, a node in the same zone must take over.
 func TestAFloorInEachZoneIsKeptThroughARolloutAndALoss(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	var nodes []cluster.Node
 	for i, zone := range []string{"a1", "a1", "a1", "a2", "a2", "a2"} {

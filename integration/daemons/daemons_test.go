@@ -108,6 +108,7 @@ func TestDovecotDrainsWithoutEndingSessions(t *testing.T) {
 }
 
 func TestPostfixDrainsWithoutEndingSessions(t *testing.T) {
+	require.Long(t)
 	require.Daemons(t)
 	port := loopback.Ports(t, 1)[0]
 	i, err := daemons.Postfix(filepath.Join(loopback.Dir(t), "mx"), "n1-mx", loopback.Host, port)
@@ -152,6 +153,7 @@ func TestPostfixDrainsWithoutEndingSessions(t *testing.T) {
 // Postfix retries all messages again and again, so they move between its folders while
 // they are counted.
 func TestMessagesThatMoveMeanwhileAreCounted(t *testing.T) {
+	require.Long(t)
 	require.Daemons(t)
 	ports := loopback.Ports(t, 2) // no process listens on the second
 	i, err := daemons.Outbound(filepath.Join(loopback.Dir(t), "out"), "n1-out", loopback.Host, ports[0], fmt.Sprintf("[%s]:%d", loopback.Host, ports[1]))

@@ -80,6 +80,7 @@ func (i *idler) wait() time.Time {
 }
 
 func TestNoIdleSessionEndsBeforeTheDeadlineOfItsDrain(t *testing.T) {
+	require.Long(t)
 	require.Daemons(t)
 	t.Parallel()
 	network, inside := netns.Enter(t)

@@ -152,6 +152,7 @@ func (s *senders) delivered(node string, recipients []string) {
 }
 
 func TestNoQueuedMessageIsLostOrLeftBehind(t *testing.T) {
+	require.Long(t)
 	require.Daemons(t)
 	t.Parallel()
 	network, inside := netns.Enter(t)

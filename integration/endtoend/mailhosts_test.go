@@ -251,6 +251,7 @@ func (m *mailhosts) label(node string) (string, error) {
 }
 
 func TestRealDaemonsFollowTheTopologyThroughEveryLoss(t *testing.T) {
+	require.Long(t)
 	m := newMailhosts(t)
 	watcher := cluster.Watch(t, cluster.Targets(m.nodes...), 100*time.Millisecond, 2*time.Second)
 	floors := map[string]int{"imap": 1, "smtp-inbound": 1}

@@ -15,6 +15,7 @@ import (
 	"roster/client/identity"
 	"roster/integration/cluster"
 	"roster/integration/loopback"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -43,6 +44,7 @@ func refused(t *testing.T, result cluster.Result, code int, words ...string) {
 }
 
 func TestBadInputIsRefusedWithAClearErrorAndNothingIsLost(t *testing.T) {
+	require.Long(t)
 	c := cluster.New(t, cluster.Options{})
 	c.StartAgents(time.Minute, cluster.Builtin(t, "node-1", "a", "a1", "imap"), cluster.Builtin(t, "node-2", "a", "a2", "imap"))
 	c.CLI("topology", "apply", "-f", c.File("plain.yaml", plainTopology), "--yes").OK(t)

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/topology"
 	"roster/integration/cluster"
 	"roster/integration/netns"
+	"roster/integration/require"
 	"roster/integration/site"
 )
 
@@ -80,6 +81,7 @@ func (w *networkSite) inSafeMode() (bool, string) {
 // The test only cuts off the network. Every host continues to serve, and the checker
 // verifies that.
 func TestNodesCutOffFromTheMembersKeepServing(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	network, inside := netns.Enter(t)
 	if !inside {

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"roster/integration/require"
 )
 
 func TestUnknownCommandsBanAnAddressOnAllNodes(t *testing.T) {
@@ -69,6 +71,7 @@ func TestExemptAddressesAreNeverBanned(t *testing.T) {
 }
 
 func TestADayOfPoliteProbesBansNobody(t *testing.T) {
+	require.Long(t)
 	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		for range 24 * 60 * 6 {

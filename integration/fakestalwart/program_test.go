@@ -15,6 +15,7 @@ import (
 
 	"roster/integration/await"
 	"roster/integration/netns"
+	"roster/integration/require"
 	"roster/integration/stalwart/program"
 )
 
@@ -102,6 +103,7 @@ func exitCode(t *testing.T, command *exec.Cmd) int {
 }
 
 func TestProgram(t *testing.T) {
+	require.Long(t)
 	if _, inside := netns.Enter(t); !inside {
 		return
 	}
@@ -157,6 +159,7 @@ func TestProgram(t *testing.T) {
 // Version 0.16 has its listeners in the database, and users log in with their full
 // address.
 func TestProgramOf16(t *testing.T) {
+	require.Long(t)
 	if _, inside := netns.Enter(t); !inside {
 		return
 	}

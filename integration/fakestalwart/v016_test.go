@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"roster/integration/require"
 )
 
 func TestRolesOf16SelectListeners(t *testing.T) {
@@ -72,6 +74,7 @@ func TestAPauseIn16StopsTheQueueOfAllNodes(t *testing.T) {
 }
 
 func TestAProcessOf16WithoutOutboundStopsAfter1024Messages(t *testing.T) {
+	require.Long(t)
 	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start16(1, "")
 		s.calls(1, `["x:ClusterRole/set",{"create":{"n":{"name":"in","tasks":{"@type":"DisableSome","taskTypes":{"outboundMta":true}},"listeners":{"@type":"EnableAll"}}}},"0"]`)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"roster/integration/cluster"
+	"roster/integration/require"
 )
 
 // gone waits until the process of a removed member has ended with the reason in its
@@ -22,6 +23,7 @@ func gone(t *testing.T, m *cluster.Member) {
 }
 
 func TestAMemberIsReplacedWhetherItLivesOrNot(t *testing.T) {
+	require.Long(t)
 	s := newSite(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	o := dialAll(t, s.untilHealthy("all is well", "first", 3))
@@ -88,6 +90,7 @@ func (s *site) refusedReplacements(old *cluster.Member) {
 }
 
 func TestALeaderLeavesWhileWritesGoOn(t *testing.T) {
+	require.Long(t)
 	s := newSite(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	o := dialAll(t, s.untilHealthy("all is well", "first", 3))

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"roster/integration/cluster"
+	"roster/integration/require"
 )
 
 func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
+	require.Long(t)
 	s := newSite(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	before := s.untilHealthy("all is well", "first", 3)

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"roster/integration/cluster"
+	"roster/integration/require"
 )
 
 // Many clusters run members on mail nodes, so one failed host takes away both.
 func TestTheLeaderAndAMailNodeDieTogether(t *testing.T) {
+	require.Long(t)
 	const downAfter = 6 * time.Second
 	s := newSite(t, 3)
 	text := strings.Replace(topologyOf("first", "node-[1-2]", "node-[3-4]"), "down_after: 10s", "down_after: 6s, return_after: 3s", 1)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"roster/integration/cluster"
+	"roster/integration/require"
 	"roster/integration/session"
 	"roster/integration/site"
 )
@@ -42,6 +43,7 @@ func newOrders(t *testing.T) *fixture {
 }
 
 func TestDrainsAndFreezesSurviveFailures(t *testing.T) {
+	require.Long(t)
 	t.Parallel()
 	s := newOrders(t)
 	s.drainUnderTwoLeaders()

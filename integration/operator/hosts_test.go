@@ -13,6 +13,7 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/loopback"
+	"roster/integration/require"
 	"roster/integration/session"
 	"roster/integration/site"
 )
@@ -35,6 +36,7 @@ const firstThree, lastThree = "node-[1-3]", "node-[4-6]"
 
 // The services continue when their agents end, as real daemons do.
 func TestHostsAndTheirAgentsObeyTheOperatorAndNobodyElse(t *testing.T) {
+	require.Long(t)
 	t.Parallel()
 	dir := loopback.Dir(t)
 	var nodes []cluster.Node

@@ -13,6 +13,7 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/loopback"
+	"roster/integration/require"
 	"roster/integration/site"
 )
 
@@ -27,6 +28,7 @@ services:
 // One cluster receives every invalid order, from each command and on the HTTP port.
 // None of them may change anything.
 func TestWhatIsWrongIsRefusedInClearWordsAndChangesNothing(t *testing.T) {
+	require.Long(t)
 	t.Parallel()
 	s := &fixture{Site: site.New(t, cluster.Options{HTTP: true, Heartbeat: heartbeat}, []cluster.Node{
 		cluster.Builtin(t, "node-1", "a", "a1", "imap"), cluster.Builtin(t, "node-2", "a", "a2", "imap"),

@@ -28,6 +28,7 @@ func TestMain(m *testing.M) { cluster.Main(m) }
 var services = map[string]string{"imap": "143", "pop3": "110", "managesieve": "4190", "smtp-inbound": "25", "webdav": "80"}
 
 func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
+	require.Long(t)
 	require.Systemd(t)
 	network, inside := netns.Enter(t)
 	if !inside {

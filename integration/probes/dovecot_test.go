@@ -226,6 +226,7 @@ func TestProbesUnderstandDovecot(t *testing.T) {
 }
 
 func TestChecksLogInAtDovecot(t *testing.T) {
+	require.Long(t)
 	d := startDovecot(t)
 	for _, service := range []struct{ name, port string }{{"imap", "IMAP"}, {"pop3", "POP3"}} {
 		t.Run(service.name, func(t *testing.T) {

@@ -44,6 +44,7 @@ func startPostfix(t *testing.T, name, config string) int {
 }
 
 func TestProbesUnderstandPostfix(t *testing.T) {
+	require.Long(t)
 	const none, starttls, implicit = v1.Tls_TLS_NONE, v1.Tls_TLS_STARTTLS, v1.Tls_TLS_IMPLICIT
 	for _, server := range []struct {
 		name, config string

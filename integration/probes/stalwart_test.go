@@ -122,6 +122,7 @@ func (c *cluster) probeCases(node int) []probeCase {
 }
 
 func TestADayOfProbesAndChecksBansNobody(t *testing.T) {
+	require.Long(t)
 	// Probes retry wrong settings after fixed times, so a slow pace tests them equally
 	// well.
 	aDay(t, 10, 15*time.Minute)

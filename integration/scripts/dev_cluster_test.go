@@ -12,6 +12,7 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/loopback"
+	"roster/integration/require"
 )
 
 const (
@@ -112,6 +113,7 @@ func (d *devCluster) alive(pid int) bool {
 }
 
 func TestADevClusterComesUpBreaksFixesAndGoesDown(t *testing.T) {
+	require.Long(t)
 	d := newDevCluster(t)
 	d.run("up").ok(t)
 	if r := d.run("status").ok(t); !word("OK · topology dev-cluster, revision 1, model paired · settled")(r) || strings.Contains(r.stdout, "does not run") {

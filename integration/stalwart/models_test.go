@@ -23,6 +23,7 @@ func users(n int) []string {
 }
 
 func TestNoClientNoticesThatFiveNodesChangeTheirModel(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	changeModels(t, 5, "0.15", "unified", "service-specific", "paired", "weighted")
 }

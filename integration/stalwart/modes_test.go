@@ -10,6 +10,7 @@ import (
 
 	"roster/integration/checker/history"
 	"roster/integration/cluster"
+	"roster/integration/require"
 	"roster/integration/site"
 	v1 "roster/proto/roster/v1"
 )
@@ -17,6 +18,7 @@ import (
 // With change mode overlap, a new process takes over from the old one. Sessions end and
 // clients connect again, but no connection is refused.
 func TestOverlapRestartsEachNodeOnceForAChange(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	s, _ := scenario{nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_OVERLAP, model: "unified"}.start(t)
 	if s == nil {
@@ -64,6 +66,7 @@ func (s *mailSite) watchProcesses() (stop func() map[string][]int) {
 // With change mode restart, the checker verifies that no command takes a service below
 // its floor.
 func TestRestartKeepsTheFloors(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	s, status := scenario{nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_RESTART, model: "unified"}.start(t)
 	if s == nil {

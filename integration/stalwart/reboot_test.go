@@ -12,12 +12,14 @@ import (
 	"time"
 
 	"roster/integration/await"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
 // A reboot ends all processes of a host and deletes its firewall rules. Then the units of
 // scripts/packages/units run in their order: first the gate's, then the agent's.
 func TestARebootedNodeHasItsGateBeforeItsDaemon(t *testing.T) {
+	require.Long(t)
 	t.Parallel() // it waits most of the time
 	waiting := users(12)
 	s, status := scenario{nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "paired", users: waiting}.start(t)

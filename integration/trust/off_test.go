@@ -9,9 +9,11 @@ import (
 	"roster/client/identity"
 	"roster/integration/await"
 	"roster/integration/cluster"
+	"roster/integration/require"
 )
 
 func TestAClusterThatWasOffBeyondAllCertificatesStartsAgain(t *testing.T) {
+	require.Long(t)
 	t.Parallel()
 	c := cluster.New(t, cluster.Options{Validity: short, Members: 2})
 	files := []identity.Files{c.Admin()}

@@ -23,6 +23,7 @@ import (
 const short = 15 * time.Second
 
 func TestCertificatesRenewThemselvesUnderLoad(t *testing.T) {
+	require.Long(t)
 	t.Parallel()
 	renewUnderLoad(t, 3)
 }

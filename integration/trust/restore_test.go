@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"roster/integration/cluster"
+	"roster/integration/require"
 )
 
 func TestARestoredClusterOnANewHostKeepsItsAuthority(t *testing.T) {
+	require.Long(t)
 	t.Parallel()
 	c := cluster.New(t, cluster.Options{Validity: time.Hour, Members: 1})
 	agent := c.StartAgents(bound, cluster.Builtin(t, "node-1", "eu", "1", "imap"))[0]

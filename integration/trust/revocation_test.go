@@ -11,10 +11,12 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/integration/cluster"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestRevocationHoldsOnEveryMember(t *testing.T) {
+	require.Long(t)
 	t.Parallel()
 	c := cluster.New(t, cluster.Options{Validity: time.Hour})
 	c.StartAgents(bound, cluster.Node{ID: "node-1"})

@@ -19,13 +19,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"roster/integration/require"
 	"roster/integration/virtual/judge"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 const (
-	// short is how many schedules `make test` runs.
+	// short is how many schedules .ci/run runs.
 	short = 20
 	// atOnce is how many schedules run at the same time: one for each of two
 	// processors.
@@ -43,6 +44,7 @@ const (
 // ROSTER_SCHEDULES is the number of schedules, and ROSTER_SEED is the seed of the first
 // one.
 func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
+	require.Long(t)
 	began := time.Now()
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // most memory is garbage soon after it was allocated
 	count, seed := number("ROSTER_SCHEDULES", 0), 1

@@ -15,6 +15,7 @@ import (
 )
 
 func TestThePageFollowsTheClusterAndNoOtherPageCanUseIt(t *testing.T) {
+	require.Long(t)
 	require.Browser(t)
 	t.Parallel()
 	c := cluster.Dev(t)

@@ -13,6 +13,7 @@ import (
 
 // An operator goes back to the moment of a loss, and tries it with another topology.
 func TestASliderShowsWhoServedWhat(t *testing.T) {
+	require.Long(t)
 	require.Browser(t)
 	for _, nodes := range []int{10, 100} {
 		t.Run(strconv.Itoa(nodes)+" nodes", func(t *testing.T) {

@@ -15,10 +15,12 @@ import (
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/exec"
 	"roster/integration/await"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestKeepsTheContract(t *testing.T) {
+	require.Long(t)
 	for variant, mode := range map[string]v1.ChangeMode{
 		"live":    v1.ChangeMode_CHANGE_MODE_LIVE,
 		"overlap": v1.ChangeMode_CHANGE_MODE_OVERLAP,
@@ -109,6 +111,7 @@ func TestWhereStatusCannotTellNothingIsChanged(t *testing.T) {
 }
 
 func TestAScriptThatDoesNotDoItsWorkIsAnError(t *testing.T) {
+	require.Long(t)
 	spec := conformance.Spec(t, "imap")
 	good := scripts(spec, "restart")
 	for _, c := range []struct {

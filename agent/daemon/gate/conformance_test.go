@@ -12,12 +12,14 @@ import (
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
 	"roster/integration/netns"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
 // A process that always serves everything must fulfil the contract of package
 // daemon when the gate controls its ports.
 func TestKeepsTheContract(t *testing.T) {
+	require.Long(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

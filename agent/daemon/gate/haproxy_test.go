@@ -14,6 +14,7 @@ import (
 	"roster/agent/daemon"
 	"roster/integration/haproxy"
 	"roster/integration/netns"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -26,6 +27,7 @@ type model map[string][]string
 // Four nodes behind HAProxy change between models. New services open first, and
 // the others close after HAProxy has noticed that. No client may get an error.
 func TestNoClientOfHAProxyNoticesAChangeOfModel(t *testing.T) {
+	require.Long(t)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return

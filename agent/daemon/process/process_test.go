@@ -11,6 +11,7 @@ import (
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/process"
 	"roster/integration/leak"
+	"roster/integration/require"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,6 +27,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestKeepsTheContract(t *testing.T) {
+	require.Long(t)
 	for variant, mode := range map[string]v1.ChangeMode{
 		"live":    v1.ChangeMode_CHANGE_MODE_LIVE,
 		"overlap": v1.ChangeMode_CHANGE_MODE_OVERLAP,

@@ -16,12 +16,14 @@ import (
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/stalwart"
 	"roster/integration/loopback"
+	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
 
 func listen(port int) (net.Listener, error) { return net.Listen("tcp", loopback.Address(port)) }
 
 func TestTheDriverKeepsTheContract(t *testing.T) {
+	require.Long(t)
 	keepsTheContract(t, func(t *testing.T, spec daemon.Spec) *node { return newNode(t, spec, listeners(spec)) })
 }
 

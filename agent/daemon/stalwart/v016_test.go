@@ -65,6 +65,7 @@ func (s settings) listener(protocol string, port int) {
 }
 
 func TestTheDriverKeepsTheContractWith16(t *testing.T) {
+	require.Long(t)
 	if !server.Real() {
 		require.Slow(t)
 	}
@@ -135,6 +136,7 @@ func TestUnappliedRulesAreNotReportedAsActive(t *testing.T) {
 // A process whose role has no outboundMta accepts only 1,024 messages. The
 // driver takes it over without a restart, and replaces it when it is blocked.
 func TestAProcessThatTakesNoMailIsReplaced(t *testing.T) {
+	require.Long(t)
 	ports := loopback.Ports(t, 2)
 	jmap, submission := ports[0], ports[1]
 	n := newNode16(t, specOf(t, claim("jmap", jmap), claim("submission", submission), claim("smtp-outbound")), func(s settings) {
