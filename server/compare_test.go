@@ -16,53 +16,53 @@ import (
 )
 
 func TestAMemberWithAnotherStateIsNamed(t *testing.T) {
-	t.Parallel() // it waits most of the time
-	g := startGroup(t, 3, nil)
-	c := g.client("", g.addresses()...)
-	leader, other := g.leader(), g.follower()
-	states := func() map[string]v1.MemberState {
-		answer, err := v1.NewClusterServiceClient(c).GetStatus(g.within(), &v1.GetStatusRequest{})
-		if err != nil {
-			t.Fatal(err)
+	inVirtualTime(t, 3, func(t *testing.T, g *group) {
+		c := g.client("", g.addresses()...)
+		leader, other := g.leader(), g.follower()
+		states := func() map[string]v1.MemberState {
+			answer, err := v1.NewClusterServiceClient(c).GetStatus(g.within(), &v1.GetStatusRequest{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			states := map[string]v1.MemberState{}
+			for _, m := range answer.GetStatus().GetMembers() {
+				states[m.GetName()] = m.GetState()
+			}
+			return states
 		}
-		states := map[string]v1.MemberState{}
-		for _, m := range answer.GetStatus().GetMembers() {
-			states[m.GetName()] = m.GetState()
-		}
-		return states
-	}
-	compare := func(want v1.MemberState) {
-		t.Helper()
-		if err := leader.member.compareStates(g.within()); err != nil {
-			t.Fatal(err)
-		}
-		for name, state := range states() {
-			if name == other.name && state != want || name != other.name && state != v1.MemberState_MEMBER_STATE_UP {
-				t.Errorf("%s is %v", name, state)
+		compare := func(want v1.MemberState) {
+			t.Helper()
+			if err := leader.member.compareStates(g.within()); err != nil {
+				t.Fatal(err)
+			}
+			for name, state := range states() {
+				if name == other.name && state != want || name != other.name && state != v1.MemberState_MEMBER_STATE_UP {
+					t.Errorf("%s is %v", name, state)
+				}
 			}
 		}
-	}
-	compare(v1.MemberState_MEMBER_STATE_UP)
-	alter := func(by int) {
-		t.Helper()
-		// Wait until no log entry is on its way to the state that is replaced.
-		if err := other.member.raft.WaitApplied(g.within(), leader.member.machine.State().Index()); err != nil {
-			t.Fatal(err)
+		compare(v1.MemberState_MEMBER_STATE_UP)
+		alter := func(by int) {
+			t.Helper()
+			// Wait until no log entry is on its way to the state that is replaced.
+			if err := other.member.raft.WaitApplied(g.within(), leader.member.machine.State().Index()); err != nil {
+				t.Fatal(err)
+			}
+			if err := other.member.machine.Restore(altered(t, other.member.machine, by)); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if err := other.member.machine.Restore(altered(t, other.member.machine, by)); err != nil {
-			t.Fatal(err)
+		alter(7)
+		compare(v1.MemberState_MEMBER_STATE_DIVERGED)
+		events, _, err := leader.member.machine.State().Events(0, 0)
+		if err != nil || !slices.ContainsFunc(events, func(e *v1.Event) bool {
+			return e.GetKind() == "member.diverged" && e.GetMember() == other.member.ID()
+		}) {
+			t.Errorf("no event says so: %v, %v", events, err)
 		}
-	}
-	alter(7)
-	compare(v1.MemberState_MEMBER_STATE_DIVERGED)
-	events, _, err := leader.member.machine.State().Events(0, 0)
-	if err != nil || !slices.ContainsFunc(events, func(e *v1.Event) bool {
-		return e.GetKind() == "member.diverged" && e.GetMember() == other.member.ID()
-	}) {
-		t.Errorf("no event says so: %v, %v", events, err)
-	}
-	alter(-7)
-	compare(v1.MemberState_MEMBER_STATE_UP)
+		alter(-7)
+		compare(v1.MemberState_MEMBER_STATE_UP)
+	})
 }
 
 // altered returns a snapshot of the state in which one number of the cluster is

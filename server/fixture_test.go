@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"roster/client"
@@ -82,14 +83,16 @@ func (g *group) startAll(n int) {
 	}
 }
 
-// startVirtualGroup is like startGroup, for a bubble of testing/synctest. A busy host has
-// no effect on such a group.
-func startVirtualGroup(t *testing.T, n int) *group {
+// inVirtualTime runs a test with n members, without TLS, HTTP or real sockets. A busy host
+// causes no election and no late heartbeat there.
+func inVirtualTime(t *testing.T, n int, test func(*testing.T, *group)) {
 	t.Helper()
-	g := &group{t: t, raft: raftnode.NewMemory(), wire: wire.New()}
-	t.Cleanup(func() { time.Sleep(time.Minute) }) // raft's last goroutines end meanwhile
-	g.startAll(n)
-	return g
+	synctest.Test(t, func(t *testing.T) {
+		g := &group{t: t, raft: raftnode.NewMemory(), wire: wire.New()}
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // raft's last goroutines end meanwhile
+		g.startAll(n)
+		test(t, g)
+	})
 }
 
 func (g *group) dialFrom(host *wire.Host) func(context.Context, string) (net.Conn, error) {
@@ -174,6 +177,9 @@ func (g *group) end(r *testMember) {
 		g.t.Errorf("member %s ended with: %v", r.name, err)
 	}
 	r.member = nil
+	if g.raft != nil {
+		g.raft.Drop(r.raft)
+	}
 }
 
 // kill ends a member at once, as if its process had died.

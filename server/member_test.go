@@ -28,23 +28,24 @@ func (g *group) applyTo(c *client.Client, source string) (*v1.ApplyTopologyRespo
 }
 
 func TestAWriteOnAnyMemberIsReadOnEveryMember(t *testing.T) {
-	g := startGroup(t, 3, nil)
-	for i, r := range g.members {
-		source := fmt.Sprintf("name: from-%s\npools:\n  - {name: imap, services: [imap], count: %d}\n", r.name, i+1)
-		written, err := g.applyTo(g.client("", r.address), source)
-		if err != nil {
-			t.Fatalf("apply on %s: %v", r.name, err)
-		}
-		for _, other := range g.members {
-			read, err := v1.NewTopologyServiceClient(g.client("", other.address)).GetTopology(g.within(), &v1.GetTopologyRequest{})
+	inVirtualTime(t, 3, func(t *testing.T, g *group) {
+		for i, r := range g.members {
+			source := fmt.Sprintf("name: from-%s\npools:\n  - {name: imap, services: [imap], count: %d}\n", r.name, i+1)
+			written, err := g.applyTo(g.client("", r.address), source)
 			if err != nil {
-				t.Fatalf("read on %s: %v", other.name, err)
+				t.Fatalf("apply on %s: %v", r.name, err)
 			}
-			if got := read.GetRevision(); got.GetRevision() != written.GetRevision() || string(got.GetSource()) != source {
-				t.Errorf("%s wrote revision %d, %s reads %d right after", r.name, written.GetRevision(), other.name, got.GetRevision())
+			for _, other := range g.members {
+				read, err := v1.NewTopologyServiceClient(g.client("", other.address)).GetTopology(g.within(), &v1.GetTopologyRequest{})
+				if err != nil {
+					t.Fatalf("read on %s: %v", other.name, err)
+				}
+				if got := read.GetRevision(); got.GetRevision() != written.GetRevision() || string(got.GetSource()) != source {
+					t.Errorf("%s wrote revision %d, %s reads %d right after", r.name, written.GetRevision(), other.name, got.GetRevision())
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestNoAcknowledgedWriteIsLostWhenTheLeaderDies(t *testing.T) {
@@ -121,37 +122,37 @@ func TestTheSameRequestIDIsDoneOnce(t *testing.T) {
 }
 
 func TestWithoutALeaderWritesSaySoAndStatusIsStale(t *testing.T) {
-	t.Parallel() // it waits most of the time
-	g := startGroup(t, 3, nil)
-	c := g.client("", g.addresses()...)
-	if _, err := g.applyTo(c, oneImap); err != nil {
-		t.Fatal(err)
-	}
-	left := g.follower()
-	g.until("the follower to hear of it", func() bool { return left.member.machine.State().Topology() != nil })
-	for _, r := range g.members {
-		if r != left {
-			g.kill(r)
+	inVirtualTime(t, 3, func(t *testing.T, g *group) {
+		c := g.client("", g.addresses()...)
+		if _, err := g.applyTo(c, oneImap); err != nil {
+			t.Fatal(err)
 		}
-	}
-	alone := g.client("", left.address)
-	var got *v1.Status
-	g.until("the last member to notice", func() bool {
-		answer, err := v1.NewClusterServiceClient(alone).GetStatus(g.within(), &v1.GetStatusRequest{})
-		got = answer.GetStatus()
-		return err == nil && got.GetState() == v1.StatusState_STATUS_STATE_NO_QUORUM
+		left := g.follower()
+		g.until("the follower to hear of it", func() bool { return left.member.machine.State().Topology() != nil })
+		for _, r := range g.members {
+			if r != left {
+				g.kill(r)
+			}
+		}
+		alone := g.client("", left.address)
+		var got *v1.Status
+		g.until("the last member to notice", func() bool {
+			answer, err := v1.NewClusterServiceClient(alone).GetStatus(g.within(), &v1.GetStatusRequest{})
+			got = answer.GetStatus()
+			return err == nil && got.GetState() == v1.StatusState_STATUS_STATE_NO_QUORUM
+		})
+		if !got.GetStale() || got.GetTopology().GetName() != "one" || got.GetSettled() {
+			t.Errorf("status without a leader: %v", got)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		_, err := v1.NewTopologyServiceClient(alone).ApplyTopology(ctx, &v1.ApplyTopologyRequest{
+			RequestId: alone.RequestID(), Source: []byte(strings.Replace(oneImap, "one", "two", 1)), FileName: "t.yaml",
+		})
+		if client.Reason(err) != client.NoLeader {
+			t.Errorf("a write without a leader: %v", err)
+		}
 	})
-	if !got.GetStale() || got.GetTopology().GetName() != "one" || got.GetSettled() {
-		t.Errorf("status without a leader: %v", got)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
-	_, err := v1.NewTopologyServiceClient(alone).ApplyTopology(ctx, &v1.ApplyTopologyRequest{
-		RequestId: alone.RequestID(), Source: []byte(strings.Replace(oneImap, "one", "two", 1)), FileName: "t.yaml",
-	})
-	if client.Reason(err) != client.NoLeader {
-		t.Errorf("a write without a leader: %v", err)
-	}
 }
 
 func TestAWatchGoesOnWhereItStoppedOnAnotherMember(t *testing.T) {

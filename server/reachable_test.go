@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -145,8 +144,7 @@ func TestStatusStaysDegradedWhileAFirewallDropsAPIPorts(t *testing.T) {
 		"of one, while another is dead": {members: 5, dropped: 1, dead: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				g := startVirtualGroup(t, c.members)
+			inVirtualTime(t, c.members, func(t *testing.T, g *group) {
 				leader := g.leader()
 				followers := slices.DeleteFunc(slices.Clone(g.members), func(r *testMember) bool { return r == leader })
 				for _, r := range followers[:c.dropped] {

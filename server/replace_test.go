@@ -105,53 +105,54 @@ func TestTheOldMemberStaysUntilItsReplacementHasAVote(t *testing.T) {
 	}
 	old.stop()
 	old.member = nil
-	ids, voters := g.membersNow(leader)
-	if len(ids) != 3 || len(voters) != 3 || slices.Contains(ids, oldID) || !slices.Contains(voters, id) {
-		t.Errorf("members %v, %v vote", ids, voters)
-	}
+	g.until("the new member has the old one's place", func() bool {
+		ids, voters := g.membersNow(leader)
+		return len(ids) == 3 && len(voters) == 3 && !slices.Contains(ids, oldID) && slices.Contains(voters, id)
+	})
 }
 
 func TestAReplacementThatWouldCostTheQuorumWaits(t *testing.T) {
-	g := startGroup(t, 3, nil)
-	leader := g.leader()
-	var old, other *testMember
-	for _, r := range g.members {
-		switch {
-		case r == leader:
-		case old == nil:
-			old = r
-		default:
-			other = r
+	inVirtualTime(t, 3, func(t *testing.T, g *group) {
+		leader := g.leader()
+		var old, other *testMember
+		for _, r := range g.members {
+			switch {
+			case r == leader:
+			case old == nil:
+				old = r
+			default:
+				other = r
+			}
 		}
-	}
-	// A member that has a vote does the same. But here, one of the two others is dead.
-	m := leader.member
-	m.identity.Replaces = old.member.ID()
-	g.kill(other)
-	ctx, stop := context.WithCancel(context.Background())
-	defer stop()
-	replaced := make(chan error, 1)
-	go func() { replaced <- m.replace(ctx) }()
-	select {
-	case err := <-replaced:
-		t.Errorf("it was done: %v", err)
-	case <-time.After(5 * replaceEvery):
-	}
-	if ids, voters := g.membersNow(leader); len(ids) != 3 || len(voters) != 3 {
-		t.Errorf("members %v, %v vote", ids, voters)
-	}
-	g.start(other)
-	select {
-	case err := <-replaced:
-		if err != nil {
-			t.Error(err)
+		// A member that has a vote does the same. But here, one of the two others is dead.
+		m := leader.member
+		m.identity.Replaces = old.member.ID()
+		g.kill(other)
+		ctx, stop := context.WithCancel(context.Background())
+		defer stop()
+		replaced := make(chan error, 1)
+		go func() { replaced <- m.replace(ctx) }()
+		select {
+		case err := <-replaced:
+			t.Errorf("it was done: %v", err)
+		case <-time.After(5 * replaceEvery):
 		}
-	case <-time.After(time.Minute):
-		t.Fatal("the other one is back, and the old one still there")
-	}
-	if err := <-old.done; !errors.Is(err, raftnode.ErrRemoved) {
-		t.Errorf("the old one ended with %v", err)
-	}
-	old.stop()
-	old.member = nil
+		if ids, voters := g.membersNow(leader); len(ids) != 3 || len(voters) != 3 {
+			t.Errorf("members %v, %v vote", ids, voters)
+		}
+		g.start(other)
+		select {
+		case err := <-replaced:
+			if err != nil {
+				t.Error(err)
+			}
+		case <-time.After(time.Minute):
+			t.Fatal("the other one is back, and the old one still there")
+		}
+		if err := <-old.done; !errors.Is(err, raftnode.ErrRemoved) {
+			t.Errorf("the old one ended with %v", err)
+		}
+		old.stop()
+		old.member = nil
+	})
 }
