@@ -32,6 +32,7 @@ type cluster struct {
 	poolsWith [][]int             // by service: the pools that have it
 	floors    []serviceFloors     // by service: the floors in force
 	now       time.Time
+	orderHeld bool // see View
 	// refusals has, by pool and then node, why the node may not be a member of the pool.
 	refusals [][]eligible.Code
 	// prefer is View.Prefer by pool, then node id. It is nil unless a rollout is aborted.
@@ -39,7 +40,7 @@ type cluster struct {
 }
 
 func newCluster(v View) (*cluster, error) {
-	c := &cluster{top: v.Topology, now: v.Now}
+	c := &cluster{top: v.Topology, now: v.Now, orderHeld: v.OrderHeld}
 	pools, fileOrder, exclusive := inOrder(v.Topology.GetPools())
 	c.fileOrder, c.exclusive = fileOrder, exclusive
 	rules, err := eligible.New(v.Topology, pools, v.Nodes, v.Now, v.Frozen)

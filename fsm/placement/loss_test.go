@@ -211,7 +211,7 @@ func TestAMemberThatFailsForLongLosesItsSlotAndAnotherServes(t *testing.T) {
 	}
 	w.pass(time.Second)
 	target := w.step()
-	if got := slots(target) + "; " + standInsOf(target); got != "web: node-1 node-2; mail: node-3; node-4: jmap for web; node-4: webdav for web" {
+	if got := slots(target) + "; " + standInsOf(target); got != "web: node-1 node-2; mail: node-3; node-4: jmap for web" {
 		t.Fatalf("it is %s", got)
 	}
 	if got := reasonOf(target, "node-4", "jmap"); got != "STAND_IN_FOR_MEMBER by=same_zone (SERVICE_NOT_READY node=node-1 service=jmap)" {

@@ -1,12 +1,18 @@
 package placement
 
-import "slices"
+import (
+	"slices"
+
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
 
 // losses records the services that the members of the pools cannot serve now.
 type losses struct {
 	*membership
 	lostMembers [][]int        // by pool: members that have lost one of its services
 	lostFrom    [][]lostMember // by service: the nodes that have lost it
+	cannotStart []bool         // by service; see neverStarted
 }
 
 // lostMember is a node that has lost a service of its pool.
@@ -39,7 +45,34 @@ func (m *membership) findLosses() *losses {
 			}
 		}
 	}
+	l.cannotStart = make([]bool, len(m.services))
+	for s := range m.services {
+		l.cannotStart[s] = len(l.lostFrom[s]) > 0 && m.neverStarted(s)
+	}
 	return l
+}
+
+// failedStarts is the number of nodes on which a new service must fail before Roster assumes
+// that the fault is in the service, and not in the nodes.
+const failedStarts = 2
+
+// neverStarted reports whether a service has not been ready on any node, and has failed on
+// failedStarts nodes. Stand-ins would only carry the fault to all other nodes.
+func (c *cluster) neverStarted(s int) bool {
+	if c.floors[s].all[0].least > 0 {
+		return false // a floor comes into force only when its nodes are ready
+	}
+	name, failed := c.services[s].GetName(), 0
+	for i := range c.nodes {
+		n := &c.nodes[i]
+		if record.WasReady(n.Node, name) {
+			return false
+		}
+		if n.host.Fails[s] || slices.ContainsFunc(n.GetBackoffs(), func(b *v1.Backoff) bool { return b.GetService() == name }) {
+			failed++
+		}
+	}
+	return failed >= failedStarts
 }
 
 // vacant returns how many open slots of a pool are not reserved for a node.

@@ -123,7 +123,14 @@ func (c *cluster) hasExpired(n *nodeFacts, s int) bool {
 	if n.down {
 		return record.DownForGood(n.Node, c.top.GetPolicy(), c.now)
 	}
-	return n.host.Fails[s] && record.SlotGone(n.Node, []string{c.services[s].GetName()}, c.top.GetPolicy(), c.now)
+	return n.host.Fails[s] && c.needsRepair(n, s) && record.SlotGone(n.Node, []string{c.services[s].GetName()}, c.top.GetPolicy(), c.now)
+}
+
+// needsRepair reports whether another node should take over a service that a node has lost.
+// While a rollout is held, this is true only for a service that was ready there. Otherwise the
+// repair would carry the new topology to more nodes.
+func (c *cluster) needsRepair(n *nodeFacts, s int) bool {
+	return !c.orderHeld || record.WasReady(n.Node, c.services[s].GetName())
 }
 
 // hasLost reports whether a node is down, or a service fails there.

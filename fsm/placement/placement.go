@@ -57,6 +57,9 @@ type View struct {
 	// Frozen reports whether a freeze covers a node. A frozen node keeps its services
 	// and gets no new ones. nil: no node is frozen.
 	Frozen func(*v1.Node) bool
+	// OrderHeld is true while a rollout is paused or in its canary phase. A service that never
+	// was ready on a member then gets no stand-in, and does not cost the member its slot.
+	OrderHeld bool
 }
 
 // Part is a floor over a part of the nodes.

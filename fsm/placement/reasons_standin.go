@@ -17,9 +17,9 @@ func (c *cluster) staysReason(x standIn, why *v1.Reason) *v1.Reason {
 }
 
 // replacementReason returns why a node replaces a lost member.
-func (s *standIns) replacementReason(k, from, i int) *v1.Reason {
-	r := s.rank(from, i, s.pools[k].services)
-	return reasons.With(reasons.New(reasons.StandInForMember, "by", r.chosenBy(false), "member_of", s.memberOf(i)), s.lossReason(from, s.pools[k].services))
+func (s *standIns) replacementReason(services []int, from, i int) *v1.Reason {
+	r := s.rank(from, i, services)
+	return reasons.With(reasons.New(reasons.StandInForMember, "by", r.chosenBy(false), "member_of", s.memberOf(i)), s.lossReason(from, services))
 }
 
 // forFloorReason returns why a node stands in for a floor. from is the lost node, or noNode.

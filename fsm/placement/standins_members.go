@@ -8,10 +8,11 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// replaceMembers gives every lost member a replacement that serves all services of its
-// pool. It only uses nodes without an exclusive slot. The replacement gets the slot later if
-// the member does not return. So it must meet the conditions of the pool, and is chosen
-// first by spread, then by the number of starts, then by rank. The result begins with kept.
+// replaceMembers gives every member that has lost services a replacement, which serves only
+// these services. It only uses nodes without an exclusive slot. The replacement gets the slot
+// later if the member does not recover. So it must meet the conditions of the pool, and is
+// chosen first by spread, then by the number of starts, then by rank. The result begins with
+// kept.
 func (l *losses) replaceMembers(kept, failing []standIn) []standIn {
 	s := l.newStandIns(kept)
 	shared := indexes(len(s.pools))[s.exclusive:]
@@ -19,50 +20,99 @@ func (l *losses) replaceMembers(kept, failing []standIn) []standIn {
 		if len(s.lostMembers[k]) == 0 {
 			continue
 		}
-		lost, replaced := s.sortedByID(s.lostMembers[k]), s.replacements(k)
-		if len(replaced) >= len(lost) {
-			continue
+		// Members that have lost more services choose first, since fewer stand-ins suit them.
+		bySize := make([][]int, len(s.pools[k].services)+1)
+		for _, from := range s.sortedByID(s.lostMembers[k]) {
+			size := len(s.lostServices(from, k))
+			bySize[size] = append(bySize[size], from)
 		}
-		spread := s.countSpread(k, replaced)
-		idle := s.idle(k, replaced, failing)
-		for _, from := range lost[len(replaced):] {
-			if len(idle) == 0 {
-				break
-			}
-			i := slices.MinFunc(idle, func(a, b int) int { return s.compareReplacements(k, from, a, b, spread) })
-			idle = slices.DeleteFunc(idle, func(other int) bool { return other == i })
-			reason := s.replacementReason(k, from, i)
-			for _, service := range s.pools[k].services {
-				if !s.hasSlotFor(i, service) && !slices.Contains(s.of[i], service) {
-					s.add(standIn{node: i, service: service, pool: k, counted: true, reason: reason})
-				}
-			}
-			spread.add(s.nodes[i].Node)
+		taken := replacements{}
+		for _, lost := range slices.Backward(bySize[1:]) {
+			s.startReplacements(k, s.withoutReplacement(k, lost, taken), taken, failing)
 		}
 	}
 	return s.list
 }
 
-// replacements returns the nodes that already replace a whole member of a pool.
-func (s *standIns) replacements(k int) []int {
-	served := map[int]int{}
-	var all []int
+// replacements has, by node, the services with which it replaces members of one pool. A node
+// can replace several members if they have lost different services.
+type replacements map[int][]int
+
+// hasAny reports whether node i already replaces a member with one of the services.
+func (r replacements) hasAny(i int, services []int) bool {
+	return slices.ContainsFunc(r[i], func(service int) bool { return slices.Contains(services, service) })
+}
+
+// lostServices returns the services of pool k for which member i needs a replacement.
+func (l *losses) lostServices(i, k int) []int {
+	n := &l.nodes[i]
+	return filter(l.pools[k].services, func(s int) bool { return n.hasLost(s) && l.needsRepair(n, s) && !l.cannotStart[s] })
+}
+
+// withoutReplacement returns the lost members whose services no node serves yet as a
+// stand-in. It adds the stand-ins of the other members to taken.
+func (s *standIns) withoutReplacement(k int, lost []int, taken replacements) (left []int) {
+	if len(lost) == 0 {
+		return nil
+	}
+	var nodes []int
+	served := map[int][]int{}
 	for _, x := range s.list {
 		if x.pool == k && x.counted && s.hasNoSlot(x.node) && s.reaches(x.node, k, x.service) {
-			if served[x.node]++; served[x.node] == len(s.pools[k].services) {
-				all = append(all, x.node)
+			if served[x.node] == nil {
+				nodes = append(nodes, x.node)
 			}
+			served[x.node] = append(served[x.node], x.service)
 		}
 	}
-	return all
+	slices.SortStableFunc(nodes, func(a, b int) int { return cmp.Compare(len(served[a]), len(served[b])) })
+	for _, from := range lost {
+		services := s.lostServices(from, k)
+		at := slices.IndexFunc(nodes, func(i int) bool {
+			return !taken.hasAny(i, services) && !slices.ContainsFunc(services, func(service int) bool { return !slices.Contains(served[i], service) })
+		})
+		if at < 0 {
+			left = append(left, from)
+			continue
+		}
+		i := nodes[at]
+		if taken[i] = append(taken[i], services...); len(taken[i]) == len(served[i]) {
+			nodes = slices.Delete(nodes, at, at+1)
+		}
+	}
+	return left
+}
+
+// startReplacements adds stand-ins for lost members while there are idle nodes, and adds them
+// to taken.
+func (s *standIns) startReplacements(k int, lost []int, taken replacements, failing []standIn) {
+	if len(lost) == 0 {
+		return
+	}
+	spread, idle := s.countSpread(k, taken), s.idle(k, failing)
+	for _, from := range lost {
+		services := s.lostServices(from, k)
+		free := filter(idle, func(i int) bool { return !taken.hasAny(i, services) })
+		if len(free) == 0 {
+			continue
+		}
+		i := slices.MinFunc(free, func(a, b int) int { return s.compareReplacements(services, from, a, b, spread) })
+		reason := s.replacementReason(services, from, i)
+		for _, service := range services {
+			if !s.hasSlotFor(i, service) && !slices.Contains(s.of[i], service) {
+				s.add(standIn{node: i, service: service, pool: k, counted: true, reason: reason})
+			}
+		}
+		if taken[i] == nil {
+			spread.add(s.nodes[i].Node)
+		}
+		taken[i] = append(taken[i], services...)
+	}
 }
 
 // idle returns the nodes that may replace a member of a pool.
-func (s *standIns) idle(k int, replacements []int, failing []standIn) []int {
+func (s *standIns) idle(k int, failing []standIn) []int {
 	busy := map[int]bool{}
-	for _, i := range replacements {
-		busy[i] = true
-	}
 	for _, x := range slices.Concat(s.list, failing) {
 		busy[x.node] = busy[x.node] || x.pool != k && x.pool < s.exclusive && k < s.exclusive
 	}
@@ -80,8 +130,7 @@ func (s *standIns) idle(k int, replacements []int, failing []standIn) []int {
 }
 
 // compareReplacements sorts the better replacement for a lost member first.
-func (s *standIns) compareReplacements(k, from, a, b int, c spreadCount) int {
-	services := s.pools[k].services
+func (s *standIns) compareReplacements(services []int, from, a, b int, c spreadCount) int {
 	if order := slices.Compare(c.neighbours(s.nodes[a].Node), c.neighbours(s.nodes[b].Node)); order != 0 {
 		return order
 	}
@@ -100,7 +149,7 @@ type spreadCount struct {
 }
 
 // countSpread counts a pool's healthy members and the replacements of its lost members.
-func (l *losses) countSpread(k int, replacements []int) spreadCount {
+func (l *losses) countSpread(k int, taken replacements) spreadCount {
 	c := spreadCount{keys: l.pools[k].GetSpread(), levels: l.choices[k].spreadLevels(k), counts: map[string]int{}}
 	for _, i := range l.members[k] {
 		n := &l.nodes[i]
@@ -108,7 +157,7 @@ func (l *losses) countSpread(k int, replacements []int) spreadCount {
 			c.add(n.Node)
 		}
 	}
-	for _, i := range replacements {
+	for i := range taken {
 		c.add(l.nodes[i].Node)
 	}
 	return c

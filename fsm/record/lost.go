@@ -37,6 +37,13 @@ func LostLive(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) bo
 	return failed && !now.Before(since.Add(limit))
 }
 
+// WasReady reports whether a service is ready on a node, or was at some time since it
+// started there. A service that never was ready is a failed start, and no client lost it.
+func WasReady(n *v1.Node, service string) bool {
+	a := Assignment(n, service)
+	return a.GetWanted() == v1.Wanted_WANTED_SERVING && (a.GetUnreadyTime() != nil || Serving(n, service))
+}
+
 // SlotGone reports whether another node should get this node's slot in a pool with these
 // services. This is so if an operator drains the node, or if the node was down or one of
 // the services failed there for replace_after.

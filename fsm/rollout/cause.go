@@ -7,7 +7,10 @@ func (w *wave) cause(t *task, action v1.Action) v1.Cause {
 	repair, l := false, w.lost[poolService{t.pool, t.service}]
 	switch action {
 	case v1.Action_ACTION_START, v1.Action_ACTION_UNDRAIN:
+		failedAgain, onTrial := w.onTrial[t.service]
 		switch {
+		case onTrial:
+			repair = !failedAgain && w.floorNeeds(t)
 		case t.standIn:
 			// If the pool lost nodes only to an operator's drain, the stand-in is not a
 			// repair.
@@ -34,3 +37,7 @@ func (w *wave) cause(t *task, action v1.Action) v1.Cause {
 // Services are then missing because of the rollout, not because of a failure. The result
 // is false during a pause and during the canary phase.
 func (r Restraints) ordered() bool { return r.Open && r.Pause == nil && r.Canary == nil }
+
+// HoldsOrder reports whether a rollout is paused or in its canary phase. Only repairs may
+// then change all nodes.
+func (r Restraints) HoldsOrder() bool { return r.Open && !r.ordered() }

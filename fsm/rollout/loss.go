@@ -1,6 +1,11 @@
 package rollout
 
-import "roster/fsm/record"
+import (
+	"slices"
+
+	"roster/fsm/record"
+	"roster/fsm/topology"
+)
 
 // poolService identifies a service of a pool.
 type poolService struct{ pool, service string }
@@ -30,11 +35,35 @@ func (f *facts) losses() map[poolService]loss {
 		if drained {
 			l.drained = true
 		} else {
-			l.failed, l.vacant = true, l.vacant || !t.hasSlotIn(pool)
+			// A repair of a start that failed would carry a held rollout to one more node.
+			failedStart := f.Restraints.HoldsOrder() && !record.WasReady(t.host.Node, t.service)
+			l.failed, l.vacant = true, l.vacant || !t.hasSlotIn(pool) && !failedStart
 		}
 		lost[poolService{pool, t.service}] = l
 	}
 	return lost
+}
+
+// servicesOnTrial returns the services that are new in a topology whose canary has not passed.
+// Such a service is repaired only to restore its floor. The value is true if the service
+// fails on a node outside the canary. Then one repair has failed already, and the next would
+// spread the fault.
+func (f *facts) servicesOnTrial() map[string]bool {
+	canary := f.Restraints.Canary
+	if canary == nil || f.Kept == nil || f.Restraints.From == 0 {
+		return nil
+	}
+	before := f.Kept(f.Restraints.From)
+	if before == nil {
+		return nil
+	}
+	old, onTrial := topology.Placed(before), map[string]bool{}
+	for _, t := range f.tasks {
+		if !slices.Contains(old, t.service) {
+			onTrial[t.service] = onTrial[t.service] || t.host.live && f.fails(t) && !slices.Contains(canary.GetNodes(), t.host.GetId())
+		}
+	}
+	return onTrial
 }
 
 // fails reports whether a service that should serve has failed for too long to rely

@@ -83,6 +83,8 @@ type Restraints struct {
 	// A rollout that the operator ordered is in progress. Its moves need no
 	// approval.
 	Open bool
+	// The revision that was in force before that rollout; 0 if there was none.
+	From uint64
 	// Set while the operator pauses the rollout; otherwise nil. A pause does not
 	// stop repairs.
 	Pause *v1.Pause

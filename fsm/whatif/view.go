@@ -1,6 +1,8 @@
 package whatif
 
 import (
+	"cmp"
+
 	"roster/fsm/floor"
 	"roster/fsm/freeze"
 	"roster/fsm/placement"
@@ -16,7 +18,9 @@ func (c *Cluster) Placement(effective *v1.Topology) placement.View {
 		Topology: effective, Nodes: c.Nodes, Now: c.Now, Floors: map[string]uint32{}, Frozen: freeze.FrozenPlaces(c.Restraints.Freezes, c.Now),
 	}
 	if effective == c.Topology {
-		v.Prefer = c.Prefer
+		v.Prefer, v.OrderHeld = c.Prefer, c.Restraints.HoldsOrder()
+	} else {
+		v.OrderHeld = c.beginsWithCanary(effective)
 	}
 	for _, f := range c.floorsUnder(effective) {
 		if len(f.GetWhere()) == 0 {
@@ -67,10 +71,15 @@ func (c *Cluster) Rollout(effective *v1.Topology, target *placement.Target) roll
 		return v
 	}
 	v.Restraints.Open, v.Restraints.Pause, v.Restraints.Canary, v.Restraints.AllowBelowFloor = true, nil, nil, false
-	if c.Topology != nil && effective.GetPolicy().GetRollout().GetCanary() > 0 {
-		v.Restraints.Canary = &v1.Canary{}
+	if c.beginsWithCanary(effective) {
+		v.Restraints.Canary, v.Restraints.From = &v1.Canary{}, cmp.Or(c.Restraints.From, c.Revision)
 	}
 	return v
+}
+
+// beginsWithCanary reports whether the rollout of a planned topology would have a canary.
+func (c *Cluster) beginsWithCanary(effective *v1.Topology) bool {
+	return c.Topology != nil && effective.GetPolicy().GetRollout().GetCanary() > 0
 }
 
 // floorsUnder returns the floors in force under a topology. If it is only
