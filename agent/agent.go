@@ -89,6 +89,9 @@ func New(cfg Config) (*Agent, error) {
 		claimsChanged: make(chan struct{}, 1),
 		started:       make(chan struct{}),
 	}
+	if err := cfg.Tolerated(); err != nil {
+		a.log.Warn("correct the config: members refuse these values unless they have stored them already", "error", err)
+	}
 	modes, err := cfg.changeModes(gateWorks)
 	if err == nil {
 		err = cfg.checkDovecotReload(modes)

@@ -135,7 +135,7 @@ func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {
 		{"member elsewhere without TLS", "127.0.0.1:7401", "127.0.0.1:7401, 10.0.0.1:7401", 3, 27, "no TLS", "roster certs"},
 		{"half of TLS", "dir: data", "dir: data\ntls: {ca: ca.pem}", 3, 6, "no file", "all of"},
 		{"TLS of nothing", "dir: data", "dir: data\ntls: {}", 3, 6, "names no file", "remove `tls`"},
-		{"label that is a key", "dir: data", "dir: data\nlabels:\n  zone: a", 4, 3, "what the node already is", "remove it"},
+		{"label that is a key", "dir: data", "dir: data\nlabels:\n  zone: a", 4, 3, "is a key of the node", "beside labels"},
 		{"smtp", "name: imap", "name: smtp", 7, 15, "two services", "smtp-inbound"},
 		{"a queue that nobody counts", "name: imap", "name: smtp-inbound", 9, 14, "nothing counts", "`queue`"},
 		{"odd service", "name: imap", "name: IMAP", 7, 15, "capital", "write imap"},

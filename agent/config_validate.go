@@ -48,6 +48,9 @@ func (c Config) findings() strictyaml.Findings {
 	f.members()
 	f.location()
 	f.daemons()
+	if limits := c.limitFindings(); len(limits) > 0 && !c.ranBefore() {
+		f.addNew(limits)
+	}
 	return f.Findings
 }
 
@@ -85,11 +88,7 @@ func (c *checker) location() {
 	}
 	for key, value := range c.Claims.GetLabels() {
 		at := root.To("labels").To(key)
-		if slices.Contains([]string{"region", "zone", "id"}, key) {
-			c.AddKey("", at, fmt.Sprintf("label %q is what the node already is", key), "remove it from labels; region and zone are keys of their own, id is `node`")
-			continue
-		}
-		if message, fix := naming.LabelKey(key); message != "" {
+		if message, fix := naming.NodeLabelKey(key); message != "" {
 			c.AddKey("", at, message, fix)
 		}
 		c.named(at, naming.LabelValue, value)

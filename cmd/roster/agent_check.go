@@ -41,6 +41,9 @@ The exit code is 1 if something is wrong. A daemon that does not run is no error
 		if err := sh.print(found, func(look view.Look) string { return view.AgentCheck(look, found, config.Claims.GetMode()) }); err != nil {
 			return err
 		}
+		if err := config.Tolerated(); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
 		faults := 0
 		for _, d := range found.GetDaemons() {
 			faults += len(d.GetFaults())

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/client/identity"
+	"roster/proto/naming"
 )
 
 // certsBackdate is how much earlier than now a new certificate begins.
@@ -113,6 +114,9 @@ func (sh *shell) issueCommand(cmd *cobra.Command, whose string, role func() (ide
 		role, err := role()
 		if err != nil {
 			return err
+		}
+		if err := naming.Err(naming.NodeID(args[0])); role == identity.Agent && err != nil {
+			return fmt.Errorf("make the certificate of %s: %w", whose, err)
 		}
 		authority, err := identity.LoadAuthority(dir)
 		if err != nil {

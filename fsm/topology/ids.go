@@ -22,41 +22,88 @@ const (
 // have several ranges and at most 10,000 ids. A pattern without a range is a
 // single id.
 func ExpandIDs(pattern string) ([]string, error) {
-	ids, message, fix := expandIDs(pattern)
+	parsed, message, fix := parseIDs(pattern)
 	if message != "" {
 		return nil, errors.New(message + ": " + fix)
 	}
-	return ids, nil
+	return parsed.ids(), nil
 }
 
-// expandIDs returns the ids that a pattern means. It reports an invalid pattern and returns nil.
-func (f *findings) expandIDs(pattern string, at path) []string {
-	ids, message, fix := expandIDs(pattern)
+// idPattern is a pattern that is checked, but not expanded. nil means no ids.
+type idPattern []idPart
+
+// idPart is a text and the range of numbers that follows it.
+type idPart struct {
+	text     string
+	isRange  bool // false: only the text
+	from, to uint64
+	width    int
+}
+
+// with returns the part with one number of its range.
+func (p idPart) with(number uint64) string {
+	if !p.isRange {
+		return p.text
+	}
+	return fmt.Sprintf("%s%0*d", p.text, p.width, number)
+}
+
+// count returns the number of ids.
+func (p idPattern) count() int {
+	count := min(len(p), 1)
+	for _, part := range p {
+		count *= int(part.to - part.from + 1) //nolint:gosec // at most maxExpanded
+	}
+	return count
+}
+
+// ids expands the pattern.
+func (p idPattern) ids() []string {
+	if p == nil {
+		return nil
+	}
+	ids := []string{""}
+	for _, part := range p {
+		var endings, wider []string
+		for number := part.from; number <= part.to; number++ {
+			endings = append(endings, part.with(number))
+		}
+		for _, id := range ids {
+			for _, ending := range endings {
+				wider = append(wider, id+ending)
+			}
+		}
+		ids = wider
+	}
+	return ids
+}
+
+// idPattern parses a pattern. It reports an invalid pattern and returns nil.
+func (f *findings) idPattern(pattern string, at path) idPattern {
+	parsed, message, fix := parseIDs(pattern)
 	switch {
 	case message != "" && isRange(pattern):
 		f.Add(ruleRange, at, message, fix)
 	case message != "":
 		f.Add(ruleNodeID, at, message, fix)
 	}
-	return ids
+	return parsed
 }
 
-func expandIDs(pattern string) (ids []string, message, fix string) {
+func parseIDs(pattern string) (parsed idPattern, message, fix string) {
 	const form = "write two whole numbers, the smaller first, as node-[1-4]"
 	if len(pattern) > naming.MaxNodeID {
 		_, fix = naming.NodeID(pattern)
 		return nil, "the node id is too long", fix
 	}
-	ids = []string{""}
+	count := uint64(1)
 	for rest := pattern; rest != ""; {
 		head, tail, found := strings.Cut(rest, "[")
 		if strings.Contains(head, "]") {
 			return nil, fmt.Sprintf("%s closes a range that was not opened", english.Quote(pattern)), form
 		}
-		for i := range ids {
-			ids[i] += head
-		}
 		if !found {
+			parsed = append(parsed, idPart{text: head})
 			break
 		}
 		inner, after, closed := strings.Cut(tail, "]")
@@ -78,23 +125,21 @@ func expandIDs(pattern string) (ids []string, message, fix string) {
 				return nil, fmt.Sprintf("the numbers of [%s] in %s differ in length", inner, english.Quote(pattern)), "write both with the same number of digits, as [01-10]"
 			}
 		}
-		if n := to - from + 1; n > maxExpanded || int(n)*len(ids) > maxExpanded {
+		if count *= to - from + 1; count > maxExpanded {
 			return nil, fmt.Sprintf("%s names more than %d nodes", english.Quote(pattern), maxExpanded), "name them by label with where, or split the range"
 		}
-		wider := make([]string, 0, len(ids)*int(to-from+1))
-		for _, id := range ids {
-			for i := from; i <= to; i++ {
-				wider = append(wider, fmt.Sprintf("%s%0*d", id, width, i))
-			}
-		}
-		ids, rest = wider, after
+		parsed, rest = append(parsed, idPart{text: head, isRange: true, from: from, to: to, width: width}), after
 	}
 	// All ids differ only in their digits. The last one is the longest, so it
 	// is enough to check that one.
-	if message, fix := naming.NodeID(ids[len(ids)-1]); message != "" {
+	var longest strings.Builder
+	for _, part := range parsed {
+		longest.WriteString(part.with(part.to))
+	}
+	if message, fix := naming.NodeID(longest.String()); message != "" {
 		return nil, message, fix
 	}
-	return ids, "", ""
+	return parsed, "", ""
 }
 
 // isRange reports whether a pattern has a range.

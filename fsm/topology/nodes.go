@@ -13,10 +13,7 @@ import (
 	"roster/proto/strictyaml"
 )
 
-const (
-	maxCapacity     = 10_000
-	defaultCapacity = 100
-)
+const defaultCapacity = 100
 
 var nodesFile = &strictyaml.Schema{
 	Noun: "list of nodes", Doc: "docs/topology.md",
@@ -41,11 +38,11 @@ func ParseNodes(fileName string, src []byte) ([]*v1.Node, error) {
 	}
 	var nodes []*v1.Node
 	seen := make(map[string]bool)
+	patterns := f.nodePatterns(list.GetNodes())
 	for i, entry := range list.GetNodes() {
 		at := path{}.Item(i)
-		ids := f.nodeIDs(entry.GetId(), at, len(nodes))
 		claims := f.claims(entry, at, file.Has(at.To("services")))
-		for _, id := range ids {
+		for _, id := range patterns[i].ids() {
 			if seen[id] {
 				f.Add(ruleNodeOnce, at, fmt.Sprintf("the node %s is listed twice", id), "keep one of them")
 				break
@@ -64,19 +61,23 @@ func newNode(id string, c *v1.NodeClaims) *v1.Node {
 	return &v1.Node{Id: id, Claims: c, Region: c.GetRegion(), Zone: c.GetZone(), Labels: maps.Clone(c.GetLabels()), Capacity: c.GetCapacity()}
 }
 
-// nodeIDs returns the ids that an entry means. before is the number of nodes so
-// far.
-func (f *findings) nodeIDs(pattern string, at path, before int) []string {
-	if pattern == "" {
-		f.Add(ruleNodeNamed, at.To("id"), "the node has no id", "write `id: ` and an id, as node-1")
-		return nil
+// nodePatterns returns the id pattern of each entry. If the list has too many nodes, all
+// patterns are nil, so that none is expanded.
+func (f *findings) nodePatterns(entries []*filev1.ListedNode) []idPattern {
+	patterns, count := make([]idPattern, len(entries)), 0
+	for i, entry := range entries {
+		at := path{}.Item(i).To("id")
+		if entry.GetId() == "" {
+			f.Add(ruleNodeNamed, at, "the node has no id", "write `id: ` and an id, as node-1")
+			continue
+		}
+		patterns[i] = f.idPattern(entry.GetId(), at)
+		if count += patterns[i].count(); count > maxAllExpanded {
+			f.Add(ruleTooMany, at, fmt.Sprintf("the list has more than %d nodes", maxAllExpanded), "remove some")
+			return make([]idPattern, len(entries))
+		}
 	}
-	ids := f.expandIDs(pattern, at.To("id"))
-	if before+len(ids) > maxAllExpanded {
-		f.Add(ruleTooMany, at.To("id"), fmt.Sprintf("the list has more than %d nodes", maxAllExpanded), "remove some")
-		return nil
-	}
-	return ids
+	return patterns
 }
 
 // claims returns the claims of an entry's nodes.
@@ -85,21 +86,20 @@ func (f *findings) claims(entry *filev1.ListedNode, at path, listsServices bool)
 	if entry.Capacity != nil {
 		claims.Capacity = entry.GetCapacity()
 	}
-	if c := claims.GetCapacity(); c < 1 || c > maxCapacity {
-		f.Add(ruleCapacity, at.To("capacity"), fmt.Sprintf("a capacity of %d is out of range", c), fmt.Sprintf("write one from 1 to %d; most nodes have %d", maxCapacity, defaultCapacity))
+	if message, fix := naming.Capacity(claims.GetCapacity()); message != "" {
+		f.Add(ruleCapacity, at.To("capacity"), message, fix)
 	}
-	for _, key := range []string{"region", "zone"} {
-		if value := map[string]string{"region": claims.GetRegion(), "zone": claims.GetZone()}[key]; value != "" {
-			f.check(ruleLabelValue, at.To(key), value, naming.LabelValue)
-		}
-	}
+	f.check(ruleLabelValue, at.To("region"), claims.GetRegion(), naming.Region)
+	f.check(ruleLabelValue, at.To("zone"), claims.GetZone(), naming.Zone)
 	f.nodeLabels(claims.GetLabels(), at.To("labels"))
-	if entry.GetStorage() != "" {
-		f.name(entry.GetStorage(), at.To("storage"))
-	}
+	f.check(ruleName, at.To("storage"), entry.GetStorage(), naming.Storage)
 	services := KnownServices()
 	if listsServices {
 		services = f.nodeServices(entry.GetServices(), at.To("services"))
+	}
+	if message, fix := naming.AtMost(naming.MaxServices, len(services), "services"); message != "" {
+		f.Add(ruleTooMany, at.To("services"), message, fix)
+		services = nil // every node of a range would get a copy
 	}
 	for _, name := range services {
 		claims.Services = append(claims.Services, &v1.ServiceClaim{Name: name, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Storage: entry.GetStorage()})
@@ -111,14 +111,14 @@ func (f *findings) claims(entry *filev1.ListedNode, at path, listsServices bool)
 }
 
 func (f *findings) nodeLabels(labels map[string]string, at path) {
+	if message, fix := naming.AtMost(naming.MaxLabels, len(labels), "labels"); message != "" {
+		f.Add(ruleTooMany, at, message, fix)
+	}
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
-		switch message, fix := naming.LabelKey(key); {
-		case message != "":
+		if message, fix := naming.NodeLabelKey(key); message != "" {
 			f.AddKey(ruleLabelKey, at.To(key), message, fix)
-		case key == "region" || key == "zone" || key == "id":
-			f.AddKey(ruleLabelKey, at.To(key), fmt.Sprintf("%s is a key of the node, not one of its labels", key), "write it beside labels")
 		}
-		f.check(ruleLabelValue, at.To(key), labels[key], naming.LabelValue)
+		f.check(ruleLabelValue, at.To(key), labels[key], naming.NodeLabelValue)
 	}
 }
 

@@ -55,18 +55,18 @@ func (f *findings) ids(patterns []string, at path, budget *int, singly map[strin
 	}
 	all := make(map[string]bool)
 	for i, pattern := range patterns {
-		ids := f.expandIDs(pattern, at.Item(i))
-		if ids == nil {
+		parsed := f.idPattern(pattern, at.Item(i))
+		if parsed == nil {
 			continue
 		}
-		if *budget -= len(ids); *budget < 0 {
+		if *budget -= parsed.count(); *budget < 0 {
 			f.Add(ruleTooMany, at.Item(i), fmt.Sprintf("the pools name more than %d node ids altogether", maxAllExpanded), "name nodes by label, with where")
 			return all
 		}
 		if singly != nil && !isRange(pattern) {
 			singly[pattern] = true
 		}
-		for _, id := range ids {
+		for _, id := range parsed.ids() {
 			if all[id] {
 				f.Add(ruleIDOnce, at.Item(i), fmt.Sprintf("%s is listed twice in %s", id, at[len(at)-1]), "keep one of them")
 				break

@@ -1,5 +1,5 @@
 // Package naming has the rules for the names of clusters, nodes, pools,
-// services and labels. Members, agents and files all use them. Its functions
+// services and labels, and for the values of a node. Members, agents and files all use them. Its functions
 // have no side effects.
 //
 // Each rule returns what is wrong with a name and what to write instead. Both
@@ -172,7 +172,8 @@ func LabelKey(key string) (message, fix string) {
 	return "", ""
 }
 
-// LabelValue is the rule for the value of a label, a region and a zone.
+// LabelValue is the rule for the value of a label in a `where`. A node's own values have the
+// rules NodeLabelValue, Region and Zone.
 func LabelValue(value string) (message, fix string) {
 	switch {
 	case value == "":

@@ -35,6 +35,7 @@ var samples = map[string]string{
 	"state": "down", "text": "disks are replaced", "timeout": "7m", "until": "2030-01-01T12:00:00Z", "values": "yes", "wanted": "serving", "weight": "2",
 	"weights": "6", "before": "3", "missing": "m3", "promise": "zones", "yaml": "{name: imap-elsewhere, services: [imap], count: 1}", "detail": "address in use",
 
+	"INVALID_VALUE key": "zone", "INVALID_VALUE value": `"z1 "`,
 	"also": "smtp-outbound", "store": "files-b", "stores": "files-a", "placed": "true", "ALSO_SENDS service": "smtp-outbound", "ALWAYS_ON_NEEDS_FLOOR service": "smtp-outbound",
 	"OTHER_NODE_FIRST by": "capacity", "SERVICE_ON_NODE state": "serving", "REVERT_LATE_START timeout": "1m",
 	"SERVICE_START_LATE timeout": "1m",

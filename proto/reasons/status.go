@@ -38,6 +38,7 @@ const (
 	NodeDraining    = "NODE_DRAINING"
 	NodeDrainDone   = "NODE_DRAIN_DONE"
 	TwoAgents       = "TWO_AGENTS"
+	InvalidValue    = "INVALID_VALUE"
 	SameEndpoint    = "SAME_ENDPOINT"
 	NodeRenamed     = "NODE_RENAMED"
 
@@ -131,7 +132,8 @@ var statusTexts = map[string]string{
 		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}, but a floor would break{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
 	NodeDrainDone: `{{.node}} is drained, as {{or .actor "an operator"}} asked at {{.since}}{{with .details}} ({{join . "; "}}){{end}}; it serves nothing and can be stopped`,
 	TwoAgents:     `two agents call themselves {{.node}}: the one at {{or .address "an unknown address"}} is accepted, the one at {{or .second "an unknown address"}} is refused`,
-	SameEndpoint:  `{{list .nodes}} both say that they serve {{.service}} at {{.address}}; one server may be counted twice`,
+	InvalidValue:  "{{.node}} has the {{.key}} {{.value}}, which stays in force but cannot be set any more{{with .details}} ({{join . \"; \"}}){{end}}; fix: {{if .setting}}correct it with `roster node update {{.node}}`{{else}}correct the config of its agent{{end}}",
+	SameEndpoint:  `{{list .nodes}} say that they serve {{.service}} at {{.address}}; they count as one server, which may stop with any of them`,
 	NodeRenamed:   `{{.node}} is called {{.name}} now`,
 
 	FixStartAgents:    `start the agent{{if several .nodes}}s there, or repair the hosts{{else}} there, or repair the host{{end}}`,

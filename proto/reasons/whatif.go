@@ -9,6 +9,7 @@ const (
 	NodesSilent       = "NODES_SILENT"
 	QuorumLost        = "QUORUM_LOST"
 
+	MembersLeftOut        = "MEMBERS_LEFT_OUT"
 	PairsLeftOut          = "PAIRS_LEFT_OUT"
 	HarmlessLossesLeftOut = "HARMLESS_LOSSES_LEFT_OUT"
 	LossNotSurvived       = "LOSS_NOT_SURVIVED"
@@ -18,6 +19,7 @@ const (
 	PromiseBroken        = "PROMISE_BROKEN"
 	PromiseMembersBroken = "PROMISE_MEMBERS_BROKEN"
 	PromiseWithoutPlaces = "PROMISE_WITHOUT_PLACES"
+	PromiseLeftToSurvive = "PROMISE_LEFT_TO_SURVIVE"
 	PromiseNotChecked    = "PROMISE_NOT_CHECKED"
 
 	FixStartNodes = "FIX_START_NODES"
@@ -53,6 +55,7 @@ var whatIfTexts = map[string]string{
 	NodesSilent:       `{{nodes . "is" "are"}} silent, and will be marked down after {{.duration}} of silence`,
 	QuorumLost:        `{{.answering}} of {{plural .voters "voting member"}} would answer, and {{.needed}} must: Roster could change and repair nothing, but nodes would keep serving`,
 
+	MembersLeftOut:        `"survives.members" is not checked, because these nodes are not a running cluster`,
 	PairsLeftOut:          `losses of two nodes are examined for at most {{.most}} nodes, and there are {{.count}}`,
 	HarmlessLossesLeftOut: `{{plural .count "kind"}} of losses that break no floor are not listed`,
 	LossNotSurvived:       `without {{if .place}}{{part .place}}{{else}}{{nodes .}}{{end}}{{with .details}}, {{join . " and "}}{{end}}`,
@@ -63,6 +66,7 @@ var whatIfTexts = map[string]string{
 		`{{if .more}}; the same is true for {{plural .more "other loss"}}{{end}}{{with .details}}{{with slice . 1}}; fix: {{join . ", or "}}{{end}}{{end}}`,
 	PromiseMembersBroken: `"survives.members: {{.count}}" is not kept: {{.answering}} of {{plural .voters "voting member"}} answer, and {{.needed}} must; fix: {{if .size}}run {{plural .size "member"}}{{else}}start the members that do not answer{{end}}`,
 	PromiseWithoutPlaces: `"survives.{{.promise}}: {{.count}}" cannot be checked, because no node has a {{.label}}; fix: set the {{.label}} of each node`,
+	PromiseLeftToSurvive: "status does not check \"survives.nodes: 2\" here, because that takes too long; `roster survive` checks it",
 	PromiseNotChecked:    `"survives.{{.promise}}: {{.count}}" cannot be checked, because there are {{.kinds}} kinds of nodes, more than {{.most}}; fix: set it to 1`,
 
 	FixStartNodes: `start {{list .nodes}}, which {{if several .nodes}}are{{else}}is{{end}} down`,

@@ -2,16 +2,20 @@ package rpc
 
 import (
 	"context"
+	"fmt"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
+	"roster/proto/readable"
 	"roster/proto/reasons"
 	"roster/server/auth"
+	"roster/server/internal/values"
 	"roster/server/problem"
 )
 
@@ -47,8 +51,20 @@ func (n *Nodes) GetNode(ctx context.Context, r *v1.GetNodeRequest) (*v1.GetNodeR
 
 // UpdateNode implements NodeService.
 func (n *Nodes) UpdateNode(ctx context.Context, r *v1.UpdateNodeRequest) (*v1.UpdateNodeResponse, error) {
+	if why := faultOf(r); why != "" {
+		return nil, problem.Invalid("%s", why)
+	}
 	result, err := n.Leader.write(ctx, r.GetRequestId(), updateCommand(r))
 	return &v1.UpdateNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
+}
+
+// faultOf describes the first value of an update that breaks a rule. It is empty if none does.
+func faultOf(r *v1.UpdateNodeRequest) string {
+	faults := values.Of(r.GetRegion(), r.GetZone(), r.GetSetLabels(), r.GetCapacity())
+	if len(faults) == 0 {
+		return ""
+	}
+	return readable.Line(fmt.Sprintf("node %s: %s", r.GetId(), faults[0]), 2*fsm.MaxText)
 }
 
 func updateCommand(r *v1.UpdateNodeRequest) *storev1.UpdateNode {
@@ -65,22 +81,31 @@ func (n *Nodes) UpdateNodes(ctx context.Context, r *v1.UpdateNodesRequest) (*v1.
 	}
 	caller := auth.Caller(ctx).URI()
 	envelopes := make([]*storev1.Envelope, 0, len(r.GetUpdates()))
-	for _, u := range r.GetUpdates() {
+	answer := &v1.UpdateNodesResponse{Results: make([]*v1.UpdateNodesResult, len(r.GetUpdates()))}
+	var proposed []int // for each envelope, the number of its update
+	for i, u := range r.GetUpdates() {
 		if err := requireRequestID(u.GetRequestId()); err != nil {
 			return nil, err
 		}
+		if why := faultOf(u); why != "" {
+			answer.Results[i] = &v1.UpdateNodesResult{Code: uint32(codes.InvalidArgument), Message: why}
+			continue
+		}
+		proposed = append(proposed, i)
 		envelopes = append(envelopes, &storev1.Envelope{Caller: caller, RequestId: u.GetRequestId(), Command: fsm.Command(updateCommand(u))})
+	}
+	if len(envelopes) == 0 {
+		return answer, nil
 	}
 	results, err := n.Leader.ProposeAll(ctx, envelopes)
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	answer := &v1.UpdateNodesResponse{}
-	for _, result := range results {
-		answer.Results = append(answer.Results, &v1.UpdateNodesResult{
+	for i, result := range results {
+		answer.Results[proposed[i]] = &v1.UpdateNodesResult{
 			Index: result.GetIndex(), Generation: result.GetGeneration(),
 			Code: result.GetRefusal().GetCode(), Message: reasons.Text(result.GetRefusal().GetReason()),
-		})
+		}
 	}
 	return answer, nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -138,4 +139,26 @@ func TestBadInputOnTheVerbsOfNodesChangesNothingAndNamesTheFix(t *testing.T) {
 		_, err = nodes.DeactivateNode(ctx, &v1.DeactivateNodeRequest{RequestId: l.RequestID(), Id: "n-1"})
 		l.refuse(err, want{codes.FailedPrecondition, "ACTS", "roster freeze"})
 	})
+}
+
+func TestAnUpdateFollowsTheRulesOfFiles(t *testing.T) {
+	l := serve(t)
+	l.log.Register("n-1", "imap")
+	for name, bad := range map[string]*v1.UpdateNodeRequest{
+		"a zone with a space":     {Zone: new("z1 ")},
+		"a region with a space":   {Region: new(" eu")},
+		"a zone in two scripts":   {Zone: new("z\u043ene")},
+		"a label with a space":    {SetLabels: map[string]string{"rack": "r1 "}},
+		"a label that is a space": {SetLabels: map[string]string{"rack": " "}},
+	} {
+		bad.Id, bad.RequestId = "n-1", l.RequestID()
+		if _, err := l.nodes().UpdateNode(t.Context(), bad); status.Code(err) != codes.InvalidArgument {
+			t.Errorf("%s: %v", name, err)
+		}
+		good := &v1.UpdateNodeRequest{Id: "n-1", RequestId: l.RequestID(), Zone: new(""), Capacity: new(uint32(1_000_000))}
+		many, err := l.nodes().UpdateNodes(t.Context(), &v1.UpdateNodesRequest{Updates: []*v1.UpdateNodeRequest{bad, good}})
+		if l.must(err); codes.Code(many.GetResults()[0].GetCode()) != codes.InvalidArgument || many.GetResults()[1].GetCode() != 0 {
+			t.Errorf("%s, in a batch: %v", name, many)
+		}
+	}
 }

@@ -45,6 +45,9 @@ func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	if state.AlreadyRegistered(command) && !state.Retired(hello.GetNode(), hello.GetInstance()) {
 		return nil
 	}
+	if err := checkValues(state.Node(hello.GetNode()), hello); err != nil {
+		return err
+	}
 	if pause := h.writes.take(hello.GetNode(), time.Now()); pause > 0 {
 		return problem.New(codes.Unavailable, problem.Busy,
 			"node %s registered too often in the last seconds, each time as another agent or with other claims: try again", hello.GetNode())

@@ -8,6 +8,7 @@ import (
 	"roster/fsm"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/values"
 	"roster/server/problem"
 )
 
@@ -49,6 +50,21 @@ func checkHello(first *v1.SessionRequest) error {
 	}
 	if hello.GetNode() == "" || hello.GetInstance() == "" {
 		return problem.Invalid("a Hello names its node and its instance")
+	}
+	return nil
+}
+
+// checkValues refuses claims that break a rule, unless the agent already ran with them. stored
+// is the record of the node, or nil.
+func checkValues(stored *v1.Node, hello *v1.Hello) error {
+	if hello.GetGeneration() > 0 && (stored == nil || stored.GetUnconfirmed()) {
+		return nil // after a restore or a rename, the state may lack the claims that were accepted
+	}
+	accepted := values.OfClaims(stored.GetClaims())
+	for _, fault := range values.OfClaims(hello.GetClaims()) {
+		if !slices.Contains(accepted, fault) {
+			return problem.Invalid("the config of node %s: %s", readable.Line(hello.GetNode(), fsm.MaxText), fault)
+		}
 	}
 	return nil
 }

@@ -21,6 +21,7 @@ func (t *sentenceWriter) addProblems() {
 		return reasons.With(reasons.New(reasons.NodeFrozenByHost, "node", n.GetId()), reasons.Quote(n.GetHostFreeze()))
 	})
 	t.addIdentities()
+	t.addInvalidValues()
 	addEach(t, t.s.GetExpiringCertificates(), t.certificate)
 	t.addNodes(reasons.NodeUnconfirmed, (*v1.Node).GetUnconfirmed)
 	for _, name := range slices.SortedFunc(maps.Keys(t.s.GetServices()), placement.Compare) {

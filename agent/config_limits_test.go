@@ -1,0 +1,44 @@
+package agent
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	v1 "roster/proto/roster/v1"
+)
+
+func TestAConfigFollowsTheRulesOfMembersUnlessTheAgentRanBefore(t *testing.T) {
+	var labels []string
+	for i := range 65 {
+		labels = append(labels, fmt.Sprintf("l%d: x", i))
+	}
+	daemon := func(storage, host string) string {
+		return fmt.Sprintf("daemons: [{driver: builtin, storage: %q, services: [{name: imap, endpoints: [{host: %s, port: 143}]}]}]", storage, host)
+	}
+	for name, line := range map[string]string{
+		"a region with a slash": "region: eu/west",
+		"a long zone":           "zone: " + strings.Repeat("z", 64),
+		"a long label":          "labels: {rack: " + strings.Repeat("ä", 65) + "}",
+		"too many labels":       "labels: {" + strings.Join(labels, ", ") + "}",
+		"a large capacity":      "capacity: 1000001",
+		"a store with a space":  daemon("local ", "127.0.0.1"),
+		"a long host":           daemon("local", strings.Repeat("h", 254)),
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			src := fmt.Appendf(nil, "node: mail-1\ndir: %s\nmembers: [127.0.0.1:7401]\n%s\n", dir, line)
+			if _, err := parseConfig("agent.yaml", src, nil); err == nil {
+				t.Error("a new agent accepts it")
+			}
+			ran := cache{set: &v1.AssignmentSet{Generation: 1, Empty: true}, claimed: &v1.NodeClaims{}, welcome: &v1.Welcome{}}
+			if err := writeCache(filepath.Join(dir, cacheFile), ran); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := parseConfig("agent.yaml", src, nil); err != nil {
+				t.Errorf("an agent that ran before refuses it: %v", err)
+			}
+		})
+	}
+}
