@@ -26,7 +26,8 @@ func Endpoints(n *v1.Node) []*v1.Endpoint {
 		state := endpointState(n, a)
 		for _, e := range record.Claim(n, a.GetService()).GetEndpoints() {
 			endpoints = append(endpoints, &v1.Endpoint{
-				Service: a.GetService(), Node: n.GetId(), Host: e.GetHost(), Port: e.GetPort(), Tls: e.GetTls(), Path: e.GetPath(), State: state,
+				Service: a.GetService(), Node: n.GetId(), State: state,
+				Host: e.GetHost(), Port: e.GetPort(), Tls: e.GetTls(), Path: e.GetPath(), ProxyProtocol: e.GetProxyProtocol(),
 			})
 		}
 	}
