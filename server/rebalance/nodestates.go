@@ -29,6 +29,10 @@ func (l *Loop) updateNodeStates(ctx context.Context, liveness *session.Liveness)
 	if state.SafeMode() == nil || liveness.Listened(now) {
 		safeMode = l.safeModeChange(state, liveness.Silent(nodes, now), changes, l.cfg.Now())
 	}
+	if safeMode != nil && state.SafeMode() == nil && l.safeModeChange(state, l.lost(state, liveness, changes, now), changes, l.cfg.Now()) == nil {
+		// Safe mode would begin only because of agents that may be looking for another member.
+		safeMode = nil
+	}
 	if len(changes) == 0 && safeMode == nil {
 		return
 	}
@@ -39,6 +43,19 @@ func (l *Loop) updateNodeStates(ctx context.Context, liveness *session.Liveness)
 		l.cfg.Logger.Info("node changes state", "node", c.GetId(), "state", c.GetState().String(), "reason", reasons.Text(c.GetReason()))
 	}
 	l.logSafeMode(state.SafeMode(), safeMode)
+}
+
+// lost returns the silent nodes that are down, and those that went silent together with a node
+// that is being marked down.
+func (l *Loop) lost(state *fsm.State, liveness *session.Liveness, changes []*storev1.NodeStateChange, now time.Time) map[string]bool {
+	nodes, lost := state.Nodes(), map[string]bool{}
+	if slices.ContainsFunc(changes, func(c *storev1.NodeStateChange) bool { return c.GetState() == v1.NodeState_NODE_STATE_DOWN }) {
+		lost = liveness.NearlyDown(nodes, l.downAfter(state), now)
+	}
+	for id := range liveness.Silent(nodes, now) {
+		lost[id] = lost[id] || state.Node(id).GetState() == v1.NodeState_NODE_STATE_DOWN
+	}
+	return lost
 }
 
 // safeModeChange returns the change of safe mode, or nil.

@@ -203,3 +203,25 @@ func TestSessionsThatBreakAloneAreNoReasonForSafeMode(t *testing.T) {
 		}
 	})
 }
+
+func TestAnAgentThatLooksForAnotherMemberDoesNotBeginSafeMode(t *testing.T) {
+	for name, tc := range map[string]struct {
+		dead  []string
+		after time.Duration
+	}{
+		"three nodes are being marked down": {[]string{"node-1", "node-4", "node-9"}, 5500 * time.Millisecond},
+		"three nodes are down":              {[]string{"node-1", "node-4", "node-9"}, 30 * time.Second},
+		"a region is being marked down":     {[]string{"node-1", "node-2", "node-3"}, 5500 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, spare, func(w *world) {
+				w.kill(tc.dead...)
+				w.run(tc.after)
+				w.cut("node-7")
+				if _, began := w.runUntil(5*time.Second, w.inSafeMode); began {
+					t.Errorf("safe mode: %v", w.Machine.State().SafeMode())
+				}
+			})
+		})
+	}
+}

@@ -142,12 +142,23 @@ func (l *Liveness) HeardRecently(node, instance string, now time.Time) bool {
 // does not count as silence, since the agent may open another one in a moment. For
 // nodes that were never heard in this term, see termHistory.
 func (l *Liveness) Silent(nodes []*v1.Node, now time.Time) map[string]bool {
+	return l.silentFor(nodes, 2*l.heartbeat, now)
+}
+
+// NearlyDown lists the nodes that are down within two heartbeats if they stay silent. down is
+// as in Transitions. When a node is marked down, this includes all nodes that went silent
+// together with it.
+func (l *Liveness) NearlyDown(nodes []*v1.Node, down time.Duration, now time.Time) map[string]bool {
+	return l.silentFor(nodes, max(down-2*l.heartbeat, 2*l.heartbeat), now)
+}
+
+func (l *Liveness) silentFor(nodes []*v1.Node, d time.Duration, now time.Time) map[string]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	silent := map[string]bool{}
 	for _, n := range nodes {
 		at := l.lastHeard(l.node(n.GetId()), n.GetInstance(), now)
-		if now.Sub(at) > 2*l.heartbeat {
+		if now.Sub(at) > d {
 			silent[n.GetId()] = true
 		}
 	}
