@@ -41,7 +41,8 @@ The command fails if some mailboxes exist only on the node's own disk, because u
 not read them during the drain. To accept this, add --allow-stop.
 
 With --wait, the command shows what is left on the node. It exits with 3 if the time limit
-passes, and with 5 if the drain needs an operator. If you press Ctrl-C, the drain continues.`,
+passes, and with 5 if the drain needs an operator, for example because the node is down. If
+you press Ctrl-C, the drain continues.`,
 		Example:           `  roster node drain node-3 --deadline 30m --reason "new disk" --wait && ssh node-3 poweroff`,
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(nodeIDs),

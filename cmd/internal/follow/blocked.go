@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/view"
 	"roster/fsm/eligible"
+	"roster/fsm/freeze"
 	"roster/fsm/record"
+	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -37,26 +40,105 @@ func (o *obstacle) confirm(found *v1.Reason) *v1.Reason {
 	return found
 }
 
-// heldReason returns why moves wait for an operator, or for a time after the deadline of the
-// wait. An empty node means all nodes.
-func heldReason(ctx context.Context, s *v1.Status, node string) *v1.Reason {
-	if p := s.GetRollout().GetPause(); p != nil && !s.GetStale() {
-		return reasons.With(reasons.New(reasons.RolloutPaused, "actor", p.GetActor(), "since", reasons.Time(p.GetCreateTime().AsTime())), p.GetReason())
+// settleObstacle returns why a cluster cannot settle until an operator does something, or until
+// after the deadline of the wait. It returns nil if the cluster may settle.
+func settleObstacle(ctx context.Context, s *v1.Status) *v1.Reason {
+	if why := pauseReason(s); why != nil {
+		return why
 	}
-	for _, r := range s.GetSentences() {
-		if r.GetCode() != reasons.MoveHeld || node != "" && r.GetArgs()["node"] != node {
-			continue
+	return firstObstacle(ctx, s, s.GetSentences())
+}
+
+// drainObstacle returns why a draining node cannot become empty: it is down, no other node can
+// take over its services, or no move may be made there. It returns nil if the node can become
+// empty.
+func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason {
+	if node.GetState() == v1.NodeState_NODE_STATE_DOWN {
+		// Only its agent can end its services, which may still run.
+		return reasons.With(eligible.NodeReason(eligible.Down, node),
+			reasons.New(reasons.FixStartAgents, "nodes", node.GetId()), reasons.New(reasons.FixRemoveNode, "node", node.GetId()))
+	}
+	if code := eligible.AgentBlocks(node); code != eligible.Yes {
+		return eligible.NodeReason(code, node)
+	}
+	// A service that is draining needs no move until its sessions have ended.
+	needsMove := map[string]v1.Action{}
+	for _, a := range node.GetAssignments() {
+		action := v1.Action_ACTION_DRAIN
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING {
+			if r := record.Report(node, a.GetService()); view.Runs(r) && r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
+				continue
+			}
+			action = v1.Action_ACTION_STOP
 		}
-		if slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return outlastsWait(ctx, why) }) {
+		needsMove[a.GetService()] = action
+		move := &v1.Move{Node: node.GetId(), Service: a.GetService(), Action: action}
+		if why := freeze.ForbiddenByNode(node, move); why != nil {
+			return why
+		}
+		for _, f := range s.GetFreezes() {
+			if why := freeze.Reason(f); freeze.Covers(f.GetScope(), node, move) && outlastsWait(ctx, why) {
+				return why
+			}
+		}
+	}
+	if len(needsMove) == 0 {
+		return nil
+	}
+	if why := pauseReason(s); why != nil {
+		return why
+	}
+	var concerning []*v1.Reason
+	for _, r := range s.GetSentences() {
+		args := r.GetArgs()
+		serves := needsMove[args["service"]] == v1.Action_ACTION_DRAIN
+		switch {
+		case r.GetCode() == reasons.FloorShort && serves:
+			return r
+		case args["node"] == node.GetId(),
+			r.GetCode() == reasons.FloorBroken && serves,
+			r.GetCode() == reasons.MoveHeld && serves && args["action"] == enum.Word(v1.Action_ACTION_START), // the replacement
+			r.GetCode() == reasons.MoveHeld && hasDetail(r, reasons.SafeModeHolds) && args["more"] != "":     // status names only one of these moves
+			concerning = append(concerning, r)
+		}
+	}
+	return firstObstacle(ctx, s, concerning)
+}
+
+// pauseReason returns why the rollout is paused, or nil.
+func pauseReason(s *v1.Status) *v1.Reason {
+	p := s.GetRollout().GetPause()
+	if p == nil || s.GetStale() {
+		return nil
+	}
+	return reasons.With(reasons.New(reasons.RolloutPaused, "actor", p.GetActor(), "since", reasons.Time(p.GetCreateTime().AsTime())), p.GetReason())
+}
+
+// firstObstacle returns the first of some sentences of a status that names an obstacle, or nil.
+func firstObstacle(ctx context.Context, s *v1.Status, sentences []*v1.Reason) *v1.Reason {
+	for _, r := range sentences {
+		lasts := false
+		switch r.GetCode() {
+		case reasons.MoveHeld, reasons.StartsWaitForNode:
+			lasts = slices.ContainsFunc(r.GetDetails(), func(why *v1.Reason) bool { return outlastsWait(ctx, why) })
+		case reasons.FloorBlocksMove:
+			lasts = !inProgress(s.GetSentences())
+		case reasons.FloorBroken:
+			lasts = hasDetail(r, reasons.FloorShort) && !inProgress(s.GetSentences())
+		}
+		if lasts {
 			return r
 		}
 	}
 	return nil
 }
 
+// outlastsWait reports whether the cause of a held move ends only by an operator's action, or
+// after the deadline of the wait.
 func outlastsWait(ctx context.Context, why *v1.Reason) bool {
 	switch why.GetCode() {
-	case reasons.PolicyOff, reasons.PolicyNeedsApproval:
+	case reasons.PolicyOff, reasons.PolicyNeedsApproval, reasons.SafeModeHolds,
+		reasons.NodeFrozenByHost, reasons.NodeAhead, reasons.NodeCordoned, reasons.ServiceNeverStopped:
 		return true
 	case reasons.Frozen:
 		end, err := time.Parse(time.RFC3339, why.GetArgs()["until"])
@@ -66,25 +148,22 @@ func outlastsWait(ctx context.Context, why *v1.Reason) bool {
 	return false
 }
 
-// drainObstacle returns why a draining node cannot become empty: no other node can take over
-// its services, or no drain may start there. It returns nil if the node can become
-// empty.
-func drainObstacle(ctx context.Context, node *v1.Node, s *v1.Status) *v1.Reason {
-	serves := func(service string) bool {
-		return record.Assignment(node, service).GetWanted() == v1.Wanted_WANTED_SERVING
-	}
-	if code := eligible.AgentBlocks(node); code != eligible.Yes {
-		return eligible.NodeReason(code, node)
-	}
-	for _, r := range s.GetSentences() {
-		if r.GetCode() == reasons.FloorShort && serves(r.GetArgs()["service"]) {
-			return r
+// inProgress reports whether the sentences name anything that ends by itself, and may then
+// give a floor more ready nodes.
+func inProgress(sentences []*v1.Reason) bool {
+	return slices.ContainsFunc(sentences, func(r *v1.Reason) bool {
+		switch r.GetCode() {
+		case reasons.ServiceStarting, reasons.ServiceDrainBegins, reasons.ServiceDraining, reasons.ServiceQueued, reasons.ServiceStays,
+			reasons.StartRetried, reasons.SlotAtStake, reasons.NodeSuspect, reasons.NodeNotHeard, reasons.NodeUnconfirmed,
+			reasons.CanaryBegins, reasons.CanaryRuns, reasons.Frozen, reasons.MoreReasons:
+			return true
 		}
-	}
-	if slices.ContainsFunc(node.GetAssignments(), func(a *v1.Assignment) bool { return serves(a.GetService()) }) {
-		return heldReason(ctx, s, node.GetId())
-	}
-	return nil
+		return inProgress(r.GetDetails())
+	})
+}
+
+func hasDetail(r *v1.Reason, code string) bool {
+	return slices.ContainsFunc(r.GetDetails(), func(detail *v1.Reason) bool { return detail.GetCode() == code })
 }
 
 // otherSentences returns the sentences of a status that have a different reason code.

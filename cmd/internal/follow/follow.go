@@ -54,7 +54,7 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 			if now == revision && s.GetSettled() && !s.GetStale() {
 				return s, nil
 			}
-			if why := blocker.confirm(heldReason(ctx, s, "")); why != nil {
+			if why := blocker.confirm(settleObstacle(ctx, s)); why != nil {
 				return s, blockedError(fmt.Sprintf("revision %d is in force, and will not settle by itself", revision), why, otherSentences(s, why))
 			}
 		case ctx.Err() != nil:

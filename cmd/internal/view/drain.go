@@ -88,6 +88,9 @@ func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 	if record.Claim(node, service).GetNeverStop() {
 		return "its host's configuration says that it is never stopped"
 	}
+	if node.GetState() == v1.NodeState_NODE_STATE_DOWN {
+		return "only its agent can stop it"
+	}
 	row := s.GetServices()[service]
 	if row != nil && slices.Contains(row.GetNodes(), node.GetId()) && row.GetReady() <= row.GetFloorInForce() {
 		return fmt.Sprintf("%s ready, and its floor is %d: another node must be ready first", english.Count(row.GetReady(), "node"), row.GetFloorInForce())
