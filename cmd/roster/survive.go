@@ -35,7 +35,7 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
   roster survive -f new.yaml --no-pairs --detailed-exitcode`,
 	}
 	input.addTo(cmd, otherTopologyUsage)
-	cmd.Flags().BoolVar(&request.WithoutPairs, "no-pairs", false, "do not look at pairs of nodes")
+	cmd.Flags().BoolVar(&request.WithoutPairs, "no-pairs", false, "do not list pairs of nodes; a promise of the topology about two nodes is still checked")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the cluster would not survive a failure that is listed under \"survives\" in the topology")
 	addStaleFlag(cmd, &request.Stale)
 

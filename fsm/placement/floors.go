@@ -27,6 +27,10 @@ type floorCount struct {
 type serviceFloors struct {
 	all   []floorCount
 	parts location.Index[int] // the floors over parts, as indexes into all; nil if there are none
+	// shared has, by node id, the server that the node shares with others. Usually it is nil.
+	shared map[string]*floor.Server
+	// counted has the shared servers for which addsServer was called.
+	counted map[*floor.Server]bool
 }
 
 // readFloors returns the floors of each service. withMembers sets floorCount.have later.
@@ -39,6 +43,18 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 		s, named := c.numbers[part.Service]
 		if named && len(part.Where) > 0 {
 			all[s].all = append(all[s].all, floorCount{where: part.Where, name: floor.PartName(part.Where), least: int(part.Min)})
+		}
+	}
+	for _, server := range floor.FindShared(c.records()) {
+		s, named := c.numbers[server.Service]
+		if !named {
+			continue
+		}
+		if all[s].shared == nil {
+			all[s].shared = map[string]*floor.Server{}
+		}
+		for _, n := range server.Nodes {
+			all[s].shared[n.GetId()] = server
 		}
 	}
 	for s := range all {
@@ -66,17 +82,29 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 }
 
 // withMembers returns a copy of the floors that includes each node i with counts(i) true.
+// Nodes that share a server count once.
 func (d *serviceFloors) withMembers(nodes []nodeFacts, counts func(i int) bool) *serviceFloors {
-	all := slices.Clone(d.all)
+	with := &serviceFloors{all: slices.Clone(d.all), parts: d.parts, shared: d.shared, counted: map[*floor.Server]bool{}}
 	for i := range nodes {
-		if !counts(i) {
+		if !counts(i) || !with.addsServer(nodes[i].Node) {
 			continue
 		}
 		for _, at := range d.of(nodes[i].Node) {
-			all[at].have++
+			with.all[at].have++
 		}
 	}
-	return &serviceFloors{all, d.parts}
+	return with
+}
+
+// addsServer reports whether a node is a server that no earlier call has named.
+func (d *serviceFloors) addsServer(n *v1.Node) bool {
+	server := d.shared[n.GetId()]
+	if server == nil {
+		return true
+	}
+	before := d.counted[server]
+	d.counted[server] = true
+	return !before
 }
 
 // everywhere is the shared result of serviceFloors.of if there are no floors over parts.

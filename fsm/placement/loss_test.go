@@ -222,6 +222,8 @@ func TestAMemberThatFailsForLongLosesItsSlotAndAnotherServes(t *testing.T) {
 	if got := slots(target); got != "web: node-2 node-4; mail: node-3" {
 		t.Fatalf("slots are %s", got)
 	}
+	w.pass(time.Minute) // webdav stays on node-1 until it was ready on node-4 for return_after
+	w.step()
 	if got := w.sets(); !strings.HasPrefix(got, "node-1:\n") {
 		t.Errorf("what it served beside is still there:\n%s", got)
 	}

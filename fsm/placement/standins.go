@@ -73,7 +73,7 @@ func (c *cluster) reachedPools(i, service int) []int {
 func (s *standIns) floorsWithStandIns(service int) *serviceFloors {
 	d := s.floors[service].withMembers(s.nodes, func(i int) bool { return s.hasSlotFor(i, service) && !s.nodes[i].hasLost(service) })
 	for _, x := range s.list {
-		if x.service == service && x.counted {
+		if x.service == service && x.counted && d.addsServer(s.nodes[x.node].Node) {
 			d.countStandIn(s.nodes[x.node].Node, 1)
 		}
 	}

@@ -28,6 +28,9 @@ func (s *standIns) candidates(service int, d *serviceFloors) [][]*candidate {
 	slices.SortFunc(all, func(a, b *candidate) int { return a.rank.compare(&b.rank) })
 	byFloor := make([][]*candidate, len(d.all))
 	for _, one := range all {
+		if !d.addsServer(s.nodes[one.node].Node) {
+			continue
+		}
 		for _, at := range one.in {
 			if d.isShort(at) {
 				byFloor[at] = append(byFloor[at], one)

@@ -46,6 +46,7 @@ func newFacts(v View) *facts {
 			}
 		}
 	}
+	floor.FindShared(v.Nodes).CountOnce(f.ready, index)
 	f.floors, f.lost = floor.WithParts(v.Floors, parts, f.ready), f.losses()
 	f.onTrial = f.servicesOnTrial()
 	for _, t := range f.tasks {

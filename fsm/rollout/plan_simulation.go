@@ -71,7 +71,7 @@ func (s *simulation) retarget() bool {
 // count counts the ready nodes and advances the floors in force.
 func (s *simulation) count() {
 	s.view.Floors = floor.Advance(s.view.Floors, s.view.Topology, s.parts, nil)
-	s.ready = floor.Count(s.view.Nodes, s.view.Floors)
+	s.ready = floor.CountServers(s.view.Nodes, s.view.Floors)
 	s.view.Floors = floor.Advance(s.view.Floors, s.view.Topology, s.parts, s.ready)
 }
 

@@ -215,6 +215,9 @@ func (m *fixer) extraNode(services []string, of v1.LossKind) (extra *v1.Node, as
 	like := servers[slices.MinFunc(slices.Collect(maps.Keys(servers)), placement.Compare)]
 	extra = proto.CloneOf(like)
 	extra.Id, extra.Assignments, extra.Reports, extra.LocalData = "one-more", nil, nil, nil
+	for _, claim := range extra.GetClaims().GetServices() {
+		claim.Endpoints = nil // a new node has its own addresses
+	}
 	label := labelOf[of]
 	if label == "" {
 		return extra, like.GetId(), ""

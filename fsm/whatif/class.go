@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"roster/fsm/eligible"
+	"roster/fsm/floor"
 	"roster/fsm/freeze"
 	"roster/fsm/location"
 	"roster/fsm/record"
@@ -44,10 +45,12 @@ type rules struct {
 	policy    *v1.Policy
 	now       time.Time
 	preferred map[string]string // by node id: the pools that the node returns to after an abort
+	servers   map[string][]int  // see serversByNode
 }
 
 func (c *Cluster) rules() *rules {
 	r := &rules{labels: slices.Clone(eligible.BuiltinLabels), policy: c.Topology.GetPolicy(), now: c.Now, preferred: map[string]string{}}
+	r.servers = serversByNode(floor.FindShared(c.Nodes))
 	for _, p := range c.Topology.GetPools() {
 		for _, key := range p.GetSpread() {
 			// Ids are unique, so spreading over them has no effect.
@@ -124,6 +127,9 @@ func (r *rules) key(n *v1.Node) string {
 	}
 	for _, list := range r.lists {
 		write(list[n.GetId()])
+	}
+	if servers := r.servers[n.GetId()]; len(servers) > 0 {
+		write(servers)
 	}
 	for _, scope := range r.scopes {
 		write(freeze.Covers(scope, n, nil))

@@ -18,6 +18,9 @@ type lossAnalysis struct {
 	serves [][]int  // by node: indexes of the floors for which the node is ready
 	ready  []uint32 // by floor, before anything is lost
 	served map[mailboxes]int
+	// shared has the servers that several nodes claim; serversOf is their serversByNode.
+	shared    floor.Shared
+	serversOf map[string][]int
 	// Nodes in one group are examined together; see the method group. The field of has each
 	// node's group, and members has each group's nodes.
 	of      []int
@@ -30,6 +33,8 @@ type lossAnalysis struct {
 func (c *Cluster) newLossAnalysis() *lossAnalysis {
 	s := &lossAnalysis{c: c, nodes: slices.Clone(c.Nodes), keys: c.floorKeys()}
 	slices.SortFunc(s.nodes, func(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) })
+	s.shared = floor.FindShared(s.nodes)
+	s.serversOf = serversByNode(s.shared)
 	s.group()
 	place := map[string]int{}
 	for i, key := range s.keys {
@@ -77,6 +82,10 @@ func (s *lossAnalysis) group() {
 // atOnce returns the number of ready nodes for each floor, right after some nodes
 // went silent.
 func (s *lossAnalysis) atOnce(lost []int) []uint32 {
+	if s.sharesServer(lost) {
+		names := s.idsOf(lost)
+		return readyCounts(without(s.hit(names).Nodes, names), s.c.Floors, s.keys)
+	}
 	ready := slices.Clone(s.ready)
 	for _, i := range lost {
 		for _, key := range s.serves[i] {
@@ -104,12 +113,8 @@ func (s *lossAnalysis) simulateLoss(lost []int) (outcome, *Cluster) {
 	if len(lost) == 0 {
 		return o, nil
 	}
-	names := map[string]bool{}
-	for _, i := range lost {
-		names[s.nodes[i].GetId()] = true
-	}
-	policy := s.c.Topology.GetPolicy()
-	after, err := s.c.later(policy.GetDownAfter().AsDuration()).withNodesDown(names).actFast()
+	names, policy := s.idsOf(lost), s.c.Topology.GetPolicy()
+	after, err := s.hit(names).later(policy.GetDownAfter().AsDuration()).withNodesDown(names).actFast()
 	if err == nil {
 		after, err = after.later(policy.GetReplaceAfter().AsDuration()).withSafeModeUpdated().actFast()
 	}
@@ -194,6 +199,10 @@ func (s *lossAnalysis) harmless(lost []int) bool {
 func (s *lossAnalysis) gone(lost []int) []mailboxes {
 	if len(s.served) == 0 {
 		return nil
+	}
+	if s.sharesServer(lost) {
+		names := s.idsOf(lost)
+		return missing(s.served, served(without(s.hit(names).Nodes, names)))
 	}
 	nodes := make([]*v1.Node, len(lost))
 	for at, i := range lost {

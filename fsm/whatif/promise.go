@@ -40,10 +40,7 @@ func (s *lossAnalysis) promised(p *v1.Survives) []*lossGroup {
 	if p.GetNodes() > 0 {
 		groups = append(groups, s.single()...)
 	}
-	if p.GetNodes() > 1 && len(s.members) <= maxPairGroups {
-		pairs, _ := s.pairs(true)
-		groups = append(groups, pairs...)
-	}
+	groups = append(groups, s.promisedPairs(p)...)
 	if p.GetZones() > 0 {
 		groups = append(groups, s.zones()...)
 	}
@@ -51,6 +48,16 @@ func (s *lossAnalysis) promised(p *v1.Survives) []*lossGroup {
 		groups = append(groups, s.regions()...)
 	}
 	return groups
+}
+
+// promisedPairs returns the losses of two nodes that may break a promise. It returns none if
+// there are too many groups; brokenPromises then says that the promise was not checked.
+func (s *lossAnalysis) promisedPairs(p *v1.Survives) []*lossGroup {
+	if p.GetNodes() < 2 || len(s.members) > maxPairGroups {
+		return nil
+	}
+	pairs, _ := s.pairs(true)
+	return pairs
 }
 
 // brokenPromises returns the promises that the examined losses break.

@@ -44,7 +44,7 @@ func (c *Cluster) settled(effective *v1.Topology) (*Cluster, *placement.Target, 
 		}
 		s.Nodes = s.nodesAtTarget(target)
 		s.Floors = floor.Advance(s.Floors, effective, floor.PartFloors(effective, target.Wanted(effective), s.Nodes), nil)
-		s.Floors = floor.Advance(s.Floors, effective, floor.PartsOf(s.Floors), floor.Count(s.Nodes, s.Floors))
+		s.Floors = floor.Advance(s.Floors, effective, floor.PartsOf(s.Floors), floor.CountServers(s.Nodes, s.Floors))
 		if sameTarget(before, target) {
 			break
 		}

@@ -32,7 +32,7 @@ func (c *Cluster) actFast() (*Cluster, error) {
 		if slices.ContainsFunc(c.Topology.GetServices(), func(s *v1.Service) bool { return len(s.GetFloors()) > 0 }) {
 			parts := floor.PartFloors(c.Topology, target.Wanted(c.Topology), nodes)
 			after.Floors = floor.Advance(c.Floors, c.Topology, parts, nil)
-			after.Floors = floor.Advance(after.Floors, c.Topology, parts, floor.Count(nodes, after.Floors))
+			after.Floors = floor.Advance(after.Floors, c.Topology, parts, floor.CountServers(nodes, after.Floors))
 		}
 		return &after, nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/proto/reasons"
@@ -52,6 +53,7 @@ func (c *Cluster) Simulate(fail []string, withReturn bool) (*v1.SimulateResponse
 // simulation follows one loss over time.
 type simulation struct {
 	begin   *Cluster
+	hit     *Cluster // begin without the servers that lost nodes share with others
 	now     *Cluster
 	subject lossSet
 	policy  *v1.Policy
@@ -63,8 +65,9 @@ type simulation struct {
 
 // lose adds the first stage: the nodes are silent, but not marked down yet.
 func (s *simulation) lose() {
-	gone := *s.begin
-	gone.Nodes = slices.DeleteFunc(slices.Clone(s.begin.Nodes), func(n *v1.Node) bool { return s.subject.nodes[n.GetId()] })
+	s.hit = s.begin.withoutServers(lostServers(floor.FindShared(s.begin.Nodes), s.subject.nodes), s.subject.nodes)
+	gone := *s.hit
+	gone.Nodes = without(gone.Nodes, s.subject.nodes)
 	s.before, s.ready = readyCounts(s.begin.Nodes, s.begin.Floors, s.keys), readyCounts(gone.Nodes, s.begin.Floors, s.keys)
 	var waiting []*v1.Reason
 	if names := slices.SortedFunc(maps.Keys(s.subject.nodes), placement.Compare); len(names) > 0 {
@@ -76,7 +79,7 @@ func (s *simulation) lose() {
 
 // fail adds the stages in which Roster reacts to the loss.
 func (s *simulation) fail() error {
-	s.now = s.begin.later(s.policy.GetDownAfter().AsDuration()).withNodesDown(s.subject.nodes)
+	s.now = s.hit.later(s.policy.GetDownAfter().AsDuration()).withNodesDown(s.subject.nodes)
 	s.answer.SafeMode = s.now.Restraints.SafeMode.GetReason()
 	if err := s.act(reasons.StageAfterDown); err != nil {
 		return err

@@ -106,7 +106,7 @@ func (c *Cluster) act() (*Cluster, actions, error) {
 
 // readyCounts returns the number of ready nodes for each floor, in the order of keys.
 func readyCounts(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, keys []string) []uint32 {
-	counts := floor.Count(nodes, floors)
+	counts := floor.CountServers(nodes, floors)
 	out := make([]uint32, len(keys))
 	for i, key := range keys {
 		out[i] = counts[key]

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"roster/fsm/eligible"
 	"roster/fsm/floor"
 	"roster/fsm/placement"
+	"roster/fsm/record"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -30,30 +32,60 @@ type StopCheck struct {
 
 // CheckStop checks whether nodes may stop now, all at once, so that every service
 // keeps its floor in force. Services that are not ready now count as lost
-// already. If no other node serves some mailboxes, the nodes may stop only if
+// already, and so do those on suspect and unconfirmed nodes. If no other node serves some mailboxes, the nodes may stop only if
 // allowed is true. The error is ErrUnknownNode.
 func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string, allowed bool) (StopCheck, error) {
 	unmatched := map[string]bool{}
 	for _, id := range ids {
 		unmatched[id] = true
 	}
-	left := make([]*v1.Node, 0, len(nodes))
+	stopping := maps.Clone(unmatched)
 	for _, n := range nodes {
-		if !unmatched[n.GetId()] {
-			left = append(left, n)
-		}
 		delete(unmatched, n.GetId())
 	}
 	if names := slices.SortedFunc(maps.Keys(unmatched), placement.Compare); len(names) > 0 {
 		return StopCheck{}, fmt.Errorf("check a stop of %s: %w", strings.Join(names, ", "), ErrUnknownNode)
 	}
-	check := checkFloors(floor.Count(nodes, floors), floor.Count(left, floors), floors)
+	servers := lostServers(floor.FindShared(nodes), stopping)
+	left := without((&Cluster{Nodes: nodes}).withoutServers(servers, stopping).Nodes, stopping)
+	var doubts []*v1.Reason
+	left = slices.DeleteFunc(left, func(n *v1.Node) bool {
+		why := doubt(n)
+		if why != nil {
+			doubts = append(doubts, why)
+		}
+		return why != nil
+	})
+	check := checkFloors(floor.CountServers(nodes, floors), floor.CountServers(left, floors), floors)
 	alone := unreachable(missing(served(nodes), served(left)))
 	if len(alone) > 0 && !allowed && check.OK {
 		check.OK, check.Reasons = false, nil // kept floors do not explain why the nodes must not stop
 	}
 	check.Reasons = append(check.Reasons, alone...)
+	if !check.OK {
+		for _, server := range servers {
+			doubts = append(doubts, server.Reason())
+		}
+		check.Reasons = append(check.Reasons, doubts[:min(len(doubts), maxDoubts)]...)
+	}
 	return check, nil
+}
+
+// maxDoubts limits how many reasons explain why ready nodes were not counted.
+const maxDoubts = 10
+
+// doubt returns why the ready services of a node may not run any more, or nil. A rollout does
+// not rely on such a node either.
+func doubt(n *v1.Node) *v1.Reason {
+	switch {
+	case !slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return record.Ready(n, a.GetService()) }):
+		return nil
+	case n.GetState() == v1.NodeState_NODE_STATE_SUSPECT:
+		return eligible.NodeReason(eligible.Suspect, n)
+	case n.GetUnconfirmed():
+		return eligible.NodeReason(eligible.Unconfirmed, n)
+	}
+	return nil
 }
 
 func checkFloors(before, after map[string]uint32, floors map[string]*storev1.FloorInForce) StopCheck {

@@ -27,14 +27,18 @@ const (
 )
 
 // Survive examines every loss of a node, two nodes, a zone, a region, or members.
-// It returns nil if Stop ended it early.
+// It checks every promise, even if it does not list pairs. It returns nil if Stop ended it early.
 func (c *Cluster) Survive(o SurviveOptions) *v1.SurviveResponse {
 	s := c.newLossAnalysis()
 	answer := &v1.SurviveResponse{}
 	groups, skipped := s.limitGroups(slices.Concat(s.single(), s.zones(), s.regions()))
+	promised := c.Topology.GetSurvives()
+	var unlisted []*lossGroup // pairs that only a promise needs
 	switch {
 	case !o.Pairs:
+		unlisted = s.promisedPairs(promised)
 	case len(s.nodes) > maxPaired:
+		unlisted = s.promisedPairs(promised)
 		answer.LeftOut = append(answer.LeftOut, reasons.New(reasons.PairsLeftOut, "most", reasons.Number(maxPaired), "count", reasons.Number(len(s.nodes))))
 	default:
 		pairs, harmless := s.pairs(len(s.members)*(len(s.members)+1)/2 > maxSimulated)
@@ -43,10 +47,14 @@ func (c *Cluster) Survive(o SurviveOptions) *v1.SurviveResponse {
 	if skipped > 0 {
 		answer.LeftOut = append(answer.LeftOut, reasons.New(reasons.HarmlessLossesLeftOut, "count", reasons.Number(skipped)))
 	}
-	if !s.examine(groups, o) {
+	if promised.GetMembers() > 0 && len(c.Members) == 0 {
+		answer.LeftOut = append(answer.LeftOut, reasons.New(reasons.MembersLeftOut))
+	}
+	examined := slices.Concat(groups, unlisted)
+	if !s.examine(examined, o) {
 		return nil
 	}
-	answer.Unkept = s.brokenPromises(groups, c.Topology.GetSurvives())
+	answer.Unkept = s.brokenPromises(examined, promised)
 	m := s.fixer()
 	var fatalAtOnce, fatal []*lossGroup
 	for _, g := range groups {
@@ -143,16 +151,27 @@ func choose(n, k int) uint32 {
 // maxFatalListed limits how many fatal losses Survivability names.
 const maxFatalListed = 5
 
+// maxPairWork limits the number of pairs that Survivability simulates, multiplied by the number
+// of nodes. It is enough for all pairs of maxConcrete nodes.
+const maxPairWork = maxSimulated * maxConcrete
+
 // Survivability returns whether the cluster would now survive the loss of any one node,
-// zone or region. AnyZone is false if no node has a zone, and likewise AnyRegion. It does
-// not check promises about two nodes. For the loss of members, see LossOfMembers.
+// zone or region. AnyZone is false if no node has a zone, and likewise AnyRegion. If a promise
+// about two nodes takes too long to check, Unkept says so. For the loss of members, see LossOfMembers.
 func (c *Cluster) Survivability() *v1.Survival {
 	s := c.newLossAnalysis()
 	groups := s.harmful(slices.Concat(s.single(), s.zones(), s.regions()))
-	s.examine(groups, SurviveOptions{})
+	promised := c.Topology.GetSurvives()
+	pairs := s.promisedPairs(promised)
+	affordable := min(len(pairs), maxPairWork/max(len(s.nodes), 1))
+	examined := slices.Concat(groups, pairs[:affordable])
+	s.examine(examined, SurviveOptions{})
 	o := &v1.Survival{
 		AnyNode: len(s.nodes) > 0, AnyZone: len(s.zones()) > 0, AnyRegion: len(s.regions()) > 0,
-		Unkept: s.brokenPromises(groups, c.Topology.GetSurvives()), Time: timestamppb.New(c.Now),
+		Unkept: s.brokenPromises(examined, promised), Time: timestamppb.New(c.Now),
+	}
+	if worst, _, _ := s.worst(examined, []v1.LossKind{v1.LossKind_LOSS_KIND_NODE, v1.LossKind_LOSS_KIND_NODES}); worst == nil && affordable < len(pairs) {
+		o.Unkept = append(o.Unkept, reasons.New(reasons.PromiseLeftToSurvive))
 	}
 	for _, g := range groups {
 		if !g.fatal() {

@@ -19,6 +19,11 @@ func Split(address string) (host, port string, err error) {
 	return host, port, nil
 }
 
+// Join returns the address of a host and a port.
+func Join(host string, port uint32) string {
+	return net.JoinHostPort(host, strconv.FormatUint(uint64(port), 10))
+}
+
 // meant returns what the user probably meant by an address that is not host:port.
 func meant(address string) string {
 	bare := strings.Trim(address, "[]")
@@ -57,4 +62,21 @@ func Check(address string) error {
 		return fmt.Errorf("%q is every address of a host; fix: name the one that others reach", address)
 	}
 	return nil
+}
+
+// Machine returns a host in a uniform spelling. It returns an empty string if the host does
+// not identify one machine: loopback addresses, and addresses such as 0.0.0.0. Names are not
+// resolved, since a decision to stop a host must not depend on DNS.
+func Machine(host string) string {
+	host = strings.ToLower(strings.TrimSuffix(host, "."))
+	ip, err := netip.ParseAddr(host)
+	switch {
+	case err != nil && (host == "localhost" || strings.HasSuffix(host, ".localhost")):
+		return ""
+	case err != nil:
+		return host
+	case ip.Unmap().IsLoopback(), ip.Unmap().IsUnspecified():
+		return ""
+	}
+	return ip.Unmap().String()
 }

@@ -5,12 +5,11 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/netip"
 	"slices"
-	"strings"
 
 	"google.golang.org/grpc/codes"
 
+	"roster/proto/hostport"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 
@@ -146,7 +145,7 @@ func membersStopping(state *fsm.State, nodes, named []string) ([]*v1.Member, err
 	}
 	for _, m := range state.Members() {
 		for _, address := range []string{m.GetAddress(), m.GetRaftAddress()} {
-			if host, _, err := net.SplitHostPort(address); err == nil && hosts[plainHost(host)] {
+			if host, _, err := net.SplitHostPort(address); err == nil && hosts[hostport.Machine(host)] {
 				stopping = append(stopping, m)
 				break
 			}
@@ -162,28 +161,10 @@ func membersStopping(state *fsm.State, nodes, named []string) ([]*v1.Member, err
 func hostsOf(n *v1.Node) (hosts []string) {
 	for _, claim := range n.GetClaims().GetServices() {
 		for _, e := range claim.GetEndpoints() {
-			if host := plainHost(e.GetHost()); host != "" {
+			if host := hostport.Machine(e.GetHost()); host != "" {
 				hosts = append(hosts, host)
 			}
 		}
 	}
 	return hosts
-}
-
-// plainHost returns a host in a uniform spelling. It returns an empty string if the
-// host does not identify a machine: loopback addresses, and addresses such as
-// 0.0.0.0. Names are not resolved, since a decision to stop a host must not depend on
-// DNS.
-func plainHost(host string) string {
-	host = strings.ToLower(strings.TrimSuffix(host, "."))
-	ip, err := netip.ParseAddr(host)
-	switch {
-	case err != nil && (host == "localhost" || strings.HasSuffix(host, ".localhost")):
-		return ""
-	case err != nil:
-		return host
-	case ip.Unmap().IsLoopback(), ip.Unmap().IsUnspecified():
-		return ""
-	}
-	return ip.Unmap().String()
 }

@@ -156,21 +156,3 @@ func TestWithoutALeaderNothingMayStop(t *testing.T) {
 		t.Errorf("%v", answer)
 	}
 }
-
-func TestAHostIsTheSameInEverySpellingAndLoopbackIsNone(t *testing.T) {
-	for _, same := range [][]string{
-		{"mail-1.example.org", "Mail-1.Example.Org", "mail-1.example.org."},
-		{"10.0.0.1", "::ffff:10.0.0.1"},
-		{"2001:db8::1", "2001:DB8:0::1"},
-		{"", "127.0.0.1", "127.0.0.9", "::1", "localhost", "LOCALHOST.", "mail.localhost", "0.0.0.0", "::", "::ffff:127.0.0.1"},
-	} {
-		for _, host := range same {
-			if got := plainHost(host); got != plainHost(same[0]) {
-				t.Errorf("%q is %q, and %q is %q", host, got, same[0], plainHost(same[0]))
-			}
-		}
-	}
-	if plainHost("10.0.0.1") == plainHost("10.0.0.11") || plainHost("10.0.0.1") == "" {
-		t.Error("hosts that differ are one")
-	}
-}

@@ -155,7 +155,7 @@ func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.Explain
 	if top != nil {
 		// The nodes stay as they are. Only the wanted topology comes from the file.
 		effective := topology.Effective(top)
-		c.Floors = floor.Advance(c.Floors, effective, floor.PartsOf(c.Floors), floor.Count(c.Nodes, c.Floors))
+		c.Floors = floor.Advance(c.Floors, effective, floor.PartsOf(c.Floors), floor.CountServers(c.Nodes, c.Floors))
 		c.Topology, c.Prefer = effective, nil
 	}
 	return runQueued(ctx, w.Leader.plans, func() (*v1.ExplainResponse, error) {

@@ -1,38 +1,18 @@
 package status
 
 import (
-	"net"
-	"strconv"
-
 	"roster/fsm"
-	"roster/proto/loopback"
+	"roster/fsm/floor"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// claimedTwice returns one reason for each pair of nodes that claim the same endpoint.
-// The usual cause is a copied agent config, whose probes then test the original host.
+// claimedTwice returns one reason for each set of nodes that claim the same endpoint.
 func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
-	type server struct{ service, address string }
-	first, reported := map[server]string{}, map[[2]string]bool{}
-	for _, n := range nodes {
-		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
-			continue
-		}
-		for _, s := range n.GetClaims().GetServices() {
-			for _, e := range s.GetEndpoints() {
-				if loopback.Host(e.GetHost()) {
-					continue // each host has its own loopback address
-				}
-				at := server{s.GetName(), net.JoinHostPort(e.GetHost(), strconv.FormatUint(uint64(e.GetPort()), 10))}
-				other, taken := first[at]
-				if !taken {
-					first[at] = n.GetId()
-				} else if pair := [2]string{other, n.GetId()}; other != n.GetId() && !reported[pair] {
-					reported[pair] = true
-					all = append(all, reasons.New(reasons.SameEndpoint, "nodes", reasons.List([]string{other, n.GetId()}), "service", at.service, "address", at.address))
-				}
-			}
+	reported := map[string]bool{}
+	for _, server := range floor.FindShared(nodes) {
+		if r := server.Reason(); !reported[r.GetArgs()["nodes"]] {
+			reported[r.GetArgs()["nodes"]], all = true, append(all, r)
 		}
 	}
 	return all

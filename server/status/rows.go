@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/fsm/floor"
 	"roster/fsm/freeze"
 	"roster/fsm/placement"
 	"roster/fsm/record"
@@ -32,9 +33,9 @@ func nodeRows(nodes []*v1.Node, freezes []*v1.Freeze, now time.Time) []*v1.NodeS
 				continue
 			}
 			row.Services = append(row.Services, a.GetService())
-			if a.GetStandIn() {
+			if standsIn(n, a) {
 				row.StandIns = append(row.StandIns, a.GetService())
-			} else if a.GetPool() != "" {
+			} else if a.GetPool() != "" && !a.GetStandIn() {
 				pools[a.GetPool()] = true
 			}
 		}
@@ -78,7 +79,7 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 			row := of(a.GetService())
 			if a.GetWanted() == v1.Wanted_WANTED_SERVING {
 				row.Wanted++
-				if a.GetStandIn() {
+				if standsIn(n, a) {
 					row.StandIns = append(row.StandIns, n.GetId())
 				}
 			}
@@ -93,7 +94,19 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 			}
 		}
 	}
+	if shared := floor.FindShared(nodes); len(shared) > 0 {
+		ready := floor.CountServers(nodes, nil)
+		for _, server := range shared {
+			if row := s.Services[server.Service]; row != nil {
+				row.Ready = ready[server.Service]
+			}
+		}
+	}
 }
+
+// standsIn reports whether an assignment serves in place of another node. On a node that is
+// down, the stand-in flag only says that the node has no slot any more.
+func standsIn(n *v1.Node, a *v1.Assignment) bool { return a.GetStandIn() && !isDown(n) }
 
 // added returns the sum of two optional counts. The result is nil only if both are nil.
 func added(sum, count *uint32) *uint32 {
@@ -106,9 +119,9 @@ func added(sum, count *uint32) *uint32 {
 func byID(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) }
 
 // anyBelow reports whether a service has fewer ready nodes than a floor.
-func anyBelow(s *v1.Status, floor func(*v1.ServiceStatus) uint32) bool {
+func anyBelow(s *v1.Status, least func(*v1.ServiceStatus) uint32) bool {
 	for _, row := range s.GetServices() {
-		if row.GetReady() < floor(row) {
+		if row.GetReady() < least(row) {
 			return true
 		}
 	}
