@@ -20,7 +20,7 @@ import (
 // reported one.
 var alike = map[protoreflect.Name][]protoreflect.Name{
 	"Node": {
-		"id", "instance", "labels", "generation", "agent_version", "register_time", "index", "assignment_index", "supersedes",
+		"id", "instance", "labels", "generation", "agent_version", "agent_capability", "register_time", "index", "assignment_index", "supersedes",
 		"process", "address", "second_agent", "renamed_to", "trust",
 	},
 	"NodeClaims":    {"region", "zone", "labels", "capacity", "mode"},
@@ -55,7 +55,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 			QueuedMessages: proto.Uint32(1), RetryTime: at, CheckFailed: true,
 		}},
 		Backoffs:   []*v1.Backoff{{Service: "imap", Failures: 1, LastFailureTime: at, Reason: why}},
-		Generation: 1, ReportedGeneration: 1, AgentVersion: "1", Index: 1, AssignmentIndex: 1,
+		Generation: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,
 		Ahead: &v1.SetVersion{Epoch: 1, Generation: 1}, HostFreeze: "work", Supersedes: &v1.SetVersion{}, Unconfirmed: true, LocalData: []string{"imap"},
 		Process: "p", Address: "::1", SecondAgent: &v1.SecondAgent{}, RenamedTo: "node-2", Trust: 1,
 	}
