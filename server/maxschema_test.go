@@ -35,10 +35,9 @@ func TestMaxSchemaHoldsTheSchemaBackAndCannotLowerIt(t *testing.T) {
 
 func TestAMemberWithMaxSchemaStopsWhenItLearnsOfANewerSchema(t *testing.T) {
 	g := startGroup(t, 1, nil)
-	first := g.leader().member.State().Cluster()
 	m := &testMember{name: "m2", dir: filepath.Join(t.TempDir(), "m2"), address: loopback.FreeAddress(t), raft: loopback.FreeAddress(t)}
 	g.add(m)
-	g.startAs(m, Config{MaxSchema: first.GetSchema() - 1})
+	g.startAs(m, Config{MaxSchema: fsm.Schema - 1})
 	if err := <-m.done; !errors.Is(err, raftnode.ErrMaxSchema) {
 		t.Errorf("got %v, want %v", err, raftnode.ErrMaxSchema)
 	}
