@@ -180,7 +180,10 @@ func (m *Machine) Snapshot() *Snapshot { return &Snapshot{state: m.State()} }
 // checks the whole snapshot first. After an error, the state is unchanged.
 func (m *Machine) Restore(r io.Reader) error {
 	l := &loader{limits: m.limits, seen: map[requestKey]*storev1.RequestRecord{}}
-	if err := l.read(r); err != nil {
+	if err := l.read(r); errors.Is(err, ErrSchema) {
+		// The error is an ErrSnapshot, but its text must not call the snapshot incomplete.
+		return fmt.Errorf("restore snapshot: %w; it needs a newer version of Roster%.0w", err, ErrSnapshot)
+	} else if err != nil {
 		return fmt.Errorf("restore snapshot: %w: %w", ErrSnapshot, err)
 	}
 	if err := m.replace(l); err != nil {

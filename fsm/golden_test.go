@@ -6,28 +6,19 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"flag"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	storev1 "roster/proto/roster/store/v1"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew; only before the schema is released")
-
-// golden is the path of a log, with the snapshot and the hash of the resulting
-// state. The files of a released schema never change, and every later build
-// must compute the same state from them. If this test fails for a released
-// schema, the change to the code is wrong.
+// golden is the path of a log of schema 1, with the snapshot and the hash of the resulting
+// state. The first release wrote these files, and they never change.
 const golden = "testdata/golden/schema1"
 
 func TestTheGoldenLogAndSnapshotGiveTheHashBesideThem(t *testing.T) {
-	if *update {
-		writeGolden(t, goldenLog(t))
-	}
 	raw, err := os.ReadFile(golden + ".hash")
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +31,7 @@ func TestTheGoldenLogAndSnapshotGiveTheHashBesideThem(t *testing.T) {
 		}
 	}
 	if got := hex.EncodeToString(applied.State().Hash()); got != want {
-		t.Errorf("the log gives %s, it gave %s", got, want)
+		t.Errorf("the log gives %s, it gave %s%s", got, want, stepsForARule)
 	}
 	snap, err := os.ReadFile(golden + ".snap")
 	if err != nil {
@@ -51,30 +42,7 @@ func TestTheGoldenLogAndSnapshotGiveTheHashBesideThem(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := hex.EncodeToString(restored.State().Hash()); got != want {
-		t.Errorf("the snapshot gives %s, it gave %s", got, want)
-	}
-}
-
-func writeGolden(t *testing.T, log []logEntry) {
-	t.Helper()
-	var raw []byte
-	m := New()
-	for _, l := range log {
-		raw = binary.AppendUvarint(binary.AppendUvarint(raw, l.index), uint64(len(l.entry)))
-		raw = append(raw, l.entry...)
-		if _, err := m.Apply(l.index, l.entry); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := os.MkdirAll(filepath.Dir(golden), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for suffix, content := range map[string][]byte{
-		".log": raw, ".snap": snapshotOf(t, m), ".hash": []byte(hex.EncodeToString(m.State().Hash()) + "\n"),
-	} {
-		if err := os.WriteFile(golden+suffix, content, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		t.Errorf("the snapshot gives %s, it gave %s%s", got, want, stepsForARule)
 	}
 }
 
@@ -106,11 +74,12 @@ func readLog(t testing.TB, path string) []logEntry {
 	}
 }
 
-// The golden log must contain every command, both successful and refused.
-func TestTheGoldenLogHoldsEveryCommand(t *testing.T) {
+// The fixtures of the next release are the logs of these tests, so one of them must have every
+// command.
+func TestALogOfTheTestsHasEveryCommand(t *testing.T) {
 	m := New()
 	done, refusals := map[string]bool{}, map[string]bool{}
-	for _, l := range readLog(t, golden+".log") {
+	for _, l := range goldenLog(t) {
 		results, err := m.Apply(l.index, l.entry)
 		if err != nil {
 			t.Fatal(err)
@@ -130,7 +99,7 @@ func TestTheGoldenLogHoldsEveryCommand(t *testing.T) {
 	fields := (&storev1.Command{}).ProtoReflect().Descriptor().Oneofs().ByName("command").Fields()
 	for i := range fields.Len() {
 		if name := string(fields.Get(i).Name()); !done[name] {
-			t.Errorf("%s is not in it", name)
+			t.Errorf("%s changes nothing in goldenLog; add it there", name)
 		}
 	}
 	if len(refusals) < 26 {

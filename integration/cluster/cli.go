@@ -47,9 +47,14 @@ func Run(t testing.TB, args ...string) Result {
 // RunWith does the same with additional variables in the environment.
 func RunWith(t testing.TB, env []string, args ...string) Result {
 	t.Helper()
+	return run(t, Binary(t), env, args)
+}
+
+func run(t testing.TB, program string, env, args []string) Result {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), cliBound)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, Binary(t), args...) //nolint:gosec // our own binary
+	cmd := exec.CommandContext(ctx, program, args...) //nolint:gosec // our own binary
 	cmd.Env = append(plainEnvironment(), env...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
@@ -97,7 +102,13 @@ func (c *Cluster) CLI(args ...string) Result {
 // JSON runs a command with `-o json` and decodes its output into the value into.
 func (c *Cluster) JSON(into any, args ...string) error {
 	c.t.Helper()
-	result := c.CLI(append(args, "-o", "json")...)
+	return c.JSONOf(Binary(c.t), into, args...)
+}
+
+// JSONOf is like JSON with another build of roster.
+func (c *Cluster) JSONOf(program string, into any, args ...string) error {
+	c.t.Helper()
+	result := run(c.t, program, c.environment(), append(args, "-o", "json"))
 	if err := json.Unmarshal([]byte(result.Stdout), into); err != nil {
 		return fmt.Errorf("%s: %w", result, err)
 	}

@@ -31,7 +31,8 @@ type Process struct {
 	cmd  *exec.Cmd
 	done chan struct{}
 	// under is put before the command line when the process starts the next time.
-	under []string
+	// flags are put after it.
+	under, flags []string
 }
 
 func newProcess(t testing.TB, name, dir string, argv ...string) *Process {
@@ -63,7 +64,7 @@ func (p *Process) Start() {
 		p.t.Fatal(err)
 	}
 	defer func() { _ = log.Close() }() // the child has its own
-	argv := slices.Concat(p.under, p.argv)
+	argv := slices.Concat(p.under, p.argv, p.flags)
 	cmd := exec.Command(argv[0], argv[1:]...) //nolint:gosec // our own binary
 	cmd.Stdout, cmd.Stderr = log, log
 	// The kernel shares the processors between sessions (see sched(7), autogroup), as
@@ -86,6 +87,19 @@ func (p *Process) Under(argv ...string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.under = argv
+}
+
+// Replace stops the process, and starts another program with the same arguments and these
+// further flags. The process must not run in a Place.
+func (p *Process) Replace(program string, flags ...string) {
+	p.t.Helper()
+	if p.Running() {
+		p.Stop()
+	}
+	p.mu.Lock()
+	p.argv[0], p.flags = program, flags
+	p.mu.Unlock()
+	p.Start()
 }
 
 // Signal sends a signal to the process, which must be running.

@@ -17,6 +17,7 @@ type Status struct {
 		Name     string `json:"name"`
 		Revision uint64 `json:"revision"`
 	} `json:"topology"`
+	Schema   int  `json:"schema"`
 	Settled  bool `json:"settled"`
 	Services map[string]struct {
 		Ready        int      `json:"ready"`

@@ -1,0 +1,183 @@
+//go:build freeze
+
+package fsm
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/frozen"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
+)
+
+// scripts/freeze.sh copies this file into the tree of a release, so that its test
+// runs last, and makes Machine.Apply call recordEntry. So every log that the release's own
+// tests apply becomes a fixture.
+
+// mostSteps is where a log is cut, since each step computes the hash of the whole state.
+const mostSteps = 300
+
+var recorded struct {
+	sync.Mutex
+	logs  map[*Machine]*frozen.Log
+	order []*frozen.Log
+	done  bool
+}
+
+func recordEntry(m *Machine, index uint64, entry []byte) {
+	recorded.Lock()
+	defer recorded.Unlock()
+	if recorded.logs == nil {
+		recorded.logs = map[*Machine]*frozen.Log{}
+	}
+	if index == 1 && m.limits.schema <= Schema && !recorded.done {
+		recorded.logs[m] = &frozen.Log{Limits: map[string]int{}}
+		for name, value := range m.limits.byName() {
+			if *value != *standardLimits.byName()[name] {
+				recorded.logs[m].Limits[name] = *value
+			}
+		}
+		recorded.order = append(recorded.order, recorded.logs[m])
+	}
+	if _, err := decodeEntry(entry); errors.Is(err, ErrSchema) {
+		delete(recorded.logs, m) // later versions read this entry
+	}
+	if log := recorded.logs[m]; log != nil && len(log.Steps) < mostSteps {
+		log.Steps = append(log.Steps, frozen.Step{Index: index, Entry: slices.Clone(entry)})
+	}
+}
+
+func TestWriteTheFrozenFixtures(t *testing.T) {
+	applyTopologyFiles(t)
+	applyRareCases(t)
+	recorded.Lock()
+	recorded.done, recorded.logs = true, nil
+	recorded.Unlock()
+
+	dir := os.Getenv("ROSTER_FREEZE_DIR")
+	fields, constants := frozen.StoredFields(func(protoreflect.FullName) bool { return false }), frozen.Constants(t, "..")
+	for name, value := range standardLimits.byName() {
+		constants["limits."+name] = fmt.Sprint(*value)
+	}
+	logs, varied := withoutPrefixes(recorded.order), map[string]bool{}
+	for _, log := range logs {
+		r := newReplayer(t, Schema, fields, log)
+		m := newMachine(r.limits)
+		for i := range log.Steps {
+			step, before := &log.Steps[i], snapshotOf(t, m)
+			step.Outcome = r.apply(m, step.Index, step.Entry)
+			if step.Outcome.Verdict == "changed" && len(log.Limits) == 0 && len(step.Entry) < 4<<10 {
+				step.Variants = variantsOf(r, before, *step, varied)
+			}
+		}
+	}
+	for _, err := range []error{
+		frozen.WriteLogs(dir, logs),
+		os.WriteFile(filepath.Join(dir, "fields.txt"), []byte(fields.String()), 0o644),
+		os.WriteFile(filepath.Join(dir, "constants.txt"), []byte(constants.String()), 0o644),
+	} {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// applyTopologyFiles applies every example of a good or a bad topology, without the checks
+// of Parse.
+func applyTopologyFiles(t *testing.T) {
+	for _, pattern := range []string{"topology/examples/*.yaml", "topology/testdata/*.yaml", "topology/testdata/bad/*.yaml"} {
+		paths, _ := filepath.Glob(pattern)
+		for _, path := range paths {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			read := &v1.Topology{}
+			if (&strictyaml.Schema{}).Read(path, text, read).Err() != nil {
+				continue
+			}
+			for _, pool := range read.GetPools() {
+				if i := slices.Index(pool.Services, "smtp"); i >= 0 {
+					pool.Services = slices.Replace(pool.Services, i, i+1, "smtp-inbound", "smtp-outbound")
+				}
+			}
+			initialised(t).do(&storev1.ApplyTopology{Topology: read})
+		}
+	}
+}
+
+// applyRareCases reaches the rules of Apply that the tests of the first release left out.
+func applyRareCases(t *testing.T) {
+	low := standardLimits
+	low.tokens, low.certificates, low.revocations = 2, 2, 2
+	b := initialisedWith(t, low)
+	one, two := &storev1.Authority{Certificate: []byte("1"), SealedKey: []byte("1")}, &storev1.Authority{Certificate: []byte("2"), SealedKey: []byte("2")}
+	for _, step := range []*storev1.Authorities{
+		{Authorities: []*storev1.Authority{one}}, {Authorities: []*storev1.Authority{one}}, {Authorities: []*storev1.Authority{one, two}},
+		{Authorities: []*storev1.Authority{one, two}, Issuer: 1}, {Authorities: []*storev1.Authority{two}},
+	} {
+		step.Index, step.Validity = b.m.State().Authorities().GetIndex(), durationpb.New(time.Hour)
+		b.mustDo(&storev1.PutAuthorities{Authorities: step})
+	}
+	for _, later := range []time.Duration{0, time.Hour, 6 * 24 * time.Hour, 2 * 24 * time.Hour, 40 * 24 * time.Hour} {
+		b.now = b.now.Add(later)
+		for _, n := range []byte{1, 1, 2, 3, 1} {
+			name, end := fmt.Sprint("agent/node-", n), timestamppb.New(b.now.Truncate(time.Hour).Add(time.Hour))
+			b.do(use(v1.TokenKind_TOKEN_KIND_AGENT, n, "node-1"))
+			b.do(tokenFor(v1.TokenKind_TOKEN_KIND_AGENT, n, 5))
+			b.do(&storev1.NoteCertificate{Certificate: &v1.ExpiringCertificate{Identity: name, ExpireTime: end, WarnTime: end}})
+			b.do(&storev1.RevokeCertificates{Party: name})
+		}
+	}
+
+	b = initialised(t)
+	b.nodes(2)
+	b.topology(withFloor(withFloor(unified("imap", "jmap"), "imap", 0), "jmap", 0))
+	b.serve("node-1", "imap", "jmap")
+	failed := b.reports("node-1", failing, "imap", "jmap")
+	failed.Reports[0].CheckFailed = true
+	b.mustDo(failed)
+	b.now = b.now.Add(time.Hour)
+	b.do(b.wave(stop("node-1", "jmap"), stop("node-1", "imap")))
+	b.do(b.wave(standIn("node-2", "imap"), start("node-2", "jmap")))
+	b.do(drainOf("node-2", time.Minute))
+	b.do(b.wave(drain("node-2", "imap"), drain("node-2", "jmap")))
+	b.do(b.wave(poolChange("node-2", "imap", "all", false)))
+	b.do(&storev1.DrainNode{Id: "node-2"})
+	b.do(enterSafeMode(3, true, "node-2"))
+	b.do(enterSafeMode(3, false, "node-2"))
+}
+
+// withoutPrefixes returns the logs that are not the beginning of another one, shortest first.
+func withoutPrefixes(all []*frozen.Log) (logs []frozen.Log) {
+	slices.SortStableFunc(all, func(a, b *frozen.Log) int { return cmp.Compare(len(b.Steps), len(a.Steps)) })
+	seen := map[string]bool{}
+	for _, log := range all {
+		hash, known := sha256.New(), false
+		fmt.Fprint(hash, log.Limits)
+		for _, step := range log.Steps {
+			fmt.Fprint(hash, step.Index, string(step.Entry))
+			sum := string(hash.Sum(nil))
+			known, seen[sum] = seen[sum], true
+		}
+		if !known {
+			logs = append(logs, *log)
+		}
+	}
+	slices.Reverse(logs)
+	return logs
+}

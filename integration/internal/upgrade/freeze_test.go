@@ -1,0 +1,131 @@
+//go:build freeze
+
+package upgrade
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"roster/integration/cluster"
+	"roster/integration/netns"
+	"roster/integration/stalwart/program"
+	"roster/internal/frozen"
+)
+
+const agentConfig = `node: mail-1
+dir: /var/lib/roster/agent
+members: [127.0.0.1:7401]
+region: eu
+zone: eu-1
+labels: {disk: ssd}
+probe_interval: 1s
+daemons:
+  - preset: dovecot
+    storage: files-1
+    services:
+      - {name: imap, endpoints: [{host: 127.0.0.1, port: 143, tls: starttls}]}
+      - {name: pop3, endpoints: [{host: 127.0.0.1, port: 110, tls: starttls}]}
+      - {name: managesieve, endpoints: [{host: 127.0.0.1, port: 4190, tls: starttls}]}
+  - driver: stalwart
+    storage: db-1
+    services:
+      - {name: jmap, endpoints: [{host: 127.0.0.1, port: 8080, tls: none}]}
+    stalwart:
+      program: /usr/bin/stalwart
+      config: /etc/roster/stalwart.toml
+      admin: admin
+      password_file: /etc/roster/stalwart-password
+      env: {FAKE_STORE: /var/lib/stalwart}
+  - driver: builtin
+    services:
+      - {name: lmtp, endpoints: [{host: 127.0.0.1, port: 2024, tls: none}]}
+  - name: files
+    driver: process
+    services:
+      - {name: files, endpoints: [{host: 127.0.0.1, port: 8001, tls: none}]}
+    process: {argv: [/usr/bin/python3, -m, http.server, --bind, 127.0.0.1, "8001"]}
+  - name: notes
+    driver: exec
+    services:
+      - {name: notes, endpoints: [{host: 127.0.0.1, port: 8002, tls: none}]}
+    exec:
+      start: [systemd-run, --collect, --unit, notes, /usr/bin/python3, -m, http.server, --bind, 127.0.0.1, "8002"]
+      stop: [systemctl, stop, notes]
+      status: [sh, -c, 'systemctl is-active --quiet notes || exit 3; systemctl show --value -p MainPID notes']
+`
+
+const hostTopology = `# Comments are stored too.
+name: %s
+pools:
+  - {name: all, services: [imap, jmap, lmtp, files, notes%s], count: 1}
+services:
+  - {name: files, drain_timeout: 1m}
+  - {name: notes, drain_timeout: 1m}
+policy: {drain_delay: 1h}
+`
+
+// scripts/freeze.sh runs this.
+func TestWriteTheFrozenHost(t *testing.T) {
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	roster, source := release(t)
+	h := boot(t, network, roster, source, map[string]string{
+		"/etc/roster/agent.yaml":        agentConfig,
+		"/etc/roster/stalwart.toml":     program.Stores{}.Config(1, "test-word"),
+		"/etc/roster/stalwart-password": "test-word",
+		"/first.yaml":                   fmt.Sprintf(hostTopology, "first", ", managesieve"),
+		"/second.yaml":                  fmt.Sprintf(hostTopology, "second", ""),
+	})
+	h.Run("chmod", "600", "/etc/roster/stalwart-password")
+	run := func(command string) { h.Run("sh", "-c", "roster "+command) }
+	for i, unit := range members {
+		place := fmt.Sprintf("--data /var/lib/roster/m%d --name m%[1]d --address 127.0.0.1:74%[2]d1 --raft-address 127.0.0.1:74%[2]d0", i+1, i)
+		if i == 0 {
+			run("init --cluster frozen --profile relaxed " + place)
+		} else {
+			run("join --member 127.0.0.1:7401 " + place)
+		}
+		systemctl(h, "start", unit)
+		untilStatus(t, h, unit+" has a vote", func(s *cluster.Status) bool { return len(s.Members) == i+1 && !s.Sentences.Include("MEMBER_SILENT") })
+	}
+	systemctl(h, "start", "roster-agent")
+	untilStatus(t, h, "the agent is up", func(s *cluster.Status) bool { return len(s.Nodes) == 1 })
+	run("topology apply --yes -f /first.yaml")
+	untilStatus(t, h, "every service is ready", func(s *cluster.Status) bool { return servesAll(s) && s.Ready()["managesieve"] == 1 })
+	// One member has a snapshot and later entries, the others only a log.
+	run("member snapshot m1")
+	run("node update mail-1 --capacity 200 --label rack=7")
+	run("topology apply --yes --allow-stop -f /second.yaml")
+	cluster.Until(t, bound, "managesieve drains", func() error {
+		return h.Command("grep", "-q", "managesieve", agentDir+"/daemons/dovecot/drains").Run()
+	})
+	run("freeze --scope service:pop3 --for 1h --reason 'a reason'")
+	cluster.Until(t, bound, "the agent has the freeze", func() error { return h.Command("grep", "-q", "pop3", agentDir+"/set").Run() })
+	systemctl(h, "stop", "roster-agent")
+	untilStatus(t, h, "the node is down", func(s *cluster.Status) bool { return s.Nodes[0].State == "down" })
+
+	run("member snapshot save /snapshot")
+	files := map[string]string{"snapshot.json": ask(t, h, "member snapshot inspect /snapshot")}
+	for name, command := range queries {
+		files[name] = ask(t, h, command)
+	}
+	systemctl(h, "stop", members...)
+	for name, command := range map[string]string{
+		"snapshot": "cat /snapshot", frozen.HostFile: "tar -cz -C / --exclude=output.log --exclude=lock etc/roster var/lib/roster",
+	} {
+		out, err := h.Command("sh", "-c", command).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		files[name] = string(out)
+	}
+	for name, content := range files {
+		if err := os.WriteFile(filepath.Join(os.Getenv("ROSTER_FREEZE_DIR"), name), []byte(content), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,148 @@
+package upgrade
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"roster/fsm"
+	"roster/integration/cluster"
+	"roster/integration/netns"
+	"roster/integration/require"
+	"roster/integration/stalwart/program"
+	"roster/integration/systemd"
+	"roster/internal/frozen"
+)
+
+// The frozen host runs three members without certificates, and an agent with every driver.
+// Its gate keeps pop3 closed, and managesieve drains.
+
+const agentDir = "/var/lib/roster/agent"
+
+var (
+	members = []string{"roster-server@m1", "roster-server@m2", "roster-server@m3"}
+	// served has the services of the host's set, with their ports.
+	served = map[string]string{"imap": "143", "jmap": "8080", "lmtp": "2024", "files": "8001", "notes": "8002"}
+	// queries are the commands whose answers the fixture has, by the names of their files.
+	queries = map[string]string{"events.json": "event list", "topology.json": "topology get", "history.json": "topology history"}
+)
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// boot boots a host with a program, the units of a source folder, and further files.
+func boot(t *testing.T, network *netns.Network, roster, source string, files map[string]string) *systemd.Host {
+	t.Helper()
+	stalwart, err := program.Find(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if stalwart.Real() {
+		t.Skip("the frozen host has no database for the real Stalwart")
+	}
+	unit := func(name string) string { return read(t, filepath.Join(source, "scripts/packages/units", name)) }
+	all := map[string]string{
+		"/usr/bin/roster":                            read(t, roster),
+		"/usr/bin/stalwart":                          read(t, stalwart.Path),
+		"/etc/sysusers.d/roster.conf":                "u roster -\n",
+		"/etc/systemd/system/roster-agent.service":   unit("roster-agent.service"),
+		"/etc/systemd/system/roster-gate.service":    unit("roster-gate.service"),
+		"/etc/systemd/system/roster-server@.service": strings.ReplaceAll(unit("roster-server.service"), "roster/member", "roster/%i"),
+	}
+	maps.Copy(all, files)
+	h := systemd.Boot(t, network.Host(), all, "roster-gate.service")
+	h.Run("systemd-sysusers")
+	h.Run("mkdir", "-p", "/var/lib/roster")
+	return h
+}
+
+func systemctl(h *systemd.Host, verb string, units ...string) {
+	h.Run(append([]string{"systemctl", verb}, units...)...)
+}
+
+// ask runs a command on the host until a leader answers.
+func ask(t *testing.T, h *systemd.Host, command string) (answer string) {
+	t.Helper()
+	cluster.Until(t, bound, "roster "+command, func() error {
+		out, err := h.Command("sh", "-c", "roster "+command+" -o json").Output()
+		answer = string(out)
+		return err
+	})
+	return answer
+}
+
+// untilStatus waits for a condition of the host's cluster.
+func untilStatus(t *testing.T, h *systemd.Host, what string, ok func(*cluster.Status) bool) {
+	t.Helper()
+	cluster.Until(t, bound, what, func() error {
+		var s cluster.Status
+		if err := json.Unmarshal([]byte(ask(t, h, "status")), &s); err != nil || ok(&s) {
+			return err
+		}
+		return fmt.Errorf("ready are %v: %s", s.Ready(), s.Sentences)
+	})
+}
+
+func servesAll(s *cluster.Status) bool {
+	for service := range served {
+		if s.Ready()[service] != 1 {
+			return false
+		}
+	}
+	return true
+}
+
+func TestThisBuildRunsOnWhatEachReleaseStored(t *testing.T) {
+	require.Long(t)
+	require.Systemd(t)
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	for i, dir := range frozen.Schemas(t, root) {
+		files := frozen.Host(t, dir, "")
+		files["/etc/roster/server.env"] = fmt.Sprintf("ROSTER_SERVER_FLAGS=--max-schema=%d\n", i+1)
+		h := boot(t, network, cluster.Binary(t), root, files)
+
+		// Both units become ready alone: the agent without a member, a member without a leader.
+		systemctl(h, "start", "roster-agent")
+		for service, port := range served {
+			cluster.Until(t, bound, service+" serves from the stored set", func() error {
+				return h.Command("bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/"+port).Run()
+			})
+		}
+		for _, name := range []string{"instance", "set", "daemons/dovecot/check"} {
+			if got := h.Run("cat", agentDir+"/"+name); got != strings.TrimSpace(files[agentDir+"/"+name]) {
+				t.Errorf("the agent changed its file %s to %q", name, got)
+			}
+		}
+		if rules := h.Run("nft", "list", "table", "inet", "roster_gate"); !strings.Contains(rules, "110") {
+			t.Errorf("the gate does not close pop3:\n%s", rules)
+		}
+		for _, member := range members {
+			systemctl(h, "start", member)
+		}
+		for name, command := range queries {
+			if err := frozen.Keeps(read(t, filepath.Join(dir, name)), ask(t, h, command)); err != nil {
+				t.Errorf("roster %s: %v", command, err)
+			}
+		}
+		untilStatus(t, h, "every service is ready", servesAll)
+
+		h.Run("rm", "/etc/roster/server.env")
+		for _, member := range members {
+			systemctl(h, "restart", member)
+		}
+		untilStatus(t, h, "the cluster has the newest schema", func(s *cluster.Status) bool { return s.Schema == fsm.Schema && servesAll(s) })
+	}
+}

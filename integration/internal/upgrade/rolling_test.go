@@ -1,0 +1,263 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"roster/fsm"
+	"roster/integration/cluster"
+	"roster/integration/loopback"
+	"roster/integration/require"
+	"roster/integration/session"
+	"roster/internal/frozen"
+)
+
+const topology = `name: %s
+pools:
+  - {name: mailbox, services: [imap], count: 2}
+  - {name: mx, services: [smtp-inbound], count: %d, shared: true}
+`
+
+// The command line in this test is always the released one.
+func TestTheReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
+	require.Long(t)
+	require.Daemons(t)
+	old, _ := release(t)
+	current, oldSchema := cluster.Binary(t), len(frozen.Schemas(t, root))
+	t.Setenv("ROSTER_BINARY", old)
+	c := cluster.New(t, cluster.Options{Validity: 24 * bound})
+	dir := loopback.Dir(t)
+	agents := c.StartAgents(bound, cluster.Mailhost(t, dir, "mail-1", "a", "a1"), cluster.Mailhost(t, dir, "mail-2", "a", "a2"))
+	c.CLI("topology", "apply", "--yes", "-f", c.File("first.yaml", fmt.Sprintf(topology, "first", 1))).OK(t)
+	c.Settled(bound, "first")
+	u := &upgrade{t: t, c: c, current: current}
+	daemons, imap := u.daemons(), session.Open(t, loopback.Host+":"+strconv.Itoa(agents[0].Node.Services[0].Port))
+	defer imap.End()
+	check := func(when string, schema int) {
+		t.Helper()
+		u.checkState(when, schema)
+		now := u.daemons()
+		maps.DeleteFunc(now, func(name string, _ int) bool { return daemons[name] == 0 })
+		if err := imap.Ping(); err != nil || !maps.Equal(now, daemons) {
+			t.Fatalf("%s: the daemons are %v, and were %v; the IMAP session: %v", when, now, daemons, err)
+		}
+	}
+
+	held := fmt.Sprint("--max-schema=", oldSchema)
+	u.whileWriting(func() {
+		u.replace(c.Members[0], current, held)
+		agents[1].Replace(current)
+		u.lead(c.Members[0])
+		u.lead(c.Members[1])
+	})
+	check("with one new member", oldSchema)
+	u.whileWriting(func() { u.replaceAll(c.Members[1:], current, held) })
+	check("with all members held back", oldSchema)
+	u.whileWriting(func() {
+		u.replaceAll(c.Members, old)
+		agents[1].Replace(old)
+	})
+	check("back on the release", oldSchema)
+
+	u.whileWriting(func() {
+		u.replaceAll(c.Members[:2], current)
+		agents[1].Replace(current)
+		u.lead(c.Members[2])
+		u.lead(c.Members[0])
+	})
+	check("with one old member", oldSchema)
+	u.whileWriting(func() { u.replace(c.Members[2], current) })
+	check("upgraded", fsm.Schema)
+	cluster.Until(t, bound, "the new agent's capability is recorded", func() error {
+		if nodes := u.nodes(); nodes[0].Capability != 0 || nodes[1].Capability == 0 {
+			return fmt.Errorf("the nodes are %+v", nodes)
+		}
+		return nil
+	})
+	// An old and a new agent both follow the upgraded members.
+	c.CLI("topology", "apply", "--yes", "-f", c.File("second.yaml", fmt.Sprintf(topology, "second", 2))).OK(t)
+	c.Settled(bound, "second")
+	check("after a change", fsm.Schema)
+
+	// There is no way back now, and trying it harms nothing.
+	m := c.Members[0]
+	for _, try := range [][]string{{current, held}, {old}} {
+		if m.Replace(try[0], try[1:]...); !m.Ended() || m.ExitCode() != 1 {
+			t.Fatalf("%v ended with %d:\n%s", try, m.ExitCode(), m.Output())
+		}
+	}
+	u.whileWriting(func() { u.replace(m, current) })
+	check("after two refused starts", fsm.Schema)
+	t.Logf("%d writes were acknowledged, and %d calls had to be repeated", u.written.Load(), u.repeated)
+}
+
+// upgrade is a cluster whose programs are replaced.
+type upgrade struct {
+	t       *testing.T
+	c       *cluster.Cluster
+	current string
+	// Write number n sets a label to n, and is repeated until it is acknowledged.
+	written  atomic.Int64
+	repeated int
+}
+
+func (u *upgrade) whileWriting(do func()) {
+	ctx, stop := context.WithCancel(u.t.Context())
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer stop()
+	writer.Go(func() {
+		for acknowledged := true; (ctx.Err() == nil || !acknowledged) && !u.t.Failed(); {
+			acknowledged = u.c.CLI("node", "update", "mail-1", "--label", fmt.Sprint("write=", u.written.Load()+1)).Code == 0
+			if acknowledged {
+				u.written.Add(1)
+			} else {
+				u.repeated++
+			}
+		}
+	})
+	do()
+}
+
+// progress waits until some more writes are acknowledged.
+func (u *upgrade) progress() {
+	u.t.Helper()
+	want := u.written.Load() + 3
+	cluster.Until(u.t, bound, "writes are acknowledged", func() error {
+		if u.written.Load() < want {
+			return fmt.Errorf("%d of %d", u.written.Load(), want)
+		}
+		return nil
+	})
+}
+
+// replace starts a member with another program, and waits until it has caught up.
+func (u *upgrade) replace(m *cluster.Member, program string, flags ...string) {
+	u.t.Helper()
+	m.Replace(program, flags...)
+	cluster.Until(u.t, bound, m.Name+" is back", func() error {
+		var list struct {
+			Members []struct{ Name, Version, State string }
+		}
+		if err := u.c.JSON(&list, "member", "list", "--member", m.Address); err != nil {
+			return err
+		}
+		for _, one := range list.Members {
+			if one.State != "up" || one.Name == m.Name && (one.Version == "released") == (program == u.current) {
+				return fmt.Errorf("%+v", one)
+			}
+		}
+		return nil
+	})
+	u.progress()
+}
+
+func (u *upgrade) replaceAll(members []*cluster.Member, program string, flags ...string) {
+	u.t.Helper()
+	for _, m := range members {
+		u.replace(m, program, flags...)
+	}
+}
+
+// lead makes a member the leader for some writes.
+func (u *upgrade) lead(m *cluster.Member) {
+	u.t.Helper()
+	cluster.Until(u.t, bound, m.Name+" leads", func() error {
+		if u.c.Leader(bound) == m {
+			if u.progress(); u.c.Leader(bound) == m {
+				return nil
+			}
+		}
+		return fmt.Errorf("after a transfer: %s", u.c.CLI("member", "transfer", m.Name))
+	})
+}
+
+type node struct {
+	ID         string
+	Labels     map[string]string
+	Capability int `json:"agent_capability"`
+	Reports    []struct {
+		Service string
+		PID     int
+	}
+}
+
+// nodes asks with this build, which knows all fields.
+func (u *upgrade) nodes() []node {
+	u.t.Helper()
+	var list struct{ Nodes []node }
+	if err := u.c.JSONOf(u.current, &list, "node", "list"); err != nil || len(list.Nodes) != 2 {
+		u.t.Fatalf("%+v, %v", list, err)
+	}
+	return list.Nodes
+}
+
+// daemons returns the process ids of the running daemons.
+func (u *upgrade) daemons() map[string]int {
+	pids := map[string]int{}
+	for _, n := range u.nodes() {
+		for _, r := range n.Reports {
+			if r.PID != 0 {
+				pids[n.ID+" "+r.Service] = r.PID
+			}
+		}
+	}
+	if len(pids) < 3 {
+		u.t.Fatalf("these daemons run: %v", pids)
+	}
+	return pids
+}
+
+// checkState checks that all members have the same state, with each write exactly once.
+func (u *upgrade) checkState(when string, schema int) {
+	u.t.Helper()
+	u.c.Until(bound, when+": status is OK", func(s *cluster.Status) error {
+		if s.State != "ok" {
+			return fmt.Errorf("%s: %s", s.State, s.Sentences)
+		}
+		return nil
+	})
+	file := filepath.Join(u.c.Dir, "snapshot")
+	cluster.Until(u.t, bound, when+": all members have the same state", func() error {
+		hashes := map[string]bool{}
+		for _, m := range u.c.Members {
+			var saved struct {
+				Schema int
+				Hash   string `json:"state_hash"`
+			}
+			// This build computes the hash, since the release would skip new fields.
+			u.c.CLI("member", "snapshot", "save", file, "--replace", "--stale", "--member", m.Address).OK(u.t)
+			if err := u.c.JSONOf(u.current, &saved, "member", "snapshot", "inspect", file); err != nil || saved.Schema != schema {
+				return fmt.Errorf("%s: %+v, %w", m.Name, saved, err)
+			}
+			hashes[saved.Hash] = true
+		}
+		if len(hashes) != 1 || hashes[""] {
+			return fmt.Errorf("the hashes are %v", hashes)
+		}
+		return nil
+	})
+	var list struct{ Events []cluster.Event }
+	if err := u.c.JSON(&list, "event", "list", "--limit", "100000"); err != nil {
+		u.t.Fatal(err)
+	}
+	var updates int64
+	for _, e := range list.Events {
+		if e.Kind == "node.updated" && e.Node == "mail-1" {
+			updates++
+		}
+		if slices.Contains([]string{"member.diverged", "assignment.drain", "assignment.stop"}, e.Kind) {
+			u.t.Errorf("%s: %+v", when, e)
+		}
+	}
+	if last := u.nodes()[0].Labels["write"]; updates != u.written.Load() || last != fmt.Sprint(updates) {
+		u.t.Fatalf("%s: %d writes were acknowledged, %d are stored, and the last one is %s", when, u.written.Load(), updates, last)
+	}
+}
