@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/floor"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -86,7 +85,7 @@ func (d *draft) cancelDrains(n *v1.Node, since time.Time) {
 	}
 	// To serve a stopped service again, its daemon may have to restart. If the restart would
 	// break a floor, the move is left to a later wave.
-	for _, r := range floor.Refuse(d.ready, d.nodes.get, d.floors, back) {
+	for _, r := range d.breakingFloors(back) {
 		back = slices.DeleteFunc(back, func(m *v1.Move) bool { return m.GetService() == r.Service })
 	}
 	d.moveNode(n, back)

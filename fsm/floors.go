@@ -140,3 +140,8 @@ func (d *draft) advanceFloors() map[string]*storev1.FloorInForce {
 	}
 	return floors
 }
+
+// breakingFloors returns the moves that a floor does not allow.
+func (d *draft) breakingFloors(moves []*v1.Move) []floor.Refusal {
+	return floor.RefuseUnder(d.rules(), d.ready, d.nodes.list(), d.nodes.get, d.floors, moves)
+}

@@ -7,7 +7,6 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/freeze"
 	"roster/fsm/record"
-	"roster/fsm/topology"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -88,9 +87,9 @@ func (d *draft) moveNode(before *v1.Node, moves []*v1.Move) bool {
 // at returns the time, the topology and the revision for the moves of the
 // current command.
 func (d *draft) at() effect.At {
-	return effect.At{Now: d.now(), Topology: d.effective, Revision: d.revision(), Kept: func(revision uint64) *v1.Topology {
+	return effect.At{Schema: d.rules(), Now: d.now(), Topology: d.effective, Revision: d.revision(), Kept: func(revision uint64) *v1.Topology {
 		if old := d.topologies.get(numberKey(revision)); old != nil {
-			return topology.Effective(old.GetTopology())
+			return d.withDefaults(old.GetTopology())
 		}
 		return nil
 	}}

@@ -78,7 +78,7 @@ func (d *draft) abort(reason *v1.Reason) *storev1.Result {
 	if old == nil {
 		return refused(codeFailedPrecondition, reasons.RevisionNotKept, "revision", reasons.Number(from))
 	}
-	effective, refusal := effectiveOf(old.GetTopology())
+	effective, refusal := d.effectiveOf(old.GetTopology())
 	if refusal != nil {
 		return refusal
 	}

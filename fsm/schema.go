@@ -5,12 +5,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/internal/schema"
+	"roster/fsm/topology"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// The schemas. docs/state.md says when a change needs one.
 const (
 	schema1 = 1
 	schema2 = 2
@@ -21,7 +22,16 @@ const (
 )
 
 // since reports whether the rules of a schema apply to the current command.
-func (d *draft) since(schema uint32) bool { return d.env.GetSchema() >= schema }
+func (d *draft) since(n uint32) bool { return d.env.GetSchema() >= n }
+
+// rules returns the schema of the current command, for the packages that Apply calls.
+func (d *draft) rules() schema.Number { return schema.Number(d.env.GetSchema()) }
+
+// withDefaults returns a topology with the defaults of the cluster's schema. They do not
+// follow the schema of a command, because a restored member must compute the same ones.
+func (c *core) withDefaults(t *v1.Topology) *v1.Topology {
+	return topology.EffectiveUnder(schema.Number(c.cluster.GetSchema()), t)
+}
 
 // SchemaOf returns the lowest schema that a member must read to apply a command.
 // A leader never writes a command with a newer schema than the cluster's,
@@ -44,9 +54,9 @@ func (s *State) RefuseNewerSchema(c *storev1.Command) *storev1.Result {
 }
 
 // MembersBelow returns the names of the members that keep the cluster below a schema.
-func (s *State) MembersBelow(schema uint32) (names []string) {
+func (s *State) MembersBelow(n uint32) (names []string) {
 	for _, m := range s.Members() {
-		if m.GetMaxSchema() < schema {
+		if m.GetMaxSchema() < n {
 			names = append(names, m.GetName())
 		}
 	}
@@ -86,5 +96,9 @@ func (d *draft) raiseSchema() {
 	}
 	d.cluster = proto.CloneOf(d.cluster)
 	d.cluster.Schema = reads
+	if effective := d.withDefaults(d.topology.GetTopology()); !proto.Equal(effective, d.effective) {
+		d.setTopology(d.topology, effective)
+		d.topologyChanged, d.planningIndex = true, d.index
+	}
 	d.emit(&v1.Event{Kind: EventClusterSchema, Message: reasons.OfEvent(EventClusterSchema, "schema", reasons.Number(reads))})
 }

@@ -33,14 +33,14 @@ func (d *draft) applyTopology(c *storev1.ApplyTopology) *storev1.Result {
 	if c.GetBasis() != 0 && c.GetBasis() != d.planningIndex {
 		return refused(codeAborted, reasons.StaleBasis)
 	}
-	if refusal := checkTopology(wanted, source, d.cluster.GetName()); refusal != nil {
+	if refusal := d.checkTopology(wanted, source); refusal != nil {
 		return refusal
 	}
 	if proto.Equal(d.topology.GetTopology(), wanted) && bytes.Equal(d.topology.GetSource(), source) {
 		d.allowBelowFloor(c)
 		return &storev1.Result{}
 	}
-	effective, refusal := effectiveOf(wanted)
+	effective, refusal := d.effectiveOf(wanted)
 	if refusal != nil {
 		return refusal
 	}
@@ -70,25 +70,25 @@ func (d *draft) nextRevision(t *v1.Topology, source []byte, rollbackOf uint64) *
 	}
 }
 
-func checkTopology(t *v1.Topology, source []byte, cluster string) *storev1.Result {
+func (d *draft) checkTopology(t *v1.Topology, source []byte) *storev1.Result {
 	switch {
 	case t == nil:
 		return invalid(errors.New("there is no topology in the command"))
 	case len(source) > maxSource || proto.Size(t) > maxSource:
 		return invalid(fmt.Errorf("the topology is larger than %d bytes; name nodes by label or by range", maxSource))
 	}
-	if err := recoverPanic(func() error { return topology.Validate(t) }); err != nil {
+	if err := recoverPanic(func() error { return topology.ValidateUnder(d.rules(), t) }); err != nil {
 		return stepRefusal(codeInvalidArgument, reasons.Invalid, err)
 	}
-	if err := recoverPanic(func() error { return topology.CheckCluster(t, cluster) }); err != nil {
+	if err := recoverPanic(func() error { return topology.CheckCluster(t, d.cluster.GetName()) }); err != nil {
 		return stepRefusal(codeInvalidArgument, reasons.WrongCluster, err)
 	}
 	return nil
 }
 
 // effectiveOf returns a topology with all defaults filled in.
-func effectiveOf(t *v1.Topology) (effective *v1.Topology, refusal *storev1.Result) {
-	if err := recoverPanic(func() error { effective = topology.Effective(t); return nil }); err != nil {
+func (d *draft) effectiveOf(t *v1.Topology) (effective *v1.Topology, refusal *storev1.Result) {
+	if err := recoverPanic(func() error { effective = d.withDefaults(t); return nil }); err != nil {
 		return nil, stepRefusal(codeInternal, reasons.Internal, err)
 	}
 	return effective, nil

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"roster/fsm/effect"
@@ -198,20 +197,9 @@ func (w *wave) keepFloors() {
 	}
 	type at struct{ node, service string }
 	broken := map[at]bool{}
-	for _, r := range floor.Refuse(w.draft.readyServers(), w.draft.nodes.get, w.draft.floors, w.moves) {
+	for _, r := range w.draft.breakingFloors(w.moves) {
 		broken[at{r.Node, r.Service}] = true
 		w.refuse(r.Node, r.Service, r.Reason)
 	}
 	w.moves = slices.DeleteFunc(w.moves, func(m *v1.Move) bool { return broken[at{m.GetNode(), m.GetService()}] })
-}
-
-// readyServers returns the ready counts that a wave must keep. Since schema 2, nodes that claim
-// one address count once.
-func (d *draft) readyServers() map[string]uint32 {
-	if !d.since(schema2) {
-		return d.ready
-	}
-	ready := maps.Clone(d.ready)
-	floor.FindShared(d.nodes.list()).CountOnce(ready, d.parts)
-	return ready
 }

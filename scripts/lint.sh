@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks the format, runs the linters of .golangci.yml, checks the proto files, and checks
-# that the generated code is up to date. It runs no tests.
+# that the generated code is up to date and the API of the release is kept. It runs no tests.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 buf() { go tool -modfile=tools.mod buf "$@"; }
@@ -12,10 +12,7 @@ if [ -n "$unformatted" ]; then
 fi
 go vet ./...
 buf lint
-tag=$(git describe --tags --abbrev=0 2>/dev/null || true)
-if [ -n "$tag" ]; then
-  buf breaking --against ".git#tag=$tag"
-fi
+scripts/compatible.sh
 
 fresh=$(mktemp -d)
 trap 'rm -rf "$fresh"' EXIT

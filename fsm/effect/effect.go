@@ -14,13 +14,16 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/internal/schema"
 	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
 
 // At is the time at which a move is made, and the topology in force then.
 type At struct {
-	Now time.Time
+	// Schema is the schema whose rules apply. 0: the newest.
+	Schema schema.Number
+	Now    time.Time
 	// The topology in force, with all defaults filled in.
 	Topology *v1.Topology
 	Revision uint64

@@ -8,9 +8,11 @@
 package floor
 
 import (
+	"maps"
 	"slices"
 
 	"roster/fsm/effect"
+	"roster/fsm/internal/schema"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -20,6 +22,16 @@ type Refusal struct {
 	Node    string
 	Service string
 	Reason  *v1.Reason
+}
+
+// RefuseUnder is like Refuse, with the rules of a schema. ready has the counts of Count. Since
+// schema 2, those of the nodes that claim one address count once.
+func RefuseUnder(rules schema.Number, ready map[string]uint32, nodes []*v1.Node, node func(id string) *v1.Node, floors map[string]*storev1.FloorInForce, moves []*v1.Move) []Refusal {
+	if rules.Since(schema.Second) {
+		ready = maps.Clone(ready)
+		FindShared(nodes).CountOnce(ready, PartsAmong(floors))
+	}
+	return Refuse(ready, node, floors, moves)
 }
 
 // Refuse returns the moves that would take a service below min(floor in force, ready

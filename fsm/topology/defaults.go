@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm/internal/schema"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -43,7 +44,11 @@ func KnownServices() []string {
 // a pool names, a complete policy, and stand_in and min of each pool. It adds no canary,
 // and keeps all values that are set. New service entries are appended in the order in which
 // the pools name the services.
-func Effective(t *v1.Topology) *v1.Topology {
+func Effective(t *v1.Topology) *v1.Topology { return EffectiveUnder(0, t) }
+
+// EffectiveUnder is like Effective, with the defaults of a schema. So far, all schemas have
+// the same ones.
+func EffectiveUnder(_ schema.Number, t *v1.Topology) *v1.Topology {
 	if t == nil {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm/internal/schema"
 	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/enum"
@@ -19,7 +20,11 @@ import (
 )
 
 // findings are the faults that this package's rules find.
-type findings struct{ strictyaml.Findings }
+type findings struct {
+	strictyaml.Findings
+	// rules is the schema whose rules apply. So far, all schemas have the same ones.
+	rules schema.Number
+}
 
 type path = strictyaml.Path
 

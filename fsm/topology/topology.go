@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/fsm/internal/schema"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -71,7 +72,7 @@ func parse(fileName string, src []byte) (*strictyaml.File, *v1.Topology, error) 
 		return nil, nil, err
 	}
 	expandServices(t, file.Root)
-	if err := file.Check(validate(t).Findings); err != nil {
+	if err := file.Check(validate(0, t).Findings); err != nil {
 		return nil, nil, err
 	}
 	return file, t, nil
@@ -79,7 +80,10 @@ func parse(fileName string, src []byte) (*strictyaml.File, *v1.Topology, error) 
 
 // Validate checks a topology message by the same rules as Parse. Its faults
 // have a path but no line.
-func Validate(t *v1.Topology) error { return validate(t).Err() }
+func Validate(t *v1.Topology) error { return ValidateUnder(0, t) }
+
+// ValidateUnder is like Validate, with the rules of a schema.
+func ValidateUnder(rules schema.Number, t *v1.Topology) error { return validate(rules, t).Err() }
 
 // CheckCluster returns an error if a topology names another cluster.
 func CheckCluster(t *v1.Topology, clusterName string) error {

@@ -3,6 +3,7 @@ package topology
 import (
 	"fmt"
 
+	"roster/fsm/internal/schema"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,8 +32,8 @@ const (
 
 // validate reports the faults of a topology. It does not look at existing
 // nodes.
-func validate(t *v1.Topology) findings {
-	var f findings
+func validate(rules schema.Number, t *v1.Topology) findings {
+	f := findings{rules: rules}
 	if t == nil {
 		f.Add(ruleNamed, nil, "there is no topology", "give one")
 		return f

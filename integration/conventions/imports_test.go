@@ -21,8 +21,8 @@ const root = "../.."
 // rules are the packages for one topology or one record. shared are the packages that
 // both the state machine and the planner use.
 var (
-	rules  = []string{"proto", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
-	shared = []string{"proto", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
+	rules  = []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
+	shared = []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
 // mayImport lists, for each folder, the folders that its packages may import.
@@ -32,7 +32,7 @@ var mayImport = []struct {
 }{
 	{"proto", []string{"proto"}},
 	{"fsm/solver", []string{}},
-	{"fsm/topology", []string{"proto", "fsm/solver", "fsm/topology"}},
+	{"fsm/topology", []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology"}},
 	{"fsm/location", []string{"proto", "fsm/location"}},
 	{"fsm/record", []string{"proto", "fsm/record"}},
 	{"fsm/canonical", []string{"fsm/canonical"}},
@@ -51,12 +51,13 @@ var mayImport = []struct {
 	{"agent", []string{"proto", "client", "agent"}},
 	{"server", []string{"proto", "fsm", "client", "server"}},
 	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd"}},
+	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},
 	{"integration/checker", []string{"integration/checker"}},
 	{"integration", []string{"proto", "fsm", "client", "agent", "server", "integration"}},
 }
 
-var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", "integration", "cmd", "docs", "testdata"}
+var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", "integration", "cmd", "internal", "docs", "testdata"}
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -224,7 +225,6 @@ func (u *upgrade) checkState(when string, schema int) {
 		}
 		return nil
 	})
-	file := filepath.Join(u.c.Dir, "snapshot")
 	cluster.Until(u.t, bound, when+": all members have the same state", func() error {
 		hashes := map[string]bool{}
 		for _, m := range u.c.Members {
@@ -232,9 +232,9 @@ func (u *upgrade) checkState(when string, schema int) {
 				Schema int
 				Hash   string `json:"state_hash"`
 			}
+			u.c.CLI("member", "snapshot", m.Name).OK(u.t)
 			// This build computes the hash, since the release would skip new fields.
-			u.c.CLI("member", "snapshot", "save", file, "--replace", "--stale", "--member", m.Address).OK(u.t)
-			if err := u.c.JSONOf(u.current, &saved, "member", "snapshot", "inspect", file); err != nil || saved.Schema != schema {
+			if err := u.c.JSONOf(u.current, &saved, "member", "snapshot", "inspect", newestSnapshot(m)); err != nil || saved.Schema != schema {
 				return fmt.Errorf("%s: %+v, %w", m.Name, saved, err)
 			}
 			hashes[saved.Hash] = true
@@ -260,4 +260,12 @@ func (u *upgrade) checkState(when string, schema int) {
 	if last := u.nodes()[0].Labels["write"]; updates != u.written.Load() || last != fmt.Sprint(updates) {
 		u.t.Fatalf("%s: %d writes were acknowledged, %d are stored, and the last one is %s", when, u.written.Load(), updates, last)
 	}
+}
+
+// newestSnapshot returns the file of a member's newest snapshot. The name of its folder ends
+// with the time.
+func newestSnapshot(m *cluster.Member) string {
+	files, _ := filepath.Glob(filepath.Join(m.Data, "snapshots", "*", "state.bin"))
+	written := func(file string) string { return file[strings.LastIndex(file, "-"):] }
+	return slices.MaxFunc(files, func(a, b string) int { return strings.Compare(written(a), written(b)) })
 }
