@@ -19,7 +19,7 @@ import (
 const DefaultDir = "/var/lib/roster/agent"
 
 const firstConfigHeading = `# This agent observes: it reports and changes nothing. To let it do more, list this host's
-# daemons here; docs/agent-config.md describes every key.
+# daemons here; docs/reference/agent-config.md describes every key.
 `
 
 // WriteFirstConfig writes a minimal config if path does not exist, and reports whether

@@ -17,7 +17,7 @@ import (
 
 // configFile describes the config file for proto/strictyaml.
 var configFile = &strictyaml.Schema{
-	Noun: "agent's config", Doc: "docs/agent-config.md",
+	Noun: "agent's config", Doc: "docs/reference/agent-config.md",
 	Begin:   "at least `node`, `dir` and `members`",
 	Shorten: "keep one agent's config in the file",
 	Parts: []strictyaml.Part{

@@ -65,7 +65,7 @@ func TestTheReferenceFileIsRead(t *testing.T) {
 }
 
 func TestTheExamplesOfTheDocsAreRead(t *testing.T) {
-	text, err := os.ReadFile("../docs/agent-config.md")
+	text, err := os.ReadFile("../docs/reference/agent-config.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestTheExamplesOfTheDocsAreRead(t *testing.T) {
 		if !strings.Contains(src, "\nmembers:") { // `roster agent join` stores them
 			src += "members: [127.0.0.1:7401]\n"
 		}
-		if _, err := parseConfig("docs/agent-config.md", []byte(src), nil); err != nil {
+		if _, err := parseConfig("docs/reference/agent-config.md", []byte(src), nil); err != nil {
 			t.Error(err)
 		}
 	}
@@ -117,15 +117,15 @@ func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {
 		{"misspelt driver", "driver: process", "driver: proces", 5, 13, "no driver", "did you mean process?"},
 		{"misspelt way to speak TLS", "port: 143", "port: 143, tls: startls", 8, 55, "T110", "did you mean starttls?"},
 		{"no list", "[127.0.0.1:7401]", "127.0.0.1:7401", 3, 10, "T104", "[127.0.0.1:7401]"},
-		{"no mapping where one is due", "{argv: [/usr/sbin/dovecot, -F]}", "dovecot", 9, 14, "T104", "docs/agent-config.md"},
-		{"a list for a value", "dir: data", "dir: [data]", 2, 6, "T104", "docs/agent-config.md"},
+		{"no mapping where one is due", "{argv: [/usr/sbin/dovecot, -F]}", "dovecot", 9, 14, "T104", "docs/reference/agent-config.md"},
+		{"a list for a value", "dir: data", "dir: [data]", 2, 6, "T104", "docs/reference/agent-config.md"},
 		{"a key twice", "dir: data", "node: mail-2", 2, 1, "T103", "one of them"},
 		{"no number", "port: 143", "port: imap", 8, 45, "T106", "whole number"},
 		{"no time", "dir: data", "dir: data\nprobe_interval: soon", 3, 17, "T108", "90s"},
 		{"a negative time", "dir: data", "dir: data\nprobe_interval: -1s", 3, 17, "T108", "never negative"},
 		{"second document", "dir: data", "dir: data\n---\nnode: mail-2", 3, 1, "T005", "one file"},
 		{"alias", "node: mail-1", "node: &n mail-1\nregion: *n", 1, 7, "T006", "write the value out"},
-		{"no mapping", good, "- imap\n", 1, 1, "T104", "docs/agent-config.md"},
+		{"no mapping", good, "- imap\n", 1, 1, "T104", "docs/reference/agent-config.md"},
 		{"broken YAML", "members: [127.0.0.1:7401]", "members: [127.0.0.1:7401", 4, 1, "T003", "comma"},
 		{"no node", "node: mail-1\n", "", 1, 1, "empty", "node-1"},
 		{"odd node", "node: mail-1", "node: mail 1", 1, 7, "character", "lower-case"},
@@ -161,7 +161,7 @@ func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {
 		{"never_stop misspelt", "dir: data", "dir: data\nnever_stop: [imaps]", 3, 14, "no service", "did you mean imap?"},
 		{"never_stop twice", "dir: data", "dir: data\nnever_stop: [imap, imap]", 3, 20, "twice", "one of them"},
 		{"never_stop is no list", "dir: data", "dir: data\nnever_stop: imap", 3, 13, "T104", "[imap]"},
-		{"freeze file is a list", "dir: data", "dir: data\nfreeze_file: [x]", 3, 14, "T104", "docs/agent-config.md"},
+		{"freeze file is a list", "dir: data", "dir: data\nfreeze_file: [x]", 3, 14, "T104", "docs/reference/agent-config.md"},
 		{"misspelt freeze file", "dir: data", "dir: data\nfreezefile: x", 3, 1, "T102", "write freeze_file"},
 		{"relative pid file", "{argv: [/usr/sbin/dovecot, -F]}", "{argv: [a], adopt: {pid_file: run/x.pid}}", 9, 44, "not an absolute path", "whole path"},
 		{"adopt of nothing", "{argv: [/usr/sbin/dovecot, -F]}", "{argv: [a], adopt: {}}", 9, 33, "names no file", "pid_file"},

@@ -12,7 +12,7 @@
 //
 // A call goes to the member that answered last. If that member cannot be reached, or
 // knows no leader, the client tries the others until the context ends. So every call
-// needs a deadline. See docs/api.md.
+// needs a deadline. See docs/reference/api.md.
 //
 // The package must not know the server: it never imports server or fsm.
 //

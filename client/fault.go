@@ -13,7 +13,7 @@ import (
 )
 
 // NoLeader is the reason in the error of a member that knows no leader. For the other
-// reasons, see docs/api.md.
+// reasons, see docs/reference/api.md.
 const NoLeader = "NO_LEADER"
 
 // ErrUnknownOutcome means that a write may or may not have been made.

@@ -19,12 +19,12 @@ const (
 this needs a schema: members of the release apply the same log, and must get the same state. Steps:
   1. Keep the released rule, default or limit for the released schemas.
   2. Use the new one only if d.since(schemaN). Packages that Apply calls get the schema as an argument.
-  3. Test both. See "Changing a rule of Apply" in docs/extending.md.`
+  3. Test both. See "Changing a rule of Apply" in docs/develop/extending.md.`
 	stepsForAField = `
 this needs a schema: members of the release would drop it, or have another hash. Steps:
   1. Add its name to the table in fsm/schema_additions.go, with the schema that is not released yet.
   2. If Apply sets it by itself, do that only if d.since(schemaN).
-  3. See "A new stored field" and "A new command" in docs/extending.md.`
+  3. See "A new stored field" and "A new command" in docs/develop/extending.md.`
 )
 
 func TestStoredMessagesChangeOnlyWithASchema(t *testing.T) {

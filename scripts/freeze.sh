@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Writes the fixtures of a released schema to testdata/schemaN, with the code of its release:
 # the commit that scripts/release-tree.sh names. It refuses to replace fixtures. It needs root and
-# the packages of `make setup`. docs/state.md describes the files.
+# the packages of `make setup`. docs/develop/state.md describes the files.
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 tree=$(mktemp -d)

@@ -1,6 +1,6 @@
 # An agent's config as it is packaged: it observes. It reports what really answers on
 # this host and touches nothing, until `roster node activate` hands the node over.
-# docs/agent-config.md lists every key.
+# docs/reference/agent-config.md lists every key.
 mode: observe
 
 node: mail-1

@@ -8,5 +8,5 @@ import (
 )
 
 func TestCLIReferenceIsFresh(t *testing.T) {
-	golden.Compare(t, "../../docs/cli.md", string(clidoc.Markdown(newRoot(newShell()))))
+	golden.Compare(t, "../../docs/reference/cli.md", string(clidoc.Markdown(newRoot(newShell()))))
 }

@@ -34,7 +34,7 @@ member stores them and tells the others.
 
 When all members run a new version, the cluster moves to that version's schema, and older
 versions can no longer run. To try a new version first, start it with --max-schema and the
-cluster's present schema. See docs/upgrades.md.`,
+cluster's present schema. See docs/operate/upgrades.md.`,
 		Example: `  roster server --data /var/lib/roster/member
   roster server --data /var/lib/roster/member --ca ca.pem --cert member-m1.pem --key member-m1-key.pem`,
 	}

@@ -24,7 +24,7 @@
 // questions. Package solver does the arithmetic of stage 2. In all files, i is the number of a
 // node and k the number of a pool.
 //
-// docs/extending.md says how to add a rule, or a field of a node that a rule reads.
+// docs/develop/extending.md says how to add a rule, or a field of a node that a rule reads.
 //
 // Other packages rely on a property of the costs. A move towards the target lowers the
 // cost of the target by at least as much as the cost of any other choice, and no two

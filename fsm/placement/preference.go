@@ -30,7 +30,7 @@ type preference struct {
 }
 
 // preferences has the rules in order, the most important one first. A new rule needs one
-// entry here, and its text in package reasons. docs/placement.md lists the rules. If
+// entry here, and its text in package reasons. docs/concepts/placement.md lists the rules. If
 // the bits of all rules do not fit, arrange panics: make solver.Cost longer.
 //
 // A rollout must not make another choice cheaper than its own target. So a rule may only

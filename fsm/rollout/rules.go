@@ -5,7 +5,7 @@ import v1 "roster/proto/roster/v1"
 // conditions decide whether a change is safe. Operators see only the reason of the first
 // refusal. So put a condition that usually ends by itself after belowFloor.
 //
-// docs/extending.md says how to add one.
+// docs/develop/extending.md says how to add one.
 var conditions = []func(*wave) rule[change]{
 	lastWave,
 	stateless(notHeard),

@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write the golden files anew")
 
 const (
 	badFolder = "testdata/bad"
-	reference = "../../docs/topology.md"
+	reference = "../../docs/reference/topology.md"
 	// clusterName is the name of the cluster for which the faulty files are
 	// read.
 	clusterName = "example-mail"
@@ -104,10 +104,10 @@ var ruleID = regexp.MustCompile(`^[TN][0-9]{3}$`)
 
 func isRule(text string) bool { return ruleID.MatchString(text) }
 
-// documentedRules reads the ids from the tables of docs/file-rules.md.
+// documentedRules reads the ids from the tables of docs/reference/file-rules.md.
 func documentedRules(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/file-rules.md")
+	text, err := os.ReadFile("../../docs/reference/file-rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 const defaultCapacity = 100
 
 var nodesFile = &strictyaml.Schema{
-	Noun: "list of nodes", Doc: "docs/topology.md",
+	Noun: "list of nodes", Doc: "docs/reference/topology.md",
 	Begin:   "at least one node, as `- {id: node-1, region: a}`",
 	Shorten: "write nodes that differ in their ids alone as one, as `id: node-[1-400]`",
 	Parts: []strictyaml.Part{

@@ -26,7 +26,7 @@ import (
 
 // topologyFile describes the topology file for proto/strictyaml.
 var topologyFile = &strictyaml.Schema{
-	Noun: "topology", Doc: "docs/topology.md",
+	Noun: "topology", Doc: "docs/reference/topology.md",
 	Begin:   "at least a name and one pool",
 	Shorten: "name nodes by label or by range, as node-[1-400]",
 	Parts: []strictyaml.Part{

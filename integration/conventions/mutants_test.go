@@ -21,9 +21,9 @@ func TestEachMutantBelongsToARuleAndEachRuleHasItsMutants(t *testing.T) {
 	for _, file := range files {
 		named[strings.TrimSuffix(filepath.Base(file), ".patch")] = 0
 	}
-	_, tables, found := strings.Cut(page(t, "docs/proof.md"), "\n## Mutants\n")
+	_, tables, found := strings.Cut(page(t, "docs/develop/testing.md"), "\n## Mutants\n")
 	if !found {
-		t.Fatal("docs/proof.md says nothing of mutants")
+		t.Fatal("docs/develop/testing.md says nothing of mutants")
 	}
 	pattern := regexp.MustCompile("`([a-z0-9]+-[a-z0-9*-]+)`")
 	for _, row := range strings.Split(tables, "\n") {
@@ -51,7 +51,7 @@ func TestEachMutantBelongsToARuleAndEachRuleHasItsMutants(t *testing.T) {
 	}
 	for name, rows := range named {
 		if rows == 0 {
-			t.Errorf("mutant %s is in no table of docs/proof.md", name)
+			t.Errorf("mutant %s is in no table of docs/develop/testing.md", name)
 		}
 	}
 }

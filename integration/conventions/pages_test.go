@@ -37,10 +37,10 @@ func testsOf(t *testing.T) map[string]bool {
 	return all
 }
 
-// docs/failures.md names a test for each fact. If that test was renamed or deleted,
+// docs/troubleshoot/failures.md names a test for each fact. If that test was renamed or deleted,
 // nothing proves the fact any more.
 func TestEachFactAboutFailuresNamesAnExistingTest(t *testing.T) {
-	text := page(t, "docs/failures.md")
+	text := page(t, "docs/troubleshoot/failures.md")
 	tests := testsOf(t)
 	named := regexp.MustCompile("`([a-z/]+)` `(Test[A-Za-z0-9]+)`").FindAllStringSubmatch(text, -1)
 	for _, m := range named {
@@ -56,9 +56,9 @@ func TestEachFactAboutFailuresNamesAnExistingTest(t *testing.T) {
 			t.Errorf("no test shows: %s", row)
 		}
 	}
-	for _, m := range regexp.MustCompile("`(Test[A-Za-z0-9]+)` in\n?\\[([a-z/]+)\\]").FindAllStringSubmatch(page(t, "docs/adopting.md"), -1) {
+	for _, m := range regexp.MustCompile("`(Test[A-Za-z0-9]+)` in\n?\\[([a-z/]+)\\]").FindAllStringSubmatch(page(t, "docs/start/adopting.md"), -1) {
 		if !tests[m[2]+" "+m[1]] {
-			t.Errorf("docs/adopting.md: there is no test %s in %s", m[1], m[2])
+			t.Errorf("docs/start/adopting.md: there is no test %s in %s", m[1], m[2])
 		}
 	}
 }
@@ -69,7 +69,7 @@ func TestEachLinkOfAPageLeadsSomewhere(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("%d pages, %v", len(pages), err)
 	}
-	presets, err := filepath.Glob(filepath.Join(root, "docs", "presets", "*.md"))
+	presets, err := filepath.Glob(filepath.Join(root, "docs", "*", "*.md"))
 	if err != nil || len(presets) == 0 {
 		t.Fatalf("%d presets, %v", len(presets), err)
 	}

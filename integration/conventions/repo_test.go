@@ -43,7 +43,7 @@ func TestEachDirectDependencyHasItsReason(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reasons, err := os.ReadFile(filepath.Join(root, "docs", "dependencies.md"))
+	reasons, err := os.ReadFile(filepath.Join(root, "docs", "develop", "dependencies.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func TestEachDirectDependencyHasItsReason(t *testing.T) {
 			continue
 		}
 		if !strings.Contains(string(reasons), fields[0]) {
-			t.Errorf("docs/dependencies.md gives no reason for %s", fields[0])
+			t.Errorf("docs/develop/dependencies.md gives no reason for %s", fields[0])
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 	_ "roster/proto/roster/v1"
 )
 
-// retired are the words that had several meanings, or none, before docs/nouns.md
+// retired are the words that had several meanings, or none, before docs/reference/terms.md
 // defined the terms. Only whole words count, so "threshold" is allowed.
 var retired = []string{
 	"hold", "holds", "holding", "loan", "loans", "loaned", "borrow", "borrowed", "borrows", "lend", "lent",
@@ -41,7 +41,7 @@ func TestNoNameOfTheAPIOrOfAFileIsARetiredTerm(t *testing.T) {
 	eachDescriptor(t, func(d protoreflect.Descriptor) {
 		names++
 		if usesRetired(string(d.Name())) {
-			t.Errorf("%s uses a retired term: see docs/nouns.md", d.FullName())
+			t.Errorf("%s uses a retired term: see docs/reference/terms.md", d.FullName())
 		}
 	})
 	if names < 1000 {
@@ -50,15 +50,15 @@ func TestNoNameOfTheAPIOrOfAFileIsARetiredTerm(t *testing.T) {
 }
 
 func TestNoCommandOrFlagIsARetiredTerm(t *testing.T) {
-	reference := page(t, "docs/cli.md") // generated from the program itself
+	reference := page(t, "docs/reference/cli.md") // generated from the program itself
 	commands := regexp.MustCompile("(?m)^## roster (.+)$").FindAllStringSubmatch(reference, -1)
 	flags := regexp.MustCompile("(?m)^\\| `(?:-., )?--([a-z-]+)").FindAllStringSubmatch(reference, -1)
 	if len(commands) < 50 || len(flags) < 100 {
-		t.Fatalf("docs/cli.md has %d commands and %d flags", len(commands), len(flags))
+		t.Fatalf("docs/reference/cli.md has %d commands and %d flags", len(commands), len(flags))
 	}
 	for _, m := range append(commands, flags...) {
 		if usesRetired(m[1]) {
-			t.Errorf("%q uses a retired term: see docs/nouns.md", m[1])
+			t.Errorf("%q uses a retired term: see docs/reference/terms.md", m[1])
 		}
 	}
 }

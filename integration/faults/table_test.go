@@ -49,7 +49,7 @@ func (r *row) write(t *testing.T) {
 }
 
 // printTable prints the rows of all scenarios that ran, in the format of
-// docs/failures.md.
+// docs/troubleshoot/failures.md.
 func printTable(dir string) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.json"))
 	if err != nil || len(files) == 0 {

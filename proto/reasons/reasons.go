@@ -3,7 +3,7 @@
 // no code makes a decision based on a sentence.
 //
 // Each part of Roster has a catalog file here, with a constant for each code
-// and a template for its text. docs/reasons.md lists all codes. A test writes
+// and a template for its text. docs/reference/reasons.md lists all codes. A test writes
 // that file.
 //
 // A text is one clause. It begins with a lower-case letter or a name, and has

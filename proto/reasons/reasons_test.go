@@ -19,10 +19,10 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-var update = flag.Bool("update", false, "write docs/reasons.md")
+var update = flag.Bool("update", false, "write docs/reference/reasons.md")
 
 // page lists all codes with example texts, so that people can check the English.
-const page = "../../docs/reasons.md"
+const page = "../../docs/reference/reasons.md"
 
 // samples has example values for arguments: for all codes, or for a single
 // code. All other arguments are `1`.
@@ -60,7 +60,7 @@ func TestThePageListsEveryCode(t *testing.T) {
 	}
 	have, err := os.ReadFile(page)
 	if err != nil || string(have) != want {
-		t.Errorf("docs/reasons.md is not what the catalogs say (%v): go test ./proto/reasons -update", err)
+		t.Errorf("docs/reference/reasons.md is not what the catalogs say (%v): go test ./proto/reasons -update", err)
 	}
 }
 

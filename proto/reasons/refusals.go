@@ -1,6 +1,6 @@
 package reasons
 
-// Reasons to refuse a command. Callers get the code with the error. docs/api.md
+// Reasons to refuse a command. Callers get the code with the error. docs/reference/api.md
 // says what to do about each code.
 const (
 	Invalid              = "INVALID"

@@ -81,8 +81,8 @@ const (
 const inLeft = `{{with .left}} (in {{.}}){{end}}`
 
 var statusTexts = map[string]string{
-	CertificateEnds:  "the certificate of {{.identity}} expires at {{.until}}{{with .left}}, in {{.}}{{end}}; {{if .renews}}it should have renewed itself, and the log of its host says why it did not{{else}}renew it before, as docs/trust.md says{{end}}",
-	CertificateEnded: "the certificate of {{.identity}} expired at {{.until}}; {{if .renews}}let it join again with a new token of `roster token create`{{else}}issue a new one, as docs/trust.md says{{end}}",
+	CertificateEnds:  "the certificate of {{.identity}} expires at {{.until}}{{with .left}}, in {{.}}{{end}}; {{if .renews}}it should have renewed itself, and the log of its host says why it did not{{else}}renew it before, as docs/operate/security.md says{{end}}",
+	CertificateEnded: "the certificate of {{.identity}} expired at {{.until}}; {{if .renews}}let it join again with a new token of `roster token create`{{else}}issue a new one, as docs/operate/security.md says{{end}}",
 
 	MemberVersions: `members run different versions{{with .details}}: {{join . "; "}}{{end}}`,
 	AgentVersions:  `agents run another version than members{{with .details}}: {{join . "; "}}{{end}}`,

@@ -84,7 +84,7 @@ var whatIfTexts = map[string]string{
 	ServiceEnds:          `{{.service}} ends, because no pool has it any more`,
 
 	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} runs whenever the daemon does; ` +
-		`docs/placement.md has the network rule that makes other nodes send it`,
+		`docs/concepts/placement.md has the network rule that makes other nodes send it`,
 	AlwaysOnNeedsFloor: `{{.service}} delivers the mail for mailboxes too, so its floor cannot be 0 while {{nodes . "runs" "run"}} it; fix: set its floor to at least 1`,
 	AlwaysOnNeedsPool:  `{{.service}} delivers the mail for mailboxes too, so {{nodes . "needs" "need"}} it as long as anything is served there; fix: add it to a pool`,
 

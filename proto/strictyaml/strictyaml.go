@@ -24,7 +24,7 @@ import (
 type Schema struct {
 	// Noun is the name of the file's content, such as `topology`.
 	Noun string
-	// Doc is the page that lists the keys, such as `docs/topology.md`.
+	// Doc is the page that lists the keys, such as `docs/reference/topology.md`.
 	Doc string
 	// Begin says what an empty file needs, such as `at least a name`.
 	Begin string

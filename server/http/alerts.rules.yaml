@@ -1,5 +1,5 @@
 # Alerts on what a member shows at /metrics. Their names are the first words of
-# `roster status`; docs/3am.md says of each what to do. Scrape every member:
+# `roster status`; docs/troubleshoot/emergency.md says of each what to do. Scrape every member:
 # one that is alone sees less than the others, so most rules take the best.
 # The label `state` is the least that the first word of status says meanwhile.
 #

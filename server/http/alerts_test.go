@@ -83,7 +83,7 @@ func TestEveryAlertIsOnASeriesThatThereIsAndInAWordOfStatus(t *testing.T) {
 // An operator who gets an alert searches the page for its name, or for the first word
 // of the status.
 func TestEveryAlertAndEveryWordOfStatusHasItsSectionOfThePageForTheNight(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "3am.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "troubleshoot", "emergency.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestEveryAlertAndEveryWordOfStatusHasItsSectionOfThePageForTheNight(t *test
 		t.Helper()
 		_, rest, found := strings.Cut(string(page), "# "+name+"\n")
 		if text, _, _ := strings.Cut(rest, "\n#"); !found || strings.TrimSpace(text) == "" {
-			t.Errorf("docs/3am.md has no section %q, or nothing in it", name)
+			t.Errorf("docs/troubleshoot/emergency.md has no section %q, or nothing in it", name)
 		}
 	}
 	for _, rule := range file.Groups[0].Rules {
@@ -106,7 +106,7 @@ func TestEveryAlertAndEveryWordOfStatusHasItsSectionOfThePageForTheNight(t *test
 			section(reasons.State(state))
 		}
 	}
-	if !strings.Contains(string(alertRules), "docs/3am.md") {
+	if !strings.Contains(string(alertRules), "docs/troubleshoot/emergency.md") {
 		t.Error("the rules do not say where their alerts are explained")
 	}
 }

@@ -23,7 +23,7 @@ import (
 type problemBody struct {
 	// Code is gRPC's code in lower case, for example `not_found`.
 	Code string `json:"code"`
-	// Reason is the same machine-readable code as on the gRPC port. See docs/api.md.
+	// Reason is the same machine-readable code as on the gRPC port. See docs/reference/api.md.
 	Reason string `json:"reason"`
 	// Message is a sentence that says what is wrong and how to fix it.
 	Message string `json:"message"`

@@ -12,7 +12,7 @@ import (
 // TestTheAPIsPageHasEveryReasonWord reads the words from the source files that
 // declare them, also from that of the state machine.
 func TestTheAPIsPageHasEveryReasonWord(t *testing.T) {
-	page, err := os.ReadFile("../../docs/api.md")
+	page, err := os.ReadFile("../../docs/reference/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func TestTheAPIsPageHasEveryReasonWord(t *testing.T) {
 			if lit, ok := spec.Values[0].(*ast.BasicLit); ok && lit.Kind == token.STRING {
 				words++
 				if word := strings.Trim(lit.Value, `"`); !strings.Contains(string(page), "`"+word+"`") {
-					t.Errorf("docs/api.md does not explain %s (%s)", word, path)
+					t.Errorf("docs/reference/api.md does not explain %s (%s)", word, path)
 				}
 			}
 			return true

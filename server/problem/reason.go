@@ -3,7 +3,7 @@ package problem
 import "roster/client"
 
 // Reason is a machine-readable error code. Reasons are part of the API: new reasons may
-// be added, but existing reasons never change. docs/api.md lists them.
+// be added, but existing reasons never change. docs/reference/api.md lists them.
 type Reason string
 
 // These are the reasons for errors outside the state machine. Package fsm returns further

@@ -23,7 +23,7 @@ func Markdown(root *cobra.Command) []byte {
 
 	var out strings.Builder
 	fmt.Fprintf(&out, "# Command line\n\n")
-	fmt.Fprintf(&out, "[Terms](nouns.md) explains words such as *slot* and *floor*. To update this page, run `go test ./cmd/roster -run CLIReference -update`.\n\n")
+	fmt.Fprintf(&out, "[Terms](terms.md) explains words such as *slot* and *floor*. To update this page, run `go test ./cmd/roster -run CLIReference -update`.\n\n")
 	prose(&out, root.Long)
 	out.WriteString("| command | what it does |\n|---|---|\n")
 	walk(root, func(cmd *cobra.Command) {

@@ -14,7 +14,7 @@ import (
 // The examples in the documentation must run with `roster dev -f` without a
 // change.
 func TestTheTopologiesInTheDocumentsAreFilledOnTheNodesOfDev(t *testing.T) {
-	for _, file := range []string{"README.md", "docs/topology.md"} {
+	for _, file := range []string{"README.md", "docs/reference/topology.md"} {
 		text, err := os.ReadFile("../../../" + file)
 		if err != nil {
 			t.Fatal(err)

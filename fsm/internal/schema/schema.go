@@ -5,7 +5,7 @@ package schema
 // Number is a schema.
 type Number uint32
 
-// The schemas. docs/state.md says when a change needs one.
+// The schemas. docs/develop/state.md says when a change needs one.
 const (
 	First  Number = 1
 	Second Number = 2

@@ -509,7 +509,7 @@ type ListAssignmentsRequest struct {
 	// Only this service. Empty: all services.
 	Service string `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
 	// The maximum number of entries in one answer. 0: as many as fit. See
-	// docs/api.md.
+	// docs/reference/api.md.
 	PageSize int32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// The next_page_token of the previous answer. Empty: the first page.
 	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`

@@ -197,7 +197,7 @@ type ListEventsRequest struct {
 	// Only events whose kind begins with this text. Empty: all kinds.
 	Kind string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The maximum number of entries in one answer. 0: as many as fit. See
-	// docs/api.md.
+	// docs/reference/api.md.
 	PageSize int32 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// The next_page_token of the previous answer. Empty: the first page.
 	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`

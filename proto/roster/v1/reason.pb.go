@@ -27,7 +27,7 @@ const (
 // text.
 type Reason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Upper-case words such as `NODE_DOWN`. docs/reasons.md lists them.
+	// Upper-case words such as `NODE_DOWN`. docs/reference/reasons.md lists them.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	// The values that belong to the code, by name. Lists are separated by commas.
 	Args map[string]string `protobuf:"bytes,2,rep,name=args,proto3" json:"args,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
