@@ -26,6 +26,9 @@ func (a *Agent) newCredentials() (credentials.TransportCredentials, error) {
 	if who.Role != identity.Agent || who.Name != a.cfg.Node {
 		return nil, fmt.Errorf("certificate %s is for %s, this is the agent of node %s: issue one with role agent and that name", a.cfg.TLS.Cert, who.URI(), a.cfg.Node)
 	}
+	for _, path := range identity.Exposed(a.cfg.TLS.Key) {
+		a.log.Warn("everybody on this host can read or change a secret key; fix: chmod 600 "+path, "file", path)
+	}
 	config, err := a.clientTLS()
 	if err != nil {
 		return nil, err

@@ -33,6 +33,19 @@ func ReadPlace(path string) (Place, error) {
 	return Place{Node: place.Node, Dir: place.Dir}, nil
 }
 
+// Check returns an error if Store could not write to the data folder. It also returns the
+// id of the cluster that the folder belongs to, or "". It changes nothing.
+func (p Place) Check() (clusterID string, err error) {
+	if err := identity.In(p.Dir).CheckReplace(); err != nil {
+		return "", err
+	}
+	m, err := readCache(filepath.Join(p.Dir, cacheFile))
+	if err != nil && !errors.Is(err, errCacheDamaged) {
+		return "", err
+	}
+	return m.welcome.GetClusterId(), nil
+}
+
 // Store writes the certificate and the members' addresses to the data folder. If the
 // agent has joined before, Store keeps its cached set.
 func (p Place) Store(joined *client.Joined) error {

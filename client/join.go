@@ -24,6 +24,16 @@ type Joined struct {
 // name. The hosts are in a member's certificate, for other programs. config needs no TLS.
 // If it names no members, the token's are used.
 func Join(ctx context.Context, config Config, token identity.Token, name string, hosts ...string) (*Joined, error) {
+	return join(ctx, config, token, &v1.JoinRequest{Name: name, Hosts: hosts})
+}
+
+// JoinAsMember is like Join for a member. If the cluster would not add this member, it
+// refuses the request and does not use the token.
+func JoinAsMember(ctx context.Context, config Config, token identity.Token, member *v1.JoiningMember, hosts ...string) (*Joined, error) {
+	return join(ctx, config, token, &v1.JoinRequest{Name: member.GetRecord().GetName(), Hosts: hosts, Member: member})
+}
+
+func join(ctx context.Context, config Config, token identity.Token, request *v1.JoinRequest) (*Joined, error) {
 	key, public, err := identity.NewKey()
 	if err != nil {
 		return nil, err
@@ -41,7 +51,7 @@ func Join(ctx context.Context, config Config, token identity.Token, name string,
 	if token.Role == identity.Member {
 		kind = v1.TokenKind_TOKEN_KIND_MEMBER
 	}
-	request := &v1.JoinRequest{RequestId: c.RequestID(), Secret: token.Secret, Kind: kind, Name: name, PublicKey: public, Hosts: hosts}
+	request.RequestId, request.Secret, request.Kind, request.PublicKey = c.RequestID(), token.Secret, kind, public
 	for {
 		response, err := v1.NewCertificateServiceClient(c).Join(ctx, request)
 		if err == nil {

@@ -28,7 +28,7 @@ type Renewal struct {
 	Files identity.Files
 	// Ask gets a certificate for a public key in PKIX form.
 	Ask func(ctx context.Context, publicKey []byte) (*v1.Certificate, error)
-	// Renewed is called after each renewal.
+	// Renewed is called after each renewal, and when Run finds other authorities in the files.
 	Renewed func()
 	Logger  *slog.Logger
 
@@ -62,7 +62,12 @@ func (r *Renewal) Trust(hash uint32) {
 
 // Run renews the certificate until ctx ends.
 func (r *Renewal) Run(ctx context.Context) {
+	announced := r.Files.TrustHash()
 	for failures := 0; ctx.Err() == nil; {
+		if now := r.Files.TrustHash(); now != 0 && now != announced {
+			announced = now // another program, such as `roster join`, has replaced the files
+			r.Renewed()
+		}
 		leaf, err := r.Files.Leaf()
 		if err == nil && !r.outdated() && time.Until(due(leaf)) > 0 {
 			failures = 0
@@ -70,10 +75,11 @@ func (r *Renewal) Run(ctx context.Context) {
 			continue
 		}
 		if err == nil {
-			err = r.renew(ctx)
+			err = r.Renew(ctx)
 		}
 		if err == nil {
 			r.Logger.Info("the certificate was renewed")
+			announced = r.Files.TrustHash()
 			r.Renewed()
 		} else if ctx.Err() == nil {
 			r.warn(leaf, err)
@@ -93,7 +99,7 @@ func (r *Renewal) RenewIfDue(ctx context.Context) error {
 	if err != nil || time.Now().Before(due(leaf)) || time.Now().After(leaf.NotAfter) {
 		return err
 	}
-	return r.renew(ctx)
+	return r.Renew(ctx)
 }
 
 func (r *Renewal) outdated() bool {
@@ -114,7 +120,12 @@ func (r *Renewal) sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-func (r *Renewal) renew(ctx context.Context) error {
+// Renew renews the certificate once, even if it is not due.
+func (r *Renewal) Renew(ctx context.Context) error {
+	// The cluster stops warning of the old certificate when it issues a new one.
+	if err := r.Files.CheckReplace(); err != nil {
+		return err
+	}
 	key, public, err := identity.NewKey()
 	if err != nil {
 		return err

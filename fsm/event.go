@@ -80,13 +80,14 @@ func (s *State) Later(clock time.Time) time.Time {
 	return clock
 }
 
-// noteAccess records an event: a snapshot was saved, a user was created, or a call was
-// refused. It changes nothing else.
+// noteAccess records an event: a snapshot was saved, a user was created, a call was
+// refused, or a join was repeated. It changes nothing else.
 func (d *draft) noteAccess(c *storev1.NoteAccess) *storev1.Result {
-	switch c.GetKind() {
-	case EventSnapshotSaved, EventUserCreated, EventAccessRefused:
+	switch kind := c.GetKind(); {
+	case kind == EventSnapshotSaved, kind == EventUserCreated, kind == EventAccessRefused:
+	case kind == EventTokenRepeated && d.since(schema2):
 	default:
-		return invalid(fmt.Errorf("%.80q is no kind of access", c.GetKind()))
+		return invalid(fmt.Errorf("%.80q is no kind of access", kind))
 	}
 	d.emit(&v1.Event{Kind: c.GetKind(), Message: reasons.OfEvent(c.GetKind(), "address", clip(c.GetAddress()), "subject", clip(c.GetSubject()))})
 	return &storev1.Result{Changed: true}

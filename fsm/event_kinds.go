@@ -88,6 +88,7 @@ const (
 	EventSnapshotSaved = "snapshot.saved"
 	EventUserCreated   = "user.created"
 	EventAccessRefused = "access.refused"
+	EventTokenRepeated = "token.repeated"
 )
 
 // EventKinds lists every kind.
@@ -118,6 +119,7 @@ var operatorEvents = map[string]bool{
 	EventAuthorityCreated: true, EventAuthorityAdded: true, EventAuthorityIssues: true, EventAuthorityReplaced: true,
 	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true,
 	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true,
+	EventTokenRepeated: true,
 }
 
 // byOperator reports whether an event is about an operator's action. Agents cause

@@ -89,6 +89,9 @@ func (d *draft) rename(old, before *v1.Node, c *storev1.RegisterNode, claims *v1
 	after.Id, after.Claims, after.RegisterTime = c.GetId(), claims, d.env.GetTime()
 	after.Process, after.AgentVersion, after.ReportedGeneration = c.GetProcess(), clip(c.GetVersion()), c.GetReportedGeneration()
 	after.AgentCapability = c.GetCapability()
+	if d.since(schema2) {
+		after.Trust = c.GetTrust()
+	}
 	after.Generation = max(old.GetGeneration(), before.GetGeneration(), c.GetReportedGeneration()) + 1
 	after.Assignments = nil
 	for _, a := range old.GetAssignments() {

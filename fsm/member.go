@@ -15,28 +15,12 @@ import (
 // putMember adds or changes a member's record. The record does not say which
 // member leads or votes, because Raft knows that.
 func (d *draft) putMember(c *storev1.PutMember) *storev1.Result {
-	if err := checkMember(c.GetMember()); err != nil {
-		return invalid(err)
+	if refusal := refuseMember(c.GetMember(), d.members.list(), d.cluster, d.limits); refusal != nil {
+		return refusal
 	}
 	member := proto.CloneOf(c.GetMember())
 	member.Leader, member.Voter, member.Diverged = false, false, false
 	member.State, member.SilentDuration, member.UnreachedBy = v1.MemberState_MEMBER_STATE_UNSPECIFIED, nil, nil
-	if member.GetMaxSchema() < d.cluster.GetSchema() {
-		return refused(codeFailedPrecondition, reasons.SchemaNotRead, "members", member.GetName(), "schema", reasons.Number(d.cluster.GetSchema()))
-	}
-	others := 0
-	for _, other := range d.members.list() {
-		if other.GetId() == member.GetId() {
-			continue
-		}
-		others++
-		if what := sameIdentity(member, other); what != "" {
-			return refused(codeAlreadyExists, reasons.MemberExists, "member", other.GetName(), "field", what)
-		}
-	}
-	if others >= d.limits.members {
-		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(others), "kind", "members")
-	}
 	event := &v1.Event{Kind: EventMemberAdded, Member: member.GetId(), Message: reasons.OfEvent(EventMemberAdded, "name", member.GetName(), "address", member.GetAddress())}
 	if before := d.members.get(member.GetId()); before != nil {
 		member.Index, member.Diverged = before.GetIndex(), before.GetDiverged()
@@ -50,6 +34,35 @@ func (d *draft) putMember(c *storev1.PutMember) *storev1.Result {
 	d.emit(event)
 	d.raiseSchema()
 	return &storev1.Result{Changed: true}
+}
+
+// RefuseMember returns the refusal that PutMember would get for a record, or nil. Callers
+// use it before work that they cannot undo.
+func (s *State) RefuseMember(member *v1.Member) *storev1.Refusal {
+	return refuseMember(member, s.Members(), s.cluster, standardLimits).GetRefusal()
+}
+
+func refuseMember(member *v1.Member, members []*v1.Member, cluster *v1.Cluster, l limits) *storev1.Result {
+	if err := checkMember(member); err != nil {
+		return invalid(err)
+	}
+	if member.GetMaxSchema() < cluster.GetSchema() {
+		return refused(codeFailedPrecondition, reasons.SchemaNotRead, "members", member.GetName(), "schema", reasons.Number(cluster.GetSchema()))
+	}
+	others := 0
+	for _, other := range members {
+		if other.GetId() == member.GetId() {
+			continue
+		}
+		others++
+		if what := sameIdentity(member, other); what != "" {
+			return refused(codeAlreadyExists, reasons.MemberExists, "member", other.GetName(), "field", what)
+		}
+	}
+	if others >= l.members {
+		return refused(codeResourceExhausted, reasons.Full, "count", reasons.Number(others), "kind", "members")
+	}
+	return nil
 }
 
 func checkMember(m *v1.Member) error {
@@ -92,8 +105,8 @@ func (d *draft) removeMember(c *storev1.RemoveMember) *storev1.Result {
 		return refused(codeFailedPrecondition, reasons.LastMember, "member", before.GetName())
 	}
 	d.members.drop(c.GetId())
-	// A command without a caller comes from a recovery or a restore. The members that it
-	// removes keep their certificates, so that they can join again.
+	// A command without a caller comes from a recovery or a restore. Those revoke
+	// certificates with separate commands, and only if the cluster has its own authority.
 	if d.env.GetCaller() != "" {
 		d.revoke(partyMember + before.GetName())
 	}

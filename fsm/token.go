@@ -36,6 +36,9 @@ func TokenID(secretHash []byte) string {
 // used.
 func (s *State) Tokens() []*storev1.Token { return tableTokens.all(s.db.Txn(false)) }
 
+// RecordsRepeatedJoins reports whether the cluster's schema has the event token.repeated.
+func RecordsRepeatedJoins(s *State) bool { return s.cluster.GetSchema() >= schema2 }
+
 // RefuseToken returns why a join token cannot be used at a given time, or nil.
 func (s *State) RefuseToken(secretHash []byte, kind v1.TokenKind, now time.Time) *storev1.Refusal {
 	return refuseToken(tableTokens.find(s.db.Txn(false), TokenID(secretHash)), secretHash, kind, now).GetRefusal()

@@ -50,11 +50,14 @@ func (m *Member) nextAuthorities(state *fsm.State) (*storev1.Authorities, error)
 		made.Index = now.GetIndex()
 		return made, nil
 	}
-	if members, nodes := authority.Waiting(state); len(members)+len(nodes) > 0 || m.raft.Time().Before(authority.EndTime(now)) {
+	if authority.Ending(now, m.raft.Time()) {
+		return m.signer.BeginReplacement() // it waits for nobody: the first step only adds trust
+	}
+	if len(now.GetAuthorities()) < 2 || m.raft.Time().Before(authority.EndTime(now)) {
 		return nil, nil
 	}
-	if authority.Ending(now, m.raft.Time()) {
-		return m.signer.BeginReplacement()
+	if members, nodes := authority.Waiting(state); len(members)+len(nodes) > 0 {
+		return nil, nil
 	}
 	return authority.NextStep(now, m.raft.Time()), nil
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"roster/client/identity"
@@ -15,6 +16,7 @@ import (
 	"roster/proto/loopback"
 	"roster/proto/pause"
 	"roster/server/accept"
+	"roster/server/internal/party"
 )
 
 // ErrWithoutCertificates means that a member ran with certificates before, and was now
@@ -120,4 +122,13 @@ func (m *Member) recheckConnections() {
 	m.raft.Recheck(check)
 }
 
-func (m *Member) revokedAt(party string) time.Time { return m.machine.State().RevokedAt(party) }
+func (m *Member) revokedAt(who string) time.Time { return m.machine.State().RevokedAt(who) }
+
+// revokedOrFormer is like revokedAt, but it also covers all certificates of a member from
+// before the last restore or recovery. The HTTP port uses it for pages that call no method.
+func (m *Member) revokedOrFormer(who string) time.Time {
+	if name, ok := strings.CutPrefix(who, "member/"); ok && m.signer != nil && party.Former(m.machine.State(), name) {
+		return time.Now()
+	}
+	return m.revokedAt(who)
+}

@@ -30,7 +30,7 @@ func (m *Member) openWeb() (err error) {
 		return nil
 	}
 	config := http.Config{
-		RevokedAt: m.revokedAt,
+		RevokedAt: m.revokedOrFormer,
 		Listen:    m.cfg.HTTPListen, ClusterName: m.identity.ClusterName, Collect: m.metrics, Ready: m.notReady, Logger: m.log,
 	}
 	if m.cfg.secure() {

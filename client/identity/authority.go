@@ -81,7 +81,7 @@ func NewAuthority(cluster string, validity time.Duration) (*Authority, error) {
 
 // LoadAuthority reads the authority that Save wrote to a folder.
 func LoadAuthority(dir string) (*Authority, error) {
-	pair, err := tls.LoadX509KeyPair(filepath.Join(dir, CAFile), filepath.Join(dir, CAKeyFile))
+	pair, err := readKeyPair(filepath.Join(dir, CAFile), filepath.Join(dir, CAKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("there is no complete authority in %s: %w\n  fix: make one with `roster certs ca`, or name the folder where it was made", dir, err)
 	}
@@ -208,13 +208,27 @@ func (a *Authority) Certify(role Role, name string, publicKey []byte, with Issue
 	return EncodeCertificates(cert.Raw), nil
 }
 
-func (a *Authority) certify(role Role, name string, publicKey []byte, with Issue) (*x509.Certificate, error) {
-	key, err := x509.ParsePKIXPublicKey(publicKey)
+// ParsePublicKey reads a public key in PKIX form. It returns an error unless an authority
+// can certify the key, and TLS 1.3 can use it.
+func ParsePublicKey(publicKey []byte) (*ecdsa.PublicKey, error) {
+	parsed, err := x509.ParsePKIXPublicKey(publicKey)
 	if err != nil {
-		return nil, fmt.Errorf("public key: %w", err)
+		return nil, fmt.Errorf("public key: it is not in PKIX form: %w", err)
 	}
-	if _, ok := key.(*ecdsa.PublicKey); !ok {
-		return nil, fmt.Errorf("public key: it is %T, an ECDSA key is needed", key)
+	key, ok := parsed.(*ecdsa.PublicKey)
+	if !ok {
+		return nil, fmt.Errorf("public key: it is %T, an ECDSA key is needed", parsed)
+	}
+	if key.Curve == elliptic.P224() {
+		return nil, errors.New("public key: TLS 1.3 cannot use the curve P-224; fix: use P-256")
+	}
+	return key, nil
+}
+
+func (a *Authority) certify(role Role, name string, publicKey []byte, with Issue) (*x509.Certificate, error) {
+	key, err := ParsePublicKey(publicKey)
+	if err != nil {
+		return nil, err
 	}
 	id := Identity{Cluster: a.cluster, Role: role, Name: name}
 	if err := id.Validate(); err != nil {

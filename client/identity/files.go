@@ -71,7 +71,7 @@ func (f Files) load() (*credentials, error) {
 	if err != nil {
 		return nil, err
 	}
-	pair, err := f.readKeyPair()
+	pair, err := readKeyPair(f.Cert, f.Key)
 	if err != nil {
 		return nil, fmt.Errorf("read certificate %s with key %s: %w", f.Cert, f.Key, err)
 	}
@@ -82,21 +82,8 @@ func (f Files) load() (*credentials, error) {
 	return &credentials{identity: id, cert: &pair, authorities: authorities, roots: poolOf(authorities)}, nil
 }
 
-// readKeyPair reads the certificate and its key. If they are in one file, it reads that file
-// only once, because a renewal may replace it at any moment.
-func (f Files) readKeyPair() (tls.Certificate, error) {
-	if f.Cert != f.Key {
-		return tls.LoadX509KeyPair(f.Cert, f.Key)
-	}
-	both, err := os.ReadFile(f.Cert)
-	if err != nil {
-		return tls.Certificate{}, err
-	}
-	return tls.X509KeyPair(both, both)
-}
-
 func readAuthorities(path string) ([]*x509.Certificate, error) {
-	data, err := os.ReadFile(path)
+	data, err := readFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read authority's certificate: %w", err)
 	}

@@ -47,6 +47,38 @@ func (f Files) Replace(authorities, certificate, key []byte) error {
 	return KeepOwner(filepath.Dir(f.Cert), f.CA, f.Cert)
 }
 
+// CheckReplace returns an error if Replace could not write the files, even after their
+// folder was created. Call it before you ask for a certificate. It changes nothing.
+func (f Files) CheckReplace() error {
+	for _, path := range []string{f.CA, f.Cert} {
+		if err := checkWritable(path); err != nil {
+			return fmt.Errorf("%s cannot be written: %w", path, err)
+		}
+	}
+	return nil
+}
+
+// checkWritable writes and deletes a test file in the nearest folder above path that exists.
+func checkWritable(path string) error {
+	if info, err := os.Lstat(path); err == nil && info.IsDir() {
+		return syscall.EISDIR
+	}
+	dir := filepath.Dir(path)
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	file, err := os.CreateTemp(dir, ".roster-test-")
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
+		return fmt.Errorf("%s: %w", dir, failed.Err)
+	} else if err != nil {
+		return err
+	}
+	_, err = file.WriteString("test\n")
+	return errors.Join(err, file.Close(), os.Remove(file.Name()))
+}
+
 // KeepOwner gives files that root has written to the owner of their folder. So an agent
 // that runs as another user can read and renew them.
 func KeepOwner(dir string, files ...string) error {
@@ -126,6 +158,22 @@ func (f Files) Certificates() []*x509.Certificate {
 		return nil
 	}
 	return append([]*x509.Certificate{c.cert.Leaf}, c.authorities...)
+}
+
+// Issuer returns the SHA-256 sum of the authority in the files that issued the certificate,
+// or nil if there is none.
+func (f Files) Issuer() []byte {
+	c, err := f.load()
+	if err != nil {
+		return nil
+	}
+	for _, root := range c.authorities {
+		if c.cert.Leaf.CheckSignatureFrom(root) == nil {
+			sum := sha256.Sum256(root.Raw)
+			return sum[:]
+		}
+	}
+	return nil
 }
 
 // Leaf returns the certificate in the files.

@@ -60,7 +60,7 @@ func ParseToken(text string, role Role) (Token, error) {
 		return Token{}, fmt.Errorf("%w: it begins with `roster-%s-`: create one with `roster token create %s`", ErrToken, role, role)
 	}
 	if Role(found) != role {
-		return Token{}, fmt.Errorf("%w for a %s, but for a %s: create one with `roster token create %s`", ErrToken, role, found, role)
+		return Token{}, fmt.Errorf("%w for a %s, but for a %.20s: create one with `roster token create %s`", ErrToken, role, found, role)
 	}
 	content, err := base64.RawURLEncoding.DecodeString(encoded)
 	if err != nil {

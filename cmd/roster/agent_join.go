@@ -1,11 +1,17 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"roster/agent"
+	"roster/client"
 	"roster/client/identity"
 )
 
@@ -35,27 +41,53 @@ again with a new token. The node's services continue to run.`,
 		if err != nil {
 			return err
 		}
+		_, err = os.Lstat(filepath.Dir(path))
+		newFolder := errors.Is(err, fs.ErrNotExist)
 		written, err := agent.WriteFirstConfig(path)
 		if err != nil {
 			return err
 		}
-		if written {
-			sh.printLine("%s was written.", path)
-		}
-		place, err := agent.ReadPlace(path)
+		place, err := joinAgent(cmd.Context(), sh, token, path)
 		if err != nil {
+			if written {
+				_ = os.Remove(path) // if it stays, the next attempt uses it
+			}
+			if written && newFolder {
+				_ = os.Remove(filepath.Dir(path))
+			}
 			return err
 		}
-		joined, err := joinWith(cmd.Context(), sh, token, place.Node)
-		if err != nil {
-			return fmt.Errorf("join: %w", err)
+		result := writtenCertificate(identity.In(place.Dir))
+		if written {
+			sh.printLine("%s was written.", path)
+			result.Files = append(result.Files, path)
 		}
-		if err := place.Store(joined); err != nil {
-			return fmt.Errorf("join: %w", err)
-		}
-		sh.printLine("Node %s has a certificate of cluster %s.", place.Node, joined.GetCluster())
+		sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
 		sh.printLine("Start its agent:  roster agent --config %s", path)
-		return nil
+		return sh.printData(result)
 	}
 	return cmd
+}
+
+// joinAgent gets and stores the certificate of the agent with this config file. The use of
+// a token cannot be undone, so all checks come first.
+func joinAgent(ctx context.Context, sh *shell, token identity.Token, path string) (agent.Place, error) {
+	place, err := agent.ReadPlace(path)
+	if err != nil {
+		return place, err
+	}
+	clusterID, err := place.Check()
+	if err != nil {
+		return place, fmt.Errorf("join: %w", err)
+	}
+	ctx, cancel := sh.connect.Call(ctx)
+	defer cancel()
+	joined, err := client.Join(ctx, sh.joinConfig(clusterID), token, place.Node)
+	if err == nil {
+		err = place.Store(joined)
+	}
+	if err != nil {
+		return place, fmt.Errorf("join: %w", explainOtherCluster(err, place.Dir, clusterID))
+	}
+	return place, nil
 }

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/client/identity"
 	"roster/proto/naming"
+	filev1 "roster/proto/roster/file/v1"
 )
 
 // certsBackdate is how much earlier than now a new certificate begins.
@@ -32,7 +34,7 @@ alternative name of the type URI: roster://CLUSTER/ROLE/NAME. ROLE is member, ag
 		newCertsIssue(sh, identity.Member, "NAME", "a member", "NAME is the name that you give to \"roster init\" or \"roster join\"."),
 		newCertsIssue(sh, identity.Agent, "NODE", "an agent", "NODE is the node's id. The certificate is valid only for this node."),
 		newCertsUser(sh),
-		newCertsRevoke(sh))
+		newCertsRevoke(sh), newCertsRevocations(sh))
 }
 
 func newCertsCA(sh *shell) *cobra.Command {
@@ -65,7 +67,9 @@ secret, and do not copy it to a member or a node.`,
 		}
 		sh.printLine("The authority of %s is in %s, valid until %s. Keep %s to yourself.",
 			cluster, dir, authority.NotAfter().Format(time.DateOnly), identity.CAKeyFile)
-		return nil
+		return sh.printData(&filev1.WrittenFiles{
+			Files: []string{filepath.Join(dir, identity.CAFile), filepath.Join(dir, identity.CAKeyFile)}, ExpireTime: timestamppb.New(authority.NotAfter()),
+		})
 	}
 	return cmd
 }
@@ -138,7 +142,9 @@ func (sh *shell) issueCommand(cmd *cobra.Command, whose string, role func() (ide
 		}
 		sh.printLine("%s.pem is %s, valid until %s; its key is %s-key.pem.",
 			base, issued.Identity, issued.NotAfter.Format(time.DateOnly), base)
-		return nil
+		return sh.printData(&filev1.WrittenFiles{
+			Files: []string{base + ".pem", base + "-key.pem"}, Identity: issued.Identity.URI(), ExpireTime: timestamppb.New(issued.NotAfter),
+		})
 	}
 	return cmd
 }

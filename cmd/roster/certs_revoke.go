@@ -11,6 +11,7 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/view"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -20,12 +21,18 @@ const revokedWithin = 30 * time.Second
 
 func newCertsRevoke(sh *shell) *cobra.Command {
 	var write writeFlags
+	var force bool
 	cmd := &cobra.Command{
 		Use:   "revoke KIND/NAME",
 		Short: "Revoke the certificates of a user, an agent or a member",
 		Long: `Revoke all certificates that a user, an agent or a member has now. All members then refuse
 these certificates, and close the connections that use them. Certificates that are created
 later are valid.
+
+If the cluster does not know the name, it is probably mistyped, and the command fails. Give
+--force if such a certificate exists all the same, for example after a restore. With an
+external authority, the cluster cannot know all names. The command then revokes the
+certificates, and prints a warning.
 
 The command waits until all members have confirmed, for at most 30 s. To change this limit,
 give --timeout. If some members have not confirmed by then, the command prints their names
@@ -34,16 +41,20 @@ and exits with 3.`,
 		Args:              arguments(1, 1),
 		ValidArgsFunction: cobra.FixedCompletions([]string{"user/", "agent/", "member/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace),
 	}
+	cmd.Flags().BoolVar(&force, "force", false, "revoke the certificates even if the cluster does not know the name")
 	write.addYesTo(cmd)
 	write.addTo(cmd)
 	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
 		if err := write.confirm(ctx, sh, fmt.Sprintf("Refuse the present certificates of %s?", args[0]), "fix: add --yes to revoke without a question"); err != nil {
 			return err
 		}
-		request := &v1.RevokeCertificatesRequest{RequestId: write.id(link), Party: args[0]}
+		request := &v1.RevokeCertificatesRequest{RequestId: write.id(link), Party: args[0], Force: force}
 		for end := time.Now().Add(cmp.Or(sh.connect.Timeout, revokedWithin)); ; {
 			// The same request id waits again, and revokes nothing twice.
 			response, err := call(ctx, sh, v1.NewRevocationServiceClient(link).RevokeCertificates, request)
+			if response.GetUnknown() {
+				fmt.Fprintf(sh.err, "Warning: no certificate of %s is known. Check the name with `roster user list`, `roster node list` or `roster member list`.\n", args[0])
+			}
 			if err != nil || len(response.GetUnconfirmed()) == 0 {
 				return write.printResult(sh, err, response, "Certificates of %s are refused on all members.", args[0])
 			}
@@ -54,4 +65,18 @@ and exits with 3.`,
 		}
 	})
 	return cmd
+}
+
+func newCertsRevocations(sh *shell) *cobra.Command {
+	request := &v1.ListRevocationsRequest{}
+	cmd := &cobra.Command{
+		Use:   "revocations",
+		Short: "List the users, agents and members whose certificates were revoked",
+		Long: `List the users, agents and members whose certificates were revoked. Certificates that were
+created after the listed time are valid.`,
+	}
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+		response, err := list(ctx, sh, v1.NewRevocationServiceClient(link).ListRevocations, request)
+		return show(sh, response, err, view.Revocations, response.GetRevocations())
+	})
 }

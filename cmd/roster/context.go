@@ -33,7 +33,7 @@ commands use these variables instead of a context. Flags still have priority ove
 The file that "roster init" writes has only the first member. The first command that lists
 the members, such as "roster status", adds the others. It does not change a file that you
 edited yourself.`,
-		newContextList(sh), newContextUse())
+		newContextList(sh), newContextUse(sh))
 }
 
 func newContextList(sh *shell) *cobra.Command {
@@ -50,7 +50,7 @@ func newContextList(sh *shell) *cobra.Command {
 	}
 }
 
-func newContextUse() *cobra.Command {
+func newContextUse(sh *shell) *cobra.Command {
 	return &cobra.Command{
 		Use:     "use NAME",
 		Short:   "Choose the cluster that commands connect to",
@@ -62,7 +62,16 @@ func newContextUse() *cobra.Command {
 			}
 			return completeContext(nil, nil, typed)
 		},
-		RunE: func(_ *cobra.Command, args []string) error { return contexts.Use(args[0]) },
+		RunE: func(_ *cobra.Command, args []string) error {
+			if err := contexts.Use(args[0]); err != nil {
+				return err
+			}
+			known, err := contexts.Load()
+			if err != nil {
+				return err
+			}
+			return sh.printData(known.ClientConfig)
+		},
 	}
 }
 

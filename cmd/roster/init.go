@@ -9,6 +9,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
+	"roster/proto/hostport"
 	"roster/proto/loopback"
 	"roster/server/authority"
 	"roster/server/raftnode"
@@ -20,6 +21,8 @@ const defaultData = "/var/lib/roster/member"
 // memberFlags has the data folder, the name and the addresses of a new member.
 type memberFlags struct {
 	dir, name, raftAddress, address string
+	// replace is the member that a joining member replaces, or empty.
+	replace string
 }
 
 func (p *memberFlags) addTo(cmd *cobra.Command) {
@@ -41,10 +44,28 @@ func (p *memberFlags) validate() error {
 	} else {
 		faults = append(faults, identity.ValidateName(p.name))
 	}
+	for _, flag := range [][2]string{{"--address", p.address}, {"--raft-address", p.raftAddress}} {
+		if err := hostport.Check(flag[1]); err != nil {
+			faults = append(faults, fmt.Errorf("%s %w", flag[0], err))
+		}
+	}
 	if p.address == p.raftAddress {
 		faults = append(faults, fmt.Errorf("--address and --raft-address are both %s: they are two ports", p.address))
 	}
 	return errors.Join(faults...)
+}
+
+// local reports whether only this machine can reach the member.
+func (p *memberFlags) local() bool {
+	return loopback.Address(p.address) && loopback.Address(p.raftAddress)
+}
+
+// certificatesFrom returns the step that writes the files of an authority to the member's
+// data folder.
+func (p *memberFlags) certificatesFrom(first *authority.First) raftnode.Certificates {
+	return raftnode.Certificates{Write: func(revokedAt func(string) time.Time) error {
+		return first.Write(p.dir, p.name, revokedAt, authority.Hosts(p.address, p.raftAddress)...)
+	}}
 }
 
 func newInit(sh *shell) *cobra.Command {
@@ -87,21 +108,36 @@ All members use the same timing profile:
 		if err := errors.Join(named, place.validate(), sh.connect.Validate(), err); err != nil {
 			return err
 		}
-		made, err := raftnode.Init(place.dir, raftnode.InitOptions{
+		if err := raftnode.CheckUnused(place.dir); err != nil {
+			return fmt.Errorf("init: %w", err)
+		}
+		var certificates raftnode.Certificates
+		if sh.connect.Files.IsZero() && (own || !place.local()) {
+			if old := identity.In(place.dir); old.Exist() {
+				return fmt.Errorf("init: %s exists already, and would be overwritten\n  fix: name another folder with --data, or move this one away", old.Cert)
+			}
+			first, err := authority.NewFirst(cluster, validity)
+			if err != nil {
+				return fmt.Errorf("init: %w", err)
+			}
+			certificates = place.certificatesFrom(first)
+		}
+		made, err := raftnode.InitWith(place.dir, raftnode.InitOptions{
 			ClusterName: cluster, MemberName: place.name, RaftAddress: place.raftAddress, Address: place.address,
 			Profile: profile, RoundTripMS: timing.roundTrip,
-		})
+		}, certificates)
+		if err == nil {
+			err = keepOwner(place.dir)
+		}
 		if err != nil {
 			return fmt.Errorf("init: %w", err)
 		}
 		sh.printLine("Cluster %s (%s) has its first member, %s (%s).\n", made.ClusterName, made.ClusterID, made.Name, made.ID)
-		local := loopback.Address(made.Address) && loopback.Address(made.RaftAddress)
-		if sh.connect.Files.IsZero() && (own || !local) {
-			err := authority.Create(place.dir, made.ClusterName, made.Name, validity, authority.Hosts(made.Address, made.RaftAddress)...)
-			if err = errors.Join(err, keepOwner(place.dir)); err != nil {
-				return fmt.Errorf("init: %w\n  fix: move %s away and run this again", err, place.dir)
-			}
-			return sh.printOwnSteps(place.dir, made, local)
+		if err := sh.printData(memberFolder(place.dir, made)); err != nil {
+			return err
+		}
+		if certificates.Write != nil {
+			return sh.printOwnSteps(place.dir, made, place.local())
 		}
 		given := serverFlags(sh.connect.Files, made.Name)
 		sh.printLine("Start it:            roster server --data %s%s", place.dir, given)

@@ -19,7 +19,6 @@ import (
 
 func newJoin(sh *shell) *cobra.Command {
 	var place memberFlags
-	var replace string
 	cmd := &cobra.Command{
 		Use:   "join [TOKEN] --name NAME",
 		Short: "Add a member to a cluster",
@@ -44,7 +43,7 @@ If the command was interrupted, run it again with the same data folder.`,
 		Args: arguments(0, 1),
 	}
 	place.addTo(cmd)
-	cmd.Flags().StringVar(&replace, "replace", "", "replace this `member`, given by its name or id")
+	cmd.Flags().StringVar(&place.replace, "replace", "", "replace this `member`, given by its name or id")
 	must(cmd.RegisterFlagCompletionFunc("replace", sh.complete(memberNames)))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := place.validate(); err != nil {
@@ -55,7 +54,7 @@ If the command was interrupted, run it again with the same data folder.`,
 				return fmt.Errorf("join: %w", err)
 			}
 		}
-		joined, err := join(cmd.Context(), sh, place, replace)
+		joined, err := join(cmd.Context(), sh, place)
 		if err != nil {
 			return fmt.Errorf("join: %w", err)
 		}
@@ -67,7 +66,7 @@ If the command was interrupted, run it again with the same data folder.`,
 			sh.printLine("It replaces member %s, which is removed once this one has a vote.", joined.Replaces)
 		}
 		sh.printLine("Start it:  roster server --data %s%s", place.dir, serverFlags(sh.connect.Files, joined.Name))
-		return nil
+		return sh.printData(memberFolder(place.dir, joined))
 	}
 	return cmd
 }
@@ -76,16 +75,12 @@ If the command was interrupted, run it again with the same data folder.`,
 // to disk before the cluster gets it, and the cluster adds the member before
 // the data folder is complete. So two folders never have the same id, and the
 // cluster never keeps a member that nobody can start.
-func join(ctx context.Context, sh *shell, place memberFlags, replace string) (raftnode.Identity, error) {
-	identity, err := raftnode.Load(place.dir)
-	switch {
-	case err == nil:
-		if identity.Removed {
-			return identity, raftnode.Removed(identity, place.dir)
-		}
-		if err := errors.Join(checkSameMember(identity, place), checkReplaceFlag(identity, replace)); err != nil {
-			return identity, err
-		}
+func join(ctx context.Context, sh *shell, place memberFlags) (raftnode.Identity, error) {
+	identity, err := checkJoinFolder(place)
+	if err != nil {
+		return identity, err
+	}
+	if identity.ID != "" {
 		// The folder is complete. But the cluster may have removed the member,
 		// or may not have added it yet.
 		sh.connect.ClusterID = identity.ClusterID
@@ -94,13 +89,11 @@ func join(ctx context.Context, sh *shell, place memberFlags, replace string) (ra
 		}
 		_, err := requestJoin(ctx, sh, identity)
 		return identity, err
-	case !errors.Is(err, raftnode.ErrNoMember):
-		return identity, err
 	}
 	if err := checkJoinCertificate(sh.connect.Files, place.name); err != nil {
 		return identity, err
 	}
-	replaces, err := replacedMemberID(ctx, sh, place, replace)
+	replaces, err := replacedMemberID(ctx, sh, place, place.replace)
 	if err != nil {
 		return identity, err
 	}
@@ -125,6 +118,21 @@ func join(ctx context.Context, sh *shell, place memberFlags, replace string) (ra
 	return identity, nil
 }
 
+// checkJoinFolder returns an error if the member cannot join with its data folder. If the
+// folder is complete, it returns the member in it. It changes nothing.
+func checkJoinFolder(place memberFlags) (raftnode.Identity, error) {
+	identity, err := raftnode.Load(place.dir)
+	switch {
+	case errors.Is(err, raftnode.ErrNoMember):
+		return raftnode.Identity{}, raftnode.CheckUnused(place.dir)
+	case err != nil:
+		return identity, err
+	case identity.Removed:
+		return identity, raftnode.Removed(identity, place.dir)
+	}
+	return identity, errors.Join(checkSameMember(identity, place), checkReplaceFlag(identity, place.replace))
+}
+
 // requestJoin asks the cluster to add the member. It may be called again for the
 // same member.
 func requestJoin(ctx context.Context, sh *shell, identity raftnode.Identity) (*v1.Cluster, error) {
@@ -135,15 +143,20 @@ func requestJoin(ctx context.Context, sh *shell, identity raftnode.Identity) (*v
 	defer link.Close()
 	response, err := call(ctx, sh, v1.NewClusterServiceClient(link).JoinMember, &v1.JoinMemberRequest{
 		RequestId: link.RequestID(),
-		Member: &v1.Member{
-			Id: identity.ID, Name: identity.Name, RaftAddress: identity.RaftAddress, Address: identity.Address,
-			MaxSchema: fsm.Schema, Version: buildVersion(),
-		},
+		Member:    joiningRecord(identity),
 	})
 	if err == nil && (response.GetCluster().GetId() == "" || response.GetCluster().GetName() == "") {
 		err = errors.New("the answer does not say which cluster it is")
 	}
 	return response.GetCluster(), err
+}
+
+// joiningRecord returns the record with which a member joins.
+func joiningRecord(identity raftnode.Identity) *v1.Member {
+	return &v1.Member{
+		Id: identity.ID, Name: identity.Name, RaftAddress: identity.RaftAddress, Address: identity.Address,
+		MaxSchema: fsm.Schema, Version: buildVersion(),
+	}
 }
 
 // checkSameMember returns an error if a data folder belongs to a member with another
@@ -186,22 +199,26 @@ func connectForStatus(ctx context.Context, sh *shell) (*v1.Status, error) {
 // pendingIDFile is the file with the id of a member that has begun to join.
 const pendingIDFile = "joining"
 
+// pendingID returns the id of a member that has begun to join, or "".
+func pendingID(dir string) (string, error) {
+	_, content, err := readInput(nil, filepath.Join(dir, pendingIDFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("read the id of the member: %w", err)
+	}
+	return strings.TrimSpace(string(content)), nil
+}
+
 // loadOrCreateID returns the id in the folder. If there is none, it creates one and
 // writes it to disk first.
 func loadOrCreateID(dir string) (string, error) {
-	path := filepath.Join(dir, pendingIDFile)
-	content, err := os.ReadFile(path)
-	switch id := strings.TrimSpace(string(content)); {
-	case err == nil && id != "":
-		return id, nil
-	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("read the id of the member: %w", err)
+	if id, err := pendingID(dir); id != "" || err != nil {
+		return id, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", fmt.Errorf("make data folder: %w", err)
 	}
 	id := raftnode.NewMemberID()
-	if err := renameio.WriteFile(path, []byte(id+"\n"), 0o600); err != nil {
+	if err := renameio.WriteFile(filepath.Join(dir, pendingIDFile), []byte(id+"\n"), 0o600); err != nil {
 		return "", fmt.Errorf("keep the id of the member: %w", err)
 	}
 	return id, nil

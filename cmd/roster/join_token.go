@@ -2,20 +2,26 @@ package main
 
 import (
 	"bufio"
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"roster/client"
 	"roster/client/identity"
+	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
+	"roster/server/raftnode"
 )
 
 // useMemberToken gets the certificate of a new member and stores it in the member's data
 // folder. After that, the member joins with it. If the folder has a certificate already,
-// an earlier attempt has used the token, unless that certificate has ended or was revoked.
+// an earlier attempt has used the token, unless the cluster no longer accepts that
+// certificate. The use of a token cannot be undone, so all checks come first.
 func useMemberToken(ctx context.Context, sh *shell, place memberFlags, text string) error {
 	token, err := sh.parseToken(text, identity.Member)
 	if err != nil {
@@ -29,31 +35,60 @@ func useMemberToken(ctx context.Context, sh *shell, place memberFlags, text stri
 	}
 	files := identity.In(place.dir)
 	sh.connect.Files = files
-	if who, err := files.Identity(); err != nil || who.Name != place.name || who.Cluster != token.Cluster || files.Expired() || revoked(ctx, sh) {
-		joined, err := joinWith(ctx, sh, token, place.name, authority.Hosts(place.address, place.raftAddress)...)
-		if err != nil {
-			return err
-		}
-		if err := os.MkdirAll(place.dir, 0o700); err != nil {
-			return fmt.Errorf("make data folder: %w", err)
-		}
-		if err := authority.WriteUnsealKey(place.dir, joined.GetUnsealKey()); err != nil {
-			return err
-		}
-		if err := joined.Store(place.dir); err != nil {
-			return err
-		}
+	known, err := checkJoinFolder(place)
+	if err != nil {
+		return err
 	}
-	return nil
+	if fitsToken(files, token, place.name) && !revoked(ctx, sh) {
+		return nil
+	}
+	joining := &v1.JoiningMember{Epoch: known.Epoch}
+	if known.ID == "" {
+		known = raftnode.Identity{Name: place.name, Address: place.address, RaftAddress: place.raftAddress}
+		joining.Replaces = place.replace
+		known.ID, err = pendingID(place.dir)
+	}
+	joining.Record = joiningRecord(known)
+	if err := errors.Join(err, files.CheckReplace()); err != nil {
+		return err
+	}
+	ctx, cancel := sh.connect.Call(ctx)
+	defer cancel()
+	joined, err := client.JoinAsMember(ctx, sh.joinConfig(known.ClusterID), token, joining, authority.Hosts(place.address, place.raftAddress)...)
+	if err != nil {
+		return explainOtherCluster(err, place.dir, known.ClusterID)
+	}
+	if err := os.MkdirAll(place.dir, 0o700); err != nil {
+		return fmt.Errorf("make data folder: %w", err)
+	}
+	if err := authority.WriteUnsealKey(place.dir, joined.GetUnsealKey()); err != nil {
+		return err
+	}
+	return joined.Store(place.dir)
 }
+
+// fitsToken reports whether the files have a certificate for this name that has not
+// expired, from one of the token's authorities.
+func fitsToken(files identity.Files, token identity.Token, name string) bool {
+	who, err := files.Identity()
+	issuer := files.Issuer()
+	return err == nil && who == identity.Identity{Cluster: token.Cluster, Role: token.Role, Name: name} && !files.Expired() &&
+		slices.ContainsFunc(token.Fingerprints, func(f []byte) bool { return bytes.Equal(f, issuer) })
+}
+
+// longestToken is the size limit of a token on the standard input, in bytes.
+const longestToken = 64 << 10
 
 // parseToken reads a join token. "-" means that it is on the standard input: all users of a
 // host can read the arguments of a program.
 func (sh *shell) parseToken(argument string, role identity.Role) (identity.Token, error) {
 	if argument == "-" {
-		line, err := bufio.NewReader(sh.in).ReadString('\n')
+		line, err := bufio.NewReader(io.LimitReader(sh.in, longestToken+1)).ReadString('\n')
 		if err != nil && !errors.Is(err, io.EOF) {
 			return identity.Token{}, fmt.Errorf("read the token: %w", err)
+		}
+		if len(line) > longestToken {
+			return identity.Token{}, fmt.Errorf("%w: the first line of the input is longer than 64 KiB\n  fix: give only the output of `roster token create %s`", identity.ErrToken, role)
 		}
 		argument = line
 	}
@@ -67,8 +102,16 @@ func revoked(ctx context.Context, sh *shell) bool {
 	return client.Reason(err) == "REVOKED"
 }
 
-func joinWith(ctx context.Context, sh *shell, token identity.Token, name string, hosts ...string) (*client.Joined, error) {
-	ctx, cancel := sh.connect.Call(ctx)
-	defer cancel()
-	return client.Join(ctx, client.Config{Members: sh.connect.Members}, token, name, hosts...)
+// joinConfig returns the connection for the use of a token. If the data folder belongs to
+// a cluster, members of other clusters refuse the call before they use the token.
+func (sh *shell) joinConfig(clusterID string) client.Config {
+	return client.Config{Members: sh.connect.Members, ClusterID: cmp.Or(clusterID, sh.connect.ClusterID)}
+}
+
+// explainOtherCluster adds the fix if a join failed because of the data folder's cluster.
+func explainOtherCluster(err error, dir, clusterID string) error {
+	if clusterID == "" || client.Reason(err) != "WRONG_CLUSTER" {
+		return err
+	}
+	return fmt.Errorf("%w\n  the data folder %s belongs to cluster %s; the token was not used\n  fix: name another folder, or move this one away", err, dir, clusterID)
 }

@@ -63,8 +63,12 @@ cannot find each other. In step 3, give the member's new --address and --raft-ad
 			return err
 		}
 		sh.printLine("\nMember %s is the only one of cluster %s now, in epoch %d.\n", recovered.Name, recovered.ClusterName, recovered.Epoch)
+		if recovered.Certificates {
+			sh.printOldRights(identity.In(dir).Exist(), "this member's last entry")
+			sh.printLine("")
+		}
 		sh.printNextSteps(dir, recovered)
-		return nil
+		return sh.printData(memberFolder(dir, recovered))
 	}
 	return cmd
 }

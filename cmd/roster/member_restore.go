@@ -3,12 +3,10 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/ask"
-	"roster/proto/loopback"
 	"roster/server/authority"
 	"roster/server/raftnode"
 )
@@ -33,8 +31,9 @@ old ones. An agent that has newer assignments than the snapshot changes nothing 
 "roster node adopt".
 
 If the cluster has its own certificate authority, also give --recovery-file. Without it, the
-cluster gets a new authority, and all agents and users need new certificates. Certificates
-that were revoked after the snapshot are valid again: revoke them again.`,
+cluster gets a new authority, and all agents and users need new certificates. The restore
+ends all join tokens, and the certificates of the old members. Other certificates that were
+revoked after the snapshot are valid again: revoke them again.`,
 		Example: `  roster member restore --data /var/lib/roster/member --from roster.snapshot \
     --recovery-file mail.recovery --name m1 --address m1.example.net:7401 \
     --raft-address m1.example.net:7400`,
@@ -57,52 +56,88 @@ that were revoked after the snapshot are valid again: revoke them again.`,
 		if err := errors.Join(named, place.validate(), sh.connect.Validate()); err != nil {
 			return err
 		}
-		restored, err := raftnode.Restore(place.dir, from, raftnode.RestoreOptions{
+		restored, err := raftnode.OpenRestore(place.dir, from, raftnode.RestoreOptions{
 			MemberName: place.name, RaftAddress: place.raftAddress, Address: place.address, Version: buildVersion(),
 		})
 		if err != nil {
 			return err
 		}
-		sh.printLine("Cluster %s (%s) is restored with one member, %s (%s).\n", restored.ClusterName, restored.ClusterID, restored.Name, restored.ID)
-		sh.printLine("  state       index %d, %s; what came later is lost", restored.Index, timeText(restored.Saved))
-		sh.printLine("  revoked     certificates that were revoked later are accepted again; fix: repeat `roster certs revoke`, or use a new authority")
-		sh.printLine("  nodes       %d", restored.Nodes)
-		sh.printLine("  epoch       %d, was %d", restored.Epoch, restored.Before)
-		sh.printLine("  forgotten   %s\n", memberList(restored.Forgotten))
-		own := restored.Authorities != nil && !external
-		if own {
-			err = sh.restoreAuthority(place.dir, restored, recovery)
+		certificates, own := raftnode.Certificates{External: external}, restored.Authorities != nil && !external
+		if own || recovery != "" {
+			first, err := sh.restoredAuthority(restored.Restored, recovery)
+			if err != nil {
+				return fmt.Errorf("restore: %w\n  nothing was changed", err)
+			}
+			certificates = place.certificatesFrom(first)
 		}
-		if err = errors.Join(err, keepOwner(place.dir)); err != nil {
+		if err := restored.Write(certificates); err != nil {
+			return err
+		}
+		if err := keepOwner(place.dir); err != nil {
 			return fmt.Errorf("%w\n  fix: move %s away and run this again", err, place.dir)
+		}
+		sh.printRestored(restored.Restored, own, own && recovery == "")
+		if err := sh.printData(memberFolder(place.dir, restored.Identity)); err != nil {
+			return err
 		}
 		if !own {
 			sh.printNextSteps(place.dir, restored.Identity)
 			return nil
 		}
-		return sh.printOwnSteps(place.dir, restored.Identity, loopback.Address(restored.Address) && loopback.Address(restored.RaftAddress))
+		return sh.printOwnSteps(place.dir, restored.Identity, place.local())
 	}
 	return cmd
 }
 
-// restoreAuthority makes the certificates of a restored cluster: with its old authority if
-// there is a recovery file, and otherwise with a new one.
-func (sh *shell) restoreAuthority(dir string, restored *raftnode.Restored, recovery string) error {
-	hosts := authority.Hosts(restored.Address, restored.RaftAddress)
-	if recovery == "" {
-		sh.printLine("The certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")
-		return authority.Create(dir, restored.ClusterName, restored.Name, restored.Authorities.GetValidity().AsDuration(), hosts...)
+func (sh *shell) printRestored(restored *raftnode.Restored, own, newAuthority bool) {
+	sh.printLine("Cluster %s (%s) is restored with one member, %s (%s).\n", restored.ClusterName, restored.ClusterID, restored.Name, restored.ID)
+	sh.printLine("  state       index %d, %s; what came later is lost", restored.Index, timeText(restored.Saved))
+	sh.printLine("  nodes       %d", restored.Nodes)
+	sh.printLine("  epoch       %d, was %d", restored.Epoch, restored.Before)
+	sh.printLine("  forgotten   %s", memberList(restored.Forgotten))
+	if newAuthority {
+		sh.printLine("\nThe certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")
+		return
 	}
-	content, err := os.ReadFile(recovery)
+	sh.printOldRights(own, "the snapshot")
+	sh.printLine("")
+}
+
+// printOldRights says which certificates a restore or a recovery ends, and what it cannot
+// know of the time after the last entry that it has.
+func (sh *shell) printOldRights(own bool, last string) {
+	if own {
+		sh.printLine("  ended       all join tokens, and the certificates of the forgotten members")
+	} else {
+		sh.printLine("  members     certificates of the forgotten members can join again; for a host that is lost, run `roster certs revoke member/NAME`")
+	}
+	sh.printLine("  not known   certificates that were created or revoked after %s: all of them are accepted", last)
+	sh.printLine("              fix: compare `roster certs revocations` with your records, and repeat `roster certs revoke --force`")
+}
+
+// restoredAuthority returns the authority of a restored cluster: the old one if there is a
+// recovery file, and otherwise a new one. It writes nothing.
+func (sh *shell) restoredAuthority(restored *raftnode.Restored, recovery string) (*authority.First, error) {
+	if recovery == "" {
+		return authority.NewFirst(restored.ClusterName, restored.Authorities.GetValidity().AsDuration())
+	}
+	if restored.Authorities == nil {
+		return nil, errors.New("the cluster in the snapshot has no certificate authority of its own\n  fix: leave out --recovery-file, or name another snapshot")
+	}
+	_, content, err := readInput(sh.in, recovery)
 	if err != nil {
-		return fmt.Errorf("read the recovery file: %w", err)
+		return nil, fmt.Errorf("read the recovery file: %w", err)
+	}
+	if err := authority.CheckRecoveryFile(content, restored.ClusterName); err != nil {
+		return nil, fmt.Errorf("recovery file %s: %w", recovery, err)
 	}
 	passphrase, err := ask.Passphrase(sh.in, sh.err, false)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := authority.Recover(dir, restored.Authorities, content, passphrase, restored.ClusterName, restored.Name, hosts...); err != nil {
-		return fmt.Errorf("recovery file %s: %w", recovery, err)
+	first, err := authority.OpenRecoveryFile(restored.Authorities, content, passphrase, restored.ClusterName)
+	if err != nil {
+		return nil, fmt.Errorf("recovery file %s: %w", recovery, err)
 	}
-	return nil
+	return first, nil
 }

@@ -14,6 +14,7 @@ import (
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	"roster/proto/english"
+	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -63,9 +64,14 @@ token.`,
 		token := identity.Token{
 			Role: role, Cluster: response.GetCluster(), Members: response.GetMembers(), Fingerprints: response.GetFingerprints(), Secret: secret,
 		}
-		fmt.Fprintln(sh.out, token)
+		created := response.GetToken()
+		if err := sh.printResult(&filev1.CreatedToken{
+			Token: token.String(), Id: created.GetId(), Kind: created.GetKind(), Uses: created.GetUses(), ExpireTime: created.GetExpireTime(),
+		}, "%s", token); err != nil {
+			return err
+		}
 		fmt.Fprintf(sh.err, "It can be used %s until %s. On the new host, run:\n  %s TOKEN\n",
-			english.Count(response.GetToken().GetUses(), "time"), word.Time(response.GetToken().GetExpireTime()),
+			english.Count(created.GetUses(), "time"), word.Time(created.GetExpireTime()),
 			map[identity.Role]string{identity.Agent: "roster agent join", identity.Member: "roster join"}[role])
 		return nil
 	})

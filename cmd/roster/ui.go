@@ -3,13 +3,13 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/ui"
+	filev1 "roster/proto/roster/file/v1"
 )
 
 // uiIdle is how long the page stays available after the last browser closed it.
@@ -40,7 +40,7 @@ Ctrl-C, or 30 minutes after you close the page.`,
 			return err
 		}
 		url := proxy.URL()
-		if _, err := fmt.Fprintln(sh.out, url); err != nil {
+		if err := sh.printResult(&filev1.PageLink{Url: url}, "%s", url); err != nil {
 			return err
 		}
 		if !noBrowser {

@@ -18,10 +18,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func newUser(sh *shell) *cobra.Command {
-	return group("user", "Give people and scripts access to the cluster", "", newUserCreate(sh))
-}
-
 func newUserCreate(sh *shell) *cobra.Command {
 	var role userRole
 	var dir string
@@ -53,6 +49,10 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 		if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%s exists already\n  fix: choose another folder with --out", dir)
 		}
+		files, config := identity.In(dir), filepath.Join(dir, "config.yaml")
+		if err := errors.Join(identity.ValidateName(name), files.CheckReplace()); err != nil {
+			return err
+		}
 		private, public, err := identity.NewKey()
 		if err != nil {
 			return err
@@ -61,23 +61,32 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 		if err != nil {
 			return err
 		}
-		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return fmt.Errorf("make folder for the certificate: %w", err)
-		}
-		certificate := response.GetCertificate()
-		if err := identity.In(dir).Replace(certificate.GetAuthorities(), certificate.GetCertificate(), private); err != nil {
-			return err
-		}
-		own := identity.In("")
-		if err := contexts.Save(filepath.Join(dir, "config.yaml"), &filev1.Context{
-			Name: response.GetCluster(), Members: response.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key,
-		}); err != nil {
+		if err := writeUserFolder(dir, config, response, private); err != nil {
 			return err
 		}
 		sh.printLine("%s is %s of cluster %s. Copy the content of %s to ~/.config/roster of that user, and delete the folder here.", name, article(string(chosen)), response.GetCluster(), dir)
-		return nil
+		return sh.printData(writtenCertificate(files, config))
 	})
 	return cmd
+}
+
+// writeUserFolder creates the folder of a new user. If that fails, it removes the folder.
+func writeUserFolder(dir, config string, user *v1.CreateUserResponse, private []byte) error {
+	err := os.MkdirAll(filepath.Dir(filepath.Clean(dir)), 0o700)
+	if err == nil {
+		err = os.Mkdir(dir, 0o700)
+	}
+	if err != nil {
+		return fmt.Errorf("make folder for the certificate: %w", err)
+	}
+	err = identity.In(dir).Replace(user.GetCertificate().GetAuthorities(), user.GetCertificate().GetCertificate(), private)
+	if own := identity.In(""); err == nil {
+		err = contexts.Save(config, &filev1.Context{Name: user.GetCluster(), Members: user.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(dir))
+	}
+	return nil
 }
 
 // article returns a word with "a" or "an".

@@ -89,6 +89,7 @@ var kindTexts = map[string]string{
 	"token.created":               `join token {{.token}} was created; {{plural .count .kind}} can join with it until {{.until}}`,
 	"token.revoked":               `join token {{.token}} was revoked`,
 	"token.used":                  `{{.kind}} {{.name}} got a certificate with join token {{.token}}{{with .address}} from {{.}}{{end}}`,
+	"token.repeated":              `{{.subject}} repeated its join{{with .address}} from {{.}}{{end}}, and got another certificate for the same key`,
 	"token.refused":               `a join token{{with .address}} from {{.}}{{end}}{{with .name}} for {{.}}{{end}} was refused`,
 	"certificate.expiring":        `the certificate of {{.identity}} expires at {{.until}}`,
 	"certificate.renewed":         `the certificate of {{.identity}} was renewed`,

@@ -49,6 +49,9 @@ type Config struct {
 	// RevokedAt returns when the certificates of a party (see Identity.Party) were last
 	// revoked. It may be nil.
 	RevokedAt func(party string) time.Time
+	// CheckMemberCall returns an error if a caller with the role member may not make a call
+	// that the table allows. It may be nil.
+	CheckMemberCall func(ctx context.Context, who identity.Identity, method string) error
 	// Leaderless returns for how long this member has known no leader. It may be nil.
 	Leaderless func() time.Duration
 	// Secure means that callers need certificates. Otherwise they must call from
@@ -233,7 +236,10 @@ func (g *Guard) authorise(ctx context.Context, method string, who identity.Ident
 			return err
 		}
 	}
-	return g.checkClusterID(ctx)
+	if err := g.checkClusterID(ctx); err != nil || who.Role != identity.Member || g.config.CheckMemberCall == nil {
+		return err
+	}
+	return g.config.CheckMemberCall(ctx, who, method)
 }
 
 // checkClusterID returns an error if the call is for another cluster id. It accepts a

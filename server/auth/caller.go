@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -34,10 +35,18 @@ func Caller(ctx context.Context) identity.Identity {
 // CertificateBegin returns the NotBefore time of the caller's certificate, or the zero
 // time if the caller has no certificate.
 func CertificateBegin(ctx context.Context) time.Time {
-	if state, _ := tlsState(ctx); len(state.PeerCertificates) > 0 {
-		return state.PeerCertificates[0].NotBefore
+	if leaf := Certificate(ctx); leaf != nil {
+		return leaf.NotBefore
 	}
 	return time.Time{}
+}
+
+// Certificate returns the certificate of the caller's connection, or nil.
+func Certificate(ctx context.Context) *x509.Certificate {
+	if state, _ := tlsState(ctx); len(state.PeerCertificates) > 0 {
+		return state.PeerCertificates[0]
+	}
+	return nil
 }
 
 // NodeOf returns the caller's node if the caller is an agent. An agent may only see its

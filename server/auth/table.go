@@ -79,6 +79,8 @@ var table = map[string][]identity.Role{
 	v1.RevocationService_RevokeCertificates_FullMethodName: admins,
 	v1.RevocationService_ListRevocations_FullMethodName:    readers,
 
+	v1.UserService_ListUsers_FullMethodName: readers,
+
 	v1.SafeModeService_GetSafeMode_FullMethodName:  readers,
 	v1.SafeModeService_ExitSafeMode_FullMethodName: operators,
 
@@ -112,7 +114,7 @@ var table = map[string][]identity.Role{
 	// Join is the only method that needs no client certificate.
 	v1.CertificateService_Join_FullMethodName:             anybody,
 	v1.CertificateService_RenewCertificate_FullMethodName: anybody,
-	// Members may call CreateUser, so that root on a member's host can create an admin
+	// Current members may call CreateUser, so that root on a member's host can create an admin
 	// after all admin certificates have expired. That host has the authority's key anyway.
 	v1.CertificateService_CreateUser_FullMethodName:      {identity.Admin, identity.Member},
 	v1.CertificateService_ExportAuthority_FullMethodName: admins,

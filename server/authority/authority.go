@@ -14,11 +14,13 @@ package authority
 import (
 	"context"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"roster/client/identity"
@@ -64,6 +66,37 @@ type Request struct {
 	Proven time.Time
 }
 
+// maxHost is the maximum length of a host name.
+const maxHost = 253
+
+// Validate returns an error if no authority could issue the certificate.
+func (r Request) Validate() error {
+	if err := r.Identity.Validate(); err != nil {
+		return err
+	}
+	for _, host := range r.Hosts {
+		if host == "" || len(host) > maxHost || strings.ContainsFunc(host, func(c rune) bool { return c <= ' ' || c > '~' }) {
+			return fmt.Errorf("host %.80q is not a host name or an IP address", host)
+		}
+	}
+	_, err := identity.ParsePublicKey(r.PublicKey)
+	return err
+}
+
+// Check returns an error if Sign would fail because of the request or this member's files.
+// Call it before a step that cannot be undone.
+func (s *Signer) Check(r Request) error {
+	authorities := s.Machine.State().Authorities()
+	if authorities == nil {
+		return ErrExternal
+	}
+	key, err := readUnsealKey(s.Dir)
+	if err == nil {
+		_, err = certify(authorities, key, r, time.Now(), time.Time{})
+	}
+	return err
+}
+
 // Sign issues a certificate. It returns ErrExternal if the cluster has no authority of its
 // own, and identity.ErrRevoked if the party was revoked.
 func (s *Signer) Sign(ctx context.Context, r Request) (*v1.Certificate, error) {
@@ -101,17 +134,17 @@ func (s *Signer) signNow(ctx context.Context, r Request, authorities *storev1.Au
 	if err != nil {
 		return nil, err
 	}
-	var earliest time.Time
-	if !revoked.IsZero() {
-		// NotBefore must be after the revocation, and has a resolution of one second. Wait for
-		// the next second, so that the certificate is valid when it is returned.
-		earliest = revoked.Truncate(time.Second).Add(time.Second)
-		if !pause.For(ctx, time.Until(earliest)) {
-			return nil, ctx.Err()
-		}
+	earliest := firstAfter(revoked)
+	// Wait, so that the certificate is valid when it is returned.
+	if !revoked.IsZero() && !pause.For(ctx, time.Until(earliest)) {
+		return nil, ctx.Err()
 	}
 	return certify(authorities, key, r, beginning(state.Time(), authorities.GetValidity().AsDuration()), earliest)
 }
+
+// firstAfter returns the earliest NotBefore time that a revocation does not cover. That
+// time has a resolution of one second.
+func firstAfter(revoked time.Time) time.Time { return revoked.Truncate(time.Second).Add(time.Second) }
 
 // beginning returns the NotBefore time of a new certificate. If this member's clock is
 // ahead, it uses the cluster's time, so that a later revocation covers the certificate.
@@ -156,6 +189,14 @@ func Trusted(a *storev1.Authorities) (certificates [][]byte) {
 		certificates = append(certificates, one.GetCertificate())
 	}
 	return certificates
+}
+
+// Trusts reports whether one of the authorities has issued a certificate.
+func Trusts(a *storev1.Authorities, leaf *x509.Certificate) bool {
+	return slices.ContainsFunc(Trusted(a), func(der []byte) bool {
+		root, err := x509.ParseCertificate(der)
+		return err == nil && leaf.CheckSignatureFrom(root) == nil
+	})
 }
 
 // TrustHash returns the identity.TrustHash of up-to-date certificate files, or 0 if the

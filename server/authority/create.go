@@ -21,31 +21,60 @@ func AdminFolder(dir string) string { return filepath.Join(dir, "admin") }
 // It also issues certificates for this member and the first admin. A validity of 0 means
 // Validity. The member's certificate includes hosts, see Hosts.
 func Create(dir, cluster, member string, validity time.Duration, hosts ...string) error {
-	unsealKey := newUnsealKey()
-	made, _, err := newAuthority(cluster, unsealKey)
+	first, err := NewFirst(cluster, validity)
 	if err != nil {
 		return err
 	}
-	authorities := &storev1.Authorities{Authorities: []*storev1.Authority{made}, Validity: durationpb.New(cmp.Or(validity, Validity))}
-	if err := writeRecord(filepath.Join(dir, newFile), authorities); err != nil {
-		return err
-	}
-	return writeFirst(dir, authorities, unsealKey, cluster, member, hosts)
+	return first.Write(dir, member, nil, hosts...)
 }
 
-// writeFirst writes the unseal key, and the certificates of the first member and an
-// admin.
-func writeFirst(dir string, a *storev1.Authorities, unsealKey []byte, cluster, member string, hosts []string) error {
-	if err := WriteUnsealKey(dir, unsealKey); err != nil {
+// First is the authority for the first member of a new or restored cluster. It is only in
+// memory until Write is called.
+type First struct {
+	cluster     string
+	authorities *storev1.Authorities
+	unsealKey   []byte
+	// recorded means that the cluster's state has the authorities already.
+	recorded bool
+}
+
+// NewFirst creates a new authority. A validity of 0 means Validity.
+func NewFirst(cluster string, validity time.Duration) (*First, error) {
+	if validity < 0 {
+		return nil, fmt.Errorf("the validity of certificates is %s; fix: give a duration such as 2160h", validity)
+	}
+	unsealKey := newUnsealKey()
+	made, _, err := newAuthority(cluster, unsealKey)
+	if err != nil {
+		return nil, err
+	}
+	authorities := &storev1.Authorities{Authorities: []*storev1.Authority{made}, Validity: durationpb.New(cmp.Or(validity, Validity))}
+	return &First{cluster: cluster, authorities: authorities, unsealKey: unsealKey}, nil
+}
+
+// Write writes the unsealing key, and the certificates of the first member and an admin, to
+// a data folder. revokedAt returns when the certificates of a party were last revoked, so
+// that the new ones begin later. It may be nil.
+func (f *First) Write(dir, member string, revokedAt func(party string) time.Time, hosts ...string) error {
+	if !f.recorded {
+		if err := writeRecord(filepath.Join(dir, newFile), f.authorities); err != nil {
+			return err
+		}
+	}
+	if err := WriteUnsealKey(dir, f.unsealKey); err != nil {
 		return err
 	}
+	if revokedAt == nil {
+		revokedAt = func(string) time.Time { return time.Time{} }
+	}
+	own, admin := identity.Identity{Cluster: f.cluster, Role: identity.Member, Name: member}, identity.Identity{Cluster: f.cluster, Role: identity.Admin, Name: "admin"}
 	return errors.Join(
-		writeCertificate(dir, a, unsealKey, identity.Identity{Cluster: cluster, Role: identity.Member, Name: member}, hosts),
-		writeCertificate(AdminFolder(dir), a, unsealKey, identity.Identity{Cluster: cluster, Role: identity.Admin, Name: "admin"}, nil),
+		f.writeCertificate(dir, own, hosts, revokedAt(own.Party())),
+		f.writeCertificate(AdminFolder(dir), admin, nil, revokedAt(admin.Party())),
 	)
 }
 
-func writeCertificate(dir string, a *storev1.Authorities, unsealKey []byte, who identity.Identity, hosts []string) error {
+func (f *First) writeCertificate(dir string, who identity.Identity, hosts []string, revoked time.Time) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("make folder for a certificate: %w", err)
 	}
@@ -53,9 +82,21 @@ func writeCertificate(dir string, a *storev1.Authorities, unsealKey []byte, who 
 	if err != nil {
 		return err
 	}
-	issued, err := certify(a, unsealKey, Request{Identity: who, PublicKey: public, Hosts: hosts}, beginning(time.Now(), a.GetValidity().AsDuration()), time.Time{})
+	earliest := firstAfter(revoked)
+	if wait := time.Until(earliest); wait > time.Minute {
+		return fmt.Errorf("the certificates of %s were revoked at %s, which is in the future; fix: set this host's clock", who.Party(), revoked.UTC().Format(time.RFC3339))
+	} else if wait > 0 {
+		time.Sleep(wait) // the certificate must be valid when the command ends
+	}
+	begin := beginning(time.Now(), f.authorities.GetValidity().AsDuration())
+	issued, err := certify(f.authorities, f.unsealKey, Request{Identity: who, PublicKey: public, Hosts: hosts}, begin, earliest)
 	if err != nil {
 		return err
 	}
 	return identity.In(dir).Replace(issued.GetAuthorities(), issued.GetCertificate(), private)
+}
+
+// KeyFiles returns the files with secret keys that a member's data folder may have.
+func KeyFiles(dir string) []string {
+	return []string{filepath.Join(dir, unsealFile), identity.In(AdminFolder(dir)).Key}
 }

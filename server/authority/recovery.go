@@ -54,22 +54,51 @@ func (s *Signer) Export(passphrase string) ([]byte, error) {
 // the member's certificate and an admin's certificate to dir. The authority stays the
 // same, so existing agents and users trust the restored member.
 func Recover(dir string, a *storev1.Authorities, content []byte, passphrase, cluster, member string, hosts ...string) error {
-	var file recoveryFile
-	if err := json.Unmarshal(content, &file); err != nil || file.Rounds <= 0 || file.Rounds > 100*rounds {
-		return errors.New("it is not a recovery file: `roster ca export` writes one")
-	}
-	box, err := file.box(passphrase)
+	first, err := OpenRecoveryFile(a, content, passphrase, cluster)
 	if err != nil {
 		return err
 	}
-	unsealKey, err := box.Open(nil, nil, file.Sealed, []byte(file.Cluster))
-	if err != nil {
-		return ErrPassphrase
+	return first.Write(dir, member, nil, hosts...)
+}
+
+// CheckRecoveryFile returns an error unless content is a recovery file of a cluster. It
+// needs no passphrase.
+func CheckRecoveryFile(content []byte, cluster string) error {
+	_, err := parseRecoveryFile(content, cluster)
+	return err
+}
+
+func parseRecoveryFile(content []byte, cluster string) (file recoveryFile, err error) {
+	if err := json.Unmarshal(content, &file); err != nil || file.Rounds <= 0 || file.Rounds > 100*rounds {
+		return file, errors.New("it is not a recovery file: `roster ca export` writes one")
 	}
 	if file.Cluster != cluster {
-		return fmt.Errorf("the recovery file is of cluster %s, the snapshot of %s", file.Cluster, cluster)
+		return file, fmt.Errorf("the recovery file is of cluster %s, the snapshot of %s", file.Cluster, cluster)
 	}
-	return writeFirst(dir, a, unsealKey, cluster, member, hosts)
+	return file, nil
+}
+
+// OpenRecoveryFile decrypts a recovery file, and checks that it unseals the authorities of
+// a snapshot. It writes nothing.
+func OpenRecoveryFile(a *storev1.Authorities, content []byte, passphrase, cluster string) (*First, error) {
+	file, err := parseRecoveryFile(content, cluster)
+	if err != nil {
+		return nil, err
+	}
+	box, err := file.box(passphrase)
+	if err != nil {
+		return nil, err
+	}
+	unsealKey, err := box.Open(nil, nil, file.Sealed, []byte(file.Cluster))
+	if err != nil {
+		return nil, ErrPassphrase
+	}
+	for _, one := range a.GetAuthorities() {
+		if _, err := unseal(one, unsealKey); err != nil {
+			return nil, fmt.Errorf("it belongs to another authority than the snapshot, although both clusters have the name %s", cluster)
+		}
+	}
+	return &First{cluster: cluster, authorities: a, unsealKey: unsealKey, recorded: true}, nil
 }
 
 // box returns the cipher whose key is derived from a passphrase.

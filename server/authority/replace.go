@@ -8,8 +8,11 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/client/identity"
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/party"
 )
 
 // Replacing (rotating) the authority takes three steps. Each step writes a new record of
@@ -93,16 +96,19 @@ func EndTime(a *storev1.Authorities) time.Time {
 }
 
 // Waiting returns the names of the members and the ids of the nodes whose certificate
-// files do not match the current authorities yet.
+// files do not match the current authorities yet. It omits those that cannot renew their
+// certificates, because these were revoked or have expired. They get the current
+// authorities when they join again.
 func Waiting(state *fsm.State) (members, nodes []string) {
-	want := TrustHash(state.Authorities())
+	want, validity := TrustHash(state.Authorities()), state.Authorities().GetValidity().AsDuration()
 	for _, m := range state.Members() {
-		if m.GetTrust() != want {
+		if m.GetTrust() != want && !party.Revoked(state, identity.Member, m.GetName()) {
 			members = append(members, m.GetName())
 		}
 	}
 	for _, n := range state.Nodes() {
-		if n.GetTrust() != want && n.GetRenamedTo() == "" {
+		expired := n.GetState() == v1.NodeState_NODE_STATE_DOWN && state.Time().Sub(n.GetStateChangeTime().AsTime()) > validity
+		if n.GetTrust() != want && n.GetRenamedTo() == "" && !expired && !party.Revoked(state, identity.Agent, n.GetId()) {
 			nodes = append(nodes, n.GetId())
 		}
 	}

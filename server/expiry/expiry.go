@@ -12,7 +12,10 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
+	"encoding/pem"
+	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -82,6 +85,48 @@ func (w *Watcher) See(c *x509.Certificate) {
 	}
 }
 
+// Seen returns the newest certificate of each identity. A nil Watcher has seen none.
+func (w *Watcher) Seen() []*x509.Certificate {
+	if w == nil {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Collect(maps.Values(w.seen))
+}
+
+// Issued tells the Watcher about a certificate that this member has issued for a user. The
+// user may not connect with it for a long time, so Issued ends the warning about the former
+// certificate at once. It records every renewal, since other members may have seen only the
+// former certificate. A nil Watcher does nothing.
+func (w *Watcher) Issued(ctx context.Context, issued *v1.Certificate, renewal bool) {
+	block, _ := pem.Decode(issued.GetCertificate())
+	if w == nil || block == nil {
+		return
+	}
+	c, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		return
+	}
+	w.See(c)
+	state, name := w.Machine.State(), c.URIs[0].String()
+	if !renewal && state.NotedCertificate(name) == nil {
+		return
+	}
+	if err := w.Note(ctx, record(name, c, ownAuthorities(state))); err != nil {
+		w.Logger.Debug("a new certificate was not recorded yet", "identity", name, "error", err)
+	}
+}
+
+func ownAuthorities(state *fsm.State) (own []*x509.Certificate) {
+	for _, a := range state.Authorities().GetAuthorities() {
+		if c, err := x509.ParseCertificate(a.GetCertificate()); err == nil {
+			own = append(own, c)
+		}
+	}
+	return own
+}
+
 func fingerprint(c *x509.Certificate) string {
 	sum := sha256.Sum256(c.Raw)
 	return hex.EncodeToString(sum[:6])
@@ -101,7 +146,7 @@ func record(name string, c *x509.Certificate, own []*x509.Certificate) *v1.Expir
 		// A user's certificate is renewed when a command uses it.
 		warn = min(warnBefore, life/3)
 	}
-	return &v1.ExpiringCertificate{Identity: name, ExpireTime: timestamppb.New(c.NotAfter), WarnTime: timestamppb.New(c.NotAfter.Add(-warn)), Renews: renews}
+	return &v1.ExpiringCertificate{Identity: name, ExpireTime: timestamppb.New(c.NotAfter), WarnTime: timestamppb.New(c.NotAfter.Add(-min(warn, life))), Renews: renews}
 }
 
 // Run records certificates that expire soon, until ctx is done.
@@ -136,17 +181,15 @@ func (w *Watcher) due(now time.Time) (due []*v1.ExpiringCertificate) {
 	if state.Cluster() == nil || w.Own && state.Authorities() == nil {
 		return nil
 	}
-	var own []*x509.Certificate
-	for _, a := range state.Authorities().GetAuthorities() {
-		if c, err := x509.ParseCertificate(a.GetCertificate()); err == nil {
-			own = append(own, c)
-		}
-	}
+	own := ownAuthorities(state)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for name, seen := range w.seen {
 		if seen.NotAfter.Sub(now) > warnBefore && state.NotedCertificate(name) == nil && seen.NotAfter.Sub(now) > seen.NotAfter.Sub(seen.NotBefore)/3 {
 			continue // no rule warns so early
+		}
+		if errors.Is(identity.CheckRevoked(seen, state.RevokedAt), identity.ErrRevoked) {
+			continue
 		}
 		c := record(name, seen, own)
 		noted := state.NotedCertificate(c.GetIdentity())
@@ -159,10 +202,10 @@ func (w *Watcher) due(now time.Time) (due []*v1.ExpiringCertificate) {
 }
 
 // Soon returns the recorded certificates that expire soon or expired recently, in order
-// of expiry. It omits the certificates of removed nodes and members.
+// of expiry. It omits revoked certificates, and those of removed nodes and members.
 func Soon(state *fsm.State, now time.Time) (soon []*v1.ExpiringCertificate) {
 	for _, c := range state.NotedCertificates() {
-		if now.After(c.GetWarnTime().AsTime()) && now.Before(c.GetExpireTime().AsTime().Add(showAfterEnd)) && exists(state, c.GetIdentity()) {
+		if now.After(c.GetWarnTime().AsTime()) && now.Before(c.GetExpireTime().AsTime().Add(showAfterEnd)) && exists(state, c.GetIdentity()) && !revoked(state, c) {
 			soon = append(soon, c)
 		}
 	}
@@ -170,6 +213,17 @@ func Soon(state *fsm.State, now time.Time) (soon []*v1.ExpiringCertificate) {
 		return a.GetExpireTime().AsTime().Compare(b.GetExpireTime().AsTime())
 	})
 	return soon
+}
+
+// revoked reports whether a recorded certificate is known to be revoked. The record does
+// not say when the certificate became valid, but that was not after its warning began.
+func revoked(state *fsm.State, c *v1.ExpiringCertificate) bool {
+	who, err := identity.Parse(c.GetIdentity())
+	begin := c.GetWarnTime().AsTime()
+	if own := state.Authorities(); own != nil {
+		begin = c.GetExpireTime().AsTime().Add(-own.GetValidity().AsDuration())
+	}
+	return err == nil && !state.RevokedAt(who.Party()).Before(begin)
 }
 
 func exists(state *fsm.State, name string) bool {

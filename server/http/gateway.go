@@ -43,6 +43,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterPlanServiceHandlerClient(ctx, mux, v1.NewPlanServiceClient(api)),
 		gateway.RegisterFreezeServiceHandlerClient(ctx, mux, v1.NewFreezeServiceClient(api)),
 		gateway.RegisterAuthorityServiceHandlerClient(ctx, mux, v1.NewAuthorityServiceClient(api)),
+		gateway.RegisterUserServiceHandlerClient(ctx, mux, v1.NewUserServiceClient(api)),
 		gateway.RegisterRevocationServiceHandlerClient(ctx, mux, v1.NewRevocationServiceClient(api)),
 		gateway.RegisterSafeModeServiceHandlerClient(ctx, mux, v1.NewSafeModeServiceClient(api)),
 		gateway.RegisterRolloutServiceHandlerClient(ctx, mux, v1.NewRolloutServiceClient(api)),

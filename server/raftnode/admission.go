@@ -81,6 +81,9 @@ func (n *Node) answerGreeting(conn net.Conn) (asked bool, err error) {
 	peer, asked, err := n.ownGreeting().answer(conn, handshakeWait, func(peer greeting) error {
 		return n.checkPeer(conn, peer)
 	})
+	if asked && peer.member == outsider {
+		n.sendVotes(conn)
+	}
 	if errors.Is(err, errDuplicate) { // that process has confirmed that it ends
 		n.recordConflict(Conflict{Member: peer.member, Address: hostOf(conn.RemoteAddr())})
 	}

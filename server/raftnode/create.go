@@ -36,17 +36,46 @@ type InitOptions struct {
 // Init creates a cluster with one member in an empty directory. It chooses random ids,
 // and writes a Raft configuration in which this member is the only voter. Call Init once
 // per cluster. Further members use PrepareJoin.
-func Init(dir string, o InitOptions) (Identity, error) {
+func Init(dir string, o InitOptions) (Identity, error) { return InitWith(dir, o, Certificates{}) }
+
+// Certificates says where the first member of a cluster gets its certificate. The zero
+// value says nothing, so the member may start without one.
+type Certificates struct {
+	// Write writes the files of the cluster's own authority to the data directory, before
+	// the directory is complete. revokedAt returns when the certificates of a party were
+	// last revoked. Write is nil if the cluster has no authority of its own.
+	Write func(revokedAt func(party string) time.Time) error
+	// External means that the member gets its certificate from an external authority.
+	External bool
+}
+
+func (c Certificates) used() bool { return c.Write != nil || c.External }
+
+func (c Certificates) write(revokedAt func(string) time.Time) error {
+	if c.Write == nil {
+		return nil
+	}
+	return c.Write(revokedAt)
+}
+
+// InitWith is like Init for a member with certificates. If it fails, it leaves no files.
+func InitWith(dir string, o InitOptions, c Certificates) (Identity, error) {
 	o.Profile = cmp.Or(o.Profile, v1.TimingProfile_TIMING_PROFILE_LAN)
 	identity := Identity{
 		ID: cmp.Or(o.MemberID, NewMemberID()), Name: o.MemberName, ClusterID: uuid.NewString(), ClusterName: o.ClusterName,
 		RaftAddress: o.RaftAddress, Address: o.Address, Profile: o.Profile, RoundTripMS: o.RoundTripMS,
-		Epoch: epochAfter(0, time.Now()),
+		Epoch: epochAfter(0, time.Now()), Certificates: c.used(),
 	}
 	if err := errors.Join(identity.Validate(), checkFirstCommands(identity)); err != nil {
 		return Identity{}, fmt.Errorf("init: %w", err)
 	}
-	if err := create(dir, identity, bootstrap); err != nil {
+	err := create(dir, identity, func(log logStore, snapshots raft.SnapshotStore, identity Identity) error {
+		if err := c.write(func(string) time.Time { return time.Time{} }); err != nil {
+			return err
+		}
+		return bootstrap(log, snapshots, identity)
+	})
+	if err != nil {
 		return Identity{}, fmt.Errorf("init: %w", err)
 	}
 	return identity, nil
@@ -58,6 +87,10 @@ func checkFirstCommands(identity Identity) error {
 	_, err := applyOffline(fsm.New(), 1, identity.ClusterID, time.Unix(0, 0), firstCommands(identity, identity.record("")))
 	return err
 }
+
+// CheckUnused returns an error if a directory may have a member's data, so that Init and
+// PrepareJoin would refuse it.
+func CheckUnused(dir string) error { return refuseUsed(dir) }
 
 // PrepareJoin creates the directory of a member that joins a cluster. The member gets
 // its configuration and its state from the leader after the leader has added it.
@@ -71,8 +104,12 @@ func PrepareJoin(dir string, identity Identity) error {
 
 // create creates a member's directory, always with a log file. So a missing log later
 // means that the member has lost its votes and must not start. member.json is written
-// last, and shows that the directory is complete.
+// last, and shows that the directory is complete. If create fails, it removes what it made.
 func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStore, Identity) error) (err error) {
+	if err := refuseUsed(dir); err != nil {
+		return err // before a lock file is left in the directory
+	}
+	made := firstMissing(dir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("make data directory: %w", err)
 	}
@@ -84,6 +121,15 @@ func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStor
 	if err := refuseUsed(dir); err != nil {
 		return err
 	}
+	before, err := os.ReadDir(dir)
+	if err != nil {
+		return fmt.Errorf("look into data directory: %w", err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, removeNew(dir, before, made))
+		}
+	}()
 	log, err := openLog(dir)
 	if err != nil {
 		return err

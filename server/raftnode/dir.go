@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 )
 
@@ -102,4 +103,30 @@ func refuseFull(dir string) error {
 func recoveryInterrupted(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, recoveringName))
 	return err == nil
+}
+
+// firstMissing returns the highest directory that MkdirAll(dir) would create, or "".
+func firstMissing(dir string) (missing string) {
+	for dir = filepath.Clean(dir); dir != missing; missing, dir = dir, filepath.Dir(dir) {
+		if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return missing
+}
+
+// removeNew removes the lock file of a locked directory, and all entries that are not in
+// before. It then removes the directory and its parents up to made, unless made is "".
+func removeNew(dir string, before []fs.DirEntry, made string) error {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		name := entry.Name()
+		if name == lockName || !slices.ContainsFunc(before, func(e fs.DirEntry) bool { return e.Name() == name }) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
+		}
+	}
+	for dir = filepath.Clean(dir); made != "" && os.Remove(dir) == nil && dir != made; {
+		dir = filepath.Dir(dir)
+	}
+	return err
 }

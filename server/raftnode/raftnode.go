@@ -70,6 +70,7 @@ func Open(cfg Config) (_ *Node, err error) {
 		}
 	}
 	if cfg.Memory == nil {
+		cfg.ServerTLS = n.withVotes(cfg.ServerTLS)
 		n.stream = newStream(cfg, n.listener, n.timing.dialer(), n)
 	}
 	return n, nil

@@ -11,7 +11,9 @@ import (
 	"github.com/google/renameio/v2"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
 
+	clientidentity "roster/client/identity"
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
 )
@@ -117,6 +119,8 @@ func (r *Recovery) describeSurvivor(found replayResult) error {
 func voters(members []*v1.Member, group []raft.Server) (out []*v1.Member) {
 	for _, m := range members {
 		if slices.ContainsFunc(group, func(s raft.Server) bool { return string(s.ID) == m.GetId() && s.Suffrage == raft.Voter }) {
+			m = proto.CloneOf(m)
+			m.Voter = true
 			out = append(out, m)
 		}
 	}
@@ -140,7 +144,8 @@ func (r *Recovery) Survivor() Survivor { return r.survivor }
 // Recover makes the member the only one of its group, in a new epoch. It also changes
 // the addresses if new ones are given. Every entry that the member has counts as
 // committed, even if a majority never had it. After an interrupted recovery the member
-// does not start until Recover has succeeded.
+// does not start until Recover has succeeded. Recover ends all join tokens. If the cluster
+// has its own authority, it also revokes the certificates of the other members.
 func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) {
 	defer func() { err = wrap("recover", unrecoverable(err)) }()
 	identity, before := r.survivor.Identity, r.survivor
@@ -150,11 +155,20 @@ func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) 
 		return Identity{}, err
 	}
 	self := identity.record(r.machine.State().Member(identity.ID).GetVersion())
+	clock := now
 	if now.Before(r.latest) {
 		now = r.latest
 	}
 	reason := fmt.Sprintf("the cluster lost its quorum and was recovered on member %s alone, from entry %d of term %d", identity.Name, before.LastIndex, before.LastTerm)
 	entry, err := beginHistory(r.machine, before.LastIndex, self, identity.Epoch, reason, now)
+	if err != nil {
+		return Identity{}, err
+	}
+	var revoked []*v1.Member
+	if r.machine.State().Authorities() != nil && clientidentity.In(r.dir).Exist() {
+		revoked = before.Others
+	}
+	more, err := endOldRights(r.machine, revoked, clock, now)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -165,7 +179,7 @@ func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) 
 		return Identity{}, err
 	}
 	fresh := &replica{machine: fsm.New(), stop: func(error) {}, dir: r.dir}
-	amended := &amendedLog{LogStore: r.log, last: raft.Log{Index: before.LastIndex + 1, Term: before.LastTerm, Type: raft.LogCommand, Data: entry}}
+	amended := &amendedLog{LogStore: r.log, after: before.LastIndex, term: before.LastTerm, entries: append([][]byte{entry}, more...)}
 	err = catchPanic(func() error {
 		return raft.RecoverCluster(offlineConfig(identity), fresh, amended, r.log, r.snapshots, offlineTransport(identity), singleVoter(identity))
 	})

@@ -75,20 +75,22 @@ func replaySnapshot(machine *fsm.Machine, snapshots raft.SnapshotStore) (found r
 	return found, errors.Join(faults...)
 }
 
-// amendedLog is a log with one more entry at its end. That entry is not in the log on
-// the disk. Only the next snapshot contains its effect.
+// amendedLog is a log with more entries at its end. They are not in the log on the disk.
+// Only the next snapshot contains their effect.
 type amendedLog struct {
 	raft.LogStore
-	last raft.Log
+	// after is the index before the first of the entries.
+	after, term uint64
+	entries     [][]byte
 }
 
 // LastIndex implements raft.LogStore.
-func (l *amendedLog) LastIndex() (uint64, error) { return l.last.Index, nil }
+func (l *amendedLog) LastIndex() (uint64, error) { return l.after + uint64(len(l.entries)), nil }
 
 // GetLog implements raft.LogStore.
 func (l *amendedLog) GetLog(index uint64, entry *raft.Log) error {
-	if index == l.last.Index {
-		*entry = l.last
+	if index > l.after && index-l.after <= uint64(len(l.entries)) {
+		*entry = raft.Log{Index: index, Term: l.term, Type: raft.LogCommand, Data: l.entries[index-l.after-1]}
 		return nil
 	}
 	return l.LogStore.GetLog(index, entry)

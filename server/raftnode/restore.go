@@ -58,6 +58,26 @@ var keyCurrentTerm = []byte("CurrentTerm")
 // The cluster keeps its id, its nodes and its topologies. It gets a new epoch, and
 // loses its other members. If the snapshot is damaged, Restore creates nothing.
 func Restore(dir, from string, o RestoreOptions) (*Restored, error) {
+	r, err := OpenRestore(dir, from, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.Write(Certificates{}); err != nil {
+		return nil, err
+	}
+	return r.Restored, nil
+}
+
+// Restoration is a restore whose checks have passed, and that has written nothing yet.
+type Restoration struct {
+	*Restored
+	dir, from string
+	options   RestoreOptions
+	machine   *fsm.Machine
+}
+
+// OpenRestore is the first half of Restore. It reads the snapshot and makes all checks.
+func OpenRestore(dir, from string, o RestoreOptions) (*Restoration, error) {
 	if o.Now.IsZero() {
 		o.Now = time.Now()
 	}
@@ -90,18 +110,32 @@ func Restore(dir, from string, o RestoreOptions) (*Restored, error) {
 	if err := refuseIfOldMajorityAnswers(cluster, old, 0, "to add a member, run `roster join`; to go back to the saved state all the same, stop those members first"); err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
 	}
-	now := state.Later(o.Now) // the cluster's time never goes back
-	reason := fmt.Sprintf("the cluster was restored on member %s from a snapshot of index %d", o.MemberName, restored.Index)
-	if _, err := beginHistory(machine, restored.Index, restored.record(o.Version), restored.Epoch, reason, now); err != nil {
-		return nil, fmt.Errorf("restore %s: %w", from, err)
+	return &Restoration{Restored: restored, dir: dir, from: from, options: o, machine: machine}, nil
+}
+
+// Write is the second half of Restore. It ends all join tokens. If it fails, it leaves no
+// files. Call it only once.
+func (r *Restoration) Write(c Certificates) error {
+	o, machine := r.options, r.machine
+	now := machine.State().Later(o.Now) // the cluster's time never goes back
+	reason := fmt.Sprintf("the cluster was restored on member %s from a snapshot of index %d", o.MemberName, r.Index)
+	if _, err := beginHistory(machine, r.Index, r.record(o.Version), r.Epoch, reason, now); err != nil {
+		return fmt.Errorf("restore %s: %w", r.from, err)
 	}
-	err = create(dir, restored.Identity, func(log logStore, snapshots raft.SnapshotStore, identity Identity) error {
+	var revoked []*v1.Member
+	if c.Write != nil {
+		revoked = r.Forgotten // also a member with the new one's name: c.Write issues a later certificate
+	}
+	if _, err := endOldRights(machine, revoked, o.Now, now); err != nil {
+		return fmt.Errorf("restore %s: %w", r.from, err)
+	}
+	r.Certificates = c.used()
+	return wrap("restore", create(r.dir, r.Identity, func(log logStore, snapshots raft.SnapshotStore, identity Identity) error {
+		if err := c.write(machine.State().RevokedAt); err != nil {
+			return err
+		}
 		return seed(log, snapshots, identity, machine.Snapshot())
-	})
-	if err != nil {
-		return nil, fmt.Errorf("restore: %w", err)
-	}
-	return restored, nil
+	}))
 }
 
 // readSaved reads a saved snapshot, and returns an error if any part of it is

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/x509"
+	"errors"
 	"slices"
 	"time"
 
@@ -16,7 +17,9 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
+	"roster/server/auth"
 	"roster/server/authority"
+	"roster/server/internal/party"
 	"roster/server/problem"
 )
 
@@ -31,6 +34,9 @@ const (
 	defaultTokenLifetime = time.Hour
 	maxTokenLifetime     = 365 * 24 * time.Hour
 )
+
+var errLocksOut = errors.New("your certificate is from the old authority, so the last step would lock you out; " +
+	"fix: run the command again, which renews it, or use a new admin from `roster user create`")
 
 // readWithAuthority is like read, but fails if the cluster has no authority of its own.
 func (a *Authorities) readWithAuthority(ctx context.Context, stale bool) (*fsm.State, error) {
@@ -119,6 +125,7 @@ func (a *Authorities) GetAuthority(ctx context.Context, r *v1.GetAuthorityReques
 		})
 	}
 	response.WaitingMembers, response.WaitingNodes = authority.Waiting(state)
+	response.WaitingUsers = party.WaitingUsers(state, a.Expiry.Seen(), timeOf(state))
 	if end := authority.EndTime(now); !end.IsZero() {
 		response.EndTime = timestamppb.New(end)
 	}
@@ -135,6 +142,8 @@ func (a *Authorities) RotateAuthority(ctx context.Context, r *v1.RotateAuthority
 	if r.GetSkipWaiting() {
 		if next = authority.NextStep(state.Authorities(), timeOf(state)); next == nil {
 			err = authority.ErrNotReplacing
+		} else if leaf := auth.Certificate(ctx); leaf != nil && !authority.Trusts(next, leaf) {
+			err = errLocksOut
 		}
 	} else {
 		next, err = a.Signer.BeginReplacement()

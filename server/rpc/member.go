@@ -6,6 +6,7 @@ import (
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
+	"roster/server/expiry"
 	"roster/server/raftnode"
 	"roster/server/session"
 )
@@ -28,6 +29,8 @@ type Member struct {
 	Queries *QueryQueue
 	// Signer issues certificates. It is nil if the cluster's authority is external.
 	Signer *authority.Signer
+	// Expiry knows the certificates that this member has seen. It may be nil.
+	Expiry *expiry.Watcher
 }
 
 // read returns this member's state. The read is linearizable unless stale is set.

@@ -172,7 +172,7 @@ func (p *Peer) requireCurrentMember(ctx context.Context) error {
 		return toStatus(err)
 	}
 	if p.recordOf(who.Name) == nil {
-		return problem.New(codes.PermissionDenied, problem.WrongRole, "%s is no member of this cluster: `roster member list` shows the members", who)
+		return notAMember(who)
 	}
 	return nil
 }

@@ -6,12 +6,15 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-
+	"roster/proto/spelling"
+	"roster/server/internal/party"
 	"roster/server/parallel"
+	"roster/server/problem"
 )
 
 // Revocations implements RevocationService.
@@ -29,13 +32,37 @@ func (s *Revocations) RevokeCertificates(ctx context.Context, r *v1.RevokeCertif
 	if err := checkParty(r.GetParty()); err != nil {
 		return nil, err
 	}
+	unknown, err := s.checkKnown(ctx, r)
+	if err != nil {
+		return nil, err
+	}
 	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.RevokeCertificates{Party: r.GetParty()})
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.RevokeCertificatesResponse{Index: result.GetIndex(), Unconfirmed: s.waitForMembers(ctx, result.GetIndex())}
+	answer := &v1.RevokeCertificatesResponse{Index: result.GetIndex(), Unknown: unknown, Unconfirmed: s.waitForMembers(ctx, result.GetIndex())}
 	answer.Revocation = findBy(s.Machine.State().Revocations(), (*v1.Revocation).GetParty, r.GetParty())
 	return answer, nil
+}
+
+// checkKnown reports whether the party is unknown, and returns an error if it is probably
+// mistyped. An external authority issues certificates without telling the cluster, so an
+// unknown party is no error then.
+func (s *Revocations) checkKnown(ctx context.Context, r *v1.RevokeCertificatesRequest) (unknown bool, err error) {
+	state, err := s.read(ctx, false)
+	if err != nil {
+		return false, err
+	}
+	known := party.Known(state, s.Expiry.Seen())
+	if unknown = !slices.Contains(known, r.GetParty()); !unknown || r.GetForce() || s.Signer == nil {
+		return unknown, nil
+	}
+	hint := ""
+	if near, ok := spelling.Nearest(r.GetParty(), known); ok {
+		hint = " (did you mean " + near + "?)"
+	}
+	return true, problem.New(codes.NotFound, problem.NotFound,
+		"no certificate of %s is known%s, so nothing was revoked; fix: look up the name with `roster user list`, `roster node list` or `roster member list`, or add --force", r.GetParty(), hint)
 }
 
 // waitForMembers returns the names of the members that have not confirmed a revocation.

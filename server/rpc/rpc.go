@@ -45,6 +45,8 @@ type ServerConfig struct {
 	// Inner means that only this member's HTTP port calls the server, in memory.
 	Inner   bool
 	Machine *fsm.Machine
+	// CheckMemberCall is Member.CheckMemberCall. It may be nil.
+	CheckMemberCall func(ctx context.Context, who identity.Identity, method string) error
 	// Leaderless returns for how long this member has known no leader. It may be nil.
 	Leaderless func() time.Duration
 	// Refused is called for each refused call or connection. It may be nil.
@@ -61,7 +63,7 @@ func NewServer(cfg ServerConfig) *grpc.Server {
 		ClusterID:  func() string { return cfg.Machine.State().Cluster().GetId() },
 		RevokedAt:  func(party string) time.Time { return cfg.Machine.State().RevokedAt(party) },
 		Leaderless: cfg.Leaderless,
-		Refused:    cfg.Refused,
+		Refused:    cfg.Refused, CheckMemberCall: cfg.CheckMemberCall,
 	})
 	calls := interceptor{cfg.Machine, cfg.Logger}
 	options := []grpc.ServerOption{
@@ -97,6 +99,7 @@ func Register(s *grpc.Server, m Member) {
 	v1.RegisterPlanServiceServer(s, &Plans{Member: m})
 	v1.RegisterFreezeServiceServer(s, &Freezes{Member: m})
 	v1.RegisterRevocationServiceServer(s, &Revocations{Member: m})
+	v1.RegisterUserServiceServer(s, &users{Member: m})
 	v1.RegisterSafeModeServiceServer(s, &SafeMode{Member: m})
 	v1.RegisterRolloutServiceServer(s, &Rollouts{Member: m})
 	v1.RegisterWhatIfServiceServer(s, &WhatIf{Member: m, Members: cluster})

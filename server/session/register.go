@@ -62,6 +62,11 @@ func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 	if client.Reason(err) == reasons.NodeInUse {
 		h.recordSecondAgent(ctx, command)
 	}
+	if err == nil && h.cfg.Machine.State().Node(hello.GetNode()).GetTrust() != hello.GetTrust() {
+		// In schema 1, a renamed node keeps the trust hash of its former name. A replacement
+		// of the authority would wait for it forever.
+		err = h.proposeRegistration(ctx, command)
+	}
 	return err
 }
 

@@ -20,6 +20,9 @@ var ErrNoTerminal = errors.New("there is no terminal to ask on")
 // ErrDeclined means that the user answered no.
 var ErrDeclined = errors.New("nothing was changed")
 
+// longestAnswer is how many bytes of an answer are read.
+const longestAnswer = 4 << 10
+
 // Confirm asks a yes-or-no question on a terminal. Every answer except y and
 // yes means no.
 func Confirm(ctx context.Context, in io.Reader, out io.Writer, question string) error {
@@ -33,7 +36,7 @@ func Confirm(ctx context.Context, in io.Reader, out io.Writer, question string) 
 	// A read from a terminal cannot be cancelled. If ctx ends first, the
 	// program ends soon, and this goroutine with it.
 	go func() {
-		line, _ := bufio.NewReader(in).ReadString('\n')
+		line, _ := bufio.NewReader(io.LimitReader(in, longestAnswer)).ReadString('\n')
 		answer <- line
 	}()
 	select {

@@ -1,11 +1,11 @@
 package connect
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"roster/client"
@@ -22,10 +22,18 @@ type Link struct {
 	// nil if the command uses none.
 	learn func(members []string)
 	once  sync.Once
+	// renewal is nil if the certificate is not from the cluster's own authority.
+	renewal *client.Renewal
+	// replacing means that the authority of a user's certificate may have been replaced.
+	replacing atomic.Bool
 }
 
-// Close closes the connection. An error at that point can be ignored.
-func (l *Link) Close() { _ = l.Client.Close() }
+// Close closes the connection. Before that, it renews a user's certificate if the cluster
+// has a new authority. An error at that point can be ignored.
+func (l *Link) Close() {
+	l.endRenewal()
+	_ = l.Client.Close()
+}
 
 // noticeMembers looks for the addresses of all members in the first answer that has them.
 func (l *Link) noticeMembers(reply any) {
@@ -55,6 +63,7 @@ func (f *Flags) Open() (*Link, error) {
 	if len(f.Members) == 0 {
 		f.Members = []string{DefaultMember}
 	}
+	link := &Link{learn: f.learn}
 	config := client.Config{Members: f.Members, ClusterID: f.ClusterID}
 	if f.Timeout == 0 {
 		config.GiveUp = giveUp
@@ -64,28 +73,16 @@ func (f *Flags) Open() (*Link, error) {
 		if err != nil {
 			return nil, fmt.Errorf("certificates: %w", err)
 		}
+		link.noticeReplacement(secure, f.Files)
 		config.TLS = secure
 	}
 	c, err := client.New(config)
 	if err != nil {
 		return nil, err
 	}
-	f.link = &Link{Client: c, learn: f.learn}
-	f.renew(c)
-	return f.link, nil
-}
-
-// renew renews the user's certificate if two thirds of its life are over. If that fails,
-// the command still works with the old one, and the next command tries again.
-func (f *Flags) renew(c *client.Client) {
-	r := client.NewRenewal(f.Files)
-	if !r.Renews() {
-		return
-	}
-	r.Ask = c.RenewCertificate
-	ctx, cancel := context.WithTimeout(context.Background(), giveUp)
-	defer cancel()
-	_ = r.RenewIfDue(ctx)
+	link.Client, f.link = c, link
+	link.startRenewal(f.Files)
+	return link, nil
 }
 
 // useContext takes the members and the certificate that no flag gives from a

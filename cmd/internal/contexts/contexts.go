@@ -129,7 +129,7 @@ func (k Set) Learn(name string, members []string) error {
 	if err != nil {
 		return err
 	}
-	if text, err := os.ReadFile(path); err != nil || !bytes.Equal(text, format(config)) {
+	if text, err := readFile(path); err != nil || !bytes.Equal(text, format(config)) {
 		return err
 	}
 	return change(path, func(config *filev1.ClientConfig) {

@@ -3,6 +3,7 @@ package contexts
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -34,12 +35,22 @@ var configFile = &strictyaml.Schema{
 // Read reads one file. Errors are strictyaml.Errors: they name line and column
 // and say how to fix the file.
 func Read(path string) (*filev1.ClientConfig, error) {
-	text, err := os.ReadFile(path)
+	text, err := readFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read contexts: %w", err)
 	}
 	config := &filev1.ClientConfig{}
 	return config, configFile.Read(path, text, config).Check(findings(config))
+}
+
+// readFile reads only as much as strictyaml needs to refuse a file that is too large.
+func readFile(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, strictyaml.MaxSize))
 }
 
 // findings returns the mistakes in a file's contexts.

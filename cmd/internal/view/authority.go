@@ -22,7 +22,7 @@ func Authority(look Look, a *v1.GetAuthorityResponse) string {
 	for _, waiting := range []struct {
 		who   string
 		names []string
-	}{{"members", a.GetWaitingMembers()}, {"nodes", a.GetWaitingNodes()}} {
+	}{{"members", a.GetWaitingMembers()}, {"nodes", a.GetWaitingNodes()}, {"users", a.GetWaitingUsers()}} {
 		if len(waiting.names) > 0 {
 			fmt.Fprintf(&out, "These %s do not have the newest certificate yet: %s.\n", waiting.who, ids(waiting.names))
 		}

@@ -742,7 +742,10 @@ type GetAuthorityResponse struct {
 	WaitingNodes   []string `protobuf:"bytes,4,rep,name=waiting_nodes,json=waitingNodes,proto3" json:"waiting_nodes,omitempty"`
 	// When the old authority is no longer trusted, unless somebody is waited for
 	// then. Null if it is not known yet, or if there is only one.
-	EndTime       *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// During a replacement: names of the known users who may have only a certificate
+	// of the old authority, sorted.
+	WaitingUsers  []string `protobuf:"bytes,6,rep,name=waiting_users,json=waitingUsers,proto3" json:"waiting_users,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -808,6 +811,13 @@ func (x *GetAuthorityResponse) GetWaitingNodes() []string {
 func (x *GetAuthorityResponse) GetEndTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.EndTime
+	}
+	return nil
+}
+
+func (x *GetAuthorityResponse) GetWaitingUsers() []string {
+	if x != nil {
+		return x.WaitingUsers
 	}
 	return nil
 }
@@ -959,13 +969,14 @@ const file_roster_v1_authority_proto_rawDesc = "" +
 	"\x13RevokeTokenResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"+\n" +
 	"\x13GetAuthorityRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"\x95\x02\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\"\xba\x02\n" +
 	"\x14GetAuthorityResponse\x12A\n" +
 	"\vauthorities\x18\x01 \x03(\v2\x1f.roster.v1.CertificateAuthorityR\vauthorities\x125\n" +
 	"\bvalidity\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bvalidity\x12'\n" +
 	"\x0fwaiting_members\x18\x03 \x03(\tR\x0ewaitingMembers\x12#\n" +
 	"\rwaiting_nodes\x18\x04 \x03(\tR\fwaitingNodes\x125\n" +
-	"\bend_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\";\n" +
+	"\bend_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12#\n" +
+	"\rwaiting_users\x18\x06 \x03(\tR\fwaitingUsers\";\n" +
 	"\x16RotateAuthorityRequest\x12!\n" +
 	"\fskip_waiting\x18\x01 \x01(\bR\vskipWaiting\"/\n" +
 	"\x17RotateAuthorityResponse\x12\x14\n" +

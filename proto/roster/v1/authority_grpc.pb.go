@@ -46,7 +46,7 @@ type AuthorityServiceClient interface {
 	GetAuthority(ctx context.Context, in *GetAuthorityRequest, opts ...grpc.CallOption) (*GetAuthorityResponse, error)
 	// RotateAuthority begins to replace the authority. The leader does the rest.
 	// FAILED_PRECONDITION: the last replacement is not finished, or there is none to
-	// go on with.
+	// go on with, or the last step would end the caller's own certificate.
 	RotateAuthority(ctx context.Context, in *RotateAuthorityRequest, opts ...grpc.CallOption) (*RotateAuthorityResponse, error)
 }
 
@@ -125,7 +125,7 @@ type AuthorityServiceServer interface {
 	GetAuthority(context.Context, *GetAuthorityRequest) (*GetAuthorityResponse, error)
 	// RotateAuthority begins to replace the authority. The leader does the rest.
 	// FAILED_PRECONDITION: the last replacement is not finished, or there is none to
-	// go on with.
+	// go on with, or the last step would end the caller's own certificate.
 	RotateAuthority(context.Context, *RotateAuthorityRequest) (*RotateAuthorityResponse, error)
 	mustEmbedUnimplementedAuthorityServiceServer()
 }

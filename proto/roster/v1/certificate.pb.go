@@ -36,7 +36,10 @@ type JoinRequest struct {
 	PublicKey []byte `protobuf:"bytes,5,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`
 	// Only for members: host names and addresses for programs that compare them with
 	// the certificate.
-	Hosts         []string `protobuf:"bytes,6,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	Hosts []string `protobuf:"bytes,6,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	// Only for members, and optional. If this member cannot join, the request is
+	// refused before the token is used.
+	Member        *JoiningMember `protobuf:"bytes,7,opt,name=member,proto3" json:"member,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -113,6 +116,77 @@ func (x *JoinRequest) GetHosts() []string {
 	return nil
 }
 
+func (x *JoinRequest) GetMember() *JoiningMember {
+	if x != nil {
+		return x.Member
+	}
+	return nil
+}
+
+// JoiningMember describes the member that will join with the new certificate.
+type JoiningMember struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The record that JoinMember will get. The id is empty if the member has none yet.
+	Record *Member `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`
+	// The epoch of the member's data folder. 0 for a new folder.
+	Epoch uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The name or the id of the member that it replaces, or empty.
+	Replaces      string `protobuf:"bytes,3,opt,name=replaces,proto3" json:"replaces,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JoiningMember) Reset() {
+	*x = JoiningMember{}
+	mi := &file_roster_v1_certificate_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoiningMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoiningMember) ProtoMessage() {}
+
+func (x *JoiningMember) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_certificate_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoiningMember.ProtoReflect.Descriptor instead.
+func (*JoiningMember) Descriptor() ([]byte, []int) {
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *JoiningMember) GetRecord() *Member {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *JoiningMember) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *JoiningMember) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
 // JoinResponse has the certificate and what the new party must know.
 type JoinResponse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -129,7 +203,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_roster_v1_certificate_proto_msgTypes[1]
+	mi := &file_roster_v1_certificate_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -141,7 +215,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_certificate_proto_msgTypes[1]
+	mi := &file_roster_v1_certificate_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -154,7 +228,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{1}
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *JoinResponse) GetCertificate() *Certificate {
@@ -204,7 +278,7 @@ type Certificate struct {
 
 func (x *Certificate) Reset() {
 	*x = Certificate{}
-	mi := &file_roster_v1_certificate_proto_msgTypes[2]
+	mi := &file_roster_v1_certificate_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -216,7 +290,7 @@ func (x *Certificate) String() string {
 func (*Certificate) ProtoMessage() {}
 
 func (x *Certificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_certificate_proto_msgTypes[2]
+	mi := &file_roster_v1_certificate_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -229,7 +303,7 @@ func (x *Certificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Certificate.ProtoReflect.Descriptor instead.
 func (*Certificate) Descriptor() ([]byte, []int) {
-	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Certificate) GetCertificate() []byte {
@@ -257,7 +331,7 @@ type RenewCertificateRequest struct {
 
 func (x *RenewCertificateRequest) Reset() {
 	*x = RenewCertificateRequest{}
-	mi := &file_roster_v1_certificate_proto_msgTypes[3]
+	mi := &file_roster_v1_certificate_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -269,7 +343,7 @@ func (x *RenewCertificateRequest) String() string {
 func (*RenewCertificateRequest) ProtoMessage() {}
 
 func (x *RenewCertificateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_certificate_proto_msgTypes[3]
+	mi := &file_roster_v1_certificate_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -282,7 +356,7 @@ func (x *RenewCertificateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCertificateRequest.ProtoReflect.Descriptor instead.
 func (*RenewCertificateRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RenewCertificateRequest) GetPublicKey() []byte {
@@ -302,7 +376,7 @@ type RenewCertificateResponse struct {
 
 func (x *RenewCertificateResponse) Reset() {
 	*x = RenewCertificateResponse{}
-	mi := &file_roster_v1_certificate_proto_msgTypes[4]
+	mi := &file_roster_v1_certificate_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -314,7 +388,7 @@ func (x *RenewCertificateResponse) String() string {
 func (*RenewCertificateResponse) ProtoMessage() {}
 
 func (x *RenewCertificateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_certificate_proto_msgTypes[4]
+	mi := &file_roster_v1_certificate_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -327,7 +401,7 @@ func (x *RenewCertificateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCertificateResponse.ProtoReflect.Descriptor instead.
 func (*RenewCertificateResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RenewCertificateResponse) GetCertificate() *Certificate {
@@ -351,7 +425,7 @@ type CreateUserRequest struct {
 
 func (x *CreateUserRequest) Reset() {
 	*x = CreateUserRequest{}
-	mi := &file_roster_v1_certificate_proto_msgTypes[5]
+	mi := &file_roster_v1_certificate_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -363,7 +437,7 @@ func (x *CreateUserRequest) String() string {
 func (*CreateUserRequest) ProtoMessage() {}
 
 func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_certificate_proto_msgTypes[5]
+	mi := &file_roster_v1_certificate_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -376,7 +450,7 @@ func (x *CreateUserRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUserRequest.ProtoReflect.Descriptor instead.
 func (*CreateUserRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateUserRequest) GetName() string {
@@ -413,7 +487,7 @@ type CreateUserResponse struct {
 
 func (x *CreateUserResponse) Reset() {
 	*x = CreateUserResponse{}
-	mi := &file_roster_v1_certificate_proto_msgTypes[6]
+	mi := &file_roster_v1_certificate_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +499,7 @@ func (x *CreateUserResponse) String() string {
 func (*CreateUserResponse) ProtoMessage() {}
 
 func (x *CreateUserResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_certificate_proto_msgTypes[6]
+	mi := &file_roster_v1_certificate_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +512,7 @@ func (x *CreateUserResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateUserResponse.ProtoReflect.Descriptor instead.
 func (*CreateUserResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateUserResponse) GetCertificate() *Certificate {
@@ -472,7 +546,7 @@ type ExportAuthorityRequest struct {
 
 func (x *ExportAuthorityRequest) Reset() {
 	*x = ExportAuthorityRequest{}
-	mi := &file_roster_v1_certificate_proto_msgTypes[7]
+	mi := &file_roster_v1_certificate_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +558,7 @@ func (x *ExportAuthorityRequest) String() string {
 func (*ExportAuthorityRequest) ProtoMessage() {}
 
 func (x *ExportAuthorityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_certificate_proto_msgTypes[7]
+	mi := &file_roster_v1_certificate_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +571,7 @@ func (x *ExportAuthorityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportAuthorityRequest.ProtoReflect.Descriptor instead.
 func (*ExportAuthorityRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ExportAuthorityRequest) GetPassphrase() string {
@@ -517,7 +591,7 @@ type ExportAuthorityResponse struct {
 
 func (x *ExportAuthorityResponse) Reset() {
 	*x = ExportAuthorityResponse{}
-	mi := &file_roster_v1_certificate_proto_msgTypes[8]
+	mi := &file_roster_v1_certificate_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +603,7 @@ func (x *ExportAuthorityResponse) String() string {
 func (*ExportAuthorityResponse) ProtoMessage() {}
 
 func (x *ExportAuthorityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_certificate_proto_msgTypes[8]
+	mi := &file_roster_v1_certificate_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +616,7 @@ func (x *ExportAuthorityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportAuthorityResponse.ProtoReflect.Descriptor instead.
 func (*ExportAuthorityResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_certificate_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ExportAuthorityResponse) GetFile() []byte {
@@ -556,7 +630,7 @@ var File_roster_v1_certificate_proto protoreflect.FileDescriptor
 
 const file_roster_v1_certificate_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/v1/certificate.proto\x12\troster.v1\x1a\x19roster/v1/authority.proto\"\xb7\x01\n" +
+	"\x1broster/v1/certificate.proto\x12\troster.v1\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\"\xe9\x01\n" +
 	"\vJoinRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
@@ -565,7 +639,12 @@ const file_roster_v1_certificate_proto_rawDesc = "" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
 	"public_key\x18\x05 \x01(\fR\tpublicKey\x12\x14\n" +
-	"\x05hosts\x18\x06 \x03(\tR\x05hosts\"\xba\x01\n" +
+	"\x05hosts\x18\x06 \x03(\tR\x05hosts\x120\n" +
+	"\x06member\x18\a \x01(\v2\x18.roster.v1.JoiningMemberR\x06member\"l\n" +
+	"\rJoiningMember\x12)\n" +
+	"\x06record\x18\x01 \x01(\v2\x11.roster.v1.MemberR\x06record\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x1a\n" +
+	"\breplaces\x18\x03 \x01(\tR\breplaces\"\xba\x01\n" +
 	"\fJoinResponse\x128\n" +
 	"\vcertificate\x18\x01 \x01(\v2\x16.roster.v1.CertificateR\vcertificate\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1d\n" +
@@ -616,37 +695,41 @@ func file_roster_v1_certificate_proto_rawDescGZIP() []byte {
 	return file_roster_v1_certificate_proto_rawDescData
 }
 
-var file_roster_v1_certificate_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_roster_v1_certificate_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_roster_v1_certificate_proto_goTypes = []any{
 	(*JoinRequest)(nil),              // 0: roster.v1.JoinRequest
-	(*JoinResponse)(nil),             // 1: roster.v1.JoinResponse
-	(*Certificate)(nil),              // 2: roster.v1.Certificate
-	(*RenewCertificateRequest)(nil),  // 3: roster.v1.RenewCertificateRequest
-	(*RenewCertificateResponse)(nil), // 4: roster.v1.RenewCertificateResponse
-	(*CreateUserRequest)(nil),        // 5: roster.v1.CreateUserRequest
-	(*CreateUserResponse)(nil),       // 6: roster.v1.CreateUserResponse
-	(*ExportAuthorityRequest)(nil),   // 7: roster.v1.ExportAuthorityRequest
-	(*ExportAuthorityResponse)(nil),  // 8: roster.v1.ExportAuthorityResponse
-	(TokenKind)(0),                   // 9: roster.v1.TokenKind
+	(*JoiningMember)(nil),            // 1: roster.v1.JoiningMember
+	(*JoinResponse)(nil),             // 2: roster.v1.JoinResponse
+	(*Certificate)(nil),              // 3: roster.v1.Certificate
+	(*RenewCertificateRequest)(nil),  // 4: roster.v1.RenewCertificateRequest
+	(*RenewCertificateResponse)(nil), // 5: roster.v1.RenewCertificateResponse
+	(*CreateUserRequest)(nil),        // 6: roster.v1.CreateUserRequest
+	(*CreateUserResponse)(nil),       // 7: roster.v1.CreateUserResponse
+	(*ExportAuthorityRequest)(nil),   // 8: roster.v1.ExportAuthorityRequest
+	(*ExportAuthorityResponse)(nil),  // 9: roster.v1.ExportAuthorityResponse
+	(TokenKind)(0),                   // 10: roster.v1.TokenKind
+	(*Member)(nil),                   // 11: roster.v1.Member
 }
 var file_roster_v1_certificate_proto_depIdxs = []int32{
-	9, // 0: roster.v1.JoinRequest.kind:type_name -> roster.v1.TokenKind
-	2, // 1: roster.v1.JoinResponse.certificate:type_name -> roster.v1.Certificate
-	2, // 2: roster.v1.RenewCertificateResponse.certificate:type_name -> roster.v1.Certificate
-	2, // 3: roster.v1.CreateUserResponse.certificate:type_name -> roster.v1.Certificate
-	0, // 4: roster.v1.CertificateService.Join:input_type -> roster.v1.JoinRequest
-	3, // 5: roster.v1.CertificateService.RenewCertificate:input_type -> roster.v1.RenewCertificateRequest
-	5, // 6: roster.v1.CertificateService.CreateUser:input_type -> roster.v1.CreateUserRequest
-	7, // 7: roster.v1.CertificateService.ExportAuthority:input_type -> roster.v1.ExportAuthorityRequest
-	1, // 8: roster.v1.CertificateService.Join:output_type -> roster.v1.JoinResponse
-	4, // 9: roster.v1.CertificateService.RenewCertificate:output_type -> roster.v1.RenewCertificateResponse
-	6, // 10: roster.v1.CertificateService.CreateUser:output_type -> roster.v1.CreateUserResponse
-	8, // 11: roster.v1.CertificateService.ExportAuthority:output_type -> roster.v1.ExportAuthorityResponse
-	8, // [8:12] is the sub-list for method output_type
-	4, // [4:8] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	10, // 0: roster.v1.JoinRequest.kind:type_name -> roster.v1.TokenKind
+	1,  // 1: roster.v1.JoinRequest.member:type_name -> roster.v1.JoiningMember
+	11, // 2: roster.v1.JoiningMember.record:type_name -> roster.v1.Member
+	3,  // 3: roster.v1.JoinResponse.certificate:type_name -> roster.v1.Certificate
+	3,  // 4: roster.v1.RenewCertificateResponse.certificate:type_name -> roster.v1.Certificate
+	3,  // 5: roster.v1.CreateUserResponse.certificate:type_name -> roster.v1.Certificate
+	0,  // 6: roster.v1.CertificateService.Join:input_type -> roster.v1.JoinRequest
+	4,  // 7: roster.v1.CertificateService.RenewCertificate:input_type -> roster.v1.RenewCertificateRequest
+	6,  // 8: roster.v1.CertificateService.CreateUser:input_type -> roster.v1.CreateUserRequest
+	8,  // 9: roster.v1.CertificateService.ExportAuthority:input_type -> roster.v1.ExportAuthorityRequest
+	2,  // 10: roster.v1.CertificateService.Join:output_type -> roster.v1.JoinResponse
+	5,  // 11: roster.v1.CertificateService.RenewCertificate:output_type -> roster.v1.RenewCertificateResponse
+	7,  // 12: roster.v1.CertificateService.CreateUser:output_type -> roster.v1.CreateUserResponse
+	9,  // 13: roster.v1.CertificateService.ExportAuthority:output_type -> roster.v1.ExportAuthorityResponse
+	10, // [10:14] is the sub-list for method output_type
+	6,  // [6:10] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_certificate_proto_init() }
@@ -655,13 +738,14 @@ func file_roster_v1_certificate_proto_init() {
 		return
 	}
 	file_roster_v1_authority_proto_init()
+	file_roster_v1_cluster_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_certificate_proto_rawDesc), len(file_roster_v1_certificate_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -35,7 +35,9 @@ const (
 // made them.
 type CertificateServiceClient interface {
 	// Join exchanges a join token for the first certificate of an agent or a
-	// member. It is the only method that needs no certificate.
+	// member. It is the only method that needs no certificate. After a lost answer,
+	// the same request may be repeated for two minutes, unless the token has expired
+	// or was revoked, or the member has joined.
 	Join(ctx context.Context, in *JoinRequest, opts ...grpc.CallOption) (*JoinResponse, error)
 	// RenewCertificate issues a new certificate for the caller's own identity.
 	RenewCertificate(ctx context.Context, in *RenewCertificateRequest, opts ...grpc.CallOption) (*RenewCertificateResponse, error)
@@ -102,7 +104,9 @@ func (c *certificateServiceClient) ExportAuthority(ctx context.Context, in *Expo
 // made them.
 type CertificateServiceServer interface {
 	// Join exchanges a join token for the first certificate of an agent or a
-	// member. It is the only method that needs no certificate.
+	// member. It is the only method that needs no certificate. After a lost answer,
+	// the same request may be repeated for two minutes, unless the token has expired
+	// or was revoked, or the member has joined.
 	Join(context.Context, *JoinRequest) (*JoinResponse, error)
 	// RenewCertificate issues a new certificate for the caller's own identity.
 	RenewCertificate(context.Context, *RenewCertificateRequest) (*RenewCertificateResponse, error)

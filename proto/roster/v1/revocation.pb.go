@@ -33,7 +33,7 @@ type Revocation struct {
 	// Certificates are refused if they became valid at this time or earlier.
 	RevokeTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=revoke_time,json=revokeTime,proto3" json:"revoke_time,omitempty"`
 	// Identity of the operator who revoked them, or who removed the node or the
-	// member.
+	// member. Empty if a restore or a recovery removed the member.
 	Actor         string `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -95,7 +95,10 @@ type RevokeCertificatesRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// See Revocation.party.
-	Party         string `protobuf:"bytes,2,opt,name=party,proto3" json:"party,omitempty"`
+	Party string `protobuf:"bytes,2,opt,name=party,proto3" json:"party,omitempty"`
+	// Revoke the party even if the cluster does not know it. Without this, a cluster
+	// with its own authority answers NOT_FOUND.
+	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -144,14 +147,23 @@ func (x *RevokeCertificatesRequest) GetParty() string {
 	return ""
 }
 
+func (x *RevokeCertificatesRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
 // The revocation, and the members that may not know it yet.
 type RevokeCertificatesResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Revocation *Revocation            `protobuf:"bytes,1,opt,name=revocation,proto3" json:"revocation,omitempty"`
 	// Names of the members that have not confirmed it. A member without a leader
 	// refuses users' calls after 10 s.
-	Unconfirmed   []string `protobuf:"bytes,2,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
-	Index         uint64   `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	Unconfirmed []string `protobuf:"bytes,2,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
+	Index       uint64   `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	// The cluster did not know the party, so its name may be mistyped.
+	Unknown       bool `protobuf:"varint,4,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -205,6 +217,13 @@ func (x *RevokeCertificatesResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *RevokeCertificatesResponse) GetUnknown() bool {
+	if x != nil {
+		return x.Unknown
+	}
+	return false
 }
 
 // Lists all revocations.
@@ -343,17 +362,19 @@ const file_roster_v1_revocation_proto_rawDesc = "" +
 	"\x05party\x18\x01 \x01(\tR\x05party\x12;\n" +
 	"\vrevoke_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"revokeTime\x12\x14\n" +
-	"\x05actor\x18\x03 \x01(\tR\x05actor\"P\n" +
+	"\x05actor\x18\x03 \x01(\tR\x05actor\"f\n" +
 	"\x19RevokeCertificatesRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
-	"\x05party\x18\x02 \x01(\tR\x05party\"\x8b\x01\n" +
+	"\x05party\x18\x02 \x01(\tR\x05party\x12\x14\n" +
+	"\x05force\x18\x03 \x01(\bR\x05force\"\xa5\x01\n" +
 	"\x1aRevokeCertificatesResponse\x125\n" +
 	"\n" +
 	"revocation\x18\x01 \x01(\v2\x15.roster.v1.RevocationR\n" +
 	"revocation\x12 \n" +
 	"\vunconfirmed\x18\x02 \x03(\tR\vunconfirmed\x12\x14\n" +
-	"\x05index\x18\x03 \x01(\x04R\x05index\"j\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x18\n" +
+	"\aunknown\x18\x04 \x01(\bR\aunknown\"j\n" +
 	"\x16ListRevocationsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +

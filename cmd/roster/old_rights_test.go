@@ -1,0 +1,128 @@
+package main
+
+import (
+	"errors"
+	"path/filepath"
+	"testing"
+
+	"roster/client"
+	"roster/proto/reasons"
+	"roster/server/raftnode"
+)
+
+// wantNoRights checks that the certificate in a former member's folder is refused.
+func (c *ownCluster) wantNoRights(what string, m *ownMember) {
+	c.t.Helper()
+	again := c.newMember(m.name)
+	for _, args := range [][]string{
+		{"user", "create", "eve", "--role", "admin", "--out", filepath.Join(c.t.TempDir(), "eve")},
+		{"node", "list"},
+		again.with("join"),
+	} {
+		if _, err := c.as(m.dir, args...); client.Reason(err) != "REVOKED" {
+			c.t.Errorf("%s runs %v: %v", what, args, err)
+		}
+	}
+}
+
+func (c *ownCluster) wantEnded(token string) {
+	c.t.Helper()
+	if _, err := verb(c.t, c.newMember("m9").with("join", token, "--member", c.first.address)...); client.Reason(err) != reasons.TokenUnknown {
+		c.t.Errorf("a token of the old history: %v", err)
+	}
+}
+
+func TestARestoreEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
+	t.Parallel()
+	c := startOwnCluster(t)
+	old, listed, token, anna := c.first, c.join("m2"), c.token("member"), c.user("anna", "viewer")
+	restore := c.backup()
+	later := c.join("m3")
+	old.stop()
+
+	c.first = c.newMember("m1")
+	c.ok(c.first.with(restore...)...)
+	c.start(c.first)
+	if _, err := c.as(anna, "node", "list"); err != nil {
+		t.Errorf("a user: %v", err)
+	}
+	c.wantNoRights("the member whose name the new one has", old)
+	c.wantNoRights("a member in the snapshot", listed)
+	c.wantNoRights("a member that joined after the snapshot", later)
+	c.wantEnded(token)
+
+	if _, err := verb(t, listed.with("join", c.token("member"))...); client.Reason(err) != "WRONG_CLUSTER" {
+		t.Errorf("a data folder of the old history joins: %v", err)
+	}
+	c.addVoter("m2")
+	c.wantNoRights("a member whose name is in use again", listed)
+	if _, err := c.as(c.first.dir, "user", "create", "ben", "--role", "admin", "--out", filepath.Join(t.TempDir(), "ben")); err != nil {
+		t.Errorf("the restored member: %v", err)
+	}
+}
+
+func TestARecoveryEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
+	t.Parallel()
+	c := startOwnCluster(t)
+	lost, token := c.addVoter("m2"), c.token("member")
+	lost.stop()
+	c.first.stop()
+	c.ok("member", "recover", "--data", c.first.dir, "--yes")
+	c.start(c.first)
+	c.admin("node", "list")
+	c.wantNoRights("the lost member", lost)
+	c.wantEnded(token)
+}
+
+func TestARestoreCountsOnlyMembersWithAVote(t *testing.T) {
+	t.Parallel()
+	c := startOwnCluster(t)
+	c.join("m2")
+	c.join("m3")
+	restore := c.backup()
+	if _, err := verb(t, c.newMember("new").with(restore...)...); !errors.Is(err, raftnode.ErrMajorityAlive) {
+		t.Errorf("the only voter runs: %v", err)
+	}
+	c.addVoter("m4").stop()
+	if _, err := verb(t, c.newMember("new").with(restore...)...); err != nil {
+		t.Errorf("one of two voters runs: %v", err)
+	}
+}
+
+func TestAMistypedNameIsNotRevoked(t *testing.T) {
+	t.Parallel()
+	c := startOwnCluster(t)
+	c.user("anna", "operator")
+	c.user("ben", "viewer")
+	for _, party := range []string{"user/ana", "user/Anna", "agent/anna", "member/m2"} {
+		if _, err := c.as(c.adminDir(), "certs", "revoke", party, "--yes"); client.Reason(err) != "NOT_FOUND" {
+			t.Errorf("%s: %v", party, err)
+		}
+	}
+	c.admin("certs", "revoke", "user/anna", "--yes")
+	c.admin("certs", "revoke", "user/carl", "--yes", "--force")
+	type revocation struct{ Party string }
+	got := decode[struct{ Revocations []revocation }](t, c.admin("certs", "revocations", "-o", "json")).Revocations
+	if len(got) != 2 || got[0].Party != "user/anna" || got[1].Party != "user/carl" {
+		t.Errorf("revocations: %v", got)
+	}
+	users := func() (text string) {
+		type user struct {
+			Name, Role string
+			RevokeTime *string `json:"revoke_time"`
+		}
+		for _, u := range decode[struct{ Users []user }](t, c.admin("user", "list", "-o", "json")).Users {
+			if text += " " + u.Role + "/" + u.Name; u.RevokeTime != nil {
+				text += "(revoked)"
+			}
+		}
+		return text
+	}
+	if got := users(); got != " admin/admin operator/anna(revoked) viewer/ben" {
+		t.Errorf("users:%s", got)
+	}
+	c.user("anna", "operator")
+	if got := users(); got != " admin/admin operator/anna viewer/ben" {
+		t.Errorf("users after anna got a new certificate:%s", got)
+	}
+}

@@ -1,0 +1,103 @@
+// Package party finds out who has a certificate of the cluster: users, agents and members.
+// The state has no table of certificates, so the answers come from records and events.
+// They may be incomplete, since old events are deleted and a restore loses new ones.
+//
+// The package must not issue, revoke or refuse certificates. Its functions have no side
+// effects. Begin reading at Known.
+package party
+
+import (
+	"crypto/x509"
+	"maps"
+	"slices"
+
+	"roster/client/identity"
+	"roster/fsm"
+	v1 "roster/proto/roster/v1"
+)
+
+// Known returns all known parties, such as user/anna and agent/mail-1, sorted. seen are the
+// certificates that this member has seen.
+func Known(state *fsm.State, seen []*x509.Certificate) []string {
+	known := map[string]bool{}
+	add := func(role identity.Role, name string) { known[identity.Identity{Role: role, Name: name}.Party()] = true }
+	for who := range usersOf(state, seen) {
+		add(who.Role, who.Name)
+	}
+	for _, m := range state.Members() {
+		add(identity.Member, m.GetName())
+	}
+	for _, n := range state.Nodes() {
+		add(identity.Agent, n.GetId())
+	}
+	for _, r := range state.Revocations() {
+		known[r.GetParty()] = true
+	}
+	for _, c := range seen {
+		if who, err := identity.FromCertificate(c); err == nil {
+			add(who.Role, who.Name)
+		}
+	}
+	eachEvent(state, func(e *v1.Event) {
+		switch args := e.GetMessage().GetArgs(); e.GetKind() {
+		case fsm.EventTokenUsed:
+			add(identity.Role(args["kind"]), args["name"])
+		case fsm.EventMemberRemoved:
+			add(identity.Member, args["name"])
+		}
+	})
+	return slices.Sorted(maps.Keys(known))
+}
+
+// IsMember reports whether the cluster has a member with this name.
+func IsMember(state *fsm.State, name string) bool {
+	return slices.ContainsFunc(state.Members(), func(m *v1.Member) bool { return m.GetName() == name })
+}
+
+// Former reports whether a member certificate of the cluster's own authority must be from
+// before the last restore or recovery: its owner is not a member, and has not used a join
+// token since. Such an owner may have joined after the snapshot, so that no revocation
+// names it.
+func Former(state *fsm.State, name string) bool {
+	if IsMember(state, name) {
+		return false
+	}
+	last := lastEvent(state, func(e *v1.Event) bool {
+		return e.GetKind() == fsm.EventEpochRaised || usedToken(e, identity.Member, name)
+	})
+	return last.GetKind() == fsm.EventEpochRaised
+}
+
+// Revoked reports whether the certificates of an agent or a member were revoked, and it has
+// not used a join token since.
+func Revoked(state *fsm.State, role identity.Role, name string) bool {
+	party := identity.Identity{Role: role, Name: name}.Party()
+	if state.RevokedAt(party).IsZero() {
+		return false
+	}
+	// A restore gives its member a new certificate without a token. Its revocations have no actor.
+	last := lastEvent(state, func(e *v1.Event) bool {
+		revokes := e.GetKind() == fsm.EventCertificateRevoked && e.GetMessage().GetArgs()["party"] == party && e.GetActor() != ""
+		return revokes || usedToken(e, role, name) || role == identity.Member && e.GetKind() == fsm.EventEpochRaised
+	})
+	return last.GetKind() == fsm.EventCertificateRevoked
+}
+
+func usedToken(e *v1.Event, role identity.Role, name string) bool {
+	args := e.GetMessage().GetArgs()
+	return e.GetKind() == fsm.EventTokenUsed && args["kind"] == string(role) && args["name"] == name
+}
+
+// lastEvent returns the newest stored event that matches, or nil.
+func lastEvent(state *fsm.State, matches func(*v1.Event) bool) *v1.Event {
+	found, _, _ := state.LastEvents(0, 1, matches) // without an index, it cannot fail
+	if len(found) == 0 {
+		return nil
+	}
+	return found[0]
+}
+
+// eachEvent visits all stored events, newest first.
+func eachEvent(state *fsm.State, visit func(*v1.Event)) {
+	lastEvent(state, func(e *v1.Event) bool { visit(e); return false })
+}

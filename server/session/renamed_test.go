@@ -1,0 +1,29 @@
+package session
+
+import (
+	"net"
+	"testing"
+
+	"google.golang.org/grpc/peer"
+
+	"roster/fsm"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/fixture"
+)
+
+func TestARenamedNodeHasTheTrustHashOfItsAgentInEverySchema(t *testing.T) {
+	for schema := uint32(1); schema <= fsm.Schema; schema++ {
+		log := fixture.NewWithSchema(t, schema)
+		ctx := peer.NewContext(t.Context(), &peer.Peer{Addr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}})
+		log.Must(fsm.Command(&storev1.RegisterNode{Id: "former", Instance: "i", Claims: fixture.Claims("imap"), Address: callerHost(ctx), Trust: 1}))
+		log.SetState("former", v1.NodeState_NODE_STATE_DOWN)
+		hello := &v1.Hello{Node: "new", Instance: "i", Claims: fixture.Claims("imap"), Generation: 1, Trust: 2}
+		if err := newHub(t, log, log.Machine).register(ctx, hello); err != nil {
+			t.Fatal(err)
+		}
+		if state := log.Machine.State(); state.Node("former").GetRenamedTo() != "new" || state.Node("new").GetTrust() != 2 {
+			t.Errorf("schema %d: %v", schema, state.Nodes())
+		}
+	}
+}
