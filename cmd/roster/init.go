@@ -108,12 +108,9 @@ All members use the same timing profile:
 		if err := errors.Join(named, place.validate(), sh.connect.Validate(), err); err != nil {
 			return err
 		}
-		if err := raftnode.CheckUnused(place.dir); err != nil {
-			return fmt.Errorf("init: %w", err)
-		}
 		var certificates raftnode.Certificates
 		if sh.connect.Files.IsZero() && (own || !place.local()) {
-			if old := identity.In(place.dir); old.Exist() {
+			if old := identity.In(place.dir); old.Exist() && raftnode.CheckUnused(place.dir) == nil {
 				return fmt.Errorf("init: %s exists already, and would be overwritten\n  fix: name another folder with --data, or move this one away", old.Cert)
 			}
 			first, err := authority.NewFirst(cluster, validity)

@@ -106,9 +106,6 @@ func PrepareJoin(dir string, identity Identity) error {
 // means that the member has lost its votes and must not start. member.json is written
 // last, and shows that the directory is complete. If create fails, it removes what it made.
 func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStore, Identity) error) (err error) {
-	if err := refuseUsed(dir); err != nil {
-		return err // before a lock file is left in the directory
-	}
 	made := firstMissing(dir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("make data directory: %w", err)
