@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -160,6 +161,26 @@ func applyRareCases(t *testing.T) {
 	b.do(&storev1.DrainNode{Id: "node-2"})
 	b.do(enterSafeMode(3, true, "node-2"))
 	b.do(enterSafeMode(3, false, "node-2"))
+
+	// Other tests use loopback addresses. Here two nodes claim one real address, and an entry
+	// has no caller, as after a restore.
+	b = initialised(t)
+	b.topology(withFloor(unified("imap"), "imap", 2))
+	for i, host := range []string{"192.0.2.1", "192.0.2.1", "mail-3.example.net"} {
+		c := claims("imap")
+		c.Services[0].Endpoints[0].Host = host
+		b.register(nodeID(i+1), c)
+		b.serve(nodeID(i+1), "imap")
+		b.mustDo(&storev1.PutMember{Member: member(nodeID(i + 1))})
+	}
+	b.do(b.wave(drain("node-3", "imap")))
+	b.goldenTrust()
+	for _, command := range []proto.Message{&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1}, &storev1.RemoveMember{Id: "node-1"}} {
+		offline := b.envelope(command)
+		offline.Caller = ""
+		b.send(offline)
+	}
+	b.do(use(v1.TokenKind_TOKEN_KIND_AGENT, 1, "node-4"))
 }
 
 // withoutPrefixes returns the logs that are not the beginning of another one, shortest first.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Applies each patch of testdata/mutants/ to a copy of the tree and runs the test that
 # the patch names. The test must fail. Each patch begins with `# claim: …`, the rule that
-# it breaks, and `# test: ./pkg -run 'TestName'`.
+# it breaks, and `# test: ./pkg -run 'TestName'`. With `# says: TEXT`, the test must print that text.
 # MUTANTS=glob selects some patches (default: all). MUTANTS_EVERY=N uses every Nth patch.
 # MUTANTS_JOBS=N works on N copies at a time (default: 2).
 set -u -o pipefail
@@ -44,6 +44,8 @@ check_mutant() {
     echo "MISSED  $name: $claim"
   elif grep -q '^flag provided but not defined' "$tree.log"; then
     echo "BROKEN  $name: its test does not begin"
+  elif ! grep -qF "$(sed -n 's/^# says: //p' "$patch")" "$tree.log"; then
+    echo "MISSED  $name: its test fails with another message"
   else
     echo "caught  $name: $claim ($((SECONDS - start)) s)"
   fi
