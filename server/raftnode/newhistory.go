@@ -1,6 +1,7 @@
 package raftnode
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -23,8 +24,11 @@ func epochAfter(before uint64, now time.Time) uint64 {
 // beginHistory makes self the only member in machine's state, and sets the new epoch. It
 // applies these changes as entry last+1, and returns the entry. The changes cannot wait
 // for the first election: until then, the member would send the old epoch to agents.
+//
+// The schema stays as it is. It rises when the member starts, unless --max-schema holds it.
 func beginHistory(machine *fsm.Machine, last uint64, self *v1.Member, epoch uint64, reason string, now time.Time) ([]byte, error) {
 	state := machine.State()
+	self.MaxSchema = state.Cluster().GetSchema()
 	entry, err := applyOffline(machine, last+1, state.Cluster().GetId(), now, firstOfHistory(state.Members(), self, epoch, reason))
 	return entry, wrap("begin a new history", err)
 }
@@ -33,7 +37,7 @@ func beginHistory(machine *fsm.Machine, last uint64, self *v1.Member, epoch uint
 // returns the entry. A refused command is an error.
 func applyOffline(machine *fsm.Machine, index uint64, cluster string, now time.Time, envelopes []*storev1.Envelope) ([]byte, error) {
 	for _, e := range envelopes {
-		e.Schema, e.ClusterId, e.Time = fsm.Schema, cluster, timestamppb.New(now)
+		e.Schema, e.ClusterId, e.Time = cmp.Or(machine.State().Cluster().GetSchema(), fsm.Schema), cluster, timestamppb.New(now)
 	}
 	entry, err := fsm.EncodeEntry(envelopes)
 	if err != nil {
@@ -66,6 +70,14 @@ func firstOfHistory(old []*v1.Member, self *v1.Member, epoch uint64, reason stri
 	var last *v1.Member // nil if self is one of the old members
 	if len(old) > 0 && !slices.ContainsFunc(old, func(m *v1.Member) bool { return m.GetId() == self.GetId() }) {
 		last = old[max(0, slices.IndexFunc(old, func(m *v1.Member) bool { return !clash(m, self) }))]
+	}
+	// The record that stays longest must keep the schema from rising meanwhile.
+	for _, m := range old {
+		if (m == last || m.GetId() == self.GetId()) && m.GetMaxSchema() > self.GetMaxSchema() {
+			held := proto.CloneOf(m)
+			held.MaxSchema = self.GetMaxSchema()
+			add(fsm.Command(&storev1.PutMember{Member: held}))
+		}
 	}
 	// Remove the other members first, since self may reuse one of their addresses.
 	for _, m := range old {
