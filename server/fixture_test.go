@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	metrics "github.com/hashicorp/go-metrics/compat"
+
 	"roster/client"
 	"roster/client/identity"
 	"roster/fsm"
@@ -87,6 +89,11 @@ func (g *group) startAll(n int) {
 // causes no election and no late heartbeat there.
 func inVirtualTime(t *testing.T, n int, test func(*testing.T, *group)) {
 	t.Helper()
+	// Raft's metrics are global. A series that began in virtual time would spend minutes on
+	// catching up with the real clock. So this test must not be parallel.
+	plain := &metrics.Config{FilterDefault: true, TimerGranularity: time.Millisecond}
+	defer func(before metrics.MetricSink) { _, _ = metrics.NewGlobal(plain, before) }(metrics.Default())
+	_, _ = metrics.NewGlobal(plain, &metrics.BlackholeSink{}) // it never fails
 	synctest.Test(t, func(t *testing.T) {
 		g := &group{t: t, raft: raftnode.NewMemory(), wire: wire.New()}
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // raft's last goroutines end meanwhile

@@ -55,6 +55,7 @@ func TestAMemberThatMovedIsFoundAndRecorded(t *testing.T) {
 
 	// A member cannot change the addresses of another member.
 	one, other := g.members[0], g.members[1]
+	g.until("it has the records", func() bool { return len(one.member.machine.State().Members()) == len(g.members) })
 	peer, err := other.member.peers.Client(one.address)
 	if err != nil {
 		t.Fatal(err)

@@ -3,13 +3,17 @@ package server
 import (
 	"bufio"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"roster/client"
 	"roster/client/identity"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
@@ -89,7 +93,15 @@ func TestAMembersCertificateSpeaksOnlyForThatMember(t *testing.T) {
 			return err
 		},
 	} {
-		denied(t, name, call(), "WRONG_ROLE")
+		// Some calls need the leader, and a busy host may cause an election.
+		var err error
+		g.until("the leader to answer", func() bool {
+			own = g.client(caller.name, g.leader().address)
+			peer = peerv1.NewPeerServiceClient(own)
+			err = call()
+			return status.Code(err) != codes.Unavailable && !errors.Is(err, client.ErrUnknownOutcome)
+		})
+		denied(t, name, err, "WRONG_ROLE")
 	}
 	if after := record(); after.GetAddress() != before.GetAddress() || after.GetRaftAddress() != before.GetRaftAddress() {
 		t.Errorf("the other member's record changed: %v", after)
