@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/topology"
 	"roster/internal/frozen"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -98,7 +99,7 @@ func TestWriteTheFrozenFixtures(t *testing.T) {
 }
 
 // applyTopologyFiles applies every example of a good or a bad topology, without the checks
-// of Parse.
+// of Parse, and one topology for each service that has defaults.
 func applyTopologyFiles(t *testing.T) {
 	for _, pattern := range []string{"topology/examples/*.yaml", "topology/testdata/*.yaml", "topology/testdata/bad/*.yaml"} {
 		paths, _ := filepath.Glob(pattern)
@@ -118,6 +119,14 @@ func applyTopologyFiles(t *testing.T) {
 			}
 			initialised(t).do(&storev1.ApplyTopology{Topology: read})
 		}
+	}
+	for _, service := range append(topology.KnownServices(), "other") {
+		b := initialised(t)
+		b.do(&storev1.ApplyTopology{Topology: unified(service)})
+		b.topology(withFloor(unified(service), service, 0))
+		b.register("node-1", claims(service))
+		b.serve("node-1", service)
+		b.mustDo(b.wave(drain("node-1", service)))
 	}
 }
 
