@@ -56,6 +56,8 @@ func TestARestoreEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
 	}
 	c.addVoter("m2")
 	c.wantNoRights("a member whose name is in use again", listed)
+	c.join("m3")
+	c.wantNoRights("a member that joined after the snapshot, and whose name is in use again", later)
 	if _, err := c.as(c.first.dir, "user", "create", "ben", "--role", "admin", "--out", filepath.Join(t.TempDir(), "ben")); err != nil {
 		t.Errorf("the restored member: %v", err)
 	}

@@ -19,12 +19,17 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
 	"roster/server/authority"
+	"roster/server/internal/party"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )
 
 // repeatWithin is how long a caller may repeat a Join whose answer was lost.
 const repeatWithin = 2 * time.Minute
+
+// revokeAhead is how far the cluster's time may be ahead of the clock if Join revokes
+// certificates. The new certificate cannot begin before the revocation.
+const revokeAhead = 5 * time.Second
 
 // Join implements CertificateService. The caller has no certificate yet, and
 // authenticates with the join token. The use of a token cannot be undone, so all other
@@ -38,6 +43,9 @@ func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinRes
 		return nil, err
 	}
 	if err := c.checkSigner(request); err != nil {
+		return nil, err
+	}
+	if err := c.revokeFormer(ctx, r, request.Identity); err != nil {
 		return nil, err
 	}
 	if request.Proven, err = c.useToken(ctx, r); err != nil {
@@ -117,6 +125,22 @@ func checkJoining(state *fsm.State, r *v1.JoinRequest) error {
 		return problem.Invalid("member %s cannot join: %s", r.GetName(), err)
 	}
 	return problem.FromRefusal(state.RefuseMember(record))
+}
+
+// revokeFormer revokes the certificates of a new member's name, if a member of a lost
+// history may have had this name. They would be accepted again when the new member joins.
+func (c *Certificates) revokeFormer(ctx context.Context, r *v1.JoinRequest, who identity.Identity) error {
+	state := c.Machine.State()
+	if who.Role != identity.Member || c.refuseToken(r) != nil || !party.Former(state, who.Name) {
+		return nil
+	}
+	// An epoch is the time of its restore or recovery, which revoked the members that it knew.
+	revoked := state.RevokedAt(who.Party()).UnixMilli() >= int64(state.Cluster().GetEpoch())
+	if revoked || time.Until(state.Time()) > revokeAhead {
+		return nil
+	}
+	_, err := Accepted(c.Leader.Propose(ctx, "", "", fsm.Command(&storev1.RevokeCertificates{Party: who.Party()})))
+	return err
 }
 
 // useToken records one use of the token, and returns the time of that log entry. A
