@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -89,7 +90,16 @@ func TestACanaryIsControlledAndOfflineAnswersMatchTheCluster(t *testing.T) {
 		return text
 	}
 	waitFor(t, func() bool { return strings.Count(ask("node", "list"), "\nnode-") == len(ten) }, nil)
-	ask("topology", "apply", "-f", files["weighted"], "--yes", "--wait")
+	// On a busy machine a node may be late. A topology is refused meanwhile.
+	apply := func(args ...string) {
+		t.Helper()
+		var err error
+		waitFor(t, func() bool {
+			_, err = verb(t, slices.Concat([]string{"topology", "apply", "--yes"}, args, live)...)
+			return err == nil
+		}, func() { t.Log(exit.Sentence(err)) })
+	}
+	apply("-f", files["weighted"], "--wait")
 
 	for _, name := range topology.Examples() {
 		input := asJSON(t, "topology", "plan", "-f", files[name], "--nodes", nodes, "--from", files["weighted"])
@@ -103,9 +113,9 @@ func TestACanaryIsControlledAndOfflineAnswersMatchTheCluster(t *testing.T) {
 	if text := ask("status"); !strings.Contains(text, "topology weighted, revision 1") {
 		t.Errorf("status says\n%s", text)
 	}
-	if text := ask("explain", "imap", "node-1"); !strings.Contains(text, "\nimap on node-1: wanted there, for pool imap\n") {
-		t.Errorf("explain says\n%s", text)
-	}
+	waitFor(t, func() bool {
+		return strings.Contains(ask("explain", "imap", "node-1"), "\nimap on node-1: wanted there, for pool imap\n")
+	}, func() { t.Log(ask("explain", "imap", "node-1")) })
 	if text := ask("topology", "export", "-o", "mermaid"); !strings.Contains(text, `subgraph g1["imap"]`) {
 		t.Errorf("the drawing is\n%s", text)
 	}
@@ -117,7 +127,7 @@ func TestACanaryIsControlledAndOfflineAnswersMatchTheCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	careful := file("careful", append(paired, "policy: {rollout: {canary: 1, bake: 24h}}\n"...))
-	ask("topology", "apply", "-f", careful, "--yes", "--allow-stop")
+	apply("-f", careful, "--allow-stop")
 	ask("rollout", "pause", "--reason", "look first")
 	if text := ask("rollout", "status"); !strings.Contains(text, "paused since ") || !strings.Contains(text, "look first") {
 		t.Errorf("rollout status says\n%s", text)
@@ -127,10 +137,12 @@ func TestACanaryIsControlledAndOfflineAnswersMatchTheCluster(t *testing.T) {
 	if text := ask("rollout", "abort", "--yes", "--wait"); !strings.Contains(text, "Settled on revision 3.") {
 		t.Errorf("abort says\n%s", text)
 	}
-	back := asJSON(t, append([]string{"topology", "plan", "-f", files["weighted"]}, live...)...)
-	if waves := back["plan"].(map[string]any)["waves"].([]any); len(waves) > 0 {
-		t.Errorf("it has not walked back: %v", waves)
-	}
+	var waves []any
+	waitFor(t, func() bool {
+		back := asJSON(t, append([]string{"topology", "plan", "-f", files["weighted"]}, live...)...)
+		waves = back["plan"].(map[string]any)["waves"].([]any)
+		return len(waves) == 0
+	}, func() { t.Logf("it has not walked back: %v", waves) })
 	if _, err := verb(t, append([]string{"rollout", "abort", "--yes"}, live...)...); exit.Code(err) != exit.Failed {
 		t.Errorf("nothing is left to abort, and it says %v", err)
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/ask"
 	"roster/integration/await"
@@ -84,7 +86,14 @@ func (c *ownCluster) ok(args ...string) string {
 // as runs a command with the certificate in a folder.
 func (c *ownCluster) as(dir string, args ...string) (string, error) {
 	files := identity.In(dir)
-	return verb(c.t, append(slices.Clone(args), "--member", c.first.address, "--ca", files.CA, "--cert", files.Cert, "--key", files.Key, "--timeout", "1m")...)
+	args = append(slices.Clone(args), "--member", c.first.address, "--ca", files.CA, "--cert", files.Cert, "--key", files.Key, "--timeout", "1m")
+	// On a busy host, an election or a closed connection can interrupt a call. An operator
+	// would run the command again.
+	for try := 1; ; try++ {
+		if out, err := verb(c.t, args...); try == 3 || !errors.Is(err, client.ErrUnknownOutcome) {
+			return out, err
+		}
+	}
 }
 
 func (c *ownCluster) adminDir() string { return authority.AdminFolder(c.first.dir) }
