@@ -40,6 +40,9 @@ var recorded struct {
 	done  bool
 }
 
+// Only the tree of a release calls recordEntry.
+var _ = recordEntry
+
 func recordEntry(m *Machine, index uint64, entry []byte) {
 	recorded.Lock()
 	defer recorded.Unlock()
