@@ -37,28 +37,32 @@ func testsOf(t *testing.T) map[string]bool {
 	return all
 }
 
-// docs/troubleshoot/failures.md names a test for each fact. If that test was renamed or deleted,
-// nothing proves the fact any more.
-func TestEachFactAboutFailuresNamesAnExistingTest(t *testing.T) {
-	text := page(t, "docs/troubleshoot/failures.md")
-	tests := testsOf(t)
-	named := regexp.MustCompile("`([a-z/]+)` `(Test[A-Za-z0-9]+)`").FindAllStringSubmatch(text, -1)
-	for _, m := range named {
-		if !tests[m[1]+" "+m[2]] {
-			t.Errorf("there is no test %s in %s", m[2], m[1])
+// testdata/failures.txt names the tests for each row of docs/troubleshoot/failures.md. If
+// such a test was renamed or deleted, nothing proves the fact any more.
+func TestEachFactAboutFailuresHasAnExistingTest(t *testing.T) {
+	const list = "integration/conventions/testdata/failures.txt"
+	text, tests := page(t, "docs/troubleshoot/failures.md"), testsOf(t)
+	proven, fact := map[string]bool{}, ""
+	for _, line := range strings.Split(page(t, list), "\n") {
+		if test, ok := strings.CutPrefix(line, "\t"); ok {
+			proven[fact] = true
+			if !tests[test] {
+				t.Errorf("%s: there is no test %s", list, test)
+			}
+		} else if !strings.HasPrefix(line, "#") {
+			fact = line
+			if !strings.Contains(text, fact) {
+				t.Errorf("%s: the page does not say %q", list, fact)
+			}
 		}
 	}
-	if mentions := strings.Count(text, "`Test"); mentions != len(named) {
-		t.Errorf("%d tests are named, %d of them with their package", mentions, len(named))
+	rows := regexp.MustCompile(`(?m)^\| \*\*(.*?)\*\*`).FindAllStringSubmatch(text, -1)
+	if len(rows) == 0 {
+		t.Fatal("the page has no rows")
 	}
-	for _, row := range strings.Split(text, "\n") {
-		if strings.HasPrefix(row, "| **") && !strings.Contains(row, "`Test") {
-			t.Errorf("no test shows: %s", row)
-		}
-	}
-	for _, m := range regexp.MustCompile("`(Test[A-Za-z0-9]+)` in\n?\\[([a-z/]+)\\]").FindAllStringSubmatch(page(t, "docs/start/adopting.md"), -1) {
-		if !tests[m[2]+" "+m[1]] {
-			t.Errorf("docs/start/adopting.md: there is no test %s in %s", m[1], m[2])
+	for _, row := range rows {
+		if !proven[row[1]] {
+			t.Errorf("%s has no test for %q", list, row[1])
 		}
 	}
 }

@@ -48,8 +48,7 @@ func (r *row) write(t *testing.T) {
 	}
 }
 
-// printTable prints the rows of all scenarios that ran, in the format of
-// docs/troubleshoot/failures.md.
+// printTable prints the rows of all scenarios that ran, as a Markdown table.
 func printTable(dir string) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.json"))
 	if err != nil || len(files) == 0 {
