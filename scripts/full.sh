@@ -41,6 +41,8 @@ tests() { # tests ARGUMENT…: runs go test and prints a summary
 race() {
   local cpus computing clusters
   cpus=$(getconf _NPROCESSORS_ONLN)
+  # By default, each program sleeps for a second before it exits.
+  local -x GORACE=${GORACE:-atexit_sleep_ms=0}
   computing=$(go list ./... | sed 's,^roster/,./,' | awk '!/^\.\/integration\// || /^\.\/integration\/virtual/')
   clusters=$(go list ./integration/... | sed 's,^roster/,./,' | grep -v '^\./integration/virtual')
   RAPID_CHECKS=${RAPID_CHECKS:-30} ROSTER_SCHEDULES=${ROSTER_SCHEDULES:-2} scripts/test.sh \

@@ -21,8 +21,9 @@ const (
 
 // replace removes the old member if this member joined as its replacement. It first waits
 // until this member is a voter, so the cluster never has fewer voters than before.
-func (m *Member) replace(ctx context.Context) error {
-	old := m.identity.Replaces
+func (m *Member) replace(ctx context.Context) error { return m.replaceMember(ctx, m.identity.Replaces) }
+
+func (m *Member) replaceMember(ctx context.Context, old string) error {
 	if old == "" {
 		return nil
 	}

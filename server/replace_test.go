@@ -126,12 +126,12 @@ func TestAReplacementThatWouldCostTheQuorumWaits(t *testing.T) {
 		}
 		// A member that has a vote does the same. But here, one of the two others is dead.
 		m := leader.member
-		m.identity.Replaces = old.member.ID()
+		replaces := old.member.ID()
 		g.kill(other)
 		ctx, stop := context.WithCancel(context.Background())
 		defer stop()
 		replaced := make(chan error, 1)
-		go func() { replaced <- m.replace(ctx) }()
+		go func() { replaced <- m.replaceMember(ctx, replaces) }()
 		select {
 		case err := <-replaced:
 			t.Errorf("it was done: %v", err)
