@@ -43,6 +43,7 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = imap.Close() }()
+	h.Run("chmod", "600", "/etc/roster/agent-key.pem")
 	h.Run("systemctl", "enable", "--now", "roster-gate")
 
 	apply(t, c, "imap", "pop3", "managesieve", "smtp-inbound", "smtp-outbound", "webdav")
