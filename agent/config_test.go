@@ -131,6 +131,8 @@ func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {
 		{"odd node", "node: mail-1", "node: mail 1", 1, 7, "character", "lower-case"},
 		{"no folder", "dir: data\n", "", 1, 1, "no data folder", "dir:"},
 		{"no member", "[127.0.0.1:7401]", "[]", 3, 10, "no member", "members:"},
+		{"not joined", "members: [127.0.0.1:7401]\n", "", 1, 1, "no member", "roster agent join"},
+		{"not joined, with members", "127.0.0.1:7401", "10.0.0.1:7401", 3, 11, "no TLS", "roster agent join"},
 		{"member without port", "127.0.0.1:7401", "127.0.0.1", 3, 11, "is not host:port", "127.0.0.1:PORT"},
 		{"member elsewhere without TLS", "127.0.0.1:7401", "127.0.0.1:7401, 10.0.0.1:7401", 3, 27, "no TLS", "roster certs"},
 		{"half of TLS", "dir: data", "dir: data\ntls: {ca: ca.pem}", 3, 6, "no file", "all of"},

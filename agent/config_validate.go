@@ -63,8 +63,14 @@ func (c *checker) named(at strictyaml.Path, rule func(string) (message, fix stri
 
 func (c *checker) members() {
 	root := strictyaml.Path{"members"}
+	// A host without a certificate has not joined yet. Joining also stores the members.
+	const join = "run `roster agent join TOKEN` first, with a token from `roster token create agent`"
 	if len(c.Members) == 0 {
-		c.add(root, "list some members' API addresses, as `members: [10.0.0.1:7401]`", "no member to talk to")
+		fix := "list some members' API addresses, as `members: [10.0.0.1:7401]`"
+		if c.TLS.IsZero() {
+			fix = join + "; if the cluster has no authority of its own, " + fix
+		}
+		c.add(root, fix, "no member to talk to")
 	}
 	for i, m := range c.Members {
 		if err := hostport.Check(m); err != nil {
@@ -73,7 +79,7 @@ func (c *checker) members() {
 			continue
 		}
 		if c.TLS.IsZero() && !loopback.Address(m) {
-			c.add(root.Item(i), "give `tls` with ca, cert and key (`roster certs` makes them)", "%s is not on this host and there is no TLS", m)
+			c.add(root.Item(i), join+"; with an external authority, give `tls` with ca, cert and key (`roster certs` makes them)", "%s is not on this host and there is no TLS", m)
 		}
 	}
 }
