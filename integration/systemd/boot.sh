@@ -1,7 +1,7 @@
 # Boots another system with the files below a root folder, which do not change.
-# Arguments: folder, network namespace, name, units, root folder.
+# Arguments: folder, network namespace, name, units, root folder, shared folder or "".
 set -eu
-dir=$1 network=$2 name=$3 units=$4 root=$5
+dir=$1 network=$2 name=$3 units=$4 root=$5 shared=$6
 mkdir -p "$dir/memory" /run/systemd/nspawn
 mount -t tmpfs none /run/systemd/nspawn
 mount -t tmpfs none "$dir/memory"
@@ -30,7 +30,7 @@ while
   nsenter --net="$network" nft flush ruleset
   code=0
   systemd-nspawn --quiet --directory=root --machine="$name" --boot --network-namespace-path="$network" --capability=CAP_NET_ADMIN --register=no --keep-unit --console=pipe \
-    systemd.unit=test.target </dev/null || code=$?
+    ${shared:+"--bind=$shared:/shared"} systemd.unit=test.target </dev/null || code=$?
   [ $code = 133 ] # 133: the system wants to reboot
 do :; done
 exit $code

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -47,6 +48,13 @@ func Boot(t testing.TB, on *netns.Host, files map[string]string, units ...string
 // BootFrom is like Boot, but the host has the files below root instead of this machine's.
 func BootFrom(t testing.TB, root string, on *netns.Host, files map[string]string, units ...string) *Host {
 	t.Helper()
+	return BootSharing(t, root, "", on, files, units...)
+}
+
+// BootSharing is like BootFrom, and the host sees a folder of this machine as /shared.
+// Several hosts can share one folder. If shared is empty, there is no such folder.
+func BootSharing(t testing.TB, root, shared string, on *netns.Host, files map[string]string, units ...string) *Host {
+	t.Helper()
 	require.Systemd(t)
 	dir := t.TempDir()
 	for path, text := range files {
@@ -72,8 +80,12 @@ func BootFrom(t testing.TB, root string, on *netns.Host, files map[string]string
 	// When the first process of a process namespace ends, the kernel ends all others in
 	// it.
 	h.boot = exec.Command("unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child", "--mount-proc", //nolint:gosec // our own script
-		"sh", "-c", script, "boot", dir, on.Namespace(), name, strings.Join(units, " "), root)
+		"sh", "-c", script, "boot", dir, on.Namespace(), name, strings.Join(units, " "), root, shared)
 	h.boot.Stdout, h.boot.Stderr = log, log
+	// The signal comes when the starting thread ends. So netns.Host.Do, which ends its
+	// thread, must not get this one.
+	runtime.LockOSThread()
+	t.Cleanup(runtime.UnlockOSThread)
 	h.boot.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := h.boot.Start(); err != nil {
 		t.Fatal(err)
