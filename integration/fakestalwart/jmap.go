@@ -44,7 +44,9 @@ func (s *session) jmap(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	responses := [][3]any{}
+	var references []string // pairs of "#name" and the id of what an earlier call created as name
 	for _, call := range request.MethodCalls {
+		call[1] = json.RawMessage(strings.NewReplacer(references...).Replace(string(call[1])))
 		var method string
 		var arguments jmapArguments
 		if json.Unmarshal(call[0], &method) != nil || json.Unmarshal(call[1], &arguments) != nil {
@@ -54,6 +56,12 @@ func (s *session) jmap(w http.ResponseWriter, r *http.Request) {
 		result, err := s.p.call(user, method, arguments)
 		if err != nil {
 			method, result = "error", map[string]any{"type": err.Error()}
+		}
+		answer, _ := result.(map[string]any)
+		for name, made := range object(answer).inner("created") {
+			if made, ok := made.(object); ok {
+				references = append(references, `"#`+name+`"`, `"`+made.text("id")+`"`)
+			}
 		}
 		responses = append(responses, [3]any{method, result, call[2]})
 	}
