@@ -106,7 +106,7 @@ func (a api) update(ctx context.Context, kind string, changes object) error {
 func (a api) applySettings(ctx context.Context) error {
 	_, err := a.create(ctx, "x:Action", object{"@type": "ReloadSettings"})
 	if err != nil && strings.Contains(err.Error(), "SpamPyzor") {
-		return fmt.Errorf("Stalwart applies no new settings, since DNS does not know the host of Pyzor: correct DNS, or turn Pyzor off as docs/mail-servers/stalwart-0.16.md says: %w", err)
+		return fmt.Errorf("Stalwart applies no new settings, since DNS does not know the host of Pyzor: correct DNS, or turn Pyzor off as docs/mail-servers/stalwart.md says: %w", err)
 	}
 	return err
 }

@@ -1,0 +1,238 @@
+package guides
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"roster/integration/netns"
+	"roster/integration/require"
+	"roster/integration/stalwart/program"
+)
+
+const (
+	install  = "start/install.md"
+	first    = "start/first-cluster.md"
+	shared   = "mail-servers/README.md"
+	stalwart = "mail-servers/stalwart.md"
+)
+
+// step is a part of a page, and what must be true after it.
+type step struct {
+	page string
+	// section is the beginning of a heading. Empty: the part before the first heading.
+	section string
+	// language selects some blocks of the section. Empty: all.
+	language string
+	then     func(*site)
+}
+
+func (s step) has(b block) bool {
+	return b.page == s.page && strings.HasPrefix(b.section, s.section) && (b.section == "") == (s.section == "") &&
+		(s.language == "" || s.language == b.language)
+}
+
+// guide is one way through the pages.
+type guide struct {
+	hosts []string
+	steps []step
+	// stalwart is the version of Stalwart that the guide installs, if any.
+	stalwart string
+}
+
+var threeMembers = []step{
+	{page: install},
+	{page: first, section: "1."},
+	{page: first, section: "2.", then: func(s *site) { s.until("mail-1", "roster member list", `\b(leader|follower)\b`, 3) }},
+	{page: first, section: "3."},
+}
+
+var guides = map[string]guide{
+	"FirstCluster": {hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: slices.Concat(threeMembers, []step{
+		{page: first, section: "4.", then: func(s *site) {
+			for _, node := range s.nodes {
+				s.serve(node, 2)
+			}
+		}},
+		{page: first, section: "5."},
+		{page: first, section: "6.", then: func(s *site) { s.open("25", "mail-1", "mail-2") }},
+		{page: first, section: "7.", then: func(s *site) {
+			s.open("25", "mail-2", "mail-3")
+			s.until("mail-2", "roster status", `smtp-inbound +2 +2 +\d +mail-2 mail-3`, 1)
+			s.sh("mail-2", "roster status\n", "")
+		}},
+	})},
+	"Dovecot":  preset("dovecot", "dovecot", 2, "143", "993", "110", "995"),
+	"Cyrus":    preset("cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
+	"Apache":   preset("apache", "apache2", 1, "80"),
+	"Radicale": preset("radicale", "radicale", 1, "5232"),
+	"Other":    preset("other", "exim4", 1, "25"),
+	"Postfix": preset("postfix", "postfix@-", 3, "25", "587").and(step{page: "mail-servers/postfix.md", section: "A second instance", then: func(s *site) {
+		s.sh("mail-1", "roster agent check\n", "")
+		s.serve("mail-1", 3)
+		s.open("2525", "mail-1")
+	}}),
+	"Stalwart016": stalwartGuide("0.16"),
+	"Stalwart015": stalwartGuide("0.15"),
+}
+
+func (g guide) and(more ...step) guide {
+	g.steps = slices.Concat(g.steps, more)
+	return g
+}
+
+// preset follows the page of a mail server and the shared steps, on one host. Then the agent
+// must act: it starts the daemon's unit again when that is stopped.
+func preset(name, unit string, services int, ports ...string) guide {
+	page := "mail-servers/" + name + ".md"
+	answers := func(s *site) {
+		for _, port := range ports {
+			s.open(port, "mail-1")
+		}
+	}
+	return guide{hosts: []string{"mail-1"}, steps: []step{
+		{page: install},
+		{page: first, section: "1."},
+		{page: page, language: "sh", then: answers},
+		{page: shared, section: "1."},
+		{page: page, language: "yaml"},
+		{page: shared, section: "3.", then: func(s *site) { s.serve("mail-1", services) }},
+		{page: shared, section: "4."},
+		{page: shared, section: "5."},
+		{page: shared, section: "6.", then: func(s *site) {
+			s.sh("mail-1", "systemctl stop "+unit, "")
+			s.until("mail-1", "systemctl is-active "+unit, "^active", 1)
+			answers(s)
+			s.until("mail-1", "roster status --check && echo passed", "(?m)^passed", 1)
+		}},
+	}}
+}
+
+func stalwartGuide(version string) guide {
+	g := guide{stalwart: version, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store"}, steps: threeMembers}.and(
+		step{page: stalwart, section: "1.", then: func(s *site) {
+			s.sh("store", "psql -c 'SELECT 1' postgresql://stalwart:"+password+"@10.0.0.10/stalwart; redis-cli -h 10.0.0.10 ping", "")
+		}},
+		step{page: stalwart, section: "2."},
+		step{page: stalwart, section: "Stalwart " + version},
+		step{page: shared, section: "1."},
+		step{page: stalwart, section: "4."},
+		step{page: shared, section: "3.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
+		step{page: shared, section: "5."},
+		step{page: shared, section: "6."},
+		step{page: stalwart, section: "5.", then: func(s *site) { s.open("993", s.nodes...) }},
+	)
+	if version == "0.15" {
+		g = g.and(step{page: stalwart, section: "Exemptions"})
+	}
+	return g.and(step{page: stalwart, section: "6.", then: func(s *site) {
+		s.open("993", "mail-1", "mail-2", "mail-3")
+		s.open("25", "mail-4", "mail-5")
+	}}, step{page: stalwart, section: "Upgrades", then: func(s *site) {
+		s.open("993", "mail-1", "mail-2", "mail-3")
+		s.sh("mail-3", "test -s /var/lib/roster/agent/daemons/stalwart/output.log", "")
+		ann := map[string]string{"0.15": "ann", "0.16": "ann@example.org"}[version]
+		s.sh("store", "curl --silent --show-error --insecure --user "+ann+":"+password+" imaps://mail-3 --request NOOP", "")
+	}})
+}
+
+func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
+	require.Slow(t)
+	require.Debian(t)
+	dir := prepare(t)
+	for _, name := range slices.Sorted(maps.Keys(guides)) {
+		g := guides[name]
+		t.Run(name, func(t *testing.T) {
+			changes := stalwartChanges(t, g.stalwart)
+			network, inside := netns.Enter(t)
+			if !inside {
+				return
+			}
+			s := boot(t, network, dir, g.hosts)
+			s.changes = changes
+			for _, step := range g.steps {
+				for _, b := range blocksOf(t, step.page) {
+					if step.has(b) {
+						s.follow(b)
+					}
+				}
+				if step.then != nil {
+					step.then(s)
+				}
+			}
+		})
+	}
+}
+
+// stalwartChanges returns what a guide substitutes for a version of Stalwart.
+func stalwartChanges(t *testing.T, version string) (changes []string) {
+	t.Helper()
+	if version == "" {
+		return nil
+	}
+	if version == "0.15" {
+		changes = append(changes, "config: /etc/stalwart/config.json", "config: /etc/stalwart/config.toml")
+	}
+	if os.Getenv("ROSTER_TEST_STALWART") == "" {
+		return append(changes, "admin: admin", "admin: admin\n      env: {FAKE_STORE: /shared}")
+	}
+	found, err := program.Find("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	found.Need(t, version)
+	// The hosts have no DNS.
+	return append(changes,
+		`["x:Tracer/set"`, `["x:SpamPyzor/set",{"update":{"singleton":{"enable":false}}},"8"], ["x:Tracer/set"`,
+		"[tracer.stdout]", "[spam-filter]\npyzor.enable = false\n[tracer.stdout]")
+}
+
+func pages(t *testing.T) []string {
+	t.Helper()
+	all := []string{install, first}
+	files, err := filepath.Glob(filepath.Join(docs, "mail-servers", "*.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		all = append(all, "mail-servers/"+filepath.Base(file))
+	}
+	return all
+}
+
+// A new page or section needs a step here, and a renamed one must not drop out unnoticed.
+func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
+	var steps []step
+	for _, g := range guides {
+		steps = append(steps, g.steps...)
+	}
+	for _, step := range steps {
+		if !slices.ContainsFunc(blocksOf(t, step.page), step.has) {
+			t.Errorf("%s has no block in a section %q", step.page, step.section)
+		}
+	}
+	for _, page := range pages(t) {
+		for _, b := range blocksOf(t, page) {
+			if !slices.ContainsFunc(steps, func(s step) bool { return s.has(b) }) {
+				t.Errorf("no guide follows this block of %s, %q:\n%s", page, b.section, b.text)
+			}
+		}
+	}
+}
+
+// The first cluster is complete in itself, so it repeats the shared steps.
+func TestTheFirstClusterSetsUpAgentsAsTheSharedStepsDo(t *testing.T) {
+	var rest string
+	for _, b := range blocksOf(t, first) {
+		rest += strings.ReplaceAll(b.text, "$node", "mail-1")
+	}
+	for _, b := range blocksOf(t, shared) {
+		var found bool
+		if _, rest, found = strings.Cut(rest, strings.TrimSpace(b.text)); !found {
+			t.Fatalf("%s lacks this, or has it in another order:\n%s", first, b.text)
+		}
+	}
+}

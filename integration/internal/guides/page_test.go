@@ -1,0 +1,76 @@
+// Package guides follows the guides of the manual on fresh hosts. It takes every command
+// and file from the pages, and reads from their prose what a reader reads there:
+//
+//   - The last hosts in bold, such as **mail-1** or **each node**, say where a block belongs.
+//   - A block of sh is typed there.
+//   - Any other block is a file. The last "write `PATH`" or "add to `PATH`" names it.
+package guides
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const docs = "../../../docs"
+
+// block is a fenced block of a page.
+type block struct {
+	page, section string
+	language      string
+	text          string
+	where         string // as in the page: "mail-1", "mail-2 and mail-3" or "each node"
+	perNode       bool   // it is typed "once for each node", with that node's name
+	file          string // empty for commands
+	add           bool   // the text is added to the file
+}
+
+var (
+	hostsInProse = regexp.MustCompile(`\*\*(each node|store|mail-\d(?: and mail-\d)?)\*\*`)
+	fileInProse  = regexp.MustCompile("(?i)(write|add to) `([^`]+)`")
+	heading      = regexp.MustCompile(`(?m)^##+ (.*)`)
+)
+
+// blocksOf returns the blocks of a page, in their order.
+func blocksOf(t *testing.T, page string) (all []block) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(docs, page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	section, where := "", ""
+	parts := strings.Split(string(text), "```") // prose and blocks alternate
+	for i := 1; i < len(parts); i += 2 {
+		if m := lastMatch(heading, parts[i-1]); m != nil {
+			section, where = m[1], ""
+		}
+		prose := strings.Join(strings.Fields(parts[i-1]), " ")
+		if m := lastMatch(hostsInProse, prose); m != nil {
+			where = m[1]
+		}
+		b := block{page: page, section: section, where: where, perNode: strings.Contains(prose, "once for each node")}
+		b.language, b.text, _ = strings.Cut(parts[i], "\n")
+		if where == "" {
+			t.Fatalf("%s does not say in bold on which hosts this belongs:\n%s", page, b.text)
+		}
+		if b.language != "sh" {
+			m := lastMatch(fileInProse, prose)
+			if m == nil {
+				t.Fatalf("%s does not say into which file this belongs:\n%s", page, b.text)
+			}
+			b.file, b.add = m[2], !strings.EqualFold(m[1], "write")
+		}
+		all = append(all, b)
+	}
+	return all
+}
+
+func lastMatch(pattern *regexp.Regexp, text string) []string {
+	all := pattern.FindAllStringSubmatch(text, -1)
+	if len(all) == 0 {
+		return nil
+	}
+	return all[len(all)-1]
+}

@@ -1,0 +1,180 @@
+package guides
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/await"
+	"roster/integration/netns"
+	"roster/integration/systemd"
+)
+
+const (
+	bound = 2 * time.Minute
+	pace  = 300 * time.Millisecond
+
+	password = "Correct-horse-7-battery"
+)
+
+// site is the hosts of a guide, with the names and addresses that the pages use.
+type site struct {
+	t     *testing.T
+	hosts map[string]*systemd.Host
+	nets  map[string]*netns.Host
+	nodes []string
+	token string // the last one that a command printed
+	// changes are pairs of old and new text, for what only this guide substitutes.
+	changes []string
+}
+
+func address(host string) string {
+	switch host {
+	case "store":
+		return "10.0.0.10"
+	case "client":
+		return "10.0.0.100"
+	}
+	return "10.0.0.1" + strings.TrimPrefix(host, "mail-")
+}
+
+// boot boots fresh hosts. The client has only a network.
+func boot(t *testing.T, network *netns.Network, dir string, names []string) *site {
+	t.Helper()
+	s := &site{t: t, hosts: map[string]*systemd.Host{}, nets: map[string]*netns.Host{}}
+	known := "127.0.0.1 localhost\n"
+	for _, name := range append([]string{"client"}, names...) {
+		known += fmt.Sprintf("%s %s.example.org %[2]s\n", address(name), name)
+		s.nets[name] = network.Host()
+		s.nets[name].Run("ip", "address", "add", address(name)+"/24", "dev", "eth0")
+	}
+	shared := t.TempDir()
+	for _, name := range names {
+		h := systemd.BootSharing(t, filepath.Join(dir, "debian"), shared, s.nets[name], map[string]string{"/etc/hosts": known}, "ssh.service")
+		h.Run("hostname", name)
+		s.hosts[name] = h
+		if name != "store" {
+			s.nodes = append(s.nodes, name)
+		}
+	}
+	return s
+}
+
+var (
+	printedToken = regexp.MustCompile(`(?m)^roster-(agent|member)-\S+`)
+	asks         = regexp.MustCompile(`(?m)^roster topology apply .*`)
+	download     = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
+	// refusal matches the errors of programs that exit with 0 all the same: psql and curl.
+	refusal = regexp.MustCompile(`(?m)^ERROR:|"notCreated":\{"|"notUpdated":\{"|"errors":\{"|\["error",|"error":|"status":[45]`)
+)
+
+// follow does what a block says, on each of its hosts.
+func (s *site) follow(b block) {
+	s.t.Helper()
+	hosts := strings.Split(b.where, " and ")
+	if b.where == "each node" {
+		hosts = s.nodes
+	}
+	// The block is written for the first of its hosts. The others use their own names.
+	own := func(host string) string { return ownNames(hosts[0], host).Replace(b.text) }
+	if b.perNode {
+		for _, node := range s.nodes {
+			s.sh(hosts[0], ownNames("mail-1", node).Replace(b.text), "")
+		}
+		return
+	}
+	for _, host := range hosts {
+		text := s.typed(own(host))
+		switch {
+		case b.file == "":
+			s.sh(host, text, "")
+		case b.add:
+			s.sh(host, "cat >>"+b.file, text)
+		default:
+			s.sh(host, "cat >"+b.file, text)
+		}
+	}
+}
+
+func ownNames(example, host string) *strings.Replacer {
+	from, to := strings.TrimPrefix(example, "mail-"), strings.TrimPrefix(host, "mail-")
+	return strings.NewReplacer(example, host, address(example), address(host), "--name m"+from, "--name m"+to, "node-id = "+from, "node-id = "+to)
+}
+
+// typed fills in the placeholders of a block, and answers the questions of its commands.
+func (s *site) typed(text string) string {
+	text = asks.ReplaceAllString(text, "$0 --yes")
+	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
+	return strings.NewReplacer(slices.Concat(s.changes, []string{
+		"TOKEN", s.token, "-u admin ", "-u admin:" + password + " ",
+		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "ANNS-PASSWORD", password,
+	})...).Replace(text)
+}
+
+// sh runs commands as root in root's home folder. They must succeed.
+func (s *site) sh(host, commands, input string) {
+	s.t.Helper()
+	out, err := s.try(host, commands, input)
+	if err != nil || refusal.MatchString(out) {
+		s.t.Fatalf("on %s: %v\n%s\n%s", host, err, commands, out)
+	}
+	if token := printedToken.FindString(out); token != "" {
+		s.token = token
+	}
+	if strings.HasPrefix(commands, "roster ") && !strings.Contains(commands, "apt install") {
+		s.t.Logf("%s# %s%s", host, commands, out)
+	}
+}
+
+func (s *site) try(host, commands, input string) (string, error) {
+	cmd := s.hosts[host].Command("bash", "-e", "-o", "pipefail", "-c", "cd\n"+commands)
+	cmd.Env = []string{"HOME=/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive"}
+	if os.Getenv("ROSTER_TEST_STALWART") == "" {
+		cmd.Env = append(cmd.Env, "FAKE_STORE=/shared")
+	}
+	cmd.WaitDelay = bound // a block that fails may leave a process in the background
+	cmd.Stdin = strings.NewReader(input)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// until waits until the output of commands on a host has a pattern so many times.
+func (s *site) until(host, commands, pattern string, times int) {
+	s.t.Helper()
+	await.Within(s.t, bound, pace, commands, func() error {
+		out, _ := s.try(host, commands, "")
+		if n := len(regexp.MustCompile(pattern).FindAllString(out, -1)); n != times {
+			return fmt.Errorf("%s is there %d times, not %d:\n%s", pattern, n, times, out)
+		}
+		return nil
+	})
+}
+
+// serve waits until a node reports so many services as serving.
+func (s *site) serve(node string, services int) {
+	s.t.Helper()
+	s.until("mail-1", "roster node get -o json "+node, `"state":\s*"serving"`, services)
+}
+
+// open waits until a client reaches a port on exactly these nodes.
+func (s *site) open(port string, want ...string) {
+	s.t.Helper()
+	await.Within(s.t, bound, pace, "port "+port, func() error {
+		var got []string
+		for _, node := range s.nodes {
+			if conn, err := s.nets["client"].Dial(address(node) + ":" + port); err == nil {
+				_ = conn.Close()
+				got = append(got, node)
+			}
+		}
+		if !slices.Equal(got, want) {
+			return fmt.Errorf("it is open on %v, not on %v", got, want)
+		}
+		return nil
+	})
+}
