@@ -23,6 +23,11 @@ func (p *Process) readFile() error {
 	}
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		p.v16, p.node = true, p.Env("STALWART_HOSTNAME")
+		if p.node == "" { // as the real program does
+			if p.node, err = os.Hostname(); err != nil {
+				return err
+			}
+		}
 		return json.Unmarshal(text, &object{})
 	}
 	if p.file, err = readSettings(p.Config); err != nil {
