@@ -56,12 +56,13 @@ func prepare(t *testing.T) string {
 		rm /etc/resolv.conf; touch /etc/resolv.conf`)
 
 	run("env", "VERSION=1.0.0", "DIST="+dir, "ARCHS="+runtime.GOARCH, "FORMATS=deb", "../../../scripts/packages/build.sh")
-	run("sh", "-c", `mv "$0"/roster_*.deb "$0"/debian/root/roster.deb`, dir)
+	home := filepath.Join(root, "root")
+	run("sh", "-c", `mv "$0"/roster_*.deb "$1"/roster.deb`, dir, home)
 	stalwart, err := program.Find(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	run("cp", stalwart.Path, filepath.Join(dir, "stalwart"))
-	run("tar", "-czf", filepath.Join(root, "root/stalwart.tar.gz"), "-C", dir, "stalwart")
+	run("tar", "-czf", filepath.Join(home, "stalwart.tar.gz"), "-C", dir, "stalwart")
 	return dir
 }

@@ -61,7 +61,7 @@ var guides = map[string]guide{
 		{page: first, section: "6.", then: func(s *site) { s.open("25", "mail-1", "mail-2") }},
 		{page: first, section: "7.", then: func(s *site) {
 			s.open("25", "mail-2", "mail-3")
-			s.until("mail-2", "roster status", `smtp-inbound +2 +2 +\d +mail-2 mail-3`, 1)
+			s.until("mail-2", "roster status", `mail-3 .* smtp-inbound \(stand-in\)`, 1)
 			s.sh("mail-2", "roster status\n", "")
 		}},
 	})},
@@ -106,7 +106,7 @@ func preset(name, unit string, services int, ports ...string) guide {
 			s.sh("mail-1", "systemctl stop "+unit, "")
 			s.until("mail-1", "systemctl is-active "+unit, "^active", 1)
 			answers(s)
-			s.until("mail-1", "roster status --check && echo passed", "(?m)^passed", 1)
+			s.healthy()
 		}},
 	}}
 }
@@ -132,7 +132,8 @@ func stalwartGuide(version string) guide {
 		s.open("993", "mail-1", "mail-2", "mail-3")
 		s.open("25", "mail-4", "mail-5")
 	}}, step{page: stalwart, section: "Upgrades", then: func(s *site) {
-		s.open("993", "mail-1", "mail-2", "mail-3")
+		s.until("mail-2", "pgrep -x stalwart", `\d+`, 1)
+		s.healthy()
 		s.sh("mail-3", "test -s /var/lib/roster/agent/daemons/stalwart/output.log", "")
 		ann := map[string]string{"0.15": "ann", "0.16": "ann@example.org"}[version]
 		s.sh("store", "curl --silent --show-error --insecure --user "+ann+":"+password+" imaps://mail-3 --request NOOP", "")

@@ -161,6 +161,12 @@ func (s *site) serve(node string, services int) {
 	s.until("mail-1", "roster node get -o json "+node, `"state":\s*"serving"`, services)
 }
 
+// healthy waits until the cluster's status passes its check.
+func (s *site) healthy() {
+	s.t.Helper()
+	s.until("mail-1", "roster status --check && echo passed", "(?m)^passed", 1)
+}
+
 // open waits until a client reaches a port on exactly these nodes.
 func (s *site) open(port string, want ...string) {
 	s.t.Helper()
