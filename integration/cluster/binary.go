@@ -16,6 +16,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"roster/integration/require"
 )
 
 var (
@@ -75,7 +77,7 @@ func build(pkg, to string) error {
 		return err
 	}
 	args := []string{"build", "-o", to}
-	if underRace {
+	if require.UnderRace() {
 		args = append(args, "-race")
 	}
 	cmd := exec.Command("go", append(args, pkg)...) //nolint:gosec // our own packages

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -134,6 +135,12 @@ func TestADayOfProbesAtTheNormalPaceBansNobody(t *testing.T) {
 }
 
 func aDay(t *testing.T, nodes int, pace time.Duration) {
+	if require.UnderRace() {
+		// The race detector can crash if the timers of a bubble fire on several threads
+		// (go.dev/issue/78156), and this test has very many. More nodes would only add time.
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+		nodes = 2
+	}
 	synctest.Test(t, func(t *testing.T) {
 		c := startStalwarts(t, nodes)
 		day, ends := context.WithCancel(t.Context())

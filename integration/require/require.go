@@ -7,6 +7,7 @@ package require
 import (
 	"os"
 	"os/exec"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -148,4 +149,10 @@ func Long(t testing.TB) {
 	if testing.Short() {
 		t.Skip("takes long; `make full PARTS=long` and .ci/run run it")
 	}
+}
+
+// UnderRace reports whether this test runs under the race detector.
+func UnderRace() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
