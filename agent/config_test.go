@@ -70,8 +70,8 @@ func TestTheExamplesOfTheDocsAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	read := 0
-	for _, part := range strings.Split(string(text), "\n\n") {
-		src := strings.ReplaceAll("\n"+part, "\n    ", "\n") + "\n"
+	for _, part := range strings.Split(string(text), "```yaml")[1:] {
+		src, _, _ := strings.Cut(part, "```")
 		switch {
 		case strings.HasPrefix(src, "\nnode:"):
 		case strings.HasPrefix(src, "\ndaemons:"):

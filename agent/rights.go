@@ -15,7 +15,7 @@ import (
 const observer = "roster-agent"
 
 // mayOnlyObserve explains to operators why an agent does not act.
-const mayOnlyObserve = "the agent runs as the user " + observer + ", which may only observe; docs/concepts/agents.md#rights says how to let it act"
+const mayOnlyObserve = "the agent runs as the user " + observer + ", which may only observe; docs/mail-servers/README.md says how to let it act"
 
 // runsAsObserver reports whether this process has only the rights to observe.
 func runsAsObserver() bool {

@@ -104,10 +104,10 @@ var ruleID = regexp.MustCompile(`^[TN][0-9]{3}$`)
 
 func isRule(text string) bool { return ruleID.MatchString(text) }
 
-// documentedRules reads the ids from the tables of docs/reference/file-rules.md.
+// documentedRules reads the ids from the tables of docs/reference/topology.md.
 func documentedRules(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/reference/file-rules.md")
+	text, err := os.ReadFile(reference)
 	if err != nil {
 		t.Fatal(err)
 	}

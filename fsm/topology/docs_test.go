@@ -32,8 +32,8 @@ func TestTheFilesInTheReferenceAreReadAsItSays(t *testing.T) {
 		t.Fatal(err)
 	}
 	topologies, lists := 0, 0
-	for _, block := range regexp.MustCompile(`(?m)(^    .*\n)+`).FindAllString(string(text), -1) {
-		file := []byte(regexp.MustCompile(`(?m)^    `).ReplaceAllString(block, ""))
+	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(text, -1) {
+		file := block[1]
 		switch {
 		case strings.HasPrefix(string(file), "name: "):
 			topologies++
@@ -70,7 +70,7 @@ func TestTheReferenceStatesTheBoundsThatAreKept(t *testing.T) {
 		{"safe_mode_max", span(minSafeModeMax, maxSafeModeMax)},
 		{"bake", span(minBake, maxBake)},
 	} {
-		if !strings.Contains(string(text), "| `"+c.key+"` | "+c.bound+" |") {
+		if !strings.Contains(string(text), "| `"+c.key+"` is "+c.bound) {
 			t.Errorf("the reference does not say that %s takes %s", c.key, c.bound)
 		}
 	}

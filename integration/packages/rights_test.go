@@ -14,7 +14,7 @@ import (
 	"roster/integration/systemd"
 )
 
-// letAct lets the packaged agent start and stop daemons, as docs/concepts/agents.md says.
+// letAct lets the packaged agent start and stop daemons, as docs/mail-servers/README.md says.
 func letAct(h *systemd.Host) {
 	h.Run("mkdir", "-p", "/etc/systemd/system/roster-agent.service.d")
 	h.Run("ln", "-s", "/dev/null", "/etc/systemd/system/roster-agent.service.d/observe.conf")

@@ -20,7 +20,7 @@ type Error struct {
 	// Path is the place in the message, such as `pools[2].count`. It is empty
 	// for faults of the whole file.
 	Path string
-	// Rule is the rule's id in docs/reference/file-rules.md.
+	// Rule is the rule's id in docs/reference/topology.md.
 	Rule string
 	// Message says what is wrong. Fix says how to correct it.
 	Message, Fix string

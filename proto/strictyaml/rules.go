@@ -1,6 +1,6 @@
 package strictyaml
 
-// Ids of the syntax rules. Messages and docs/reference/file-rules.md use them.
+// Ids of the syntax rules. Messages and docs/reference/topology.md use them.
 const (
 	RuleSize        = "T001"
 	RuleCharacters  = "T002"

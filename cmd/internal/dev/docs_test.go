@@ -3,7 +3,6 @@ package dev
 import (
 	"os"
 	"regexp"
-	"strings"
 	"testing"
 
 	"roster/fsm/placement"
@@ -20,11 +19,8 @@ func TestTheTopologiesInTheDocumentsAreFilledOnTheNodesOfDev(t *testing.T) {
 			t.Fatal(err)
 		}
 		found := 0
-		for _, block := range regexp.MustCompile(`(?m)(^    .*\n)+`).FindAllString(string(text), -1) {
-			source := regexp.MustCompile(`(?m)^    `).ReplaceAllString(block, "")
-			if !strings.HasPrefix(source, "name: ") {
-				continue
-			}
+		// A topology begins with its name, and ends at a fence or an empty line.
+		for _, source := range regexp.MustCompile("(?m)^ *name: .*\n([^`\n].*\n)*").FindAllString(string(text), -1) {
 			found++
 			parsed, err := topology.Parse(file, []byte(source))
 			if err != nil {
