@@ -17,7 +17,7 @@ import (
 // Domain is the domain of Roster's reasons in google.rpc.ErrorInfo.
 const Domain = "roster"
 
-// Exit codes of the CLI; see docs/reference/api.md.
+// Exit codes of the CLI; see docs/reference/cli.md#exit-codes.
 const (
 	ExitOK       = 0
 	ExitError    = 1

@@ -5,12 +5,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"roster/cmd/internal/clidoc"
 	"roster/cmd/internal/contexts"
 	"roster/cmd/internal/view"
 )
 
 func newContext(sh *shell) *cobra.Command {
-	return group("context", "List and choose the clusters that commands connect to",
+	cmd := group("context", "List and choose the clusters that commands connect to",
 		`A context has the addresses of a cluster's members, and your certificate for this cluster.
 Your own contexts are in ~/.config/roster/config.yaml. The contexts for all users of this
 host are in `+contexts.HostFile+`. Such a file looks like this:
@@ -23,9 +24,20 @@ host are in `+contexts.HostFile+`. Such a file looks like this:
         cert: user-ann.pem
         key: user-ann-key.pem
 
-Relative paths start at the folder of the file. Commands use the current context. To use
-another one, give --context or set ROSTER_CONTEXT. Flags such as --member replace single
-values of the context.
+The keys are:
+
+    current    the context that commands use; default: the first one
+    contexts   the list of contexts, each with the keys below
+    name       required and unique; usually the cluster's name
+    members    required: API addresses of some or all members, as host:port
+    ca         file with the certificate of the cluster's authority
+    cert, key  files with your certificate and its key
+
+Give all of ca, cert and key, or none for a cluster on loopback. Relative paths start at the
+folder of the file. Your own context hides a context of the host with the same name.
+
+To use another context than the current one, give --context or set ROSTER_CONTEXT. Flags
+such as --member replace single values of the context.
 
 If one of the variables ROSTER_MEMBERS, ROSTER_CA, ROSTER_CERT and ROSTER_KEY is set,
 commands use these variables instead of a context. Flags still have priority over them.
@@ -34,6 +46,8 @@ The file that "roster init" writes has only the first member. The first command 
 the members, such as "roster status", adds the others. It does not change a file that you
 edited yourself.`,
 		newContextList(sh), newContextUse(sh))
+	cmd.Annotations = map[string]string{clidoc.Topic: "Contexts"}
+	return cmd
 }
 
 func newContextList(sh *shell) *cobra.Command {

@@ -15,15 +15,18 @@ func newRoot(sh *shell) *cobra.Command {
 		`Roster decides which node of a mail cluster serves which protocol. It moves services when
 nodes fail and when you change the topology.
 
-Exit codes, except for "roster status --check":
+Exit codes:
 
     0  success
-    1  error or wrong usage
-    2  depends on the command: see --detailed-exitcode and "roster node ok-to-stop"
+    1  error, refusal, wrong usage, or no member was reached
+    2  with --detailed-exitcode: there are changes, or a promise is not kept;
+       for "roster node ok-to-stop": no
     3  the time limit passed
     4  the members have no leader
     5  --wait ended early, because an operator must do something first
-    6  the cluster has removed this member: do not start roster server again`,
+    6  the cluster has removed this member: do not start roster server again
+
+"roster status --check" has the exit codes of monitoring plugins instead.`,
 		newStatus(sh), newTopology(sh), newNode(sh), newAssignment(sh), newEndpoint(sh), newEvent(sh), newMember(sh),
 		newRollout(sh), newSimulate(sh), newSurvive(sh), newExplain(sh),
 		newPlan(sh), newFreeze(sh), newUnfreeze(sh), newSafeMode(sh),

@@ -14,6 +14,10 @@ import (
 	"github.com/spf13/pflag"
 )
 
+// Topic is the key of an annotation. A group that has it explains a topic, and the value is
+// the heading of its section.
+const Topic = "topic"
+
 // Markdown returns the reference of a command tree. It has one section for each
 // command that can run, and for each group that explains something, sorted by name.
 func Markdown(root *cobra.Command) []byte {
@@ -23,16 +27,19 @@ func Markdown(root *cobra.Command) []byte {
 
 	var out strings.Builder
 	fmt.Fprintf(&out, "# Command line\n\n")
-	fmt.Fprintf(&out, "[Terms](terms.md) explains words such as *slot* and *floor*. To update this page, run `go test ./cmd/roster -run CLIReference -update`.\n\n")
-	prose(&out, root.Long)
+	fmt.Fprintf(&out, "[Terms](terms.md) explains words such as *slot* and *floor*.\nTo update this page, run `go test ./cmd/roster -run CLIReference -update`.\n\n")
+	about, codes, _ := strings.Cut(root.Long, "Exit codes:")
+	prose(&out, about)
 	out.WriteString("| command | what it does |\n|---|---|\n")
 	walk(root, func(cmd *cobra.Command) {
-		fmt.Fprintf(&out, "| [`%s`](#%s) | %s |\n", cmd.CommandPath(), anchor(cmd.CommandPath()), cmd.Short)
+		fmt.Fprintf(&out, "| [`%s`](#%s) | %s |\n", cmd.CommandPath(), anchor(heading(cmd)), cmd.Short)
 	})
-	out.WriteString("\n## Flags of every command\n\n")
+	out.WriteString("\n## Exit codes\n\n")
+	prose(&out, codes)
+	out.WriteString("## Flags of every command\n\n")
 	flags(&out, root.PersistentFlags())
 	walk(root, func(cmd *cobra.Command) { section(&out, cmd) })
-	return []byte(strings.TrimRight(out.String(), "\n") + "\n")
+	return []byte(strings.TrimRight(strings.ReplaceAll(out.String(), "\n\n\n", "\n\n"), "\n") + "\n")
 }
 
 // walk calls visit for every command in the tree that has a section.
@@ -53,27 +60,53 @@ func onlyGroups(cmd *cobra.Command) bool {
 	return cmd.HasSubCommands() && !cmd.HasLocalFlags() && !strings.Contains(cmd.Use, " ")
 }
 
+func heading(cmd *cobra.Command) string {
+	return cmp.Or(cmd.Annotations[Topic], cmd.CommandPath())
+}
+
 func section(out *strings.Builder, cmd *cobra.Command) {
-	fmt.Fprintf(out, "\n## %s\n\n", cmd.CommandPath())
+	fmt.Fprintf(out, "\n## %s\n\n", heading(cmd))
 	long := cmp.Or(cmd.Long, cmd.Short+".")
 	prose(out, long)
 	if onlyGroups(cmd) {
 		return
 	}
-	fmt.Fprintf(out, "Usage:\n\n    %s\n\n", strings.TrimSuffix(cmd.UseLine(), " [flags]"))
+	out.WriteString("Usage:\n\n")
+	fence(out, "text", strings.TrimSuffix(cmd.UseLine(), " [flags]"), "")
 	if cmd.Example != "" {
 		out.WriteString("For example:\n\n")
-		for line := range strings.SplitSeq(strings.Trim(cmd.Example, "\n"), "\n") {
-			out.WriteString("    " + strings.TrimPrefix(line, "  ") + "\n")
-		}
-		out.WriteByte('\n')
+		fence(out, "sh", cmd.Example, "  ")
 	}
 	flags(out, cmd.LocalNonPersistentFlags())
 }
 
-// prose writes a paragraph of a command's help text.
+// yamlKey matches an indented paragraph that begins with a key of a YAML file.
+var yamlKey = regexp.MustCompile(`^    [a-z_]+:\s`)
+
+// prose writes a help text. Its indented paragraphs become code blocks. Only cobra's own
+// texts indent with tabs, and do so for shell commands.
 func prose(out *strings.Builder, text string) {
-	out.WriteString(strings.TrimSpace(text) + "\n\n")
+	for paragraph := range strings.SplitSeq(strings.Trim(text, "\n"), "\n\n") {
+		switch {
+		case strings.HasPrefix(paragraph, "\t"):
+			fence(out, "sh", paragraph, "\t")
+		case yamlKey.MatchString(paragraph):
+			fence(out, "yaml", paragraph, "    ")
+		case strings.HasPrefix(paragraph, "    "):
+			fence(out, "text", paragraph, "    ")
+		default:
+			out.WriteString(paragraph + "\n\n")
+		}
+	}
+}
+
+// fence writes a code block, and removes the indent from each line.
+func fence(out *strings.Builder, language, code, indent string) {
+	out.WriteString("```" + language + "\n")
+	for line := range strings.SplitSeq(strings.Trim(code, "\n"), "\n") {
+		out.WriteString(strings.TrimPrefix(line, indent) + "\n")
+	}
+	out.WriteString("```\n\n")
 }
 
 func flags(out *strings.Builder, set *pflag.FlagSet) {

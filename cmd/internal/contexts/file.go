@@ -23,7 +23,7 @@ const heading = "# Clusters for the roster command; see `roster context --help`.
 
 // configFile describes the file for proto/strictyaml.
 var configFile = &strictyaml.Schema{
-	Noun: "list of contexts", Doc: "docs/start/first-cluster.md",
+	Noun: "list of contexts", Doc: "docs/reference/cli.md#contexts",
 	Begin:   "at least `contexts`",
 	Shorten: "remove contexts that are not used",
 	Parts: []strictyaml.Part{
