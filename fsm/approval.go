@@ -66,7 +66,7 @@ func checkApproval(a *v1.Approval) error {
 	}
 	switch {
 	case a.GetCause() != v1.Cause_CAUSE_REPAIR && a.GetCause() != v1.Cause_CAUSE_REBALANCE:
-		return errors.New("the plan is neither of repair nor of rebalance")
+		return errors.New("the plan's cause must be repair or rebalance")
 	case len(a.GetMoves()) == 0:
 		return errors.New("the plan has no move")
 	case len(a.GetMoves()) > maxMovesInPlan:
@@ -82,7 +82,7 @@ func checkApproval(a *v1.Approval) error {
 
 func checkMove(m *v1.Move) error {
 	if _, known := v1.Action_name[int32(m.GetAction())]; !known || m.GetAction() == v1.Action_ACTION_UNSPECIFIED {
-		return errors.New("the action is none that this build knows")
+		return errors.New("the action is unknown")
 	}
 	return cmp.Or(naming.Err(naming.NodeID(m.GetNode())), naming.Err(naming.Plain(m.GetService())), checkText("pool", m.GetPool(), maxName))
 }

@@ -61,16 +61,16 @@ func authorityEvent(before, after *storev1.Authorities) string {
 
 func checkAuthorities(a *storev1.Authorities) error {
 	if n := len(a.GetAuthorities()); n < 1 || n > 2 || int(a.GetIssuer()) >= n {
-		return errors.New("a cluster has one authority, or two while it is replaced, and one of them issues certificates")
+		return errors.New("a cluster must have one authority, or two during a rotation, and one of them must issue certificates")
 	}
 	for _, one := range a.GetAuthorities() {
 		certificate, key := len(one.GetCertificate()), len(one.GetSealedKey())
 		if certificate == 0 || key == 0 || certificate > maxAuthority || key > maxAuthority {
-			return errors.New("an authority has a certificate and a sealed key")
+			return errors.New("an authority needs a certificate and a sealed key")
 		}
 	}
 	if a.GetValidity().CheckValid() != nil || a.GetValidity().AsDuration() <= 0 {
-		return errors.New("certificates must be valid for some time")
+		return errors.New("the lifetime of certificates must be above zero")
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (d *draft) noteCertificate(c *storev1.NoteCertificate) *storev1.Result {
 		return invalid(err)
 	}
 	if noted.GetExpireTime().CheckValid() != nil || noted.GetWarnTime().CheckValid() != nil {
-		return invalid(errors.New("the certificate has no end"))
+		return invalid(errors.New("the certificate has no expiry time"))
 	}
 	before := d.certificates.get(noted.GetIdentity())
 	if before != nil && !noted.GetExpireTime().AsTime().After(before.GetExpireTime().AsTime()) {

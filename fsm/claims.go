@@ -120,7 +120,7 @@ var reservedLabels = map[string]bool{"region": true, "zone": true, "id": true}
 
 func checkLabel(key, value string) error {
 	if reservedLabels[strings.ToLower(key)] {
-		return fmt.Errorf("label %q: every node has that one already; set the node's %s itself", key, strings.ToLower(key))
+		return fmt.Errorf("label %q is reserved; fix: set the node's %s instead", key, strings.ToLower(key))
 	}
 	ok := key != "" && len(key) <= maxName
 	for i, c := range []byte(key) {

@@ -17,7 +17,7 @@ func (d *draft) initCluster(c *storev1.InitCluster) *storev1.Result {
 		return refused(codeAlreadyExists, reasons.AlreadyInitialised, "name", d.cluster.GetName())
 	}
 	if c.GetCluster().GetId() != d.env.GetClusterId() {
-		return invalid(fmt.Errorf("the cluster's id %q is not that of the envelope, %q", c.GetCluster().GetId(), d.env.GetClusterId()))
+		return invalid(fmt.Errorf("the cluster's id %q differs from the id %q in the envelope", c.GetCluster().GetId(), d.env.GetClusterId()))
 	}
 	if err := checkCluster(c.GetCluster()); err != nil {
 		return invalid(err)

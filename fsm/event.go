@@ -87,7 +87,7 @@ func (d *draft) noteAccess(c *storev1.NoteAccess) *storev1.Result {
 	case kind == EventSnapshotSaved, kind == EventUserCreated, kind == EventAccessRefused:
 	case kind == EventTokenRepeated && d.since(schema2):
 	default:
-		return invalid(fmt.Errorf("%.80q is no kind of access", kind))
+		return invalid(fmt.Errorf("%.80q is not a known kind of access", kind))
 	}
 	d.emit(&v1.Event{Kind: c.GetKind(), Message: reasons.OfEvent(c.GetKind(), "address", clip(c.GetAddress()), "subject", clip(c.GetSubject()))})
 	return &storev1.Result{Changed: true}

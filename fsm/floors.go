@@ -29,7 +29,7 @@ func (d *draft) checkParts(parts []*storev1.FloorInForce) error {
 	all := floor.DemandsOf(d.effective)
 	for _, f := range parts {
 		if all.Of(f.GetService(), f.GetWhere()) == 0 {
-			return fmt.Errorf("revision %d asks for no floor of %.80q over %.80q", d.revision(), f.GetService(), floor.PartName(f.GetWhere()))
+			return fmt.Errorf("revision %d has no floor for service %.80q in part %.80q", d.revision(), f.GetService(), floor.PartName(f.GetWhere()))
 		}
 	}
 	return nil

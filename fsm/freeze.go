@@ -65,7 +65,7 @@ func (d *draft) deleteFreezes(c *storev1.DeleteFreezes) *storev1.Result {
 	id, scope := c.GetId() != "", c.GetScope() != ""
 	switch {
 	case id && scope, id && c.GetExpired(), scope && c.GetExpired():
-		return invalid(errors.New("name the freezes in one way: by id, by scope, or those whose time has passed"))
+		return invalid(errors.New("select the freezes in only one way: by id, by scope, or all that have expired"))
 	case !id && !scope && !c.GetExpired():
 		return invalid(errors.New("say which freezes to end: by id, or by scope"))
 	}
@@ -134,7 +134,7 @@ func (d *draft) resolveScope(written string) (string, error) {
 	}
 	kind, name, _ := strings.Cut(written, ":")
 	if name == "" {
-		return "", fmt.Errorf("scope %.80q names nothing; %w", written, errScope)
+		return "", fmt.Errorf("scope %.80q has no name; %w", written, errScope)
 	}
 	known, list := true, "roster node list"
 	switch kind + ":" {

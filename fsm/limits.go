@@ -106,7 +106,7 @@ func checkText(what, text string, most int) error {
 	}
 	for _, r := range text {
 		if !readable.Printable(r) {
-			return fmt.Errorf("%s %q has an unprintable character; take it out", what, text)
+			return fmt.Errorf("%s %q has an unprintable character; fix: remove it", what, text)
 		}
 	}
 	return nil
@@ -139,7 +139,7 @@ func checkReason(reason string) error {
 	return checkText("reason", reason, maxText)
 }
 
-var errNoEnd = errors.New("has an end; give it one")
+var errNoEnd = errors.New("needs an end time or a duration")
 
 // endTime returns when a freeze, drain, override or token expires. The result is at, or the
 // command's time plus within if at is nil. The duration must be between least and most. If
@@ -152,12 +152,12 @@ func (d *draft) endTime(what string, at *timestamppb.Timestamp, within *duration
 	var lasts time.Duration
 	switch {
 	case at != nil && at.CheckValid() != nil, at == nil && within.CheckValid() != nil:
-		return nil, fmt.Errorf("the end of %s is no time", what)
+		return nil, fmt.Errorf("the end of %s is not a valid time or duration", what)
 	case at != nil:
 		// The caller's clock may differ from the leader's.
 		lasts = at.AsTime().Sub(now)
 		if lasts <= 0 {
-			return nil, fmt.Errorf("%s that ended at %s has no effect; give a time to come", what, at.AsTime().Format(time.RFC3339))
+			return nil, fmt.Errorf("%s cannot end at %s, which is in the past; fix: give a future time", what, at.AsTime().Format(time.RFC3339))
 		}
 		lasts = max(lasts, least)
 		if lasts > most && lasts <= most+clockSlack {
@@ -168,7 +168,7 @@ func (d *draft) endTime(what string, at *timestamppb.Timestamp, within *duration
 		at = timestamppb.New(now.Add(min(lasts, most)))
 	}
 	if lasts < least || lasts > most {
-		return nil, fmt.Errorf("%s lasts %s to %s, not %s", what, least, most, lasts)
+		return nil, fmt.Errorf("%s must last %s to %s, not %s", what, least, most, lasts)
 	}
 	return at, nil
 }

@@ -68,7 +68,7 @@ func newerSet(c *storev1.ReportNode) (*v1.SetVersion, error) {
 	case v == nil:
 		return nil, nil
 	case v.GetEpoch() > maxVersion || v.GetGeneration() > maxVersion:
-		return nil, fmt.Errorf("its agent says it holds epoch %d, generation %d; there is none so high", v.GetEpoch(), v.GetGeneration())
+		return nil, fmt.Errorf("its agent reports epoch %d and generation %d; each can be at most %d", v.GetEpoch(), v.GetGeneration(), uint64(maxVersion))
 	}
 	return &v1.SetVersion{Epoch: v.GetEpoch(), Generation: v.GetGeneration()}, nil
 }
@@ -110,7 +110,7 @@ func normalizeReports(reports []*v1.ServiceReport) ([]*v1.ServiceReport, error) 
 			return nil, fmt.Errorf("reported service: %w", err)
 		}
 		if _, known := v1.ServiceState_name[int32(r.GetState())]; !known || r.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED {
-			return nil, fmt.Errorf("service %s is reported without a state that this build knows", r.GetService())
+			return nil, fmt.Errorf("service %s is reported with a missing or unknown state", r.GetService())
 		}
 		if detail := clip(r.GetDetail()); detail != r.GetDetail() {
 			r = proto.CloneOf(r)

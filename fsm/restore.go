@@ -76,7 +76,7 @@ func (l *loader) read(r io.Reader) error {
 				return err
 			}
 			if _, err := buffered.ReadByte(); !errors.Is(err, io.EOF) {
-				return errors.New("there is more after its trailer")
+				return errors.New("it has data after its trailer")
 			}
 			return nil
 		}
@@ -98,7 +98,7 @@ func (l *loader) finish(trailer *storev1.SnapshotTrailer, sum uint32) error {
 		return fmt.Errorf("%w: %d records, its trailer counts %d", ErrChecksum, l.records, trailer.GetRecords())
 	}
 	if l.cluster.GetId() != l.header.GetClusterId() {
-		return fmt.Errorf("its header says cluster %q, its record %q", l.header.GetClusterId(), l.cluster.GetId())
+		return fmt.Errorf("its header has cluster id %q, but the cluster's record has %q", l.header.GetClusterId(), l.cluster.GetId())
 	}
 	if n := len(l.topologies); n > 0 {
 		newest := l.topologies[n-1]
@@ -120,17 +120,17 @@ func (l *loader) take(record *storev1.SnapshotRecord) error {
 	m := record.ProtoReflect()
 	field := m.WhichOneof(m.Descriptor().Oneofs().ByName("record"))
 	if field == nil {
-		return errors.New("it is of no kind that this build knows")
+		return errors.New("its kind is unknown")
 	}
 	kind := int32(field.Number())
 	if kind < l.kind {
-		return fmt.Errorf("a %s comes too late", field.Name())
+		return fmt.Errorf("a %s record is out of order", field.Name())
 	}
 	if (l.header == nil) != (record.GetHeader() != nil) {
-		return errors.New("a header comes first, and once")
+		return errors.New("the header must be the first record, and occur once")
 	}
 	if l.header != nil && (l.cluster == nil) != (record.GetCluster() != nil) {
-		return errors.New("the cluster follows the header, once")
+		return errors.New("the cluster's record must follow the header, and occur once")
 	}
 	l.kind = kind
 	switch r := record.GetRecord().(type) {

@@ -17,13 +17,13 @@ import (
 var (
 	errOrder  = errors.New("it is not in order")
 	errFuture = errors.New("it is newer than the snapshot")
-	errMany   = errors.New("there are more of its kind than are ever kept")
+	errMany   = errors.New("there are too many records of its kind")
 )
 
 func (l *loader) takeHeader(h *storev1.SnapshotHeader) error {
 	switch {
 	case h.GetMagic() != snapshotMagic:
-		return errors.New("it does not begin as a snapshot of Roster")
+		return errors.New("it does not begin with the header of a Roster snapshot")
 	case h.GetSchema() > Schema:
 		return fmt.Errorf("%w (schema %d, reads up to %d)", ErrSchema, h.GetSchema(), Schema)
 	case h.GetSchema() == 0:
@@ -95,7 +95,7 @@ func (l *loader) takeNode(n *v1.Node) error {
 	for _, a := range n.GetAssignments() {
 		wanted := a.GetWanted() == v1.Wanted_WANTED_SERVING || a.GetWanted() == v1.Wanted_WANTED_DRAINING
 		if !wanted || a.GetNode() != n.GetId() || a.GetService() == "" {
-			return fmt.Errorf("assignment of %s is none of node %s", a.GetService(), n.GetId())
+			return fmt.Errorf("the assignment of %s is not valid for node %s", a.GetService(), n.GetId())
 		}
 	}
 	if err := errors.Join(
@@ -155,9 +155,9 @@ func (l *loader) takeRequest(r *storev1.RequestRecord) error {
 	key := requestKey{r.GetCaller(), id}
 	switch {
 	case r.GetRequestId() != id.String() || len(r.GetDigest()) != 32 || r.GetResult() == nil:
-		return errors.New("it is not how results are kept")
+		return errors.New("the stored result is not valid")
 	case l.seen[key] != nil:
-		return errors.New("its request id comes twice")
+		return errors.New("its request id occurs twice")
 	case r.GetResult().GetIndex() > l.index:
 		return errFuture
 	}
@@ -196,7 +196,7 @@ func (l *loader) takeEvent(e *v1.Event) error {
 
 func (l *loader) takeFreeze(f *v1.Freeze) error {
 	if f.GetScope() == "" || f.GetExpireTime().CheckValid() != nil {
-		return errors.New("a freeze without scope or end")
+		return errors.New("the freeze has no scope or no end")
 	}
 	return appendSorted(&l.freezes, f, tableFreezes.key, l.limits.freezes)
 }
@@ -214,7 +214,7 @@ func (l *loader) takeOverride(o *v1.SafeModeOverride) error {
 		return errMany
 	}
 	if o.GetExpireTime().CheckValid() != nil {
-		return errors.New("an override without end")
+		return errors.New("the override has no end")
 	}
 	l.override = o
 	return nil
@@ -239,7 +239,7 @@ func (l *loader) takeOrder(o *storev1.RolloutOrder) error {
 		return errFuture
 	}
 	if !o.GetOpen() && (o.GetPause() != nil || o.GetCanary() != nil || o.GetAborting() || len(o.GetStartSlots()) > 0) {
-		return errors.New("an order that is carried out has still something to do")
+		return errors.New("a finished order still has a pause, a canary, an abort or start slots")
 	}
 	if !slices.IsSorted(o.GetCanary().GetNodes()) {
 		return fmt.Errorf("nodes of the canary: %w", errOrder)

@@ -109,7 +109,7 @@ func (d *draft) settleCanary(c *storev1.SettleCanary) *storev1.Result {
 		return d.staleOrder()
 	}
 	if c.GetHealthyTime() != nil && c.GetHealthyTime().CheckValid() != nil {
-		return invalid(errors.New("the canary is well since no time"))
+		return invalid(errors.New("the canary's healthy_time is not a valid time"))
 	}
 	before := d.order.GetCanary()
 	if !d.order.GetOpen() || before == nil || d.order.GetPause() != nil {

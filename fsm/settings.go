@@ -58,7 +58,7 @@ func changedLabels(before map[string]string, c *storev1.UpdateNode) (map[string]
 	maps.Copy(after, before)
 	for _, k := range c.GetRemoveLabels() {
 		if _, both := c.GetSetLabels()[k]; both {
-			return nil, fmt.Errorf("label %.80q is to be set and removed; do one", k)
+			return nil, fmt.Errorf("label %.80q is both set and removed; fix: choose one", k)
 		}
 		delete(after, k)
 	}

@@ -66,7 +66,7 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	case len(hash) != 32:
 		return invalid(errors.New("the hash of the token's secret must have 32 bytes"))
 	case kind != v1.TokenKind_TOKEN_KIND_AGENT && kind != v1.TokenKind_TOKEN_KIND_MEMBER:
-		return invalid(errors.New("a join token is for agents or for members"))
+		return invalid(errors.New("a join token must be for agents or for members"))
 	case asked.GetUses() == 0 || asked.GetUses() > maxTokenUses:
 		return invalid(errors.New("a join token can be used 1 to 10000 times"))
 	}

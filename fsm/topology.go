@@ -120,7 +120,7 @@ func (d *draft) activateRevision(t *v1.TopologyRevision, effective *v1.Topology)
 }
 
 // errPlanner says that a validation or planning step panicked.
-var errPlanner = errors.New("this topology makes the planner fail, which is a fault of Roster; report it with the file")
+var errPlanner = errors.New("this topology makes the planner fail, which is a bug in Roster; report it with the file")
 
 // stepRefusal returns the refusal for an error from recoverPanic.
 func stepRefusal(code uint32, reason string, err error) *storev1.Result {

@@ -182,7 +182,7 @@ func (d *draft) admitWave(c *storev1.MoveAssignments) *storev1.Result {
 	case !d.order.GetOpen() || !d.order.GetAllowBelowFloor():
 		return refused(codeFailedPrecondition, reasons.NeedsAllowBelowFloor, "revision", reasons.Number(d.revision()))
 	case len(c.GetNodes()) > 1:
-		return invalid(fmt.Errorf("a wave that may break floors names %d nodes; one at a time", len(c.GetNodes())))
+		return invalid(fmt.Errorf("a wave that may break floors names %d nodes; at most 1", len(c.GetNodes())))
 	}
 	return nil
 }

@@ -131,7 +131,7 @@ func refuseNeeds(plan *v1.Plan) error {
 	if len(flags) == 0 {
 		return nil
 	}
-	return fmt.Errorf("nothing was changed: %s\n  fix: if that is meant, run it again with %s", strings.Join(why, "; "), strings.Join(flags, " "))
+	return fmt.Errorf("nothing was changed: %s\n  fix: to accept this, run it again with %s", strings.Join(why, "; "), strings.Join(flags, " "))
 }
 
 // noTerminal returns a fix for the case that no question can be asked.

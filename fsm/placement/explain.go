@@ -28,7 +28,7 @@ var (
 func Explain(v View, service, node string) (*v1.ExplainResponse, error) {
 	i := slices.IndexFunc(v.Nodes, func(n *v1.Node) bool { return n.GetId() == node })
 	if i < 0 {
-		return nil, fmt.Errorf("%w: %s; `roster node list` names those there are", ErrUnknownNode, node)
+		return nil, fmt.Errorf("%w: %s; `roster node list` shows all nodes", ErrUnknownNode, node)
 	}
 	n := v.Nodes[i]
 	services := topology.Placed(v.Topology)

@@ -57,7 +57,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 	seen := make(map[string]bool, len(nodes))
 	for i, msg := range records {
 		if seen[msg.GetId()] {
-			return nil, fmt.Errorf("%w: node %s is there twice", ErrImpossible, msg.GetId())
+			return nil, fmt.Errorf("%w: node %s occurs twice", ErrImpossible, msg.GetId())
 		}
 		seen[msg.GetId()] = true
 		nodes[i] = nodeFacts{

@@ -24,6 +24,9 @@
 // questions. Package solver does the arithmetic of stage 2. In all files, i is the number of a
 // node and k the number of a pool.
 //
+// Inside this package, a "member" of a pool is a node with a slot in it. Texts for users
+// say "node", because a member is a server of the control plane there.
+//
 // docs/develop/extending.md says how to add a rule, or a field of a node that a rule reads.
 //
 // Other packages rely on a property of the costs. A move towards the target lowers the

@@ -29,11 +29,11 @@ func readPools(all []*eligible.Pool) (pools []poolFacts, byName map[string]int, 
 	for k, pool := range all {
 		switch _, twice := byName[pool.GetName()]; {
 		case twice:
-			return nil, nil, fmt.Errorf("%w: pool %s is there twice", ErrImpossible, pool.GetName())
+			return nil, nil, fmt.Errorf("%w: pool %s occurs twice", ErrImpossible, pool.GetName())
 		case pool.Size == nil:
 			return nil, nil, fmt.Errorf("%w: pool %s has no size", ErrImpossible, pool.GetName())
 		case len(pool.GetSpread()) > maxSpread:
-			return nil, nil, fmt.Errorf("%w: pool %s is spread over %d keys, at most %d are kept apart",
+			return nil, nil, fmt.Errorf("%w: pool %s is spread over %d keys; at most %d",
 				ErrImpossible, pool.GetName(), len(pool.GetSpread()), maxSpread)
 		}
 		pools[k], byName[pool.GetName()] = poolFacts{Pool: pool.Pool, rules: pool}, k

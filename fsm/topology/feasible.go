@@ -58,7 +58,7 @@ func (f *findings) checkFeasible(t *v1.Topology, sets []nodeSet) {
 		}
 		at := path{"pools"}.Item(i)
 		if len(set.ids) == 0 {
-			f.Add(ruleFewIDs, at, fmt.Sprintf("pool %s can never have a node: its nodes, where and exclude leave none", pool.GetName()), "name nodes that may be members")
+			f.Add(ruleFewIDs, at, fmt.Sprintf("pool %s can never have a node: its nodes, where and exclude leave none", pool.GetName()), "name nodes that match where and are not excluded")
 			continue
 		}
 		at = at.To("nodes")

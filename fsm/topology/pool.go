@@ -102,7 +102,7 @@ func (f *findings) poolSize(pool *v1.Pool, at path) {
 		if size.Count < 1 || size.Count > maxNodes {
 			f.Add(ruleSize1, at.To("count"), fmt.Sprintf("a count of %d is out of range", size.Count), fmt.Sprintf("write one from 1 to %d, or remove the pool", maxNodes))
 		} else if pool.GetMin() > size.Count {
-			f.Add(ruleMin, at.To("min"), fmt.Sprintf("%s may not have fewer than %d members, but has %d at most", poolTitle(pool), pool.GetMin(), size.Count), "raise count or lower min")
+			f.Add(ruleMin, at.To("min"), fmt.Sprintf("%s has a min of %d, but a count of only %d", poolTitle(pool), pool.GetMin(), size.Count), "raise count or lower min")
 		}
 	case *v1.Pool_Weight:
 		if size.Weight < 1 || size.Weight > maxWeight {

@@ -20,7 +20,7 @@ var (
 	ErrUnknownZone   = errors.New("there is no such zone")
 	ErrUnknownRegion = errors.New("there is no such region")
 	ErrUnknownMember = errors.New("there is no such member")
-	ErrUnknownKind   = errors.New("this cannot be lost")
+	ErrUnknownKind   = errors.New("unknown kind of loss")
 )
 
 // lossSet has the nodes, zones, regions and members that fail in one simulation.

@@ -163,7 +163,7 @@ func TestWhatNamesNothingIsRefusedWithWhatThereIs(t *testing.T) {
 		"zone:a3":     {ErrUnknownZone, "there is no such zone: did you mean a1? there are a1, a2, b1, b2, c1 and c2"},
 		"region:eu":   {ErrUnknownRegion, "there is no such region: there are a, b and c"},
 		"member:m3":   {ErrUnknownMember, "there is no such member: did you mean m1? there are m1 and m2"},
-		"rack:r1":     {ErrUnknownKind, `lose "rack:r1": this cannot be lost: write node:ID, zone:NAME, region:NAME or member:NAME`},
+		"rack:r1":     {ErrUnknownKind, `lose "rack:r1": unknown kind of loss: write node:ID, zone:NAME, region:NAME or member:NAME`},
 		"zone:node-1": {ErrUnknownZone, "there are a1"},
 	} {
 		_, err := c.Simulate([]string{"node-1", word}, false)

@@ -55,7 +55,7 @@ const (
 	RuleNodesUnavailable = "RULE_NODES_UNAVAILABLE"
 )
 
-// Why a node is not a member of a pool. `roster explain` shows these reasons.
+// Why a node has no slot in a pool. `roster explain` shows these reasons.
 const (
 	MembersStay         = "MEMBERS_STAY"
 	NodeLeavesSlotFirst = "NODE_LEAVES_SLOT_FIRST"
@@ -101,7 +101,7 @@ var placementTexts = map[string]string{
 	NoOtherNode:          `no other node can serve {{.service}}`,
 
 	NothingPlaced: `the topology cannot work with any nodes`,
-	PoolShort: `pool {{.pool}} wants {{plural .size "node"}} and gets {{.got}}: {{.eligible}} of {{plural .registered "registered node"}} can be members` +
+	PoolShort: `pool {{.pool}} wants {{plural .size "node"}} and gets {{.got}}: it can use {{.eligible}} of {{plural .registered "registered node"}}` +
 		`{{if .pools}}, and {{pools .pools "needs" "need"}} them too{{end}}{{with .details}}; {{join . "; "}}{{end}}`,
 	FloorShort: `{{.service}} needs {{plural .floor "node"}} for its floor{{with .part}} in {{part .}}{{end}} and has {{.got}}` +
 		`{{with .details}}; {{join . "; "}}{{end}}`,
@@ -112,9 +112,9 @@ var placementTexts = map[string]string{
 	SlotsStayOpen:      `slots stay open until {{nodes . "is" "are"}} back`,
 	NodesNotRegistered: `"{{.key}}" of pool {{.pool}} names {{nodes .}}, but no such node is registered{{if .similar}} (similar: {{list .similar}}){{end}}; register it, or remove the name`,
 
-	PoolsWantTooMany: `{{pools .pools "wants" "want"}} {{plural .size "node"}}, but only {{.eligible}} of {{plural .registered "registered node"}} can be members`,
+	PoolsWantTooMany: `{{pools .pools "wants" "want"}} {{plural .size "node"}}, but can use only {{.eligible}} of {{plural .registered "registered node"}}`,
 	PoolLacksShare:   `pool {{.pool}} needs nodes that are in the share of {{list .pools}}`,
-	FloorOutOfReach: `{{.service}} has a floor of {{.floor}}, but its pools cannot have so many members` +
+	FloorOutOfReach: `{{.service}} has a floor of {{.floor}}, but its pools cannot have so many nodes` +
 		`{{if .pools}} while {{pools .pools "keeps its size" "keep their sizes"}}{{end}}`,
 	RuleFloor:            `{{.service}} has a floor of {{.floor}}`,
 	RuleServiceRequires:  `{{.service}} requires {{.label}} {{either .values}}`,
@@ -130,21 +130,21 @@ var placementTexts = map[string]string{
 	MembersStay:         `nodes keep their slots while other slots are open`,
 	NodeLeavesSlotFirst: `{{.node}} must give up another slot first`,
 	NodeNeededElsewhere: `{{pools .pools "needs" "need"}} {{.node}} to fill all slots`,
-	PoolEmpty: `pool {{.pool}} has no members{{if .weight}}: it has a weight of {{.weight}}, all pools together have {{.weights}}` +
+	PoolEmpty: `pool {{.pool}} has no nodes{{if .weight}}: it has a weight of {{.weight}}, all pools together have {{.weights}}` +
 		`{{else if .size}}: its count is {{.size}}{{end}}`,
 	ObserversKeepSlots: `nodes that only observe keep their slots`,
 	HealthyNodesFirst:  `nodes that are up and not cordoned come first`,
 	AbortRestoresSlots: `the aborted rollout gives slots back to the nodes that had them before`,
 	FloorNeedsOthers:   `{{or .service "a service"}} would lack nodes for its floor{{if .floor}} of {{.floor}} in {{part .part}}{{end}}`,
-	SpreadWorse:        `{{if .place}}{{.members}} of {{plural .size "member"}} of pool {{.pool}} would be in {{part .place}}{{else}}the pool would be spread less evenly{{end}}`,
+	SpreadWorse:        `{{if .place}}{{.members}} of {{plural .size "node"}} of pool {{.pool}} would be in {{part .place}}{{else}}the pool would be spread less evenly{{end}}`,
 	MoreStarts:         `choosing it would start {{plural .more "more service"}}`,
 	MoreRestarts:       `choosing it would restart {{plural .more "more service"}}`,
 	MoreUndrains:       `{{plural .more "more drain"}} would be cancelled`,
 	MoreSlotsMove:      `{{plural .more "more slot"}} would move`,
 	OtherNodeFirst:     `{{or .node "another node"}} comes first by {{or .by "capacity and id"}}`,
-	NodeIsMember:       `{{.node}} is a member of pool {{.pool}}`,
-	NodeIsNoMember:     `{{.node}} is not a member of pool {{.pool}}`,
-	NodeInNoPool:       `{{.node}} is not a member of any pool with {{.service}}`,
+	NodeIsMember:       `{{.node}} is in pool {{.pool}}`,
+	NodeIsNoMember:     `{{.node}} is not in pool {{.pool}}`,
+	NodeInNoPool:       `{{.node}} is not in any pool with {{.service}}`,
 	NoPoolHasService:   `no pool has {{.service}}`,
 	FloorIsMet:         `{{.service}} needs no stand-in for its floor`,
 	ServiceOnNode: `{{.service}} on {{.node}} {{if .wanted}}should be {{.wanted}}{{if .since}} since {{.since}}{{end}}{{if .pool}}, for pool {{.pool}}{{end}}` +

@@ -54,8 +54,8 @@ const (
 )
 
 var refusalTexts = map[string]string{
-	Invalid:              `the request can never be done as it is`,
-	Internal:             `a fault of Roster itself`,
+	Invalid:              `the request is not valid`,
+	Internal:             `internal error in Roster`,
 	NotInitialised:       "the cluster is not initialised; run `roster init` on its first member",
 	AlreadyInitialised:   `the cluster is initialised already, as {{.name}}`,
 	RequestIDInvalid:     `request id {{.id}} is not a UUIDv7, which begins with the current time; a random UUID, as from uuidgen, does not work`,
@@ -66,7 +66,7 @@ var refusalTexts = map[string]string{
 	StaleBasis:           `the topology in force or some nodes changed since the plan was made; plan again`,
 	ChangedWhilePlanning: `the topology in force or the node changed while the leader planned; try again`,
 	StaleGeneration:      `the set of {{.node}} changed: it is at generation {{.generation}}, not {{.expected}}; look again`,
-	StaleReport:          `{{.node}} has reported generation {{.generation}} already; this report is of {{.reported}}`,
+	StaleReport:          `{{.node}} has already reported generation {{.generation}}; this report is for generation {{.reported}}`,
 	WrongCluster:         `the request is for another cluster`,
 	RevisionNotKept:      "topology revision {{.revision}} is not kept; `roster topology history` shows those that are",
 	NoNode:               "there is no node {{.node}}; `roster node list` shows all nodes",
@@ -88,7 +88,7 @@ var refusalTexts = map[string]string{
 	NoTopology:           `no topology was applied yet, so nothing is proposed`,
 	NotAsked:             `policy.{{.policy}} is {{.automation}}, so its plans need no approval`,
 	StaleOrder:           `order {{.order}} of revision {{.revision}} is in force; look again`,
-	StaleEpoch:           `the cluster is at epoch {{.epoch}} already, so {{.next}} does not follow`,
+	StaleEpoch:           `the cluster is at epoch {{.epoch}}, so the next epoch cannot be {{.next}}`,
 	NoRollout:            "no rollout is in progress; `roster freeze` stops what Roster does by itself, and `roster topology rollback` goes back to an older revision",
 	NotPaused:            "the rollout is not paused; `roster rollout status` says what it waits for",
 	Aborting:             `the rollout is aborted already, and goes back to revision {{.revision}}`,
@@ -100,6 +100,6 @@ var refusalTexts = map[string]string{
 	TokenUnknown:         "the cluster does not know this join token; it was revoked, or belongs to another cluster; create one with `roster token create`",
 	TokenWrongKind:       "the join token is for {{if eq .kind \"member\"}}members; run `roster join`{{else}}agents; run `roster agent join`{{end}}, or create another one",
 	TokenExpired:         "the join token expired at {{.since}}; create another one with `roster token create`",
-	TokenUsedUp:          "the join token was used {{plural .count \"time\"}}, as often as it may be; create another one with `roster token create`",
+	TokenUsedUp:          "the join token was used {{plural .count \"time\"}}, which is its limit; create another one with `roster token create`",
 	NeedsAllowBelowFloor: `the operator did not allow the rollout of revision {{.revision}} to break a floor`,
 }

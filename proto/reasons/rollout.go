@@ -91,7 +91,7 @@ const leftThere = `{{if .sessions}}{{plural .sessions "session"}}{{end}}{{if and
 var rolloutTexts = map[string]string{
 	ServiceNeededAgain:  `pool {{.pool}} needs it here again`,
 	SlotGivenAway:       `{{if several .nodes}}other nodes have the slots{{else}}another node has the slot{{end}} of {{list .nodes}} in pool{{if several .pools}}s{{end}} {{list .pools}}`,
-	PoolChanged:         `{{.node}} is now a member of pool {{.pool}}; the service keeps running`,
+	PoolChanged:         `{{.node}} is now in pool {{.pool}}; the service keeps running`,
 	BecomesStandIn:      `the service keeps running without a slot`,
 	OtherNodesServe:     `other nodes serve {{.service}} now`,
 	PoolComplete:        `pool {{.pool}} is complete again`,

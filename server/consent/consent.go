@@ -91,15 +91,15 @@ func checkTopology(state *fsm.State, c *storev1.ApplyTopology, now time.Time) *s
 	case floorless >= 0:
 		return refuse(problem.Conflict, "%s", reasons.Text(plan.GetNotices()[floorless]))
 	case slices.Contains(needs, whatif.NeedAllowShortage) && !c.GetAllowShortage():
-		return refuse(problem.Shortage, "today's nodes cannot fill it: %s; %s, or use --allow-shortage",
+		return refuse(problem.Shortage, "the registered nodes cannot fill this topology: %s; %s, or use --allow-shortage",
 			strings.TrimRight(shortageSentence(c.GetFileName(), plan), "."), shortageFix(cluster.Blockers(topology.Effective(wanted))))
 	case slices.Contains(needs, whatif.NeedAllowStop) && !c.GetAllowStop():
-		return refuse(problem.NeedsAllowStop, "it %s; if that is meant, it needs --allow-stop", stopSentence(cluster, wanted))
+		return refuse(problem.NeedsAllowStop, "this topology %s; fix: change the topology, or use --allow-stop", stopSentence(cluster, wanted))
 	case len(plan.GetUnkept()) > 0:
-		return refuse(problem.Survives, "it promises under `survives` what would not be true: %s; fix that, or promise less",
+		return refuse(problem.Survives, "the cluster would not survive every loss that `survives` lists: %s; change the pools or nodes, or lower `survives`",
 			strings.TrimRight(joinFirst(reasons.Texts(plan.GetUnkept())), "."))
 	case slices.Contains(needs, whatif.NeedAllowBelowFloor) && !c.GetAllowBelowFloor():
-		return refuse(problem.NeedsAllowBelowFloor, "floors cannot be kept on the way: %s; `roster topology plan` shows each step, and if that is meant, it needs --allow-below-floor",
+		return refuse(problem.NeedsAllowBelowFloor, "the rollout would take services below their floors: %s; fix: check the steps with `roster topology plan`, then add nodes, lower the floors, or use --allow-below-floor",
 			strings.TrimRight(belowFloorSentence(plan), "."))
 	}
 	return nil
@@ -113,7 +113,7 @@ func checkActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *
 	if len(stopped) == 0 {
 		return nil
 	}
-	return refuse(problem.NeedsAllowStop, "%s serves %s, and topology %s has no slot for that there: Roster would drain and stop it; put the node into a pool first, in the file that `roster topology get` prints, or use --allow-stop",
+	return refuse(problem.NeedsAllowStop, "%s serves %s without a slot in topology %s, so Roster would drain and stop these services; fix: add the node to a pool in the file that `roster topology get` prints, or use --allow-stop",
 		c.GetId(), strings.Join(stopped, ", "), state.Effective().GetName())
 }
 
@@ -122,7 +122,7 @@ func checkDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Refusal {
 		return nil
 	}
 	if only := whatif.OnlyOn(n); len(only) > 0 {
-		return refuse(problem.NeedsAllowStop, "%s; if nobody needs to reach them while it is drained, use --allow-stop", joinFirst(reasons.Texts(only)))
+		return refuse(problem.NeedsAllowStop, "%s; users cannot reach these mailboxes while the node is drained; fix: to accept this, use --allow-stop", joinFirst(reasons.Texts(only)))
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func belowFloorSentence(plan *v1.Plan) string {
 		if g.GetPart() != "" {
 			where = " in " + g.GetPart()
 		}
-		sentences = append(sentences, fmt.Sprintf("wave %d leaves %s %d ready%s, under its floor of %d: %s", g.GetWave(), g.GetService(), g.GetReady(), where, g.GetFloor(), strings.TrimRight(reasons.Text(g.GetReason()), ".")))
+		sentences = append(sentences, fmt.Sprintf("in wave %d, %s is ready on %s%s, below its floor of %d: %s", g.GetWave(), g.GetService(), english.Count(g.GetReady(), "node"), where, g.GetFloor(), strings.TrimRight(reasons.Text(g.GetReason()), ".")))
 	}
 	return joinFirst(sentences)
 }
@@ -76,7 +76,7 @@ func stopSentence(c *whatif.Cluster, wanted *v1.Topology) string {
 		return "cannot be placed"
 	}
 	if left := c.AbandonedMailboxes(effective, target); len(left) > 0 {
-		return "ends services whose mailboxes nobody else serves: " + joinFirst(reasons.Texts(left))
+		return "stops services whose mailboxes no other node serves: " + joinFirst(reasons.Texts(left))
 	}
 	stopped, serving := c.Stopped(effective, target)
 	return fmt.Sprintf("stops %d of %d assignments, more than %d %%", stopped, serving, whatif.MostStops)
@@ -86,8 +86,8 @@ func stopSentence(c *whatif.Cluster, wanted *v1.Topology) string {
 // could fill the empty slots.
 func shortageFix(drained []string) string {
 	if len(drained) == 0 {
-		return "add nodes, ask for less"
+		return "fix: add nodes, make the pools smaller"
 	}
 	call := english.Form(len(drained), "`roster node undrain "+drained[0]+"`", "`roster node undrain` for them")
-	return fmt.Sprintf("it is in conflict with the drain of %s, which could take these slots: call that off by %s, add nodes, ask for less", english.And(drained), call)
+	return fmt.Sprintf("the drain of %s leaves these slots empty; fix: run %s, add nodes, make the pools smaller", english.And(drained), call)
 }

@@ -71,7 +71,7 @@ func (i interceptor) headers() metadata.MD {
 func (i interceptor) finish(ctx context.Context, method string, panicked any, err error) error {
 	if panicked != nil {
 		i.log.Error("a handler panicked", "method", method, "panic", panicked, "stack", string(debug.Stack()))
-		err = problem.New(codes.Internal, problem.Internal, "a fault of Roster's own, see the log of this member: %v", panicked)
+		err = problem.New(codes.Internal, problem.Internal, "internal error in Roster; see the log of this member: %v", panicked)
 	}
 	switch status.Code(err) {
 	case codes.Internal, codes.Unknown, codes.DataLoss:

@@ -16,7 +16,7 @@ func belowFloors(out *strings.Builder, look Look, all []*v1.BelowFloor) {
 	if len(all) == 0 {
 		return
 	}
-	out.WriteString(look.Paint.Bad("Floors are broken on the way:") + "\n")
+	out.WriteString(look.Paint.Bad("The rollout breaks these floors:") + "\n")
 	for _, g := range all {
 		text := fmt.Sprintf("wave %d leaves %s with %d of %d ready", g.GetWave(), Where(g.GetService(), g.GetPart()), g.GetReady(), g.GetFloor())
 		if g.GetReason() != nil {

@@ -22,9 +22,9 @@ func NeedWhy(plan *v1.Plan, need string) string {
 		}
 		return fmt.Sprintf("it stops %s: more than %d %% of all, or the last ones for some mailboxes", english.Count(plan.GetSummary().GetStops(), "assignment"), whatif.MostStops)
 	case whatif.NeedAllowShortage:
-		return "today's nodes cannot fill it"
+		return "the registered nodes cannot fill this topology"
 	case whatif.NeedAllowBelowFloor:
-		return "a floor is broken on the way, in whatever order its pools are changed"
+		return "every order of its moves takes a service below its floor"
 	default:
 		return "the members ask for it"
 	}

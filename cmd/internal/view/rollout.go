@@ -31,7 +31,7 @@ func Rollout(look Look, r *v1.Rollout) string {
 	}
 	sentences = append(sentences, canary(r.GetCanary())...)
 	if r.GetAllowBelowFloor() {
-		sentences = append(sentences, "Floors may be broken on the way: the operator accepted it.")
+		sentences = append(sentences, "The operator allowed this rollout to break floors.")
 	}
 	failure := reasons.Text(r.GetCanary().GetFailure()) // shown above
 	waits := slices.DeleteFunc(reasons.Texts(r.GetWaiting()), func(text string) bool { return text == failure })

@@ -11,12 +11,12 @@ pools:
     services: [imap, jmap]
     count: 4                      # this many nodes
     min: 2                        # fewer are a shortage; default 1
-    where:                        # labels that a member must have
+    where:                        # labels that its nodes must have
       region: [eu, us]            # one of these
       disk: ssd
-    nodes: ["mb-[1-8]", spare-1]  # members come from these ids only
-    exclude: [mb-8]               # never members
-    spread: [region, zone]        # members are spread over these, outer first
+    nodes: ["mb-[1-8]", spare-1]  # only these ids
+    exclude: [mb-8]               # never these ids
+    spread: [region, zone]        # nodes are spread over these, outer first
     priority: 10                  # filled first in a shortage; default 0
     stand_in: false                   # its nodes are not borrowed; default true
     shared: false
