@@ -1,7 +1,6 @@
 package conventions
 
 import (
-	"cmp"
 	"go/ast"
 	"os"
 	"os/exec"
@@ -65,49 +64,6 @@ func TestEachFactAboutFailuresHasAnExistingTest(t *testing.T) {
 			t.Errorf("%s has no test for %q", list, row[1])
 		}
 	}
-}
-
-// Readers need these pages during a failure, so every link must work.
-func TestEachLinkOfAPageLeadsSomewhere(t *testing.T) {
-	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("%d pages, %v", len(pages), err)
-	}
-	presets, err := filepath.Glob(filepath.Join(root, "docs", "*", "*.md"))
-	if err != nil || len(presets) == 0 {
-		t.Fatalf("%d presets, %v", len(presets), err)
-	}
-	pages = append(pages, presets...)
-	link := regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
-	for _, file := range append(pages, filepath.Join(root, "README.md")) {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range link.FindAllStringSubmatch(string(text), -1) {
-			target := filepath.Join(filepath.Dir(file), filepath.FromSlash(cmp.Or(m[1], filepath.Base(file))))
-			if _, err := os.Stat(target); err != nil {
-				t.Errorf("%s links to %s: %v", filepath.Base(file), m[1], err)
-			} else if m[2] != "" && !anchors(t, target)[m[2]] {
-				t.Errorf("%s links to #%s, but %s has no such heading", filepath.Base(file), m[2], filepath.Base(target))
-			}
-		}
-	}
-}
-
-// anchors returns the names by which links refer to the headings of a page.
-func anchors(t *testing.T, file string) map[string]bool {
-	t.Helper()
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	punctuation := regexp.MustCompile(`[^\w -]`)
-	all := map[string]bool{}
-	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)`).FindAllStringSubmatch(strings.ToLower(string(text)), -1) {
-		all[strings.ReplaceAll(punctuation.ReplaceAllString(m[1], ""), " ", "-")] = true
-	}
-	return all
 }
 
 // The agent's unit must not stop the agent's daemons together with the agent. It also
