@@ -141,7 +141,7 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 		})
 	}
 	return []Figure{
-		{fmt.Sprintf("apply → last of %d agents holds its set, median", size.nodes), millis(percentile(whole, 50)), fmt.Sprintf("of %d; planning and proposing included", len(whole))},
+		{fmt.Sprintf("apply → last of %d simulated agents has received one more service, median", size.nodes), millis(percentile(whole, 50)), fmt.Sprintf("of %d; planning and proposing included", len(whole))},
 		{"first agent → last agent, median", millis(percentile(spread, 50)), ""},
 	}
 }

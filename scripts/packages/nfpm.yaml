@@ -27,6 +27,9 @@ contents:
   - {expand: true, src: "${BUILD}/completion/zsh", dst: /usr/share/zsh/site-functions/_roster, file_info: {mode: 0644}, packager: rpm}
   - {src: LICENSE, dst: /usr/share/doc/roster/copyright, file_info: {mode: 0644}}
   - {src: CHANGELOG.md, dst: /usr/share/doc/roster/CHANGELOG.md, file_info: {mode: 0644}}
+  - {src: README.md, dst: /usr/share/doc/roster/README.md, file_info: {mode: 0644}}
+  # Messages name pages as docs/FOLDER/PAGE.
+  - {src: docs, dst: /usr/share/doc/roster/docs, type: tree}
   - {src: agent/examples/agent.yaml, dst: /usr/share/doc/roster/examples/agent.yaml, file_info: {mode: 0644}}
   - {dst: /etc/roster, type: dir, file_info: {mode: 0755}}
   - {dst: /var/lib/roster, type: dir, file_info: {mode: 0755}}
