@@ -168,6 +168,11 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 				notCreated[name] = object{"type": "invalidProperties", "properties": []string{"secret"}, "description": "Password must be at least 8 characters long."}
 				continue
 			}
+			sameName := func(other object) bool { return other.text("name") == value.text("name") }
+			if (kind == "x:NetworkListener" || kind == "x:ClusterRole") && slices.ContainsFunc(o.list(kind), sameName) {
+				notCreated[name] = object{"type": "primaryKeyViolation", "properties": []string{"name"}}
+				continue
+			}
 			created[name] = object{"id": o.create(kind, value)}
 		}
 		for id, patch := range a.Update {
