@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -93,6 +94,22 @@ func untilStatus(t *testing.T, h *systemd.Host, what string, ok func(*cluster.St
 	})
 }
 
+// oldestFirst reverses the events of an answer, so that new ones are at the end.
+func oldestFirst(t *testing.T, answer string) string {
+	t.Helper()
+	var keys map[string]any
+	if err := json.Unmarshal([]byte(answer), &keys); err != nil {
+		t.Fatal(err)
+	}
+	events, ok := keys["events"].([]any)
+	if !ok {
+		return answer
+	}
+	slices.Reverse(events)
+	text, _ := json.Marshal(events) // it was JSON before
+	return string(text)
+}
+
 func servesAll(s *cluster.Status) bool {
 	for service := range served {
 		if s.Ready()[service] != 1 {
@@ -133,7 +150,7 @@ func TestThisBuildRunsOnWhatEachReleaseStored(t *testing.T) {
 			systemctl(h, "start", member)
 		}
 		for name, command := range queries {
-			if err := frozen.Keeps(read(t, filepath.Join(dir, name)), ask(t, h, command)); err != nil {
+			if err := frozen.Keeps(oldestFirst(t, read(t, filepath.Join(dir, name))), oldestFirst(t, ask(t, h, command))); err != nil {
 				t.Errorf("roster %s: %v", command, err)
 			}
 		}
