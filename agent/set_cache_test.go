@@ -93,10 +93,11 @@ func FuzzCache(f *testing.F) {
 		f.Add(text[:len(text)/2])
 	}
 	f.Add([]byte("roster agent 1 true true 00000000\n\n\n"))
+	f.Add([]byte("roster agent 2\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		m, err := decodeCache(text)
 		if err != nil {
-			if !errors.Is(err, errCacheDamaged) {
+			if errors.Is(err, errCacheDamaged) == errors.Is(err, errCacheNewer) {
 				t.Fatalf("error without its kind: %v", err)
 			}
 			return
