@@ -59,6 +59,7 @@ type Agent struct {
 	claims        *v1.NodeClaims
 	claimsChanged chan struct{} // has one element if the claims changed since the last hello
 	held          *heldSet
+	needs         *needs
 	reports       *reports
 	inbox         inbox
 	freezing      sync.Mutex
@@ -102,6 +103,7 @@ func New(cfg Config) (*Agent, error) {
 	a.modes, a.claims = modes, cfg.claims(modes)
 	a.reports = newReports(a.claims.GetServices())
 	a.held = newHeldSet(a.claims.GetServices(), a.observes())
+	a.needs = newNeeds(cfg.Daemons, a.held)
 	a.membership = &membership{
 		configured:   cfg.Members,
 		loopbackOnly: cfg.TLS.IsZero(),
@@ -206,6 +208,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, e
 		return nil, err
 	}
 	w := &worker{a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode}
+	w.unmanaged = readMark(filepath.Join(spec.Dir, "unmanaged"))
 	for _, c := range spec.Services {
 		w.services = append(w.services, &service{claim: c, name: c.GetName()})
 	}

@@ -101,6 +101,7 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 			s.Config, s.PasswordFile = under(s.GetConfig()), under(s.GetPasswordFile())
 		}
 	}
+	cfg.addPresetNeeds()
 	return cfg
 }
 

@@ -132,6 +132,7 @@ func (c *checker) daemons() {
 			c.endpoints(d, s, at, taken)
 		}
 	}
+	c.needs()
 	c.neverStop(slices.Sorted(maps.Keys(services)))
 }
 

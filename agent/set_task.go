@@ -80,6 +80,16 @@ func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]re
 	return asked
 }
 
+// wantsNothing reports whether the set names none of the daemon's services.
+func (t task) wantsNothing() bool {
+	for _, asked := range t.services {
+		if asked.wanted != v1.Wanted_WANTED_UNSPECIFIED {
+			return false
+		}
+	}
+	return true
+}
+
 // takesOver reports whether the task allows the agent to take over a daemon
 // that is already running.
 func (t task) takesOver() bool {

@@ -33,6 +33,8 @@ type worker struct {
 	check    *check.Check // nil if there is none
 	// stopCheck ends the check and waits for it. It is nil while the check does not run.
 	stopCheck func()
+	// unmanaged is set if the daemon last ran without Roster.
+	unmanaged mark
 
 	// task is the task of the last step.
 	task task
@@ -63,6 +65,9 @@ func (w *worker) run(ctx context.Context) {
 		stepCtx, cancel := context.WithCancelCause(ctx)
 		stop := context.AfterFunc(current, func() { cancel(errSuperseded) })
 		pause := w.step(stepCtx, t)
+		if t.wantsNothing() && w.hasLocalQueue() {
+			pause = min(pause, countIdleEvery)
+		}
 		stop()
 		cancel(nil)
 		w.runCheck(ctx, slices.ContainsFunc(w.services, w.isServing))
@@ -70,6 +75,7 @@ func (w *worker) run(ctx context.Context) {
 		case <-ctx.Done():
 		case <-current.Done():
 		case <-w.ended():
+		case <-w.a.needs.changed(w.name):
 		case <-time.After(max(pause, shortestPause)):
 		}
 	}
@@ -101,18 +107,24 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		return w.reportServices(ctx, t, seen, asIs(seen, ""))
 	}
 	w.trackProcess(seen)
+	w.trackIdle(seen)
 	if seen.Running || seen.Adoptable {
 		w.a.claimMode(w.name, w.nextChangeMode(seen))
 	}
 	if !seen.Running {
 		w.queued = nil // a single count is enough, since a stopped daemon moves no messages
 	} else {
-		seen.Queued = w.confirmedQueueLength(seen.Queued)
+		counted := seen.Queued != nil
+		if seen.Queued = w.confirmedQueueLength(seen.Queued); counted && seen.Queued == nil && t.wantsNothing() {
+			return 0 // count again, and do not report a drain of an empty queue
+		}
 	}
 	w.recordDrains(t, seen)
 	all := w.choose(t, seen, time.Now())
-	switch want := all.set(); {
-	case w.settled(t, seen, want) && !w.unfinished(seen, all):
+	want := all.set()
+	w.a.needs.put(w.name, seen.Running || seen.Adoptable, want.Runs())
+	switch {
+	case w.settled(t, seen, want) && !w.unfinished(seen, all) && !startsOrStopsIdle(seen, all):
 		w.retry.why = ""
 	case w.retry.wait(want) == 0:
 		w.change(ctx, t, seen, want)
@@ -198,6 +210,9 @@ func (w *worker) unfinished(seen daemon.Observation, all choices) bool {
 
 // change asks the driver for the wanted set, unless the task has changed.
 func (w *worker) change(ctx context.Context, t task, seen daemon.Observation, want daemon.Set) {
+	if !seen.Running && !seen.Adoptable && want.Runs() {
+		w.a.needs.await(ctx, w.name)
+	}
 	w.a.refreshFreeze()
 	if !w.a.held.isCurrent(w.name, t) {
 		return

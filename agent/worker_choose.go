@@ -48,6 +48,7 @@ func (w *worker) choose(t task, seen daemon.Observation, now time.Time) choices 
 	}
 	w.keepQueue(all, seen)
 	w.keepProcess(t, all, seen)
+	w.keepRunning(t, all, seen)
 	return all
 }
 
@@ -120,7 +121,7 @@ func (w *worker) servesUnmanaged(seen daemon.Observation) bool {
 // empty. A stopped daemon with queued messages is started again. A queue of unknown
 // length counts as not empty, unless the daemon was stopped on purpose.
 func (w *worker) keepQueue(all choices, seen daemon.Observation) {
-	if seen.Adoptable || seen.Queued == nil && !seen.Running && !seen.Crashed || seen.Queued != nil && *seen.Queued == 0 {
+	if seen.Adoptable || w.unmanaged.set || seen.Queued == nil && !seen.Running && !seen.Crashed || seen.Queued != nil && *seen.Queued == 0 {
 		return
 	}
 	delivers := func(s *service) bool {
@@ -129,8 +130,9 @@ func (w *worker) keepQueue(all choices, seen daemon.Observation) {
 	if slices.ContainsFunc(w.services, delivers) {
 		return
 	}
+	stoppedOrIdle := !seen.Running || !modes(seen).Runs()
 	for _, s := range w.services {
-		c, served := all[s.name], !seen.Running || seen.Services[s.name].Mode != daemon.Absent
+		c, served := all[s.name], stoppedOrIdle || seen.Services[s.name].Mode != daemon.Absent
 		if s.claim.GetLocalQueue() && !c.kept && c.mode != daemon.Open && served {
 			all[s.name] = choice{mode: daemon.Closed, drains: true}
 		}

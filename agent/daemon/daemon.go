@@ -24,8 +24,8 @@ type Driver interface {
 	// Set makes the daemon accept new sessions for exactly the services that
 	// are Open. It starts the daemon if it does not run and a service is not
 	// Absent. It takes over a daemon that is already running. It stops the
-	// daemon if every service is Absent. It does not change what is already
-	// correct, so it may be called again after any error.
+	// daemon if every service is Absent, unless the set has Idle. It does not change
+	// what is already correct, so it may be called again after any error.
 	//
 	// Set never waits for sessions to end. It need not wait until a new service
 	// answers; the agent's probes check that. If ctx ends, Set returns soon,
@@ -63,6 +63,11 @@ func (m Mode) String() string {
 
 // Set has the mode of each service of a daemon, by name.
 type Set map[string]Mode
+
+// Idle is a key of a Set that is not a service. With the mode Closed, it makes the daemon
+// run although every service is Absent. The agent uses it only for a daemon that has
+// `keep_running`, or that another daemon needs.
+const Idle = ""
 
 // Runs reports whether the daemon must run for this set.
 func (s Set) Runs() bool {
@@ -170,7 +175,7 @@ func (s Spec) Names() []string {
 // CheckSet returns an error if a set names a service that the daemon does not have.
 func (s Spec) CheckSet(want Set) error {
 	for name := range want {
-		if !slices.Contains(s.Names(), name) {
+		if name != Idle && !slices.Contains(s.Names(), name) {
 			return fmt.Errorf("daemon %s has no service %s", s.Name, name)
 		}
 	}

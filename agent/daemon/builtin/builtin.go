@@ -26,6 +26,7 @@ type Driver struct {
 	services map[string]*service
 	mode     v1.ChangeMode
 	closed   bool
+	idle     bool // it runs without a service
 	// started is when the daemon last started or restarted. ended is closed
 	// when it ends.
 	started time.Time
@@ -99,6 +100,7 @@ func (d *Driver) Set(_ context.Context, want daemon.Set) error {
 	for name, s := range d.services {
 		s.change(want[name])
 	}
+	d.idle = want[daemon.Idle] != daemon.Absent
 	switch {
 	case !ran:
 		d.ended = make(chan struct{})

@@ -125,14 +125,15 @@ func (d *Driver) stop(why string) {
 	for _, s := range d.services {
 		s.change(daemon.Absent)
 	}
+	d.idle = false
 }
 
-// runs reports whether any service is served.
+// runs reports whether any service is served, or the daemon runs without one.
 func (d *Driver) runs() bool {
 	for _, s := range d.services {
 		if s.mode != daemon.Absent {
 			return true
 		}
 	}
-	return false
+	return d.idle
 }

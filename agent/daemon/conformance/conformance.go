@@ -52,6 +52,7 @@ var (
 		{"sessions are counted over all ports of a service", countsSessions},
 		{"a closed service spares its sessions", closedKeepsSessions},
 		{"an absent daemon is stopped and can be started again", absentStops},
+		{"an idle daemon runs without a service, and serves again", idleRuns},
 		{"a port that another program has is left alone", portTaken},
 		{"a service that the daemon does not have is refused", unknownService},
 		{"the end of the daemon is told", endIsReported},

@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"syscall"
 	"time"
@@ -94,6 +95,20 @@ func absentStops(t *fixture) {
 	}
 	t.set(t.all(daemon.Absent))
 	t.start()
+}
+
+func idleRuns(t *fixture) {
+	for range 2 { // first it is stopped, and then it serves
+		t.set(daemon.Set{daemon.Idle: daemon.Closed})
+		t.eventually("it runs without a service", func() error {
+			o := t.observe()
+			if !o.Running || o.Services["imap"].Mode != daemon.Absent {
+				return fmt.Errorf("observed %+v", o)
+			}
+			return nil
+		})
+		t.start()
+	}
 }
 
 func portTaken(t *fixture) {

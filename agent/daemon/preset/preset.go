@@ -75,6 +75,9 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 		usual.ChangeMode = 0 // the operator's own command changes the services
 	}
 	fill(d.ProtoReflect(), usual.ProtoReflect())
+	if d.GetPreset() == "postfix" {
+		completePostfix(d)
+	}
 	return true
 }
 

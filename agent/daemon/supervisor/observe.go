@@ -50,7 +50,9 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 		}
 		if found == nil {
 			if o.Crashed = r.Ending == nil && r.Want.Runs(); o.Crashed {
-				o.Unfinished = true                 // Set must be called again
+				o.Unfinished = true // Set must be called again
+			}
+			if o.Crashed || d.hasLocalQueue() { // sendmail adds to the queue of a stopped daemon
 				o.Queued, _ = d.control.Queued(ctx) // many daemons cannot count while they are stopped
 			}
 			return o, nil
@@ -65,8 +67,10 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 	}
 	for _, s := range d.control.Spec.Services {
 		mode := r.Want[s.GetName()]
+		// A fixed instance also serves what was not wanted at its start.
+		has := slices.Contains(i.Services, s.GetName()) || d.config.Fixed && mode == daemon.Open
 		switch {
-		case slices.Contains(i.Services, s.GetName()) && covers(open, s.GetEndpoints()):
+		case has && covers(open, s.GetEndpoints()):
 			mode = daemon.Open
 		case mode == daemon.Open:
 			mode = daemon.Closed

@@ -34,14 +34,18 @@ func (d *Driver) stop(ctx context.Context) error {
 // although its queue was empty when the stop began. The daemon counts as crashed until
 // they are delivered.
 func (d *Driver) acceptedLate(ctx context.Context) uint32 {
-	alone := slices.ContainsFunc(d.control.Spec.Services, func(s *v1.ServiceClaim) bool { return s.GetLocalQueue() })
-	if !alone || !d.current().Want.Runs() {
+	if !d.hasLocalQueue() || !d.current().Want.Runs() {
 		return 0
 	}
 	if n, err := d.control.Queued(ctx); err == nil && n != nil {
 		return *n
 	}
 	return 0 // many daemons cannot count while they are stopped
+}
+
+// hasLocalQueue reports whether the daemon keeps accepted messages on this host only.
+func (d *Driver) hasLocalQueue() bool {
+	return slices.ContainsFunc(d.control.Spec.Services, (*v1.ServiceClaim).GetLocalQueue)
 }
 
 // dropNext ends the next instance, if there is one.

@@ -206,11 +206,17 @@ type DaemonConfig struct {
 	// The services that the daemon can serve. Required.
 	Services []*ServiceConfig `protobuf:"bytes,6,rep,name=services,proto3" json:"services,omitempty"`
 	// Tests that the daemon works, not only that it sends a greeting.
-	Check         *CheckConfig    `protobuf:"bytes,7,opt,name=check,proto3" json:"check,omitempty"`
-	Process       *ProcessConfig  `protobuf:"bytes,8,opt,name=process,proto3" json:"process,omitempty"`
-	Systemd       *SystemdConfig  `protobuf:"bytes,9,opt,name=systemd,proto3" json:"systemd,omitempty"`
-	Exec          *ExecConfig     `protobuf:"bytes,10,opt,name=exec,proto3" json:"exec,omitempty"`
-	Stalwart      *StalwartConfig `protobuf:"bytes,11,opt,name=stalwart,proto3" json:"stalwart,omitempty"`
+	Check    *CheckConfig    `protobuf:"bytes,7,opt,name=check,proto3" json:"check,omitempty"`
+	Process  *ProcessConfig  `protobuf:"bytes,8,opt,name=process,proto3" json:"process,omitempty"`
+	Systemd  *SystemdConfig  `protobuf:"bytes,9,opt,name=systemd,proto3" json:"systemd,omitempty"`
+	Exec     *ExecConfig     `protobuf:"bytes,10,opt,name=exec,proto3" json:"exec,omitempty"`
+	Stalwart *StalwartConfig `protobuf:"bytes,11,opt,name=stalwart,proto3" json:"stalwart,omitempty"`
+	// Keeps the daemon running, with its ports closed, while the node has none of
+	// its services. Default: true for the Postfix that takes the host's own mail.
+	KeepRunning *bool `protobuf:"varint,12,opt,name=keep_running,json=keepRunning,proto3,oneof" json:"keep_running,omitempty"`
+	// Names of daemons that must run while this one runs. The preset postfix adds
+	// the Dovecot or Cyrus that it uses for logins or delivery.
+	Needs         []string `protobuf:"bytes,13,rep,name=needs,proto3" json:"needs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -318,6 +324,20 @@ func (x *DaemonConfig) GetExec() *ExecConfig {
 func (x *DaemonConfig) GetStalwart() *StalwartConfig {
 	if x != nil {
 		return x.Stalwart
+	}
+	return nil
+}
+
+func (x *DaemonConfig) GetKeepRunning() bool {
+	if x != nil && x.KeepRunning != nil {
+		return *x.KeepRunning
+	}
+	return false
+}
+
+func (x *DaemonConfig) GetNeeds() []string {
+	if x != nil {
+		return x.Needs
 	}
 	return nil
 }
@@ -1185,7 +1205,7 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\adaemons\x18\x0e \x03(\v2\x1c.roster.file.v1.DaemonConfigR\adaemons\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf0\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbf\x04\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +
@@ -1199,7 +1219,10 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\asystemd\x18\t \x01(\v2\x1d.roster.file.v1.SystemdConfigR\asystemd\x12.\n" +
 	"\x04exec\x18\n" +
 	" \x01(\v2\x1a.roster.file.v1.ExecConfigR\x04exec\x12:\n" +
-	"\bstalwart\x18\v \x01(\v2\x1e.roster.file.v1.StalwartConfigR\bstalwart\"\x97\x01\n" +
+	"\bstalwart\x18\v \x01(\v2\x1e.roster.file.v1.StalwartConfigR\bstalwart\x12&\n" +
+	"\fkeep_running\x18\f \x01(\bH\x00R\vkeepRunning\x88\x01\x01\x12\x14\n" +
+	"\x05needs\x18\r \x03(\tR\x05needsB\x0f\n" +
+	"\r_keep_running\"\x97\x01\n" +
 	"\vCheckConfig\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12#\n" +
@@ -1356,6 +1379,7 @@ func file_roster_file_v1_agent_proto_init() {
 	if File_roster_file_v1_agent_proto != nil {
 		return
 	}
+	file_roster_file_v1_agent_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -1,0 +1,130 @@
+package agent
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/builtin"
+	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
+)
+
+// idleFixture has the daemons a, b and c, each with a service of its name and no port.
+func idleFixture(t *testing.T) (r *fixture, running func() string) {
+	r = newFixture(t)
+	names := []string{"a", "b", "c"}
+	for _, name := range names {
+		r.daemon(name, live, name).Services[0].Endpoints = nil
+		driver, err := builtin.New(daemon.Spec{Name: name, Services: []*v1.ServiceClaim{{Name: name}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.cfg.Drivers[name] = driver
+	}
+	return r, func() string {
+		return strings.Join(slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+			o, _ := r.cfg.Drivers[name].Observe(t.Context())
+			return !o.Running
+		}), "")
+	}
+}
+
+func TestANeededDaemonRunsWithoutServing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, running := idleFixture(t)
+		r.cfg.Daemons[0].Needs, r.cfg.Daemons[1].Needs = []string{"b"}, []string{"c"}
+		m := r.net.member(t, "127.0.0.1:1")
+		m.sendSet(set(1, "c", serving))
+		r.start()
+		r.waitFor("c serves", r.hasState("c", isServing))
+		ended := r.cfg.Drivers["c"].(daemon.Watcher).Ended()
+
+		m.sendSet(set(2, "a", serving))
+		r.waitFor("a serves", r.hasState("a", isServing))
+		advance(time.Minute)
+		if running() != "abc" || !r.hasState("b", isStopped)() || !r.hasState("c", isStopped)() {
+			t.Fatalf("running: %s; %v", running(), r.agent.Reports())
+		}
+		select {
+		case <-ended:
+			t.Fatal("c was stopped meanwhile")
+		default:
+		}
+		m.sendSet(set(3))
+		r.waitFor("all are stopped", func() bool { return running() == "" })
+	})
+}
+
+func TestKeepRunningStartsADaemonOnlyIfTheAgentMayChangeIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, running := idleFixture(t)
+		r.cfg.Daemons[0].KeepRunning, r.cfg.Daemons[0].Needs = new(true), []string{"b"}
+		m := r.net.member(t, "127.0.0.1:1")
+		r.start()
+		observe := set(1)
+		observe.Observe = true
+		for _, s := range []*v1.AssignmentSet{nil, observe} {
+			m.sendSet(s)
+			if advance(time.Minute); running() != "" {
+				t.Fatalf("with the set %v, %s runs", s, running())
+			}
+		}
+		m.sendSet(set(2))
+		r.waitFor("a and b run", func() bool { return running() == "ab" && r.hasState("a", isStopped)() })
+	})
+}
+
+// At boot, the agent may be faster than the operator's own unit.
+func TestKeepRunningLeavesADaemonAloneThatRanWithoutRoster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newFixture(t, "smtp-inbound")
+		r.cfg.Daemons[0].KeepRunning, r.driver.countsDead = new(true), true
+		r.driver.change("smtp-inbound", func(s *fakeService) { s.adoptable, s.queued = true, 1 })
+		r.net.member(t, "127.0.0.1:1").sendSet(set(1))
+		r.start()
+		advance(time.Minute)
+		r.stop()
+		r.driver.change("smtp-inbound", func(s *fakeService) { s.adoptable = false })
+		r.start()
+		advance(time.Minute)
+		if calls := r.driver.callLog(); calls != "" || r.report("smtp-inbound").GetQueuedMessages() != 1 {
+			t.Fatalf("calls: %s; %v", calls, r.agent.Reports())
+		}
+	})
+}
+
+func TestWrongNeedsAreRefusedWithTheirPlace(t *testing.T) {
+	for _, c := range []struct {
+		a, b  string
+		lines []int
+	}{
+		{"[b]", "[]", nil},
+		{"[x]", "[]", []int{5}},
+		{"[a]", "[]", []int{5}},
+		{"[]", "[a, a]", []int{6}},
+		{"[b]", "[a]", []int{5, 6}},
+	} {
+		_, err := parseConfig("agent.yaml", []byte(`node: mail-1
+dir: data
+members: [127.0.0.1:7401]
+daemons:
+  - {name: a, driver: builtin, services: [{name: a}], keep_running: false, needs: `+c.a+`}
+  - {name: b, driver: builtin, services: [{name: b}], keep_running: true, needs: `+c.b+`}
+`), nil)
+		all, _ := errors.AsType[strictyaml.Errors](err)
+		var lines []int
+		for _, e := range all {
+			if lines = append(lines, e.Line); e.Fix == "" {
+				t.Errorf("no fix: %v", e)
+			}
+		}
+		if !slices.Equal(lines, c.lines) {
+			t.Errorf("%s and %s: %v", c.a, c.b, err)
+		}
+	}
+}
