@@ -175,12 +175,12 @@ func (w *worker) probeEndpoints(ctx context.Context, s *service, seen daemon.Obs
 	if runs := seen.Running || seen.Adoptable; len(s.claim.GetEndpoints()) == 0 && (!runs || seen.Services[s.name].Mode == daemon.Absent) {
 		return errNotServed
 	}
-	check := w.a.cfg.Probe
+	check, limit := w.a.cfg.Probe, probe.Timeout
 	if check == nil {
-		check = w.prober.Check
+		check, limit = w.prober.Check, probe.PatientTimeout // it has its own shorter limit
 	}
 	for _, e := range s.claim.GetEndpoints() {
-		ctx, cancel := context.WithTimeout(ctx, probe.Timeout)
+		ctx, cancel := context.WithTimeout(ctx, limit)
 		err := check(ctx, e)
 		cancel()
 		if err != nil {

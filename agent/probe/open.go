@@ -21,6 +21,8 @@ const (
 	// refusalTime is the part of the timeout that is reserved to find out why a
 	// port sends nothing.
 	refusalTime = 2 * time.Second
+	// teaser begins an SMTP greeting whose last line comes later.
+	teaser = "220-"
 	// alert is the first byte of a TLS alert.
 	alert = 0x15
 )
@@ -45,10 +47,15 @@ var errLate = fmt.Errorf("%w: the greeting came late", ErrTimeout)
 // service with an unknown name, Open only checks that the port accepts
 // connections.
 func (p *Prober) Open(ctx context.Context, e *v1.Endpoint) (*Session, error) {
+	return p.openWithin(ctx, ctx, e)
+}
+
+// openWithin is like Open. If the server asks clients to wait, patient replaces ctx.
+func (p *Prober) openWithin(ctx, patient context.Context, e *v1.Endpoint) (*Session, error) {
 	if err := p.backoffError(e); err != nil {
 		return nil, err
 	}
-	s, err := p.open(ctx, e)
+	s, err := p.open(ctx, patient, e)
 	if err != nil {
 		return nil, p.failed(ctx, e, err)
 	}
@@ -56,13 +63,17 @@ func (p *Prober) Open(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	return s, nil
 }
 
-func (p *Prober) open(ctx context.Context, e *v1.Endpoint) (*Session, error) {
+func (p *Prober) open(ctx, patient context.Context, e *v1.Endpoint) (*Session, error) {
 	if _, known := protocols[e.GetService()]; !known {
 		return p.dial(ctx, e)
 	}
 	s, err := p.connect(ctx, e)
 	if err != nil {
 		return nil, err
+	}
+	if start, _ := s.in.Peek(min(s.in.Buffered(), len(teaser))); string(start) == teaser {
+		s.stop()
+		s.endWith(patient)
 	}
 	if err := s.greet(); err != nil {
 		if errors.Is(err, ErrUnknown) {
@@ -155,6 +166,20 @@ func (p *Prober) expectsHeader(ctx context.Context, e *v1.Endpoint, answers func
 	}
 	s.Close()
 	return errHeader
+}
+
+// closesAtOnce reports whether a port closes a connection on which nothing was sent. A port
+// that waits for a PROXY header or for TLS keeps it open.
+func (p *Prober) closesAtOnce(ctx context.Context, e *v1.Endpoint) bool {
+	bare := proto.CloneOf(e)
+	bare.ProxyProtocol = 0
+	s, err := p.dial(ctx, bare)
+	if err != nil {
+		return false
+	}
+	defer s.disconnect()
+	_, err = s.peek(ctx, greetingWait)
+	return isClosed(err)
 }
 
 // dialTLS opens a TLS session with a port that has used TLS before.

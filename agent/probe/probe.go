@@ -49,6 +49,10 @@ var (
 	ErrClosed = fmt.Errorf("%w: the server closed the connection without an answer", ErrUnknown)
 )
 
+// errDistrusted means that a port with the PROXY protocol closes this host's connections
+// before it has read a header. The balancer's connections may work.
+var errDistrusted = fmt.Errorf("%w: the server does not trust a PROXY header from this host; fix: add the endpoint's own address to its trusted proxies (Dovecot: haproxy_trusted_networks)", ErrUnknown)
+
 // settingError is an ErrSetting. Its text has the mistake and the fix.
 type settingError string
 
@@ -70,8 +74,11 @@ func (e *TLSError) Error() string {
 func (e *TLSError) Is(target error) bool { return target == ErrSetting || target == ErrUnknown }
 
 const (
-	// Timeout is the longest duration of a check.
+	// Timeout is the longest duration of a check, unless the server asks clients to wait.
 	Timeout = 5 * time.Second
+	// PatientTimeout replaces Timeout once an SMTP server has begun its greeting. postscreen
+	// lets a new client wait for the last line, by default for 6 s.
+	PatientTimeout = 30 * time.Second
 	// FirstBackoff is how long a Prober repeats the error of a wrong setting
 	// before it connects again. It doubles each time, up to MaxBackoff.
 	FirstBackoff = 10 * time.Minute
@@ -100,7 +107,9 @@ func Check(ctx context.Context, endpoint *v1.Endpoint) error {
 
 // Check returns nil if the endpoint's service works.
 func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	patient, cancel := context.WithTimeout(ctx, PatientTimeout)
+	defer cancel()
+	ctx, cancel = context.WithTimeout(patient, Timeout)
 	defer cancel()
 	switch endpoint.GetService() {
 	case "jmap":
@@ -108,7 +117,7 @@ func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 	case "webdav":
 		return p.webdav(ctx, endpoint)
 	}
-	s, err := p.Open(ctx, endpoint)
+	s, err := p.openWithin(ctx, patient, endpoint)
 	if err == nil {
 		s.Close()
 	}

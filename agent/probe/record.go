@@ -58,7 +58,15 @@ func (p *Prober) failed(ctx context.Context, e *v1.Endpoint, err error) error {
 	}
 	err = classify(err)
 	if errors.Is(err, ErrClosed) && e.GetProxyProtocol() > 0 && !p.answeredAsConfigured(e) {
-		err = fmt.Errorf("%w; it may not expect the PROXY protocol", err)
+		// A broken Postfix closes connections at once too, and has no list of trusted proxies.
+		switch {
+		case !p.closesAtOnce(ctx, e):
+			err = fmt.Errorf("%w; it may not expect the PROXY protocol", err)
+		case protocols[e.GetService()].features == smtp.features:
+			err = fmt.Errorf("%w; it is broken, or does not trust a PROXY header from this host", err)
+		default:
+			err = errDistrusted
+		}
 	}
 	err = fmt.Errorf("probe %s at %s: %w", e.GetService(), address(e), err)
 	if errors.Is(err, ErrSetting) {

@@ -52,10 +52,7 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 		return nil, err
 	}
 	s := &Session{protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, maxLine)}
-	s.deadline, _ = ctx.Deadline()
-	_ = raw.SetDeadline(s.deadline)
-	// When ctx ends, a deadline in the past ends all reads and writes.
-	s.stop = context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
+	s.endWith(ctx)
 	if header := proxyHeader(e.GetProxyProtocol(), raw); header != "" {
 		if _, err := io.WriteString(raw, header); err != nil {
 			s.disconnect()
@@ -63,6 +60,13 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 		}
 	}
 	return s, nil
+}
+
+// endWith ends all reads and writes when ctx ends.
+func (s *Session) endWith(ctx context.Context) {
+	s.deadline, _ = ctx.Deadline()
+	_ = s.raw.SetDeadline(s.deadline)
+	s.stop = context.AfterFunc(ctx, func() { _ = s.raw.SetDeadline(time.Unix(1, 0)) })
 }
 
 // handshake starts TLS. It does not verify certificates. The probe only checks

@@ -5,7 +5,38 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	filev1 "roster/proto/roster/file/v1"
 )
+
+// otherUnits and otherPrograms map a name of Debian 12 to that of Debian 13 or Red Hat.
+var (
+	otherUnits    = map[string]string{"postfix@-.service": "postfix.service", "apache2.service": "httpd.service"}
+	otherPrograms = map[string]string{
+		"/usr/lib/postfix/sbin/master": "/usr/libexec/postfix/master",
+		"/usr/sbin/apache2":            "/usr/sbin/httpd",
+		"/usr/sbin/cyrmaster":          "/usr/libexec/cyrus-imapd/master",
+	}
+)
+
+// adaptToHost changes the unit or program of a preset to the one that this host has.
+func adaptToHost(usual, own *filev1.DaemonConfig) {
+	if other, ok := otherUnits[usual.GetSystemd().GetUnit()]; ok && own.GetSystemd().GetUnit() == "" {
+		// In Debian 12, postfix.service only groups the instances. In Debian 13,
+		// postfix@-.service can be loaded, but not started.
+		if is := properties(other, "LoadState", "Type"); is["LoadState"] == "loaded" && is["Type"] != "oneshot" {
+			usual.Systemd.Unit = other
+		}
+	}
+	if argv := usual.GetProcess().GetArgv(); len(argv) > 0 && !installed(argv[0]) && installed(otherPrograms[argv[0]]) {
+		argv[0] = otherPrograms[argv[0]]
+	}
+}
+
+func installed(program string) bool {
+	_, err := exec.LookPath(program)
+	return err == nil
+}
 
 // askWithin limits a question to a program of this host.
 const askWithin = 20 * time.Second

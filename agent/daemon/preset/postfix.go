@@ -15,10 +15,23 @@ import (
 // mainInstance is the config folder of the Postfix that takes the mail of sendmail.
 const mainInstance = "/etc/postfix"
 
-// completePostfix adds the settings that depend on which instance of Postfix d is.
-func completePostfix(d *filev1.DaemonConfig) {
+// completePostfix adds the settings that depend on which instance of Postfix d is. own has
+// only what the operator wrote.
+func completePostfix(d, own *filev1.DaemonConfig) {
+	folder := postfixFolder(d)
+	if in := []string{"env", "MAIL_CONFIG=" + folder}; folder != mainInstance {
+		if own.GetCheck() == nil {
+			d.Check.Command = slices.Concat(in, d.GetCheck().GetCommand())
+		}
+		if s := d.GetSystemd(); len(s.GetQueue()) > 0 && len(own.GetSystemd().GetQueue()) == 0 {
+			s.Queue = slices.Concat(in, s.GetQueue())
+		}
+		if p := d.GetProcess(); len(p.GetQueue()) > 0 && len(own.GetProcess().GetQueue()) == 0 {
+			p.Queue = slices.Concat(in, p.GetQueue())
+		}
+	}
 	closesPorts := d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_GATE || len(d.GetProcess().GetApply())+len(d.GetSystemd().GetApply()) > 0
-	if d.KeepRunning == nil && closesPorts && postfixFolder(d) == mainInstance {
+	if d.KeepRunning == nil && closesPorts && folder == mainInstance {
 		d.KeepRunning = new(true)
 	}
 }

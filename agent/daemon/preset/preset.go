@@ -1,5 +1,5 @@
-// Package preset has the usual settings of well-known mail daemons, as Debian
-// installs them. An operator names a preset and lists the services with their
+// Package preset has the usual settings of well-known mail daemons, with the units
+// and programs that this host has. An operator names a preset and lists the services with their
 // endpoints. The preset adds all settings that the operator did not write.
 //
 // Each preset is a daemon's config in presets/*.yaml, with a section for the
@@ -17,6 +17,7 @@ import (
 	"path"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	filev1 "roster/proto/roster/file/v1"
@@ -25,6 +26,9 @@ import (
 
 //go:embed presets/*.yaml
 var files embed.FS
+
+//go:embed dovecot-check.sh
+var dovecotCheck string
 
 const folder = "presets"
 
@@ -55,6 +59,9 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 	if err := schema.Read(file, text, usual).Check(nil); err != nil {
 		panic(fmt.Sprintf("preset: %v", err)) // tests read all presets
 	}
+	if d.GetPreset() == "dovecot" {
+		usual.Check = &filev1.CheckConfig{Command: []string{"sh", "-c", dovecotCheck}}
+	}
 	switch {
 	case d.GetDriver() != "":
 	case d.GetSystemd() != nil || booted && d.GetProcess() == nil:
@@ -74,9 +81,11 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 	if len(d.GetProcess().GetApply())+len(d.GetSystemd().GetApply()) > 0 {
 		usual.ChangeMode = 0 // the operator's own command changes the services
 	}
+	adaptToHost(usual, d)
+	own := proto.CloneOf(d)
 	fill(d.ProtoReflect(), usual.ProtoReflect())
 	if d.GetPreset() == "postfix" {
-		completePostfix(d)
+		completePostfix(d, own)
 	}
 	return true
 }

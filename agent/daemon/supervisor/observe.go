@@ -45,6 +45,9 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 	}
 	if !o.Running {
 		found, err := d.find(ctx, r.Serving)
+		if found != nil && err != nil && found.PID == 0 && d.config.MayStartItself {
+			return o, err // systemd does not know the unit, or did not answer
+		}
 		if err != nil {
 			o.Detail = err.Error()
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -14,6 +15,8 @@ import (
 type state struct {
 	active, result, group string
 	pid                   int
+	// parts are the units that stop with this one.
+	parts []string
 }
 
 // stopped reports whether the unit is stopped completely. A unit that is
@@ -22,7 +25,7 @@ type state struct {
 func (s state) stopped() bool { return s.active == "inactive" || s.active == "failed" }
 
 func (r *runner) show(ctx context.Context, unit string) (state, error) {
-	output, err := r.commands.Output(ctx, []string{"systemctl", "show", "--property=LoadState,ActiveState,Result,MainPID,ControlGroup", unit})
+	output, err := r.commands.Output(ctx, []string{"systemctl", "show", "--property=LoadState,ActiveState,Result,MainPID,ControlGroup,ConsistsOf", unit})
 	if err != nil {
 		return state{}, fmt.Errorf("whether %s runs is not known: %w", unit, err)
 	}
@@ -32,11 +35,18 @@ func (r *runner) show(ctx context.Context, unit string) (state, error) {
 		values[key] = value
 	}
 	if load := values["LoadState"]; load != "loaded" {
-		return state{}, fmt.Errorf("unit %s is %s: correct `systemd.unit` in this agent's config, or install the daemon's package", unit, load)
+		return state{}, fmt.Errorf("unit %s is %s; fix: correct `systemd.unit` in this agent's config, or install the daemon's package", unit, load)
 	}
-	s := state{active: values["ActiveState"], result: values["Result"], group: values["ControlGroup"]}
+	s := state{active: values["ActiveState"], result: values["Result"], group: values["ControlGroup"], parts: strings.Fields(values["ConsistsOf"])}
 	s.pid, _ = strconv.Atoi(values["MainPID"])
 	return s, nil
+}
+
+// stopsOtherInstances reports whether the unit runs a daemon itself, and its stop would
+// also stop instances of its template. Debian 13 has that with postfix.service.
+func (s state) stopsOtherInstances(unit string) bool {
+	template := strings.TrimSuffix(unit, ".service") + "@"
+	return slices.ContainsFunc(s.parts, func(part string) bool { return strings.HasPrefix(part, template) }) && s.process().PID != 0
 }
 
 // process returns the unit's main process, or zero if it has none now. systemd does not

@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -130,13 +131,16 @@ func (r *runner) End(ctx context.Context, i supervisor.Instance) error {
 	if err != nil || s.stopped() {
 		return err
 	}
+	if s.stopsOtherInstances(r.unit(i)) {
+		return r.systemctl(ctx, "stop", r.unit(i), "--job-mode=ignore-dependencies")
+	}
 	return r.systemctl(ctx, "stop", r.unit(i))
 }
 
-func (r *runner) systemctl(ctx context.Context, verb, unit string) error {
+func (r *runner) systemctl(ctx context.Context, verb, unit string, flags ...string) error {
 	commands := r.commands
 	commands.Within = changeWithin
-	if err := commands.Run(ctx, []string{"systemctl", verb, unit}); err != nil {
+	if err := commands.Run(ctx, slices.Concat([]string{"systemctl", verb}, flags, []string{unit})); err != nil {
 		return fmt.Errorf("%s %s: %w", verb, unit, errors.Join(err, r.lastJournalLine(ctx, unit)))
 	}
 	return nil

@@ -2,6 +2,6 @@
 change_mode: gate
 storage: local
 # Fails where the disk is missing or cannot be written.
-check: {command: [test, -w, /var/spool/cyrus/mail]}
+check: {command: [sh, -c, 'd=$(sed -n "s/^partition-default:[[:space:]]*//p" /etc/imapd.conf 2>/dev/null | tail -n 1); test -w "${d:-/var/spool/cyrus/mail}"']}
 systemd: {unit: cyrus-imapd.service}
 process: {argv: [/usr/sbin/cyrmaster, -C, /etc/imapd.conf, -M, /etc/cyrus.conf]}

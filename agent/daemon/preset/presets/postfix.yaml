@@ -10,8 +10,9 @@ check:
   command: [sh, -c, 'test "$(df --output=avail -B1 "$(postconf -h queue_directory)" | tail -n 1)" -gt $((3 * $(postconf -h message_size_limit) / 2)) || { echo "the disk of its queue is full"; exit 1; }']
 systemd:
   unit: postfix@-.service
-  queue: [sh, -c, 'i=${ROSTER_UNIT#postfix@}; cd "$(postmulti -i "${i%.service}" -x postconf -h queue_directory)" && q=$(find maildrop deferred incoming active $(ls -d hold 2>/dev/null) deferred -ignore_readdir_race -type f -perm -100 -printf "%f\n") && printf %s "$q" | awk "!ids[\$0]++ {n++} END {print n+0}"']
+  queue: [sh, -c, 'd=$(postconf -xh queue_directory) && cd "$d" && q=$(find maildrop deferred incoming active $(ls -d hold 2>/dev/null) deferred -ignore_readdir_race -type f -perm -100 -printf "%f\n") && printf %s "$q" | awk "!ids[\$0]++ {n++} END {print n+0}"']
 process:
-  prepare: [[/usr/lib/postfix/configure-instance.sh, "-"], [/usr/sbin/postfix, check]]
+  # Debian 12 fills the chroot with this script. Debian 13 has it for internal use only.
+  prepare: [[sh, -c, 's=/usr/lib/postfix/configure-instance.sh; test ! -x $s || grep -q "internal script" $s || $s -'], [/usr/sbin/postfix, check]]
   argv: [/usr/lib/postfix/sbin/master, -s]
-  queue: [sh, -c, 'cd "$(postconf -h queue_directory)" && q=$(find maildrop deferred incoming active $(ls -d hold 2>/dev/null) deferred -ignore_readdir_race -type f -perm -100 -printf "%f\n") && printf %s "$q" | awk "!ids[\$0]++ {n++} END {print n+0}"']
+  queue: [sh, -c, 'd=$(postconf -xh queue_directory) && cd "$d" && q=$(find maildrop deferred incoming active $(ls -d hold 2>/dev/null) deferred -ignore_readdir_race -type f -perm -100 -printf "%f\n") && printf %s "$q" | awk "!ids[\$0]++ {n++} END {print n+0}"']
