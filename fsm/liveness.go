@@ -57,7 +57,11 @@ func (d *draft) setNodeState(c *storev1.NodeStateChange, result *storev1.Result)
 		d.markUp(after)
 	}
 	after.State, after.StateChangeTime = c.GetState(), d.env.GetTime()
-	d.emit(&v1.Event{Kind: kind, Node: c.GetId(), Reason: boundReason(c.GetReason()), Before: enum.Word(before.GetState())})
+	why := boundReason(c.GetReason())
+	if mail := record.Stranded(after); mail != nil && d.since(schema2) {
+		why = reasons.With(mail, why)
+	}
+	d.emit(&v1.Event{Kind: kind, Node: c.GetId(), Reason: why, Before: enum.Word(before.GetState())})
 	d.putNode(before, after)
 	result.Changed = true
 	return nil

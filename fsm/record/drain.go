@@ -61,6 +61,15 @@ func leftOf(n *v1.Node, chosen func(*v1.ServiceReport) bool) Remaining {
 	return l
 }
 
+// Stranded says how many messages are queued only on a node that is down. It returns nil if
+// there are none.
+func Stranded(n *v1.Node) *v1.Reason {
+	if n.GetState() != v1.NodeState_NODE_STATE_DOWN || n.GetRenamedTo() != "" || InUse(n).Queued == 0 {
+		return nil
+	}
+	return reasons.New(reasons.MailStranded, "node", n.GetId(), "messages", reasons.Number(InUse(n).Queued))
+}
+
 // Drained reports whether an operator has drained a node and nothing is left on it.
 func Drained(n *v1.Node) bool {
 	return n.GetSettings().GetDrain() != nil && len(n.GetAssignments()) == 0 && Ending(n).None()

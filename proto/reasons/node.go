@@ -27,6 +27,7 @@ const (
 	ServiceInBackoff    = "SERVICE_IN_BACKOFF"
 	ServiceNeverStopped = "SERVICE_NEVER_STOPPED"
 	LeftOnNode          = "LEFT_ON_NODE"
+	MailStranded        = "MAIL_STRANDED"
 	DataOnNodes         = "DATA_ON_NODES"
 	StoreNotServed      = "STORE_NOT_SERVED"
 	Frozen              = "FROZEN"
@@ -58,6 +59,7 @@ var nodeTexts = map[string]string{
 	ServiceNeverStopped: `the configuration of {{.node}} says that {{.service}} must never stop`,
 	StoreNotServed:      `no other node serves {{list .services}} from store {{either .stores}}`,
 	LeftOnNode:          `{{or (left (or .open "") (or .messages "")) "nothing"}} on {{.node}}`,
+	MailStranded:        `{{.node}} is down, and last reported {{left "" .messages}}; fix: start its host and agent, so that the mail is delivered`,
 	DataOnNodes:         `the mailboxes of {{list .services}} on {{list .nodes}} exist there only`,
 	Frozen:              `{{scope .scope}} is frozen until {{.until}}` + inLeft + `{{if .actor}} by {{.actor}}{{end}}`,
 }

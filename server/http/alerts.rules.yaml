@@ -59,6 +59,13 @@ groups:
         annotations:
           summary: SAFE MODE
           description: So many nodes are silent at once that the network may be at fault. Roster only restores minimums. If the nodes are really down, type `roster safe-mode exit`.
+      - alert: RosterMailStranded
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_messages and on(job, instance) roster_leads == 1) > 0
+        for: 5m
+        labels: {severity: page, state: degraded}
+        annotations:
+          summary: mail is queued on a node that is down
+          description: No other node can deliver it. `roster status` names the node. Start its host and its agent.
       - alert: RosterDegraded
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="degraded"} and on(job, instance) roster_leads == 1) == 1
         for: 10m

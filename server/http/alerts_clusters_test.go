@@ -29,6 +29,7 @@ var troubles = map[string]map[string]int{
 	"RosterServiceUnserved":    {`roster_service_ready_nodes{service="imap",`: 0},
 	"RosterLeaderChanges":      {"roster_leader_changes{": 5},
 	"RosterFrozen":             {"roster_freezes{": 1},
+	"RosterMailStranded":       {"roster_stranded_messages{": 1},
 	"RosterSafeMode":           {"roster_safe_mode{": 1},
 	"RosterDegraded":           {`roster_status{state="degraded",`: 1},
 	"RosterCertificateExpires": {"roster_certificates_expiring{": 1},

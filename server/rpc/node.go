@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/record"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
@@ -126,6 +127,15 @@ func (n *Nodes) UncordonNode(ctx context.Context, r *v1.UncordonNodeRequest) (*v
 
 // RemoveNode implements NodeService.
 func (n *Nodes) RemoveNode(ctx context.Context, r *v1.RemoveNodeRequest) (*v1.RemoveNodeResponse, error) {
+	if !r.GetForce() {
+		state, err := n.read(ctx, false)
+		if err != nil {
+			return nil, err
+		}
+		if mail := record.Stranded(state.Node(r.GetId())); mail != nil {
+			return nil, problem.New(codes.FailedPrecondition, reasons.MailStranded, "%s; if the mail is lost, add --force", reasons.Text(mail))
+		}
+	}
 	result, err := n.Leader.write(ctx, r.GetRequestId(), &storev1.RemoveNode{Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Force: r.GetForce()})
 	return &v1.RemoveNodeResponse{Index: result.GetIndex()}, err
 }

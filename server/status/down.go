@@ -40,11 +40,13 @@ func (t *sentenceWriter) addDownNodes() {
 	if len(gone.nodes) > 0 {
 		reasons.With(r, reasons.New(reasons.SlotGivenAway, gone.args()...))
 	}
-	if len(atStake) == 0 && t.s.GetSafeMode() == nil {
+	if len(atStake) == 0 && t.s.GetSafeMode() == nil && !hasStrandedMail(lost[0]) {
 		reasons.With(r, reasons.New(reasons.FixRemoveNode, "node", lost[0].GetId()))
 	}
 	t.add(r)
 }
+
+func hasStrandedMail(n *v1.Node) bool { return record.Stranded(n) != nil }
 
 // slots collects the nodes and pools that one sentence names.
 type slots struct{ nodes, pools []string }

@@ -15,6 +15,7 @@ import (
 func (t *sentenceWriter) addProblems() {
 	t.addMembers()
 	t.addDownNodes()
+	addEach(t, filter(t.f.nodes, hasStrandedMail), record.Stranded)
 	t.addNodes(reasons.NodeSuspect, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT })
 	t.addNodes(reasons.NodeAhead, isAhead)
 	addEach(t, filter(t.f.nodes, isFrozen), func(n *v1.Node) *v1.Reason {

@@ -22,7 +22,8 @@ func nodeRows(nodes []*v1.Node, freezes []*v1.Freeze, now time.Time) []*v1.NodeS
 	for _, n := range nodes {
 		row := &v1.NodeStatus{
 			Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState(),
-			Cordoned: n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: record.Drained(n), BeingDrained: isDrained(n) && !record.Drained(n),
+			QueuedMessages: record.InUse(n).Queued,
+			Cordoned:       n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: record.Drained(n), BeingDrained: isDrained(n) && !record.Drained(n),
 			Frozen:       n.GetHostFreeze() != "" || freeze.Covering(freezes, n, nil, now) != nil,
 			AgentVersion: n.GetAgentVersion(), AgentCapability: n.GetAgentCapability(),
 		}

@@ -43,6 +43,7 @@ nodes:
     being_drained: false
     agent_version: ""
     agent_capability: 0
+    queued_messages: 0
   - id: node-2
     region: ""
     zone: ""
@@ -58,6 +59,7 @@ nodes:
     being_drained: false
     agent_version: ""
     agent_capability: 0
+    queued_messages: 0
 endpoints:
   ready: 0
   not_ready: 1

@@ -828,8 +828,10 @@ type NodeStatus struct {
 	// As in Node.
 	AgentVersion    string `protobuf:"bytes,14,opt,name=agent_version,json=agentVersion,proto3" json:"agent_version,omitempty"`
 	AgentCapability uint32 `protobuf:"varint,15,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Messages that are queued only on this node, as its agent last reported.
+	QueuedMessages uint32 `protobuf:"varint,16,opt,name=queued_messages,json=queuedMessages,proto3" json:"queued_messages,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *NodeStatus) Reset() {
@@ -963,6 +965,13 @@ func (x *NodeStatus) GetAgentVersion() string {
 func (x *NodeStatus) GetAgentCapability() uint32 {
 	if x != nil {
 		return x.AgentCapability
+	}
+	return 0
+}
+
+func (x *NodeStatus) GetQueuedMessages() uint32 {
+	if x != nil {
+		return x.QueuedMessages
 	}
 	return 0
 }
@@ -2333,7 +2342,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\bsessions\x18\a \x01(\rH\x00R\bsessions\x88\x01\x01\x12,\n" +
 	"\x0fqueued_messages\x18\b \x01(\rH\x01R\x0equeuedMessages\x88\x01\x01B\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\xcc\x03\n" +
+	"\x10_queued_messages\"\xf5\x03\n" +
 	"\n" +
 	"NodeStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -2351,7 +2360,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x06frozen\x18\f \x01(\bR\x06frozen\x12#\n" +
 	"\rbeing_drained\x18\r \x01(\bR\fbeingDrained\x12#\n" +
 	"\ragent_version\x18\x0e \x01(\tR\fagentVersion\x12)\n" +
-	"\x10agent_capability\x18\x0f \x01(\rR\x0fagentCapability\"y\n" +
+	"\x10agent_capability\x18\x0f \x01(\rR\x0fagentCapability\x12'\n" +
+	"\x0fqueued_messages\x18\x10 \x01(\rR\x0equeuedMessages\"y\n" +
 	"\x0eEndpointCounts\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\rR\x05ready\x12\x1b\n" +
 	"\tnot_ready\x18\x02 \x01(\rR\bnotReady\x12\x1a\n" +
