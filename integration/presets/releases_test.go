@@ -151,7 +151,7 @@ func postfixAndDovecot(t *testing.T, release, second string) {
 	apply(t, c, "smtp-outbound")
 	until("Dovecot is stopped after the first Postfix", "! systemctl is-active dovecot")
 	h.Run("sh", "-c", "echo text | sendmail ann@mail.test")
-	until("mail from sendmail is delivered", "ls /srv/mail/ann/new/*")
+	until("mail from sendmail is delivered", "find /srv/mail/ann -path '*/new/*' | grep .")
 	if pids(second) != out {
 		t.Errorf("the second Postfix has %s, before %s", pids(second), out)
 	}
