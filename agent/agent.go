@@ -158,12 +158,15 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	if a.renewal != nil {
 		wait.Go(func() { a.renewal.Run(ctx) })
 	}
+	looked := make(chan struct{})
+	wait.Go(func() { (&hostMembers{a: a}).watch(ctx, looked) })
 	wait.Go(func() {
 		select {
 		case <-a.reports.seen:
 		case <-time.After(firstProbeWait):
 		case <-ctx.Done():
 		}
+		<-looked // the first heartbeat must not take a member off the node's record
 		a.keepSession(ctx)
 	})
 	wait.Wait()

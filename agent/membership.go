@@ -42,6 +42,13 @@ func (m *membership) clusterID() string {
 	return m.cache.welcome.GetClusterId()
 }
 
+// addresses returns the API addresses that the cluster has stored for its members, sorted.
+func (m *membership) addresses() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Sorted(slices.Values(m.cache.welcome.GetMembers()))
+}
+
 // candidates returns the addresses of all known members, in random order.
 func (m *membership) candidates() []string {
 	m.mu.Lock()

@@ -24,6 +24,8 @@ type reports struct {
 	version    version
 	hostFreeze string
 	ahead      bool
+	// hostMembers are the API addresses of the members on this host.
+	hostMembers []string
 	// changed has one element if a report changed since the last heartbeat.
 	changed chan struct{}
 	// unseen counts configured services without a first report. seen is closed
@@ -104,6 +106,16 @@ func (r *reports) setHostFreeze(why string) {
 	}
 }
 
+// setHostMembers records the members on this host.
+func (r *reports) setHostMembers(addresses []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !slices.Equal(r.hostMembers, addresses) {
+		r.hostMembers = addresses
+		r.notify()
+	}
+}
+
 // setAhead records whether the held set is newer than what members send.
 func (r *reports) setAhead(is bool) {
 	r.mu.Lock()
@@ -166,7 +178,7 @@ func (r *reports) heartbeat() *v1.Heartbeat {
 func (r *reports) peek() *v1.Heartbeat {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	h := &v1.Heartbeat{Epoch: r.version.epoch, Generation: r.version.generation, HostFreeze: r.hostFreeze, Ahead: r.ahead, Reports: make([]*v1.ServiceReport, 0, len(r.services))}
+	h := &v1.Heartbeat{Epoch: r.version.epoch, Generation: r.version.generation, HostFreeze: r.hostFreeze, Ahead: r.ahead, HostMembers: r.hostMembers, Reports: make([]*v1.ServiceReport, 0, len(r.services))}
 	for _, name := range slices.Sorted(maps.Keys(r.services)) {
 		h.Reports = append(h.Reports, r.services[name].ServiceReport)
 	}

@@ -23,7 +23,8 @@ import (
 // not ask of older agents raises it by one. Agents of the first release send none.
 //
 //	1: the agent sends its capability, and ignores unknown fields in its cached set.
-const Capability = 1
+//	2: the agent reports the members on its host.
+const Capability = 2
 
 // open opens a session with a member.
 func (a *Agent) open(ctx context.Context, address string) (*session, error) {
@@ -109,6 +110,7 @@ func (a *Agent) dialOptions() []grpc.DialOption {
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 		grpc.WithIdleTimeout(0),
 		grpc.WithDisableServiceConfig(),
+		grpc.WithNoProxy(),
 	}
 	if a.cfg.Dial != nil {
 		options = append(options, grpc.WithContextDialer(a.cfg.Dial))

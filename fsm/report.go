@@ -53,11 +53,19 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	if !slices.EqualFunc(reports, before.GetReports(), func(a, b *v1.ServiceReport) bool { return proto.Equal(a, b) }) {
 		after.Reports = reports
 	}
+	if d.since(schema2) {
+		after.HostMembers = d.knownMembers(c.GetHostMembers())
+	}
 	d.recordAgentStatus(before, after, clip(c.GetHostFreeze()), version)
 	if proto.Equal(before, after) {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
 	return d.putNode(before, after)
+}
+
+// knownMembers returns the ids that belong to members, sorted and each once.
+func (d *draft) knownMembers(ids []string) []string {
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(ids))), func(id string) bool { return d.members.get(id) == nil })
 }
 
 // newerSet returns the version of the agent's set if it is newer than the

@@ -17,6 +17,8 @@ type need struct {
 // schema 1, by its full name in the proto files. A test fails if one is missing.
 var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.RegisterNode.capability": {schema: schema2},
+	"roster.store.v1.ReportNode.host_members": {schema: schema2},
+	"roster.v1.Node.host_members":             {schema: schema2},
 	"roster.v1.Node.agent_capability":         {schema: schema2},
 }
 

@@ -71,7 +71,7 @@ func (m *Member) open() error {
 	if err != nil {
 		return err
 	}
-	address := cmp.Or(m.cfg.Listen, m.identity.Address)
+	address := m.listenAddress(m.cfg.Listen, m.identity.Address)
 	if !m.cfg.secure() {
 		if err := m.mayLackCertificates(address); err != nil {
 			return err
@@ -101,7 +101,7 @@ func (m *Member) open() error {
 // openRaft opens the data folder and the Raft port.
 func (m *Member) openRaft(certs certificates) (err error) {
 	m.raft, err = raftnode.Open(raftnode.Config{
-		Dir: m.cfg.Dir, Identity: m.identity, Machine: m.machine, Bind: m.cfg.RaftListen,
+		Dir: m.cfg.Dir, Identity: m.identity, Machine: m.machine, Bind: m.listenAddress(m.cfg.RaftListen, m.identity.RaftAddress),
 		ServerTLS: certs.raft, ClientTLS: certs.client, VerifyPeer: m.onlyMembers,
 		ResolvePeer: m.raftAddress, Logger: m.log, Version: m.cfg.Version, Memory: m.cfg.Network.Raft,
 		MaxSchema: m.cfg.MaxSchema, Profile: m.cfg.Profile, RoundTripMS: m.cfg.RoundTripMS,
@@ -174,7 +174,7 @@ func (m *Member) Run(ctx context.Context) error {
 
 	for _, run := range []func(context.Context) error{
 		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
-		m.renewCertificate, m.watchExpiry,
+		m.renewCertificate, m.watchExpiry, m.markHost,
 	} {
 		group.Go(func() error { return run(ctx) })
 	}

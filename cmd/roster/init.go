@@ -130,6 +130,7 @@ All members use the same timing profile:
 			return fmt.Errorf("init: %w", err)
 		}
 		sh.printLine("Cluster %s (%s) has its first member, %s (%s).\n", made.ClusterName, made.ClusterID, made.Name, made.ID)
+		sh.noteLoopback(place.address, place.raftAddress)
 		if err := sh.printData(memberFolder(place.dir, made)); err != nil {
 			return err
 		}
@@ -137,7 +138,7 @@ All members use the same timing profile:
 			return sh.printOwnSteps(place.dir, made, place.local())
 		}
 		given := serverFlags(sh.connect.Files, made.Name)
-		sh.printLine("Start it:            roster server --data %s%s", place.dir, given)
+		sh.printLine("Start it:            %s", startCommand(place.dir, given))
 		if given == "" {
 			sh.printLine("  with certificates: roster server --data %s --ca ca.pem --cert member-%s.pem --key member-%[2]s-key.pem", place.dir, made.Name)
 		} else {

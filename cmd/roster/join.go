@@ -65,7 +65,8 @@ If the command was interrupted, run it again with the same data folder.`,
 		if joined.Replaces != "" {
 			sh.printLine("It replaces member %s, which is removed once this one has a vote.", joined.Replaces)
 		}
-		sh.printLine("Start it:  roster server --data %s%s", place.dir, serverFlags(sh.connect.Files, joined.Name))
+		sh.noteLoopback(place.address, place.raftAddress)
+		sh.printLine("Start it:  %s", startCommand(place.dir, serverFlags(sh.connect.Files, joined.Name)))
 		return sh.printData(memberFolder(place.dir, joined))
 	}
 	return cmd

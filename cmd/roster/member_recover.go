@@ -67,6 +67,7 @@ cannot find each other. In step 3, give the member's new --address and --raft-ad
 			sh.printOldRights(identity.In(dir).Exist(), "this member's last entry")
 			sh.printLine("")
 		}
+		sh.noteLoopback(recovered.Address, recovered.RaftAddress)
 		sh.printNextSteps(dir, recovered)
 		return sh.printData(memberFolder(dir, recovered))
 	}
@@ -100,7 +101,7 @@ func (sh *shell) printNextSteps(dir string, made raftnode.Identity) {
 	case start == "" && made.Certificates:
 		start = fmt.Sprintf(" --ca ca.pem --cert member-%s.pem --key member-%[1]s-key.pem", made.Name)
 	}
-	sh.printLine("Start it:       roster server --data %s%s", dir, start)
+	sh.printLine("Start it:       %s", startCommand(dir, start))
 	sh.printLine("Every other:    stop it and move its data folder away, before it is started again; then")
 	sh.printLine("                roster join %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT", join)
 	if join == "TOKEN" {

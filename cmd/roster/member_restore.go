@@ -77,6 +77,7 @@ revoked after the snapshot are valid again: revoke them again.`,
 			return fmt.Errorf("%w\n  fix: move %s away and run this again", err, place.dir)
 		}
 		sh.printRestored(restored.Restored, own, own && recovery == "")
+		sh.noteLoopback(place.address, place.raftAddress)
 		if err := sh.printData(memberFolder(place.dir, restored.Identity)); err != nil {
 			return err
 		}

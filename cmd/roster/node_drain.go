@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"roster/cmd/internal/view"
 	"roster/fsm/record"
 	"roster/proto/english"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -40,6 +42,10 @@ cancels a drain that is not finished.
 The command fails if some mailboxes exist only on the node's own disk, because users could
 not read them during the drain. To accept this, add --allow-stop.
 
+If a member runs on the node's host, the command says whether the members would keep their
+quorum without it. It fails if they would lose the quorum because another member does not
+answer, also at the end of --wait. To accept this, add --allow-stop.
+
 With --wait, the command shows what is left on the node. It exits with 3 if the time limit
 passes, and with 5 if the drain needs an operator, for example because the node is down. If
 you press Ctrl-C, the drain continues.`,
@@ -50,7 +56,7 @@ you press Ctrl-C, the drain continues.`,
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions after this `duration` at the latest, such as 30m, even if the topology gives them more time")
 	addReasonFlag(cmd, &reason)
 	cmd.Flags().BoolVarP(&wait, "wait", "w", false, "wait until the node is empty; the time limit is --timeout, or --deadline plus 5m, or 1h")
-	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "accept that users cannot read the mailboxes that exist only on this node")
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "accept that users cannot read the mailboxes that exist only on this node, and that the quorum needs its host")
 	write.addTo(cmd)
 	validate := func() error {
 		if deadline < 0 || deadline == 0 && cmd.Flags().Changed("deadline") {
@@ -73,13 +79,19 @@ you press Ctrl-C, the drain continues.`,
 		if err := sh.printResult(response, "%s drains: replacements start first, then its services end their sessions and stop.", args[0]); err != nil {
 			return err
 		}
+		if notices := response.GetNotices(); len(notices) > 0 {
+			sh.printLine("Before you stop the host: %s.", strings.Join(reasons.Texts(notices), "; "))
+		}
 		if !wait {
 			if found, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]}); err == nil {
 				sh.warnOfMailboxes(found.GetNode())
 			}
 			return nil
 		}
-		return sh.followDrain(ctx, link, args[0], bound)
+		if err := sh.followDrain(ctx, link, args[0], bound); err != nil || allowStop || len(response.GetNotices()) == 0 {
+			return err
+		}
+		return sh.checkQuorumAfterDrain(ctx, link, args[0])
 	})
 	return cmd
 }

@@ -24,7 +24,8 @@ func newNodeRemove(sh *shell) *cobra.Command {
 		Use:   "remove NODE",
 		Short: "Remove a node from the cluster",
 		Long: `Remove a node from the cluster. It must be down and have no assignments, unless you add
---force. Services that still run on its host continue to run.
+--force. Services that still run on its host continue to run. A member on that host stays in
+the cluster, and the command names it.
 
 With --force, services can fall below their floors, because the node no longer counts. The
 command shows these effects.
@@ -39,6 +40,7 @@ away, and run "roster agent join" with a new token.`,
 		if force {
 			cost = sh.costOfRemoval(ctx, link, args[0])
 		}
+		cost = append(cost, sh.membersLeftOnHost(ctx, link, args[0])...)
 		if !write.yes {
 			if _, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]}); err != nil {
 				return err

@@ -22,9 +22,8 @@ func newNodeOKToStop(sh *shell) *cobra.Command {
 2 for no. The answer is no in these cases:
 
 - A service would fall below its floor.
-- The members would lose their quorum. The command also counts a member as stopped if its
-  address has the same host name as an endpoint of one of the nodes. For any other member
-  that you want to stop, add --with-member.
+- The members would lose their quorum. The members on the nodes' hosts count as stopped. For
+  any other member that you want to stop, add --with-member.
 - Users could not read some mailboxes, because they exist only on these nodes. To accept this,
   add --allow-stop.
 

@@ -21,7 +21,7 @@ func (sh *shell) printOwnSteps(dir string, made raftnode.Identity, local bool) e
 		return err
 	}
 	admin := identity.In(folder)
-	sh.printLine("Start it:           roster server --data %s", dir)
+	sh.printLine("Start it:           %s", startCommand(dir, ""))
 	var path string
 	if !local {
 		if path, err = saveAdmin(made, admin); err != nil {

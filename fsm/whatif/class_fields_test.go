@@ -57,7 +57,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		Backoffs:   []*v1.Backoff{{Service: "imap", Failures: 1, LastFailureTime: at, Reason: why}},
 		Generation: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,
 		Ahead: &v1.SetVersion{Epoch: 1, Generation: 1}, HostFreeze: "work", Supersedes: &v1.SetVersion{}, Unconfirmed: true, LocalData: []string{"imap"},
-		Process: "p", Address: "::1", SecondAgent: &v1.SecondAgent{}, RenamedTo: "node-2", Trust: 1,
+		Process: "p", Address: "::1", SecondAgent: &v1.SecondAgent{}, RenamedTo: "node-2", Trust: 1, HostMembers: []string{"m"},
 	}
 	rules := (&Cluster{Topology: topology.Effective(&v1.Topology{Name: "x"}), Now: midday}).rules()
 	key := rules.key(n)

@@ -48,9 +48,9 @@ var mayImport = []struct {
 	{"fsm", append(shared, "fsm/canonical")},
 	{"client", []string{"proto", "client"}},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
-	{"agent", []string{"proto", "client", "agent"}},
-	{"server", []string{"proto", "fsm", "client", "server"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd"}},
+	{"agent", []string{"proto", "client", "agent", "internal/samehost"}},
+	{"server", []string{"proto", "fsm", "client", "server", "internal/samehost"}},
+	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/samehost"}},
 	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},
 	{"integration/checker", []string{"integration/checker"}},

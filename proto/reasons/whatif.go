@@ -44,6 +44,8 @@ const (
 	StopUnderFloor    = "STOP_UNDER_FLOOR"
 	StopKeepsQuorum   = "STOP_KEEPS_QUORUM"
 	StopBreaksQuorum  = "STOP_BREAKS_QUORUM"
+	MemberOnHost      = "MEMBER_ON_HOST"
+	MembersOnDrained  = "MEMBERS_ON_DRAINED_NODES"
 	StopWithoutLeader = "STOP_WITHOUT_LEADER"
 )
 
@@ -94,6 +96,8 @@ var whatIfTexts = map[string]string{
 	StopKeepsQuorum: `without {{list .members}}, {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers,
 	StopBreaksQuorum: `without {{list .members}}, {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers +
 		`, and {{.needed}} must: Roster could change and repair nothing, but nodes would keep serving`,
+	MemberOnHost:      `the host of {{.node}} also runs member {{list .members}}`,
+	MembersOnDrained:  `the hosts of other drained nodes run members too, so stop these hosts one at a time`,
 	StopWithoutLeader: `the members have no leader, so Roster could not replace the stopped services; this answer comes from one member, and may be old`,
 }
 

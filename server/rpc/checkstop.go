@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net"
 	"slices"
 
 	"google.golang.org/grpc/codes"
 
-	"roster/proto/hostport"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 
@@ -46,14 +44,11 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	case err != nil:
 		return nil, toStatus(err)
 	}
-	stopping, err := membersStopping(state, r.GetNodes(), r.GetMembers())
+	stopping, err := membersStopping(ctx, state, r.GetNodes(), r.GetMembers())
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.CheckStopResponse{Ready: check.Ready, Index: state.Index()}
-	for _, m := range stopping {
-		answer.Members = append(answer.Members, cmp.Or(m.GetName(), m.GetId()))
-	}
+	answer := &v1.CheckStopResponse{Ready: check.Ready, Index: state.Index(), Members: memberNames(stopping)}
 	// against are objections to the stop. known are notes, shown only without objections.
 	var against, known []*v1.Reason
 	add := func(ok bool, why ...*v1.Reason) {
@@ -99,7 +94,8 @@ func remainingSessions(state *fsm.State, nodes []string) (cut, left []*v1.Reason
 }
 
 // quorumWithout reports whether a majority of all voters is still available after the
-// given members stop. why explains the result, and is nil if no voter stops.
+// given members stop. why explains the result, and is nil if no voter stops. Its
+// argument `spare` is set if the quorum is lost only because other members do not answer.
 func (n *Nodes) quorumWithout(ctx context.Context, state *fsm.State, stopping []*v1.Member) (why *v1.Reason, ok bool) {
 	voters := n.Members.voters()
 	left := slices.Clone(voters)
@@ -123,12 +119,12 @@ func (n *Nodes) quorumWithout(ctx context.Context, state *fsm.State, stopping []
 		code = reasons.StopBreaksQuorum
 	}
 	return reasons.New(code, "members", reasons.List(stopped), "answering", reasons.Number(answering), "voters", reasons.Number(len(voters)),
-		"needed", reasons.Number(needed), "missing", reasons.List(silent)), ok
+		"needed", reasons.Number(needed), "missing", reasons.List(silent), "spare", reasons.Flag(!ok && len(left) >= needed)), ok
 }
 
 // membersStopping returns the members that are named by id or name, and those that
 // run on the hosts of the nodes.
-func membersStopping(state *fsm.State, nodes, named []string) ([]*v1.Member, error) {
+func membersStopping(ctx context.Context, state *fsm.State, nodes, named []string) ([]*v1.Member, error) {
 	var stopping []*v1.Member
 	for _, name := range named {
 		i := slices.IndexFunc(state.Members(), func(m *v1.Member) bool { return m.GetId() == name || m.GetName() == name })
@@ -137,34 +133,13 @@ func membersStopping(state *fsm.State, nodes, named []string) ([]*v1.Member, err
 		}
 		stopping = append(stopping, state.Members()[i])
 	}
-	hosts := map[string]bool{}
+	var records []*v1.Node
 	for _, id := range nodes {
-		for _, host := range hostsOf(state.Node(id)) {
-			hosts[host] = true
-		}
+		records = append(records, state.Node(id))
 	}
-	for _, m := range state.Members() {
-		for _, address := range []string{m.GetAddress(), m.GetRaftAddress()} {
-			if host, _, err := net.SplitHostPort(address); err == nil && hosts[hostport.Machine(host)] {
-				stopping = append(stopping, m)
-				break
-			}
-		}
-	}
+	stopping = append(stopping, membersOn(ctx, state, records...)...)
 	slices.SortFunc(stopping, func(a, b *v1.Member) int {
 		return placement.Compare(cmp.Or(a.GetName(), a.GetId()), cmp.Or(b.GetName(), b.GetId()))
 	})
 	return slices.CompactFunc(stopping, func(a, b *v1.Member) bool { return a.GetId() == b.GetId() }), nil
-}
-
-// hostsOf returns the hosts in a node's endpoints.
-func hostsOf(n *v1.Node) (hosts []string) {
-	for _, claim := range n.GetClaims().GetServices() {
-		for _, e := range claim.GetEndpoints() {
-			if host := hostport.Machine(e.GetHost()); host != "" {
-				hosts = append(hosts, host)
-			}
-		}
-	}
-	return hosts
 }

@@ -156,3 +156,32 @@ func TestWithoutALeaderNothingMayStop(t *testing.T) {
 		t.Errorf("%v", answer)
 	}
 }
+
+func TestADrainAndAStopCountTheMemberThatTheAgentReports(t *testing.T) {
+	l := threeByThree(t)
+	claims := fixture.Claims("imap")
+	claims.Services[0].Endpoints[0].Host = "10.0.0.1" // the address of m1, which the report overrules
+	l.log.Must(&storev1.Command{Command: &storev1.Command_RegisterNode{RegisterNode: &storev1.RegisterNode{
+		Id: "n-4", Instance: fixture.Instance("n-4"), Claims: claims, Capability: reportsHostMembers,
+	}}})
+	l.log.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{
+		Id: "n-4", Instance: fixture.Instance("n-4"), HostMembers: []string{"id-3", "unknown", "id-3"},
+	}}})
+	l.members.silent = []string{"id-2"}
+	answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: []string{"n-4"}})
+	l.must(err)
+	if answer.GetOk() || !slices.Equal(answer.GetMembers(), []string{"m3"}) {
+		t.Errorf("%v", answer)
+	}
+	_, err = l.nodes().DrainNode(t.Context(), &v1.DrainNodeRequest{RequestId: l.RequestID(), Id: "n-4"})
+	l.refuse(err, want{codes.FailedPrecondition, "NEEDS_ALLOW_STOP", "m3"})
+
+	l.members.silent = nil
+	for _, c := range [][2]string{{"n-4", reasons.StopKeepsQuorum}, {"n-1", reasons.MembersOnDrained}} {
+		drain, err := l.nodes().DrainNode(t.Context(), &v1.DrainNodeRequest{RequestId: l.RequestID(), Id: c[0]})
+		l.must(err)
+		if notices := drain.GetNotices(); len(notices) < 2 || notices[0].GetCode() != reasons.MemberOnHost || notices[1].GetCode() != c[1] {
+			t.Errorf("%s: %v", c[0], notices)
+		}
+	}
+}

@@ -64,6 +64,7 @@ func (p *Peers) connect(address string) (*batchingClient, error) {
 			Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 			MinConnectTimeout: 2 * time.Second,
 		}),
+		grpc.WithNoProxy(),
 		grpc.WithStatsHandler(client.Sent{}),
 		grpc.WithUnaryInterceptor(client.EndSilentCall),
 		grpc.WithStreamInterceptor(client.EndSilentStream),

@@ -59,6 +59,7 @@ type reporter struct {
 	// have the same result.
 	lastIndex  uint64
 	lastReport *v1.Heartbeat
+	lastBeside []string
 	failures   int
 }
 
@@ -70,10 +71,14 @@ func (r *reporter) write(ctx context.Context, beat *v1.Heartbeat) time.Duration 
 		return 0
 	}
 	differs := differenceOf(record, beat)
+	beside := hostMembers(r.c.hub.cfg.Machine.State(), beat)
+	if !slices.Equal(beside, record.GetHostMembers()) {
+		differs = diffState
+	}
 	if differs == diffNone {
 		return 0
 	}
-	if r.lastReport != nil && record.GetIndex() == r.lastIndex && sameReports(r.lastReport, beat) {
+	if r.lastReport != nil && record.GetIndex() == r.lastIndex && sameReports(r.lastReport, beat) && slices.Equal(beside, r.lastBeside) {
 		return 0
 	}
 	if left := time.Duration(differs.every())*r.c.hub.cfg.Heartbeat - time.Since(r.writtenAt); left > 0 && !r.writtenAt.IsZero() {
@@ -86,7 +91,7 @@ func (r *reporter) write(ctx context.Context, beat *v1.Heartbeat) time.Duration 
 	defer cancel()
 	result, err := r.c.hub.cfg.Proposer.Propose(limited, r.caller, "", fsm.Command(&storev1.ReportNode{
 		Id: r.c.node, Instance: r.c.instance, Reports: beat.GetReports(), ReportedGeneration: beat.GetGeneration(),
-		HostFreeze: beat.GetHostFreeze(), Ahead: ahead(beat),
+		HostFreeze: beat.GetHostFreeze(), Ahead: ahead(beat), HostMembers: beside,
 	}))
 	if err == nil {
 		// Wait until this member's own state has the report. Otherwise it would write the
@@ -98,7 +103,7 @@ func (r *reporter) write(ctx context.Context, beat *v1.Heartbeat) time.Duration 
 		r.failures++
 		return pause.Doubled(firstRetry, r.c.hub.cfg.Heartbeat, r.failures)
 	}
-	r.failures, r.writtenAt = 0, time.Now()
+	r.failures, r.writtenAt, r.lastBeside = 0, time.Now(), beside
 	// Remember the report only if the node record has not changed since the write. For
 	// example, the node may have been marked down and up again.
 	if r.lastReport = nil; r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex() <= result.GetIndex() {
@@ -108,6 +113,23 @@ func (r *reporter) write(ctx context.Context, beat *v1.Heartbeat) time.Duration 
 		r.c.log.Warn("report refused", "reason", reasons.Text(refusal.GetReason()))
 	}
 	return 0
+}
+
+// hostMembers returns the ids of the members whose addresses a heartbeat names, sorted. It
+// returns none while the cluster's schema cannot store them.
+func hostMembers(state *fsm.State, beat *v1.Heartbeat) []string {
+	if len(beat.GetHostMembers()) == 0 {
+		return nil
+	}
+	report := &storev1.ReportNode{}
+	for _, m := range state.Members() {
+		if slices.Contains(beat.GetHostMembers(), m.GetAddress()) {
+			report.HostMembers = append(report.HostMembers, m.GetId())
+		}
+	}
+	slices.Sort(report.HostMembers)
+	state.DropNewerFields(report)
+	return report.GetHostMembers()
 }
 
 // sameReports reports whether two heartbeats have equivalent reports in the same order.

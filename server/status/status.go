@@ -88,7 +88,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 		return v1.StatusState_STATUS_STATE_SAFE_MODE
 	// A starting service does not degrade the cluster, unless it is below its floor.
 	case anyBelow(s, (*v1.ServiceStatus).GetFloor), len(s.GetShortages()) > 0, f.impossible != nil, len(f.failing) > 0,
-		voteMissing(s), len(unreached(s)) > 0, len(in.Conflicts) > 0, len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0,
+		voteMissing(s), len(unreached(s)) > 0, runsUnheard(s, in), len(in.Conflicts) > 0, len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0,
 		CanaryFailed(s.GetRollout()), len(f.claimedTwice) > 0, len(s.GetExpiringCertificates()) > 0,
 		slices.ContainsFunc(f.nodes, f.degrades):
 		return v1.StatusState_STATUS_STATE_DEGRADED

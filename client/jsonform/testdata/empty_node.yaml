@@ -30,4 +30,5 @@ address: ""
 second_agent: null
 renamed_to: ""
 agent_capability: 0
+host_members: []
 trust: 0

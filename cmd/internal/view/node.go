@@ -87,6 +87,9 @@ func Node(look Look, node *v1.Node) string {
 	if capability := node.GetAgentCapability(); capability > 0 {
 		rest.Row("capability", capability)
 	}
+	if members := node.GetHostMembers(); len(members) > 0 {
+		rest.Row("member on its host", word.List(members))
+	}
 	rest.Row("registered", word.Time(node.GetRegisterTime()))
 	section(&out, rest)
 	return out.String()

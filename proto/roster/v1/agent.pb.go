@@ -248,7 +248,9 @@ type Heartbeat struct {
 	HostFreeze string `protobuf:"bytes,5,opt,name=host_freeze,json=hostFreeze,proto3" json:"host_freeze,omitempty"`
 	// The agent holds a newer set than the one that the member sent. It acts on
 	// neither.
-	Ahead         bool `protobuf:"varint,6,opt,name=ahead,proto3" json:"ahead,omitempty"`
+	Ahead bool `protobuf:"varint,6,opt,name=ahead,proto3" json:"ahead,omitempty"`
+	// API addresses of the members on the agent's host, as in Welcome.members.
+	HostMembers   []string `protobuf:"bytes,10,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -323,6 +325,13 @@ func (x *Heartbeat) GetAhead() bool {
 		return x.Ahead
 	}
 	return false
+}
+
+func (x *Heartbeat) GetHostMembers() []string {
+	if x != nil {
+		return x.HostMembers
+	}
+	return nil
 }
 
 // From member to agent: a Welcome, then assignment sets and acknowledgements.
@@ -813,7 +822,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"capability\x18\n" +
 	" \x01(\rR\n" +
-	"capability\"\xc8\x01\n" +
+	"capability\"\xeb\x01\n" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x1e\n" +
@@ -823,7 +832,9 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\areports\x18\x04 \x03(\v2\x18.roster.v1.ServiceReportR\areports\x12\x1f\n" +
 	"\vhost_freeze\x18\x05 \x01(\tR\n" +
 	"hostFreeze\x12\x14\n" +
-	"\x05ahead\x18\x06 \x01(\bR\x05ahead\"\xa7\x01\n" +
+	"\x05ahead\x18\x06 \x01(\bR\x05ahead\x12!\n" +
+	"\fhost_members\x18\n" +
+	" \x03(\tR\vhostMembers\"\xa7\x01\n" +
 	"\x0fSessionResponse\x12.\n" +
 	"\awelcome\x18\x01 \x01(\v2\x12.roster.v1.WelcomeH\x00R\awelcome\x12,\n" +
 	"\x03set\x18\x02 \x01(\v2\x18.roster.v1.AssignmentSetH\x00R\x03set\x12+\n" +

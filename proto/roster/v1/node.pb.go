@@ -845,6 +845,9 @@ type Node struct {
 	// Says which features the agent has. An agent has all features of lower
 	// numbers. 0: an agent of the first release, or the cluster has schema 1.
 	AgentCapability uint32 `protobuf:"varint,32,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
+	// Ids of the members on the node's host, sorted. Agents report them from
+	// capability 2.
+	HostMembers []string `protobuf:"bytes,35,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
 	// Describes the agent's certificate files; see HeartbeatAck.trust.
 	Trust         uint32 `protobuf:"varint,40,opt,name=trust,proto3" json:"trust,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1103,6 +1106,13 @@ func (x *Node) GetAgentCapability() uint32 {
 		return x.AgentCapability
 	}
 	return 0
+}
+
+func (x *Node) GetHostMembers() []string {
+	if x != nil {
+		return x.HostMembers
+	}
+	return nil
 }
 
 func (x *Node) GetTrust() uint32 {
@@ -2047,7 +2057,8 @@ type DrainNodeRequest struct {
 	Timeout *durationpb.Duration `protobuf:"bytes,4,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	Reason  string               `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Drain even if mailboxes exist only on this node. They cannot be reached
-	// after that.
+	// after that. Also drain if a stop of the node's host would lose the members'
+	// quorum, because another member does not answer.
 	AllowStop     bool `protobuf:"varint,6,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2127,9 +2138,12 @@ func (x *DrainNodeRequest) GetAllowStop() bool {
 
 // The result of the change.
 type DrainNodeResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Generation    uint64                 `protobuf:"varint,2,opt,name=generation,proto3" json:"generation,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Index      uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Generation uint64                 `protobuf:"varint,2,opt,name=generation,proto3" json:"generation,omitempty"`
+	// The members on the node's host, and what a stop of the host would do to
+	// their quorum.
+	Notices       []*Reason `protobuf:"bytes,3,rep,name=notices,proto3" json:"notices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2176,6 +2190,13 @@ func (x *DrainNodeResponse) GetGeneration() uint64 {
 		return x.Generation
 	}
 	return 0
+}
+
+func (x *DrainNodeResponse) GetNotices() []*Reason {
+	if x != nil {
+		return x.Notices
+	}
+	return nil
 }
 
 // The node whose drain is cancelled.
@@ -3223,8 +3244,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\xe9\n" +
-	"\n" +
+	"refuseTime\"\x8c\v\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3266,7 +3286,8 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\fsecond_agent\x18\x1e \x01(\v2\x16.roster.v1.SecondAgentR\vsecondAgent\x12\x1d\n" +
 	"\n" +
 	"renamed_to\x18\x1f \x01(\tR\trenamedTo\x12)\n" +
-	"\x10agent_capability\x18  \x01(\rR\x0fagentCapability\x12\x14\n" +
+	"\x10agent_capability\x18  \x01(\rR\x0fagentCapability\x12!\n" +
+	"\fhost_members\x18# \x03(\tR\vhostMembers\x12\x14\n" +
 	"\x05trust\x18( \x01(\rR\x05trust\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -3362,12 +3383,13 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1d\n" +
 	"\n" +
 	"allow_stop\x18\x06 \x01(\bR\tallowStopB\x16\n" +
-	"\x14_expected_generation\"I\n" +
+	"\x14_expected_generation\"v\n" +
 	"\x11DrainNodeResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\x91\x01\n" +
+	"generation\x12+\n" +
+	"\anotices\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\anotices\"\x91\x01\n" +
 	"\x12UndrainNodeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -3608,45 +3630,46 @@ var file_roster_v1_node_proto_depIdxs = []int32{
 	17, // 32: roster.v1.UpdateNodesRequest.updates:type_name -> roster.v1.UpdateNodeRequest
 	21, // 33: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
 	54, // 34: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
-	51, // 35: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
-	48, // 36: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
-	11, // 37: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
-	13, // 38: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
-	15, // 39: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
-	17, // 40: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
-	19, // 41: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
-	22, // 42: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
-	24, // 43: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
-	42, // 44: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
-	26, // 45: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
-	28, // 46: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
-	30, // 47: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
-	32, // 48: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
-	34, // 49: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
-	36, // 50: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
-	38, // 51: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
-	40, // 52: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
-	12, // 53: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
-	14, // 54: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
-	16, // 55: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
-	18, // 56: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
-	20, // 57: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
-	23, // 58: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
-	25, // 59: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
-	43, // 60: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
-	27, // 61: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
-	29, // 62: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
-	31, // 63: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
-	33, // 64: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
-	35, // 65: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
-	37, // 66: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
-	39, // 67: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
-	41, // 68: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
-	53, // [53:69] is the sub-list for method output_type
-	37, // [37:53] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	51, // 35: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
+	51, // 36: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
+	48, // 37: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
+	11, // 38: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
+	13, // 39: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
+	15, // 40: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
+	17, // 41: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
+	19, // 42: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
+	22, // 43: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
+	24, // 44: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
+	42, // 45: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
+	26, // 46: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
+	28, // 47: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
+	30, // 48: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
+	32, // 49: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
+	34, // 50: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
+	36, // 51: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
+	38, // 52: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
+	40, // 53: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
+	12, // 54: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
+	14, // 55: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
+	16, // 56: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
+	18, // 57: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
+	20, // 58: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
+	23, // 59: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
+	25, // 60: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
+	43, // 61: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
+	27, // 62: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
+	29, // 63: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
+	31, // 64: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
+	33, // 65: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
+	35, // 66: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
+	37, // 67: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
+	39, // 68: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
+	41, // 69: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
+	54, // [54:70] is the sub-list for method output_type
+	38, // [38:54] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_node_proto_init() }

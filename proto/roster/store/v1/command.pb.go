@@ -1327,7 +1327,9 @@ type ReportNode struct {
 	// As in roster.v1.Heartbeat.
 	HostFreeze string `protobuf:"bytes,5,opt,name=host_freeze,json=hostFreeze,proto3" json:"host_freeze,omitempty"`
 	// The newer set that the agent holds. Null if it holds none.
-	Ahead         *v1.SetVersion `protobuf:"bytes,6,opt,name=ahead,proto3" json:"ahead,omitempty"`
+	Ahead *v1.SetVersion `protobuf:"bytes,6,opt,name=ahead,proto3" json:"ahead,omitempty"`
+	// As in roster.v1.Node.
+	HostMembers   []string `protobuf:"bytes,10,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1400,6 +1402,13 @@ func (x *ReportNode) GetHostFreeze() string {
 func (x *ReportNode) GetAhead() *v1.SetVersion {
 	if x != nil {
 		return x.Ahead
+	}
+	return nil
+}
+
+func (x *ReportNode) GetHostMembers() []string {
+	if x != nil {
+		return x.HostMembers
 	}
 	return nil
 }
@@ -4312,7 +4321,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x05trust\x18\b \x01(\rR\x05trust\x12\x1e\n" +
 	"\n" +
 	"capability\x18\t \x01(\rR\n" +
-	"capability\"\xeb\x01\n" +
+	"capability\"\x8e\x02\n" +
 	"\n" +
 	"ReportNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
@@ -4321,7 +4330,9 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x13reported_generation\x18\x04 \x01(\x04R\x12reportedGeneration\x12\x1f\n" +
 	"\vhost_freeze\x18\x05 \x01(\tR\n" +
 	"hostFreeze\x12+\n" +
-	"\x05ahead\x18\x06 \x01(\v2\x15.roster.v1.SetVersionR\x05ahead\"\x89\x01\n" +
+	"\x05ahead\x18\x06 \x01(\v2\x15.roster.v1.SetVersionR\x05ahead\x12!\n" +
+	"\fhost_members\x18\n" +
+	" \x03(\tR\vhostMembers\"\x89\x01\n" +
 	"\rSetNodeStates\x12:\n" +
 	"\achanges\x18\x01 \x03(\v2 .roster.store.v1.NodeStateChangeR\achanges\x12<\n" +
 	"\tsafe_mode\x18\x02 \x01(\v2\x1f.roster.store.v1.SafeModeChangeR\bsafeMode\"m\n" +

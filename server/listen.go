@@ -1,0 +1,47 @@
+package server
+
+import (
+	"context"
+	"net"
+
+	"roster/internal/samehost"
+	"roster/proto/hostport"
+	"roster/proto/loopback"
+)
+
+// listenAddress returns where the member listens for one of its addresses. given is the
+// operator's choice, or empty.
+func (m *Member) listenAddress(given, address string) string {
+	if given == "" {
+		given = address
+	} else if loopback.Address(given) && !loopback.Address(address) {
+		m.log.Warn("the member listens on loopback, where other hosts reach it only through a proxy", "listen", given, "address", address)
+	}
+	if !m.cfg.secure() || m.cfg.Network.Listen != nil {
+		return given
+	}
+	ip, is := samehost.LoopbackName(context.Background(), given)
+	if !is {
+		return given
+	}
+	_, port, _ := net.SplitHostPort(given)
+	m.log.Info("the member's name is a loopback address on this host, so the member listens on all addresses", "address", given, "resolves_to", ip)
+	return ":" + port
+}
+
+// markHost shows the agent of this host that the member runs here, until ctx ends. A member
+// on loopback has no mark: its cluster is a test, whose nodes all share one machine.
+func (m *Member) markHost(ctx context.Context) error {
+	host, _, _ := net.SplitHostPort(m.identity.Address)
+	if hostport.Machine(host) == "" || m.cfg.Network.Listen != nil {
+		return nil
+	}
+	mark, err := samehost.Mark(m.identity.ClusterID, m.identity.Address)
+	if err != nil {
+		m.log.Warn("the agent of this host finds this member only by its address", "error", err)
+		return nil
+	}
+	<-ctx.Done()
+	_ = mark.Close() // nothing was written
+	return nil
+}

@@ -1,0 +1,134 @@
+package rpc
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+
+	"roster/fsm"
+	"roster/internal/samehost"
+	"roster/proto/hostport"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/problem"
+)
+
+// reportsHostMembers is the capability from which agents report Node.host_members.
+const reportsHostMembers = 2
+
+// membersOn returns the members that stop with the hosts of the nodes. For an agent that
+// does not report them, it compares the addresses of its node with those of the members.
+func membersOn(ctx context.Context, state *fsm.State, nodes ...*v1.Node) []*v1.Member {
+	var reported, hosts []string
+	for _, n := range nodes {
+		if n.GetAgentCapability() >= reportsHostMembers {
+			reported = append(reported, n.GetHostMembers()...)
+		} else {
+			hosts = append(hosts, hostsOf(n)...)
+		}
+	}
+	var machines map[string][]string
+	if len(hosts) > 0 {
+		all := slices.Clone(hosts)
+		for _, m := range state.Members() {
+			all = append(all, memberHosts(m)...)
+		}
+		machines = machinesOf(ctx, all)
+	}
+	stopping := map[string]bool{}
+	for _, host := range hosts {
+		for _, machine := range machines[host] {
+			stopping[machine] = true
+		}
+	}
+	stops := func(host string) bool {
+		return slices.ContainsFunc(machines[host], func(machine string) bool { return stopping[machine] })
+	}
+	return slices.DeleteFunc(slices.Clone(state.Members()), func(m *v1.Member) bool {
+		return !slices.Contains(reported, m.GetId()) && !slices.ContainsFunc(memberHosts(m), stops)
+	})
+}
+
+// machinesOf returns each host's name and addresses, in a uniform spelling. A name that DNS
+// does not know still equals itself.
+func machinesOf(ctx context.Context, hosts []string) map[string][]string {
+	machines := map[string][]string{}
+	var mu sync.Mutex
+	var lookups sync.WaitGroup
+	for _, host := range slices.Compact(slices.Sorted(slices.Values(hosts))) {
+		if hostport.Machine(host) == "" {
+			continue
+		}
+		lookups.Go(func() {
+			found, _ := samehost.Resolve(ctx, host)
+			mu.Lock()
+			defer mu.Unlock()
+			machines[host] = []string{hostport.Machine(host)}
+			for _, ip := range found {
+				machines[host] = append(machines[host], ip.String())
+			}
+		})
+	}
+	lookups.Wait()
+	return machines
+}
+
+// hostsOf returns the hosts in a node's endpoints, and the address that its agent called from.
+func hostsOf(n *v1.Node) []string {
+	hosts := []string{n.GetAddress()}
+	for _, claim := range n.GetClaims().GetServices() {
+		for _, e := range claim.GetEndpoints() {
+			hosts = append(hosts, e.GetHost())
+		}
+	}
+	return slices.DeleteFunc(hosts, func(host string) bool { return hostport.Machine(host) == "" })
+}
+
+func memberHosts(m *v1.Member) []string {
+	api, _, _ := net.SplitHostPort(m.GetAddress())
+	raft, _, _ := net.SplitHostPort(m.GetRaftAddress())
+	return []string{api, raft}
+}
+
+func memberNames(members []*v1.Member) (names []string) {
+	for _, m := range members {
+		names = append(names, cmp.Or(m.GetName(), m.GetId()))
+	}
+	return names
+}
+
+// drainNotices says what a stop of the node's host would do to the quorum, since such a stop
+// usually follows a drain. It refuses the drain if that stop would lose a quorum that all
+// members together would keep. With one or two voters, every stop loses it, so waiting does not help.
+func (n *Nodes) drainNotices(ctx context.Context, r *v1.DrainNodeRequest) ([]*v1.Reason, error) {
+	state, err := n.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	node := state.Node(r.GetId())
+	beside := membersOn(ctx, state, node)
+	if len(beside) == 0 {
+		return nil, nil
+	}
+	here := reasons.New(reasons.MemberOnHost, "node", r.GetId(), "members", reasons.List(memberNames(beside)))
+	why, ok := n.quorumWithout(ctx, state, beside)
+	if why == nil {
+		return []*v1.Reason{here}, nil
+	}
+	// A node that drains already is not refused, since the request may be a repeated one.
+	if !ok && why.GetArgs()["spare"] != "" && !r.GetAllowStop() && node.GetSettings().GetDrain() == nil {
+		return nil, problem.New(codes.FailedPrecondition, problem.NeedsAllowStop, "%s; %s; fix: bring the other members back first, or use --allow-stop",
+			reasons.Text(here), reasons.Text(why))
+	}
+	drained := slices.DeleteFunc(slices.Clone(state.Nodes()), func(o *v1.Node) bool { return o.GetId() != r.GetId() && o.GetSettings().GetDrain() == nil })
+	if ok && len(drained) > 1 {
+		if together, ok := n.quorumWithout(ctx, state, membersOn(ctx, state, drained...)); !ok {
+			return []*v1.Reason{here, reasons.New(reasons.MembersOnDrained), together}, nil
+		}
+	}
+	return []*v1.Reason{here, why}, nil
+}
