@@ -17,7 +17,7 @@ import (
 // sameForPlans compares only in part. Other fields have the effect of an operator's
 // settings.
 var notForPlans = []protoreflect.Name{
-	"id", "settings", "state", "state_change_time", "assignments", "reports", "reported_generation", "agent_version", "agent_capability", "register_time", "index",
+	"id", "settings", "state", "state_change_time", "assignments", "reports", "reported_generation", "agent_version", "host_members", "agent_capability", "register_time", "index",
 	"assignment_index", "return_time", "flaps", "backoffs", "ahead", "host_freeze", "supersedes", "unconfirmed", "process", "address", "second_agent",
 	"renamed_to", "trust",
 }

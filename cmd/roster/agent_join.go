@@ -13,10 +13,12 @@ import (
 	"roster/agent"
 	"roster/client"
 	"roster/client/identity"
+	"roster/cmd/internal/terminal"
 )
 
 func newAgentJoin(sh *shell) *cobra.Command {
 	var path string
+	var flags discoverFlags
 	cmd := &cobra.Command{
 		Use:   "join TOKEN",
 		Short: "Get a certificate for the agent of this host",
@@ -27,8 +29,8 @@ that other users of the host cannot see it.
 The command stores the certificate and the members' addresses in the agent's data folder. So
 the config file needs neither "tls" nor "members". The agent renews the certificate.
 
-If there is no config file, the command writes one. With this file, the node has the name of
-the host, and the agent only reports: it does not start or stop anything.
+If there is no config file, the command writes the one of "roster agent discover". With this
+file, the agent only reports: it does not start or stop anything.
 
 If the agent's certificate expired because it could not reach a member, run this command
 again with a new token. The node's services continue to run.`,
@@ -36,6 +38,7 @@ again with a new token. The node's services continue to run.`,
 		Args:    arguments(1, 1),
 	}
 	addAgentConfigFlag(cmd, &path)
+	flags.addTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		token, err := sh.parseToken(args[0], identity.Agent)
 		if err != nil {
@@ -43,7 +46,7 @@ again with a new token. The node's services continue to run.`,
 		}
 		_, err = os.Lstat(filepath.Dir(path))
 		newFolder := errors.Is(err, fs.ErrNotExist)
-		written, err := agent.WriteFirstConfig(path)
+		written, err := writeDiscovered(cmd.Context(), sh, &flags, path)
 		if err != nil {
 			return err
 		}
@@ -63,10 +66,33 @@ again with a new token. The node's services continue to run.`,
 			result.Files = append(result.Files, path)
 		}
 		sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
-		sh.printLine("Start its agent:  roster agent --config %s", path)
+		if path == cmd.Flag("config").DefValue && hasUnit("roster-agent") {
+			sh.printLine("Start its agent:  roster agent enable")
+		} else {
+			sh.printLine("Start its agent:  roster agent --config %s", path)
+		}
 		return sh.printData(result)
 	}
 	return cmd
+}
+
+// writeDiscovered writes a config if path does not exist, and reports whether it wrote one.
+// Scripts for 0.1.0 answer no questions. So if no flag describes the host and the discovery
+// fails, the config has no daemons.
+func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string) (bool, error) {
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	_, text, err := flags.discover(ctx, sh)
+	switch {
+	case err == nil:
+		err = agent.WriteNewConfig(path, text)
+		return err == nil, err
+	case flags.given() || terminal.Is(sh.in) || ctx.Err() != nil:
+		return false, err
+	}
+	sh.printLine("Warning: the config gets no daemons: %v\n  Delete the config, and run `roster agent discover --write` with these flags.", err)
+	return agent.WriteFirstConfig(path)
 }
 
 // joinAgent gets and stores the certificate of the agent with this config file. The use of

@@ -20,7 +20,7 @@ import (
 // reported one.
 var alike = map[protoreflect.Name][]protoreflect.Name{
 	"Node": {
-		"id", "instance", "labels", "generation", "agent_version", "agent_capability", "register_time", "index", "assignment_index", "supersedes",
+		"id", "instance", "labels", "generation", "agent_version", "agent_capability", "host_members", "register_time", "index", "assignment_index", "supersedes",
 		"process", "address", "second_agent", "renamed_to", "trust",
 	},
 	"NodeClaims":    {"region", "zone", "labels", "capacity", "mode"},

@@ -26,11 +26,21 @@ const longestAnswer = 4 << 10
 // Confirm asks a yes-or-no question on a terminal. Every answer except y and
 // yes means no.
 func Confirm(ctx context.Context, in io.Reader, out io.Writer, question string) error {
-	if !terminal.Is(in) {
-		return ErrNoTerminal
+	line, err := Line(ctx, in, out, question+" [y/N]")
+	if line = strings.ToLower(line); err == nil && line != "y" && line != "yes" {
+		return ErrDeclined
 	}
-	if _, err := fmt.Fprintf(out, "%s [y/N] ", question); err != nil {
-		return fmt.Errorf("ask: %w", err)
+	return err
+}
+
+// Line asks a question on a terminal, and returns the answer without outer spaces. The end
+// of the input is ErrDeclined.
+func Line(ctx context.Context, in io.Reader, out io.Writer, question string) (string, error) {
+	if !terminal.Is(in) {
+		return "", ErrNoTerminal
+	}
+	if _, err := fmt.Fprintf(out, "%s ", question); err != nil {
+		return "", fmt.Errorf("ask: %w", err)
 	}
 	answer := make(chan string, 1)
 	// A read from a terminal cannot be cancelled. If ctx ends first, the
@@ -42,13 +52,11 @@ func Confirm(ctx context.Context, in io.Reader, out io.Writer, question string) 
 	select {
 	case <-ctx.Done():
 		fmt.Fprintln(out)
-		return ctx.Err()
+		return "", ctx.Err()
 	case line := <-answer:
-		switch strings.ToLower(strings.TrimSpace(line)) {
-		case "y", "yes":
-			return nil
-		default:
-			return ErrDeclined
+		if line == "" {
+			return "", ErrDeclined
 		}
+		return strings.TrimSpace(line), nil
 	}
 }

@@ -97,7 +97,7 @@ func preset(name, unit string, services int, ports ...string) guide {
 		{page: install},
 		{page: first, section: "1."},
 		{page: page, language: "sh", then: answers},
-		{page: shared, section: "1."},
+		{page: shared, section: "1.", then: func(s *site) { s.sh("mail-1", "sed -i '/^daemons:/,$d' /etc/roster/agent.yaml", "") }},
 		{page: page, language: "yaml"},
 		{page: shared, section: "3.", then: func(s *site) { s.serve("mail-1", services) }},
 		{page: shared, section: "4."},

@@ -1,0 +1,90 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"roster/agent/internal/discover"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
+)
+
+// Discovery has what the operator says about a host, beyond what its daemons know.
+type Discovery struct {
+	// Node is the node's id. Empty: the host's name.
+	Node string
+	// Hosts are the addresses that clients dial. Empty: those of this host.
+	Hosts []string
+	// Answer returns the value for a question about a daemon. key is storage, admin or
+	// password-file.
+	Answer func(key, question string) (string, error)
+}
+
+// Discover returns a config in observe mode for the daemons that run on this host, and its
+// text with comments. It changes nothing.
+func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, error) {
+	found, notes, err := discover.Find(ctx, q.Hosts)
+	if err != nil {
+		return nil, nil, err
+	}
+	config := &filev1.AgentConfig{Mode: v1.AgentMode_AGENT_MODE_OBSERVE, Node: q.Node, Dir: DefaultDir}
+	if q.Node == "" {
+		config.Node, _ = os.Hostname() // an empty id is reported below
+	}
+	for _, d := range found {
+		ask := func(into *string, key, question string) {
+			if err == nil {
+				*into, err = q.Answer(key, question)
+			}
+		}
+		if keepsMailboxes(d.Config) || d.Config.GetStalwart() != nil {
+			ask(&d.Config.Storage, "storage", "Where are the mailboxes of "+d.Name()+": `local`, or the name of a store that other nodes use too?")
+		}
+		if s := d.Config.GetStalwart(); s != nil {
+			ask(&s.Admin, "admin", "What is the login of Stalwart's administrator?")
+			ask(&s.PasswordFile, "password-file", "Which file has the administrator's password?")
+		}
+		config.Daemons = append(config.Daemons, d.Config)
+		notes = append(notes, d.Name()+": "+strings.Join(d.Notes, "\n#   "))
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	text := firstConfigHeading
+	if len(found) > 0 {
+		text = "# This agent observes: it reports and changes nothing. See docs/reference/agent-config.md.\n"
+	}
+	for _, note := range notes {
+		text += "# " + note + "\n"
+	}
+	text += string(strictyaml.Format(config))
+	raw := &filev1.AgentConfig{}
+	file := configFile.Read("the discovered config", []byte(text), raw)
+	checked := configOf(raw, "/")
+	checked.Members, checked.Dir = []string{"127.0.0.1:7401"}, os.DevNull // the host may not have joined yet
+	return config, []byte(text), file.Check(checked.findings())
+}
+
+// WriteNewConfig writes a config file. It fails if the file exists.
+func WriteNewConfig(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // the config has no secrets
+		return fmt.Errorf("write the agent's config: %w", err)
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), ".agent-*")
+	if err != nil {
+		return fmt.Errorf("write the agent's config: %w", err)
+	}
+	defer func() { _, _ = f.Close(), os.Remove(f.Name()) }()
+	if _, err = f.Write(text); err == nil {
+		err = errors.Join(f.Chmod(0o644), f.Sync())
+	}
+	if err == nil {
+		err = os.Link(f.Name(), path)
+	}
+	return err
+}

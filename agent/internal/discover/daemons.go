@@ -1,0 +1,232 @@
+package discover
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/user"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+func byPort(ports map[int]offer) offers {
+	return func(address netip.AddrPort) []offer {
+		if o, known := ports[int(address.Port())]; known {
+			return []offer{o}
+		}
+		return nil
+	}
+}
+
+// asRoot refuses the settings of a process that root did not start: the daemon's tools
+// would read them with the rights of root.
+func (p process) asRoot() error {
+	if uid, _ := p.owner(); uid != 0 && int(uid) != os.Geteuid() {
+		return fmt.Errorf("it runs as user %d, not as root\n  fix: write the agent's config yourself", uid)
+	}
+	return nil
+}
+
+func (p process) owner() (uid, gid uint32) {
+	if info, err := os.Stat(fmt.Sprintf("/proc/%d", p.PID)); err == nil {
+		if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+			return stat.Uid, stat.Gid
+		}
+	}
+	return 0, 0
+}
+
+func readDovecot(ctx context.Context, p process, _ *Daemon) (offers, error) {
+	args := []string{"-a"}
+	if file := p.flag("-c"); file != "" {
+		if err := p.asRoot(); err != nil {
+			return nil, err
+		}
+		args = append(args, "-c", file)
+	}
+	text, err := output(ctx, "doveconf", args...)
+	return byPort(dovecotPorts(text)), err
+}
+
+var dovecotServices = map[string]string{
+	"imap-login": "imap", "pop3-login": "pop3", "managesieve-login": "managesieve", "submission-login": "submission", "lmtp": "lmtp",
+}
+
+// dovecotPorts reads the output of doveconf.
+func dovecotPorts(text string) map[int]offer {
+	ports, starttls := map[int]offer{}, !strings.Contains("\n"+text, "\nssl = no\n")
+	var blocks []string
+	var listener map[string]string
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		inListener := len(blocks) == 2 && strings.HasPrefix(blocks[1], "inet_listener")
+		switch key, value, isSetting := strings.Cut(line, " = "); {
+		case isSetting && inListener:
+			listener[strings.TrimPrefix(key, "inet_listener_")] = value
+		case !isSetting && strings.HasSuffix(line, "{"):
+			if blocks = append(blocks, strings.TrimSuffix(line, " {")); len(blocks) == 2 {
+				listener = map[string]string{}
+			}
+		case line == "}" && len(blocks) > 0:
+			o := offer{service: dovecotServices[strings.TrimPrefix(blocks[0], "service ")]}
+			if port, _ := strconv.Atoi(listener["port"]); inListener && o.service != "" {
+				if listener["ssl"] == "yes" {
+					o.tls = v1.Tls_TLS_IMPLICIT
+				} else if starttls && o.service != "lmtp" {
+					o.tls = v1.Tls_TLS_STARTTLS
+				}
+				if listener["haproxy"] == "yes" {
+					o.proxy = v1.ProxyProtocol_PROXY_PROTOCOL_V2
+				}
+				ports[port] = o
+			}
+			blocks = blocks[:len(blocks)-1]
+		}
+	}
+	return ports
+}
+
+func readPostfix(ctx context.Context, p process, d *Daemon) (offers, error) {
+	if err := p.asRoot(); err != nil {
+		return nil, err
+	}
+	dir := cmp.Or(p.flag("-c"), p.Environment("MAIL_CONFIG"), "/etc/postfix")
+	text, err := output(ctx, "postconf", "-c", dir, "-x")
+	if err != nil {
+		return nil, err
+	}
+	settings := map[string]string{}
+	for line := range strings.Lines(text) {
+		key, value, _ := strings.Cut(line, " =")
+		settings[key] = strings.TrimSpace(value)
+	}
+	master, err := output(ctx, "postconf", "-c", dir, "-xM")
+	if err != nil {
+		return nil, err
+	}
+	second := dir != "/etc/postfix" && settings["multi_instance_name"] != ""
+	if second {
+		d.Config.Name = settings["multi_instance_name"]
+	}
+	if dir != "/etc/postfix" && d.Config.GetSystemd() == nil {
+		d.Config.Process = &filev1.ProcessConfig{Env: map[string]string{"MAIL_CONFIG": dir}}
+	}
+	transports := settings["mailbox_transport"] + settings["virtual_transport"] + settings["mailbox_command"]
+	if settings["smtpd_sasl_type"] == "dovecot" || strings.Contains(master, "smtpd_sasl_type=dovecot") || strings.Contains(transports, "dovecot") {
+		d.Config.Needs = append(d.Config.Needs, "dovecot")
+	}
+	if strings.Contains(transports, "cyrus") {
+		d.Config.Needs = append(d.Config.Needs, "cyrus")
+	}
+	d.service("smtp-outbound")
+	return byPort(postfixPorts(master, settings, second)), nil
+}
+
+// postfixPorts reads the output of postconf -M. A second instance takes mail to send at
+// every port except those of inbound mail and submission.
+func postfixPorts(master string, settings map[string]string, second bool) map[int]offer {
+	ports := map[int]offer{}
+	for line := range strings.Lines(master) {
+		f := strings.Fields(line)
+		if len(f) < 8 || f[1] != "inet" || f[7] != "smtpd" && f[7] != "postscreen" {
+			continue
+		}
+		get := func(key string) string {
+			for _, word := range f[8:] {
+				if value, ok := strings.CutPrefix(word, key+"="); ok {
+					return value
+				}
+			}
+			return settings[key]
+		}
+		port, err := net.LookupPort("tcp", f[0][strings.LastIndex(f[0], ":")+1:])
+		if err != nil {
+			continue
+		}
+		o := offer{service: "smtp-inbound"}
+		switch {
+		case port == 465, port == 587, port != 25 && strings.Contains(get("syslog_name"), "submission"):
+			o.service = "submission"
+		case second && port != 25:
+			o.service = "smtp-outbound"
+		}
+		switch level := get("smtpd_tls_security_level"); {
+		case get("smtpd_tls_wrappermode") == "yes":
+			o.tls = v1.Tls_TLS_IMPLICIT
+		case level == "may", level == "encrypt", level == "" && get("smtpd_use_tls") == "yes":
+			o.tls = v1.Tls_TLS_STARTTLS
+		}
+		if get(f[7]+"_upstream_proxy_protocol") == "haproxy" {
+			o.proxy = v1.ProxyProtocol_PROXY_PROTOCOL_V1
+		}
+		ports[port] = o
+	}
+	return ports
+}
+
+func readCyrus(context.Context, process, *Daemon) (offers, error) {
+	return func(address netip.AddrPort) []offer { return ask(address, "/dav/calendars") }, nil
+}
+
+func readRadicale(context.Context, process, *Daemon) (offers, error) {
+	return func(address netip.AddrPort) []offer { return ask(address, "/") }, nil
+}
+
+var apachePath = regexp.MustCompile(`(?im)^\s*(?:Alias|<Location)\s+"?(/[^\s">]*)`)
+
+// readApache asks for WebDAV at the paths that files with `Dav On` name.
+func readApache(context.Context, process, *Daemon) (offers, error) {
+	var paths []string
+	davOn := regexp.MustCompile(`(?im)^\s*Dav\s+(On|filesystem)\b`)
+	for _, pattern := range []string{"/etc/apache2/*.conf", "/etc/apache2/*-enabled/*", "/etc/httpd/conf*/*.conf"} {
+		files, _ := filepath.Glob(pattern) // the patterns are valid
+		for _, file := range files {
+			if text, _ := os.ReadFile(file); davOn.Match(text) { //nolint:gosec // Apache's own files
+				for _, m := range apachePath.FindAllSubmatch(text, -1) {
+					paths = append(paths, string(m[1]))
+				}
+				paths = append(paths, "/")
+			}
+		}
+	}
+	return func(address netip.AddrPort) []offer {
+		if len(paths) == 0 {
+			return nil
+		}
+		return slices.DeleteFunc(ask(address, paths...), func(o offer) bool { return o.service != "webdav" })
+	}, nil
+}
+
+func readStalwart(_ context.Context, p process, d *Daemon) (offers, error) {
+	config := cmp.Or(p.flag("--config", "-c"), p.Environment("CONFIG_PATH"))
+	if config == "" {
+		return nil, fmt.Errorf("it was started without --config\n  fix: write the agent's config yourself")
+	}
+	if !filepath.IsAbs(config) {
+		cwd, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", p.PID))
+		config = filepath.Join(cwd, config)
+	}
+	s := &filev1.StalwartConfig{Program: p.Program(), Config: config, Hostname: p.Environment("STALWART_HOSTNAME")}
+	if uid, gid := p.owner(); uid != 0 {
+		s.User, s.Group = fmt.Sprint(uid), fmt.Sprint(gid)
+		if u, err := user.LookupId(s.User); err == nil {
+			s.User = u.Username
+		}
+		if g, err := user.LookupGroupId(s.Group); err == nil {
+			s.Group = g.Name
+		}
+	}
+	d.Config = &filev1.DaemonConfig{Driver: "stalwart", Stalwart: s}
+	d.service("smtp-outbound")
+	return func(address netip.AddrPort) []offer { return ask(address, "/dav/cal") }, nil
+}

@@ -1,0 +1,183 @@
+// Package discover finds the mail daemons that run on this host, and describes them as
+// parts of an agent's config. It owns the knowledge of where each daemon keeps its
+// settings. It changes nothing, and must not know members or drivers' state. Begin reading
+// at Find. Linux only.
+package discover
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"roster/agent/daemon/sockets"
+	"roster/internal/samehost"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// Daemon is a daemon that runs on this host.
+type Daemon struct {
+	// Config lacks what only the operator knows, such as the store.
+	Config *filev1.DaemonConfig
+	// Notes say what was found, and what was left out.
+	Notes []string
+}
+
+// Name returns the daemon's name in the agent.
+func (d *Daemon) Name() string {
+	return cmp.Or(d.Config.GetName(), d.Config.GetPreset(), d.Config.GetDriver())
+}
+
+func (d *Daemon) note(format string, args ...any) {
+	d.Notes = append(d.Notes, fmt.Sprintf(format, args...))
+}
+
+// offer is a service at a port.
+type offer struct {
+	service string
+	tls     v1.Tls
+	proxy   v1.ProxyProtocol
+	path    string
+}
+
+// offers returns the services at an address where a daemon listens.
+type offers func(netip.AddrPort) []offer
+
+// reader fills in what is special about one kind of daemon.
+type reader func(context.Context, process, *Daemon) (offers, error)
+
+var readers = map[string]reader{
+	"stalwart": readStalwart, "dovecot": readDovecot, "postfix": readPostfix,
+	"cyrus": readCyrus, "apache": readApache, "radicale": readRadicale,
+}
+
+// Find returns the daemons that have a service, and notes about the others. hosts are the
+// addresses for a daemon that listens on all. If it is empty, they are those of this host.
+func Find(ctx context.Context, hosts []string) (found []*Daemon, notes []string, err error) {
+	listening, err := sockets.All(sockets.Listening)
+	if err != nil {
+		return nil, nil, fmt.Errorf("list the ports of this host: %w", err)
+	}
+	all, err := processes()
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, p := range all {
+		d := &Daemon{Config: &filev1.DaemonConfig{Preset: p.kind}}
+		d.note("process %d, %s", p.PID, cmp.Or(p.unit(), "without a unit"))
+		if p.kind != "stalwart" {
+			d.runBy(p)
+		}
+		at, err := readers[p.kind](ctx, p, d)
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s, process %d: %w", p.kind, p.PID, err)
+		}
+		d.addEndpoints(p.listens(listening), at, hosts)
+		found = append(found, d)
+	}
+	shareServices(found)
+	found = slices.DeleteFunc(found, func(d *Daemon) bool {
+		if len(d.Config.GetServices()) > 0 {
+			return false
+		}
+		notes = append(notes, fmt.Sprintf("%s runs, but has no service for Roster, which leaves it alone", d.Name()))
+		notes = append(notes, d.Notes...)
+		return true
+	})
+	for _, d := range found {
+		d.Config.Needs = slices.DeleteFunc(d.Config.Needs, func(name string) bool {
+			return !slices.ContainsFunc(found, func(o *Daemon) bool { return o.Name() == name })
+		})
+	}
+	return found, notes, ctx.Err()
+}
+
+// runBy names the unit of a daemon with a preset. Without a unit, the agent starts the process.
+func (d *Daemon) runBy(p process) {
+	if unit := p.unit(); unit != "" {
+		d.Config.Systemd = &filev1.SystemdConfig{Unit: unit}
+	} else {
+		d.Config.Driver = "process"
+	}
+}
+
+func (d *Daemon) addEndpoints(addresses []netip.AddrPort, at offers, hosts []string) {
+	for _, address := range addresses {
+		// A port for this host alone, such as that of a content filter, must stay open.
+		if address.Addr().IsLoopback() {
+			d.note("%s is left out: only this host reaches it", address)
+			continue
+		}
+		found := at(address)
+		if len(found) == 0 {
+			d.note("%s is left out, and stays open: no service of Roster was found there", address)
+		}
+		for _, o := range found {
+			s := d.service(o.service)
+			for _, host := range hostsAt(address, addresses, hosts) {
+				if !slices.ContainsFunc(s.Endpoints, func(e *filev1.EndpointConfig) bool { return e.Host == host && e.Port == uint32(address.Port()) }) {
+					s.Endpoints = append(s.Endpoints, &filev1.EndpointConfig{Host: host, Port: uint32(address.Port()), Tls: o.tls, Path: o.path, ProxyProtocol: o.proxy})
+				}
+			}
+		}
+	}
+}
+
+// hostsAt returns the hosts that clients dial for a listener: one of each address family.
+func hostsAt(address netip.AddrPort, all []netip.AddrPort, given []string) (hosts []string) {
+	if !address.Addr().IsUnspecified() {
+		return []string{address.Addr().String()}
+	}
+	if len(given) > 0 {
+		return given
+	}
+	own := samehost.Own()
+	four, six := slices.IndexFunc(own, netip.Addr.Is4), slices.IndexFunc(own, netip.Addr.Is6)
+	both := address.Addr().Is6() && !slices.Contains(all, netip.AddrPortFrom(netip.IPv4Unspecified(), address.Port())) && takesIPv4(address.Port())
+	if four >= 0 && (address.Addr().Is4() || both) {
+		hosts = append(hosts, own[four].String())
+	}
+	if six >= 0 && address.Addr().Is6() {
+		hosts = append(hosts, own[six].String())
+	}
+	if len(own) == 0 {
+		return []string{"127.0.0.1"}
+	}
+	return hosts
+}
+
+func (d *Daemon) service(name string) *filev1.ServiceConfig {
+	i := slices.IndexFunc(d.Config.Services, func(s *filev1.ServiceConfig) bool { return s.GetName() == name })
+	if i < 0 {
+		i, d.Config.Services = len(d.Config.Services), append(d.Config.Services, &filev1.ServiceConfig{Name: name})
+	}
+	return d.Config.Services[i]
+}
+
+// shareServices gives each service and each name to one daemon, as a config must. A daemon
+// with endpoints for a service comes before one without.
+func shareServices(all []*Daemon) {
+	owners, names := map[string]*Daemon{}, map[string]int{}
+	for _, withEndpoints := range []bool{true, false} {
+		for _, d := range all {
+			for _, s := range d.Config.GetServices() {
+				if owners[s.GetName()] == nil && len(s.GetEndpoints()) > 0 == withEndpoints {
+					owners[s.GetName()] = d
+				}
+			}
+		}
+	}
+	for _, d := range all {
+		if names[d.Name()]++; names[d.Name()] > 1 {
+			d.Config.Name = fmt.Sprintf("%s-%d", d.Name(), names[d.Name()])
+		}
+		d.Config.Services = slices.DeleteFunc(d.Config.Services, func(s *filev1.ServiceConfig) bool {
+			if owners[s.GetName()] != d && len(s.GetEndpoints()) > 0 {
+				d.note("%s is left out: %s serves it too", s.GetName(), owners[s.GetName()].Name())
+			}
+			return owners[s.GetName()] != d
+		})
+	}
+}

@@ -1,0 +1,164 @@
+package discover
+
+import (
+	"bufio"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"strings"
+	"time"
+
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	greetingWithin = 2 * time.Second
+	answerWithin   = 5 * time.Second
+)
+
+// local returns the address to dial for a listener. Stalwart never bans loopback.
+func local(address netip.AddrPort) string {
+	switch address.Addr() {
+	case netip.IPv4Unspecified():
+		return fmt.Sprintf("127.0.0.1:%d", address.Port())
+	case netip.IPv6Unspecified():
+		return fmt.Sprintf("[::1]:%d", address.Port())
+	}
+	return address.String()
+}
+
+// takesIPv4 reports whether the IPv6 listener at a port accepts IPv4 too.
+func takesIPv4(port uint16) bool {
+	conn, err := net.DialTimeout("tcp", local(netip.AddrPortFrom(netip.IPv4Unspecified(), port)), answerWithin)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// ask finds the services at an address by what it answers. davPaths are the paths at which
+// WebDAV may be.
+//
+// Stalwart bans an address for TLS handshakes at plain ports, but not for plain text at TLS
+// ports. So ask tries TLS only after the port has ended a plain connection without an answer.
+func ask(address netip.AddrPort, davPaths ...string) []offer {
+	found, refused := askWith(address, false, davPaths)
+	if refused {
+		found, _ = askWith(address, true, davPaths)
+		for i := range found {
+			found[i].tls = v1.Tls_TLS_IMPLICIT
+		}
+	}
+	return found
+}
+
+func dial(address netip.AddrPort, secure bool) (net.Conn, error) {
+	dialer := &net.Dialer{Timeout: answerWithin}
+	if secure {
+		return tls.DialWithDialer(dialer, "tcp", local(address), &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // nothing secret is sent
+	}
+	return dialer.Dial("tcp", local(address))
+}
+
+func askWith(address netip.AddrPort, secure bool, davPaths []string) (found []offer, refused bool) {
+	conn, err := dial(address, secure)
+	if err != nil {
+		return nil, false
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(greetingWithin))
+	lines := bufio.NewReader(conn)
+	if greeting, err := lines.ReadString('\n'); err == nil {
+		_ = conn.SetDeadline(time.Now().Add(answerWithin))
+		return mailOffer(conn, lines, greeting, address.Port()), false
+	} else if !errors.Is(err, os.ErrDeadlineExceeded) {
+		return nil, false
+	}
+	conn.Close()
+	head, err := request(address, secure, "GET /.well-known/jmap")
+	// Apache answers plain text at a TLS port with 400.
+	if !strings.HasPrefix(head, "http/") || !secure && strings.Contains(head[:min(13, len(head))], " 400") {
+		return nil, !errors.Is(err, os.ErrDeadlineExceeded)
+	}
+	if strings.Contains(head, "location: ") && strings.Contains(head, "/jmap") && !strings.Contains(head, "/.well-known/jmap") {
+		if session, _ := request(address, secure, "GET /jmap/session"); !strings.Contains(session[:min(13, len(session))], " 404") {
+			found = append(found, offer{service: "jmap"})
+		}
+	}
+	for _, path := range davPaths {
+		head, _ := request(address, secure, "OPTIONS "+path)
+		if strings.Contains(head, "\nlocation: ") { // Apache redirects to the folder
+			head, _ = request(address, secure, "OPTIONS "+path+"/")
+		}
+		if strings.Contains(head, "\ndav:") || strings.Contains(head[:min(13, len(head))], " 401") {
+			return append(found, offer{service: "webdav", path: path}), false
+		}
+	}
+	return found, false
+}
+
+// request sends one HTTP request, and returns the head of the answer in lower case.
+func request(address netip.AddrPort, secure bool, line string) (head string, err error) {
+	conn, err := dial(address, secure)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(answerWithin))
+	fmt.Fprintf(conn, "%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n", line)
+	lines := bufio.NewScanner(conn)
+	for len(head) < 16<<10 && lines.Scan() && lines.Text() != "" {
+		head += strings.ToLower(lines.Text()) + "\n"
+	}
+	return head, lines.Err()
+}
+
+// mailOffer reads the capabilities of a server that has greeted, and ends the session.
+func mailOffer(conn net.Conn, lines *bufio.Reader, greeting string, port uint16) []offer {
+	said := greeting
+	until := func(command string, last func(string) bool) {
+		fmt.Fprint(conn, command)
+		for len(said) < 16<<10 {
+			line, err := lines.ReadString('\n')
+			if said += line; err != nil || last(line) {
+				return
+			}
+		}
+	}
+	begins := func(word string) func(string) bool {
+		return func(line string) bool { return strings.HasPrefix(line, word) }
+	}
+	var o offer
+	switch {
+	case strings.HasPrefix(greeting, "* OK"):
+		o.service = "imap"
+		until("a CAPABILITY\r\n", begins("a "))
+		until("b LOGOUT\r\n", begins("b "))
+	case strings.HasPrefix(greeting, "+OK"):
+		o.service = "pop3"
+		until("CAPA\r\n", func(line string) bool { return line[0] == '.' || line[0] == '-' })
+		until("QUIT\r\n", begins(""))
+	case strings.HasPrefix(greeting, `"`):
+		o.service = "managesieve"
+		until("", begins("OK"))
+		until("LOGOUT\r\n", begins(""))
+	case strings.HasPrefix(greeting, "220") && (strings.Contains(greeting, "LMTP") || port == 24):
+		o.service = "lmtp"
+		until("QUIT\r\n", begins("221"))
+	case strings.HasPrefix(greeting, "220"):
+		if o.service = "smtp-inbound"; port == 465 || port == 587 {
+			o.service = "submission"
+		}
+		until("EHLO roster.invalid\r\n", func(line string) bool { return len(line) < 4 || line[3] != '-' })
+		until("QUIT\r\n", begins("221"))
+	default:
+		return nil
+	}
+	if strings.Contains(said, "STARTTLS") || strings.Contains(said, "\nSTLS") {
+		o.tls = v1.Tls_TLS_STARTTLS
+	}
+	return []offer{o}
+}

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"roster/agent"
+	"roster/cmd/internal/ask"
+	"roster/cmd/internal/view"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// discoverFlags has the answers that a script gives to the questions of a discovery.
+type discoverFlags struct {
+	agent.Discovery
+	answers map[string]*string
+}
+
+func (f *discoverFlags) addTo(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.Node, "node", "", "`id` of the node (default: the host's name)")
+	cmd.Flags().StringSliceVar(&f.Hosts, "host", nil, "`address` that clients dial, for daemons that listen on all (default: the host's first address of each family)")
+	f.answers = map[string]*string{
+		"storage":       cmd.Flags().String("storage", "", "where the mailboxes are: local, or the `name` of a store that other nodes use too"),
+		"admin":         cmd.Flags().String("admin", "", "`login` of Stalwart's administrator"),
+		"password-file": cmd.Flags().String("password-file", "", "`file` with that administrator's password"),
+	}
+}
+
+// given reports whether any flag describes the host.
+func (f *discoverFlags) given() bool {
+	return len(f.Hosts) > 0 || f.Node+*f.answers["storage"]+*f.answers["admin"]+*f.answers["password-file"] != ""
+}
+
+func (f *discoverFlags) discover(ctx context.Context, sh *shell) (*filev1.AgentConfig, []byte, error) {
+	f.Answer = func(key, question string) (answer string, err error) {
+		for answer = *f.answers[key]; answer == "" && err == nil; {
+			answer, err = ask.Line(ctx, sh.in, sh.err, question)
+		}
+		if err != nil {
+			return "", fmt.Errorf("%w: %s\n  fix: answer with --%s", err, question, key)
+		}
+		if key == "password-file" {
+			return filepath.Abs(answer)
+		}
+		return answer, nil
+	}
+	return f.Discover(ctx)
+}
+
+func newAgentDiscover(sh *shell) *cobra.Command {
+	var path string
+	var write bool
+	var flags discoverFlags
+	cmd := &cobra.Command{
+		Use:   "discover",
+		Short: "Describe the mail daemons of this host as an agent's config",
+		Long: `Describe the mail daemons of this host as an agent's config, in observe mode. The command
+finds a running Stalwart, Dovecot, Postfix, Cyrus, Apache or Radicale. It asks for what they
+do not know, such as the store. It changes nothing, unless you add --write. Run it as root.`,
+		Example: "  roster agent discover --storage local --write",
+	}
+	addAgentConfigFlag(cmd, &path)
+	flags.addTo(cmd)
+	cmd.Flags().BoolVar(&write, "write", false, "write the config file, which must not exist")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if _, err := os.Lstat(path); write && err == nil {
+			return fmt.Errorf("%s exists already\n  fix: move it away, or leave out --write and compare", path)
+		}
+		config, text, err := flags.discover(cmd.Context(), sh)
+		if err != nil {
+			return err
+		}
+		if !write {
+			return sh.printPlain(config, func(view.Look) string { return string(text) })
+		}
+		if err := agent.WriteNewConfig(path, text); err != nil {
+			return err
+		}
+		sh.printLine("%s was written.", path)
+		return sh.printData(config)
+	}
+	return cmd
+}
