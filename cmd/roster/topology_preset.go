@@ -13,6 +13,7 @@ import (
 
 func newTopologyPreset(sh *shell) *cobra.Command {
 	var nodes string
+	var with topology.PresetOptions
 	cmd := &cobra.Command{
 		Use:   "preset MODEL --nodes FILE|NUMBER",
 		Short: "Print a first topology for your nodes",
@@ -32,6 +33,7 @@ can run all services. With a file, it uses the regions and services in the file.
 		ValidArgs: topology.Models(),
 	}
 	cmd.Flags().StringVar(&nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes")
+	cmd.Flags().BoolVar(&with.Submission, "submission", false, "add submission to the pools that have smtp-outbound")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o := offlineFlags{nodes: nodes}
@@ -49,12 +51,12 @@ can run all services. With a file, it uses the regions and services in the file.
 		if err != nil {
 			return err
 		}
-		source, err := topology.PresetSource(args[0], on, generated)
+		source, err := with.Source(args[0], on, generated)
 		if err != nil {
 			return err
 		}
 		if sh.format == output.JSON {
-			top, err := topology.Preset(args[0], on)
+			top, err := with.Preset(args[0], on)
 			if err != nil {
 				return err
 			}

@@ -106,13 +106,36 @@ func templateOf(model string) (modelTemplate, error) {
 // every service. The order of the nodes does not matter. The caller may change the result.
 // The error may wrap ErrUnknownModel or ErrTooFewNodes.
 func Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
+	return PresetOptions{}.Preset(model, nodes)
+}
+
+// PresetOptions adds services to a model.
+type PresetOptions struct {
+	// Submission adds submission to each pool that has smtp-outbound.
+	Submission bool
+}
+
+// extend returns the pools with the added services.
+func (o PresetOptions) extend(pools []poolTemplate) []poolTemplate {
+	pools = slices.Clone(pools)
+	for i, p := range pools {
+		if o.Submission && slices.Contains(p.services, "smtp-outbound") {
+			pools[i].services = append(slices.Clone(p.services), "submission")
+		}
+	}
+	return pools
+}
+
+// Preset is like the function Preset, with the added services.
+func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
 	b, err := templateOf(model)
 	if err != nil {
 		return nil, err
 	}
+	b.pools = o.extend(b.pools)
 	t := &v1.Topology{Name: model}
 	if model == geographic {
-		t.Pools, err = geographicPools(nodes)
+		t.Pools, err = o.geographicPools(nodes)
 	} else {
 		t.Pools, err = b.fill(nodes)
 	}

@@ -26,7 +26,7 @@ const maxRegions = 85
 // geographicPools returns the pools of a geographic topology. It assigns the sets of
 // pools to the regions in the order of the regions' names. If a set does not
 // fit its region, it tries the other orders and uses the first that fits.
-func geographicPools(nodes []*v1.Node) ([]*v1.Pool, error) {
+func (o PresetOptions) geographicPools(nodes []*v1.Node) ([]*v1.Pool, error) {
 	regions := regionsOf(nodes)
 	switch {
 	case len(regions) < 2:
@@ -39,6 +39,9 @@ func geographicPools(nodes []*v1.Node) ([]*v1.Pool, error) {
 	var first error
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		for _, mixes := range mixesOf(order, len(regions)) {
+			for i := range mixes {
+				mixes[i] = o.extend(mixes[i])
+			}
 			pools, err := poolsOfRegions(mixes, regions)
 			if err == nil {
 				return pools, nil

@@ -13,7 +13,12 @@ import (
 // model and the size of each pool. Set assumed if the nodes' regions were invented; a
 // geographic file then says so. Parsing the file gives the same topology as Preset.
 func PresetSource(model string, nodes []*v1.Node, assumed bool) ([]byte, error) {
-	t, err := Preset(model, nodes)
+	return PresetOptions{}.Source(model, nodes, assumed)
+}
+
+// Source is like PresetSource, with the added services.
+func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]byte, error) {
+	t, err := o.Preset(model, nodes)
 	if err != nil {
 		return nil, err
 	}
@@ -21,6 +26,7 @@ func PresetSource(model string, nodes []*v1.Node, assumed bool) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
+	b.pools = o.extend(b.pools)
 	var out strings.Builder
 	comment := func(format string, a ...any) {
 		for line := range strings.SplitSeq(fmt.Sprintf(format, a...), "\n") {
