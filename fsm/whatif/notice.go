@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"roster/fsm/eligible"
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/fsm/topology"
@@ -52,7 +51,7 @@ func regionsWith(zone string, nodes []*v1.Node) (regions []string) {
 }
 
 // alwaysOn returns notices about services that always run with their daemon. There are
-// three cases: the service runs on a node that all pools of the service exclude, it has no
+// three cases: the service runs on a node where it is not assigned, it has no
 // pool, or it has a floor of 0.
 func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*v1.Reason {
 	slots, standIns := target.Wanted(effective), target.StandInServices()
@@ -63,10 +62,6 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 	if len(runs) == 0 {
 		return nil
 	}
-	rules, err := eligible.New(effective, effective.GetPools(), c.Nodes, c.Now, nil)
-	if err != nil {
-		return nil // cannot happen: placement has already built these rules
-	}
 	placed := topology.Placed(effective)
 	var notices []*v1.Reason
 	for _, service := range slices.Sorted(maps.Keys(runs)) {
@@ -74,7 +69,7 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 		for _, n := range runs[service] {
 			id := n.GetId()
 			all = append(all, id)
-			if !wants(n, service) && unwanted(rules, n, service) {
+			if !wants(n, service) && slices.Contains(placed, service) {
 				also = append(also, id)
 			}
 		}
@@ -109,22 +104,4 @@ func (c *Cluster) runsAlways(wants func(n *v1.Node, service string) bool) map[st
 		}
 	}
 	return runs
-}
-
-// unwanted reports whether the service has pools, and all of them exclude the
-// node.
-func unwanted(rules *eligible.Rules, n *v1.Node, service string) bool {
-	wanted := 0
-	for _, p := range rules.Pools {
-		if !slices.Contains(p.GetServices(), service) {
-			continue
-		}
-		wanted++
-		switch rules.Fits(eligible.Ask{Node: &rules.Nodes([]*v1.Node{n})[0], Pool: p}) {
-		case eligible.NotListed, eligible.Excluded, eligible.OutsideWhere:
-		default:
-			return false
-		}
-	}
-	return wanted > 0
 }

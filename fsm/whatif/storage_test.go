@@ -180,7 +180,7 @@ pools:
 	sends := "ALSO_SENDS nodes=node-1,node-2 service=smtp-outbound"
 	for next, want := range map[string]string{
 		src: sends,
-		strings.ReplaceAll(src, "region: b", "region: [a, b]"): "",
+		strings.ReplaceAll(src, "region: b", "region: [a, b]"): sends,
 		src + floorless: sends + "; ALWAYS_ON_NEEDS_FLOOR nodes=node-1,node-2,node-4 service=smtp-outbound",
 		src[:strings.Index(src, "  - {name: relay")]: "ALWAYS_ON_NEEDS_POOL nodes=node-1,node-2 service=smtp-outbound",
 	} {
