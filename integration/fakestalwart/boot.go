@@ -43,8 +43,11 @@ func (p *Process) readFile() error {
 // start in recovery mode does not write it.
 func (p *Process) addDefaults() error {
 	if p.v16 {
-		if p.Env("STALWART_RECOVERY_MODE") == "1" {
-			return nil
+		if err := p.takeLease(); err != nil || p.Env("STALWART_RECOVERY_MODE") == "1" {
+			return err
+		}
+		if err := p.addRoles(); err != nil {
+			return err
 		}
 		return edit(p.Store, "objects", (*objects).addDefaults)
 	}

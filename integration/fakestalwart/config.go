@@ -10,6 +10,11 @@ import (
 // config has the settings that a process uses until the next reload. Versions 0.15 and
 // 0.16 store them in different forms (settings.go, objects.go).
 type config struct {
+	// noRoles is true if the process has read no default roles. It then refuses all accounts.
+	noRoles bool
+	// metricsLogin is user:password for the metrics, or empty.
+	metricsLogin string
+
 	hostname  string
 	listeners []listener // read once, at start
 	reusePort bool
@@ -36,6 +41,7 @@ type config struct {
 }
 
 type listener struct {
+	trusted        []netip.Prefix // proxies; nil means those of the config
 	name, protocol string
 	bind           []string
 	implicitTLS    bool

@@ -19,6 +19,8 @@ type account struct {
 	Secret string
 	Emails []string
 	Admin  bool
+	// From has the networks from which the account may log in. Empty means all.
+	From []string
 }
 
 // directory has the accounts and domains of the cluster. It is the same for both
@@ -26,18 +28,33 @@ type account struct {
 type directory struct {
 	Accounts []account
 	Domains  []string
+	Default  string // the domain of names without one
 }
 
 var (
-	errAway   = errors.New("PostgreSQL error")
-	errLogin  = errors.New("Authentication failed") //nolint:staticcheck // as Stalwart writes it
-	errBanned = errors.New("banned")
+	errAway     = errors.New("PostgreSQL error")
+	errLogin    = errors.New("Authentication failed") //nolint:staticcheck // as Stalwart writes it
+	errNoRights = errors.New("unauthorized")
+	errBanned   = errors.New("banned")
 )
 
 // login finds an account. Refused logins count for bans, by address and by name.
 func (p *Process) login(s *session, name, secret string) (account, error) {
-	if admin := p.config().admin; admin.Name != "" && admin.Name == name && admin.Secret == secret {
+	admin := p.config().admin
+	user, master, impersonates := strings.Cut(name, "%")
+	if admin.Name != "" && admin.Name == name && matches(admin.Secret, secret) {
 		return admin, nil
+	}
+	impersonates = impersonates && p.v16 && admin.Name == master && matches(admin.Secret, secret)
+	permitted := func(a account) (account, error) {
+		if p.config().noRoles || !impersonates && len(a.From) > 0 && !contains(problems{}.networks("", a.From), s.remote) {
+			return account{}, errNoRights
+		}
+		return a, nil
+	}
+	remembers := p.v16 && s.listener.protocol == "http"
+	if a, known := p.logins.Load([2]string{name, secret}); known && remembers {
+		return permitted(a.(account)) //nolint:forcetypeassert // nothing else is stored
 	}
 	if p.away() {
 		return account{}, errAway
@@ -47,8 +64,10 @@ func (p *Process) login(s *session, name, secret string) (account, error) {
 		return account{}, err
 	}
 	for _, a := range directory.Accounts {
-		if a.Secret == secret && (a.Name == name || slices.Contains(a.Emails, name)) {
-			return a, nil
+		named := a.Name == user || slices.Contains(a.Emails, user) || a.Name == user+"@"+directory.Default
+		if named && (impersonates || user == name && (a.Secret == secret || matches(a.Secret, secret))) {
+			p.logins.Store([2]string{name, secret}, a)
+			return permitted(a)
 		}
 	}
 	if p.offence(s.remote, authOffence, name) {

@@ -12,7 +12,8 @@
 //
 // It differs from Stalwart in three intended ways. It refuses two live processes with
 // one node-id. It sends mail for other servers only to a relay host. It understands
-// expressions in the config only in the forms that Roster writes.
+// expressions in the config only in the forms that Roster writes. It has no background
+// tasks, and of the metrics only the gauges for connections.
 package fakestalwart
 
 import (
@@ -59,19 +60,22 @@ type Process struct {
 	Options
 	v16      bool
 	node     string // the node-id of 0.15, the hostname of 0.16
+	id       int    // the node id of 0.16
 	outbound bool   // it has a queue runner
 	identity io.Closer
 	tls      *tls.Config
 	current  atomic.Pointer[config]
 	reloads  sync.Mutex // one at a time
 
-	alive  context.Context // ends with the process
-	kill   context.CancelFunc
-	work   sync.WaitGroup
-	queue  queue
-	known  sync.Map  // recipients that were found in the store; they are not looked up again
-	mail   broadcast // a mailbox may have new messages
-	listen []net.Listener
+	alive   context.Context // ends with the process
+	kill    context.CancelFunc
+	work    sync.WaitGroup
+	queue   queue
+	known   sync.Map     // recipients that were found in the store; they are not looked up again
+	logins  sync.Map     // accounts by name and password; they are not looked up again
+	sending atomic.Int32 // deliveries to other servers
+	mail    broadcast    // a mailbox may have new messages
+	listen  []net.Listener
 
 	mu       sync.Mutex
 	file     settings // of 0.15
@@ -122,7 +126,13 @@ func (p *Process) start() error {
 		p.work.Go(p.deliverQueue)
 	}
 	p.work.Go(func() { p.Store.subscribe(p.alive, heard, p.handleNotice) })
+	if p.v16 {
+		p.work.Go(p.renewLease)
+	}
 	for _, l := range c.listeners {
+		if l.trusted == nil {
+			l.trusted = c.trusted // a reload does not change it
+		}
 		for _, address := range l.bind {
 			p.open(l, address)
 		}
@@ -195,6 +205,8 @@ func (p *Process) handleNotice(notice string) {
 			p.reload()
 			p.queue.notify(p.alive, queueEvent{})
 		}
+	case "invalidate":
+		p.logins.Clear()
 	case "blocked":
 		p.reloadBlocked()
 	case "pause", "resume":
@@ -208,8 +220,6 @@ func (p *Process) handleNotice(notice string) {
 }
 
 func (p *Process) config() *config { return p.current.Load() }
-
-func (p *Process) away() bool { return p.Store.away(p.node) }
 
 func (p *Process) version() string {
 	if p.v16 {

@@ -81,7 +81,21 @@ func (s *session) route(w http.ResponseWriter, r *http.Request) {
 		}
 		problem(w, http.StatusOK)
 	case r.URL.Path == "/metrics/prometheus" && s.p.config().metrics:
+		if user, secret, _ := r.BasicAuth(); s.p.config().metricsLogin != "" && s.p.config().metricsLogin != user+":"+secret {
+			problem(w, http.StatusUnauthorized)
+			return
+		}
 		s.p.writeMetrics(w)
+	case r.URL.Path == "/auth/token": // looks for an OAuth code in the in-memory store
+		if s.p.has(RedisLost) {
+			problem(w, http.StatusInternalServerError)
+			return
+		}
+		problem(w, http.StatusBadRequest)
+	case r.URL.Path == "/api/account" && s.p.v16:
+		if _, ok := s.httpLogin(w, r); ok {
+			writeJSON(w, object{"edition": "oss"})
+		}
 	case top == "api" && !s.p.v16:
 		s.manage(w, r)
 	case r.URL.Path == "/" && s.p.v16:
@@ -113,8 +127,14 @@ func (s *session) httpLogin(w http.ResponseWriter, r *http.Request) (user accoun
 	name, secret, given := r.BasicAuth()
 	if given {
 		found, err := s.p.login(s, name, secret)
-		if err == nil {
+		// Rate limits need Redis. In 0.16 they do not apply to this host and to allowed addresses.
+		exempt := s.p.v16 && (s.remote.IsLoopback() || contains(s.p.config().allowed, s.remote))
+		if err == nil && (exempt || !s.p.has(RedisLost)) {
 			return found, true
+		}
+		if errors.Is(err, errNoRights) {
+			problem(w, http.StatusForbidden)
+			return user, false
 		}
 		if !errors.Is(err, errLogin) {
 			problem(w, http.StatusInternalServerError)
@@ -160,17 +180,17 @@ func (s *session) dav(w http.ResponseWriter, r *http.Request) {
 
 // writeMetrics writes the figures that Roster reads.
 func (p *Process) writeMetrics(w http.ResponseWriter) {
-	active := map[string]int{"imap": 0, "smtp": 0, "http": 0}
+	active := map[string]int{"imap": 0, "smtp": 0, "http": 0, "delivery": int(p.sending.Load())}
 	p.mu.Lock()
 	for s := range p.sessions {
 		active[s.listener.protocol]++
 	}
 	p.mu.Unlock()
-	for _, protocol := range []string{"imap", "smtp", "http"} {
+	for _, protocol := range []string{"imap", "smtp", "http", "delivery"} {
 		name := protocol + "_active_connections"
 		fmt.Fprintf(w, "# HELP %s Active connections\n# TYPE %[1]s gauge\n%[1]s %d\n", name, active[protocol])
 	}
-	if queued, err := p.Store.Queued(); err == nil {
+	if queued, err := p.Store.Queued(); err == nil && !p.v16 {
 		fmt.Fprintf(w, "# HELP queue_count Total number of messages in the queue\n# TYPE queue_count gauge\nqueue_count %d\n", len(queued))
 	}
 }

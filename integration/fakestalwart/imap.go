@@ -65,9 +65,10 @@ func (s *session) imap() {
 			if err != nil {
 				return
 			}
+			s.p.waitOut(RedisLost)
 			user, err = s.p.login(s, name, secret)
 			switch {
-			case errors.Is(err, errBanned):
+			case errors.Is(err, errBanned), errors.Is(err, errNoRights):
 				return
 			case errors.Is(err, errLogin):
 				s.say("%s NO [AUTHENTICATIONFAILED] %v", tag, err)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 )
@@ -39,7 +38,7 @@ func (s *session) jmap(w http.ResponseWriter, r *http.Request) {
 		problem(w, http.StatusBadRequest)
 		return
 	}
-	if s.p.away() {
+	if !s.p.v16 && s.p.away() {
 		problem(w, http.StatusInternalServerError)
 		return
 	}
@@ -74,11 +73,16 @@ type jmapArguments struct {
 	Update  map[string]object `json:"update"`
 	Destroy []string          `json:"destroy"`
 
-	CalculateTotal bool `json:"calculateTotal"`
+	CalculateTotal  bool `json:"calculateTotal"`
+	Position, Limit int
 }
 
 func (a jmapArguments) found(user account, ids []string) any {
-	answer := map[string]any{"accountId": user.ID, "ids": append([]string{}, ids...), "position": 0}
+	page := ids[min(max(a.Position, 0), len(ids)):]
+	if a.Limit > 0 {
+		page = page[:min(a.Limit, len(page))]
+	}
+	answer := map[string]any{"accountId": user.ID, "ids": append([]string{}, page...), "position": a.Position}
 	if a.CalculateTotal {
 		answer["total"] = len(ids)
 	}
@@ -88,6 +92,9 @@ func (a jmapArguments) found(user account, ids []string) any {
 // call answers one method call. An error is the type of a JMAP error.
 func (p *Process) call(user account, method string, a jmapArguments) (any, error) {
 	kind, verb, _ := strings.Cut(method, "/")
+	if method != "x:Action/set" && p.away() {
+		return nil, errUnavailable
+	}
 	if method == "Email/query" {
 		uids, err := p.Store.uids(user.ID)
 		return a.found(user, uids), err
@@ -117,7 +124,7 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 				found = append(found, entry)
 			}
 		}
-		return map[string]any{"list": found, "notFound": []string{}}, nil
+		return map[string]any{"list": found[:min(len(found), mostObjects)], "notFound": []string{}}, nil
 	case "query":
 		var ids []string
 		for _, entry := range list {
@@ -128,9 +135,13 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 	return nil, errUnknownMethod
 }
 
+// mostObjects limits the answer to a get.
+const mostObjects = 500
+
 // Types of JMAP errors.
 var (
 	errUnknownMethod = errors.New("unknownMethod")
+	errUnavailable   = errors.New("serverUnavailable")
 	errForbidden     = errors.New("forbidden")
 )
 
@@ -144,16 +155,7 @@ func (p *Process) objects(kind string) (list []object, err error) {
 		}
 		return list, err
 	case "x:ClusterNode":
-		nodes, err := os.ReadDir(p.Store.path("node"))
-		for i, node := range nodes {
-			status := "active"
-			if f, free := p.Store.hold("node/"+node.Name(), 0); free {
-				status = "inactive"
-				f.Close()
-			}
-			list = append(list, object{"id": fmt.Sprint(i + 1), "nodeId": i + 1, "hostname": node.Name(), "status": status})
-		}
-		return list, err
+		return p.Store.leases()
 	}
 	all, err := load[objects](p.Store, "objects")
 	return all.list(kind), err
@@ -168,8 +170,10 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 				notCreated[name] = object{"type": "invalidProperties", "properties": []string{"secret"}, "description": "Password must be at least 8 characters long."}
 				continue
 			}
-			sameName := func(other object) bool { return other.text("name") == value.text("name") }
-			if (kind == "x:NetworkListener" || kind == "x:ClusterRole") && slices.ContainsFunc(o.list(kind), sameName) {
+			sameName := func(other object) bool {
+				return other.text("name") == value.text("name") && other.text("domainId") == value.text("domainId")
+			}
+			if (kind == "x:NetworkListener" || kind == "x:ClusterRole" || kind == "x:Account") && slices.ContainsFunc(o.list(kind), sameName) {
 				notCreated[name] = object{"type": "primaryKeyViolation", "properties": []string{"name"}}
 				continue
 			}
@@ -186,6 +190,10 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 			delete((*o)[kind], id)
 		}
 	})
+	if kind == "x:Account" {
+		p.logins.Clear()
+		p.Store.publish("invalidate")
+	}
 	return map[string]any{"created": created, "notCreated": notCreated, "updated": updated, "notUpdated": notUpdated, "destroyed": a.Destroy}, err
 }
 
@@ -201,6 +209,9 @@ func (p *Process) act(actions map[string]object) (any, error) {
 			}
 			p.queue.notify(p.alive, queueEvent{})
 			p.Store.publish("reload " + p.node)
+		case "InvalidateCaches":
+			p.logins.Clear()
+			p.Store.publish("invalidate")
 		case "PauseMtaQueue":
 			p.Store.publish("pause")
 		case "ResumeMtaQueue":

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // objects are the settings of 0.16, and the accounts of both versions: by type,
@@ -37,6 +39,9 @@ func (o *objects) create(kind string, value object) (id string) {
 		(*o)[kind] = map[string]object{}
 	}
 	next := 1
+	if kind == "x:ClusterRole" { // a deleted role's id is not used again
+		next = int(time.Now().UnixMicro())
+	}
 	for id := range (*o)[kind] {
 		if n, err := strconv.Atoi(id); err == nil {
 			next = max(next, n+1)
@@ -117,8 +122,10 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 		errors["SpamPyzor"] = "Invalid address: failed to lookup address information: Name or service not known"
 	}
 	http, system := o["x:Http"]["singleton"], o["x:SystemSettings"]["singleton"]
+	systemName, _ := os.Hostname()
 	c := &config{
-		hostname:    env("STALWART_HOSTNAME"),
+		hostname:    cmp.Or(env("STALWART_HOSTNAME"), systemName),
+		noRoles:     len(o["x:Authentication"]["singleton"].set("defaultUserRoleIds")) == 0,
 		reusePort:   true,
 		allowed:     errors.networks("x:AllowedIp", addresses("x:AllowedIp")),
 		blocked:     errors.networks("x:BlockedIp", addresses("x:BlockedIp")),
@@ -130,6 +137,9 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 		retry:       errors.durations("x:MtaDeliverySchedule", nil),
 		metrics:     o["x:Metrics"]["singleton"].inner("prometheus").text("@type") == "Enabled",
 		requireAuth: true,
+	}
+	if m := o["x:Metrics"]["singleton"].inner("prometheus"); m.text("authUsername") != "" {
+		c.metricsLogin = m.text("authUsername") + ":" + m.inner("authSecret").text("secret")
 	}
 	c.admin.Name, c.admin.Secret, c.admin.Admin = strings.Cut(env("STALWART_RECOVERY_ADMIN"), ":")
 	for _, limit := range o.list("x:MtaInboundThrottle") {
@@ -151,6 +161,7 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 
 	if env("STALWART_RECOVERY_MODE") == "1" {
 		c.listeners = []listener{{name: "http-recovery", protocol: "http", bind: []string{"[::]:" + env("STALWART_RECOVERY_MODE_PORT")}}}
+		c.trusted, c.endpoints, c.outbound = nil, nil, false
 		return c, errors
 	}
 	opens := func(string) bool { return true } // also if the role does not exist
@@ -163,7 +174,7 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	for _, l := range o.list("x:NetworkListener") {
 		if opens(l.text("id")) {
 			c.listeners = append(c.listeners, listener{name: l.text("name"), protocol: strings.ToLower(l.text("protocol")),
-				bind: l.set("bind"), implicitTLS: l["tlsImplicit"] == true})
+				bind: l.set("bind"), implicitTLS: l["tlsImplicit"] == true, trusted: errors.networks("x:NetworkListener", l.set("overrideProxyTrustedNetworks"))})
 		}
 	}
 	return c, errors
@@ -188,11 +199,12 @@ func (o objects) directory() (d directory) {
 		domains[domain.text("id")] = domain.text("name")
 		d.Domains = append(d.Domains, domain.text("name"))
 	}
+	d.Default = domains[o["x:SystemSettings"]["singleton"].text("defaultDomainId")]
 	for _, a := range o.list("x:Account") {
 		email := a.text("name") + "@" + domains[a.text("domainId")]
 		secret := a.inner("credentials").inner("0").text("secret")
 		d.Accounts = append(d.Accounts, account{ID: a.text("id"), Name: email, Secret: secret, Emails: []string{email},
-			Admin: a.inner("roles").text("@type") == "Admin"})
+			Admin: a.inner("roles").text("@type") == "Admin", From: a.inner("credentials").inner("0").set("allowedIps")})
 	}
 	for _, p := range o.list("principal") {
 		texts := func(key string) (all []string) {

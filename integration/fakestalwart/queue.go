@@ -204,6 +204,8 @@ func (p *Process) relay(m message, to string) error {
 	if address == "" {
 		return &textproto.Error{Code: 550, Msg: "DNS lookup failed: no MX record found."} // the fake does not use DNS
 	}
+	p.sending.Add(1)
+	defer p.sending.Add(-1)
 	conn, err := p.Dial(p.alive, address)
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ func (p *Process) serve(conn net.Conn, l listener) {
 	}
 	s.remote = addressOf(conn.RemoteAddr())
 	c := p.config()
-	if contains(c.trusted, s.remote) {
+	if contains(l.trusted, s.remote) {
 		// If the client sends no header, this waits until it sends something else or
 		// closes the connection.
 		header, err := proxyproto.Read(s.in)

@@ -27,7 +27,8 @@ import (
 //	queue/              accepted messages that are not delivered yet
 //	node/               one locked file for each live process
 //	bus                 notices to all processes, one on each line
-//	away, away-NODE     exist while the store is unreachable, for all or for one node
+//	leases              the node ids of 0.16
+//	away, away-NODE     exist while the store is unreachable, for all or for one node; see Fault
 type Store struct {
 	dir string
 
@@ -48,17 +49,8 @@ func OpenStore(dir string) (*Store, error) {
 // SetAway makes the store unreachable, or reachable again, for the process with this
 // node-id (0.15) or hostname (0.16). An empty node means all processes.
 func (s *Store) SetAway(node string, away bool) error {
-	name := s.path(strings.TrimSuffix("away-"+node, "-"))
-	if away {
-		return os.WriteFile(name, nil, 0o644)
-	}
-	if err := os.Remove(name); !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return nil
+	return s.SetFault(DatabaseRefuses, node, away)
 }
-
-func (s *Store) away(node string) bool { return s.exists("away") || s.exists("away-"+node) }
 
 func (s *Store) path(name ...string) string {
 	return filepath.Join(append([]string{s.dir}, name...)...)
