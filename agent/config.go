@@ -17,6 +17,7 @@ import (
 const (
 	DriverBuiltin  = "builtin"
 	DriverExec     = "exec"
+	DriverExternal = "external"
 	DriverProcess  = "process"
 	DriverStalwart = "stalwart"
 	DriverSystemd  = "systemd"

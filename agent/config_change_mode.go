@@ -48,6 +48,8 @@ func (c Config) changeMode(d *filev1.DaemonConfig, noGate func() error) changeMo
 		return changeMode{d.GetChangeMode(), "preset " + d.GetPreset() + " does it in this way"}
 	case d.GetChangeMode() != v1.ChangeMode_CHANGE_MODE_UNSPECIFIED:
 		return changeMode{d.GetChangeMode(), "the config says so"}
+	case d.GetDriver() == DriverExternal:
+		return changeMode{v1.ChangeMode_CHANGE_MODE_GATE, "the agent never starts or stops this daemon"}
 	case c.Drivers[nameOf(d)] != nil, changesLive(d):
 		return changeMode{v1.ChangeMode_CHANGE_MODE_LIVE, "the daemon itself can begin and end each service"}
 	}

@@ -20,6 +20,8 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 		var alwaysOn []string
 		if find := driverKinds[d.GetDriver()].alwaysOn; find != nil {
 			alwaysOn = find(d)
+		} else if runsForeignStalwart(d) {
+			alwaysOn = []string{"smtp-outbound"}
 		}
 		for _, s := range d.GetServices() {
 			claim := &v1.ServiceClaim{

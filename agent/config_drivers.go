@@ -2,6 +2,7 @@ package agent
 
 import (
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -12,6 +13,7 @@ import (
 	"roster/agent/daemon/process"
 	"roster/agent/daemon/stalwart"
 	"roster/agent/daemon/systemd"
+	"roster/agent/internal/external"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -56,6 +58,9 @@ var driverKinds = map[string]driverKind{
 		check: func(d *filev1.DaemonConfig) strictyaml.Findings { return scriptsOf(d).Check() },
 		need:  "`start`, `stop` and `status`",
 	},
+	DriverExternal: {
+		open: func(_ *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) { return external.New(spec) },
+	},
 	DriverStalwart: stalwartKind,
 	DriverBuiltin: {
 		open: func(_ *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) { return builtin.New(spec) },
@@ -66,7 +71,19 @@ var driverKinds = map[string]driverKind{
 func openDriver(d *filev1.DaemonConfig, spec daemon.Spec, mode v1.ChangeMode) (daemon.Driver, error) {
 	d = proto.CloneOf(d)
 	d.ChangeMode = mode
-	return driverKinds[d.GetDriver()].open(d, spec)
+	if d.GetDriver() == DriverExternal && mode != v1.ChangeMode_CHANGE_MODE_GATE {
+		return nil, fmt.Errorf("daemon %s: only the gate can close the services of driver external; fix: remove `change_mode`", spec.Name)
+	}
+	driver, err := driverKinds[d.GetDriver()].open(d, spec)
+	if err != nil || !runsForeignStalwart(d) {
+		return driver, err
+	}
+	around, err := stalwart.Around(driver, spec, d.GetStalwart(), isSharedStorage(d.GetStorage()))
+	if err != nil {
+		_ = driver.Close()
+		return nil, err
+	}
+	return around, nil
 }
 
 func processOf(d *filev1.DaemonConfig) process.Command {
@@ -123,7 +140,7 @@ func changesLive(d *filev1.DaemonConfig) bool {
 // runs. This is the case for a systemd unit or a preset that uses the gate: such a
 // daemon is not expected to read ROSTER_SERVICES.
 func hasFixedServices(d *filev1.DaemonConfig, mode v1.ChangeMode) bool {
-	return mode == v1.ChangeMode_CHANGE_MODE_GATE && (d.GetDriver() == DriverSystemd || d.GetPreset() != "")
+	return mode == v1.ChangeMode_CHANGE_MODE_GATE && (d.GetDriver() == DriverSystemd || d.GetDriver() == DriverExternal || d.GetPreset() != "")
 }
 
 var stalwartKind = driverKind{
@@ -154,4 +171,26 @@ var stalwartKind = driverKind{
 		}
 		return []string{"smtp-outbound"}
 	},
+}
+
+// runsForeignStalwart reports whether a daemon is a Stalwart that another driver runs.
+func runsForeignStalwart(d *filev1.DaemonConfig) bool {
+	return d.GetStalwart() != nil && slices.Contains([]string{DriverSystemd, DriverExec, DriverExternal}, d.GetDriver())
+}
+
+// checkForeignStalwart returns the mistakes in `stalwart` of a daemon with another driver.
+func checkForeignStalwart(d *filev1.DaemonConfig) (f strictyaml.Findings) {
+	s := d.GetStalwart()
+	if s.GetAdmin() == "" {
+		f.Add("", strictyaml.Path{"admin"}, fmt.Sprintf("daemon %s has no `admin`", nameOf(d)), "name an administrator of Stalwart's")
+	}
+	if s.GetPasswordFile() == "" {
+		f.Add("", strictyaml.Path{"password_file"}, fmt.Sprintf("daemon %s has no `password_file`", nameOf(d)), "name a file with the administrator's password")
+	}
+	for _, key := range []protoreflect.Name{"user", "group", "hostname", "env"} {
+		if m := s.ProtoReflect(); m.Has(m.Descriptor().Fields().ByName(key)) {
+			f.Add("", strictyaml.Path{string(key)}, fmt.Sprintf("driver %q does not read it", d.GetDriver()), "remove it, and set it in Stalwart's unit or container")
+		}
+	}
+	return f
 }

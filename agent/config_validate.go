@@ -183,8 +183,14 @@ func (c *checker) driver(d *filev1.DaemonConfig, at strictyaml.Path) {
 		c.Under(at.To(d.GetDriver()), kind.check(d))
 		c.queue(d, at)
 	}
+	if d.GetDriver() == DriverExternal && d.GetStalwart() == nil && !isSharedStorage(d.GetStorage()) &&
+		slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return queues(s.GetName()) }) {
+		c.add(at.To("driver"), "use `driver: exec` with `queue`, or name a shared `storage`", "nothing counts the messages that wait in daemon %s", nameOf(d))
+	}
 	for _, name := range names {
-		if name != d.GetDriver() && section(d, name) != nil {
+		if name == DriverStalwart && runsForeignStalwart(d) {
+			c.Under(at.To(name), checkForeignStalwart(d))
+		} else if name != d.GetDriver() && section(d, name) != nil {
 			c.add(at.To(name), "say `driver: "+name+"`, or remove `"+name+"`", "driver %q does not read it", d.GetDriver())
 		}
 	}
@@ -193,7 +199,7 @@ func (c *checker) driver(d *filev1.DaemonConfig, at strictyaml.Path) {
 // queue requires a command that counts queued mail. Without it, Roster could
 // stop a daemon that still has mail to deliver.
 func (c *checker) queue(d *filev1.DaemonConfig, at strictyaml.Path) {
-	if command, has := commands(d)["queue"]; !has || len(command) > 0 || isSharedStorage(d.GetStorage()) {
+	if command, has := commands(d)["queue"]; !has || len(command) > 0 || runsForeignStalwart(d) || isSharedStorage(d.GetStorage()) {
 		return
 	}
 	for _, s := range d.GetServices() {

@@ -10,7 +10,6 @@ import (
 	"strconv"
 
 	"roster/agent/daemon"
-	"roster/agent/daemon/stalwart"
 	"roster/agent/probe"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -66,7 +65,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		}
 		c.Services = append(c.Services, one)
 	}
-	if s, is := driver.(*stalwart.Driver); is && c.GetRunning() {
+	if s, is := driver.(anyStalwart); is && c.GetRunning() {
 		bans, err := s.Bans(ctx)
 		if err != nil {
 			c.Faults = append(c.Faults, err.Error())

@@ -36,7 +36,7 @@ type need struct {
 func newNeeds(daemons []*filev1.DaemonConfig, held *heldSet) *needs {
 	n := &needs{held: held, daemons: make(map[string]*need)}
 	for _, d := range daemons {
-		n.daemons[nameOf(d)] = &need{keepRunning: d.GetKeepRunning(), needs: d.GetNeeds(), changed: make(chan struct{}, 1)}
+		n.daemons[nameOf(d)] = &need{keepRunning: d.GetKeepRunning() || d.GetDriver() == DriverExternal, needs: d.GetNeeds(), changed: make(chan struct{}, 1)}
 	}
 	for _, d := range daemons {
 		for _, name := range d.GetNeeds() {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,13 +26,14 @@ func newCheck(d *filev1.DaemonConfig, dir string, services []*v1.ServiceClaim, o
 	} else if c == nil && own == nil {
 		return nil, nil
 	}
-	passwordFile := c.GetPasswordFile()
+	passwordFile, interval := c.GetPasswordFile(), c.GetInterval().AsDuration()
 	if own != nil {
 		passwordFile = d.GetStalwart().GetPasswordFile() // a new password ends the login backoff
+		interval = cmp.Or(interval, stalwart.CheckInterval)
 	}
 	return check.New(check.Config{
 		Func:    own,
-		Command: c.GetCommand(), User: c.GetUser(), PasswordFile: passwordFile, Interval: c.GetInterval().AsDuration(),
+		Command: c.GetCommand(), User: c.GetUser(), PasswordFile: passwordFile, Interval: interval,
 		Record: filepath.Join(dir, "check"),
 	}, services)
 }
@@ -69,16 +71,22 @@ func joinDetails(all ...string) string {
 	return strings.Join(slices.Compact(all), "; ")
 }
 
+// anyStalwart is the driver of a Stalwart, whoever runs its process.
+type anyStalwart interface {
+	Check(context.Context) error
+	Bans(context.Context) (stalwart.Bans, error)
+}
+
 // checkOf returns the check that a driver provides, or nil if it has none.
 func checkOf(d daemon.Driver) func(context.Context) error {
-	s, is := d.(*stalwart.Driver)
+	s, is := d.(anyStalwart)
 	if !is {
 		return nil
 	}
 	return func(ctx context.Context) error {
 		err := s.Check(ctx)
 		switch {
-		case errors.Is(err, stalwart.ErrStore):
+		case errors.Is(err, stalwart.ErrStore), errors.Is(err, stalwart.ErrBlocked):
 			return fmt.Errorf("%w: %w", check.ErrUnhealthy, err)
 		case errors.Is(err, stalwart.ErrRefused):
 			return fmt.Errorf("%w: %w", check.ErrLogin, err)

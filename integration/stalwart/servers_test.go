@@ -48,7 +48,8 @@ func newMailServers(t *testing.T, dir, version string) *mailServers {
 }
 
 func (s *mailServers) env() map[string]string {
-	return map[string]string{"FAKE_STORE": filepath.Join(s.dir, "store")}
+	// A real program without optimisation needs the larger stack.
+	return map[string]string{"FAKE_STORE": filepath.Join(s.dir, "store"), "RUST_MIN_STACK": "67108864"}
 }
 
 func (s *mailServers) file(name, text string) string {

@@ -3,7 +3,6 @@ package stalwart
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/common/expfmt"
@@ -43,21 +43,35 @@ type api struct {
 // address after 100 refused logins in a day.
 const askAgainAfter = time.Hour
 
-// login has the credentials for the management API.
+// login has the credentials for the management API of one process, and what the driver has
+// learned about that API.
 type login struct {
 	user string
 	// passwordFile is read before each call, so that a new password needs no
-	// restart.
-	passwordFile string
+	// restart. Without a file, the password is secret.
+	passwordFile, secret string
 
-	mu      sync.Mutex
-	refused string // the password that was refused last
-	at      time.Time
+	// local is true if requests come from loopback. proxied is true if they need a PROXY header.
+	local, proxied atomic.Bool
+	version        atomic.Pointer[version]
+	relays         atomic.Pointer[[]uint16]
+	refusedPaths   atomic.Pointer[[]string]
+	// metricsLocked is when the metrics last asked for a password.
+	metricsLocked atomic.Pointer[time.Time]
+
+	mu        sync.Mutex
+	refused   string // the password that was refused last
+	at        time.Time
+	lease     leaseWatch
+	leaseRisk error
 }
 
 // password reads the password file. It returns ErrRefused if Stalwart refused the same
 // password less than askAgainAfter ago.
 func (l *login) password() (string, error) {
+	if l.passwordFile == "" {
+		return l.secret, nil
+	}
 	password, err := readPassword(l.passwordFile)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -73,18 +87,6 @@ func (l *login) refuse(password string) {
 	l.refused, l.at = password, time.Now()
 }
 
-// client calls Stalwart on this host. It does not verify the certificate, which
-// is for the mail domain and not for the address.
-var client = &http.Client{
-	Timeout: answerWithin,
-	Transport: &http.Transport{
-		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // see above
-		DisableKeepAlives: true,                                  // idle connections would count as sessions
-	},
-	// A redirect could send the password to another server.
-	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-}
-
 // call sends a request, with a JSON body unless it is nil, and reads the JSON answer.
 func (a api) call(ctx context.Context, method, path string, body, answer any) error {
 	text, err := a.raw(ctx, method, path, body)
@@ -98,43 +100,51 @@ func (a api) call(ctx context.Context, method, path string, body, answer any) er
 }
 
 func (a api) raw(ctx context.Context, method, path string, body any) ([]byte, error) {
-	var sent io.Reader
-	if body != nil {
-		text, err := json.Marshal(body)
-		if err != nil {
-			return nil, err
-		}
-		sent = bytes.NewReader(text)
-	}
-	r, err := http.NewRequestWithContext(ctx, method, a.base+path, sent)
-	if err != nil {
-		return nil, err
-	}
+	var sent []byte
 	password, err := a.password()
+	if err == nil && body != nil {
+		sent, err = json.Marshal(body)
+	}
 	if err != nil {
 		return nil, err
 	}
-	r.SetBasicAuth(a.user, password)
-	r.Header.Set("Content-Type", "application/json")
-	got, err := client.Do(r)
-	if err != nil {
-		return nil, fmt.Errorf("Stalwart's management API: %w", err)
-	}
-	defer func() { _ = got.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(got.Body, longestAnswer))
-	if err != nil {
-		return nil, fmt.Errorf("Stalwart's management API: %w", err)
-	}
+	status, text, err := a.do(ctx, method, path, sent, func(r *http.Request) {
+		r.SetBasicAuth(a.user, password)
+		r.Header.Set("Content-Type", "application/json")
+	})
+	path, _, _ = strings.Cut(path, "?")
 	switch {
-	case got.StatusCode == http.StatusUnauthorized:
+	case err != nil:
+		return nil, err
+	case status == http.StatusUnauthorized:
 		a.refuse(password)
 		return nil, ErrRefused
-	case got.StatusCode >= http.StatusInternalServerError:
-		return nil, fmt.Errorf("%w: it answers %s %s with %w", ErrStore, method, r.URL.Path, statusError(got.StatusCode))
-	case got.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("Stalwart answers %s %s with %w", method, r.URL.Path, statusError(got.StatusCode))
+	case status >= http.StatusInternalServerError:
+		return nil, fmt.Errorf("%w: it answers %s %s with %w", ErrStore, method, path, statusError(status))
+	case status != http.StatusOK:
+		return nil, fmt.Errorf("Stalwart answers %s %s with %w", method, path, statusError(status))
 	}
 	return text, nil
+}
+
+// do sends a request with the headers that prepare adds, and reads the answer.
+func (a api) do(ctx context.Context, method, path string, body []byte, prepare func(*http.Request)) (status int, text []byte, err error) {
+	got, err := a.send(func() (*http.Request, error) {
+		r, err := http.NewRequestWithContext(ctx, method, a.base+path, bytes.NewReader(body))
+		if err == nil && prepare != nil {
+			prepare(r)
+		}
+		return r, err
+	})
+	if err == nil {
+		defer func() { _ = got.Body.Close() }()
+		status = got.StatusCode
+		text, err = io.ReadAll(io.LimitReader(got.Body, longestAnswer))
+	}
+	if err != nil {
+		return 0, nil, fmt.Errorf("Stalwart's management API: %w", err)
+	}
+	return status, text, nil
 }
 
 // statusError is an HTTP status other than 200.
@@ -150,20 +160,20 @@ func readPassword(path string) (string, error) {
 	return strings.TrimRight(string(text), "\r\n"), nil
 }
 
-// gauges reads the metrics of one process. It returns nil if they are not
-// enabled.
-func (a api) gauges(ctx context.Context) (map[string]float64, error) {
-	text, err := a.raw(ctx, http.MethodGet, "/metrics/prometheus", nil)
-	if status := statusError(0); errors.As(err, &status) && status == http.StatusNotFound {
-		return nil, nil
+// gauges reads the metrics of one process. It returns nil if they are off, have a password, or
+// cannot be read. It sends no login: the metrics have their own, and refuse the administrator.
+func (a api) gauges(ctx context.Context) map[string]float64 {
+	if locked := a.metricsLocked.Load(); locked != nil && time.Since(*locked) < askAgainAfter {
+		return nil // Stalwart logs each refusal
 	}
-	if err != nil {
-		return nil, err
+	status, text, _ := a.do(ctx, http.MethodGet, "/metrics/prometheus", nil, nil)
+	if status == http.StatusUnauthorized {
+		a.metricsLocked.Store(new(time.Now()))
 	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
-	if err != nil {
-		return nil, err
+	if status != http.StatusOK || err != nil {
+		return nil
 	}
 	values := make(map[string]float64)
 	for name, family := range families {
@@ -171,5 +181,5 @@ func (a api) gauges(ctx context.Context) (map[string]float64, error) {
 			values[name] += m.GetGauge().GetValue()
 		}
 	}
-	return values, nil
+	return values
 }

@@ -32,7 +32,11 @@ type Bans struct {
 // Bans returns the ban status of this host's addresses. It changes nothing.
 func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 	a := d.api(d.currentProcess(ctx))
-	allowed, blocked, err := d.version.allowed(ctx, a)
+	v, err := d.versionAt(ctx, a)
+	if err != nil {
+		return Bans{}, fmt.Errorf("daemon %s: %w", d.spec.Name, err)
+	}
+	allowed, blocked, err := v.allowed(ctx, a)
 	if err != nil {
 		return Bans{}, fmt.Errorf("daemon %s: %w", d.spec.Name, err)
 	}
@@ -56,7 +60,7 @@ func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 		}
 	}
 	if len(found.Exposed) > 0 {
-		for _, r := range d.version.exempt(found.Exposed) {
+		for _, r := range v.exempt(found.Exposed) {
 			found.Fix = append(found.Fix, a.command(r))
 		}
 	}

@@ -63,6 +63,8 @@ type node struct {
 	stores program.Stores
 	// store is the folder with the fake's database.
 	store string
+	// database and redis connect the real program to its stores.
+	database, redis *link
 }
 
 // Stalwart 0.16 refuses weaker passwords.
@@ -97,6 +99,9 @@ func newHost(t *testing.T, spec daemon.Spec, version string) *node {
 		Program: server.Path, Config: filepath.Join(dir, "config.toml"), Admin: "admin", PasswordFile: filepath.Join(dir, "password"),
 		ManagementPort: twoPorts(t), Env: map[string]string{"FAKE_STORE": n.store},
 	}
+	if stack := os.Getenv("RUST_MIN_STACK"); stack != "" { // a program without optimisation needs it
+		n.config.Env["RUST_MIN_STACK"] = stack
+	}
 	write(t, n.config.PasswordFile, password+"\n")
 	if server.Real() {
 		var err error
@@ -106,6 +111,7 @@ func newHost(t *testing.T, spec daemon.Spec, version string) *node {
 		if err != nil {
 			t.Fatal(err)
 		}
+		n.database, n.redis = newLink(t, &n.stores.PostgreSQL), newLink(t, &n.stores.Redis)
 	}
 	return n
 }

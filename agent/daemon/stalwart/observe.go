@@ -1,10 +1,13 @@
 package stalwart
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
+	"time"
 
 	"roster/agent/daemon"
 )
@@ -22,11 +25,23 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	if o.Queued = nil; d.facts.SharedStore {
 		o.Queued = new(uint32) // all messages are in the shared store, and other nodes can deliver them
 	}
-	if o.PID == 0 {
-		return o, nil
+	if o.PID != 0 {
+		p := findProcess(o.PID)
+		o.Unfinished = o.Unfinished || o.Running && d.needsTakeOver(p)
+		d.observeProcess(ctx, p, &o)
 	}
-	a := d.api(findProcess(o.PID))
-	metrics, err := a.gauges(ctx)
+	return o, nil
+}
+
+// observeWithin limits the API calls of one observation. They hang while the database is silent.
+const observeWithin = 4 * time.Second
+
+// observeProcess adds what a running process says about itself.
+func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.Observation) {
+	within, cancel := context.WithTimeout(ctx, observeWithin)
+	defer cancel()
+	a := d.api(p)
+	metrics := a.gauges(within)
 	for name, gauge := range gauges {
 		s, served := o.Services[name]
 		if n, counted := metrics[gauge]; served && counted {
@@ -34,17 +49,31 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 			o.Services[name] = s
 		}
 	}
-	err = errors.Join(err, d.observePaths(ctx, a, o), d.observeOutbound(ctx, a, o, metrics), d.observeBlocked(ctx, a, &o))
-	if !d.facts.SharedStore {
-		n, err2 := d.version.queued(ctx, a)
-		if err = errors.Join(err, err2); err2 == nil {
-			o.Queued = &n
+	err := errors.Join(d.observeOutbound(within, p, o, metrics), d.observePaths(within, a, *o))
+	v, unknown := d.versionAt(within, a)
+	if unknown == nil {
+		warnings := v.warnings(within, p, a)
+		for _, code := range slices.Sorted(maps.Keys(warnings)) {
+			addDetail(o, code, warnings[code])
 		}
+	}
+	if o.Queued == nil {
+		var n uint32
+		if unknown == nil {
+			n, unknown = v.queued(within, a)
+		}
+		if unknown == nil {
+			o.Queued = &n
+		} else {
+			addDetail(o, "the queue is unknown", fmt.Errorf("%w; fix: repair Stalwart, or `stalwart` in this agent's config", unknown))
+		}
+	}
+	if v != nil && within.Err() == nil { // this test needs more time
+		err = errors.Join(err, d.observeBlocked(ctx, v, a, o))
 	}
 	if err != nil && o.Detail == "" {
 		o.Detail = strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
-	return o, nil
 }
 
 // observePaths finds out whether the process refuses JMAP or WebDAV on their shared port.
@@ -53,62 +82,66 @@ func (d *Driver) observePaths(ctx context.Context, a api, o daemon.Observation) 
 		return nil
 	}
 	refused, err := d.version.refused(ctx, a)
+	if err == nil {
+		a.refusedPaths.Store(&refused)
+	} else if last := a.refusedPaths.Load(); last != nil {
+		refused = *last
+	}
 	for _, name := range refused {
 		if o.Services[name].Mode == daemon.Open {
-			mode, _ := d.mode(name, false)
+			mode := d.mode(name, false)
 			o.Services[name] = daemon.Service{Mode: mode, Sessions: new(uint32)} // HTTP requests are short
 		}
 	}
 	return err
 }
 
-// observeOutbound finds out whether the process sends mail to other servers.
-func (d *Driver) observeOutbound(ctx context.Context, a api, o daemon.Observation, metrics map[string]float64) error {
+// observeOutbound finds out whether the process sends mail to other servers, and counts its
+// deliveries. An unknown number stays nil, so that a drain takes its full time.
+func (d *Driver) observeOutbound(ctx context.Context, p serverProcess, o *daemon.Observation, metrics map[string]float64) (err error) {
 	if !serves(d.spec.Services, outbound) {
 		return nil
 	}
-	on, err := d.version.sending(ctx, a)
-	if err != nil {
-		on = d.sends.Load() // an unreachable store must not start or stop anything
+	on := true
+	if !d.facts.AlwaysSends {
+		if on, err = d.version.sending(ctx, d.api(p)); err != nil {
+			on = d.sends.Load() // an unreachable store must not start or stop anything
+		}
 	}
-	mode, wanted := d.mode(outbound, on)
-	s := daemon.Service{Mode: mode}
-	if n, ok := metrics[deliveries]; ok {
-		s.Sessions = count(n)
-	} else if !wanted {
-		s.Sessions = new(uint32) // current deliveries continue, and a drain need not wait for them
-	}
-	o.Services[outbound] = s
+	mode := d.mode(outbound, on)
+	n, unknown := d.deliveries(ctx, p, metrics)
+	o.Services[outbound] = daemon.Service{Mode: mode, Sessions: n}
+	addDetail(o, "the deliveries are unknown", unknown)
 	return err
 }
 
 // observeBlocked finds out whether the process no longer accepts mail.
-func (d *Driver) observeBlocked(ctx context.Context, a api, o *daemon.Observation) error {
-	blocked, detail, err := d.version.blocked(ctx, a)
-	if blocked {
+func (d *Driver) observeBlocked(ctx context.Context, v version, a api, o *daemon.Observation) error {
+	blocked, detail, err := v.blocked(ctx, a)
+	if blocked && d.process != nil { // the check of a Foreign reports it
 		// IMAP still answers, but does not get notifications from other nodes.
 		for name, s := range o.Services {
 			s.Mode = min(s.Mode, daemon.Closed)
 			o.Services[name] = s
 		}
 	}
-	o.Detail = cmp.Or(o.Detail, detail)
+	o.Detail = strings.Trim(o.Detail+"; "+detail, "; ")
 	return err
 }
 
 // mode returns the mode of a service that the running process can turn on and off. A
 // service that is off is Absent if the wanted set says so, and otherwise Closed.
-func (d *Driver) mode(service string, on bool) (is daemon.Mode, wanted bool) {
+func (d *Driver) mode(service string, on bool) daemon.Mode {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	want, known := d.want[service]
+	want := d.want[service]
 	switch {
 	case on:
-		return daemon.Open, !known || want == daemon.Open
+		return daemon.Open
 	case want == daemon.Open:
-		return daemon.Closed, true
+		return daemon.Closed
 	}
-	return want, false
+	return want
 }
 
 func count(n float64) *uint32 { return new(uint32(max(n, 0))) }

@@ -127,7 +127,7 @@ func refusal(host, path string) string {
 }
 
 func (v v016) refused(ctx context.Context, a api) ([]string, error) {
-	host := v.currentProcess(ctx).Environment(hostVariable)
+	host := v.currentProcess(ctx).hostname()
 	now, err := a.singleton(ctx, "x:Http")
 	if err != nil {
 		return nil, err
@@ -149,9 +149,16 @@ func (v v016) refused(ctx context.Context, a api) ([]string, error) {
 // later, and writes the rules again.
 func (v v016) switchPaths(ctx context.Context, a api) error {
 	open := v.opened(v.spec.Names())
-	host, err := v.hostname()
-	if err != nil {
-		return err
+	// An adopted process may have another name than the processes that the driver starts.
+	var hosts []string
+	if host, err := v.hostname(); err == nil {
+		hosts = []string{host, secondHostname(host)}
+	}
+	if p := v.currentProcess(ctx); p.PID != 0 && !slices.Contains(hosts, p.hostname()) {
+		hosts = append(hosts, p.hostname())
+	}
+	if at := slices.IndexFunc(hosts, func(host string) bool { return strings.ContainsAny(host, `'"\`) }); at >= 0 {
+		return fmt.Errorf("Stalwart's host name is %q: remove the quotes and backslashes from it", hosts[at])
 	}
 	now, err := a.singleton(ctx, "x:Http")
 	if err != nil {
@@ -161,7 +168,7 @@ func (v v016) switchPaths(ctx context.Context, a api) error {
 	var ours, others []any
 	mine := make(map[string]bool)
 	for _, service := range slices.Sorted(maps.Keys(paths)) {
-		for _, name := range []string{host, secondHostname(host)} {
+		for _, name := range hosts {
 			condition := refusal(name, paths[service])
 			if mine[condition] = true; !slices.Contains(open, service) {
 				ours = append(ours, map[string]any{"if": condition, "then": "404"})

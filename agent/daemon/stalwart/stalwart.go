@@ -17,6 +17,8 @@
 // Outbound SMTP is a queue runner without a port. In 0.15 the driver turns it on or off
 // for each node. Version 0.16 cannot do that, so outbound SMTP is always on; see Facts.
 //
+// Around gives the check and the counts to a Stalwart that another driver runs.
+//
 // The package owns Stalwart's processes, through package process. It must not
 // know members, assignments or probes. It never sends SIGHUP, which kills
 // Stalwart.
@@ -57,11 +59,12 @@ const runner = "stalwart"
 type Driver struct {
 	config *filev1.StalwartConfig
 	// overlap is true if a new process can take over from the old one without an interruption.
-	overlap  bool
-	spec     daemon.Spec
+	overlap bool
+	spec    daemon.Spec
+	// process and version are nil in a Foreign. foreign is then the process that was found last.
 	process  *process.Driver
 	version  version
-	login    *login
+	foreign  atomic.Pointer[serverProcess]
 	facts    Facts
 	uid, gid int
 	// onePort is true if JMAP and WebDAV have the same endpoints. The driver then opens
@@ -76,6 +79,7 @@ type Driver struct {
 
 	mu   sync.Mutex
 	want daemon.Set
+	apis apis
 	// tested is the process that was last tested for whether it still accepts
 	// mail. blocked is the result.
 	tested   procfs.ID
@@ -97,7 +101,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	c = proto.CloneOf(c)
 	c.Program = cmp.Or(c.GetProgram(), "stalwart")
 	c.ManagementPort = cmp.Or(c.GetManagementPort(), DefaultManagementPort)
-	d := &Driver{config: c, spec: spec, login: &login{user: c.GetAdmin(), passwordFile: c.GetPasswordFile()}, uid: os.Getuid(), gid: os.Getgid()}
+	d := &Driver{config: c, spec: spec, apis: make(apis), uid: os.Getuid(), gid: os.Getgid()}
 	d.sends.Store(true)
 	facts, err := ReadFacts(c.GetConfig())
 	d.facts, d.version = facts, v015{d}
@@ -108,10 +112,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	}
 	err = errors.Join(err, d.findUser())
 	if err == nil {
-		_, err = readPassword(c.GetPasswordFile())
-	}
-	if err == nil {
-		_, err = missingListeners(nil, spec.Services, false) // finds services that Stalwart does not have
+		err = checkConfig(spec, c)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
@@ -123,9 +124,19 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	all.Services = append(slices.Clone(spec.Services), &v1.ServiceClaim{Name: runner})
 	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return s.GetName() == outbound })
 	d.process, err = process.New(all, process.Command{
-		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.overlap, Arguments: d.arguments, Settle: d.settle,
+		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.overlap, Arguments: d.arguments, Settle: d.settleInstance,
 	})
 	return d, err
+}
+
+// checkConfig returns an error for a password file that cannot be read, and for services that
+// Stalwart does not have.
+func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig) error {
+	_, err := readPassword(c.GetPasswordFile())
+	if err == nil {
+		_, err = missingListeners(nil, spec.Services, false)
+	}
+	return err
 }
 
 // findUser finds the user and the group of the Stalwart process.
@@ -168,12 +179,15 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	}
 	d.openSharedPort(all)
 	d.started.Store(false)
+	if err := d.takeOver(ctx); err != nil {
+		return err
+	}
 	if err := d.process.Set(ctx, all); err != nil || !want.Runs() {
 		return err
 	}
 	if slices.Contains(slices.Collect(maps.Values(want)), daemon.Open) && d.isBlocked(ctx) {
 		if !d.overlap {
-			return fmt.Errorf("daemon %s: Stalwart takes no mail any more: restart it", d.spec.Name)
+			return fmt.Errorf("daemon %s: %w", d.spec.Name, ErrBlocked)
 		}
 		return d.Replace(ctx)
 	}
@@ -222,6 +236,9 @@ func (d *Driver) switchOutbound(ctx context.Context) error {
 // version or config of Stalwart.
 func (d *Driver) Replace(ctx context.Context) error {
 	d.started.Store(false)
+	if err := d.takeOver(ctx); err != nil {
+		return err
+	}
 	if err := d.process.Replace(ctx); err != nil || !d.started.Load() {
 		return err
 	}
@@ -233,12 +250,3 @@ func (d *Driver) Ended() <-chan struct{} { return d.process.Ended() }
 
 // Close releases the driver's resources. Stalwart keeps running.
 func (d *Driver) Close() error { return d.process.Close() }
-
-// Check returns an error if Stalwart cannot read its store. A probe cannot detect this
-// failure. The error is ErrRefused or ErrStore if the cause is certain.
-func (d *Driver) Check(ctx context.Context) error {
-	if err := d.version.check(ctx, d.api(d.currentProcess(ctx))); err != nil {
-		return fmt.Errorf("daemon %s: %w", d.spec.Name, err)
-	}
-	return nil
-}

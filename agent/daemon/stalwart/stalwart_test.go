@@ -15,6 +15,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/stalwart"
+	"roster/integration/fakestalwart"
 	"roster/integration/loopback"
 	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
@@ -199,15 +200,12 @@ func TestANodeIDBelongsToTheFirstNodeWithIt(t *testing.T) {
 }
 
 func TestCheckFailsWithoutTheStore(t *testing.T) {
-	if server.Real() {
-		t.Skip("other tests use the database")
-	}
 	n := newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0])), "")
 	d := n.driver()
 	all := daemon.Set{"imap": daemon.Open}
 	n.set(d, all)
 	n.eventually("the check passes", func() error { return d.Check(t.Context()) })
-	write(t, filepath.Join(n.store, "away"), "")
+	n.lose(fakestalwart.DatabaseRefuses)
 	if err := d.Check(t.Context()); err == nil {
 		t.Fatal("the check passes without a store")
 	}

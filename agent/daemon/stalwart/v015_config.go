@@ -207,7 +207,7 @@ func readSettings(path string) (settings, error) {
 // source returns the operator's config.
 func (v v015) source() (settings, error) {
 	source, err := readSettings(v.config.GetConfig())
-	source.expand(v.config.GetEnv())
+	source.expand(v.variables())
 	return source, err
 }
 

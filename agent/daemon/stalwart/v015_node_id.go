@@ -100,13 +100,5 @@ func (v v015) nodeTaken(id string) error {
 	return nil
 }
 
-// blocked always returns false, because each process of 0.15 has a queue
-// runner. detail reports a node id that another node has.
-func (v v015) blocked(context.Context, api) (bool, string, error) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.taken != nil {
-		return false, v.taken.Error(), nil
-	}
-	return false, "", nil
-}
+// blocked always returns false, because each process of 0.15 has a queue runner.
+func (v v015) blocked(context.Context, api) (bool, string, error) { return false, "", nil }

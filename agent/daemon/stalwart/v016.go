@@ -7,16 +7,8 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
-	"os/exec"
-	"slices"
 	"strconv"
-	"strings"
-	"syscall"
 	"time"
-
-	"roster/agent/daemon/process"
-	"roster/proto/pause"
 )
 
 // v016 implements version for Stalwart 0.16. That version has listeners and
@@ -32,77 +24,6 @@ const (
 	roleVariable = "STALWART_ROLE"
 	hostVariable = "STALWART_HOSTNAME"
 )
-
-// arguments creates the missing listeners and the role for a new process. It verifies
-// that the role exists, because Stalwart opens all listeners if the role is missing.
-func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []string, err error) {
-	argv = []string{"--config", v.config.GetConfig()}
-	host, err := v.hostname()
-	if err != nil {
-		return nil, nil, err
-	}
-	if i.Name == "b" {
-		host = secondHostname(host)
-	}
-	password, err := readPassword(v.config.GetPasswordFile())
-	if err != nil {
-		return nil, nil, err
-	}
-	env = []string{hostVariable + "=" + host, "STALWART_RECOVERY_ADMIN=" + v.config.GetAdmin() + ":" + password}
-	role := ""
-	prepare := func(a api) error {
-		role, err = v.sharedRole(ctx, a, i)
-		return err
-	}
-	if other := v.currentProcess(ctx); other.PID != 0 && !v.isBlocked(ctx) {
-		err = prepare(v.api(other))
-	} else {
-		err = v.inRecovery(ctx, v.port(i.Name), argv, env, prepare)
-	}
-	return argv, append(env, roleVariable+"="+role), err
-}
-
-// inRecovery runs Stalwart in its recovery mode until do returns. In that mode,
-// only the management port is open.
-func (v v016) inRecovery(ctx context.Context, managementPort int, argv, env []string, do func(api) error) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	port := strconv.Itoa(managementPort)
-	cmd := exec.CommandContext(ctx, v.config.GetProgram(), argv...) //nolint:gosec // from this host's own config
-	cmd.Dir = v.spec.Dir
-	cmd.Env = slices.Concat(v.environment(), env, []string{"PATH=" + os.Getenv("PATH"), "STALWART_RECOVERY_MODE=1", "STALWART_RECOVERY_MODE_PORT=" + port})
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = 10 * time.Second
-	// The process must also end if the agent is killed.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	var output strings.Builder
-	cmd.Stdout, cmd.Stderr = &output, &output
-	ended := make(chan error, 1)
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	go func() { ended <- cmd.Wait() }()
-	a := api{"http://127.0.0.1:" + port, v.login}
-	for tries := 0; v.check(ctx, a) != nil; tries++ {
-		select {
-		case err := <-ended:
-			return fmt.Errorf("Stalwart ended while its listeners were prepared (%w): %s", err, lastLine(output.String()))
-		default:
-		}
-		if !pause.For(ctx, pause.Doubled(20*time.Millisecond, time.Second, tries)) {
-			break
-		}
-	}
-	err := do(a)
-	cancel()
-	<-ended //nolint:errcheck // it was asked to end
-	return err
-}
-
-func lastLine(text string) string {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	return lines[len(lines)-1]
-}
 
 // switchOutbound does nothing, because 0.16 can stop the queue only on all
 // nodes together.
@@ -166,13 +87,13 @@ func (v v016) queued(ctx context.Context, a api) (uint32, error) {
 
 // check reads the list of cluster nodes from the database.
 func (v v016) check(ctx context.Context, a api) error {
-	_, err := a.list(ctx, "x:ClusterNode")
+	_, err := a.leases(ctx)
 	return err
 }
 
 func (v v016) allowed(ctx context.Context, a api) (allowed, blocked []netip.Prefix, err error) {
 	for kind, into := range map[string]*[]netip.Prefix{"x:AllowedIp": &allowed, "x:BlockedIp": &blocked} {
-		found, err := a.list(ctx, kind)
+		found, err := a.all(ctx, kind, "address")
 		if err != nil {
 			return nil, nil, err
 		}

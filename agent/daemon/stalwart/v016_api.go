@@ -3,8 +3,10 @@ package stalwart
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 )
 
@@ -48,18 +50,40 @@ func (a api) objects(ctx context.Context, method string, arguments, answer any) 
 	}
 	name, content := strings.Trim(string(got.Responses[0][0]), `"`), got.Responses[0][1]
 	if name != method {
+		var fault object
+		if json.Unmarshal(content, &fault) == nil && slices.Contains([]string{"serverUnavailable", "serverFail"}, fault.text("type")) {
+			return fmt.Errorf("%w: it answers %s with %s", ErrStore, method, fault.text("type"))
+		}
 		return fmt.Errorf("Stalwart answers %s with %s %s", method, name, content)
 	}
 	return json.Unmarshal(content, answer)
 }
 
-// list returns objects of a kind, such as x:NetworkListener. Without ids, it returns all.
+// list returns objects of a kind, such as x:NetworkListener. Without ids, it returns the
+// first 500.
 func (a api) list(ctx context.Context, kind string, ids ...string) ([]object, error) {
 	var answer struct {
 		List []object `json:"list"`
 	}
 	err := a.objects(ctx, kind+"/get", object{"ids": ids}, &answer)
 	return answer.List, err
+}
+
+// all returns the named properties of all objects of a kind, however many there are.
+func (a api) all(ctx context.Context, kind string, properties ...string) ([]object, error) {
+	const page = 100 // below Stalwart's usual limits for a query and for a get
+	var found []object
+	for position := 0; ; {
+		var ids struct{ IDs []string }
+		var got struct{ List []object }
+		if err := a.objects(ctx, kind+"/query", object{"position": position, "limit": page}, &ids); err != nil || len(ids.IDs) == 0 {
+			return found, err
+		}
+		if err := a.objects(ctx, kind+"/get", object{"ids": ids.IDs, "properties": append(properties, "id")}, &got); err != nil {
+			return nil, err
+		}
+		found, position = append(found, got.List...), position+len(ids.IDs)
+	}
 }
 
 // singleton returns the single object of a kind, such as x:Http. A list of all objects does
@@ -72,6 +96,17 @@ func (a api) singleton(ctx context.Context, kind string) (object, error) {
 	return found[0], nil
 }
 
+// Errors of a change that Stalwart does not make. errTaken means that the name exists already.
+var (
+	errDeclined = errors.New("Stalwart declines")
+	errTaken    = fmt.Errorf("%w", errDeclined)
+)
+
+// destroy deletes an object, if it exists.
+func (a api) destroy(ctx context.Context, kind, id string) error {
+	return a.objects(ctx, kind+"/set", object{"destroy": []string{id}}, &object{})
+}
+
 // create creates an object and returns its id.
 func (a api) create(ctx context.Context, kind string, o object) (string, error) {
 	var answer struct {
@@ -82,21 +117,30 @@ func (a api) create(ctx context.Context, kind string, o object) (string, error) 
 		return "", err
 	}
 	if answer.Created["n"] == nil {
-		return "", fmt.Errorf("Stalwart does not create %s: %s", kind, answer.NotCreated["n"].fault())
+		why := errDeclined
+		if answer.NotCreated["n"].text("type") == "primaryKeyViolation" {
+			why = errTaken
+		}
+		return "", fmt.Errorf("%w to create %s: %s", why, kind, answer.NotCreated["n"].fault())
 	}
 	return answer.Created["n"].text("id"), nil
 }
 
 // update changes the only object of a kind.
 func (a api) update(ctx context.Context, kind string, changes object) error {
+	return a.change(ctx, kind, "singleton", changes)
+}
+
+// change changes one object.
+func (a api) change(ctx context.Context, kind, id string, changes object) error {
 	var answer struct {
 		NotUpdated map[string]object `json:"notUpdated"`
 	}
-	if err := a.objects(ctx, kind+"/set", object{"update": object{"singleton": changes}}, &answer); err != nil {
+	if err := a.objects(ctx, kind+"/set", object{"update": object{id: changes}}, &answer); err != nil {
 		return err
 	}
-	if refused := answer.NotUpdated["singleton"]; refused != nil {
-		return fmt.Errorf("Stalwart does not change %s: %s", kind, refused.fault())
+	if refused := answer.NotUpdated[id]; refused != nil {
+		return fmt.Errorf("%w to change %s: %s", errDeclined, kind, refused.fault())
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strconv"
@@ -13,6 +14,9 @@ import (
 	"roster/agent/daemon/process"
 	"roster/proto/pause"
 )
+
+// managementListener begins the names of the listeners for management.
+const managementListener = "roster-management-"
 
 // sharedRole calls v.role with retries. Nodes that start at the same time try to create
 // the same objects, and Stalwart refuses a duplicate name. The next attempt finds the
@@ -38,7 +42,7 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 		return "", err
 	}
 	for _, name := range []string{"a", "b"} {
-		l := listener{name: "roster-management-" + name, protocol: "http", bind: []string{"127.0.0.1:" + strconv.Itoa(v.port(name))}}
+		l := listener{name: managementListener + name, protocol: "http", bind: []string{"127.0.0.1:" + strconv.Itoa(v.port(name))}}
 		at := slices.IndexFunc(all, func(o listener) bool { return o.name == l.name })
 		if at < 0 {
 			more = append(more, l)
@@ -57,13 +61,16 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 		}
 		all = append(all, l)
 	}
+	if err := a.distrustProxies(ctx, all); err != nil {
+		return "", err
+	}
 	if err := v.separatePaths(ctx, a, all); err != nil {
 		return "", err
 	}
 
 	ids := make(object)
 	for _, l := range all {
-		if strings.HasPrefix(l.name, "roster-management-") && l.name != "roster-management-"+i.Name {
+		if strings.HasPrefix(l.name, managementListener) && l.name != managementListener+i.Name {
 			ids[l.id] = true
 		}
 	}
@@ -91,6 +98,22 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 		return "", fmt.Errorf("Stalwart's role %s does not match this node: give the services of all nodes the same ports, or remove the role so that the agent creates it again", name)
 	}
 	return name, nil
+}
+
+// distrustProxies gives the listeners for management a trusted network that matches nothing, if
+// the cluster trusts loopback as a proxy. Otherwise they would expect a PROXY header.
+func (a api) distrustProxies(ctx context.Context, all []listener) error {
+	system, err := a.singleton(ctx, "x:SystemSettings")
+	trusted := false
+	for text := range system.inner("proxyTrustedNetworks") {
+		trusted = trusted || slices.ContainsFunc(network(text), func(p netip.Prefix) bool { return p.Contains(netip.AddrFrom4([4]byte{127, 0, 0, 1})) })
+	}
+	for _, l := range all {
+		if err == nil && trusted && strings.HasPrefix(l.name, managementListener) {
+			err = a.change(ctx, "x:NetworkListener", l.id, object{"overrideProxyTrustedNetworks": object{"255.255.255.255": true}})
+		}
+	}
+	return err
 }
 
 // separatePaths makes each port serve only JMAP or only WebDAV. The rules apply to the

@@ -25,7 +25,7 @@ func newNode16(t *testing.T, spec daemon.Spec, operator func(settings)) *node {
 	n.config.Hostname = "mail-1.example.test"
 	n.config.Env["FAKE_ADDRESS"] = loopback.Host
 	err := server.Prepare(n.config.Config, password, []string{"FAKE_STORE=" + n.store, "FAKE_ADDRESS=" + loopback.Host}, func(now program.Settings) error {
-		s := settings{now, t}
+		s := settings{now, t, "redis://" + loopback.Address(n.stores.Redis)}
 		s.create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
 		// Without an object of this kind, Stalwart would create its default
 		// limits.
@@ -46,7 +46,8 @@ func newNode16(t *testing.T, spec daemon.Spec, operator func(settings)) *node {
 
 type settings struct {
 	program.Settings
-	t *testing.T
+	t     *testing.T
+	redis string // its URL
 }
 
 func (s settings) create(kind string, o program.Object) (id string) {
@@ -178,7 +179,9 @@ func TestAProcessThatTakesNoMailIsReplaced(t *testing.T) {
 }
 
 // submit sends messages in one SMTP session.
-func (n *node) submit(port, messages int) {
+func (n *node) submit(port, messages int) { n.submitTo(port, messages, "ann@example.test") }
+
+func (n *node) submitTo(port, messages int, to string) {
 	n.Helper()
 	c, err := smtp.Dial(loopback.Address(port))
 	if err == nil {
@@ -190,7 +193,7 @@ func (n *node) submit(port, messages int) {
 		if err != nil {
 			break
 		}
-		err = errors.Join(c.Mail("ann@example.test"), c.Rcpt("ann@example.test"))
+		err = errors.Join(c.Mail("ann@example.test"), c.Rcpt(to))
 		var w io.WriteCloser
 		if err == nil {
 			w, err = c.Data()

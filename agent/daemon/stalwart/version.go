@@ -65,6 +65,10 @@ type version interface {
 	// claimNode claims the node id in the config for this node. It returns
 	// nodeTakenError if another node has it.
 	claimNode(context.Context, api) error
+	// warnings returns the risks of a running process, by code.
+	warnings(context.Context, serverProcess, api) map[string]error
+	// relayPorts returns the ports of the relay hosts to which Stalwart sends mail.
+	relayPorts(context.Context, api) ([]uint16, error)
 	// queued returns the number of messages in the store's queue.
 	queued(context.Context, api) (uint32, error)
 	// check returns an error if the process cannot read its store.

@@ -112,7 +112,7 @@ func (s *site) typed(text string) string {
 	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
 	return strings.NewReplacer(slices.Concat(s.changes, []string{
 		"TOKEN", s.token, "-u admin ", "-u admin:" + password + " ",
-		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "ANNS-PASSWORD", password,
+		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
 	})...).Replace(text)
 }
 

@@ -93,8 +93,13 @@ func (s Stores) NewDatabase() (Stores, error) {
 	return s, err
 }
 
+// SetLeaseTimes sets the time of the last renewal in the leases of all node ids of 0.16.
+func (s Stores) SetLeaseTimes(to time.Time) error {
+	return s.sql(fmt.Sprintf("UPDATE g SET v = int8send(%d) || substring(v from 9) WHERE length(k) = 6 AND substring(k for 4) = '\\xffffffff'", to.Unix()))
+}
+
 func (s Stores) sql(statement string) error {
-	out, err := exec.Command("psql", "-h", s.Host, "-p", strconv.Itoa(s.PostgreSQL), "-U", "postgres", "-c", statement).CombinedOutput() //nolint:gosec // the test's own arguments
+	out, err := exec.Command("psql", "-h", s.Host, "-p", strconv.Itoa(s.PostgreSQL), "-U", "postgres", "-d", s.Database, "-c", statement).CombinedOutput() //nolint:gosec // the test's own arguments
 	if err != nil {
 		return fmt.Errorf("psql: %w: %s", err, out)
 	}

@@ -1,0 +1,109 @@
+package stalwart
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Stalwart 0.16 leases node ids in its database. A starting process takes the first lease
+// that has its host name or is stale. It leaves the old name in the lease until its first
+// renewal. If the old owner starts in that time, both processes have one id.
+const (
+	staleAfter = time.Hour
+	renewEvery = 30 * time.Minute
+	// startWithin is the time from the test of the leases until a new process has read them.
+	startWithin = 10 * time.Second
+)
+
+// Codes of the warnings in an observation.
+const (
+	// WarnNodeID means that another process may have the node id of this one.
+	WarnNodeID = "STALWART_NODE_ID"
+	// WarnRecoveryAdmin means that Roster's login also works from the network.
+	WarnRecoveryAdmin = "STALWART_RECOVERY_ADMIN"
+)
+
+type lease struct {
+	ID      int       `json:"nodeId"`
+	Host    string    `json:"hostname"`
+	Renewed time.Time `json:"lastRenewal"`
+}
+
+// leases returns the leases in the order in which a starting process tests them.
+func (a api) leases(ctx context.Context) ([]lease, error) {
+	var answer struct{ List []lease }
+	err := a.objects(ctx, "x:ClusterNode/get", object{"ids": nil}, &answer)
+	slices.SortFunc(answer.List, func(a, b lease) int { return cmp.Compare(a.ID, b.ID) })
+	return answer.List, err
+}
+
+// takesForeignLease reports whether a process that starts now could take the lease of
+// another host name.
+func takesForeignLease(all []lease, host string, now time.Time) bool {
+	at := slices.IndexFunc(all, func(l lease) bool { return l.Host == host || now.Sub(l.Renewed) > staleAfter-startWithin })
+	return at >= 0 && all[at].Host != host
+}
+
+// leaseWatch follows the lease of one running process.
+type leaseWatch struct {
+	last lease
+	// shared is when another process last wrote the lease.
+	shared time.Time
+}
+
+// see returns an error if another process may have the node id of the process.
+func (w *leaseWatch) see(all []lease, host string, began, now time.Time) error {
+	const slack = 5 * time.Second // the start time and the leases have whole seconds
+	at := slices.IndexFunc(all, func(l lease) bool { return l.Host == host && l.Renewed.After(began.Add(-slack)) })
+	var own lease
+	if at >= 0 {
+		own = all[at]
+	}
+	if gap := own.Renewed.Sub(w.last.Renewed); w.last.Host != "" && (at < 0 || gap > 0 && gap < renewEvery-time.Minute) {
+		w.shared = now
+	}
+	w.last = own
+	const fix = "fix: give each host its own name, and restart this Stalwart, for example with `roster node drain` and `roster node undrain`"
+	switch {
+	case !w.shared.IsZero() && now.Sub(w.shared) < staleAfter:
+		return fmt.Errorf("another process of Stalwart uses the node id of %s, so both lose cluster messages; %s", host, fix)
+	case at < 0:
+		return fmt.Errorf("the node id of Stalwart on %s is leased to another host name, so two processes may have it; %s", host, fix)
+	}
+	return nil
+}
+
+// errRecoveryAdmin is the warning for a process that has Roster's login as its recovery administrator.
+var errRecoveryAdmin = errors.New("Roster's login is Stalwart's recovery administrator, which can open mailboxes from the network; " +
+	"fix: create an account with a password and the role Admin in Stalwart, then run `roster node drain` and `roster node undrain`")
+
+func (v v016) warnings(ctx context.Context, p serverProcess, a api) map[string]error {
+	found := make(map[string]error)
+	if p.ours() && p.Environment(recoveryVariable) != "" {
+		found[WarnRecoveryAdmin] = errRecoveryAdmin
+	}
+	if !v.facts.SharedStore || p.Program() == "" { // without access to the process, its host name is unknown
+		return found
+	}
+	all, err := a.leases(ctx)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err == nil { // the check reports a lost database
+		a.leaseRisk = a.lease.see(all, p.hostname(), p.Began(), time.Now())
+	}
+	found[WarnNodeID] = a.leaseRisk
+	return found
+}
+
+func (v v015) warnings(context.Context, serverProcess, api) map[string]error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.taken == nil {
+		return nil
+	}
+	return map[string]error{WarnNodeID: v.taken}
+}

@@ -1,0 +1,206 @@
+package stalwart
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"roster/agent/daemon/gate"
+	"roster/agent/daemon/process"
+	"roster/proto/loopback"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// helperWithin limits the life of a helper: a process that only prepares a start.
+	helperWithin = 2 * time.Minute
+	// prepareWithin limits the preparation of a start, with all its helpers.
+	prepareWithin = 10 * time.Minute
+	// firstStartRole is the role of the first normal start in a new database. It is also a
+	// lock, because Stalwart refuses a second role with this name.
+	firstStartRole = "roster-first-start"
+)
+
+// errAgain means that the preparation must continue with a new helper.
+var errAgain = errors.New("Stalwart's database is not ready for a start")
+
+// arguments prepares the database for a new process. It uses Stalwart's recovery mode with a
+// password of its own, so a start never depends on a running process or on Roster's login.
+func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []string, err error) {
+	host, err := v.hostname()
+	if err != nil {
+		return nil, nil, err
+	}
+	if i.Name == "b" {
+		host = secondHostname(host)
+	}
+	ctx, cancel := context.WithTimeout(ctx, prepareWithin)
+	defer cancel()
+	prepare := func(a api) error {
+		role, err := v.sharedRole(ctx, a, i)
+		if err != nil {
+			return err
+		}
+		isNew, err := v.firstStart(ctx, a, host, i)
+		if err != nil {
+			return err
+		}
+		if env, err = v.ensureLogin(ctx, a, isNew); err != nil {
+			return err
+		}
+		env = append(env, hostVariable+"="+host, roleVariable+"="+role, preparedVariable+"=1")
+		leases, err := a.leases(ctx)
+		if err == nil && v.facts.SharedStore && takesForeignLease(leases, host, time.Now()) {
+			return errAgain // each helper renews one stale lease, and does not keep it
+		}
+		return err
+	}
+	for err = errAgain; errors.Is(err, errAgain) && ctx.Err() == nil; {
+		err = v.inRecovery(ctx, host, prepare)
+	}
+	return []string{"--config", v.config.GetConfig()}, env, err
+}
+
+// firstStart lets only one process write Stalwart's defaults. A process that starts while
+// another one writes them refuses all users. Recovery mode writes no defaults, so the node
+// that gets the lock runs a helper in normal mode. firstStart returns errAgain if this node or
+// another one did that. isNew is true if the store is local and has no defaults yet.
+func (v v016) firstStart(ctx context.Context, a api, host string, i process.Instance) (isNew bool, err error) {
+	holder, since := "", time.Now()
+	for {
+		// The lock is older than the roles, so it must be read after them.
+		roles, err := a.list(ctx, "x:Role")
+		if err != nil || !v.facts.SharedStore {
+			return len(roles) == 0, err
+		}
+		lock, err := a.role(ctx, firstStartRole)
+		switch id := lock.text("id"); {
+		case err != nil || lock == nil && len(roles) > 0 && holder == "":
+			return false, err
+		case lock == nil && len(roles) > 0:
+			return false, errAgain // this helper does not know the new roles
+		case lock == nil:
+			if err := v.writeDefaults(context.WithoutCancel(ctx), a, host, i); !errors.Is(err, errTaken) {
+				return false, err
+			}
+			holder = "unknown"
+		case lock.text("description") == host || id == holder && time.Since(since) > helperWithin/2:
+			if err := a.destroy(ctx, "x:ClusterRole", id); err != nil { // its agent has died
+				return false, err
+			}
+			holder = id
+		case id != holder:
+			holder, since = id, time.Now()
+		}
+		if !pause.For(ctx, 100*time.Millisecond) {
+			return false, context.Cause(ctx)
+		}
+	}
+}
+
+// writeDefaults takes the lock, and starts a helper that has no tasks and listens only for
+// management. It returns errAgain after success, and errTaken if another node has the lock.
+func (v v016) writeDefaults(ctx context.Context, a api, host string, i process.Instance) error {
+	all, err := a.listeners(ctx)
+	if err != nil {
+		return err
+	}
+	ids := make(object)
+	for _, l := range all {
+		if l.name == managementListener+i.Name {
+			ids[l.id] = true
+		}
+	}
+	lock, err := a.create(ctx, "x:ClusterRole", object{"name": firstStartRole, "description": host,
+		"tasks": object{"@type": "DisableAll"}, "listeners": object{"@type": "EnableSome", "listenerIds": ids}})
+	if err != nil {
+		return err
+	}
+	// The helper in recovery mode still runs, so this one needs another name for its node id.
+	err = v.withHelper(ctx, v.port(i.Name), []string{hostVariable + "=first-start." + host, roleVariable + "=" + firstStartRole}, func(a api) error {
+		_, err := v.ensureLogin(ctx, a, true)
+		return err
+	})
+	if err := errors.Join(err, a.destroy(ctx, "x:ClusterRole", lock)); err != nil {
+		return err
+	}
+	return errAgain
+}
+
+// inRecovery runs Stalwart in its recovery mode until do returns. That mode opens one port
+// at all addresses, so the firewall refuses other hosts there.
+func (v v016) inRecovery(ctx context.Context, host string, do func(api) error) error {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	port := l.Addr().(*net.TCPAddr).AddrPort().Port() //nolint:forcetypeassert // always so for TCP
+	_ = l.Close()
+	if slices.ContainsFunc(v.spec.Endpoints(nil), func(e *v1.Endpoint) bool { return !loopback.Host(e.GetHost()) }) {
+		// Without nftables, only the random port and password protect the helper.
+		if lift, err := gate.Shield(ctx, v.spec.Dir, port); err == nil {
+			defer lift()
+		}
+	}
+	return v.withHelper(ctx, int(port), []string{hostVariable + "=" + host, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
+}
+
+// helperScript runs a program, and ends it when file descriptor 3 is closed, also by the death
+// of the agent. The kernel's signal for that is lost when Stalwart changes its user.
+const helperScript = `(read -r word <&3; kill 0) >/dev/null 2>&1 &
+exec "$@" 3<&-`
+
+// withHelper runs Stalwart with a random administrator, and calls do when it answers at port.
+func (v v016) withHelper(ctx context.Context, port int, env []string, do func(api) error) error {
+	ctx, cancel := context.WithTimeout(ctx, helperWithin)
+	defer cancel()
+	a := api{"http://127.0.0.1:" + strconv.Itoa(port), &login{user: "roster-" + strings.ToLower(rand.Text()), secret: rand.Text()}}
+	watched, alive, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = watched.Close(); _ = alive.Close() }()
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", helperScript, "sh", v.config.GetProgram(), "--config", v.config.GetConfig()) //nolint:gosec // from this host's own config
+	cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = v.spec.Dir, []*os.File{watched}, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Env = slices.Concat(v.environment(), env, []string{"PATH=" + os.Getenv("PATH"), recoveryAdmin(a.user, a.secret)})
+	if !v.facts.SharedStore { // SIGTERM takes a second, which only a store in files needs
+		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	}
+	cmd.WaitDelay = 10 * time.Second
+	var output strings.Builder
+	cmd.Stdout, cmd.Stderr = &output, &output
+	ended := make(chan error, 1)
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	go func() { ended <- cmd.Wait() }()
+	for tries := 0; v.check(ctx, a) != nil; tries++ {
+		select {
+		case err := <-ended:
+			return fmt.Errorf("Stalwart ended while its start was prepared (%w): %s", err, lastLine(output.String()))
+		default:
+		}
+		if !pause.For(ctx, pause.Doubled(10*time.Millisecond, 200*time.Millisecond, tries)) {
+			break
+		}
+	}
+	err = do(a)
+	cancel()
+	<-ended //nolint:errcheck // it was asked to end
+	return err
+}
+
+func lastLine(text string) string {
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	return lines[len(lines)-1]
+}
