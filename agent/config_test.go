@@ -87,7 +87,7 @@ func TestTheExamplesOfTheDocsAreRead(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if read != 3 {
+	if read != 4 {
 		t.Fatalf("%d examples were found", read)
 	}
 }
