@@ -7,16 +7,21 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 
+	"google.golang.org/protobuf/proto"
+
+	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/probe"
+	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 // Inspect returns what an agent would do with a config on this host, and the state of the
-// host's daemons. It probes each endpoint once and changes nothing. An error means that the
+// host's daemons. It probes and checks once, and changes nothing. An error means that the
 // agent would not start. Problems with one daemon are listed in that daemon's Faults.
 func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	a, err := New(cfg)
@@ -55,7 +60,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	defer func() { _ = driver.Close() }()
 	seen, err := driver.Observe(ctx)
 	if err != nil {
-		c.Faults = append(c.Faults, err.Error())
+		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	}
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, seen.Detail
 	for _, s := range spec.Services {
@@ -65,6 +70,17 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		}
 		c.Services = append(c.Services, one)
 	}
+	for _, n := range seen.Notices {
+		if !slices.ContainsFunc(c.GetNotices(), func(o *v1.Notice) bool { return proto.Equal(o, n.Notice) }) {
+			c.Notices = append(c.Notices, n.Notice)
+		}
+	}
+	if err := inspectHealth(ctx, c, spec, driver); err != nil {
+		return nil, err
+	}
+	for _, n := range c.GetNotices() {
+		c.Faults = append(c.Faults, reasons.Text(reasons.OfNotice(n, "", "")))
+	}
 	if s, is := driver.(anyStalwart); is && c.GetRunning() {
 		bans, err := s.Bans(ctx)
 		if err != nil {
@@ -73,6 +89,26 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		c.Banned, c.Bannable, c.Exempt = texts(bans.Banned), texts(bans.Exposed), bans.Fix
 	}
 	return c, nil
+}
+
+// inspectHealth runs the check of a daemon once, if the daemon runs.
+func inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) error {
+	health, err := newCheck(c.GetConfig(), spec.Dir, spec.Services, checkOf(driver))
+	if err != nil {
+		return fmt.Errorf("daemon %s: %w", spec.Name, err)
+	}
+	if health == nil || !c.GetRunning() {
+		return nil
+	}
+	switch err := health.Once(ctx); {
+	case err == nil:
+		c.Works = new(true)
+	case errors.Is(err, check.ErrUnhealthy):
+		c.Works, c.Faults = new(false), append(c.Faults, "its check fails: "+err.Error())
+	default:
+		c.Notices = append(c.Notices, unknownHealth(err))
+	}
+	return nil
 }
 
 // inspectEndpoint probes an endpoint. A port without a listener is a fault only

@@ -3,16 +3,22 @@ package agent
 import (
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/agent/check"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
 
 // maxDetail is how many bytes of a daemon's own text a heartbeat may contain.
 const maxDetail = 1000
+
+// maxNotice is how many bytes of a notice members store.
+const maxNotice = 512
 
 // reports has the content of the next heartbeat: a report per service, and the newest set
 // that the agent has begun to apply. One lock protects both. So if a set restarts a service,
@@ -37,7 +43,10 @@ type reports struct {
 // serviceReport has the newest report of a service. A report is never changed,
 // only replaced.
 type serviceReport struct {
+	// ServiceReport is probed with the result of check.
 	*v1.ServiceReport
+	probed     *v1.ServiceReport
+	check      check.State
 	configured bool // false if a set names the service but the config does not have it
 	seen       bool
 	// stale is the serial of the last task before the daemon's restart. A probe made for
@@ -148,20 +157,60 @@ func (r *reports) put(t task, next *v1.ServiceReport) {
 			close(r.seen)
 		}
 	}
+	r.replace(s, next)
+}
+
+// putCheck records the result of the check of a service's daemon.
+func (r *reports) putCheck(service string, state check.State) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.services[service]
+	if s.check = state; s.probed != nil {
+		r.replace(s, s.probed)
+	}
+}
+
+// replace replaces a report, and asks for a heartbeat if members must know of the change.
+func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 	was := s.ServiceReport
-	next.Detail = readable.Line(next.GetDetail(), maxDetail)
-	s.set(next)
-	if was.GetState() != next.GetState() || was.GetPid() != next.GetPid() || was.GetDetail() != next.GetDetail() || was.GetCheckFailed() != next.GetCheckFailed() {
+	s.set(probed)
+	if was.GetState() != s.GetState() || was.GetPid() != s.GetPid() || was.GetDetail() != s.GetDetail() || was.GetCheckFailed() != s.GetCheckFailed() ||
+		len(was.GetNotices()) != len(s.GetNotices()) {
 		r.notify()
 	}
 }
 
 // set replaces the report. It updates ChangeTime only if the state has changed.
-func (s *serviceReport) set(next *v1.ServiceReport) {
+func (s *serviceReport) set(probed *v1.ServiceReport) {
+	s.probed = probed
+	next := proto.CloneOf(probed)
+	if next.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && s.check.Err != nil {
+		next.Detail = joinDetails(next.GetDetail(), "check: "+s.check.Err.Error())
+		if next.CheckFailed = s.check.Status == check.Fails; !next.GetCheckFailed() && s.check.Status != check.Works {
+			next.Notices = append(next.Notices, unknownHealth(s.check.Err))
+		}
+	}
+	for _, n := range next.GetNotices() {
+		n.Text = shortNotice(n.GetText())
+		if n.GetUnknown() != v1.Observed_OBSERVED_HEALTH && n.GetHappenTime() == nil {
+			next.Detail = joinDetails(next.GetDetail(), n.GetText()) // a cluster with schema 1 stores no notices
+		}
+	}
+	next.Detail = readable.Line(next.GetDetail(), maxDetail)
 	if next.ChangeTime = s.GetChangeTime(); next.ChangeTime == nil || s.GetState() != next.GetState() {
 		next.ChangeTime = timestamppb.Now()
 	}
 	s.ServiceReport = next
+}
+
+// shortNotice shortens the cause in a notice, so that members store the fix whole.
+func shortNotice(text string) string {
+	cause, fix, has := strings.Cut(text, "; fix: ")
+	if !has {
+		return readable.Line(text, maxNotice)
+	}
+	fix = "; fix: " + readable.Line(fix, maxNotice*2/3)
+	return readable.Line(cause, maxNotice-len(fix)) + fix
 }
 
 // heartbeat returns the next heartbeat without its sequence number, and empties the

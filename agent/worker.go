@@ -140,6 +140,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 // assumes that nothing has changed.
 func (w *worker) assumeUnchanged(err error) daemon.Observation {
 	seen := daemon.Observation{Running: true, PID: w.process.pid, Detail: err.Error(), Services: make(map[string]daemon.Service)}
+	seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	for _, s := range w.services {
 		seen.Services[s.name] = daemon.Service{Mode: daemon.Open}
 		if mode, ok := w.got[s.name]; ok {

@@ -45,6 +45,7 @@ func (w *worker) runCheck(ctx context.Context, on bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		var running sync.WaitGroup
 		running.Go(func() { _ = w.check.Run(ctx) }) // it returns only the error of ctx
+		running.Go(func() { w.reportCheck(ctx) })
 		w.stopCheck = func() { cancel(); running.Wait() }
 	case !on && w.stopCheck != nil:
 		w.stopCheck()
@@ -52,17 +53,28 @@ func (w *worker) runCheck(ctx context.Context, on bool) {
 	}
 }
 
-// addCheckResult adds the result of the check to the report of a service that is
-// serving.
-func (w *worker) addCheckResult(r *v1.ServiceReport) {
-	if w.check == nil || r.GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
-		return
+// reportCheck reports each result of the check at once, also while the worker waits for a
+// daemon that hangs.
+func (w *worker) reportCheck(ctx context.Context) {
+	for {
+		for _, s := range w.services {
+			w.a.reports.putCheck(s.name, w.check.State())
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-w.check.Changed():
+		}
 	}
-	state := w.check.State()
-	r.CheckFailed = state.Status == check.Fails
-	if state.Err != nil {
-		r.Detail = joinDetails(r.GetDetail(), "check: "+state.Err.Error())
+}
+
+// unknownHealth returns the notice for a check without a result.
+func unknownHealth(err error) *v1.Notice {
+	text := err.Error()
+	if !strings.Contains(text, "fix: ") {
+		text += "; fix: run `roster agent check` on the host, and repair the daemon or its `check`"
 	}
+	return &v1.Notice{Unknown: v1.Observed_OBSERVED_HEALTH, Text: text}
 }
 
 // joinDetails joins texts with "; ". It skips empty and repeated ones.

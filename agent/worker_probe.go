@@ -53,11 +53,16 @@ func (s *service) unproven(was v1.ServiceState, err error) bool {
 		(was == v1.ServiceState_SERVICE_STATE_STARTING || was == v1.ServiceState_SERVICE_STATE_FAILING)
 }
 
-// count adds the service's process, its sessions and its queue to a report.
+// count adds the service's process, its sessions, its queue and its notices to a report.
 func (s *service) count(report *v1.ServiceReport, seen daemon.Observation) {
 	report.Service, report.Pid, report.Sessions = s.name, seen.PID, seen.Services[s.name].Sessions
 	if s.claim.GetLocalQueue() {
 		report.QueuedMessages = seen.Queued
+	}
+	for _, n := range seen.Notices {
+		if n.Service == s.name || n.Service == "" && (n.GetUnknown() != v1.Observed_OBSERVED_QUEUE || s.claim.GetLocalQueue()) {
+			report.Notices = append(report.Notices, n.Notice)
+		}
 	}
 }
 
@@ -74,7 +79,6 @@ func (w *worker) reportServices(ctx context.Context, t task, seen daemon.Observa
 			}
 			s.count(report, seen)
 			report.Detail = joinDetails(seen.Detail, report.GetDetail())
-			w.addCheckResult(report)
 			if was := w.a.reports.state(s.name); was != report.GetState() {
 				w.a.log.Info("service", "service", s.name, "state", enum.Word(report.GetState()), "detail", report.GetDetail())
 			}

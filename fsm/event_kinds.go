@@ -48,6 +48,7 @@ const (
 	EventNodeConfirmed       = "node.confirmed"
 	EventNodeFrozen          = "node.frozen"
 	EventNodeUnfrozen        = "node.unfrozen"
+	EventNodeNotice          = "node.notice"
 	EventAgentRefused        = "agent.refused"
 	EventAssignmentStandIn   = "assignment.stand_in"
 	EventAssignmentReturned  = "assignment.returned"

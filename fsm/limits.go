@@ -45,6 +45,8 @@ const (
 	MaxText = 512
 	// MaxClaims is the maximum size of an agent's claims, and of its reports, in bytes.
 	MaxClaims = 64 << 10
+	// MaxNotices is the maximum number of notices about one service.
+	MaxNotices = 8
 )
 
 // Limits for single records.

@@ -57,6 +57,7 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 		after.HostMembers = d.knownMembers(c.GetHostMembers())
 	}
 	d.recordAgentStatus(before, after, clip(c.GetHostFreeze()), version)
+	d.emitNotices(before, after)
 	if proto.Equal(before, after) {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
@@ -66,6 +67,16 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 // knownMembers returns the ids that belong to members, sorted and each once.
 func (d *draft) knownMembers(ids []string) []string {
 	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(ids))), func(id string) bool { return d.members.get(id) == nil })
+}
+
+// emitNotices emits an event for each new notice of a node.
+func (d *draft) emitNotices(before, after *v1.Node) {
+	known := record.Notices(before)
+	for _, n := range record.Notices(after) {
+		if !slices.ContainsFunc(known, func(k record.Notice) bool { return record.SameNotice(k.Notice, n.Notice) }) {
+			d.emit(&v1.Event{Kind: EventNodeNotice, Node: after.GetId(), Reason: n.Reason()})
+		}
+	}
 }
 
 // newerSet returns the version of the agent's set if it is newer than the
@@ -120,6 +131,9 @@ func normalizeReports(reports []*v1.ServiceReport) ([]*v1.ServiceReport, error) 
 		if _, known := v1.ServiceState_name[int32(r.GetState())]; !known || r.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED {
 			return nil, fmt.Errorf("service %s is reported with a missing or unknown state", r.GetService())
 		}
+		if len(r.GetNotices()) > MaxNotices {
+			return nil, fmt.Errorf("service %s is reported with %d notices; at most %d", r.GetService(), len(r.GetNotices()), MaxNotices)
+		}
 		if detail := clip(r.GetDetail()); detail != r.GetDetail() {
 			r = proto.CloneOf(r)
 			r.Detail = detail
@@ -146,7 +160,8 @@ func Reported(n *v1.Node, generation uint64, reports []*v1.ServiceReport) bool {
 	for _, r := range reports {
 		k := record.Report(n, r.GetService())
 		if k == nil || k.GetState() != r.GetState() || k.GetPid() != r.GetPid() || k.GetDetail() != clip(r.GetDetail()) ||
-			k.GetCheckFailed() != r.GetCheckFailed() || !proto.Equal(k.GetRetryTime(), r.GetRetryTime()) {
+			k.GetCheckFailed() != r.GetCheckFailed() || !proto.Equal(k.GetRetryTime(), r.GetRetryTime()) ||
+			!slices.EqualFunc(k.GetNotices(), r.GetNotices(), func(a, b *v1.Notice) bool { return proto.Equal(a, b) }) {
 			return false
 		}
 	}

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"roster/agent/probe"
-	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -36,7 +35,7 @@ const (
 	// MaxBackoff is the longest pause after refused logins.
 	MaxBackoff = 24 * time.Hour
 	// recheckDelay is the pause before a first failure is checked again.
-	recheckDelay = 5 * time.Second
+	recheckDelay = 500 * time.Millisecond
 )
 
 // Errors that a check may return, wrapped. Any other error means that the
@@ -55,13 +54,15 @@ type Config struct {
 	// ErrLogin, or any other error if the result is unknown.
 	Func func(context.Context) error
 	// Command exits with 0 if the daemon works, with 1 if it does not, and with
-	// any other code if the result is unknown. It is killed after Timeout.
+	// any other code if the result is unknown. It is killed after Timeout, and has failed then.
 	Command []string
 	// User logs in with the first line of PasswordFile. The file is read before
 	// each check.
 	User, PasswordFile string
 	// Interval is the pause between checks. Default: DefaultInterval.
 	Interval time.Duration
+	// Timeout limits one check. A check that takes longer has failed. Default: Timeout.
+	Timeout time.Duration
 	// Record is the path of a file that tells a restarted agent whether the check has ever
 	// passed. If Record is empty, nothing is stored.
 	Record string
@@ -80,7 +81,7 @@ const (
 	// Works means that the last check passed.
 	Works
 	// Fails means that the check has passed before, and that the last two
-	// checks failed.
+	// checks failed, or that the last one did not end in time.
 	Fails
 	// Misconfigured means that the check has never passed since its config
 	// changed, or that the daemon refuses the login. The daemon itself may be
@@ -107,6 +108,8 @@ type Check struct {
 
 	mu    sync.Mutex
 	state State
+	// changed and hurry each have one element after a new state, and after a call of Hurry.
+	changed, hurry chan struct{}
 
 	// The fields below are used only by Run.
 	passed   bool
@@ -121,7 +124,8 @@ type Check struct {
 func New(cfg Config, services []*v1.ServiceClaim) (*Check, error) {
 	cfg.Interval = cmp.Or(cfg.Interval, DefaultInterval)
 	cfg.Prober = cmp.Or(cfg.Prober, new(probe.Prober))
-	c := &Check{cfg: cfg, endpoints: loginEndpoints(services)}
+	cfg.Timeout = cmp.Or(cfg.Timeout, Timeout)
+	c := &Check{cfg: cfg, endpoints: loginEndpoints(services), changed: make(chan struct{}, 1), hurry: make(chan struct{}, 1)}
 	switch {
 	case cfg.Func != nil, len(cfg.Command) > 0 && cfg.User == "" && cfg.PasswordFile == "":
 	case len(cfg.Command) > 0 || cfg.User == "" || cfg.PasswordFile == "":
@@ -150,9 +154,37 @@ func (c *Check) State() State {
 
 // Run repeats the check until ctx ends. Call it while the daemon should serve.
 func (c *Check) Run(ctx context.Context) error {
-	for pause.For(ctx, c.next(ctx)) {
+	for ctx.Err() == nil {
+		select {
+		case <-time.After(c.next(ctx)):
+		case <-c.hurry:
+		case <-ctx.Done():
+		}
 	}
 	return ctx.Err()
+}
+
+// Changed returns a channel that gets an element when the state may have changed. It is for
+// one reader.
+func (c *Check) Changed() <-chan struct{} { return c.changed }
+
+// Hurry ends the pause before the next check.
+func (c *Check) Hurry() { signal(c.hurry) }
+
+func signal(to chan struct{}) {
+	select {
+	case to <- struct{}{}:
+	default:
+	}
+}
+
+// Once checks once, and returns nil or the error of the check. It changes no state.
+func (c *Check) Once(ctx context.Context) error {
+	password, err := c.password()
+	if err != nil {
+		return err
+	}
+	return c.runOnce(ctx, password)
 }
 
 // next checks once, unless the login was refused a short time ago, and returns the
@@ -165,9 +197,7 @@ func (c *Check) next(ctx context.Context) time.Duration {
 	if time.Now().Before(c.retryAt) && password == c.refused {
 		return c.cfg.Interval
 	}
-	within, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	err = c.runOnce(within, password)
+	err = c.runOnce(ctx, password)
 	if ctx.Err() != nil {
 		return 0
 	}
@@ -182,14 +212,25 @@ func (c *Check) next(ctx context.Context) time.Duration {
 	return c.recordResult(err)
 }
 
-func (c *Check) runOnce(ctx context.Context, password string) error {
+// errLate means that a check did not end in time. Users would not have waited either.
+var errLate = errors.New("no answer in time")
+
+func (c *Check) runOnce(ctx context.Context, password string) (err error) {
+	deadline := time.Now().Add(c.cfg.Timeout)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
 	switch {
 	case c.cfg.Func != nil:
-		return c.cfg.Func(ctx)
+		err = c.cfg.Func(ctx)
 	case len(c.cfg.Command) > 0:
-		return command(ctx, c.cfg.Command)
+		err = command(ctx, c.cfg.Command)
+	default:
+		err = c.login(ctx, password)
 	}
-	return c.login(ctx, password)
+	if err != nil && !time.Now().Before(deadline) {
+		return fmt.Errorf("%w: %w: the check took more than %s", ErrUnhealthy, errLate, c.cfg.Timeout)
+	}
+	return err
 }
 
 // recordResult updates the state after a check, and returns the pause before the
@@ -210,7 +251,7 @@ func (c *Check) recordResult(err error) time.Duration {
 		status = Misconfigured
 	case errors.Is(err, ErrUnhealthy):
 		c.failures++
-		if c.failures == 1 {
+		if c.failures == 1 && !errors.Is(err, errLate) {
 			return min(pause, recheckDelay)
 		}
 		status = Fails
@@ -218,5 +259,6 @@ func (c *Check) recordResult(err error) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.state = State{status, err}
+	signal(c.changed)
 	return pause
 }

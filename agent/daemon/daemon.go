@@ -109,6 +109,8 @@ type Observation struct {
 	Queued *uint32
 	// Detail is an explanation for operators, such as how the daemon ended.
 	Detail string
+	// Notices say what could not be observed, and which risks were found.
+	Notices []Notice
 }
 
 // Service is the state of one service.

@@ -19,7 +19,8 @@ func newAgentCheck(sh *shell) *cobra.Command {
 		Long: `Check the agent's config and the daemons of this host. The command changes nothing.
 
 For each daemon, it shows the agent's config with all default values, the number of sessions
-and queued messages, and whether each endpoint answers. It warns if the daemon could ban
+and queued messages, whether each endpoint answers, and whether the daemon's check passes.
+Whatever the agent cannot observe is a fault. The command warns if the daemon could ban
 this host's own address because of the agent's probes.
 
 The command does not check other programs that ban addresses, such as fail2ban. Add the

@@ -17,6 +17,7 @@ var catalogs = []map[string]string{
 	whatIfTexts,
 	guardTexts,
 	statusTexts,
+	noticeTexts,
 	refusalTexts,
 	partTexts,
 	eventTexts(),

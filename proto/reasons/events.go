@@ -57,6 +57,7 @@ var kindTexts = map[string]string{
 	"node.confirmed":              `{{.node}} has reported what it serves{{if .joined}}; {{plural .joined "service"}} joined its set{{end}}`,
 	"node.frozen":                 `{{.node}} is frozen by its host`,
 	"node.unfrozen":               `{{.node}} is no longer frozen by its host`,
+	"node.notice":                 `the agent of {{.node}} has a notice`,
 	"agent.refused":               `an agent{{with .address}} at {{.}}{{end}} that calls itself {{.node}} was refused; its instance is {{.instance}}`,
 	"assignment.start":            `{{.service}} starts on {{.node}}`,
 	"assignment.stand_in":         `{{.service}} starts on {{.node}}, which stands in for pool {{.pool}}`,

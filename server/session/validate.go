@@ -12,6 +12,9 @@ import (
 	"roster/server/problem"
 )
 
+// maxCode is the maximum size of the code of a notice, in bytes.
+const maxCode = 64
+
 // sanitize prepares an agent's message for the log. It cleans and shortens the texts of
 // daemons, and refuses a message that is still too large. Nothing of a refused message
 // is written.
@@ -20,6 +23,10 @@ func sanitize(m *v1.SessionRequest) error {
 		beat.HostFreeze = readable.Line(beat.GetHostFreeze(), fsm.MaxText)
 		for _, r := range beat.GetReports() {
 			r.Detail = readable.Line(r.GetDetail(), fsm.MaxText)
+			r.Notices = r.GetNotices()[:min(len(r.GetNotices()), fsm.MaxNotices)]
+			for _, n := range r.GetNotices() {
+				n.Code, n.Text = readable.Line(n.GetCode(), maxCode), readable.Line(n.GetText(), fsm.MaxText)
+			}
 		}
 	}
 	if hello := m.GetHello(); hello != nil {

@@ -34,6 +34,8 @@ type findings struct {
 	// failing are the services that should be ready by now, but are not. Services on
 	// nodes that are down do not count.
 	failing []serviceFailure
+	// notices are those of the nodes that are not down.
+	notices []record.Notice
 	// claimedTwice describes the endpoints that several nodes claim.
 	claimedTwice []*v1.Reason
 	// waiting lists why the next step waits, except for reasons that are already reported or
@@ -66,6 +68,13 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 				out = append(out, serviceFailure{a.GetService(), n.GetId(), r})
 			}
 		}
+	}
+	return out
+}
+
+func notices(nodes []*v1.Node) (out []record.Notice) {
+	for _, n := range filter(nodes, record.Live) {
+		out = append(out, record.Notices(n)...)
 	}
 	return out
 }

@@ -35,6 +35,7 @@ func (t *sentenceWriter) addProblems() {
 		}
 	}
 	addEach(t, t.f.failing, t.failureReason)
+	addEach(t, t.f.notices, record.Notice.Reason)
 	for _, short := range t.s.GetShortages() {
 		if row := t.s.GetServices()[short.GetService()]; short.GetPool() != "" || row.GetReady() >= row.GetFloorInForce() {
 			t.add(short.GetReason())

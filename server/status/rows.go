@@ -75,6 +75,7 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 	for _, service := range effective.GetServices() {
 		of(service.GetName()).Floor = service.GetFloor()
 	}
+	var unknown []**uint32 // the sums to which an unknown count belongs
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
 			row := of(a.GetService())
@@ -88,12 +89,21 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 			if report != nil && n.GetState() != v1.NodeState_NODE_STATE_DOWN {
 				row.Sessions = added(row.Sessions, report.Sessions)
 				row.QueuedMessages = added(row.QueuedMessages, report.QueuedMessages)
+				if record.IsUnknown(report, v1.Observed_OBSERVED_SESSIONS) {
+					unknown = append(unknown, &row.Sessions)
+				}
+				if record.IsUnknown(report, v1.Observed_OBSERVED_QUEUE) {
+					unknown = append(unknown, &row.QueuedMessages)
+				}
 			}
 			if record.Ready(n, a.GetService()) {
 				row.Ready++
 				row.Nodes = append(row.Nodes, n.GetId())
 			}
 		}
+	}
+	for _, sum := range unknown {
+		*sum = nil
 	}
 	if shared := floor.FindShared(nodes); len(shared) > 0 {
 		ready := floor.CountServers(nodes, nil)

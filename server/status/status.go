@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/record"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
 	"roster/server/expiry"
@@ -52,6 +53,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	found := findings{
 		now: in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		claimedTwice: claimedTwice(nodes),
+		notices:      notices(nodes),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
 	if in.effective() != nil {
@@ -98,5 +100,6 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 
 // degrades reports whether a node makes the cluster degraded.
 func (f *findings) degrades(n *v1.Node) bool {
-	return n.GetState() != v1.NodeState_NODE_STATE_UP && !isRenamed(n) || f.hasSecondAgent(n) || ignoresSet(n) || f.standsIn(n)
+	return n.GetState() != v1.NodeState_NODE_STATE_UP && !isRenamed(n) || f.hasSecondAgent(n) || ignoresSet(n) || f.standsIn(n) ||
+		!record.Observes(n) && slices.ContainsFunc(record.Notices(n), record.Notice.MayHideFailure)
 }

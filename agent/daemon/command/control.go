@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	v1 "roster/proto/roster/v1"
 )
 
 // Commands are the commands for a running daemon, as in the agent's config. All
@@ -28,30 +28,24 @@ type Control struct {
 }
 
 // Count adds the number of sessions of each service, and of queued messages, to
-// an observation. A number that cannot be determined stays nil, and Detail has
-// the reason.
+// an observation. A number that cannot be determined stays nil, and gets a notice.
 func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string) {
-	var faults []error
-	count := func(what string, n *uint32, err error) *uint32 {
-		if err != nil {
-			faults = append(faults, fmt.Errorf("count %s: %w", what, err))
-		}
-		return n
-	}
 	open, err := sockets.At(sockets.Established, c.Spec.Endpoints(nil))
-	count("connections", nil, err)
 	for _, claim := range c.Spec.Services {
-		service := o.Services[claim.GetName()]
-		if len(c.GetSessions()) > 0 {
-			n, err := c.number(ctx, c.GetSessions(), append(slices.Clone(env), "ROSTER_SERVICE="+claim.GetName()))
-			service.Sessions = count("sessions of "+claim.GetName(), n, err)
-		} else if err == nil && len(claim.GetEndpoints()) > 0 {
+		service, err := o.Services[claim.GetName()], err
+		switch {
+		case len(c.GetSessions()) > 0:
+			service.Sessions, err = c.number(ctx, "sessions", c.GetSessions(), append(slices.Clone(env), "ROSTER_SERVICE="+claim.GetName()))
+		case len(claim.GetEndpoints()) == 0:
+			continue
+		case err == nil:
 			service.Sessions = new(uint32(len(sockets.Among(open, claim.GetEndpoints())))) //nolint:gosec // bounded by open files
 		}
+		o.AddUnknown(v1.Observed_OBSERVED_SESSIONS, claim.GetName(), err)
 		o.Services[claim.GetName()] = service
 	}
-	n, err := c.Queued(ctx, env...)
-	o.Queued = count("queued messages", n, err)
+	o.Queued, err = c.Queued(ctx, env...)
+	o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", err)
 	for _, claim := range c.Spec.Services {
 		// A service without a port has no sessions. All its work is in the
 		// queue.
@@ -59,9 +53,6 @@ func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string
 			service.Sessions = new(uint32)
 			o.Services[claim.GetName()] = service
 		}
-	}
-	if err := errors.Join(faults...); err != nil && o.Detail == "" {
-		o.Detail = strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
 }
 
@@ -71,17 +62,19 @@ func (c Control) Queued(ctx context.Context, env ...string) (*uint32, error) {
 	if len(c.GetQueue()) == 0 {
 		return nil, nil
 	}
-	return c.number(ctx, c.GetQueue(), env)
+	return c.number(ctx, "queue", c.GetQueue(), env)
 }
 
-func (c Control) number(ctx context.Context, argv, env []string) (*uint32, error) {
+// number runs the command of a key of the config, and returns the number that it prints.
+func (c Control) number(ctx context.Context, key string, argv, env []string) (*uint32, error) {
+	fix := fmt.Sprintf("fix: correct the command `%s` of daemon %s, or give the agent the rights for it", key, c.Spec.Name)
 	output, err := c.Output(ctx, argv, env...)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; %s", err, fix)
 	}
 	n, err := strconv.ParseUint(LastLine([]byte(output)), 10, 32) // warnings may come first
 	if err != nil {
-		return nil, fmt.Errorf("command %s must print a whole number as its last line: it is %q", argv[0], LastLine([]byte(output)))
+		return nil, fmt.Errorf("command %s must print a whole number as its last line: it is %q; %s", argv[0], LastLine([]byte(output)), fix)
 	}
 	return new(uint32(n)), nil
 }

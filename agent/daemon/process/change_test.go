@@ -10,6 +10,7 @@ import (
 	"time"
 
 	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -37,7 +38,7 @@ func TestCommandsOfTheConfigAreUsed(t *testing.T) {
 		t.Fatalf("observed %+v", o)
 	}
 	// A number that could not be determined must be nil, not 0.
-	if o.Services["smtp-inbound"].Sessions != nil || !strings.Contains(o.Detail, "whole number") {
+	if o.Services["smtp-inbound"].Sessions != nil || !o.IsUnknown(v1.Observed_OBSERVED_SESSIONS, "smtp-inbound") {
 		t.Fatalf("observed %+v", o)
 	}
 	must(t, d.EndSessions(t.Context(), "imap", 2))

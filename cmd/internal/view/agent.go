@@ -69,6 +69,13 @@ func daemonSentences(d *filev1.DaemonCheck) []string {
 	if d.QueuedMessages != nil {
 		all = append(all, english.Count(d.GetQueuedMessages(), "message")+" in its queue on this host.")
 	}
+	if d.GetWorks() {
+		all = append(all, "Its check passes.")
+	}
+	if len(d.GetUnlisted()) > 0 {
+		all = append(all, "It also listens at "+strings.Join(d.GetUnlisted(), ", ")+
+			". Roster neither closes these ports nor counts their sessions. If clients use them, add them to `endpoints`.")
+	}
 	if d.GetDetail() != "" {
 		all = append(all, d.GetDetail())
 	}

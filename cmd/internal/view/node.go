@@ -128,6 +128,9 @@ func nodeSentences(node *v1.Node, settings *v1.NodeSettings) (all []string) {
 	if node.GetUnconfirmed() {
 		say("unconfirmed: since the restore its agent has not told what it serves, and is told nothing")
 	}
+	for _, n := range record.Notices(node) {
+		say("%s", reasons.Text(n.Reason()))
+	}
 	if node.GetFlaps() > 1 {
 		say("came back %d times lately, last at %s", node.GetFlaps(), word.Time(node.GetReturnTime()))
 	}

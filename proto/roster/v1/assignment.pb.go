@@ -146,6 +146,69 @@ func (ServiceState) EnumDescriptor() ([]byte, []int) {
 	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{1}
 }
 
+// Observed names one thing that an agent observes of a daemon.
+type Observed int32
+
+const (
+	Observed_OBSERVED_UNSPECIFIED Observed = 0
+	// The result of the daemon's check.
+	Observed_OBSERVED_HEALTH   Observed = 1
+	Observed_OBSERVED_SESSIONS Observed = 2
+	// The messages that wait only on this node's disk.
+	Observed_OBSERVED_QUEUE Observed = 3
+	// The deliveries to other servers that are in progress.
+	Observed_OBSERVED_DELIVERIES Observed = 4
+	// The state of the daemon's unit or process.
+	Observed_OBSERVED_UNIT Observed = 5
+)
+
+// Enum value maps for Observed.
+var (
+	Observed_name = map[int32]string{
+		0: "OBSERVED_UNSPECIFIED",
+		1: "OBSERVED_HEALTH",
+		2: "OBSERVED_SESSIONS",
+		3: "OBSERVED_QUEUE",
+		4: "OBSERVED_DELIVERIES",
+		5: "OBSERVED_UNIT",
+	}
+	Observed_value = map[string]int32{
+		"OBSERVED_UNSPECIFIED": 0,
+		"OBSERVED_HEALTH":      1,
+		"OBSERVED_SESSIONS":    2,
+		"OBSERVED_QUEUE":       3,
+		"OBSERVED_DELIVERIES":  4,
+		"OBSERVED_UNIT":        5,
+	}
+)
+
+func (x Observed) Enum() *Observed {
+	p := new(Observed)
+	*p = x
+	return p
+}
+
+func (x Observed) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Observed) Descriptor() protoreflect.EnumDescriptor {
+	return file_roster_v1_assignment_proto_enumTypes[2].Descriptor()
+}
+
+func (Observed) Type() protoreflect.EnumType {
+	return &file_roster_v1_assignment_proto_enumTypes[2]
+}
+
+func (x Observed) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Observed.Descriptor instead.
+func (Observed) EnumDescriptor() ([]byte, []int) {
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{2}
+}
+
 // Assignment says that a node must serve or drain one service.
 type Assignment struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -322,7 +385,9 @@ type ServiceReport struct {
 	// When the agent retries a failed start; the agent's time.
 	RetryTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=retry_time,json=retryTime,proto3" json:"retry_time,omitempty"`
 	// The service answers, but the check of its daemon fails.
-	CheckFailed   bool `protobuf:"varint,9,opt,name=check_failed,json=checkFailed,proto3" json:"check_failed,omitempty"`
+	CheckFailed bool `protobuf:"varint,9,opt,name=check_failed,json=checkFailed,proto3" json:"check_failed,omitempty"`
+	// What the agent cannot observe, and the risks that it found.
+	Notices       []*Notice `protobuf:"bytes,10,rep,name=notices,proto3" json:"notices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -420,6 +485,87 @@ func (x *ServiceReport) GetCheckFailed() bool {
 	return false
 }
 
+func (x *ServiceReport) GetNotices() []*Notice {
+	if x != nil {
+		return x.Notices
+	}
+	return nil
+}
+
+// Notice is an observation that is unknown, or a warning about a daemon.
+type Notice struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The observation that is unknown. Not set in a warning.
+	Unknown Observed `protobuf:"varint,1,opt,name=unknown,proto3,enum=roster.v1.Observed" json:"unknown,omitempty"`
+	// The kind of a warning, such as GATE_RESTORED.
+	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
+	// The cause and the fix, for people.
+	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	// Set if the warning is about something that is over: when it happened, by
+	// the agent's clock.
+	HappenTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=happen_time,json=happenTime,proto3" json:"happen_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Notice) Reset() {
+	*x = Notice{}
+	mi := &file_roster_v1_assignment_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Notice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Notice) ProtoMessage() {}
+
+func (x *Notice) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_assignment_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Notice.ProtoReflect.Descriptor instead.
+func (*Notice) Descriptor() ([]byte, []int) {
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Notice) GetUnknown() Observed {
+	if x != nil {
+		return x.Unknown
+	}
+	return Observed_OBSERVED_UNSPECIFIED
+}
+
+func (x *Notice) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *Notice) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *Notice) GetHappenTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.HappenTime
+	}
+	return nil
+}
+
 // NodeAssignments has all assignments of one node.
 type NodeAssignments struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -437,7 +583,7 @@ type NodeAssignments struct {
 
 func (x *NodeAssignments) Reset() {
 	*x = NodeAssignments{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[2]
+	mi := &file_roster_v1_assignment_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +595,7 @@ func (x *NodeAssignments) String() string {
 func (*NodeAssignments) ProtoMessage() {}
 
 func (x *NodeAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[2]
+	mi := &file_roster_v1_assignment_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +608,7 @@ func (x *NodeAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeAssignments.ProtoReflect.Descriptor instead.
 func (*NodeAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *NodeAssignments) GetNode() string {
@@ -519,7 +665,7 @@ type ListAssignmentsRequest struct {
 
 func (x *ListAssignmentsRequest) Reset() {
 	*x = ListAssignmentsRequest{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[3]
+	mi := &file_roster_v1_assignment_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -531,7 +677,7 @@ func (x *ListAssignmentsRequest) String() string {
 func (*ListAssignmentsRequest) ProtoMessage() {}
 
 func (x *ListAssignmentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[3]
+	mi := &file_roster_v1_assignment_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -544,7 +690,7 @@ func (x *ListAssignmentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAssignmentsRequest.ProtoReflect.Descriptor instead.
 func (*ListAssignmentsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ListAssignmentsRequest) GetStale() bool {
@@ -595,7 +741,7 @@ type ListAssignmentsResponse struct {
 
 func (x *ListAssignmentsResponse) Reset() {
 	*x = ListAssignmentsResponse{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[4]
+	mi := &file_roster_v1_assignment_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +753,7 @@ func (x *ListAssignmentsResponse) String() string {
 func (*ListAssignmentsResponse) ProtoMessage() {}
 
 func (x *ListAssignmentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[4]
+	mi := &file_roster_v1_assignment_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +766,7 @@ func (x *ListAssignmentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAssignmentsResponse.ProtoReflect.Descriptor instead.
 func (*ListAssignmentsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListAssignmentsResponse) GetNodes() []*NodeAssignments {
@@ -657,7 +803,7 @@ type WatchAssignmentsRequest struct {
 
 func (x *WatchAssignmentsRequest) Reset() {
 	*x = WatchAssignmentsRequest{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[5]
+	mi := &file_roster_v1_assignment_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +815,7 @@ func (x *WatchAssignmentsRequest) String() string {
 func (*WatchAssignmentsRequest) ProtoMessage() {}
 
 func (x *WatchAssignmentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[5]
+	mi := &file_roster_v1_assignment_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +828,7 @@ func (x *WatchAssignmentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchAssignmentsRequest.ProtoReflect.Descriptor instead.
 func (*WatchAssignmentsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WatchAssignmentsRequest) GetAfterIndex() uint64 {
@@ -720,7 +866,7 @@ type WatchAssignmentsResponse struct {
 
 func (x *WatchAssignmentsResponse) Reset() {
 	*x = WatchAssignmentsResponse{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[6]
+	mi := &file_roster_v1_assignment_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +878,7 @@ func (x *WatchAssignmentsResponse) String() string {
 func (*WatchAssignmentsResponse) ProtoMessage() {}
 
 func (x *WatchAssignmentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[6]
+	mi := &file_roster_v1_assignment_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +891,7 @@ func (x *WatchAssignmentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchAssignmentsResponse.ProtoReflect.Descriptor instead.
 func (*WatchAssignmentsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WatchAssignmentsResponse) GetIndex() uint64 {
@@ -806,7 +952,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\vdrain_delay\x18\f \x01(\v2\x19.google.protobuf.DurationR\n" +
 	"drainDelay\x129\n" +
 	"\n" +
-	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\"\x8d\x03\n" +
+	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\"\xba\x03\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -818,9 +964,17 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\x0fqueued_messages\x18\a \x01(\rH\x01R\x0equeuedMessages\x88\x01\x01\x129\n" +
 	"\n" +
 	"retry_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x12!\n" +
-	"\fcheck_failed\x18\t \x01(\bR\vcheckFailedB\v\n" +
+	"\fcheck_failed\x18\t \x01(\bR\vcheckFailed\x12+\n" +
+	"\anotices\x18\n" +
+	" \x03(\v2\x11.roster.v1.NoticeR\anoticesB\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\xaa\x01\n" +
+	"\x10_queued_messages\"\x9c\x01\n" +
+	"\x06Notice\x12-\n" +
+	"\aunknown\x18\x01 \x01(\x0e2\x13.roster.v1.ObservedR\aunknown\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12;\n" +
+	"\vhappen_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"happenTime\"\xaa\x01\n" +
 	"\x0fNodeAssignments\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1e\n" +
 	"\n" +
@@ -862,7 +1016,14 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\x15SERVICE_STATE_SERVING\x10\x03\x12\x19\n" +
 	"\x15SERVICE_STATE_FAILING\x10\x04\x12\x1a\n" +
 	"\x16SERVICE_STATE_DRAINING\x10\x05\x12\x19\n" +
-	"\x15SERVICE_STATE_DRAINED\x10\x062\xd6\x01\n" +
+	"\x15SERVICE_STATE_DRAINED\x10\x06*\x90\x01\n" +
+	"\bObserved\x12\x18\n" +
+	"\x14OBSERVED_UNSPECIFIED\x10\x00\x12\x13\n" +
+	"\x0fOBSERVED_HEALTH\x10\x01\x12\x15\n" +
+	"\x11OBSERVED_SESSIONS\x10\x02\x12\x12\n" +
+	"\x0eOBSERVED_QUEUE\x10\x03\x12\x17\n" +
+	"\x13OBSERVED_DELIVERIES\x10\x04\x12\x11\n" +
+	"\rOBSERVED_UNIT\x10\x052\xd6\x01\n" +
 	"\x11AssignmentService\x12]\n" +
 	"\x0fListAssignments\x12!.roster.v1.ListAssignmentsRequest\x1a\".roster.v1.ListAssignmentsResponse\"\x03\x90\x02\x01\x12b\n" +
 	"\x10WatchAssignments\x12\".roster.v1.WatchAssignmentsRequest\x1a#.roster.v1.WatchAssignmentsResponse\"\x03\x90\x02\x010\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
@@ -879,46 +1040,51 @@ func file_roster_v1_assignment_proto_rawDescGZIP() []byte {
 	return file_roster_v1_assignment_proto_rawDescData
 }
 
-var file_roster_v1_assignment_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_roster_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_roster_v1_assignment_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_roster_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_roster_v1_assignment_proto_goTypes = []any{
 	(Wanted)(0),                      // 0: roster.v1.Wanted
 	(ServiceState)(0),                // 1: roster.v1.ServiceState
-	(*Assignment)(nil),               // 2: roster.v1.Assignment
-	(*ServiceReport)(nil),            // 3: roster.v1.ServiceReport
-	(*NodeAssignments)(nil),          // 4: roster.v1.NodeAssignments
-	(*ListAssignmentsRequest)(nil),   // 5: roster.v1.ListAssignmentsRequest
-	(*ListAssignmentsResponse)(nil),  // 6: roster.v1.ListAssignmentsResponse
-	(*WatchAssignmentsRequest)(nil),  // 7: roster.v1.WatchAssignmentsRequest
-	(*WatchAssignmentsResponse)(nil), // 8: roster.v1.WatchAssignmentsResponse
-	(*Reason)(nil),                   // 9: roster.v1.Reason
-	(*timestamppb.Timestamp)(nil),    // 10: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 11: google.protobuf.Duration
+	(Observed)(0),                    // 2: roster.v1.Observed
+	(*Assignment)(nil),               // 3: roster.v1.Assignment
+	(*ServiceReport)(nil),            // 4: roster.v1.ServiceReport
+	(*Notice)(nil),                   // 5: roster.v1.Notice
+	(*NodeAssignments)(nil),          // 6: roster.v1.NodeAssignments
+	(*ListAssignmentsRequest)(nil),   // 7: roster.v1.ListAssignmentsRequest
+	(*ListAssignmentsResponse)(nil),  // 8: roster.v1.ListAssignmentsResponse
+	(*WatchAssignmentsRequest)(nil),  // 9: roster.v1.WatchAssignmentsRequest
+	(*WatchAssignmentsResponse)(nil), // 10: roster.v1.WatchAssignmentsResponse
+	(*Reason)(nil),                   // 11: roster.v1.Reason
+	(*timestamppb.Timestamp)(nil),    // 12: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 13: google.protobuf.Duration
 }
 var file_roster_v1_assignment_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Assignment.wanted:type_name -> roster.v1.Wanted
-	9,  // 1: roster.v1.Assignment.reason:type_name -> roster.v1.Reason
-	10, // 2: roster.v1.Assignment.change_time:type_name -> google.protobuf.Timestamp
-	11, // 3: roster.v1.Assignment.drain_timeout:type_name -> google.protobuf.Duration
-	10, // 4: roster.v1.Assignment.unready_time:type_name -> google.protobuf.Timestamp
-	10, // 5: roster.v1.Assignment.restart_time:type_name -> google.protobuf.Timestamp
-	11, // 6: roster.v1.Assignment.drain_delay:type_name -> google.protobuf.Duration
-	10, // 7: roster.v1.Assignment.retry_time:type_name -> google.protobuf.Timestamp
+	11, // 1: roster.v1.Assignment.reason:type_name -> roster.v1.Reason
+	12, // 2: roster.v1.Assignment.change_time:type_name -> google.protobuf.Timestamp
+	13, // 3: roster.v1.Assignment.drain_timeout:type_name -> google.protobuf.Duration
+	12, // 4: roster.v1.Assignment.unready_time:type_name -> google.protobuf.Timestamp
+	12, // 5: roster.v1.Assignment.restart_time:type_name -> google.protobuf.Timestamp
+	13, // 6: roster.v1.Assignment.drain_delay:type_name -> google.protobuf.Duration
+	12, // 7: roster.v1.Assignment.retry_time:type_name -> google.protobuf.Timestamp
 	1,  // 8: roster.v1.ServiceReport.state:type_name -> roster.v1.ServiceState
-	10, // 9: roster.v1.ServiceReport.change_time:type_name -> google.protobuf.Timestamp
-	10, // 10: roster.v1.ServiceReport.retry_time:type_name -> google.protobuf.Timestamp
-	2,  // 11: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
-	4,  // 12: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	4,  // 13: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	5,  // 14: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
-	7,  // 15: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
-	6,  // 16: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
-	8,  // 17: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
-	16, // [16:18] is the sub-list for method output_type
-	14, // [14:16] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	12, // 9: roster.v1.ServiceReport.change_time:type_name -> google.protobuf.Timestamp
+	12, // 10: roster.v1.ServiceReport.retry_time:type_name -> google.protobuf.Timestamp
+	5,  // 11: roster.v1.ServiceReport.notices:type_name -> roster.v1.Notice
+	2,  // 12: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
+	12, // 13: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
+	3,  // 14: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
+	6,  // 15: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	6,  // 16: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	7,  // 17: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
+	9,  // 18: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
+	8,  // 19: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
+	10, // 20: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
+	19, // [19:21] is the sub-list for method output_type
+	17, // [17:19] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_assignment_proto_init() }
@@ -933,8 +1099,8 @@ func file_roster_v1_assignment_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_assignment_proto_rawDesc), len(file_roster_v1_assignment_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   7,
+			NumEnums:      3,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -103,7 +103,15 @@ type DaemonCheck struct {
 	// Faults that were found, each with its fix.
 	Faults []string `protobuf:"bytes,12,rep,name=faults,proto3" json:"faults,omitempty"`
 	// Details from the driver, for people.
-	Detail        string `protobuf:"bytes,13,opt,name=detail,proto3" json:"detail,omitempty"`
+	Detail string `protobuf:"bytes,13,opt,name=detail,proto3" json:"detail,omitempty"`
+	// What the agent cannot observe, and the risks that it found.
+	Notices []*v1.Notice `protobuf:"bytes,14,rep,name=notices,proto3" json:"notices,omitempty"`
+	// True if the daemon's check passed. Not set if the daemon has no check, does
+	// not run, or if the result is unknown.
+	Works *bool `protobuf:"varint,15,opt,name=works,proto3,oneof" json:"works,omitempty"`
+	// Addresses at which the daemon listens, but that belong to no service of the
+	// config. Roster neither closes them nor counts their sessions.
+	Unlisted      []string `protobuf:"bytes,16,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +235,27 @@ func (x *DaemonCheck) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *DaemonCheck) GetNotices() []*v1.Notice {
+	if x != nil {
+		return x.Notices
+	}
+	return nil
+}
+
+func (x *DaemonCheck) GetWorks() bool {
+	if x != nil && x.Works != nil {
+		return *x.Works
+	}
+	return false
+}
+
+func (x *DaemonCheck) GetUnlisted() []string {
+	if x != nil {
+		return x.Unlisted
+	}
+	return nil
 }
 
 // ServiceCheck is the result for one service of a daemon.
@@ -358,11 +387,11 @@ var File_roster_file_v1_check_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_check_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/check.proto\x12\x0eroster.file.v1\x1a\x1aroster/file/v1/agent.proto\x1a\x14roster/v1/node.proto\"W\n" +
+	"\x1aroster/file/v1/check.proto\x12\x0eroster.file.v1\x1a\x1aroster/file/v1/agent.proto\x1a\x1aroster/v1/assignment.proto\x1a\x14roster/v1/node.proto\"W\n" +
 	"\n" +
 	"AgentCheck\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x125\n" +
-	"\adaemons\x18\x02 \x03(\v2\x1b.roster.file.v1.DaemonCheckR\adaemons\"\xe1\x03\n" +
+	"\adaemons\x18\x02 \x03(\v2\x1b.roster.file.v1.DaemonCheckR\adaemons\"\xcf\x04\n" +
 	"\vDaemonCheck\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x124\n" +
 	"\x06config\x18\x02 \x01(\v2\x1c.roster.file.v1.DaemonConfigR\x06config\x126\n" +
@@ -378,8 +407,12 @@ const file_roster_file_v1_check_proto_rawDesc = "" +
 	" \x03(\tR\bbannable\x12\x16\n" +
 	"\x06exempt\x18\v \x03(\tR\x06exempt\x12\x16\n" +
 	"\x06faults\x18\f \x03(\tR\x06faults\x12\x16\n" +
-	"\x06detail\x18\r \x01(\tR\x06detailB\x12\n" +
-	"\x10_queued_messages\"\x8d\x01\n" +
+	"\x06detail\x18\r \x01(\tR\x06detail\x12+\n" +
+	"\anotices\x18\x0e \x03(\v2\x11.roster.v1.NoticeR\anotices\x12\x19\n" +
+	"\x05works\x18\x0f \x01(\bH\x01R\x05works\x88\x01\x01\x12\x1a\n" +
+	"\bunlisted\x18\x10 \x03(\tR\bunlistedB\x12\n" +
+	"\x10_queued_messagesB\b\n" +
+	"\x06_works\"\x8d\x01\n" +
 	"\fServiceCheck\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\bsessions\x18\x02 \x01(\rH\x00R\bsessions\x88\x01\x01\x12;\n" +
@@ -410,18 +443,20 @@ var file_roster_file_v1_check_proto_goTypes = []any{
 	(*EndpointCheck)(nil), // 3: roster.file.v1.EndpointCheck
 	(*DaemonConfig)(nil),  // 4: roster.file.v1.DaemonConfig
 	(v1.ChangeMode)(0),    // 5: roster.v1.ChangeMode
+	(*v1.Notice)(nil),     // 6: roster.v1.Notice
 }
 var file_roster_file_v1_check_proto_depIdxs = []int32{
 	1, // 0: roster.file.v1.AgentCheck.daemons:type_name -> roster.file.v1.DaemonCheck
 	4, // 1: roster.file.v1.DaemonCheck.config:type_name -> roster.file.v1.DaemonConfig
 	5, // 2: roster.file.v1.DaemonCheck.change_mode:type_name -> roster.v1.ChangeMode
 	2, // 3: roster.file.v1.DaemonCheck.services:type_name -> roster.file.v1.ServiceCheck
-	3, // 4: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	6, // 4: roster.file.v1.DaemonCheck.notices:type_name -> roster.v1.Notice
+	3, // 5: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_check_proto_init() }

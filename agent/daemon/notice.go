@@ -1,0 +1,37 @@
+package daemon
+
+import (
+	"slices"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// Notice is an observation that is unknown, or a warning.
+type Notice struct {
+	*v1.Notice
+	// Service is the service that the notice is about. Empty means the whole daemon.
+	Service string
+}
+
+// AddUnknown records that something could not be observed. err has the cause and the fix.
+// service is empty for the whole daemon. AddUnknown does nothing if err is nil.
+func (o *Observation) AddUnknown(what v1.Observed, service string, err error) {
+	if err != nil {
+		o.Notices = append(o.Notices, Notice{&v1.Notice{Unknown: what, Text: err.Error()}, service})
+	}
+}
+
+// AddWarning records a risk for the daemon's users. code names its kind, in capital letters.
+// err has the cause and the fix. AddWarning does nothing if err is nil.
+func (o *Observation) AddWarning(code string, err error) {
+	if err != nil {
+		o.Notices = append(o.Notices, Notice{Notice: &v1.Notice{Code: code, Text: err.Error()}})
+	}
+}
+
+// IsUnknown reports whether an observation is unknown for a service, or for the whole daemon.
+func (o *Observation) IsUnknown(what v1.Observed, service string) bool {
+	return slices.ContainsFunc(o.Notices, func(n Notice) bool {
+		return n.GetUnknown() == what && (n.Service == "" || n.Service == service)
+	})
+}

@@ -1,0 +1,30 @@
+package reasons
+
+import (
+	"roster/proto/enum"
+	v1 "roster/proto/roster/v1"
+)
+
+// Notices of agents.
+const (
+	ObservationUnknown = "OBSERVATION_UNKNOWN"
+	AgentWarns         = "AGENT_WARNS"
+)
+
+var noticeTexts = map[string]string{
+	ObservationUnknown: `the {{.what}}{{with .services}} of {{list .}}{{end}}{{with .node}} on {{.}}{{end}} ` +
+		`{{if eq .what "sessions" "deliveries"}}are{{else}}is{{end}} unknown{{with .details}}: {{join . "; "}}{{end}}`,
+	AgentWarns: `warning{{with .node}} on {{.}}{{end}}{{with .since}} at {{.}}{{end}}{{with .details}}: {{join . "; "}}{{else}}: {{.warning}}{{end}}`,
+}
+
+// OfNotice returns a notice as a reason. node and services may be empty.
+func OfNotice(n *v1.Notice, node, services string) *v1.Reason {
+	if n.GetUnknown() != v1.Observed_OBSERVED_UNSPECIFIED {
+		return With(New(ObservationUnknown, "what", enum.Word(n.GetUnknown()), "node", node, "services", services), Quote(n.GetText()))
+	}
+	since := ""
+	if n.GetHappenTime() != nil {
+		since = Time(n.GetHappenTime().AsTime())
+	}
+	return With(New(AgentWarns, "warning", n.GetCode(), "node", node, "services", services, "since", since), Quote(n.GetText()))
+}
