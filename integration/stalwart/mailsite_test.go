@@ -1,6 +1,7 @@
 package stalwart
 
 import (
+	"bytes"
 	"maps"
 	"net"
 	"os"
@@ -57,6 +58,8 @@ type scenario struct {
 	as string
 	// users are the users who wait for mail in IDLE.
 	users []string
+	// external is true if the test starts Stalwart 0.16, as a container engine would.
+	external bool
 }
 
 // start returns nil in the test's own process, which runs the test again in its own
@@ -112,6 +115,10 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 				Driver: "stalwart", Storage: "postgresql", ChangeMode: o.mode, Services: services, Stalwart: s.servers.config(i + 1),
 			}},
 		})
+		if d := all[i].Daemons[0]; o.external {
+			s.servers.byHand(t, host, d.GetStalwart())
+			d.Driver, d.Stalwart = "external", &filev1.StalwartConfig{Admin: "admin", PasswordFile: d.GetStalwart().GetPasswordFile(), Program: s.servers.Path}
+		}
 	}
 	for i, a := range s.StartAgents(bound, all...) {
 		s.agents[all[i].ID] = a
@@ -153,6 +160,10 @@ func (s *mailSite) processes() map[string][]int {
 	all := make(map[string][]int)
 	for node, host := range s.hosts {
 		for _, id := range host.Processes() {
+			// Before a start of 0.16, the agent runs helpers with a random administrator.
+			if env, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(id), "environ")); bytes.Contains(env, []byte("STALWART_RECOVERY_ADMIN=roster-")) {
+				continue
+			}
 			if program, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(id), "exe")); err == nil && program == s.servers.Path {
 				all[node] = append(all[node], id)
 			}
