@@ -10,6 +10,8 @@ import (
 // config has the settings that a process uses until the next reload. Versions 0.15 and
 // 0.16 store them in different forms (settings.go, objects.go).
 type config struct {
+	// idleTimeout ends IMAP IDLE in sessions that begin now. 0 means never.
+	idleTimeout time.Duration
 	// noRoles is true if the process has read no default roles. It then refuses all accounts.
 	noRoles bool
 	// metricsLogin is user:password for the metrics, or empty.

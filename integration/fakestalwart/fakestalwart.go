@@ -13,7 +13,7 @@
 // It differs from Stalwart in three intended ways. It refuses two live processes with
 // one node-id. It sends mail for other servers only to a relay host. It understands
 // expressions in the config only in the forms that Roster writes. It has no background
-// tasks, and of the metrics only the gauges for connections.
+// tasks, and its metrics have no histograms and only some counters.
 package fakestalwart
 
 import (
@@ -67,15 +67,16 @@ type Process struct {
 	current  atomic.Pointer[config]
 	reloads  sync.Mutex // one at a time
 
-	alive   context.Context // ends with the process
-	kill    context.CancelFunc
-	work    sync.WaitGroup
-	queue   queue
-	known   sync.Map     // recipients that were found in the store; they are not looked up again
-	logins  sync.Map     // accounts by name and password; they are not looked up again
-	sending atomic.Int32 // deliveries to other servers
-	mail    broadcast    // a mailbox may have new messages
-	listen  []net.Listener
+	alive    context.Context // ends with the process
+	kill     context.CancelFunc
+	work     sync.WaitGroup
+	queue    queue
+	known    sync.Map     // recipients that were found in the store; they are not looked up again
+	logins   sync.Map     // accounts by name and password; they are not looked up again
+	counters sync.Map     // of the metrics, by name
+	sending  atomic.Int32 // deliveries to other servers
+	mail     broadcast    // a mailbox may have new messages
+	listen   []net.Listener
 
 	mu       sync.Mutex
 	file     settings // of 0.15

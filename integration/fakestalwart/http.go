@@ -10,6 +10,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/webdav"
@@ -59,7 +60,7 @@ var redirects = map[string]string{
 
 func (s *session) route(w http.ResponseWriter, r *http.Request) {
 	status := endpointStatus(s.p.config().endpoints, map[string]string{
-		"listener": s.listener.name, "url_path": r.URL.Path, "path": r.URL.Path, "system('node_hostname')": s.p.config().hostname,
+		"listener": s.listener.name, "url_path": r.URL.Path, "path": r.URL.Path, "system('node_hostname')": s.p.node,
 	})
 	if code, err := strconv.Atoi(status); err == nil && code != http.StatusOK && !s.remote.IsLoopback() {
 		problem(w, code)
@@ -190,7 +191,17 @@ func (p *Process) writeMetrics(w http.ResponseWriter) {
 		name := protocol + "_active_connections"
 		fmt.Fprintf(w, "# HELP %s Active connections\n# TYPE %[1]s gauge\n%[1]s %d\n", name, active[protocol])
 	}
+	p.counters.Range(func(name, n any) bool {
+		fmt.Fprintf(w, "# TYPE %s counter\n%[1]s %d\n", name, n.(*atomic.Int64).Load()) //nolint:forcetypeassert // nothing else is stored
+		return true
+	})
 	if queued, err := p.Store.Queued(); err == nil && !p.v16 {
 		fmt.Fprintf(w, "# HELP queue_count Total number of messages in the queue\n# TYPE queue_count gauge\nqueue_count %d\n", len(queued))
 	}
+}
+
+// count raises a counter of the metrics. A counter is missing until its first event.
+func (p *Process) count(name string) {
+	n, _ := p.counters.LoadOrStore(name, new(atomic.Int64))
+	n.(*atomic.Int64).Add(1) //nolint:forcetypeassert // nothing else is stored
 }

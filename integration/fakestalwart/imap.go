@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 )
 
 // imap speaks IMAP4: logging in, one mailbox named INBOX, and waiting for mail.
@@ -195,9 +196,16 @@ func (s *session) idle(user account, tag string, known int) error {
 			}
 		}
 	}()
+	if s.idleTimeout > 0 {
+		_ = s.conn.SetReadDeadline(time.Now().Add(s.idleTimeout))
+		defer func() { _ = s.conn.SetReadDeadline(time.Time{}) }()
+	}
 	_, err := s.line()
 	close(done)
 	<-told
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		s.say("* BYE IDLE timed out.")
+	}
 	if err == nil {
 		s.say("%s OK IDLE completed", tag)
 	}

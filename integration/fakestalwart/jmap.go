@@ -92,6 +92,7 @@ func (a jmapArguments) found(user account, ids []string) any {
 // call answers one method call. An error is the type of a JMAP error.
 func (p *Process) call(user account, method string, a jmapArguments) (any, error) {
 	kind, verb, _ := strings.Cut(method, "/")
+	p.count("jmap_method_call")
 	if method != "x:Action/set" && p.away() {
 		return nil, errUnavailable
 	}
@@ -102,7 +103,7 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 	if !p.v16 || !strings.HasPrefix(kind, "x:") {
 		return nil, errUnknownMethod
 	}
-	if !user.Admin {
+	if !user.Admin || kind == "x:Metric" { // the stored metrics need a license
 		return nil, errForbidden
 	}
 	switch {

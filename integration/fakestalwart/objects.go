@@ -124,7 +124,7 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	http, system := o["x:Http"]["singleton"], o["x:SystemSettings"]["singleton"]
 	systemName, _ := os.Hostname()
 	c := &config{
-		hostname:    cmp.Or(env("STALWART_HOSTNAME"), systemName),
+		hostname:    cmp.Or(system.text("defaultHostname"), env("STALWART_HOSTNAME"), systemName),
 		noRoles:     len(o["x:Authentication"]["singleton"].set("defaultUserRoleIds")) == 0,
 		reusePort:   true,
 		allowed:     errors.networks("x:AllowedIp", addresses("x:AllowedIp")),
@@ -140,6 +140,9 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	}
 	if m := o["x:Metrics"]["singleton"].inner("prometheus"); m.text("authUsername") != "" {
 		c.metricsLogin = m.text("authUsername") + ":" + m.inner("authSecret").text("secret")
+	}
+	if ms, set := o["x:Imap"]["singleton"]["timeoutIdle"].(float64); set {
+		c.idleTimeout = time.Duration(ms) * time.Millisecond
 	}
 	c.admin.Name, c.admin.Secret, c.admin.Admin = strings.Cut(env("STALWART_RECOVERY_ADMIN"), ":")
 	for _, limit := range o.list("x:MtaInboundThrottle") {

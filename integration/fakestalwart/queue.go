@@ -26,6 +26,9 @@ const (
 	pausedLook = 24 * time.Hour // a start of the queue ends this wait
 )
 
+// queueLock is how long a message stays with a process that died while it sent the message.
+const queueLock = 10 * time.Minute
+
 // queue sends events to the queue runner of a process.
 type queue struct {
 	events chan queueEvent
@@ -151,7 +154,18 @@ func (p *Process) deliverMessage(id string, early bool) (next time.Time) {
 			left = append(left, to)
 			continue
 		}
-		if err := p.deliverTo(m, to, account, local); isPermanent(err) {
+		p.count("delivery_attempt_start")
+		if p.v16 && !local { // if a stop interrupts the delivery, another node repeats it later
+			locked := m
+			locked.Next = time.Now().Add(queueLock)
+			text, _ := json.Marshal(locked)
+			_, _ = f.WriteAt(text, 0) // without the lock, the delivery is repeated sooner
+		}
+		err := p.deliverTo(m, to, account, local)
+		if err != nil && p.v16 && p.alive.Err() != nil {
+			return next
+		}
+		if isPermanent(err) {
 			p.bounce(m, to, err)
 			next = time.Now()
 		} else if err != nil {

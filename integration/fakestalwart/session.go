@@ -17,13 +17,14 @@ import (
 
 // session is one connection of a client.
 type session struct {
-	p        *Process
-	listener listener
-	tcp      net.Conn
-	conn     net.Conn // tcp itself, or TLS over it
-	in       *bufio.Reader
-	remote   netip.Addr
-	secure   bool
+	p           *Process
+	listener    listener
+	tcp         net.Conn
+	conn        net.Conn // tcp itself, or TLS over it
+	in          *bufio.Reader
+	remote      netip.Addr
+	secure      bool
+	idleTimeout time.Duration // from the settings at the start of the session
 
 	writing sync.Mutex
 	goodbye string // sent when the process ends; empty: nothing
@@ -46,6 +47,7 @@ func (p *Process) serve(conn net.Conn, l listener) {
 	}
 	s.remote = addressOf(conn.RemoteAddr())
 	c := p.config()
+	s.idleTimeout = c.idleTimeout
 	if contains(l.trusted, s.remote) {
 		// If the client sends no header, this waits until it sends something else or
 		// closes the connection.
@@ -64,6 +66,7 @@ func (p *Process) serve(conn net.Conn, l listener) {
 	if l.implicitTLS && s.startTLS() != nil {
 		return
 	}
+	p.count(l.protocol + "_connection_start")
 	switch l.protocol {
 	case "imap":
 		s.imap()

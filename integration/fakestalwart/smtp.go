@@ -241,6 +241,7 @@ func (s *session) receive(m *message) error {
 		s.say("451 4.3.5 Unable to accept message at this time.")
 		return nil
 	}
+	s.p.count("queue_message_queued")
 	s.p.queue.notify(s.p.alive, queueEvent{look: true}) // a process whose queue is blocked never answers
 	if s.p.alive.Err() == nil {
 		number, _ := strconv.ParseInt(id, 10, 64)

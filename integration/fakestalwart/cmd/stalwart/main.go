@@ -26,7 +26,12 @@ import (
 
 func main() {
 	config := flag.String("config", "", "config `file`")
+	version := flag.Bool("version", false, "print the version")
 	flag.Parse()
+	if *version {
+		fmt.Println("0.16.18")
+		return
+	}
 	if err := run(*config); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		if errors.Is(err, fakestalwart.ErrNodeTaken) {
