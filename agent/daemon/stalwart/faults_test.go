@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strings"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -148,4 +148,6 @@ func listenersAt(port int) int {
 	return len(found)
 }
 
-func warns(o daemon.Observation, code string) bool { return strings.Contains(o.Detail, code) }
+func warns(o daemon.Observation, code string) bool {
+	return slices.ContainsFunc(o.Notices, func(n daemon.Notice) bool { return n.GetCode() == code })
+}

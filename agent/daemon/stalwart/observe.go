@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	v1 "roster/proto/roster/v1"
 )
 
 // Observe returns the state of Stalwart and its services.
@@ -54,7 +55,7 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 	if unknown == nil {
 		warnings := v.warnings(within, p, a)
 		for _, code := range slices.Sorted(maps.Keys(warnings)) {
-			addDetail(o, code, warnings[code])
+			o.AddWarning(code, warnings[code])
 		}
 	}
 	if o.Queued == nil {
@@ -65,7 +66,7 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 		if unknown == nil {
 			o.Queued = &n
 		} else {
-			addDetail(o, "the queue is unknown", fmt.Errorf("%w; fix: repair Stalwart, or `stalwart` in this agent's config", unknown))
+			o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", fmt.Errorf("%w; fix: repair Stalwart, or `stalwart` in this agent's config", unknown))
 		}
 	}
 	if v != nil && within.Err() == nil { // this test needs more time
@@ -111,7 +112,7 @@ func (d *Driver) observeOutbound(ctx context.Context, p serverProcess, o *daemon
 	mode := d.mode(outbound, on)
 	n, unknown := d.deliveries(ctx, p, metrics)
 	o.Services[outbound] = daemon.Service{Mode: mode, Sessions: n}
-	addDetail(o, "the deliveries are unknown", unknown)
+	o.AddUnknown(v1.Observed_OBSERVED_DELIVERIES, outbound, unknown)
 	return err
 }
 

@@ -21,6 +21,7 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/integration/fakestalwart"
 	"roster/integration/loopback"
+	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
 )
@@ -416,4 +417,38 @@ func TestABanAfterTheFirst500IsFound(t *testing.T) {
 	if after, err := d.Bans(t.Context()); err != nil || len(after.Banned) != 1 {
 		t.Fatalf("%+v, %v", after, err)
 	}
+}
+
+// Stalwart applies its rules for paths to requests from the node's own address too.
+func TestARuleForJMAPDoesNotLockTheAgentOut(t *testing.T) {
+	t.Parallel()
+	if _, inside := netns.Enter(t); !inside {
+		return
+	}
+	address := net.JoinHostPort(netns.Hub, "8443")
+	spec := specOf(t, claim("jmap", 8443), claim("webdav", 8443))
+	for _, e := range spec.Endpoints(nil) {
+		e.Host = netns.Hub
+	}
+	n := newNode16(t, spec, func(s settings) {
+		s.users("boss")
+		s.create("x:NetworkListener", program.Object{"name": "web", "protocol": "http", "bind": program.Object{address: true}})
+	})
+	n.config.Admin = "boss@example.test"
+	n.byHand()
+	d, both := n.driver(), daemon.Set{"jmap": daemon.Open, "webdav": daemon.Open}
+	n.works(d)
+	for _, want := range []daemon.Set{both, {"webdav": daemon.Open}, both, {"webdav": daemon.Open}} {
+		n.set(d, want)
+		got, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Get("http://" + address + "/jmap/session")
+		if err != nil || (got.StatusCode == http.StatusOK) != (want["jmap"] == daemon.Open) {
+			t.Fatalf("with %v, a client gets %v, %v", want, got, err)
+		}
+		_ = got.Body.Close()
+		n.works(d)
+	}
+	if err := d.Replace(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	n.modes(d, daemon.Set{"jmap": daemon.Absent, "webdav": daemon.Open})
 }
