@@ -14,6 +14,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
+	"roster/agent/daemon/sockets"
 	"roster/agent/probe"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
@@ -70,6 +71,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		}
 		c.Services = append(c.Services, one)
 	}
+	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
 	for _, n := range seen.Notices {
 		if !slices.ContainsFunc(c.GetNotices(), func(o *v1.Notice) bool { return proto.Equal(o, n.Notice) }) {
 			c.Notices = append(c.Notices, n.Notice)

@@ -20,6 +20,9 @@ const maxDetail = 1000
 // maxNotice is how many bytes of a notice members store.
 const maxNotice = 512
 
+// statesWithSessions are the states in which it matters that sessions cannot be counted.
+var statesWithSessions = []v1.ServiceState{v1.ServiceState_SERVICE_STATE_SERVING, v1.ServiceState_SERVICE_STATE_DRAINING}
+
 // reports has the content of the next heartbeat: a report per service, and the newest set
 // that the agent has begun to apply. One lock protects both. So if a set restarts a service,
 // no heartbeat combines that set's version with a "serving" report from before the restart.
@@ -189,6 +192,9 @@ func (s *serviceReport) set(probed *v1.ServiceReport) {
 		if next.CheckFailed = s.check.Status == check.Fails; !next.GetCheckFailed() && s.check.Status != check.Works {
 			next.Notices = append(next.Notices, unknownHealth(s.check.Err))
 		}
+	}
+	if !slices.Contains(statesWithSessions, next.GetState()) {
+		next.Notices = slices.DeleteFunc(next.Notices, func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS })
 	}
 	for _, n := range next.GetNotices() {
 		n.Text = shortNotice(n.GetText())

@@ -161,6 +161,11 @@ func (w *worker) closeSessions(ctx context.Context, s *service, most int) error 
 			return err
 		}
 	}
-	_, err := sockets.Destroy(s.claim.GetEndpoints(), most)
+	claims := make([]*v1.ServiceClaim, len(w.services))
+	for i, one := range w.services {
+		claims[i] = one.claim
+	}
+	claims, _ = sockets.Complete(claims, int(w.process.pid))
+	_, err := sockets.Destroy(claims[slices.Index(w.services, s)].GetEndpoints(), most)
 	return err
 }

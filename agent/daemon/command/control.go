@@ -30,8 +30,9 @@ type Control struct {
 // Count adds the number of sessions of each service, and of queued messages, to
 // an observation. A number that cannot be determined stays nil, and gets a notice.
 func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string) {
-	open, err := sockets.At(sockets.Established, c.Spec.Endpoints(nil))
-	for _, claim := range c.Spec.Services {
+	open, err := sockets.ReadSessions()
+	complete, listens := sockets.Complete(c.Spec.Services, int(o.PID))
+	for i, claim := range c.Spec.Services {
 		service, err := o.Services[claim.GetName()], err
 		switch {
 		case len(c.GetSessions()) > 0:
@@ -39,7 +40,9 @@ func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string
 		case len(claim.GetEndpoints()) == 0:
 			continue
 		case err == nil:
-			service.Sessions = new(uint32(len(sockets.Among(open, claim.GetEndpoints())))) //nolint:gosec // bounded by open files
+			if err = c.hidden(open, claim, service.Mode, listens); err == nil {
+				service.Sessions = new(uint32(open.Count(complete[i].GetEndpoints()))) //nolint:gosec // bounded by open files
+			}
 		}
 		o.AddUnknown(v1.Observed_OBSERVED_SESSIONS, claim.GetName(), err)
 		o.Services[claim.GetName()] = service
@@ -54,6 +57,20 @@ func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string
 			o.Services[claim.GetName()] = service
 		}
 	}
+}
+
+// hidden returns an error if a service may have sessions that this host cannot see. listens
+// says whether the daemon has any listener on this host.
+func (c Control) hidden(open sockets.Sessions, s *v1.ServiceClaim, mode daemon.Mode, listens bool) error {
+	// The command `apply` closes listeners, and a daemon has none for a service that it lacks.
+	expected := len(c.GetApply()) > 0 || mode == daemon.Absent && listens
+	for _, e := range s.GetEndpoints() {
+		if !open.Shows(e) && (mode == daemon.Open || !expected && !open.WouldShow(e)) {
+			return fmt.Errorf("this host shows no listener and no connection at port %d, so the port may be translated; "+
+				"fix: run the agent as root, or give daemon %s a command `sessions`", e.GetPort(), c.Spec.Name)
+		}
+	}
+	return nil
 }
 
 // Queued runs the command `queue`. It returns nil if there is no such command, or if it

@@ -53,6 +53,9 @@ func (p addresses) of(endpoints ...*v1.Endpoint) []address {
 	return all
 }
 
+// closed returns the addresses that the table must close for a set.
+func (p addresses) closed(want daemon.Set) []address { return p.of(p.below(daemon.Open, want)...) }
+
 // below returns the endpoints at which every service has a mode lower than limit. The
 // order is Absent < Closed < Open, so below(Open, want) returns the endpoints to close.
 func (p addresses) below(limit daemon.Mode, want daemon.Set) []*v1.Endpoint {

@@ -32,7 +32,10 @@ import (
 // open while one of them is wanted, unless the inner driver is a
 // daemon.Selector that can close them separately.
 func New(inner daemon.Driver, table *Table, spec daemon.Spec) daemon.Driver {
-	return &driver{inner: inner, table: table, spec: spec}
+	if table != nil {
+		table.addServices(spec.Services)
+	}
+	return &driver{inner: inner, table: table, spec: spec, services: spec.Services}
 }
 
 type driver struct {
@@ -45,6 +48,19 @@ type driver struct {
 	reached daemon.Set // the last set that was reached; nil until the first one
 	// lacks are the services that the process could not start when it was last observed.
 	lacks []string
+	// services has every address at which the daemon listened when it last did.
+	services []*v1.ServiceClaim
+	pid      int
+}
+
+// addresses returns the addresses of the daemon's services, as the host shows them.
+func (d *driver) addresses() addresses {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if services, listens := sockets.Complete(d.spec.Services, d.pid, d.table.allServices()...); listens {
+		d.services = services
+	}
+	return resolve(d.services)
 }
 
 // Set changes all rules in one transaction, before it starts the daemon.
@@ -52,7 +68,7 @@ func (d *driver) Set(ctx context.Context, want daemon.Set) error {
 	if err := d.spec.CheckSet(want); err != nil {
 		return err
 	}
-	at := resolve(d.spec.Services)
+	at := d.addresses()
 	closed := at.below(daemon.Open, want)
 	all := d.innerSet(want, closed)
 	if !want.Runs() {
@@ -81,6 +97,10 @@ func (d *driver) Set(ctx context.Context, want daemon.Set) error {
 			return errors.Join(err, d.table.set(ctx, d.spec.Name, nil))
 		}
 		return err
+	}
+	// A daemon that has just started may listen at more addresses than were known.
+	if now := d.addresses(); !slices.Equal(now.closed(want), at.closed(want)) {
+		at, notSaved = now, d.table.set(ctx, d.spec.Name, now.closed(want))
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -130,13 +150,14 @@ func (d *driver) closesAlone(s *v1.ServiceClaim) bool {
 func (d *driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	seen, err := d.inner.Observe(ctx)
 	d.mu.Lock()
-	d.lacks = nil
+	d.lacks, d.pid = nil, int(seen.PID)
 	for name, s := range seen.Services {
 		if seen.Partial && s.Mode == daemon.Absent {
 			d.lacks = append(d.lacks, name)
 		}
 	}
 	d.mu.Unlock()
+	seen.Notices = append(seen.Notices, d.table.notices()...)
 	if err != nil || !seen.Running && !seen.Adoptable {
 		return seen, err
 	}
@@ -147,15 +168,18 @@ func (d *driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	d.mu.Lock()
 	want := d.want
 	d.mu.Unlock()
-	at := resolve(d.spec.Services)
-	wanted := at.of(at.below(daemon.Open, want)...)
-	for _, s := range d.spec.Services {
+	at := d.addresses()
+	wanted := at.closed(want)
+	if want != nil && slices.ContainsFunc(wanted, func(p address) bool { _, has := closed[p]; return !has }) {
+		seen.Unfinished = true
+	}
+	for i, s := range d.spec.Services {
 		now := seen.Services[s.GetName()]
 		if now.Mode != daemon.Open || len(s.GetEndpoints()) == 0 {
 			continue
 		}
-		own := at.of(s.GetEndpoints()...)
-		anyOpen := slices.ContainsFunc(own, func(p address) bool { return !closed.covers(p) })
+		own, isOpen := at.of(at.services[i].GetEndpoints()...), func(p address) bool { return !closed.covers(p) }
+		anyOpen := slices.ContainsFunc(at.of(s.GetEndpoints()...), isOpen)
 		switch {
 		case d.closesAlone(s) && anyOpen:
 			// The table does not close the port. If the daemon refused the
@@ -164,6 +188,7 @@ func (d *driver) Observe(ctx context.Context) (daemon.Observation, error) {
 			now.Mode = want[s.GetName()]
 		case !anyOpen:
 			now.Mode = daemon.Closed
+			seen.Unfinished = seen.Unfinished || slices.ContainsFunc(own, isOpen) // the daemon listens at more addresses
 		case slices.ContainsFunc(own, closed.covers):
 			seen.Unfinished = true // an earlier config or an operator closed one of its ports
 		}

@@ -12,9 +12,12 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/google/renameio/v2"
 
+	"roster/agent/daemon/sockets"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,7 +34,14 @@ type Table struct {
 	file    string
 	daemons []string
 
+	// services are those of all daemons that use the table. A new slice replaces the old one.
+	services atomic.Pointer[[]*v1.ServiceClaim]
+
 	changing sync.Mutex
+	// unsaved is true while the file lacks the last change.
+	unsaved bool
+	// restored is when the table was last found changed by another program.
+	restored atomic.Pointer[time.Time]
 }
 
 // Open returns the table of the agent whose data folder is dir. daemons names the
@@ -39,6 +49,19 @@ type Table struct {
 // the addresses of all other daemons.
 func Open(dir string, daemons []string) *Table {
 	return &Table{name: tableName(dir), file: filepath.Join(dir, "gate.nft"), daemons: daemons}
+}
+
+func (t *Table) addServices(services []*v1.ServiceClaim) {
+	t.changing.Lock()
+	defer t.changing.Unlock()
+	t.services.Store(new(slices.Concat(t.allServices(), services)))
+}
+
+func (t *Table) allServices() []*v1.ServiceClaim {
+	if all := t.services.Load(); all != nil {
+		return *all
+	}
+	return nil
 }
 
 // tableName returns a different name for each data folder, because agents in
@@ -52,12 +75,15 @@ func tableName(dir string) string {
 
 // set replaces the closed addresses of a daemon in one transaction. If the table was
 // deleted, set first restores the closed addresses of other daemons from the file.
-func (t *Table) set(ctx context.Context, daemon string, closed []address) error {
+func (t *Table) set(ctx context.Context, name string, closed []address) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()
 	have, err := t.closed(ctx)
 	if err != nil {
 		return err
+	}
+	if t.isLost(have) {
+		t.restored.Store(new(time.Now()))
 	}
 	if have == nil {
 		// The file may be missing or damaged. It is written again below.
@@ -68,12 +94,12 @@ func (t *Table) set(ctx context.Context, daemon string, closed []address) error 
 	}
 	want := make(closedAddresses)
 	for p, owner := range have {
-		if owner != daemon && slices.Contains(t.daemons, owner) {
+		if owner != name && slices.Contains(t.daemons, owner) {
 			want[p] = owner
 		}
 	}
 	for _, p := range closed {
-		want[p] = daemon
+		want[p] = name
 	}
 	return t.replace(ctx, have, want)
 }
@@ -91,7 +117,7 @@ func (t *Table) Forget(ctx context.Context, services []*v1.ServiceClaim) error {
 	want := maps.Clone(have)
 	maps.DeleteFunc(want, func(p address, owner string) bool {
 		return !slices.ContainsFunc(services, func(s *v1.ServiceClaim) bool {
-			return s.GetDaemon() == owner && slices.ContainsFunc(s.GetEndpoints(), func(e *v1.Endpoint) bool { return e.GetPort() == uint32(p.Port()) })
+			return s.GetDaemon() == owner && slices.Contains(sockets.Ports(s, services), uint32(p.Port()))
 		})
 	})
 	if maps.Equal(have, want) {
@@ -109,9 +135,11 @@ func (t *Table) replace(ctx context.Context, have, want closedAddresses) error {
 		}
 	}
 	if saved, err := os.ReadFile(t.file); err == nil && bytes.Equal(saved, text) {
+		t.unsaved = false
 		return nil
 	}
-	if err := renameio.WriteFile(t.file, text, 0o600); err != nil {
+	err := renameio.WriteFile(t.file, text, 0o600)
+	if t.unsaved = err != nil; t.unsaved {
 		return fmt.Errorf("%w: %w", errNotSaved, err)
 	}
 	return nil

@@ -26,26 +26,43 @@ func Addresses(host string) []netip.Addr {
 	if err != nil {
 		return nil
 	}
-	local, err := net.InterfaceAddrs()
-	if err != nil {
-		return nil
-	}
+	local := localAddresses()
 	var here []netip.Addr
 	for _, ip := range found {
 		ip = ip.Unmap().WithZone("")
-		if ip.IsLoopback() && loopback.Host(host) || !ip.IsLoopback() && slices.ContainsFunc(local, func(a net.Addr) bool {
-			network, ok := a.(*net.IPNet)
-			return ok && network.IP.Equal(ip.AsSlice())
-		}) {
+		if ip.IsLoopback() && loopback.Host(host) || slices.Contains(local, ip) {
 			here = append(here, ip)
 		}
 	}
 	return here
 }
 
+// localAddresses returns the addresses of this host, apart from loopback addresses.
+func localAddresses() (all []netip.Addr) {
+	found, _ := net.InterfaceAddrs() // without the list, no address is known
+	for _, a := range found {
+		if network, err := netip.ParsePrefix(a.String()); err == nil && !network.Addr().IsLoopback() {
+			all = append(all, network.Addr())
+		}
+	}
+	return all
+}
+
 // Among returns the sockets that are at one of the endpoints. It lets callers reuse one
 // socket list, which is expensive to get on a busy host.
 func Among(all []Socket, endpoints []*v1.Endpoint) []Socket {
+	var found []Socket
+	at := matcher(endpoints)
+	for _, s := range all {
+		if at(s) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// matcher returns a function that reports whether a socket is at one of the endpoints.
+func matcher(endpoints []*v1.Endpoint) func(Socket) bool {
 	// Each host is resolved once, and only if a socket has the endpoint's port.
 	resolved := make(map[string][]netip.Addr)
 	atHost := func(ip netip.Addr, host string) bool {
@@ -56,13 +73,9 @@ func Among(all []Socket, endpoints []*v1.Endpoint) []Socket {
 		}
 		return slices.Contains(addresses, ip) || len(addresses) == 0 && !ip.IsLoopback()
 	}
-	var found []Socket
-	for _, s := range all {
-		if slices.ContainsFunc(endpoints, func(e *v1.Endpoint) bool {
+	return func(s Socket) bool {
+		return slices.ContainsFunc(endpoints, func(e *v1.Endpoint) bool {
 			return e.GetPort() == s.Port && (s.IP.IsUnspecified() || atHost(s.IP, e.GetHost()))
-		}) {
-			found = append(found, s)
-		}
+		})
 	}
-	return found
 }

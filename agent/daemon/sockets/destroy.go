@@ -3,6 +3,8 @@ package sockets
 import (
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
@@ -14,15 +16,65 @@ const sockDestroy = 21 // SOCK_DESTROY of linux/sock_diag.h
 
 // Destroy closes established connections at the endpoints, up to the limit most, and
 // returns how many it closed. The daemon and the client both get a connection reset. It
-// needs CAP_NET_ADMIN and a kernel with CONFIG_INET_DIAG_DESTROY.
+// needs CAP_NET_ADMIN and a kernel with CONFIG_INET_DIAG_DESTROY, and CAP_SYS_ADMIN for
+// connections that the host forwards to a container.
 func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
-	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
+	all, listErr := listFromDiag(nil, Established)
+	forwards, _ := listForwards() // it needs the same right as the next call
+	local, forwarded := Sessions{established: all, forwards: forwards}.at(endpoints)
+	if ended, err = destroyIn(nil, local, most); err != nil {
+		return ended, err
+	}
+	if listErr != nil && ended < most {
+		return ended, fmt.Errorf("listing connections: %w", listErr)
+	}
+	more, err := destroyForwarded(forwarded[:min(len(forwarded), most-ended)])
+	return ended + more, err
+}
+
+// destroyForwarded closes connections in whichever network namespace of this host has them.
+func destroyForwarded(forwards []forward) (ended int, err error) {
+	if len(forwards) == 0 {
+		return 0, nil
+	}
+	wanted := make(map[connection]bool)
+	for _, f := range forwards {
+		wanted[connection{f.server, f.client}] = true
+	}
+	searched := make(map[string]bool)
+	for _, pid := range processes() {
+		path := fmt.Sprintf("/proc/%d/ns/net", pid)
+		name, err := os.Readlink(path)
+		if err != nil || searched[name] {
+			continue
+		}
+		namespace, err := os.Open(path)
+		if err != nil {
+			continue // the process has ended
+		}
+		searched[name] = true
+		in := &netlink.Config{NetNS: int(namespace.Fd())}
+		all, _ := listFromDiag(in, Established) // without the right, the connections stay until the daemon stops
+		n, err := destroyIn(in, slices.DeleteFunc(all, func(s Socket) bool { return !wanted[s.connection()] }), len(wanted))
+		ended += n
+		if err = errors.Join(err, namespace.Close()); err != nil {
+			return ended, err
+		}
+	}
+	return ended, nil
+}
+
+// destroyIn closes sockets of a network namespace, up to the limit most.
+func destroyIn(in *netlink.Config, all []Socket, most int) (ended int, err error) {
+	if len(all) == 0 {
+		return 0, nil
+	}
+	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, in)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = conn.Close() }()
-	all, listErr := listFromDiag(Established)
-	for _, s := range Among(all, endpoints) {
+	for _, s := range all {
 		if ended >= most {
 			break
 		}
@@ -33,9 +85,6 @@ func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
 		if found {
 			ended++
 		}
-	}
-	if listErr != nil && ended < most {
-		return ended, fmt.Errorf("listing connections: %w", listErr)
 	}
 	return ended, nil
 }

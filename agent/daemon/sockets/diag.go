@@ -17,9 +17,10 @@ const (
 )
 
 // listFromDiag returns all sockets in a state. It uses the kernel's sock_diag. If only
-// IPv6 fails, it returns the IPv4 sockets with the error.
-func listFromDiag(state State) ([]Socket, error) {
-	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
+// IPv6 fails, it returns the IPv4 sockets with the error. in selects a network
+// namespace; nil is the caller's.
+func listFromDiag(in *netlink.Config, state State) ([]Socket, error) {
+	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, in)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +36,7 @@ func listFromDiag(state State) ([]Socket, error) {
 				continue
 			}
 			id, inode := row.Data[4:4+idSize], binary.NativeEndian.Uint32(row.Data[rowSize-4:])
-			found = append(found, Socket{source(family, id), uint32(binary.BigEndian.Uint16(id)), strconv.FormatUint(uint64(inode), 10), family, [idSize]byte(id)})
+			found = append(found, Socket{address(family, id[4:]), uint32(binary.BigEndian.Uint16(id)), strconv.FormatUint(uint64(inode), 10), family, [idSize]byte(id)})
 		}
 	}
 	return found, nil
@@ -51,10 +52,20 @@ func request(kind netlink.HeaderType, flags netlink.HeaderFlags, state State, fa
 	return netlink.Message{Header: netlink.Header{Type: kind, Flags: netlink.Request | flags}, Data: data}
 }
 
-// source returns the local address in an inet_diag_sockid.
-func source(family byte, id []byte) netip.Addr {
+// address returns the address at the start of b, which is a part of an inet_diag_sockid.
+func address(family byte, b []byte) netip.Addr {
 	if family == unix.AF_INET {
-		return netip.AddrFrom4([4]byte(id[4:8]))
+		return netip.AddrFrom4([4]byte(b))
 	}
-	return netip.AddrFrom16([16]byte(id[4:20])).Unmap()
+	return netip.AddrFrom16([16]byte(b)).Unmap()
+}
+
+// connection identifies a TCP connection by its two ends.
+type connection struct{ server, client netip.AddrPort }
+
+func (s Socket) connection() connection {
+	return connection{
+		netip.AddrPortFrom(s.IP, binary.BigEndian.Uint16(s.id[:])),
+		netip.AddrPortFrom(address(s.family, s.id[20:]), binary.BigEndian.Uint16(s.id[2:])),
+	}
 }

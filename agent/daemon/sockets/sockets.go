@@ -1,7 +1,8 @@
 // Package sockets finds the TCP sockets of this host that belong to a service's
 // endpoints, and closes established connections. It uses the kernel's
-// sock_diag(7). It must not know drivers. Begin reading at At and Destroy. It
-// holds no state. Linux only.
+// sock_diag(7), and its connection tracking for ports that the host forwards. It must
+// not know drivers. Begin reading at At, Complete and Destroy. It holds no
+// state. Linux only.
 package sockets
 
 import (
@@ -44,32 +45,38 @@ func (s Socket) Address() string {
 // At returns the sockets in this network namespace that are in a state and at
 // one of the endpoints.
 func At(state State, endpoints []*v1.Endpoint) ([]Socket, error) {
-	all, err := listFromDiag(state)
+	all, err := All(state)
+	return Among(all, endpoints), err
+}
+
+// All returns the sockets in this network namespace that are in a state, at any port.
+func All(state State) ([]Socket, error) {
+	all, err := listFromDiag(nil, state)
 	if err != nil {
 		// A kernel without sock_diag still has the text files in /proc, which
 		// are much slower.
-		all, err = listFromProc(state)
+		return listFromProc(state)
 	}
-	return Among(all, endpoints), err
+	return all, nil
 }
 
 // Held reports whether a process has one of the sockets open. It returns false if the
 // caller may not read the file descriptors of that process.
 func Held(pid int, all []Socket) bool {
+	held := inodes(pid)
+	return slices.ContainsFunc(all, func(s Socket) bool { return held[s.Inode] })
+}
+
+// inodes returns the inodes of the sockets that a process has open.
+func inodes(pid int) map[string]bool {
 	dir := fmt.Sprintf("/proc/%d/fd", pid)
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return false
-	}
+	entries, _ := os.ReadDir(dir) // the process may have ended, or belong to another user
+	held := make(map[string]bool)
 	for _, e := range entries {
-		link, err := os.Readlink(filepath.Join(dir, e.Name()))
-		if err != nil {
-			continue
-		}
-		inode, ok := strings.CutPrefix(link, "socket:[")
-		if ok && slices.ContainsFunc(all, func(s Socket) bool { return s.Inode == strings.TrimSuffix(inode, "]") }) {
-			return true
+		link, _ := os.Readlink(filepath.Join(dir, e.Name())) // the file may be closed by now
+		if inode, ok := strings.CutPrefix(link, "socket:["); ok {
+			held[strings.TrimSuffix(inode, "]")] = true
 		}
 	}
-	return false
+	return held
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"roster/agent/daemon"
+	"roster/agent/daemon/sockets"
 )
 
 // Observe returns the state of the daemon that runs, or that could be taken
@@ -73,7 +74,7 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 		// A fixed instance also serves what was not wanted at its start.
 		has := slices.Contains(i.Services, s.GetName()) || d.config.Fixed && mode == daemon.Open
 		switch {
-		case has && covers(open, s.GetEndpoints()):
+		case has && (covers(open, s.GetEndpoints()) || len(open) == 0 && sockets.Forwarded(s.GetEndpoints())):
 			mode = daemon.Open
 		case mode == daemon.Open:
 			mode = daemon.Closed

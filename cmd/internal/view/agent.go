@@ -63,6 +63,9 @@ func withoutServices(d *filev1.DaemonConfig) *filev1.DaemonConfig {
 func daemonSentences(d *filev1.DaemonCheck) []string {
 	state := "It does not run. The agent starts it when the node is to serve any of its services."
 	if d.GetRunning() {
+		state = "It runs. The agent takes it over as it is."
+	}
+	if d.GetRunning() && d.GetPid() != 0 {
 		state = fmt.Sprintf("It runs as process %d. The agent takes it over as it is.", d.GetPid())
 	}
 	all := []string{state, fmt.Sprintf("Services change by %s: %s.", word.Of(d.GetChangeMode()), d.GetChangeModeReason())}
