@@ -402,13 +402,16 @@ func TestAStartTakesNoLeaseOfAnotherHost(t *testing.T) {
 
 func TestABanAfterTheFirst500IsFound(t *testing.T) {
 	t.Parallel()
+	if _, inside := netns.Enter(t); !inside { // there, the host has an address beside loopback
+		return
+	}
 	n, _ := imapNode(t, func(settings) {})
 	d := n.driver()
 	n.set(d, imapOpen)
 	n.works(d)
 	before, err := d.Bans(t.Context())
 	if err != nil || len(before.Exposed) == 0 {
-		t.Skipf("this host has no address beside loopback: %v", err)
+		t.Fatalf("%+v, %v", before, err)
 	}
 	for i := range 520 {
 		n.manage().create("x:BlockedIp", program.Object{"address": fmt.Sprintf("198.18.%d.%d", i/256, i%256)})
