@@ -211,7 +211,7 @@ func TestAPasswordOnTheMetricsStopsNothing(t *testing.T) {
 
 // slowRelay accepts one message, and confirms it when confirm is closed.
 func slowRelay(t *testing.T, confirm <-chan struct{}) (port int, received <-chan struct{}) {
-	l, err := listen(0)
+	l, err := net.Listen("tcp", netns.Hub+":0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -242,6 +242,9 @@ func slowRelay(t *testing.T, confirm <-chan struct{}) (port int, received <-chan
 
 func TestDeliveriesAreCountedWithoutMetricsAndDelayAStop(t *testing.T) {
 	t.Parallel()
+	if _, inside := netns.Enter(t); !inside { // Stalwart sends no mail to loopback
+		return
+	}
 	for _, owner := range []string{"driver", "foreign"} {
 		t.Run(owner, func(t *testing.T) {
 			t.Parallel()
@@ -255,7 +258,7 @@ func TestDeliveriesAreCountedWithoutMetricsAndDelayAStop(t *testing.T) {
 				s.listener("smtp", ports[0])
 				s.listener("http", ports[1])
 				s.create("x:MtaRoute", program.Object{"@type": "Local", "name": "local"})
-				s.create("x:MtaRoute", program.Object{"@type": "Relay", "name": "mx", "address": loopback.Host, "port": relay, "protocol": "smtp"})
+				s.create("x:MtaRoute", program.Object{"@type": "Relay", "name": "mx", "address": netns.Hub, "port": relay, "protocol": "smtp"})
 			})
 			d := n.driverOf(owner)
 			all := daemon.Set{"submission": daemon.Open, "jmap": daemon.Open, "smtp-outbound": daemon.Open}
@@ -271,7 +274,11 @@ func TestDeliveriesAreCountedWithoutMetricsAndDelayAStop(t *testing.T) {
 			}
 			deliveries(0)
 			n.submitTo(ports[0], 1, "zoe@example.net")
-			<-received
+			select {
+			case <-received:
+			case <-time.After(patience):
+				t.Fatal("the relay got no message")
+			}
 			deliveries(1)
 			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 			defer cancel()
