@@ -90,7 +90,8 @@ func (v v016) firstStart(ctx context.Context, a api, host string, i process.Inst
 		case lock == nil && len(roles) > 0:
 			return false, errAgain // this helper does not know the new roles
 		case lock == nil:
-			if err := v.writeDefaults(context.WithoutCancel(ctx), a, host, i); !errors.Is(err, errTaken) {
+			// If two nodes write the lock in the same moment, one gets an error of the store.
+			if err := v.writeDefaults(context.WithoutCancel(ctx), a, host, i); !errors.Is(err, errTaken) && !errors.Is(err, ErrStore) {
 				return false, err
 			}
 			holder = "unknown"
