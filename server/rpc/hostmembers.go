@@ -21,13 +21,13 @@ import (
 const reportsHostMembers = 2
 
 // membersOn returns the members that stop with the hosts of the nodes. For an agent that
-// does not report them, it compares the addresses of its node with those of the members.
+// does not report them, or that is down, it compares the addresses of its node with those of
+// the members.
 func membersOn(ctx context.Context, state *fsm.State, nodes ...*v1.Node) []*v1.Member {
 	var reported, hosts []string
 	for _, n := range nodes {
-		if n.GetAgentCapability() >= reportsHostMembers {
-			reported = append(reported, n.GetHostMembers()...)
-		} else {
+		reported = append(reported, n.GetHostMembers()...)
+		if n.GetAgentCapability() < reportsHostMembers || n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 			hosts = append(hosts, hostsOf(n)...)
 		}
 	}

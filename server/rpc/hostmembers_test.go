@@ -1,0 +1,38 @@
+package rpc
+
+import (
+	"slices"
+	"testing"
+
+	v1 "roster/proto/roster/v1"
+)
+
+func TestAddressesFindTheMemberWhereNoAgentReportsIt(t *testing.T) {
+	l := serve(t)
+	l.put(
+		&v1.Member{Id: "id-1", Name: "m1", Address: "10.0.0.1:7401", RaftAddress: "10.1.0.1:7400"},
+		&v1.Member{Id: "id-2", Name: "m2", Address: "[fd00::2]:7401", RaftAddress: "[fd00::2]:7400"},
+		&v1.Member{Id: "id-3", Name: "m3", Address: "127.0.0.1:7401", RaftAddress: "127.0.0.1:7400"},
+	)
+	state := l.log.Machine.State()
+	at := func(host string) *v1.NodeClaims {
+		return &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap", Endpoints: []*v1.Endpoint{{Host: host}}}}}
+	}
+	const up, down = v1.NodeState_NODE_STATE_UP, v1.NodeState_NODE_STATE_DOWN
+	for name, c := range map[string]struct {
+		node *v1.Node
+		want []string
+	}{
+		"an old agent that calls from the member's address": {&v1.Node{State: up, Address: "10.1.0.1"}, []string{"m1"}},
+		"an old agent with another spelling":                {&v1.Node{State: up, Claims: at("FD00:0::2")}, []string{"m2"}},
+		"an old agent on loopback":                          {&v1.Node{State: up, Address: "127.0.0.1"}, nil},
+		"an old agent elsewhere":                            {&v1.Node{State: up, Address: "10.0.0.7", Claims: at("10.0.0.7")}, nil},
+		"an agent that reports none":                        {&v1.Node{State: up, Address: "10.0.0.1", AgentCapability: reportsHostMembers}, nil},
+		"an agent that ended before the member came":        {&v1.Node{State: down, Address: "10.0.0.1", AgentCapability: reportsHostMembers}, []string{"m1"}},
+		"the last report of an agent that ended":            {&v1.Node{State: down, HostMembers: []string{"id-2"}, AgentCapability: reportsHostMembers}, []string{"m2"}},
+	} {
+		if got := memberNames(membersOn(t.Context(), state, c.node)); !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}
