@@ -1,9 +1,17 @@
 package adoption
 
 import (
+	"log"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"roster/integration/cluster"
 )
 
-func TestMain(m *testing.M) { cluster.Main(m) }
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == dockerProxy {
+		log.Fatal(publish())
+	}
+	cluster.Main(m)
+}

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"os/user"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -47,14 +46,15 @@ func (p process) owner() (uid, gid uint32) {
 }
 
 func readDovecot(ctx context.Context, p process, _ *Daemon) (offers, error) {
-	args := []string{"-a"}
+	var args []string
 	if file := p.flag("-c"); file != "" {
 		if err := p.asRoot(); err != nil {
 			return nil, err
 		}
 		args = append(args, "-c", file)
 	}
-	text, err := output(ctx, "doveconf", args...)
+	// Dovecot 2.4 prints the default ports only for a section that is named.
+	text, err := output(ctx, "doveconf", append(args, "ssl", "service")...)
 	return byPort(dovecotPorts(text)), err
 }
 
@@ -121,13 +121,6 @@ func readPostfix(ctx context.Context, p process, d *Daemon) (offers, error) {
 	if dir != "/etc/postfix" && d.Config.GetSystemd() == nil {
 		d.Config.Process = &filev1.ProcessConfig{Env: map[string]string{"MAIL_CONFIG": dir}}
 	}
-	transports := settings["mailbox_transport"] + settings["virtual_transport"] + settings["mailbox_command"]
-	if settings["smtpd_sasl_type"] == "dovecot" || strings.Contains(master, "smtpd_sasl_type=dovecot") || strings.Contains(transports, "dovecot") {
-		d.Config.Needs = append(d.Config.Needs, "dovecot")
-	}
-	if strings.Contains(transports, "cyrus") {
-		d.Config.Needs = append(d.Config.Needs, "cyrus")
-	}
 	d.service("smtp-outbound")
 	return byPort(postfixPorts(master, settings, second)), nil
 }
@@ -175,11 +168,11 @@ func postfixPorts(master string, settings map[string]string, second bool) map[in
 }
 
 func readCyrus(context.Context, process, *Daemon) (offers, error) {
-	return func(address netip.AddrPort) []offer { return ask(address, "/dav/calendars") }, nil
+	return func(address netip.AddrPort) []offer { return listenerAt(address).ask("/dav/calendars") }, nil
 }
 
 func readRadicale(context.Context, process, *Daemon) (offers, error) {
-	return func(address netip.AddrPort) []offer { return ask(address, "/") }, nil
+	return func(address netip.AddrPort) []offer { return listenerAt(address).ask("/") }, nil
 }
 
 var apachePath = regexp.MustCompile(`(?im)^\s*(?:Alias|<Location)\s+"?(/[^\s">]*)`)
@@ -203,30 +196,6 @@ func readApache(context.Context, process, *Daemon) (offers, error) {
 		if len(paths) == 0 {
 			return nil
 		}
-		return slices.DeleteFunc(ask(address, paths...), func(o offer) bool { return o.service != "webdav" })
+		return slices.DeleteFunc(listenerAt(address).ask(paths...), func(o offer) bool { return o.service != "webdav" })
 	}, nil
-}
-
-func readStalwart(_ context.Context, p process, d *Daemon) (offers, error) {
-	config := cmp.Or(p.flag("--config", "-c"), p.Environment("CONFIG_PATH"))
-	if config == "" {
-		return nil, fmt.Errorf("it was started without --config\n  fix: write the agent's config yourself")
-	}
-	if !filepath.IsAbs(config) {
-		cwd, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", p.PID))
-		config = filepath.Join(cwd, config)
-	}
-	s := &filev1.StalwartConfig{Program: p.Program(), Config: config, Hostname: p.Environment("STALWART_HOSTNAME")}
-	if uid, gid := p.owner(); uid != 0 {
-		s.User, s.Group = fmt.Sprint(uid), fmt.Sprint(gid)
-		if u, err := user.LookupId(s.User); err == nil {
-			s.User = u.Username
-		}
-		if g, err := user.LookupGroupId(s.Group); err == nil {
-			s.Group = g.Name
-		}
-	}
-	d.Config = &filev1.DaemonConfig{Driver: "stalwart", Stalwart: s}
-	d.service("smtp-outbound")
-	return func(address netip.AddrPort) []offer { return ask(address, "/dav/cal") }, nil
 }

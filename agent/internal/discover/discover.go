@@ -10,7 +10,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync"
 
+	"roster/agent/daemon/preset"
 	"roster/agent/daemon/sockets"
 	"roster/internal/samehost"
 	filev1 "roster/proto/roster/file/v1"
@@ -23,6 +25,8 @@ type Daemon struct {
 	Config *filev1.DaemonConfig
 	// Notes say what was found, and what was left out.
 	Notes []string
+	// listens are the addresses of this host at which the daemon accepts connections.
+	listens []netip.AddrPort
 }
 
 // Name returns the daemon's name in the agent.
@@ -65,16 +69,19 @@ func Find(ctx context.Context, hosts []string) (found []*Daemon, notes []string,
 		return nil, nil, err
 	}
 	for _, p := range all {
-		d := &Daemon{Config: &filev1.DaemonConfig{Preset: p.kind}}
-		d.note("process %d, %s", p.PID, cmp.Or(p.unit(), "without a unit"))
-		if p.kind != "stalwart" {
-			d.runBy(p)
+		d := &Daemon{Config: &filev1.DaemonConfig{Preset: p.kind}, listens: p.listens(listening)}
+		if !d.runBy(p, listening) {
+			notes = append(notes, fmt.Sprintf("%s runs in a container as process %d, and is left out: describe it with `driver: external`", p.kind, p.PID))
+			continue
 		}
 		at, err := readers[p.kind](ctx, p, d)
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s, process %d: %w", p.kind, p.PID, err)
 		}
-		d.addEndpoints(p.listens(listening), at, hosts)
+		d.addEndpoints(at, hosts)
+		if p.kind == "stalwart" {
+			d.tryEndpoints()
+		}
 		found = append(found, d)
 	}
 	shareServices(found)
@@ -86,31 +93,64 @@ func Find(ctx context.Context, hosts []string) (found []*Daemon, notes []string,
 		notes = append(notes, d.Notes...)
 		return true
 	})
-	for _, d := range found {
-		d.Config.Needs = slices.DeleteFunc(d.Config.Needs, func(name string) bool {
-			return !slices.ContainsFunc(found, func(o *Daemon) bool { return o.Name() == name })
-		})
-	}
+	addNeeds(found)
 	return found, notes, ctx.Err()
 }
 
-// runBy names the unit of a daemon with a preset. Without a unit, the agent starts the process.
-func (d *Daemon) runBy(p process) {
-	if unit := p.unit(); unit != "" {
-		d.Config.Systemd = &filev1.SystemdConfig{Unit: unit}
-	} else {
-		d.Config.Driver = "process"
+// addNeeds writes down what each daemon needs of the others.
+func addNeeds(all []*Daemon) {
+	var configs []*filev1.DaemonConfig
+	for _, d := range all {
+		configs = append(configs, d.Config)
+	}
+	for _, d := range all {
+		for _, needed := range preset.Needs(d.Config, configs) {
+			d.Config.Needs = append(d.Config.Needs, (&Daemon{Config: needed}).Name())
+		}
 	}
 }
 
-func (d *Daemon) addEndpoints(addresses []netip.AddrPort, at offers, hosts []string) {
-	for _, address := range addresses {
+// runBy names what runs the daemon. Without a unit or a container, the agent starts the
+// process. It returns false for a container whose daemon cannot be described: presets need
+// the daemon's tools on the host, and endpoints need published ports.
+func (d *Daemon) runBy(p process, listening []sockets.Socket) bool {
+	switch unit := p.unit(); {
+	case p.contained():
+		d.note("process %d, in a container", p.PID)
+		d.Config.Driver = "external"
+		for _, proxy := range p.publishers() {
+			d.listens = append(d.listens, proxy.listens(listening)...)
+		}
+		return p.kind == "stalwart" && len(d.listens) > 0
+	case unit != "":
+		d.note("process %d, %s", p.PID, unit)
+		d.Config.Systemd = &filev1.SystemdConfig{Unit: unit}
+	default:
+		d.note("process %d, without a unit", p.PID)
+		d.Config.Driver = "process"
+	}
+	return true
+}
+
+func (d *Daemon) addEndpoints(at offers, hosts []string) {
+	slices.SortFunc(d.listens, func(a, b netip.AddrPort) int { return cmp.Or(cmp.Compare(a.Port(), b.Port()), a.Compare(b)) })
+	addresses := slices.Compact(d.listens)
+	// A port that does not greet takes seconds, so all are asked at once.
+	answers := make([][]offer, len(addresses))
+	var asking sync.WaitGroup
+	for i, address := range addresses {
+		if !address.Addr().IsLoopback() {
+			asking.Go(func() { answers[i] = at(address) })
+		}
+	}
+	asking.Wait()
+	for i, address := range addresses {
 		// A port for this host alone, such as that of a content filter, must stay open.
 		if address.Addr().IsLoopback() {
 			d.note("%s is left out: only this host reaches it", address)
 			continue
 		}
-		found := at(address)
+		found := answers[i]
 		if len(found) == 0 {
 			d.note("%s is left out, and stays open: no service of Roster was found there", address)
 		}

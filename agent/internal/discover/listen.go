@@ -19,35 +19,44 @@ const (
 	answerWithin   = 5 * time.Second
 )
 
-// local returns the address to dial for a listener. Stalwart never bans loopback.
-func local(address netip.AddrPort) string {
-	switch address.Addr() {
-	case netip.IPv4Unspecified():
-		return fmt.Sprintf("127.0.0.1:%d", address.Port())
-	case netip.IPv6Unspecified():
-		return fmt.Sprintf("[::1]:%d", address.Port())
+// listener is a way to connect to a daemon.
+type listener struct {
+	host            string
+	port            uint16
+	secure, proxied bool
+}
+
+// listenerAt dials loopback if the daemon listens there too. Stalwart never bans loopback.
+func listenerAt(address netip.AddrPort) listener {
+	l := listener{host: address.Addr().String(), port: address.Port()}
+	switch {
+	case address.Addr() == netip.IPv6Unspecified() && !takesIPv4(l.port):
+		l.host = "::1"
+	case address.Addr().IsUnspecified():
+		l.host = "127.0.0.1"
 	}
-	return address.String()
+	return l
 }
 
 // takesIPv4 reports whether the IPv6 listener at a port accepts IPv4 too.
 func takesIPv4(port uint16) bool {
-	conn, err := net.DialTimeout("tcp", local(netip.AddrPortFrom(netip.IPv4Unspecified(), port)), answerWithin)
+	conn, err := listener{host: "127.0.0.1", port: port}.dial()
 	if err == nil {
 		conn.Close()
 	}
 	return err == nil
 }
 
-// ask finds the services at an address by what it answers. davPaths are the paths at which
+// ask finds the services by what the listener answers. davPaths are the paths at which
 // WebDAV may be.
 //
 // Stalwart bans an address for TLS handshakes at plain ports, but not for plain text at TLS
 // ports. So ask tries TLS only after the port has ended a plain connection without an answer.
-func ask(address netip.AddrPort, davPaths ...string) []offer {
-	found, refused := askWith(address, false, davPaths)
+func (l listener) ask(davPaths ...string) []offer {
+	found, refused := l.askOnce(davPaths)
 	if refused {
-		found, _ = askWith(address, true, davPaths)
+		l.secure = true
+		found, _ = l.askOnce(davPaths)
 		for i := range found {
 			found[i].tls = v1.Tls_TLS_IMPLICIT
 		}
@@ -55,16 +64,23 @@ func ask(address netip.AddrPort, davPaths ...string) []offer {
 	return found
 }
 
-func dial(address netip.AddrPort, secure bool) (net.Conn, error) {
-	dialer := &net.Dialer{Timeout: answerWithin}
-	if secure {
-		return tls.DialWithDialer(dialer, "tcp", local(address), &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // nothing secret is sent
+func (l listener) dial() (net.Conn, error) {
+	conn, err := net.DialTimeout("tcp", net.JoinHostPort(l.host, fmt.Sprint(l.port)), answerWithin)
+	if err != nil {
+		return nil, err
 	}
-	return dialer.Dial("tcp", local(address))
+	if l.proxied {
+		from, _ := netip.ParseAddrPort(conn.LocalAddr().String()) // it is TCP
+		fmt.Fprintf(conn, "PROXY %s %s %[2]s %d %d\r\n", map[bool]string{true: "TCP4", false: "TCP6"}[from.Addr().Is4()], from.Addr(), from.Port(), l.port)
+	}
+	if l.secure {
+		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // nothing secret is sent
+	}
+	return conn, nil
 }
 
-func askWith(address netip.AddrPort, secure bool, davPaths []string) (found []offer, refused bool) {
-	conn, err := dial(address, secure)
+func (l listener) askOnce(davPaths []string) (found []offer, refused bool) {
+	conn, err := l.dial()
 	if err != nil {
 		return nil, false
 	}
@@ -73,25 +89,25 @@ func askWith(address netip.AddrPort, secure bool, davPaths []string) (found []of
 	lines := bufio.NewReader(conn)
 	if greeting, err := lines.ReadString('\n'); err == nil {
 		_ = conn.SetDeadline(time.Now().Add(answerWithin))
-		return mailOffer(conn, lines, greeting, address.Port()), false
+		return mailOffer(conn, lines, greeting, l.port), false
 	} else if !errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, false
 	}
 	conn.Close()
-	head, err := request(address, secure, "GET /.well-known/jmap")
+	head, err := l.request("GET /.well-known/jmap")
 	// Apache answers plain text at a TLS port with 400.
-	if !strings.HasPrefix(head, "http/") || !secure && strings.Contains(head[:min(13, len(head))], " 400") {
+	if !strings.HasPrefix(head, "http/") || !l.secure && strings.Contains(head[:min(13, len(head))], " 400") {
 		return nil, !errors.Is(err, os.ErrDeadlineExceeded)
 	}
 	if strings.Contains(head, "location: ") && strings.Contains(head, "/jmap") && !strings.Contains(head, "/.well-known/jmap") {
-		if session, _ := request(address, secure, "GET /jmap/session"); !strings.Contains(session[:min(13, len(session))], " 404") {
+		if session, _ := l.request("GET /jmap/session"); !strings.Contains(session[:min(13, len(session))], " 404") {
 			found = append(found, offer{service: "jmap"})
 		}
 	}
 	for _, path := range davPaths {
-		head, _ := request(address, secure, "OPTIONS "+path)
+		head, _ := l.request("OPTIONS " + path)
 		if strings.Contains(head, "\nlocation: ") { // Apache redirects to the folder
-			head, _ = request(address, secure, "OPTIONS "+path+"/")
+			head, _ = l.request("OPTIONS " + path + "/")
 		}
 		if strings.Contains(head, "\ndav:") || strings.Contains(head[:min(13, len(head))], " 401") {
 			return append(found, offer{service: "webdav", path: path}), false
@@ -101,8 +117,8 @@ func askWith(address netip.AddrPort, secure bool, davPaths []string) (found []of
 }
 
 // request sends one HTTP request, and returns the head of the answer in lower case.
-func request(address netip.AddrPort, secure bool, line string) (head string, err error) {
-	conn, err := dial(address, secure)
+func (l listener) request(line string) (head string, err error) {
+	conn, err := l.dial()
 	if err != nil {
 		return "", err
 	}

@@ -22,18 +22,17 @@ type process struct {
 	kind string
 }
 
-// processes returns the daemons in this host's network, sorted by kind and config.
+// processes returns the daemons of this host and its containers, sorted by kind and config.
 func processes() (found []process, err error) {
-	network, _ := os.Readlink("/proc/self/ns/net")
 	for _, id := range procfs.All() {
 		p := process{id, kindOf(id)}
 		if parent, err := id.Parent(); p.kind == "" || err == nil && kindOf(parent) == p.kind {
 			continue
 		}
-		switch its, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/net", id.PID)); {
+		switch _, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/net", id.PID)); {
 		case os.IsPermission(err):
 			return nil, fmt.Errorf("%s runs as process %d, which this user may not inspect\n  fix: run this command as root", p.kind, id.PID)
-		case its == network:
+		case err == nil && (!p.hasOwn("net") || p.contained()):
 			found = append(found, p)
 		}
 	}
@@ -41,6 +40,33 @@ func processes() (found []process, err error) {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.Environment("MAIL_CONFIG"), b.Environment("MAIL_CONFIG")))
 	})
 	return found, nil
+}
+
+// hasOwn reports whether the process is in another namespace of this kind than the caller.
+func (p process) hasOwn(namespace string) bool {
+	ours, _ := os.Readlink("/proc/self/ns/" + namespace)
+	its, _ := os.Readlink(fmt.Sprintf("/proc/%d/ns/%s", p.PID, namespace))
+	return its != ours
+}
+
+// contained reports whether the process runs in a container. Units have their own mounts
+// too, but not their own process ids.
+func (p process) contained() bool { return p.hasOwn("pid") }
+
+// publishers returns the processes with which Docker holds the published ports of a container.
+func (p process) publishers() (found []process) {
+	if !p.hasOwn("net") {
+		return nil
+	}
+	routes, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", p.PID))
+	words := strings.Join(strings.Fields(string(routes)), " ")
+	for _, id := range procfs.All() {
+		proxy := process{ID: id}
+		if filepath.Base(id.Program()) == "docker-proxy" && strings.Contains(words, " "+proxy.flag("-container-ip")+" /32 host LOCAL") {
+			found = append(found, proxy)
+		}
+	}
+	return found
 }
 
 func argvOf(id procfs.ID) []string {
@@ -96,15 +122,14 @@ func (p process) unit() string {
 	return ""
 }
 
-// listens returns the addresses at which the process listens, sorted by port.
+// listens returns the addresses at which the process listens.
 func (p process) listens(all []sockets.Socket) (addresses []netip.AddrPort) {
 	for _, s := range all {
 		if sockets.Held(p.PID, []sockets.Socket{s}) {
 			addresses = append(addresses, netip.AddrPortFrom(s.IP, uint16(s.Port))) //nolint:gosec // a port
 		}
 	}
-	slices.SortFunc(addresses, func(a, b netip.AddrPort) int { return cmp.Or(cmp.Compare(a.Port(), b.Port()), a.Compare(b)) })
-	return slices.Compact(addresses)
+	return addresses
 }
 
 // output runs a daemon's tool that prints settings. It never runs a program that it found
