@@ -52,7 +52,6 @@ func prepare(t *testing.T) string {
 		cp .ssh/id_ed25519.pub .ssh/authorized_keys
 		echo StrictHostKeyChecking accept-new >.ssh/config
 		openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=mail.example.org -keyout tls.key -out tls.crt
-		echo 'APT::Get::Assume-Yes "true";' >/etc/apt/apt.conf.d/yes
 		rm /etc/resolv.conf; touch /etc/resolv.conf`)
 
 	run("env", "VERSION=1.0.0", "DIST="+dir, "ARCHS="+runtime.GOARCH, "FORMATS=deb", "../../../scripts/packages/build.sh")
@@ -63,6 +62,24 @@ func prepare(t *testing.T) string {
 		t.Fatal(err)
 	}
 	run("cp", stalwart.Path, filepath.Join(dir, "stalwart"))
+	run("go", "build", "-o", filepath.Join(home, "fake-stalwart"), "roster/integration/fakestalwart/cmd/stalwart")
 	run("tar", "-czf", filepath.Join(home, "stalwart.tar.gz"), "-C", dir, "stalwart")
 	return dir
+}
+
+// prepareDebian13 adds a Debian 13 with Postfix, Dovecot and Roster's package to the folder
+// of prepare, unless it is there.
+func prepareDebian13(t *testing.T, dir string) {
+	t.Helper()
+	root := filepath.Join(dir, "trixie")
+	if _, err := os.Stat(root); err == nil {
+		return
+	}
+	if out, err := exec.Command("mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io",
+		"--include="+base+",nftables,ssl-cert,postfix,dovecot-imapd,dovecot-lmtpd", "trixie", root).CombinedOutput(); err != nil {
+		t.Skipf("Debian cannot be installed here: %v\n%s", err, out[max(0, len(out)-1000):])
+	}
+	if err := os.Link(filepath.Join(dir, "debian/root/roster.deb"), filepath.Join(root, "root/roster.deb")); err != nil {
+		t.Fatal(err)
+	}
 }

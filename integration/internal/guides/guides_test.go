@@ -1,6 +1,7 @@
 package guides
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"path/filepath"
@@ -27,7 +28,9 @@ type step struct {
 	section string
 	// language selects some blocks of the section. Empty: all.
 	language string
-	then     func(*site)
+	// on replaces the hosts that the page names.
+	on   string
+	then func(*site)
 }
 
 func (s step) has(b block) bool {
@@ -41,6 +44,8 @@ type guide struct {
 	steps []step
 	// stalwart is the version of Stalwart that the guide installs, if any.
 	stalwart string
+	// debian13 is the host that runs Debian 13, with Postfix and Dovecot, if any.
+	debian13 string
 }
 
 var threeMembers = []step{
@@ -65,16 +70,13 @@ var guides = map[string]guide{
 			s.sh("mail-2", "roster status\n", "")
 		}},
 	})},
-	"Dovecot":  preset("dovecot", "dovecot", 2, "143", "993", "110", "995"),
-	"Cyrus":    preset("cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
-	"Apache":   preset("apache", "apache2", 1, "80"),
-	"Radicale": preset("radicale", "radicale", 1, "5232"),
-	"Other":    preset("other", "exim4", 1, "25"),
-	"Postfix": preset("postfix", "postfix@-", 3, "25", "587").and(step{page: "mail-servers/postfix.md", section: "A second instance", then: func(s *site) {
-		s.sh("mail-1", "roster agent check\n", "")
-		s.serve("mail-1", 3)
-		s.open("2525", "mail-1")
-	}}),
+	"Dovecot":     preset("dovecot", "dovecot", 2, "143", "993", "110", "995"),
+	"Cyrus":       preset("cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
+	"Apache":      preset("apache", "apache2", 1, "80"),
+	"Radicale":    preset("radicale", "radicale", 1, "5232"),
+	"Other":       preset("other", "exim4", 1, "25"),
+	"Postfix":     preset("postfix", "postfix@-", 4, "25", "587"),
+	"Adopting":    adopting,
 	"Stalwart016": stalwartGuide("0.16"),
 	"Stalwart015": stalwartGuide("0.15"),
 }
@@ -97,7 +99,7 @@ func preset(name, unit string, services int, ports ...string) guide {
 		{page: install},
 		{page: first, section: "1."},
 		{page: page, language: "sh", then: answers},
-		{page: shared, section: "1.", then: func(s *site) { s.sh("mail-1", "sed -i '/^daemons:/,$d' /etc/roster/agent.yaml", "") }},
+		{page: shared, section: "1."},
 		{page: page, language: "yaml"},
 		{page: shared, section: "3.", then: func(s *site) { s.serve("mail-1", services) }},
 		{page: shared, section: "4."},
@@ -148,15 +150,19 @@ func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
 		g := guides[name]
 		t.Run(name, func(t *testing.T) {
 			changes := stalwartChanges(t, g.stalwart)
+			if g.debian13 != "" {
+				prepareDebian13(t, dir)
+			}
 			network, inside := netns.Enter(t)
 			if !inside {
 				return
 			}
-			s := boot(t, network, dir, g.hosts)
+			s := boot(t, network, dir, g)
 			s.changes = changes
 			for _, step := range g.steps {
 				for _, b := range blocksOf(t, step.page) {
 					if step.has(b) {
+						b.where = cmp.Or(step.on, b.where)
 						s.follow(b)
 					}
 				}

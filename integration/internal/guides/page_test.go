@@ -4,6 +4,7 @@
 //   - The last hosts in bold, such as **mail-1** or **each node**, say where a block belongs.
 //   - A block of sh is typed there.
 //   - Any other block is a file. The last "write `PATH`" or "add to `PATH`" names it.
+//     After "into `PATH`", a command has written it, and the file must have its values.
 package guides
 
 import (
@@ -25,11 +26,12 @@ type block struct {
 	perNode       bool   // it is typed "once for each node", with that node's name
 	file          string // empty for commands
 	add           bool   // the text is added to the file
+	shown         bool   // the text shows what a command has put into the file
 }
 
 var (
 	hostsInProse = regexp.MustCompile(`\*\*(each node|store|mail-\d(?: and mail-\d)?)\*\*`)
-	fileInProse  = regexp.MustCompile("(?i)(write|add to) `([^`]+)`")
+	fileInProse  = regexp.MustCompile("(?i)(write|add to|into) `([^`]+)`")
 	heading      = regexp.MustCompile(`(?m)^##+ (.*)`)
 )
 
@@ -60,7 +62,7 @@ func blocksOf(t *testing.T, page string) (all []block) {
 			if m == nil {
 				t.Fatalf("%s does not say into which file this belongs:\n%s", page, b.text)
 			}
-			b.file, b.add = m[2], !strings.EqualFold(m[1], "write")
+			b.file, b.add, b.shown = m[2], strings.EqualFold(m[1], "add to"), m[1] == "into"
 		}
 		all = append(all, b)
 	}

@@ -44,19 +44,24 @@ func address(host string) string {
 }
 
 // boot boots fresh hosts. The client has only a network.
-func boot(t *testing.T, network *netns.Network, dir string, names []string) *site {
+func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 	t.Helper()
 	s := &site{t: t, hosts: map[string]*systemd.Host{}, nets: map[string]*netns.Host{}}
 	known := "127.0.0.1 localhost\n"
-	for _, name := range append([]string{"client"}, names...) {
+	for _, name := range append([]string{"client"}, g.hosts...) {
 		known += fmt.Sprintf("%s %s.example.org %[2]s\n", address(name), name)
 		s.nets[name] = network.Host()
 		s.nets[name].Run("ip", "address", "add", address(name)+"/24", "dev", "eth0")
 	}
 	shared := t.TempDir()
-	for _, name := range names {
-		h := systemd.BootSharing(t, filepath.Join(dir, "debian"), shared, s.nets[name], map[string]string{"/etc/hosts": known}, "ssh.service")
+	for _, name := range g.hosts {
+		root, units := "debian", []string{"ssh.service"}
+		if name == g.debian13 {
+			root, units = "trixie", []string{"postfix.service", "dovecot.service"}
+		}
+		h := systemd.BootSharing(t, filepath.Join(dir, root), shared, s.nets[name], map[string]string{"/etc/hosts": known}, units...)
 		h.Run("hostname", name)
+		h.Run("sh", "-c", `echo 'APT::Get::Assume-Yes "true";' >/etc/apt/apt.conf.d/yes`)
 		s.hosts[name] = h
 		if name != "store" {
 			s.nodes = append(s.nodes, name)
@@ -68,6 +73,7 @@ func boot(t *testing.T, network *netns.Network, dir string, names []string) *sit
 var (
 	printedToken = regexp.MustCompile(`(?m)^roster-(agent|member)-\S+`)
 	asks         = regexp.MustCompile(`(?m)^roster topology apply .*`)
+	setting      = regexp.MustCompile(`\w+: [\w./@-]+`)
 	download     = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
 	// refusal matches the errors of programs that exit with 0 all the same: psql and curl.
 	refusal = regexp.MustCompile(`(?m)^ERROR:|"notCreated":\{"|"notUpdated":\{"|"errors":\{"|\["error",|"error":|"status":[45]`)
@@ -89,8 +95,15 @@ func (s *site) follow(b block) {
 		return
 	}
 	for _, host := range hosts {
-		text := s.typed(own(host))
+		text := s.typed(host, own(host))
 		switch {
+		case b.shown:
+			file, _ := s.try(host, "cat "+b.file, "")
+			for _, want := range setting.FindAllString(text, -1) {
+				if !strings.Contains(strings.ReplaceAll(file, `"`, ""), want) {
+					s.t.Errorf("%s on %s lacks `%s`:\n%s", b.file, host, want, file)
+				}
+			}
 		case b.file == "":
 			s.sh(host, text, "")
 		case b.add:
@@ -107,7 +120,9 @@ func ownNames(example, host string) *strings.Replacer {
 }
 
 // typed fills in the placeholders of a block, and answers the questions of its commands.
-func (s *site) typed(text string) string {
+func (s *site) typed(host, text string) string {
+	// A host of the test has another address before the one of the pages.
+	text = strings.ReplaceAll(text, "agent join TOKEN", "agent join TOKEN --storage local --host "+address(host))
 	text = asks.ReplaceAllString(text, "$0 --yes")
 	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
 	return strings.NewReplacer(slices.Concat(s.changes, []string{

@@ -1,0 +1,70 @@
+package guides
+
+import "strings"
+
+// adopting adopts five hosts on which daemons run, with two commands each and no edited file.
+var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5"}, debian13: "mail-5", steps: []step{
+	{page: install},
+	{page: first, section: "1."},
+	{page: "mail-servers/dovecot.md", language: "sh", on: "mail-1"},
+	{page: "mail-servers/radicale.md", language: "sh", on: "mail-1"},
+	{page: "mail-servers/apache.md", language: "sh", on: "mail-2"},
+	{page: "mail-servers/cyrus.md", language: "sh", on: "mail-3"},
+	{page: "mail-servers/postfix.md", language: "sh", on: "mail-2 and mail-5"},
+	{page: "mail-servers/postfix.md", section: "A second instance", language: "sh", on: "mail-2", then: func(s *site) {
+		for _, b := range blocksOf(s.t, "mail-servers/postfix.md") {
+			if b.section != "" && b.language == "sh" {
+				s.sh("mail-5", strings.ReplaceAll(b.text, "postfix@postfix-out", "postfix@out"), "")
+			}
+		}
+		s.sh("mail-4", stalwartUnderItsUnit, "")
+		s.open("8080", "mail-4")
+		s.open("5232", "mail-1")
+		s.open("8008", "mail-3")
+		s.open("2525", "mail-2", "mail-5")
+		adopt(s)
+	}},
+	{page: "mail-servers/postfix.md", section: "A second instance", language: "yaml", on: "mail-2"},
+}}
+
+// stalwartUnderItsUnit starts the fake as 0.16, with the listeners of a new database.
+const stalwartUnderItsUnit = `install fake-stalwart /usr/local/bin/stalwart
+echo {} >/etc/stalwart.json
+(umask 077; echo ` + password + ` >/etc/roster/stalwart-password)
+cat >/etc/systemd/system/stalwart.service <<END
+[Service]
+ExecStart=/usr/local/bin/stalwart --config=/etc/stalwart.json
+Environment=FAKE_STORE=/var/lib/stalwart STALWART_RECOVERY_ADMIN=admin:` + password + `
+StateDirectory=stalwart
+END
+systemctl start stalwart
+`
+
+func adopt(s *site) {
+	const (
+		answers = " --storage local --admin admin --password-file /etc/roster/stalwart-password\n"
+		daemons = "pgrep --parent 1 --list-name 'dovecot|master|apache2|radicale|stalwart'"
+	)
+	services := map[string]int{"mail-1": 3, "mail-2": 5, "mail-3": 3, "mail-4": 6, "mail-5": 4}
+	s.sh("mail-1", "roster token create agent --uses 5\n", "")
+	before := map[string]string{}
+	for _, node := range s.nodes {
+		before[node], _ = s.try(node, daemons, "")
+		s.sh(node, "roster agent join "+s.token+" --host "+address(node)+answers+"roster agent enable --act\ncat /etc/roster/agent.yaml\n", "")
+	}
+	for _, node := range s.nodes {
+		s.sh(node, "roster agent check\nsystemctl is-enabled roster-agent roster-gate\n", "")
+		s.serve(node, services[node])
+	}
+	s.sh("mail-1", "roster topology import -f mail.yaml\nroster topology apply -f mail.yaml --yes\n", "")
+	for _, node := range s.nodes {
+		s.sh("mail-1", "roster node activate "+node+"\n", "")
+	}
+	s.healthy()
+	for _, node := range s.nodes {
+		s.serve(node, services[node])
+		if after, _ := s.try(node, daemons, ""); after == "" || after != before[node] {
+			s.t.Errorf("the daemons of %s are\n%sand were\n%s", node, after, before[node])
+		}
+	}
+}
