@@ -196,7 +196,8 @@ type DaemonConfig struct {
 	// Sets defaults for the other fields: dovecot, postfix, cyrus, apache or
 	// radicale.
 	Preset string `protobuf:"bytes,2,opt,name=preset,proto3" json:"preset,omitempty"`
-	// process, systemd, exec, stalwart or builtin. Default: what the preset says.
+	// process, systemd, exec, external, stalwart or builtin. With external, the
+	// agent never starts or stops the daemon. Default: what the preset says.
 	Driver string `protobuf:"bytes,3,opt,name=driver,proto3" json:"driver,omitempty"`
 	// Where mailboxes and queue are stored: `local`, on this host only, or the
 	// name of a store that other nodes can reach too.
@@ -506,6 +507,8 @@ func (x *SystemdConfig) GetEndSessions() []string {
 }
 
 // StalwartConfig says how the stalwart driver finds the program and its config.
+// Beside the drivers systemd, exec and external, it adds Stalwart's check and
+// counts, and has only admin, password_file, management_port and program.
 type StalwartConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The program. Default: stalwart in PATH.
