@@ -58,9 +58,10 @@ func run(m *testing.M) int {
 // node is one host of a cluster, with the operator's config.
 type node struct {
 	*testing.T
-	spec   daemon.Spec
-	config *filev1.StalwartConfig
-	stores program.Stores
+	version string
+	spec    daemon.Spec
+	config  *filev1.StalwartConfig
+	stores  program.Stores
 	// store is the folder with the fake's database.
 	store string
 	// database and redis connect the real program to its stores.
@@ -94,7 +95,7 @@ func newHost(t *testing.T, spec daemon.Spec, version string) *node {
 	t.Helper()
 	server.Need(t, version)
 	dir := loopback.Dir(t)
-	n := &node{T: t, spec: spec, store: filepath.Join(dir, "store")}
+	n := &node{T: t, version: version, spec: spec, store: filepath.Join(dir, "store")}
 	n.config = &filev1.StalwartConfig{
 		Program: server.Path, Config: filepath.Join(dir, "config.toml"), Admin: "admin", PasswordFile: filepath.Join(dir, "password"),
 		ManagementPort: twoPorts(t), Env: map[string]string{"FAKE_STORE": n.store},

@@ -2,6 +2,7 @@ package stalwart_test
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -17,6 +18,7 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/integration/fakestalwart"
 	"roster/integration/loopback"
+	"roster/integration/netns"
 	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
@@ -105,8 +107,21 @@ func TestOutboundIsOnUntilItsSettingsTakeEffect(t *testing.T) {
 	}
 }
 
+// inBothVersions runs a test with a host of each version. The host has IMAP and outbound SMTP.
+func inBothVersions(t *testing.T, test func(*testing.T, *node)) {
+	spec := func(t *testing.T) daemon.Spec {
+		return specOf(t, claim("imap", loopback.Ports(t, 1)[0]), claim("smtp-outbound"))
+	}
+	t.Run("0.15", func(t *testing.T) { test(t, newNode(t, spec(t), "")) })
+	t.Run("0.16", func(t *testing.T) { test(t, newNode16(t, spec(t), func(settings) {})) })
+}
+
 func TestTheOperatorsFileIsNotTouched(t *testing.T) {
-	n := newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0]), claim("smtp-outbound")), "")
+	t.Parallel()
+	inBothVersions(t, fileIsNotTouched)
+}
+
+func fileIsNotTouched(t *testing.T, n *node) {
 	before, err := os.ReadFile(n.config.Config)
 	if err != nil {
 		t.Fatal(err)
@@ -114,6 +129,9 @@ func TestTheOperatorsFileIsNotTouched(t *testing.T) {
 	d := n.driver()
 	for _, mode := range []daemon.Mode{daemon.Open, daemon.Absent} {
 		n.set(d, daemon.Set{"imap": daemon.Open, "smtp-outbound": mode})
+		if n.version == "0.16" { // it always sends
+			mode = daemon.Open
+		}
 		n.modes(d, daemon.Set{"smtp-outbound": mode})
 	}
 	if after, err := os.ReadFile(n.config.Config); err != nil || string(after) != string(before) {
@@ -200,7 +218,11 @@ func TestANodeIDBelongsToTheFirstNodeWithIt(t *testing.T) {
 }
 
 func TestCheckFailsWithoutTheStore(t *testing.T) {
-	n := newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0])), "")
+	t.Parallel()
+	inBothVersions(t, checkFailsWithoutTheStore)
+}
+
+func checkFailsWithoutTheStore(t *testing.T, n *node) {
 	d := n.driver()
 	all := daemon.Set{"imap": daemon.Open}
 	n.set(d, all)
@@ -224,17 +246,23 @@ func TestCheckFailsWithoutTheStore(t *testing.T) {
 		}
 		return nil
 	})
-	_ = d.Set(t.Context(), all)
+	refused := d.Set(t.Context(), all) // with 0.16, the preparation of the start fails
 	n.eventually("the reason is told", func() error {
-		if o := n.observe(d); o.Running || !strings.Contains(o.Detail, "Failed to read database configuration") {
-			return errors.New(o.Detail)
+		if o := n.observe(d); o.Running || !strings.Contains(fmt.Sprint(o.Detail, refused), "PostgreSQL error") {
+			return errors.Join(errors.New(o.Detail), refused)
 		}
 		return nil
 	})
 }
 
 func TestAddressesThatCanBeBannedAreReported(t *testing.T) {
-	n := newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0])), "")
+	t.Parallel()
+	if _, inside := netns.Enter(t); inside { // there, the host has an address beside loopback
+		inBothVersions(t, exposedAddressesAreReported)
+	}
+}
+
+func exposedAddressesAreReported(t *testing.T, n *node) {
 	d := n.driver()
 	n.set(d, daemon.Set{"imap": daemon.Open})
 	n.eventually("it answers", func() error { return d.Check(t.Context()) })
@@ -243,7 +271,7 @@ func TestAddressesThatCanBeBannedAreReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(found.Exposed) == 0 {
-		t.Skip("this host has no address beside loopback")
+		t.Fatal("no address is reported")
 	}
 	for _, fix := range found.Fix {
 		line := strings.Replace(fix, "-u admin", "-u 'admin:"+password+"'", 1)
@@ -277,7 +305,9 @@ func TestWrongConfigsAreRefusedWithTheFix(t *testing.T) {
 			}
 		})
 	}
-	if _, err := stalwart.New(specOf(t, claim("gopher", port)), newNode(t, specOf(t), "").config, false); err == nil {
-		t.Fatal("a service that Stalwart does not have was accepted")
-	}
+	inBothVersions(t, func(t *testing.T, n *node) {
+		if _, err := stalwart.New(specOf(t, claim("gopher", port)), n.config, false); err == nil {
+			t.Fatal("a service that Stalwart does not have was accepted")
+		}
+	})
 }

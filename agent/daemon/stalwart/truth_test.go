@@ -1,6 +1,7 @@
 package stalwart_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"net/http"
 	"net/textproto"
 	"os"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"testing"
@@ -461,4 +463,29 @@ func TestARuleForJMAPDoesNotLockTheAgentOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.modes(d, daemon.Set{"jmap": daemon.Absent, "webdav": daemon.Open})
+}
+
+func TestChecksWriteNothingIntoStalwartsLog(t *testing.T) {
+	t.Parallel()
+	n, _ := imapNode(t, func(s settings) { s.users("boss") })
+	d := n.driver()
+	n.set(d, imapOpen)
+	n.works(d)
+	const rounds = 100
+	read := func() []byte {
+		text, _ := os.ReadFile(filepath.Join(n.spec.Dir, "output.log"))
+		return text
+	}
+	before := len(read())
+	for range rounds {
+		n.works(d)
+		n.observe(d)
+	}
+	n.set(d, daemon.Set{}) // Stalwart writes its buffer when it ends
+	added := read()[before:]
+	lines := bytes.Count(added, []byte("\n"))
+	t.Logf("%d checks and observations: %d lines, %d bytes", rounds, lines, len(added))
+	if lines >= rounds/2 { // the start and the stop write some
+		t.Errorf("the log begins with:\n%.2000s", added)
+	}
 }
