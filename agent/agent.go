@@ -65,6 +65,8 @@ type Agent struct {
 	freezing      sync.Mutex
 	membership    *membership
 	started       chan struct{}
+	// confirmations has a channel for each worker; see confirm.
+	confirmations []chan confirmation
 
 	// renewal renews the certificate. It is nil unless the certificate files are those in
 	// the data folder. renewals counts the renewals.
@@ -151,7 +153,10 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	var wait sync.WaitGroup
 	for _, w := range workers {
+		confirmations := make(chan confirmation, 1)
+		a.confirmations = append(a.confirmations, confirmations)
 		wait.Go(func() { w.run(ctx) })
+		wait.Go(func() { w.refuseClients(ctx, confirmations) })
 	}
 	wait.Go(func() { a.acceptSets(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })

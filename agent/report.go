@@ -50,6 +50,7 @@ type serviceReport struct {
 	*v1.ServiceReport
 	probed     *v1.ServiceReport
 	check      check.State
+	refuses    bool
 	configured bool // false if a set names the service but the config does not have it
 	seen       bool
 	// stale is the serial of the last task before the daemon's restart. A probe made for
@@ -173,6 +174,29 @@ func (r *reports) putCheck(service string, state check.State) {
 	}
 }
 
+// putRefusal records whether the gate refuses the clients of a service, and reports whether
+// that has changed.
+func (r *reports) putRefusal(service string, refuses bool) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.services[service]
+	if s.refuses == refuses {
+		return false
+	}
+	s.refuses = refuses
+	s.set(s.probed)
+	r.notify()
+	return true
+}
+
+// fails reports whether the probe or the check of a service fails.
+func (r *reports) fails(service string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.services[service]
+	return s.GetCheckFailed() || s.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
+}
+
 // replace replaces a report, and asks for a heartbeat if members must know of the change.
 func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 	was := s.ServiceReport
@@ -187,6 +211,7 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 func (s *serviceReport) set(probed *v1.ServiceReport) {
 	s.probed = probed
 	next := proto.CloneOf(probed)
+	next.RefusesClients = s.refuses
 	if next.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && s.check.Err != nil {
 		next.Detail = joinDetails(next.GetDetail(), "check: "+s.check.Err.Error())
 		if next.CheckFailed = s.check.Status == check.Fails; !next.GetCheckFailed() && s.check.Status != check.Works {

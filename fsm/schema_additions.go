@@ -19,6 +19,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.RegisterNode.capability": {schema: schema2},
 	"roster.store.v1.ReportNode.host_members": {schema: schema2},
 	"roster.v1.Node.host_members":             {schema: schema2},
+	"roster.v1.ServiceReport.refuses_clients": {schema: schema2},
 	"roster.v1.ServiceReport.notices":         {schema: schema2},
 	"roster.v1.Node.agent_capability":         {schema: schema2},
 }

@@ -25,6 +25,7 @@ const (
 	LeaderChanges        = "LEADER_CHANGES"
 	FloorBroken          = "FLOOR_BROKEN"
 	FloorNotReached      = "FLOOR_NOT_REACHED"
+	GetsNoClients        = "GETS_NO_CLIENTS"
 	MoreLikeThis         = "MORE_LIKE_THIS"
 
 	CanaryReverted  = "CANARY_REVERTED"
@@ -114,6 +115,7 @@ var statusTexts = map[string]string{
 	LeaderChanges:        `leadership changed {{.changes}} times in {{.duration}}{{with .slowest}}, and another member took up to {{.}} to answer{{end}}; members on busy hosts answer late`,
 	FloorBroken:          `{{.service}} is ready on {{plural .ready "node"}}, below its floor of {{.floor}}`,
 	FloorNotReached:      `{{.service}} is ready on {{plural .ready "node"}}, and has not reached its floor of {{.floor}} yet`,
+	GetsNoClients:        `{{.node}} gets no {{.service}} clients, because its {{if .check}}check{{else}}probe{{end}} fails and enough other nodes are ready`,
 	MoreLikeThis:         `{{.more}} more like this`,
 
 	CanaryReverted: `the canary of revision {{.revision}} failed{{with .details}} ({{join . "; "}}){{end}}; the topology of revision {{.restored}} is in force again, as revision {{.current}}`,

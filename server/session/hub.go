@@ -62,6 +62,7 @@ type Hub struct {
 	// refusalLog limits how often recordSecondAgent writes to the Raft log for one node.
 	refusalLog loglimit.Limiter
 	refused    refusedAgents
+	traffic    trafficCounts
 
 	mu       sync.Mutex
 	sessions map[string]*sessionEntry // by node

@@ -26,6 +26,12 @@ func (c *agentSession) send(ctx context.Context) error {
 	// sent is what the agent received last. It is nil at first.
 	var sent *agentUpdate
 	var fresh <-chan struct{}
+	var acked *v1.HeartbeatAck // the last acknowledgement
+	acknowledge := func(sequence uint64) error {
+		ack := c.ack(c.hub.cfg.Machine.State(), sequence)
+		acked = ack.GetAck()
+		return c.write(ack)
+	}
 	for {
 		state := c.hub.cfg.Machine.State()
 		node, changed := state.NodeAndWatch(c.node)
@@ -58,6 +64,12 @@ func (c *agentSession) send(ctx context.Context) error {
 			}
 			sent = &now
 		}
+		// Clients fail until the agent knows, so do not wait for its next heartbeat.
+		if acked != nil && len(c.hub.refusedServices(state, node)) != len(acked.GetRefused()) {
+			if err := acknowledge(acked.GetSequence()); err != nil {
+				return err
+			}
+		}
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -66,7 +78,7 @@ func (c *agentSession) send(ctx context.Context) error {
 		case <-fresh:
 			c.fresh, fresh = true, nil
 		case sequence := <-c.acks:
-			if err := c.write(c.ack(c.hub.cfg.Machine.State(), sequence)); err != nil {
+			if err := acknowledge(sequence); err != nil {
 				return err
 			}
 		}
@@ -102,6 +114,8 @@ func (c *agentSession) write(m *v1.SessionResponse) error {
 
 func (c *agentSession) ack(state *fsm.State, sequence uint64) *v1.SessionResponse {
 	ack := &v1.HeartbeatAck{Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: authority.TrustHash(state.Authorities())}
+	node := state.Node(c.node)
+	ack.Refused, ack.FailedChecks = c.hub.refusedServices(state, node), c.hub.traffic.of(state).FailedChecks(node)
 	if members, revoked := state.MemberAddresses(), state.RevokedMembers(); !slices.Equal(members, c.members) || !slices.Equal(revoked, c.revoked) {
 		ack.Members, ack.RevokedMembers = members, revoked
 		c.members, c.revoked = members, revoked

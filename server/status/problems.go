@@ -35,6 +35,9 @@ func (t *sentenceWriter) addProblems() {
 		}
 	}
 	addEach(t, t.f.failing, t.failureReason)
+	addEach(t, filter(t.f.failing, func(x serviceFailure) bool { return x.report.GetRefusesClients() }), func(x serviceFailure) *v1.Reason {
+		return reasons.New(reasons.GetsNoClients, "service", x.service, "node", x.node, "check", reasons.Flag(record.CheckFailed(x.report)))
+	})
 	addEach(t, t.f.notices, record.Notice.Reason)
 	for _, short := range t.s.GetShortages() {
 		if row := t.s.GetServices()[short.GetService()]; short.GetPool() != "" || row.GetReady() >= row.GetFloorInForce() {

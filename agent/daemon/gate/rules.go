@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"text/template"
+	"time"
 
 	"roster/agent/daemon/sockets"
 )
@@ -33,19 +34,19 @@ table inet {{.Name}}
 delete table inet {{.Name}}
 table inet {{.Name}} {
   set closed {
-    type inet_service
+    type inet_service{{.Timeout}}
 {{- with .Ports}}
     elements = { {{.}} }
 {{- end}}
   }
   set closed_ipv4 {
-    type ipv4_addr . inet_service
+    type ipv4_addr . inet_service{{.Timeout}}
 {{- with .IPv4}}
     elements = { {{.}} }
 {{- end}}
   }
   set closed_ipv6 {
-    type ipv6_addr . inet_service
+    type ipv6_addr . inet_service{{.Timeout}}
 {{- with .IPv6}}
     elements = { {{.}} }
 {{- end}}
@@ -63,7 +64,14 @@ table inet {{.Name}} {
 const ruleCount = 4
 
 // rules returns the nft commands that replace the table in one transaction.
-func (c closedAddresses) rules(name string) []byte {
+func (c closedAddresses) rules(name string) []byte { return c.expiringRules(name, 0) }
+
+// expiringRules is like rules, but the kernel opens the addresses after lasts, unless that is 0.
+func (c closedAddresses) expiringRules(name string, lasts time.Duration) []byte {
+	timeout := ""
+	if lasts > 0 {
+		timeout = fmt.Sprintf("; timeout %dms", lasts.Milliseconds())
+	}
 	var ports, ipv4, ipv6 []string
 	for p, daemon := range c {
 		switch {
@@ -80,7 +88,7 @@ func (c closedAddresses) rules(name string) []byte {
 		return strings.Join(elements, ", ")
 	}
 	var text bytes.Buffer
-	if err := rules.Execute(&text, map[string]string{"Name": name, "Ports": list(ports), "IPv4": list(ipv4), "IPv6": list(ipv6)}); err != nil {
+	if err := rules.Execute(&text, map[string]string{"Name": name, "Timeout": timeout, "Ports": list(ports), "IPv4": list(ipv4), "IPv6": list(ipv6)}); err != nil {
 		panic(err)
 	}
 	return text.Bytes()

@@ -156,10 +156,15 @@ func Remove(ctx context.Context, dir string) error {
 	if _, err := os.Stat(t.file); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	// The first line creates the table if it is missing. Otherwise the second
-	// line would fail.
-	if _, err := nft(ctx, fmt.Appendf(nil, "table inet %s\ndelete table inet %[1]s\n", t.name), "-f", "-"); err != nil {
+	if err := deleteTable(ctx, t.name); err != nil {
 		return err
 	}
 	return os.Remove(t.file)
+}
+
+func deleteTable(ctx context.Context, name string) error {
+	// The first line creates the table if it is missing. Otherwise the second
+	// line would fail.
+	_, err := nft(ctx, fmt.Appendf(nil, "table inet %s\ndelete table inet %[1]s\n", name), "-f", "-")
+	return err
 }

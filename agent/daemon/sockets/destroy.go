@@ -3,6 +3,7 @@ package sockets
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 
@@ -19,9 +20,21 @@ const sockDestroy = 21 // SOCK_DESTROY of linux/sock_diag.h
 // needs CAP_NET_ADMIN and a kernel with CONFIG_INET_DIAG_DESTROY, and CAP_SYS_ADMIN for
 // connections that the host forwards to a container.
 func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
+	return destroyExcept(endpoints, most, func(netip.Addr) bool { return false })
+}
+
+// DestroyRemote is like Destroy, but keeps connections from this host, such as probes.
+func DestroyRemote(endpoints []*v1.Endpoint, most int) (ended int, err error) {
+	local := localAddresses()
+	return destroyExcept(endpoints, most, func(client netip.Addr) bool { return client.IsLoopback() || slices.Contains(local, client) })
+}
+
+func destroyExcept(endpoints []*v1.Endpoint, most int, keep func(client netip.Addr) bool) (ended int, err error) {
 	all, listErr := listFromDiag(nil, Established)
 	forwards, _ := listForwards() // it needs the same right as the next call
 	local, forwarded := Sessions{established: all, forwards: forwards}.at(endpoints)
+	local = slices.DeleteFunc(local, func(s Socket) bool { return keep(s.connection().client.Addr()) })
+	forwarded = slices.DeleteFunc(forwarded, func(f forward) bool { return keep(f.client.Addr()) })
 	if ended, err = destroyIn(nil, local, most); err != nil {
 		return ended, err
 	}

@@ -177,10 +177,14 @@ func nodeServiceTable(look Look, node *v1.Node) *table.Table {
 
 // reported returns the state that an agent reports.
 func reported(r *v1.ServiceReport) string {
+	state := word.Of(r.GetState())
 	if record.CheckFailed(r) {
-		return "check fails"
+		state = "check fails"
 	}
-	return word.Of(r.GetState())
+	if r.GetRefusesClients() {
+		state += ", gets no clients"
+	}
+	return state
 }
 
 // detail returns the agent's explanation for a service, and the time of the

@@ -727,7 +727,15 @@ type HeartbeatAck struct {
 	// A hash of the certificate authorities that are trusted now, and of the one
 	// that issues certificates. An agent whose files have another hash renews its
 	// certificate. 0 if the authority is external.
-	Trust         uint32 `protobuf:"varint,4,opt,name=trust,proto3" json:"trust,omitempty"`
+	Trust uint32 `protobuf:"varint,4,opt,name=trust,proto3" json:"trust,omitempty"`
+	// The services that fail on this node while enough other nodes are ready. The
+	// agent refuses their new clients until the next acknowledgement, and for at
+	// most 10 s. If this list grows or shrinks, the member repeats its last
+	// acknowledgement at once.
+	Refused []*RefusedService `protobuf:"bytes,6,rep,name=refused,proto3" json:"refused,omitempty"`
+	// The number of failed checks among the nodes that share a service and its
+	// store with this node. When it leaves 0, the agent runs its checks at once.
+	FailedChecks  uint32 `protobuf:"varint,7,opt,name=failed_checks,json=failedChecks,proto3" json:"failed_checks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -795,6 +803,74 @@ func (x *HeartbeatAck) GetTrust() uint32 {
 		return x.Trust
 	}
 	return 0
+}
+
+func (x *HeartbeatAck) GetRefused() []*RefusedService {
+	if x != nil {
+		return x.Refused
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetFailedChecks() uint32 {
+	if x != nil {
+		return x.FailedChecks
+	}
+	return 0
+}
+
+// RefusedService is a service for which a node gets no new clients.
+type RefusedService struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Service string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	// It has failed for down_after, so the agent ends its sessions.
+	EndSessions   bool `protobuf:"varint,2,opt,name=end_sessions,json=endSessions,proto3" json:"end_sessions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RefusedService) Reset() {
+	*x = RefusedService{}
+	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RefusedService) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RefusedService) ProtoMessage() {}
+
+func (x *RefusedService) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RefusedService.ProtoReflect.Descriptor instead.
+func (*RefusedService) Descriptor() ([]byte, []int) {
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *RefusedService) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *RefusedService) GetEndSessions() bool {
+	if x != nil {
+		return x.EndSessions
+	}
+	return false
 }
 
 var File_roster_v1_agent_proto protoreflect.FileDescriptor
@@ -868,14 +944,19 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xb9\x01\n" +
+	"expireTime\"\x93\x02\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
 	"has_leader\x18\x02 \x01(\bR\thasLeader\x12\x18\n" +
 	"\amembers\x18\x03 \x03(\tR\amembers\x12>\n" +
 	"\x0frevoked_members\x18\x05 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\x12\x14\n" +
-	"\x05trust\x18\x04 \x01(\rR\x05trust2T\n" +
+	"\x05trust\x18\x04 \x01(\rR\x05trust\x123\n" +
+	"\arefused\x18\x06 \x03(\v2\x19.roster.v1.RefusedServiceR\arefused\x12#\n" +
+	"\rfailed_checks\x18\a \x01(\rR\ffailedChecks\"M\n" +
+	"\x0eRefusedService\x12\x18\n" +
+	"\aservice\x18\x01 \x01(\tR\aservice\x12!\n" +
+	"\fend_sessions\x18\x02 \x01(\bR\vendSessions2T\n" +
 	"\fAgentService\x12D\n" +
 	"\aSession\x12\x19.roster.v1.SessionRequest\x1a\x1a.roster.v1.SessionResponse(\x010\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
@@ -891,7 +972,7 @@ func file_roster_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_v1_agent_proto_rawDescData
 }
 
-var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_roster_v1_agent_proto_goTypes = []any{
 	(*SessionRequest)(nil),        // 0: roster.v1.SessionRequest
 	(*Hello)(nil),                 // 1: roster.v1.Hello
@@ -901,37 +982,39 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*AssignmentSet)(nil),         // 5: roster.v1.AssignmentSet
 	(*FrozenServices)(nil),        // 6: roster.v1.FrozenServices
 	(*HeartbeatAck)(nil),          // 7: roster.v1.HeartbeatAck
-	(*NodeClaims)(nil),            // 8: roster.v1.NodeClaims
-	(*ServiceReport)(nil),         // 9: roster.v1.ServiceReport
-	(*durationpb.Duration)(nil),   // 10: google.protobuf.Duration
-	(*Revocation)(nil),            // 11: roster.v1.Revocation
-	(*Assignment)(nil),            // 12: roster.v1.Assignment
-	(*SetVersion)(nil),            // 13: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	(*RefusedService)(nil),        // 8: roster.v1.RefusedService
+	(*NodeClaims)(nil),            // 9: roster.v1.NodeClaims
+	(*ServiceReport)(nil),         // 10: roster.v1.ServiceReport
+	(*durationpb.Duration)(nil),   // 11: google.protobuf.Duration
+	(*Revocation)(nil),            // 12: roster.v1.Revocation
+	(*Assignment)(nil),            // 13: roster.v1.Assignment
+	(*SetVersion)(nil),            // 14: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
 	2,  // 1: roster.v1.SessionRequest.heartbeat:type_name -> roster.v1.Heartbeat
-	8,  // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
-	9,  // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
+	9,  // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
+	10, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
 	4,  // 4: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
 	5,  // 5: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
 	7,  // 6: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	10, // 7: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	11, // 8: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
-	12, // 9: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	11, // 7: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	12, // 8: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	13, // 9: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
 	6,  // 10: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	13, // 11: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	10, // 12: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	14, // 13: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	11, // 14: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
-	0,  // 15: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 16: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	16, // [16:17] is the sub-list for method output_type
-	15, // [15:16] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	14, // 11: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	11, // 12: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	15, // 13: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	12, // 14: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	8,  // 15: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
+	0,  // 16: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 17: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	17, // [17:18] is the sub-list for method output_type
+	16, // [16:17] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -957,7 +1040,7 @@ func file_roster_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_agent_proto_rawDesc), len(file_roster_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

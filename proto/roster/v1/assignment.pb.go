@@ -387,9 +387,11 @@ type ServiceReport struct {
 	// The service answers, but the check of its daemon fails.
 	CheckFailed bool `protobuf:"varint,9,opt,name=check_failed,json=checkFailed,proto3" json:"check_failed,omitempty"`
 	// What the agent cannot observe, and the risks that it found.
-	Notices       []*Notice `protobuf:"bytes,10,rep,name=notices,proto3" json:"notices,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Notices []*Notice `protobuf:"bytes,10,rep,name=notices,proto3" json:"notices,omitempty"`
+	// The service fails, and the gate refuses its new clients.
+	RefusesClients bool `protobuf:"varint,11,opt,name=refuses_clients,json=refusesClients,proto3" json:"refuses_clients,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ServiceReport) Reset() {
@@ -490,6 +492,13 @@ func (x *ServiceReport) GetNotices() []*Notice {
 		return x.Notices
 	}
 	return nil
+}
+
+func (x *ServiceReport) GetRefusesClients() bool {
+	if x != nil {
+		return x.RefusesClients
+	}
+	return false
 }
 
 // Notice is an observation that is unknown, or a warning about a daemon.
@@ -952,7 +961,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\vdrain_delay\x18\f \x01(\v2\x19.google.protobuf.DurationR\n" +
 	"drainDelay\x129\n" +
 	"\n" +
-	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\"\xba\x03\n" +
+	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\"\xe3\x03\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -966,7 +975,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"retry_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x12!\n" +
 	"\fcheck_failed\x18\t \x01(\bR\vcheckFailed\x12+\n" +
 	"\anotices\x18\n" +
-	" \x03(\v2\x11.roster.v1.NoticeR\anoticesB\v\n" +
+	" \x03(\v2\x11.roster.v1.NoticeR\anotices\x12'\n" +
+	"\x0frefuses_clients\x18\v \x01(\bR\x0erefusesClientsB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\x9c\x01\n" +
 	"\x06Notice\x12-\n" +

@@ -1,0 +1,141 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/gate"
+	"roster/agent/daemon/sockets"
+	v1 "roster/proto/roster/v1"
+)
+
+// A service is sick if its probe or its check fails. Its gate closes while a member confirms
+// that enough other nodes are ready. This runs beside the worker's steps, which may wait for
+// a daemon that hangs.
+
+// confirmedFor is how long a member's confirmation lasts.
+const confirmedFor = 10 * time.Second
+
+// longLived are the services whose sessions a sick node ends. The sessions of other services
+// are short, and may wait for the answer that confirms a message.
+var longLived = []string{"imap", "jmap", "webdav"}
+
+// confirmation is what the last acknowledgement said about clients.
+type confirmation struct {
+	*v1.HeartbeatAck
+	until time.Time
+}
+
+// confirm passes an acknowledgement to every worker. It replaces an unread one.
+func (a *Agent) confirm(ack *v1.HeartbeatAck) {
+	next := confirmation{ack, time.Now().Add(confirmedFor)}
+	for _, to := range a.confirmations {
+		select {
+		case <-to:
+		default:
+		}
+		select {
+		case to <- next:
+		default: // another session was faster
+		}
+	}
+}
+
+// refuseClients follows the confirmations until ctx ends.
+func (w *worker) refuseClients(ctx context.Context, confirmations <-chan confirmation) {
+	r := refusal{w: w, rate: make(map[string]int)}
+	var tick <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case next := <-confirmations:
+			// If the shared store has failed, all nodes must find out before one ends sessions.
+			if w.check != nil && next.GetFailedChecks() > 0 && r.last.GetFailedChecks() == 0 && w.check.State().Err == nil {
+				w.check.Hurry()
+			}
+			r.last = next
+		case <-tick:
+			tick = nil
+			r.endSessions(ctx)
+		}
+		if r.update(ctx); tick == nil && r.closed {
+			tick = time.After(countEvery)
+		}
+	}
+}
+
+// refusal is the state of refuseClients.
+type refusal struct {
+	w    *worker
+	last confirmation
+	// closed is true if the gate may refuse clients. refused has the endpoints at which it does.
+	closed  bool
+	refused map[string][]*v1.Endpoint
+	// rate is how many sessions of each service end in a second.
+	rate map[string]int
+}
+
+// asked returns the confirmed refusal of a service if the agent may follow it now, or nil.
+func (r *refusal) asked(s *service) *v1.RefusedService {
+	t, _ := r.w.a.held.taskOf(r.w.name)
+	task := t.services[s.name]
+	i := slices.IndexFunc(r.last.GetRefused(), func(one *v1.RefusedService) bool { return one.GetService() == s.name })
+	if i < 0 || !time.Now().Before(r.last.until) || !r.w.a.reports.fails(s.name) ||
+		task.wanted != v1.Wanted_WANTED_SERVING || task.blocked.forbids(task.wanted) || s.claim.GetNeverStop() {
+		return nil
+	}
+	return r.last.GetRefused()[i]
+}
+
+// update closes, renews or opens the gate.
+func (r *refusal) update(ctx context.Context) {
+	refuser, gated := r.w.driver.(gate.Refuser)
+	want, lasts := make(daemon.Set), time.Duration(0)
+	for _, s := range r.w.services {
+		if r.asked(s) != nil {
+			want[s.name], lasts = daemon.Closed, time.Until(r.last.until)
+		} else if r.w.a.reports.state(s.name) != v1.ServiceState_SERVICE_STATE_STOPPED {
+			want[s.name] = daemon.Open
+		}
+	}
+	if !gated || lasts == 0 && !r.closed {
+		return
+	}
+	refused, err := refuser.Refuse(ctx, want, lasts)
+	if err != nil && ctx.Err() == nil {
+		r.w.a.log.Warn("the gate of a failing service could not be changed", "daemon", r.w.name, "error", err)
+	}
+	r.closed, r.refused = lasts > 0, refused // after an error, the kernel ends the refusal
+	for _, s := range r.w.services {
+		if is := len(refused[s.name]) > 0; r.w.a.reports.putRefusal(s.name, is) {
+			r.w.a.log.Info("service", "service", s.name, "refuses_clients", is)
+			delete(r.rate, s.name)
+		}
+	}
+}
+
+// endSessions ends one second's share of the sessions, so that all have ended after endWithin.
+func (r *refusal) endSessions(ctx context.Context) {
+	for _, s := range r.w.services {
+		endpoints := r.refused[s.name]
+		if len(endpoints) == 0 || !r.asked(s).GetEndSessions() || !slices.Contains(longLived, s.name) {
+			continue
+		}
+		open, _ := sockets.ReadSessions() // without the list, one session ends in a second
+		r.rate[s.name] = max(r.rate[s.name], open.Count(endpoints)/int(endWithin/countEvery)+1)
+		err := errors.ErrUnsupported
+		if ender, ok := r.w.driver.(daemon.SessionEnder); ok && r.w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_SERVING {
+			err = ender.EndSessions(ctx, s.name, r.rate[s.name])
+		}
+		if err != nil { // a sick daemon may be unable to say goodbye
+			_, err = sockets.DestroyRemote(endpoints, r.rate[s.name])
+		}
+		if err != nil && ctx.Err() == nil {
+			r.w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
+		}
+	}
+}

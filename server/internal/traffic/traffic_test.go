@@ -1,0 +1,79 @@
+package traffic
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	v1 "roster/proto/roster/v1"
+)
+
+var began = time.Unix(1000, 0)
+
+// nodesOf returns a node for each word. A word is a state, and may end with @STORE.
+func nodesOf(words string) (nodes []*v1.Node) {
+	for i, word := range strings.Fields(words) {
+		state, store, _ := strings.Cut(word, "@")
+		a := &v1.Assignment{Service: "imap", Wanted: v1.Wanted_WANTED_SERVING, UnreadyTime: timestamppb.New(began)}
+		r := &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, CheckFailed: state == "sick"}
+		n := &v1.Node{
+			Id: fmt.Sprint(i), State: v1.NodeState_NODE_STATE_UP, Assignments: []*v1.Assignment{a}, Reports: []*v1.ServiceReport{r},
+			Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap", Storage: store}}},
+		}
+		switch state {
+		case "failing":
+			r.State = v1.ServiceState_SERVICE_STATE_FAILING
+		case "starting":
+			r.State = v1.ServiceState_SERVICE_STATE_STARTING
+		case "draining":
+			a.Wanted = v1.Wanted_WANTED_DRAINING
+		case "down", "replaced":
+			n.State, a.StandIn = v1.NodeState_NODE_STATE_DOWN, state == "replaced"
+		}
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+func TestASickNodeRefusesClientsOnlyWhileHalfAreReady(t *testing.T) {
+	for words, want := range map[string]bool{
+		"ready ready ready":           false,
+		"starting ready ready":        false,
+		"sick ready ready":            true,
+		"failing ready":               true,
+		"sick ready starting":         true,
+		"sick ready replaced":         true,
+		"sick":                        false,
+		"sick sick ready":             false,
+		"sick ready down":             false,
+		"sick draining":               false,
+		"sick@a ready@a sick@b":       true,
+		"sick@a ready@b ready@b":      false,
+		"sick@local ready@local":      false,
+		"sick sick ready ready ready": true,
+	} {
+		nodes := nodesOf(words)
+		if got := Count(nodes).Refused(nodes[0], time.Minute, began); (len(got) > 0) != want {
+			t.Errorf("%s: the first node refuses %v, want %v", words, got, want)
+		}
+	}
+}
+
+func TestSessionsEndOnlyAfterDownAfter(t *testing.T) {
+	nodes := nodesOf("sick ready")
+	for age, want := range map[time.Duration]bool{59 * time.Second: false, time.Minute: true} {
+		if got := Count(nodes).Refused(nodes[0], time.Minute, began.Add(age)); got[0].GetEndSessions() != want {
+			t.Errorf("after %s: %v", age, got)
+		}
+	}
+}
+
+func TestOnlyNodesOfTheSameStoreHearOfAFailedCheck(t *testing.T) {
+	nodes := nodesOf("sick@a ready@a ready@b")
+	if counts := Count(nodes); counts.FailedChecks(nodes[1]) != 1 || counts.FailedChecks(nodes[2]) != 0 {
+		t.Errorf("counts %v", counts)
+	}
+}
