@@ -81,7 +81,9 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		return nil, err
 	}
 	for _, n := range c.GetNotices() {
-		c.Faults = append(c.Faults, reasons.Text(reasons.OfNotice(n, "", "")))
+		if !n.GetAdvice() {
+			c.Faults = append(c.Faults, reasons.Text(reasons.OfNotice(n, "", "")))
+		}
 	}
 	if s, is := driver.(anyStalwart); is && c.GetRunning() {
 		bans, err := s.Bans(ctx)

@@ -29,6 +29,13 @@ func (o *Observation) AddWarning(code string, err error) {
 	}
 }
 
+// AddAdvice is like AddWarning, for a risk that makes no user fail. Status stays OK.
+func (o *Observation) AddAdvice(code string, err error) {
+	if err != nil {
+		o.Notices = append(o.Notices, Notice{Notice: &v1.Notice{Code: code, Text: err.Error(), Advice: true}})
+	}
+}
+
 // IsUnknown reports whether an observation is unknown for a service, or for the whole daemon.
 func (o *Observation) IsUnknown(what v1.Observed, service string) bool {
 	return slices.ContainsFunc(o.Notices, func(n Notice) bool {

@@ -42,7 +42,7 @@ func (n Notice) MayHideFailure() bool {
 	case v1.Observed_OBSERVED_SESSIONS, v1.Observed_OBSERVED_QUEUE, v1.Observed_OBSERVED_DELIVERIES:
 		return false
 	}
-	return n.GetHappenTime() == nil
+	return n.GetHappenTime() == nil && !n.GetAdvice()
 }
 
 // SameNotice reports whether two notices are equal, apart from their texts.

@@ -55,7 +55,11 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 	if unknown == nil {
 		warnings := v.warnings(within, p, a)
 		for _, code := range slices.Sorted(maps.Keys(warnings)) {
-			o.AddWarning(code, warnings[code])
+			if code == WarnRecoveryAdmin {
+				o.AddAdvice(code, warnings[code])
+			} else {
+				o.AddWarning(code, warnings[code])
+			}
 		}
 	}
 	if o.Queued == nil {

@@ -75,6 +75,11 @@ func daemonSentences(d *filev1.DaemonCheck) []string {
 	if d.GetWorks() {
 		all = append(all, "Its check passes.")
 	}
+	for _, n := range d.GetNotices() {
+		if n.GetAdvice() { // the others are among the faults
+			all = append(all, n.GetText())
+		}
+	}
 	if len(d.GetUnlisted()) > 0 {
 		all = append(all, "It also listens at "+strings.Join(d.GetUnlisted(), ", ")+
 			". Roster neither closes these ports nor counts their sessions. If clients use them, add them to `endpoints`.")

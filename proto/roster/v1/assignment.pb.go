@@ -512,7 +512,9 @@ type Notice struct {
 	Text string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	// Set if the warning is about something that is over: when it happened, by
 	// the agent's clock.
-	HappenTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=happen_time,json=happenTime,proto3" json:"happen_time,omitempty"`
+	HappenTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=happen_time,json=happenTime,proto3" json:"happen_time,omitempty"`
+	// True if the warning is about a risk that makes no user fail.
+	Advice        bool `protobuf:"varint,5,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -573,6 +575,13 @@ func (x *Notice) GetHappenTime() *timestamppb.Timestamp {
 		return x.HappenTime
 	}
 	return nil
+}
+
+func (x *Notice) GetAdvice() bool {
+	if x != nil {
+		return x.Advice
+	}
+	return false
 }
 
 // NodeAssignments has all assignments of one node.
@@ -978,13 +987,14 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	" \x03(\v2\x11.roster.v1.NoticeR\anotices\x12'\n" +
 	"\x0frefuses_clients\x18\v \x01(\bR\x0erefusesClientsB\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\x9c\x01\n" +
+	"\x10_queued_messages\"\xb4\x01\n" +
 	"\x06Notice\x12-\n" +
 	"\aunknown\x18\x01 \x01(\x0e2\x13.roster.v1.ObservedR\aunknown\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12;\n" +
 	"\vhappen_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"happenTime\"\xaa\x01\n" +
+	"happenTime\x12\x16\n" +
+	"\x06advice\x18\x05 \x01(\bR\x06advice\"\xaa\x01\n" +
 	"\x0fNodeAssignments\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1e\n" +
 	"\n" +
