@@ -24,8 +24,9 @@ func newNodeRemove(sh *shell) *cobra.Command {
 		Use:   "remove NODE",
 		Short: "Remove a node from the cluster",
 		Long: `Remove a node from the cluster. It must be down and have no assignments, unless you add
---force. Services that still run on its host continue to run. A member on that host stays in
-the cluster, and the command names it.
+--force. Its last report must also show an empty queue, because no other node can deliver
+that mail. Services that still run on its host continue to run. A member on that host stays
+in the cluster, and the command names it.
 
 With --force, services can fall below their floors, because the node no longer counts. The
 command shows these effects.
@@ -33,7 +34,7 @@ command shows these effects.
 The node's agent cannot connect again. To add the host again, move the agent's data folder
 away, and run "roster agent join" with a new token.`,
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if it is up or has assignments")
+	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if it is up, or has assignments or queued mail")
 	write.addYesTo(cmd)
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		var cost []string
@@ -81,8 +82,11 @@ func (sh *shell) costOfRemoval(ctx context.Context, link *connect.Link, node str
 	if err != nil {
 		return cost // the removal will report the error
 	}
-	if n := record.InUse(found.GetNode()).Queued; n > 0 {
-		cost = append(cost, fmt.Sprintf("%s on %s: keep the host running until its mail server has delivered them.", english.Count(n, "queued message"), node))
+	const advice = "%s on %s: keep the host running until its mail server has delivered them."
+	if left := record.InUse(found.GetNode()); left.Uncounted {
+		cost = append(cost, fmt.Sprintf(advice, "An unknown number of messages is queued", node))
+	} else if left.Queued > 0 {
+		cost = append(cost, fmt.Sprintf(advice, english.Count(left.Queued, "queued message"), node))
 	}
 	return cost
 }

@@ -13,12 +13,16 @@ import (
 type Remaining struct {
 	Sessions map[string]uint32
 	Queued   uint32
-	// Uncounted is true if a draining daemon did not report how many messages it has.
+	// Uncounted is true if the length of a queue is unknown.
 	Uncounted bool
+	// UncountedSessions lists the services whose sessions or deliveries are unknown.
+	UncountedSessions []string
 }
 
 // None reports whether nothing is left.
-func (l Remaining) None() bool { return len(l.Sessions) == 0 && l.Queued == 0 && !l.Uncounted }
+func (l Remaining) None() bool {
+	return len(l.Sessions)+len(l.UncountedSessions) == 0 && l.Queued == 0 && !l.Uncounted
+}
 
 // InUse returns the open sessions and queued messages of all services on a node.
 func InUse(n *v1.Node) Remaining {
@@ -47,12 +51,20 @@ func leftOf(n *v1.Node, chosen func(*v1.ServiceReport) bool) Remaining {
 		if r.GetSessions() > 0 && !alone {
 			l.Sessions[r.GetService()] = r.GetSessions()
 		}
+		blind := IsUnknown(r, v1.Observed_OBSERVED_UNIT)
+		if r.Sessions == nil && !alone && r.GetState() != v1.ServiceState_SERVICE_STATE_STOPPED &&
+			(blind || IsUnknown(r, v1.Observed_OBSERVED_SESSIONS) || IsUnknown(r, v1.Observed_OBSERVED_DELIVERIES)) {
+			l.UncountedSessions = append(l.UncountedSessions, r.GetService())
+		}
 		queue := "service " + r.GetService()
 		claim := Claim(n, r.GetService())
 		if daemon := claim.GetDaemon(); daemon != "" {
 			queue = "daemon " + daemon
 		}
-		l.Uncounted = l.Uncounted || r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING && claim.GetLocalQueue() && r.QueuedMessages == nil
+		if claim.GetLocalQueue() && r.QueuedMessages == nil &&
+			(blind || IsUnknown(r, v1.Observed_OBSERVED_QUEUE) || r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING) {
+			l.Uncounted = true
+		}
 		queues[queue] = max(queues[queue], r.GetQueuedMessages())
 	}
 	for _, messages := range queues {
@@ -62,12 +74,20 @@ func leftOf(n *v1.Node, chosen func(*v1.ServiceReport) bool) Remaining {
 }
 
 // Stranded says how many messages are queued only on a node that is down. It returns nil if
-// there are none.
+// there are none. A queue of unknown length may have some.
 func Stranded(n *v1.Node) *v1.Reason {
-	if n.GetState() != v1.NodeState_NODE_STATE_DOWN || n.GetRenamedTo() != "" || InUse(n).Queued == 0 {
+	if n.GetState() != v1.NodeState_NODE_STATE_DOWN || n.GetRenamedTo() != "" || InUse(n).messages() == "" {
 		return nil
 	}
-	return reasons.New(reasons.MailStranded, "node", n.GetId(), "messages", reasons.Number(InUse(n).Queued))
+	return reasons.New(reasons.MailStranded, "node", n.GetId(), "messages", InUse(n).messages())
+}
+
+// messages returns the queued messages as an argument of a reason. It is empty if there are none.
+func (l Remaining) messages() string {
+	if l.Uncounted {
+		return reasons.Uncounted
+	}
+	return reasons.NumberOrEmpty(l.Queued)
 }
 
 // Drained reports whether an operator has drained a node and nothing is left on it.
@@ -84,9 +104,8 @@ func (l Remaining) Reason(node string) *v1.Reason {
 	for _, service := range slices.Sorted(maps.Keys(l.Sessions)) {
 		open = append(open, service+"="+reasons.Number(l.Sessions[service]))
 	}
-	messages := reasons.NumberOrEmpty(l.Queued)
-	if l.Uncounted {
-		messages = reasons.Uncounted
+	for _, service := range l.UncountedSessions {
+		open = append(open, service+"="+reasons.Uncounted)
 	}
-	return reasons.New(reasons.LeftOnNode, "node", node, "open", reasons.List(open), "messages", messages)
+	return reasons.New(reasons.LeftOnNode, "node", node, "open", reasons.List(open), "messages", l.messages())
 }

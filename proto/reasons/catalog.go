@@ -64,7 +64,9 @@ func left(sessions, messages string) (string, error) {
 	}
 	for _, one := range strings.FieldsFunc(sessions, func(r rune) bool { return r == ',' }) {
 		service, count, _ := strings.Cut(one, "=")
-		if err := add(count, service+" session"); err != nil {
+		if count == Uncounted {
+			parts = append(parts, "an unknown number of "+service+" sessions")
+		} else if err := add(count, service+" session"); err != nil {
 			return "", err
 		}
 	}

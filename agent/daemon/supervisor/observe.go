@@ -8,6 +8,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	v1 "roster/proto/roster/v1"
 )
 
 // Observe returns the state of the daemon that runs, or that could be taken
@@ -46,8 +47,8 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 	}
 	if !o.Running {
 		found, err := d.find(ctx, r.Serving)
-		if found != nil && err != nil && found.PID == 0 && d.config.MayStartItself {
-			return o, err // systemd does not know the unit, or did not answer
+		if found != nil && err != nil && found.PID == 0 {
+			return o, err // systemd or the status script could not tell whether it runs
 		}
 		if err != nil {
 			o.Detail = err.Error()
@@ -57,7 +58,9 @@ func (d *Driver) observe(ctx context.Context) (daemon.Observation, error) {
 				o.Unfinished = true // Set must be called again
 			}
 			if o.Crashed || d.hasLocalQueue() { // sendmail adds to the queue of a stopped daemon
-				o.Queued, _ = d.control.Queued(ctx) // many daemons cannot count while they are stopped
+				if o.Queued, err = d.control.Queued(ctx); err != nil {
+					o.AddUnknown(v1.Observed_OBSERVED_QUEUE, "", fmt.Errorf("%w; it must also work while the daemon is stopped, unless the daemon has `keep_running`", err))
+				}
 			}
 			return o, nil
 		}

@@ -27,7 +27,7 @@ func (s state) stopped() bool { return s.active == "inactive" || s.active == "fa
 func (r *runner) show(ctx context.Context, unit string) (state, error) {
 	output, err := r.commands.Output(ctx, []string{"systemctl", "show", "--property=LoadState,ActiveState,Result,MainPID,ControlGroup,ConsistsOf", unit})
 	if err != nil {
-		return state{}, fmt.Errorf("whether %s runs is not known: %w", unit, err)
+		return state{}, fmt.Errorf("whether %s runs is not known: %w; fix: make `systemctl show` work for the agent's user", unit, err)
 	}
 	values := make(map[string]string)
 	for line := range strings.Lines(output) {
