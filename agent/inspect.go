@@ -2,11 +2,13 @@ package agent
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 
@@ -14,6 +16,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/daemon"
+	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
 	"roster/agent/probe"
 	"roster/proto/reasons"
@@ -29,8 +32,7 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Use a temporary folder, because a running agent may have locked the data folder. The
-	// drivers can find running daemons without the records in the data folder.
+	// Use a temporary folder, because a running agent may have locked the data folder.
 	dir, err := os.MkdirTemp("", "roster-check")
 	if err != nil {
 		return nil, err
@@ -39,7 +41,11 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	found := &filev1.AgentCheck{Node: cfg.Node}
 	lacksRights := !a.observes() && (a.observer || unitRunsAsObserver(ctx))
 	for _, d := range cfg.Daemons {
-		one, err := a.inspect(ctx, d, a.specOf(d, dir, "check"))
+		spec := a.specOf(d, dir, "check")
+		if d.GetDriver() == DriverProcess {
+			copyRecord(a.specOf(d, filepath.Join(cfg.Dir, "daemons"), ""), spec)
+		}
+		one, err := a.inspect(ctx, d, spec)
 		if err != nil {
 			return nil, err
 		}
@@ -49,6 +55,15 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 		found.Daemons = append(found.Daemons, one)
 	}
 	return found, nil
+}
+
+// copyRecord copies the record of a daemon, if it can be read. Without it, the driver does not
+// find a process that a script has started.
+func copyRecord(from, to daemon.Spec) {
+	var record json.RawMessage
+	if (command.Runner{Spec: from}).ReadRecord(&record) == nil && record != nil && os.MkdirAll(to.Dir, 0o700) == nil {
+		_ = command.Runner{Spec: to}.WriteRecord(record)
+	}
 }
 
 func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon.Spec) (*filev1.DaemonCheck, error) {
@@ -66,9 +81,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, seen.Detail
 	for _, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
-		for _, e := range s.GetEndpoints() {
-			one.Endpoints = append(one.Endpoints, inspectEndpoint(ctx, c, e))
-		}
+		one.Endpoints = inspectEndpoints(ctx, c, s.GetEndpoints())
 		c.Services = append(c.Services, one)
 	}
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
@@ -101,7 +114,11 @@ func inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec,
 	if err != nil {
 		return fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
-	if health == nil || !c.GetRunning() {
+	// A builtin daemon is a part of the running agent, so only its ports show that it runs.
+	answers := slices.ContainsFunc(c.GetServices(), func(s *filev1.ServiceCheck) bool {
+		return slices.ContainsFunc(s.GetEndpoints(), (*filev1.EndpointCheck).GetAnswers)
+	})
+	if health == nil || !c.GetRunning() && !answers {
 		return nil
 	}
 	switch err := health.Once(ctx); {
@@ -115,18 +132,27 @@ func inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec,
 	return nil
 }
 
-// inspectEndpoint probes an endpoint. A port without a listener is a fault only
-// if the daemon is running.
-func inspectEndpoint(ctx context.Context, c *filev1.DaemonCheck, e *v1.Endpoint) *filev1.EndpointCheck {
-	one := &filev1.EndpointCheck{Address: net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort())))}
-	err := probe.Check(ctx, e)
-	if one.Answers = err == nil; err != nil {
-		one.Error = err.Error()
-		if c.GetRunning() || !errors.Is(err, probe.ErrRefused) {
+// inspectEndpoints probes the endpoints of a service. A port without a listener is a fault
+// only if the daemon is running.
+func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, endpoints []*v1.Endpoint) (all []*filev1.EndpointCheck) {
+	var results []error
+	for _, e := range endpoints {
+		err := probe.Check(ctx, e)
+		one := &filev1.EndpointCheck{Address: net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort()))), Answers: err == nil}
+		if err != nil {
+			one.Error = err.Error()
+		}
+		all, results = append(all, one), append(results, err)
+	}
+	for _, err := range withoutExcused(results) {
+		switch {
+		case errors.Is(err, probe.ErrUnknown):
+			c.Notices = append(c.Notices, unclearProbe(err))
+		case err != nil && (c.GetRunning() || !errors.Is(err, probe.ErrRefused)):
 			c.Faults = append(c.Faults, err.Error())
 		}
 	}
-	return one
+	return all
 }
 
 func texts(addresses []netip.Addr) (all []string) {

@@ -91,6 +91,9 @@ func (n *needs) whyLocked(daemon string) (why string, sure bool) {
 	return why, false
 }
 
+// isNeeded reports whether another daemon names this one in `needs`.
+func (n *needs) isNeeded(daemon string) bool { return len(n.daemons[daemon].neededBy) > 0 }
+
 // starts reports whether the held set makes a daemon run.
 func (n *needs) starts(daemon string) bool {
 	t, _ := n.held.taskOf(daemon)

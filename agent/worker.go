@@ -130,6 +130,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		w.change(ctx, t, seen, want)
 		return 0
 	default:
+		seen.AddWarning(warnNotKept, w.notKept(seen, all))
 		return min(w.retry.pause(), w.reportServices(ctx, t, seen, all))
 	}
 	w.endSessions(ctx, t, seen, all)

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -36,6 +37,22 @@ func (w *worker) keepRunning(t task, all choices, seen daemon.Observation) {
 		}
 	}
 	all[daemon.Idle] = choice{mode: daemon.Closed}
+}
+
+// warnNotKept is the code of the warning that a daemon does not run, although it must.
+const warnNotKept = "KEPT_DAEMON_DOWN"
+
+// notKept returns an error if an idle daemon could not be started. No service fails then, so
+// nothing else would show it.
+func (w *worker) notKept(seen daemon.Observation, all choices) error {
+	why, _ := w.a.needs.why(w.name)
+	// An external daemon is kept only because the agent cannot stop it.
+	unneeded := w.services[0].claim.GetDriver() == DriverExternal && !w.a.needs.isNeeded(w.name)
+	if _, idle := all[daemon.Idle]; !idle || seen.Running || unneeded {
+		return nil
+	}
+	return fmt.Errorf("daemon %s does not run, although %s; fix: read its log and repair it; the agent keeps trying to start it",
+		w.name, joinDetails(why, w.retry.why, seen.Detail))
 }
 
 // mayStartIdle reports whether the agent may start a daemon that has no service. A freeze

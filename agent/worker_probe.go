@@ -1,10 +1,12 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -145,7 +147,9 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 		// The service answers, but the probe could not finish, because of a
 		// wrong setting or a ban. That is not a failure of the service.
 		s.failures = 0
-		return report(serving, w.a.cfg.ProbeInterval, c.why, err.Error())
+		r, pause := report(serving, w.a.cfg.ProbeInterval, c.why, err.Error())
+		r.Notices = []*v1.Notice{unclearProbe(err)}
+		return r, pause
 	case err == nil:
 		s.failures = 0
 		if !seen.Running && c.why == "" && !observes {
@@ -183,13 +187,32 @@ func (w *worker) probeEndpoints(ctx context.Context, s *service, seen daemon.Obs
 	if check == nil {
 		check, limit = w.prober.Check, probe.PatientTimeout // it has its own shorter limit
 	}
+	var results []error
 	for _, e := range s.claim.GetEndpoints() {
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		err := check(ctx, e)
 		cancel()
-		if err != nil {
+		if err != nil && !errors.Is(err, probe.ErrUnknown) {
 			return err
 		}
+		results = append(results, err)
 	}
-	return nil
+	return cmp.Or(withoutExcused(results)...)
+}
+
+// withoutExcused removes errors from the probe results of one service that say nothing against
+// it. A port may be for the balancer alone, if another port proves that the service works.
+func withoutExcused(results []error) []error {
+	if !slices.Contains(results, nil) {
+		return results
+	}
+	return slices.DeleteFunc(slices.Clone(results), func(err error) bool { return errors.Is(err, probe.ErrDistrusted) })
+}
+
+// unclearProbe returns the notice for a probe that ended with probe.ErrUnknown.
+func unclearProbe(err error) *v1.Notice {
+	if !strings.Contains(err.Error(), "fix: ") {
+		err = fmt.Errorf("%w; fix: read the daemon's log, and exempt this host's addresses from bans and rate limits", err)
+	}
+	return unknownHealth(err)
 }

@@ -178,13 +178,14 @@ func signal(to chan struct{}) {
 	}
 }
 
-// Once checks once, and returns nil or the error of the check. It changes no state.
+// Once checks once, and returns nil or the error of the check. It changes no state, and a
+// command gets ROSTER_READ_ONLY=1.
 func (c *Check) Once(ctx context.Context) error {
 	password, err := c.password()
 	if err != nil {
 		return err
 	}
-	return c.runOnce(ctx, password)
+	return c.runOnce(ctx, password, "ROSTER_READ_ONLY=1")
 }
 
 // next checks once, unless the login was refused a short time ago, and returns the
@@ -215,7 +216,7 @@ func (c *Check) next(ctx context.Context) time.Duration {
 // errLate means that a check did not end in time. Users would not have waited either.
 var errLate = errors.New("no answer in time")
 
-func (c *Check) runOnce(ctx context.Context, password string) (err error) {
+func (c *Check) runOnce(ctx context.Context, password string, env ...string) (err error) {
 	deadline := time.Now().Add(c.cfg.Timeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
@@ -223,7 +224,7 @@ func (c *Check) runOnce(ctx context.Context, password string) (err error) {
 	case c.cfg.Func != nil:
 		err = c.cfg.Func(ctx)
 	case len(c.cfg.Command) > 0:
-		err = command(ctx, c.cfg.Command)
+		err = command(ctx, c.cfg.Command, env...)
 	default:
 		err = c.login(ctx, password)
 	}

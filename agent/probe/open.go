@@ -33,7 +33,7 @@ const (
 	errNeither settingError = "the port speaks neither this protocol nor TLS; fix: correct its number, or write proxy_protocol: v2 for it in the agent's config if it expects that"
 	// errHeader means that the port answers without a PROXY header, although
 	// the endpoint's settings say that it needs one.
-	errHeader settingError = "the port does not expect the PROXY protocol; fix: remove proxy_protocol from the endpoint in the agent's config"
+	errHeader settingError = "the port does not expect the PROXY protocol from this host; fix: remove proxy_protocol from the endpoint in the agent's config, or add this host to the server's trusted proxies"
 	// errGreets means that the server sends a greeting, although an HTTP server
 	// would wait for a request.
 	errGreets settingError = "the port does not speak HTTP; fix: correct its number in the agent's config"
@@ -57,7 +57,15 @@ func (p *Prober) openWithin(ctx, patient context.Context, e *v1.Endpoint) (*Sess
 	}
 	s, err := p.open(ctx, patient, e)
 	if err != nil {
-		return nil, p.failed(ctx, e, err)
+		if err = p.failed(ctx, e, err); !errors.Is(err, ErrDistrusted) {
+			return nil, err
+		}
+		// Many servers trust the loopback address besides the balancer.
+		p.switchSource(e)
+		if s, _ = p.open(ctx, patient, e); s == nil {
+			p.switchSource(e)
+			return nil, err
+		}
 	}
 	p.answered(e)
 	return s, nil

@@ -26,7 +26,7 @@ func checkAgainst(t *testing.T, e *v1.Endpoint, serve func(net.Conn)) error {
 	return p.Check(t.Context(), e)
 }
 
-func TestTheProbeWaitsLongerOnlyForAGreetingThatHasBegun(t *testing.T) {
+func TestTheProbeWaitsForPostscreenAndDoesNotTalkFirst(t *testing.T) {
 	for _, c := range []struct {
 		first string
 		wait  time.Duration
@@ -34,7 +34,9 @@ func TestTheProbeWaitsLongerOnlyForAGreetingThatHasBegun(t *testing.T) {
 	}{
 		{"220-mx\r\n", 6 * time.Second, nil},
 		{"220-mx\r\n", time.Minute, probe.ErrTimeout},
-		{"", 6 * time.Second, probe.ErrTimeout},
+		{"", 6 * time.Second, nil},
+		{"", 10 * time.Second, nil},
+		{"", time.Minute, probe.ErrTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			err := checkAgainst(t, &v1.Endpoint{Service: "smtp-inbound"}, func(conn net.Conn) {

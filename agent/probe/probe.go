@@ -49,9 +49,9 @@ var (
 	ErrClosed = fmt.Errorf("%w: the server closed the connection without an answer", ErrUnknown)
 )
 
-// errDistrusted means that a port with the PROXY protocol closes this host's connections
-// before it has read a header. The balancer's connections may work.
-var errDistrusted = fmt.Errorf("%w: the server does not trust a PROXY header from this host; fix: add the endpoint's own address to its trusted proxies (Dovecot: haproxy_trusted_networks)", ErrUnknown)
+// ErrDistrusted means that a port with the PROXY protocol closes this host's connections
+// before it has read a header. The balancer's connections may work. It also matches ErrUnknown.
+var ErrDistrusted = fmt.Errorf("%w: the server does not trust a PROXY header from this host; fix: add 127.0.0.1 and ::1 to its trusted proxies (Dovecot: haproxy_trusted_networks), or list an endpoint of the service without proxy_protocol too", ErrUnknown)
 
 // settingError is an ErrSetting. Its text has the mistake and the fix.
 type settingError string
@@ -79,6 +79,9 @@ const (
 	// PatientTimeout replaces Timeout once an SMTP server has begun its greeting. postscreen
 	// lets a new client wait for the last line, by default for 6 s.
 	PatientTimeout = 30 * time.Second
+	// silentTimeout replaces Timeout for inbound SMTP. Without a banner, postscreen sends
+	// nothing while it lets a client wait, and punishes one that talks first.
+	silentTimeout = 11*time.Second + refusalTime
 	// FirstBackoff is how long a Prober repeats the error of a wrong setting
 	// before it connects again. It doubles each time, up to MaxBackoff.
 	FirstBackoff = 10 * time.Minute
@@ -97,6 +100,8 @@ type Prober struct {
 
 	mu      sync.Mutex
 	records map[string]endpointRecord
+	// fromLoopback has the addresses that are dialled from the loopback address.
+	fromLoopback map[string]bool
 }
 
 // Check returns nil if the endpoint's service works. It remembers nothing. Use
@@ -109,7 +114,11 @@ func Check(ctx context.Context, endpoint *v1.Endpoint) error {
 func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 	patient, cancel := context.WithTimeout(ctx, PatientTimeout)
 	defer cancel()
-	ctx, cancel = context.WithTimeout(patient, Timeout)
+	limit := Timeout
+	if endpoint.GetService() == "smtp-inbound" && endpoint.GetTls() != v1.Tls_TLS_IMPLICIT {
+		limit = silentTimeout
+	}
+	ctx, cancel = context.WithTimeout(patient, limit)
 	defer cancel()
 	switch endpoint.GetService() {
 	case "jmap":
@@ -133,4 +142,5 @@ func (p *Prober) Forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	clear(p.records)
+	clear(p.fromLoopback)
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"strings"
 	"time"
 
 	v1 "roster/proto/roster/v1"
@@ -65,7 +67,7 @@ func (p *Prober) failed(ctx context.Context, e *v1.Endpoint, err error) error {
 		case protocols[e.GetService()].features == smtp.features:
 			err = fmt.Errorf("%w; it is broken, or does not trust a PROXY header from this host", err)
 		default:
-			err = errDistrusted
+			err = ErrDistrusted
 		}
 	}
 	err = fmt.Errorf("probe %s at %s: %w", e.GetService(), address(e), err)
@@ -80,6 +82,30 @@ func (p *Prober) failed(ctx context.Context, e *v1.Endpoint, err error) error {
 		p.put(e, endpointRecord{wrong: err, until: time.Now().Add(backoff), backoff: backoff})
 	}
 	return err
+}
+
+// switchSource makes the next connections to an endpoint come from the loopback address, or
+// from the usual one again.
+func (p *Prober) switchSource(e *v1.Endpoint) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.fromLoopback == nil {
+		p.fromLoopback = make(map[string]bool)
+	}
+	p.fromLoopback[address(e)] = !p.fromLoopback[address(e)]
+}
+
+// source returns the address from which an endpoint is dialled. Nil lets the kernel choose.
+func (p *Prober) source(e *v1.Endpoint) net.Addr {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case !p.fromLoopback[address(e)]:
+		return nil
+	case strings.Contains(e.GetHost(), ":"):
+		return &net.TCPAddr{IP: net.IPv6loopback}
+	}
+	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}
 }
 
 func (p *Prober) put(e *v1.Endpoint, l endpointRecord) {

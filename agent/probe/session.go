@@ -45,7 +45,7 @@ type Session struct {
 func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	dial := p.Dial
 	if dial == nil {
-		dial = new(net.Dialer).DialContext
+		dial = (&net.Dialer{LocalAddr: p.source(e)}).DialContext
 	}
 	raw, err := dial(ctx, "tcp", address(e))
 	if err != nil {

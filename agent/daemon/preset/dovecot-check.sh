@@ -23,5 +23,5 @@ test "$(stat -c %a "$d/.")" != 0 || fail "no user may open its mail store $d"
 case $(findmnt -no FS-OPTIONS -T "$d/." | tail -n 1) in ro|ro,*) fail "its mail store $d is read-only";; esac
 now=$(stat -c %m "$d/.") was=$(cat "$seen" 2>/dev/null)
 test "${#now}" -ge "${#was}" || fail "its mail store $was is not mounted; if that is intended, remove $seen"
-test "$now" = "$was" || echo "$now" >"$seen"
+test "$now" = "$was" || test -n "$ROSTER_READ_ONLY" || echo "$now" >"$seen"
 exit 0

@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -47,21 +48,30 @@ func AgentCheck(look Look, c *filev1.AgentCheck, mode v1.AgentMode) string {
 			look.sentences(&out, "  ", d.GetFaults())
 		}
 		out.WriteString("\n  Its config, with all that is filled in:\n")
-		for line := range strings.Lines(string(strictyaml.Format(withoutServices(d.GetConfig())))) {
+		for line := range strings.Lines(string(strictyaml.Format(shortConfig(d.GetConfig())))) {
 			out.WriteString("    " + line)
 		}
 	}
 	return out.String()
 }
 
-func withoutServices(d *filev1.DaemonConfig) *filev1.DaemonConfig {
+// shortConfig returns a config without its services, and without the text of a long script.
+func shortConfig(d *filev1.DaemonConfig) *filev1.DaemonConfig {
 	d = proto.CloneOf(d)
 	d.Services = nil
+	for i, arg := range d.GetCheck().GetCommand() {
+		if lines := strings.Count(arg, "\n"); lines > 1 {
+			d.Check.Command[i] = fmt.Sprintf("(a script of %d lines, shown with --output json)", lines)
+		}
+	}
 	return d
 }
 
 func daemonSentences(d *filev1.DaemonCheck) []string {
 	state := "It does not run. The agent starts it when the node is to serve any of its services."
+	if slices.ContainsFunc(d.GetNotices(), func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_UNIT }) {
+		state = "Whether it runs is unknown."
+	}
 	if d.GetRunning() {
 		state = "It runs. The agent takes it over as it is."
 	}
