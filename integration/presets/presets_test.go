@@ -18,6 +18,7 @@ import (
 	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/systemd"
+	"roster/proto/reasons"
 )
 
 const bound = 2 * time.Minute
@@ -125,13 +126,7 @@ func check(t *testing.T, h *systemd.Host) {
 // agent's config.
 func files(t *testing.T, c *cluster.Cluster, address string) map[string]string {
 	t.Helper()
-	read := func(path string) string {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
-	}
+	read := func(path string) string { return read(t, path) }
 	certs := c.Certs("agent", "mail-1")
 	return map[string]string{
 		"/usr/bin/roster":                          read(cluster.Binary(t)),
@@ -236,9 +231,13 @@ func answers(t *testing.T, on *netns.Host, want ...string) {
 // refused connects to a service again and again. stop fails the test if the service
 // accepted a connection.
 func refused(t *testing.T, on *netns.Host, service string) (stop func()) {
+	return refusedAt(t, on.Address, service)
+}
+
+func refusedAt(t *testing.T, host, service string) (stop func()) {
 	quit, done, accepted := make(chan struct{}), make(chan struct{}), 0
 	reaches := func() bool {
-		conn, err := net.DialTimeout("tcp", net.JoinHostPort(on.Address, services[service]), time.Second)
+		conn, err := net.DialTimeout("tcp", net.JoinHostPort(host, services[service]), time.Second)
 		if err == nil {
 			_ = conn.Close()
 		}
@@ -271,4 +270,66 @@ func refused(t *testing.T, on *netns.Host, service string) (stop func()) {
 			t.Errorf("%d clients reached %s", accepted, service)
 		}
 	}
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// withDaemons returns the files of a host whose agent has other daemons.
+func withDaemons(all map[string]string, daemons string) map[string]string {
+	head, _, _ := strings.Cut(all["/etc/roster/agent.yaml"], "daemons:")
+	all["/etc/roster/agent.yaml"] = head + daemons
+	return all
+}
+
+// until waits until a script succeeds on a host.
+func until(t *testing.T, h *systemd.Host, what, script string) {
+	t.Helper()
+	await.Within(t, bound, 200*time.Millisecond, what, func() error {
+		if out, err := h.Command("sh", "-c", script).CombinedOutput(); err != nil {
+			return errors.Join(err, errors.New(string(out)))
+		}
+		return nil
+	})
+}
+
+// inspect returns the result of `roster agent check` for each daemon.
+func inspect(t *testing.T, h *systemd.Host, flags ...string) []daemonCheck {
+	t.Helper()
+	out, _ := h.Command(append([]string{"roster", "agent", "check", "--output", "json"}, flags...)...).Output() // a fault gives 1
+	var found struct{ Daemons []daemonCheck }
+	if err := json.Unmarshal(out, &found); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return found.Daemons
+}
+
+type daemonCheck struct {
+	Name    string
+	Running bool
+	Works   *bool
+	Faults  []string
+	Notices []struct{ Unknown string }
+}
+
+// healthy checks that status is OK without a notice, and that each daemon passes its check.
+func healthy(t *testing.T, c *cluster.Cluster, h *systemd.Host) {
+	t.Helper()
+	for _, d := range inspect(t, h) {
+		if !d.Running || d.Works == nil || len(d.Faults) > 0 {
+			t.Errorf("agent check: %+v", d)
+		}
+	}
+	c.Until(bound, "status is OK", func(s *cluster.Status) error {
+		if s.State != "ok" || s.Sentences.Include(reasons.ObservationUnknown) {
+			return fmt.Errorf("%s: %s", s.State, s.Sentences)
+		}
+		return nil
+	})
 }

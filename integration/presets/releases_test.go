@@ -10,13 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"roster/integration/await"
 	"roster/integration/cluster"
 	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/systemd"
+	"roster/proto/reasons"
 )
 
 func TestPostfixAndDovecotOnDebian12(t *testing.T) {
@@ -29,24 +28,31 @@ func TestPostfixAndDovecotOnDebian13(t *testing.T) {
 	postfixAndDovecot(t, "trixie", "postfix@out.service")
 }
 
-// install returns the root folder of a Debian release with the daemons. A test that runs
+const (
+	postfixAndDovecotPackages = "postfix,dovecot-imapd,dovecot-lmtpd"
+	cyrusAndRadicalePackages  = "cyrus-imapd,radicale"
+)
+
+// install returns the root folder of a Debian release with some packages. A test that runs
 // again in its own network cannot reach the archive, and gets the folder from a variable.
-func install(t *testing.T, release string) string {
-	variable := "ROSTER_TEST_" + strings.ToUpper(release)
+func install(t *testing.T, release, packages string) string {
+	first, _, _ := strings.Cut(strings.ReplaceAll(packages, "-", ","), ",")
+	variable := strings.ToUpper("ROSTER_TEST_" + release + "_" + first)
 	if root := os.Getenv(variable); root != "" {
 		return root
 	}
 	root := filepath.Join(t.TempDir(), release)
 	if out, err := exec.Command("mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io",
-		"--include=systemd,systemd-sysv,dbus,netbase,procps,nftables,ssl-cert,postfix,dovecot-imapd,dovecot-lmtpd", release, root).CombinedOutput(); err != nil {
+		"--include=systemd,systemd-sysv,dbus,netbase,procps,nftables,ssl-cert,"+packages, release, root).CombinedOutput(); err != nil {
 		t.Skipf("Debian cannot be installed here: %v\n%s", err, out[max(0, len(out)-1000):])
 	}
 	t.Setenv(variable, root)
 	return root
 }
 
-// mailHost sets up postscreen, logins and delivery through Dovecot, a port with the PROXY
-// protocol that trusts only a balancer, and a second Postfix, whose unit is $0.
+// mailHost sets up postscreen (without a banner in Debian 13), logins and delivery through
+// Dovecot, a port with the PROXY protocol that trusts only a balancer, and a second Postfix,
+// whose unit is $0.
 const mailHost = `
 useradd -m ann; echo ann:secret | chpasswd
 mkdir -m 1777 /srv/mail
@@ -64,6 +70,7 @@ service lmtp {
   }
 }
 service imap-login {
+  service_count = 0
   inet_listener proxied {
     port = 1143
     haproxy = yes
@@ -71,11 +78,12 @@ service imap-login {
 }
 mail_location = maildir:/srv/mail/%n
 END
-dovecot --version | grep -q '^2\.3' || sed -i -e /^auth_username_format/d \
+dovecot --version | grep -q '^2\.3' || sed -i -e /^auth_username_format/d -e 's/service_count = 0/restart_request_count = unlimited/' \
   -e 's|^mail_location.*|mail_driver = maildir\nmail_inbox_path =\nmail_path = /srv/mail/%{user}|' /etc/dovecot/conf.d/99-test.conf
 postconf myhostname=mail.test mydestination=mail.test inet_interfaces=all inet_protocols=all smtpd_peername_lookup=no \
   smtpd_sasl_type=dovecot smtpd_sasl_path=private/auth mailbox_transport=lmtp:unix:private/dovecot-lmtp \
-  postscreen_greet_action=enforce postscreen_access_list= default_transport=smtp relay_transport=relay
+  postscreen_greet_action=drop postscreen_access_list= default_transport=smtp relay_transport=relay
+grep -q bookworm /etc/os-release || postconf postscreen_greet_banner=
 postfix check
 postmulti -e init
 postmulti -I postfix-out -e create
@@ -93,12 +101,12 @@ systemctl start dovecot postfix "$0"
 const mailHostDaemons = `daemons:
   - preset: dovecot
     storage: nfs-1
-    services: [{name: imap, endpoints: [{host: %[1]s, port: 143}, {host: %[1]s, port: 1143, proxy_protocol: v2}]}]
+    services: [{name: imap, endpoints: [{host: %[1]s, port: 143}, {host: "%[3]s", port: 143}, {host: %[1]s, port: 1143, proxy_protocol: v2}]}]
   - preset: postfix
     keep_running: false
     services:
       - {name: smtp-inbound, endpoints: [{host: %[1]s, port: 25}]}
-      - {name: submission, endpoints: [{host: %[1]s, port: 587}, {host: "::1", port: 587}]}
+      - {name: submission, endpoints: [{host: %[1]s, port: 587}, {host: "%[3]s", port: 587}]}
   - preset: postfix
     name: out
     systemd: {unit: %[2]s}
@@ -107,36 +115,44 @@ const mailHostDaemons = `daemons:
 
 func postfixAndDovecot(t *testing.T, release, second string) {
 	require.Systemd(t)
-	root := install(t, release)
+	root := install(t, release, postfixAndDovecotPackages)
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
 	}
 	c := cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1})
 	on := network.Host()
-	all := files(t, c, on.Address)
-	head, _, _ := strings.Cut(all["/etc/roster/agent.yaml"], "daemons:")
-	all["/etc/roster/agent.yaml"] = head + fmt.Sprintf(mailHostDaemons, on.Address, second)
-	h := systemd.BootFrom(t, root, on, all)
+	h := systemd.BootFrom(t, root, on, withDaemons(files(t, c, on.Address), fmt.Sprintf(mailHostDaemons, on.Address, second, on.IPv6)))
 	h.Run("sh", "-ec", mailHost, second)
 	h.Run("systemctl", "start", "roster-agent")
-	until := func(what, script string) {
-		t.Helper()
-		await.Within(t, bound, 200*time.Millisecond, what, func() error {
-			if out, err := h.Command("sh", "-c", script).CombinedOutput(); err != nil {
-				return errors.Join(err, errors.New(string(out)))
-			}
-			return nil
-		})
-	}
 	pids := func(unit string) string { return h.Run("systemctl", "show", "--property=InvocationID", unit) }
 	dovecot, out := pids("dovecot"), pids(second)
 	apply(t, c, "imap", "smtp-inbound", "submission", "smtp-outbound")
+	healthy(t, c, h)
+	if h.Command("sh", "-c", "journalctl | grep PREGREET").Run() == nil {
+		t.Error("the probe talked before postscreen's greeting")
+	}
+	proxyOnly(t, h, on)
 
+	// A session over IPv6 is counted, and outlives the closing of its port.
+	session, err := net.Dial("tcp", net.JoinHostPort(on.IPv6, "143"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = session.Close() }()
 	apply(t, c, "submission", "smtp-outbound")
 	refused(t, on, "imap")()
+	refusedAt(t, on.IPv6, "imap")()
+	c.Until(bound, "the drain waits for the session", func(s *cluster.Status) error {
+		var answer struct{ Reasons cluster.Reasons }
+		if _ = c.JSON(&answer, "node", "ok-to-stop", "mail-1"); !answer.Reasons.Include(reasons.LeftOnNode, "imap=1") {
+			return errors.New(answer.Reasons.String())
+		}
+		return nil
+	})
+	_ = session.Close()
 	// PlainAuth needs the name localhost to send a password without TLS.
-	conn, err := net.Dial("tcp", net.JoinHostPort(on.Address, "587"))
+	conn, err := net.Dial("tcp", net.JoinHostPort(on.IPv6, "587"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,21 +165,86 @@ func postfixAndDovecot(t *testing.T, release, second string) {
 	}
 
 	apply(t, c, "smtp-outbound")
-	until("Dovecot is stopped after the first Postfix", "! systemctl is-active dovecot")
+	until(t, h, "Dovecot is stopped after the first Postfix", "! systemctl is-active dovecot")
 	h.Run("sh", "-c", "echo text | sendmail ann@mail.test")
-	until("mail from sendmail is delivered", "find /srv/mail/ann -path '*/new/*' | grep .")
+	until(t, h, "mail from sendmail is delivered", "find /srv/mail/ann -path '*/new/*' | grep .")
 	if pids(second) != out {
 		t.Errorf("the second Postfix has %s, before %s", pids(second), out)
 	}
 
 	apply(t, c, "imap", "smtp-outbound")
-	check, err := os.ReadFile("../../agent/daemon/preset/dovecot-check.sh")
-	if err != nil {
+	until(t, h, "the agent's check has seen the mail store", "ls /run/roster-mail-store*")
+	h.Run("systemctl", "stop", "roster-agent")
+	h.Run("mv", "/srv/mail", "/srv/lost")
+	if d := inspect(t, h)[0]; d.Works == nil || *d.Works {
+		t.Errorf("without the mail store: %+v", d)
+	}
+	h.Run("sh", "-ec", `mv /srv/lost /srv/mail; rm /run/roster-mail-store*
+roster agent check >/tmp/out || true; grep "Its check passes" /tmp/out
+if grep findmnt /tmp/out || ls /run/roster-mail-store*; then exit 1; fi`)
+}
+
+// proxyOnly probes a service whose only ports expect the PROXY protocol.
+func proxyOnly(t *testing.T, h *systemd.Host, on *netns.Host) {
+	t.Helper()
+	h.Run("sh", "-ec", `sed '/^daemons:/q' /etc/roster/agent.yaml >/etc/roster/proxy.yaml; echo "$0" >>/etc/roster/proxy.yaml`, fmt.Sprintf(
+		`  - {preset: dovecot, storage: nfs-1, services: [{name: imap, endpoints: [{host: %s, port: 1143, proxy_protocol: v2}, {host: "%s", port: 1143, proxy_protocol: v1}]}]}`,
+		on.Address, on.IPv6))
+	if d := inspect(t, h, "--config", "/etc/roster/proxy.yaml")[0]; len(d.Notices) != 2 || d.Notices[0].Unknown != "health" {
+		t.Errorf("only the balancer is trusted: %+v", d)
+	}
+	h.Run("sh", "-ec", `sed -i 's/192.0.2.1/& 127.0.0.1 ::1/' /etc/dovecot/conf.d/99-test.conf; doveadm reload`)
+	until(t, h, "the probe comes from the trusted loopback address", "roster agent check --config /etc/roster/proxy.yaml")
+}
+
+func TestTheProcessDriverRunsPostfixAndDovecotOnDebian13(t *testing.T) {
+	require.Slow(t)
+	require.Systemd(t)
+	root := install(t, "trixie", postfixAndDovecotPackages)
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	c := cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1})
+	on := network.Host()
+	h := systemd.BootFrom(t, root, on, withDaemons(files(t, c, on.Address), fmt.Sprintf(`daemons:
+  - {preset: dovecot, driver: process, storage: nfs-1, services: [{name: imap, endpoints: [{host: %[1]s, port: 143}]}]}
+  - {preset: postfix, driver: process, services: [{name: smtp-inbound, endpoints: [{host: %[1]s, port: 25}]}]}
+`, on.Address)))
+	h.Run("sh", "-ec", "useradd -m ann; postconf myhostname=mail.test mydestination=mail.test inet_interfaces=all smtpd_peername_lookup=no smtpd_tls_security_level=none; newaliases")
+	h.Run("systemctl", "start", "roster-agent")
+	apply(t, c, "imap", "smtp-inbound")
+	healthy(t, c, h)
+	if err := smtp.SendMail(net.JoinHostPort(on.Address, "25"), nil, "bob@mail.test", []string{"ann@mail.test"}, []byte("\r\ntext\r\n")); err != nil {
 		t.Fatal(err)
 	}
-	h.Run("sh", "-c", string(check))
-	h.Run("mv", "/srv/mail", "/srv/lost")
-	if h.Command("sh", "-c", string(check)).Run() == nil {
-		t.Error("the check passes without the mail store")
+	until(t, h, "the mail is delivered", "grep text /var/mail/ann")
+}
+
+func TestCyrusAndRadicaleOnDebian13(t *testing.T) {
+	require.Slow(t)
+	require.Systemd(t)
+	root := install(t, "trixie", cyrusAndRadicalePackages)
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	for _, driver := range []string{"systemd", "process"} {
+		c := cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1})
+		on := network.Host()
+		h := systemd.BootFrom(t, root, on, withDaemons(files(t, c, on.Address), fmt.Sprintf(`daemons:
+  - {preset: cyrus, driver: %[2]s, services: [{name: imap, endpoints: [{host: %[1]s, port: 143}]}]}
+  - {preset: radicale, driver: %[2]s, storage: local, services: [{name: webdav, endpoints: [{host: %[1]s, port: 5232}]}]}
+`, on.Address, driver)))
+		h.Run("sh", "-ec", `printf '[server]\nhosts = 0.0.0.0:5232\n[auth]\ntype = none\n[storage]\nfilesystem_folder = /var/lib/radicale/collections\n' >/etc/radicale/config`)
+		h.Run("systemctl", "start", "roster-agent")
+		apply(t, c, "imap", "webdav")
+		healthy(t, c, h)
+		h.Run("sh", "-ec", "mv /var/spool/cyrus/mail /var/spool/cyrus/lost; mv /var/lib/radicale/collections /var/lib/radicale/lost")
+		for _, d := range inspect(t, h) {
+			if d.Works == nil || *d.Works {
+				t.Errorf("%s, without its store: %+v", driver, d)
+			}
+		}
 	}
 }

@@ -72,7 +72,7 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	if !inside {
 		return
 	}
-	roster, source := release(t)
+	roster, source := cluster.Release(t, root)
 	h := boot(t, network, roster, source, map[string]string{
 		"/etc/roster/agent.yaml":        agentConfig,
 		"/etc/roster/stalwart.toml":     program.Stores{}.Config(1, "test-word"),

@@ -30,7 +30,7 @@ pools:
 func TestTheReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
-	old, _ := release(t)
+	old, _ := cluster.Release(t, root)
 	current, oldSchema := cluster.Binary(t), len(frozen.Schemas(t, root))
 	t.Setenv("ROSTER_BINARY", old)
 	c := cluster.New(t, cluster.Options{Validity: 24 * bound})
