@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +16,22 @@ import (
 
 // observeOverride hides the package's file that keeps the agent from acting.
 const observeOverride = "/etc/systemd/system/roster-agent.service.d/observe.conf"
+
+// gateOrder starts the gate before the units that the agent's config names.
+const gateOrder = "/etc/systemd/system/roster-gate.service.d/roster-daemons.conf"
+
+func writeGateOrder(config agent.Config) error {
+	text := "# `roster agent enable --act` writes this file.\n[Unit]\n"
+	for _, d := range config.Daemons {
+		for _, unit := range strings.Fields(d.GetSystemd().GetUnit() + " " + d.GetSystemd().GetOtherUnit()) {
+			if filepath.Ext(unit) == "" {
+				unit += ".service"
+			}
+			text += "Before=" + unit + "\n"
+		}
+	}
+	return errors.Join(os.MkdirAll(filepath.Dir(gateOrder), 0o755), os.WriteFile(gateOrder, []byte(text), 0o644)) //nolint:gosec // systemd's files
+}
 
 func newAgentEnable(sh *shell) *cobra.Command {
 	var act bool
@@ -43,6 +60,10 @@ mode, it still changes nothing until you run "roster node activate". No mail dae
 				}
 				written.Files = []string{observeOverride}
 			}
+			if err := writeGateOrder(config); err != nil {
+				return err
+			}
+			written.Files = append(written.Files, gateOrder)
 			steps = [][]string{{"daemon-reload"}, {"enable", "--now", "roster-gate"}, {"enable", "roster-agent"}, {"restart", "roster-agent"}}
 		}
 		for _, args := range steps {

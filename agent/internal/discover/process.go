@@ -108,13 +108,14 @@ func (p process) flag(names ...string) string {
 }
 
 // unit returns the systemd unit that runs the daemon, or "". A daemon that somebody started
-// by hand is in the unit of a shell or an agent, which must not count.
+// by hand is in the unit of a shell or an agent, which must not count. Below a script, only a
+// unit with the daemon's name counts.
 func (p process) unit() string {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", p.PID))
 	parent, _ := p.Parent()
 	for line := range strings.Lines(string(text)) {
 		name := filepath.Base(strings.TrimSpace(line))
-		if parent.PID == 1 && strings.Contains(line, "/system.slice/") && strings.HasSuffix(name, ".service") &&
+		if (parent.PID == 1 || strings.Contains(name, p.kind)) && strings.Contains(line, "/system.slice/") && strings.HasSuffix(name, ".service") &&
 			!slices.Contains([]string{"roster-agent.service", "ssh.service", "sshd.service", "cron.service", "rc-local.service"}, name) {
 			return name
 		}

@@ -6,12 +6,12 @@ import "strings"
 var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5"}, debian13: "mail-5", steps: []step{
 	{page: install},
 	{page: first, section: "1."},
-	{page: "mail-servers/dovecot.md", language: "sh", on: "mail-1"},
-	{page: "mail-servers/radicale.md", language: "sh", on: "mail-1"},
-	{page: "mail-servers/apache.md", language: "sh", on: "mail-2"},
+	{page: "mail-servers/dovecot.md", language: "sh", on: "mail-2"},
+	{page: "mail-servers/radicale.md", language: "sh", on: "mail-2"},
+	{page: "mail-servers/apache.md", language: "sh", on: "mail-1"},
 	{page: "mail-servers/cyrus.md", language: "sh", on: "mail-3"},
-	{page: "mail-servers/postfix.md", language: "sh", on: "mail-2 and mail-5"},
-	{page: "mail-servers/postfix.md", section: "A second instance", language: "sh", on: "mail-2", then: func(s *site) {
+	{page: "mail-servers/postfix.md", language: "sh", on: "mail-1 and mail-5"},
+	{page: "mail-servers/postfix.md", section: "A second instance", language: "sh", on: "mail-1", then: func(s *site) {
 		for _, b := range blocksOf(s.t, "mail-servers/postfix.md") {
 			if b.section != "" && b.language == "sh" {
 				s.sh("mail-5", strings.ReplaceAll(b.text, "postfix@postfix-out", "postfix@out"), "")
@@ -19,12 +19,12 @@ var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "ma
 		}
 		s.sh("mail-4", stalwartUnderItsUnit, "")
 		s.open("8080", "mail-4")
-		s.open("5232", "mail-1")
+		s.open("5232", "mail-2")
 		s.open("8008", "mail-3")
-		s.open("2525", "mail-2", "mail-5")
+		s.open("2525", "mail-1", "mail-5")
 		adopt(s)
 	}},
-	{page: "mail-servers/postfix.md", section: "A second instance", language: "yaml", on: "mail-2"},
+	{page: "mail-servers/postfix.md", section: "A second instance", language: "yaml", on: "mail-1"},
 }}
 
 // stalwartUnderItsUnit starts the fake as 0.16, with the listeners of a new database.
@@ -45,7 +45,7 @@ func adopt(s *site) {
 		answers = " --storage local --admin admin --password-file /etc/roster/stalwart-password\n"
 		daemons = "pgrep --parent 1 --list-name 'dovecot|master|apache2|radicale|stalwart'"
 	)
-	services := map[string]int{"mail-1": 3, "mail-2": 5, "mail-3": 3, "mail-4": 6, "mail-5": 4}
+	services := map[string]int{"mail-1": 5, "mail-2": 3, "mail-3": 3, "mail-4": 6, "mail-5": 4}
 	s.sh("mail-1", "roster token create agent --uses 5\n", "")
 	before := map[string]string{}
 	for _, node := range s.nodes {
@@ -56,6 +56,7 @@ func adopt(s *site) {
 		s.sh(node, "roster agent check\nsystemctl is-enabled roster-agent roster-gate\n", "")
 		s.serve(node, services[node])
 	}
+	s.until("mail-5", "systemctl show --property=Before roster-gate", `postfix@out\.service`, 1)
 	s.sh("mail-1", "roster topology import -f mail.yaml\nroster topology apply -f mail.yaml --yes\n", "")
 	for _, node := range s.nodes {
 		s.sh("mail-1", "roster node activate "+node+"\n", "")
