@@ -62,6 +62,9 @@ func (s *service) count(report *v1.ServiceReport, seen daemon.Observation) {
 		report.QueuedMessages = seen.Queued
 	}
 	for _, n := range seen.Notices {
+		if n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS && report.Sessions != nil {
+			continue // the driver has another way to count them
+		}
 		if n.Service == s.name || n.Service == "" && (n.GetUnknown() != v1.Observed_OBSERVED_QUEUE || s.claim.GetLocalQueue()) {
 			report.Notices = append(report.Notices, n.Notice)
 		}

@@ -34,7 +34,8 @@ const (
 	FirstBackoff = 10 * time.Minute
 	// MaxBackoff is the longest pause after refused logins.
 	MaxBackoff = 24 * time.Hour
-	// recheckDelay is the pause before a first failure is checked again.
+	// recheckDelay is the pause before a first failure, or a first check without a result, is
+	// repeated.
 	recheckDelay = 500 * time.Millisecond
 )
 
@@ -115,6 +116,7 @@ type Check struct {
 	passed   bool
 	saved    bool // the file says that the check has passed
 	failures int
+	unclear  int    // checks in a row without a result
 	refused  string // the password that was refused
 	retryAt  time.Time
 	backoff  time.Duration
@@ -241,7 +243,12 @@ func (c *Check) recordResult(err error) time.Duration {
 	if !errors.Is(err, ErrUnhealthy) {
 		c.failures = 0
 	}
+	if c.unclear++; err == nil || errors.Is(err, ErrLogin) || c.passed && errors.Is(err, ErrUnhealthy) {
+		c.unclear = 0
+	}
 	switch {
+	case c.unclear == 1: // the daemon may have just started
+		return min(pause, recheckDelay)
 	case err == nil:
 		status, c.backoff, c.passed = Works, 0, true
 		if !c.saved {

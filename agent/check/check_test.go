@@ -111,6 +111,32 @@ func TestASingleFailureIsCheckedAgain(t *testing.T) {
 	})
 }
 
+func TestASingleCheckWithoutAResultIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var asked atomic.Int32
+		c := run(t, check.Config{Func: func(context.Context) error { return []error{nil, errOther}[asked.Add(1)%2] }})
+		for range 100 {
+			expect(t, c, 10*time.Second, check.Works)
+		}
+	})
+}
+
+func TestACheckThatHangsHasFailedAtItsTimeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hangs atomic.Bool
+		c := run(t, check.Config{Func: func(ctx context.Context) error {
+			if hangs.Load() {
+				<-ctx.Done()
+			}
+			return ctx.Err()
+		}})
+		expect(t, c, time.Second, check.Works)
+		hangs.Store(true)
+		c.Hurry()
+		expect(t, c, check.Timeout+time.Second, check.Fails)
+	})
+}
+
 // Ten nodes with the same wrong password may cost the user at most 100 refused logins
 // in a day.
 func TestARefusedLoginIsRarelyRepeated(t *testing.T) {
