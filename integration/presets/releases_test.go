@@ -236,7 +236,9 @@ func TestCyrusAndRadicaleOnDebian13(t *testing.T) {
   - {preset: cyrus, driver: %[2]s, services: [{name: imap, endpoints: [{host: %[1]s, port: 143}]}]}
   - {preset: radicale, driver: %[2]s, storage: local, services: [{name: webdav, endpoints: [{host: %[1]s, port: 5232}]}]}
 `, on.Address, driver)))
-		h.Run("sh", "-ec", `printf '[server]\nhosts = 0.0.0.0:5232\n[auth]\ntype = none\n[storage]\nfilesystem_folder = /var/lib/radicale/collections\n' >/etc/radicale/config`)
+		h.Run("sh", "-ec", `printf '[server]\nhosts = 0.0.0.0:5232\n[auth]\ntype = none\n[storage]\nfilesystem_folder = /var/lib/radicale/collections\n' >/etc/radicale/config
+chown -R radicale: /var/lib/radicale
+sed -i -E 's/^\s*(nntp|pop3|http)\s/#&/' /etc/cyrus.conf`)
 		h.Run("systemctl", "start", "roster-agent")
 		apply(t, c, "imap", "webdav")
 		healthy(t, c, h)
