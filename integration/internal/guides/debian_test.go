@@ -79,7 +79,7 @@ func prepareDebian13(t *testing.T, dir string) {
 		"--include="+base+",nftables,ssl-cert,postfix,dovecot-imapd,dovecot-lmtpd", "trixie", root).CombinedOutput(); err != nil {
 		t.Skipf("Debian cannot be installed here: %v\n%s", err, out[max(0, len(out)-1000):])
 	}
-	if err := os.Link(filepath.Join(dir, "debian/root/roster.deb"), filepath.Join(root, "root/roster.deb")); err != nil {
+	if err := os.Link(filepath.Join(dir, "debian", "root", "roster.deb"), filepath.Join(root, "root/roster.deb")); err != nil {
 		t.Fatal(err)
 	}
 }
