@@ -12,6 +12,12 @@ import (
 type config struct {
 	// idleTimeout ends IMAP IDLE in sessions that begin now. 0 means never.
 	idleTimeout time.Duration
+	// imapSessions is how many IMAP sessions a user may have in one process. 0 means any number.
+	imapSessions int
+	// tasks are those of the process's role. nil means all.
+	tasks object
+	// tracers say where the log goes.
+	tracers []object
 	// noRoles is true if the process has read no default roles. It then refuses all accounts.
 	noRoles bool
 	// metricsLogin is user:password for the metrics, or empty.

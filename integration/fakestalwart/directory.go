@@ -39,7 +39,12 @@ var (
 )
 
 // login finds an account. Refused logins count for bans, by address and by name.
-func (p *Process) login(s *session, name, secret string) (account, error) {
+func (p *Process) login(s *session, name, secret string) (_ account, err error) {
+	defer func() {
+		if err == nil {
+			p.count("auth_success")
+		}
+	}()
 	admin := p.config().admin
 	user, master, impersonates := strings.Cut(name, "%")
 	if admin.Name != "" && admin.Name == name && matches(admin.Secret, secret) {

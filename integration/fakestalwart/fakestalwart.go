@@ -12,8 +12,8 @@
 //
 // It differs from Stalwart in three intended ways. It refuses two live processes with
 // one node-id. It sends mail for other servers only to a relay host. It understands
-// expressions in the config only in the forms that Roster writes. It has no background
-// tasks, and its metrics have no histograms and only some counters.
+// expressions in the config only in the forms that Roster writes. Its background
+// tasks have no effect and need no locks, and it has only some of the metrics.
 package fakestalwart
 
 import (
@@ -58,6 +58,7 @@ var (
 // Process is one running Stalwart.
 type Process struct {
 	Options
+	metrics
 	v16      bool
 	node     string // the node-id of 0.15, the hostname of 0.16
 	id       int    // the node id of 0.16
@@ -67,16 +68,16 @@ type Process struct {
 	current  atomic.Pointer[config]
 	reloads  sync.Mutex // one at a time
 
-	alive    context.Context // ends with the process
-	kill     context.CancelFunc
-	work     sync.WaitGroup
-	queue    queue
-	known    sync.Map     // recipients that were found in the store; they are not looked up again
-	logins   sync.Map     // accounts by name and password; they are not looked up again
-	counters sync.Map     // of the metrics, by name
-	sending  atomic.Int32 // deliveries to other servers
-	mail     broadcast    // a mailbox may have new messages
-	listen   []net.Listener
+	alive   context.Context // ends with the process
+	kill    context.CancelFunc
+	work    sync.WaitGroup
+	queue   queue
+	known   sync.Map // recipients that were found in the store; they are not looked up again
+	logins  sync.Map // accounts by name and password; they are not looked up again
+	newTask broadcast
+	sending atomic.Int32 // deliveries to other servers
+	mail    broadcast    // a mailbox may have new messages
+	listen  []net.Listener
 
 	mu       sync.Mutex
 	file     settings // of 0.15
@@ -114,10 +115,11 @@ func (p *Process) start() error {
 	if err != nil {
 		return err
 	}
+	p.current.Store(c)
 	for key, problem := range problems {
 		p.log("ERROR", "Configuration error (config.build-error)", "key", key, "reason", problem)
 	}
-	p.current.Store(c)
+	p.log("INFO", "Starting Stalwart Server (server.startup)", "version", p.version())
 	if p.tls, err = p.certificate(c); err != nil {
 		return err
 	}
@@ -129,6 +131,7 @@ func (p *Process) start() error {
 	p.work.Go(func() { p.Store.subscribe(p.alive, heard, p.handleNotice) })
 	if p.v16 {
 		p.work.Go(p.renewLease)
+		p.startTasks()
 	}
 	for _, l := range c.listeners {
 		if l.trusted == nil {
@@ -227,20 +230,6 @@ func (p *Process) version() string {
 		return "0.16.18"
 	}
 	return "0.15.5"
-}
-
-// log writes a line as the real program does, with keys and values after the text.
-func (p *Process) log(level, text string, pairs ...any) {
-	var line strings.Builder
-	fmt.Fprintf(&line, "%s %s %s", time.Now().UTC().Format(time.RFC3339), level, text)
-	for i := 0; i+1 < len(pairs); i += 2 {
-		separator := ", "
-		if i == 0 {
-			separator = " "
-		}
-		fmt.Fprintf(&line, "%s%v = %#v", separator, pairs[i], fmt.Sprint(pairs[i+1]))
-	}
-	fmt.Fprintln(p.Log, line.String())
 }
 
 // broadcast wakes all goroutines that wait for it.

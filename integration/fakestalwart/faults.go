@@ -37,6 +37,15 @@ func (p *Process) has(f Fault) bool {
 	return p.Store.exists(string(f)) || p.Store.exists(string(f)+"-"+p.node)
 }
 
+// lacksRedis reports whether a request to the in-memory store fails.
+func (p *Process) lacksRedis() bool {
+	lost := p.has(RedisLost)
+	if lost {
+		p.count("store_redis_error")
+	}
+	return lost
+}
+
 // away reports whether the database refuses the process. It waits while the database is silent.
 func (p *Process) away() bool {
 	p.waitOut(DatabaseSilent)

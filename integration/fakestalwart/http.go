@@ -10,7 +10,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/webdav"
@@ -88,7 +87,7 @@ func (s *session) route(w http.ResponseWriter, r *http.Request) {
 		}
 		s.p.writeMetrics(w)
 	case r.URL.Path == "/auth/token": // looks for an OAuth code in the in-memory store
-		if s.p.has(RedisLost) {
+		if s.p.lacksRedis() {
 			problem(w, http.StatusInternalServerError)
 			return
 		}
@@ -130,7 +129,7 @@ func (s *session) httpLogin(w http.ResponseWriter, r *http.Request) (user accoun
 		found, err := s.p.login(s, name, secret)
 		// Rate limits need Redis. In 0.16 they do not apply to this host and to allowed addresses.
 		exempt := s.p.v16 && (s.remote.IsLoopback() || contains(s.p.config().allowed, s.remote))
-		if err == nil && (exempt || !s.p.has(RedisLost)) {
+		if err == nil && (exempt || !s.p.lacksRedis()) {
 			return found, true
 		}
 		if errors.Is(err, errNoRights) {
@@ -177,31 +176,4 @@ func (s *session) dav(w http.ResponseWriter, r *http.Request) {
 		prefix += "/" + parts[2]
 	}
 	(&webdav.Handler{Prefix: prefix, FileSystem: webdav.Dir(folder), LockSystem: webdav.NewMemLS()}).ServeHTTP(w, r)
-}
-
-// writeMetrics writes the figures that Roster reads.
-func (p *Process) writeMetrics(w http.ResponseWriter) {
-	active := map[string]int{"imap": 0, "smtp": 0, "http": 0, "delivery": int(p.sending.Load())}
-	p.mu.Lock()
-	for s := range p.sessions {
-		active[s.listener.protocol]++
-	}
-	p.mu.Unlock()
-	for _, protocol := range []string{"imap", "smtp", "http", "delivery"} {
-		name := protocol + "_active_connections"
-		fmt.Fprintf(w, "# HELP %s Active connections\n# TYPE %[1]s gauge\n%[1]s %d\n", name, active[protocol])
-	}
-	p.counters.Range(func(name, n any) bool {
-		fmt.Fprintf(w, "# TYPE %s counter\n%[1]s %d\n", name, n.(*atomic.Int64).Load()) //nolint:forcetypeassert // nothing else is stored
-		return true
-	})
-	if queued, err := p.Store.Queued(); err == nil && !p.v16 {
-		fmt.Fprintf(w, "# HELP queue_count Total number of messages in the queue\n# TYPE queue_count gauge\nqueue_count %d\n", len(queued))
-	}
-}
-
-// count raises a counter of the metrics. A counter is missing until its first event.
-func (p *Process) count(name string) {
-	n, _ := p.counters.LoadOrStore(name, new(atomic.Int64))
-	n.(*atomic.Int64).Add(1) //nolint:forcetypeassert // nothing else is stored
 }

@@ -39,6 +39,8 @@ func (s *session) imap() {
 		switch verb {
 		case "CAPABILITY":
 			s.say("* CAPABILITY %s\r\n%s OK CAPABILITY completed", s.imapCapabilities(), tag)
+		case "ID": // the version is always the same
+			s.say(`* ID ("name" "Stalwart" "version" "1.0.0")`+"\r\n%s OK ID completed", tag)
 		case "NOOP":
 			s.say("%s OK NOOP completed", tag)
 		case "LOGOUT":
@@ -75,6 +77,9 @@ func (s *session) imap() {
 				s.say("%s NO [AUTHENTICATIONFAILED] %v", tag, err)
 			case err != nil:
 				s.say("%s NO [CONTACTADMIN] %v", tag, err)
+			case !s.admit(user):
+				s.say("%s NO [LIMIT] Too many concurrent requests", tag)
+				return
 			default:
 				s.say("%s OK [CAPABILITY IMAP4rev2 IMAP4rev1 ENABLE ID IDLE NAMESPACE] Authentication successful", tag)
 			}
@@ -93,6 +98,23 @@ func (s *session) imap() {
 			s.say("%s BAD [PARSE] Unrecognized command '%s'.", tag, verb)
 		}
 	}
+}
+
+// admit gives the session to a user, unless the user has too many in this process.
+func (s *session) admit(user account) bool {
+	s.p.mu.Lock()
+	defer s.p.mu.Unlock()
+	open := 0
+	for other := range s.p.sessions {
+		if other.imapUser == user.Name {
+			open++
+		}
+	}
+	if most := s.p.config().imapSessions; most > 0 && open >= most {
+		return false
+	}
+	s.imapUser = user.Name
+	return true
 }
 
 func (s *session) imapCapabilities() string {

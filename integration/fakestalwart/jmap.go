@@ -155,6 +155,9 @@ func (p *Process) objects(kind string) (list []object, err error) {
 			list = append(list, object{"id": id})
 		}
 		return list, err
+	case "x:Task":
+		tasks, err := load[objects](p.Store, "tasks")
+		return tasks.list(kind), err
 	case "x:ClusterNode":
 		return p.Store.leases()
 	}
@@ -191,6 +194,7 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 			delete((*o)[kind], id)
 		}
 	})
+	p.count("store_data_write")
 	if kind == "x:Account" {
 		p.logins.Clear()
 		p.Store.publish("invalidate")

@@ -86,12 +86,15 @@ func (o objects) list(kind string) (list []object) {
 	return list
 }
 
-// addDefaults creates the limits and listeners of a new database if there are none.
+// addDefaults creates the limits, the tracer and the listeners of a new database if there are none.
 func (o *objects) addDefaults() {
 	if len((*o)["x:MtaInboundThrottle"]) == 0 {
 		for _, key := range []string{"remoteIp", "senderDomain"} {
 			o.create("x:MtaInboundThrottle", object{"enable": true, "key": map[string]any{key: true}})
 		}
+	}
+	if len((*o)["x:Tracer"]) == 0 {
+		o.create("x:Tracer", object{"@type": "Log", "enable": true, "path": "/var/log/stalwart", "prefix": "stalwart.log"})
 	}
 	if len((*o)["x:NetworkListener"]) > 0 {
 		return
@@ -124,25 +127,31 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	http, system := o["x:Http"]["singleton"], o["x:SystemSettings"]["singleton"]
 	systemName, _ := os.Hostname()
 	c := &config{
-		hostname:    cmp.Or(system.text("defaultHostname"), env("STALWART_HOSTNAME"), systemName),
-		noRoles:     len(o["x:Authentication"]["singleton"].set("defaultUserRoleIds")) == 0,
-		reusePort:   true,
-		allowed:     errors.networks("x:AllowedIp", addresses("x:AllowedIp")),
-		blocked:     errors.networks("x:BlockedIp", addresses("x:BlockedIp")),
-		trusted:     errors.networks("x:SystemSettings", system.set("proxyTrustedNetworks")),
-		clearLogin:  o["x:Imap"]["singleton"]["allowPlainTextAuth"] == true,
-		outbound:    true,
-		localMail:   true,
-		remoteMail:  true,
-		retry:       errors.durations("x:MtaDeliverySchedule", nil),
-		metrics:     o["x:Metrics"]["singleton"].inner("prometheus").text("@type") == "Enabled",
-		requireAuth: true,
+		hostname:     cmp.Or(system.text("defaultHostname"), env("STALWART_HOSTNAME"), systemName),
+		noRoles:      len(o["x:Authentication"]["singleton"].set("defaultUserRoleIds")) == 0,
+		reusePort:    true,
+		allowed:      errors.networks("x:AllowedIp", addresses("x:AllowedIp")),
+		blocked:      errors.networks("x:BlockedIp", addresses("x:BlockedIp")),
+		trusted:      errors.networks("x:SystemSettings", system.set("proxyTrustedNetworks")),
+		clearLogin:   o["x:Imap"]["singleton"]["allowPlainTextAuth"] == true,
+		outbound:     true,
+		localMail:    true,
+		remoteMail:   true,
+		retry:        errors.durations("x:MtaDeliverySchedule", nil),
+		metrics:      o["x:Metrics"]["singleton"].inner("prometheus").text("@type") == "Enabled",
+		requireAuth:  true,
+		imapSessions: 16,
+		tracers:      o.list("x:Tracer"),
 	}
 	if m := o["x:Metrics"]["singleton"].inner("prometheus"); m.text("authUsername") != "" {
 		c.metricsLogin = m.text("authUsername") + ":" + m.inner("authSecret").text("secret")
 	}
 	if ms, set := o["x:Imap"]["singleton"]["timeoutIdle"].(float64); set {
 		c.idleTimeout = time.Duration(ms) * time.Millisecond
+	}
+	if value, set := o["x:Imap"]["singleton"]["maxConcurrent"]; set {
+		most, _ := value.(float64) // null means no limit
+		c.imapSessions = int(most)
 	}
 	c.admin.Name, c.admin.Secret, c.admin.Admin = strings.Cut(env("STALWART_RECOVERY_ADMIN"), ":")
 	for _, limit := range o.list("x:MtaInboundThrottle") {
@@ -165,12 +174,14 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	if env("STALWART_RECOVERY_MODE") == "1" {
 		c.listeners = []listener{{name: "http-recovery", protocol: "http", bind: []string{"[::]:" + env("STALWART_RECOVERY_MODE_PORT")}}}
 		c.trusted, c.endpoints, c.outbound = nil, nil, false
+		c.tracers, c.tasks = toStdout, object{"@type": "DisableAll"}
 		return c, errors
 	}
 	opens := func(string) bool { return true } // also if the role does not exist
 	for _, r := range o.list("x:ClusterRole") {
 		if r.text("name") == role {
-			c.outbound = selects(r.inner("tasks"), "taskTypes", "outboundMta")
+			c.tasks = r.inner("tasks")
+			c.outbound = c.performs("outboundMta")
 			opens = func(id string) bool { return selects(r.inner("listeners"), "listenerIds", id) }
 		}
 	}

@@ -169,7 +169,10 @@ func TestProgramOf16(t *testing.T) {
 	if err := os.WriteFile(config, []byte(p.stores.Config16()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.Prepare(config, "secret", []string{"FAKE_STORE=" + filepath.Join(p.dir, "store")}, prepare16); err != nil {
+	if err := p.Prepare(config, "secret", []string{"FAKE_STORE=" + filepath.Join(p.dir, "store")}, func(now program.Settings) error {
+		_, err := now.Create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
+		return errors.Join(err, prepare16(now))
+	}); err != nil {
 		t.Fatal(err)
 	}
 	node := p.run(p.dir, "env", "STALWART_HOSTNAME=mail-1.example.test", "STALWART_RECOVERY_ADMIN=admin:secret", p.Path, "--config", config)
@@ -204,7 +207,6 @@ func prepare16(now program.Settings) error {
 	domain := create("x:Domain", program.Object{"name": "example.test"})
 	create("x:Account", program.Object{"@type": "User", "name": "ann", "domainId": domain,
 		"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": password16}}})
-	create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
 	refuse := func(listener, path string) program.Object {
 		return program.Object{"if": fmt.Sprintf("listener == '%s' && starts_with(path, '%s')", listener, path), "then": "404"}
 	}

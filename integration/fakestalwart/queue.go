@@ -161,7 +161,9 @@ func (p *Process) deliverMessage(id string, early bool) (next time.Time) {
 			text, _ := json.Marshal(locked)
 			_, _ = f.WriteAt(text, 0) // without the lock, the delivery is repeated sooner
 		}
+		began := time.Now()
 		err := p.deliverTo(m, to, account, local)
+		p.measure("delivery_attempt_time", began)
 		if err != nil && p.v16 && p.alive.Err() != nil {
 			return next
 		}
@@ -174,6 +176,9 @@ func (p *Process) deliverMessage(id string, early bool) (next time.Time) {
 		}
 	}
 	if len(left) == 0 {
+		queued, _ := strconv.ParseInt(id, 10, 64)
+		p.measure("delivery_total_time", time.Unix(0, queued))
+		p.count("delivery_completed")
 		if err := os.Remove(f.Name()); err != nil {
 			p.log("ERROR", "Queue error (queue.write-error)", "queueId", id, "reason", err)
 		}
@@ -202,7 +207,14 @@ func (p *Process) deliverTo(m message, to, account string, local bool) error {
 	case local && account == "":
 		return &textproto.Error{Code: 550, Msg: "5.1.2 Mailbox does not exist."}
 	case local:
-		return p.Store.deliver(account, m.Data)
+		err := p.Store.deliver(account, m.Data)
+		if err == nil {
+			p.count("message_ingest_ham")
+		}
+		if err == nil && p.v16 {
+			p.addTask("IndexDocument")
+		}
+		return err
 	}
 	return p.relay(m, to)
 }
@@ -253,6 +265,7 @@ func (p *Process) relay(m message, to string) error {
 	if err := body.Close(); err != nil {
 		return err
 	}
+	p.count("delivery_delivered")
 	_ = client.Quit() // the message is accepted already
 	return nil
 }

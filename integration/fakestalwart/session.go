@@ -23,6 +23,7 @@ type session struct {
 	conn        net.Conn // tcp itself, or TLS over it
 	in          *bufio.Reader
 	remote      netip.Addr
+	imapUser    string // the name of the account; guarded by the process's mu
 	secure      bool
 	idleTimeout time.Duration // from the settings at the start of the session
 
@@ -67,6 +68,7 @@ func (p *Process) serve(conn net.Conn, l listener) {
 		return
 	}
 	p.count(l.protocol + "_connection_start")
+	defer p.measure(metricPrefix(l.protocol)+"_request_time", time.Now()) // despite its name, the length of the session
 	switch l.protocol {
 	case "imap":
 		s.imap()
@@ -87,6 +89,7 @@ func addressOf(a net.Addr) netip.Addr {
 func (s *session) startTLS() error {
 	conn := tls.Server(buffered{s.conn, s.in}, s.p.tls)
 	if err := conn.HandshakeContext(s.p.alive); err != nil {
+		s.p.count("tls_handshake_error")
 		return err
 	}
 	s.writing.Lock()

@@ -170,6 +170,7 @@ func (s settings) config(database settings, env func(string) string) (*config, p
 		all[key] = expand(value, env)
 	}
 	c := &config{
+		tracers:     toStdout,
 		hostname:    all["server.hostname"],
 		reusePort:   all["server.socket.reuse-port"] == "true",
 		allowed:     errors.networks("server.allowed-ip", slices.Collect(maps.Keys(all.under("server.allowed-ip.")))),

@@ -97,7 +97,7 @@ func (s *session) smtp() {
 				s.say("503 5.5.1 RCPT is required first.")
 				continue
 			}
-			if s.receive(&m) != nil {
+			if s.receive(&m, user) != nil {
 				return
 			}
 			m, started = message{}, false
@@ -220,7 +220,7 @@ func (s *session) recipient(m *message, to string, user account) bool {
 }
 
 // receive reads a message and puts it into the queue.
-func (s *session) receive(m *message) error {
+func (s *session) receive(m *message, sender account) error {
 	s.say("354 Start mail input; end with <CRLF>.<CRLF>")
 	for {
 		line, err := s.in.ReadString('\n')
@@ -241,7 +241,12 @@ func (s *session) receive(m *message) error {
 		s.say("451 4.3.5 Unable to accept message at this time.")
 		return nil
 	}
-	s.p.count("queue_message_queued")
+	if sender.Name == "" {
+		s.p.count("queue_message_queued")
+	} else {
+		s.p.count("queue_authenticated_message_queued")
+	}
+	s.p.count("store_data_write")
 	s.p.queue.notify(s.p.alive, queueEvent{look: true}) // a process whose queue is blocked never answers
 	if s.p.alive.Err() == nil {
 		number, _ := strconv.ParseInt(id, 10, 64)

@@ -27,6 +27,7 @@ import (
 //	queue/              accepted messages that are not delivered yet
 //	node/               one locked file for each live process
 //	bus                 notices to all processes, one on each line
+//	tasks               the background tasks of 0.16 that wait
 //	leases              the node ids of 0.16
 //	away, away-NODE     exist while the store is unreachable, for all or for one node; see Fault
 type Store struct {

@@ -106,3 +106,26 @@ func TestAProcessOf16WithoutOutboundStopsAfter1024Messages(t *testing.T) {
 		}
 	})
 }
+
+func TestEachProcessOf16SchedulesPurgesAndAReloadStartsNoRunner(t *testing.T) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
+		first := s.start16(1, "")
+		s.calls(1, `["x:ClusterRole/set",{"create":{"n":{"name":"r","tasks":{"@type":"EnableSome","taskTypes":{"taskScheduler":true,"outboundMta":true}},"listeners":{"@type":"EnableAll"}}}},"0"]`)
+		first.Kill()
+		s.start16(2, "r")
+		s.start16(3, "r")
+		all, _ := load[objects](s.Store, "objects")
+		s.calls(2, `["x:ClusterRole/set",{"update":{"`+all.list("x:ClusterRole")[0].text("id")+`":{"tasks":{"@type":"EnableAll"}}}},"0"]`,
+			`["x:Action/set",{"create":{"r":{"@type":"ReloadSettings"}}},"1"]`)
+		time.Sleep(purgeEvery + time.Hour)
+		const query = `["x:Task/query",{"calculateTotal":true},"0"]`
+		if got := s.calls(2, query); !strings.Contains(got, `"total":2`) {
+			t.Error(got)
+		}
+		s.start16(4, "r")
+		synctest.Wait()
+		if got := s.calls(2, query); !strings.Contains(got, `"total":0`) {
+			t.Error(got)
+		}
+	})
+}

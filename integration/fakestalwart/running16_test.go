@@ -1,0 +1,137 @@
+package fakestalwart
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/await"
+	"roster/integration/netns"
+	"roster/integration/require"
+	"roster/integration/stalwart/program"
+)
+
+// running16 is one process of 0.16 with the role "node": the fake, or the real program.
+type running16 struct {
+	program.Settings
+	dial server
+	role string // its id
+}
+
+func TestLimitsMetricsTasksAndLogOf16(t *testing.T) {
+	require.Long(t)
+	if _, inside := netns.Enter(t); !inside {
+		return
+	}
+	// The test has its own mounts, so this machine's folder stays as it is.
+	if out, err := exec.Command("sh", "-c", "mount -t tmpfs none /var/log && mkdir /var/log/stalwart").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	p := newHost(t)
+	p.Need(t, "0.16")
+	r := running16{Settings: program.Settings{Base: "http://127.0.0.1:8080", Password: "secret"}, dial: on(netns.Hub)}
+	config := filepath.Join(p.dir, "config.json")
+	must(t, os.WriteFile(config, []byte(p.stores.Config16()), 0o600))
+	must(t, p.Prepare(config, "secret", []string{"FAKE_STORE=" + filepath.Join(p.dir, "store")}, func(now program.Settings) (err error) {
+		all := program.Object{"@type": "EnableAll"}
+		r.role, err = now.Create("x:ClusterRole", program.Object{"name": "node", "tasks": all, "listeners": all})
+		return errors.Join(err, prepare16(now), now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}),
+			now.Update("x:Metrics", "singleton", program.Object{"prometheus": program.Object{"@type": "Enabled"}}))
+	}))
+	p.run(p.dir, "env", "STALWART_HOSTNAME=mail-1.example.test", "STALWART_ROLE=node", "STALWART_RECOVERY_ADMIN=admin:secret", p.Path, "--config", config)
+	p.wait(netns.Hub + ":25")
+	p.wait(netns.Hub + ":993")
+	p.wait(netns.Hub + ":8080")
+	t.Run("log", r.logsToAFile)
+	t.Run("sessions", r.limitsSessions)
+	t.Run("tasks", r.changesTasks)
+	t.Run("metrics", r.hasMetrics)
+	t.Run("role", r.missesItsRole)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (r running16) logsToAFile(t *testing.T) {
+	await.True(t, time.Minute, "the default log has the version", func() bool {
+		text, _ := os.ReadFile("/var/log/stalwart/stalwart.log." + time.Now().UTC().Format(time.DateOnly))
+		return regexp.MustCompile(`\(server.startup\).* version = "0\.16\.`).Match(text)
+	})
+}
+
+func (r running16) limitsSessions(t *testing.T) {
+	const login = "TLS\n< * OK …\n> a LOGIN ann@example.test " + password16 + "\n"
+	for range 16 {
+		r.dial.talk(t, 993, login+"< a OK …")
+	}
+	r.dial.talk(t, 993, login+"< a NO [LIMIT] …\n< EOF")
+	r.dial.talk(t, 143, "< * OK …\n> a ID NIL\n< * ID (…\"version\" \"1.0.0\"…")
+}
+
+func (r running16) reload() error {
+	_, err := r.Create("x:Action", program.Object{"@type": "ReloadSettings"})
+	return err
+}
+
+func (r running16) changesTasks(t *testing.T) {
+	for i, step := range []struct {
+		tasks program.Object
+		waits bool
+	}{
+		{program.Object{"@type": "DisableSome", "taskTypes": program.Object{"searchIndexing": true}}, true},
+		{program.Object{"@type": "EnableAll"}, false},
+	} {
+		must(t, errors.Join(r.Update("x:ClusterRole", r.role, program.Object{"tasks": step.tasks}), r.reload()))
+		r.dial.talk(t, 25, "< 220 …\n> HELO x.y\n< 250 …\n> MAIL FROM:<>\n< 250 …\n> RCPT TO:<ann@example.test>\n< 250 …\n"+
+			fmt.Sprintf("> DATA\n< 354 …\n> Subject: %d\n>\n> .\n< 250 …\n> QUIT\n< 221 …", i))
+		r.awaitMetrics(t, fmt.Sprint("delivery_completed ", i+1))
+		await.Within(t, time.Minute, 100*time.Millisecond, fmt.Sprint("a task waits: ", step.waits), func() error {
+			_, got := r.dial.request(t, 8080, "POST /jmap/", "admin:secret",
+				`{"using":["urn:ietf:params:jmap:core","urn:stalwart:jmap"],"methodCalls":[["x:Task/get",{"ids":null},"0"]]}`)
+			if !strings.Contains(got, `"list"`) || strings.Contains(got, "IndexDocument") != step.waits {
+				return errors.New(got)
+			}
+			return nil
+		})
+	}
+}
+
+// awaitMetrics waits until the metrics have a line for each pattern.
+func (r running16) awaitMetrics(t *testing.T, patterns ...string) {
+	t.Helper()
+	await.Within(t, 30*time.Second, 100*time.Millisecond, "the metrics are complete", func() error {
+		_, text := r.dial.request(t, 8080, "/metrics/prometheus", "", "")
+		for _, pattern := range patterns {
+			if !regexp.MustCompile("(?m)^" + pattern + "$").MatchString(text) {
+				return fmt.Errorf("no line %s in:\n%s", pattern, text)
+			}
+		}
+		return nil
+	})
+}
+
+func (r running16) hasMetrics(t *testing.T) {
+	r.dial.talk(t, 993, "> no handshake")
+	r.awaitMetrics(t, "imap_active_connections 0", "pop3_active_connections 0", "sieve_active_connections 0", `server_memory \d+`,
+		`auth_success \d+`, `store_data_write \d+`, `tls_handshake_error \d+`, "queue_message_queued 2", "message_ingest_ham 2",
+		"delivery_attempt_time_count 2", "delivery_total_time_count 2", `imap_request_time_count \d\d`,
+		`imap_request_time_bucket\{le="inf"\} 0`) // the buckets are not cumulative
+}
+
+func (r running16) missesItsRole(t *testing.T) {
+	r.dial.request(t, 8080, "POST /jmap/", "admin:secret",
+		`{"using":["urn:ietf:params:jmap:core","urn:stalwart:jmap"],"methodCalls":[["x:ClusterRole/set",{"destroy":["`+r.role+`"]},"0"]]}`)
+	if r.reload() == nil {
+		t.Error("a process without its role reloads the settings")
+	}
+}
