@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // account is a user who may log in. An account with an email address has a mailbox.
@@ -38,6 +39,12 @@ var (
 	errBanned   = errors.New("banned")
 )
 
+// lastLogin is a login that a process remembers.
+type lastLogin struct {
+	account
+	until time.Time
+}
+
 // login finds an account. Refused logins count for bans, by address and by name.
 func (p *Process) login(s *session, name, secret string) (_ account, err error) {
 	defer func() {
@@ -58,8 +65,9 @@ func (p *Process) login(s *session, name, secret string) (_ account, err error) 
 		return a, nil
 	}
 	remembers := p.v16 && s.listener.protocol == "http"
-	if a, known := p.logins.Load([2]string{name, secret}); known && remembers {
-		return permitted(a.(account)) //nolint:forcetypeassert // nothing else is stored
+	known, _ := p.logins.Load([2]string{name, secret})
+	if last, _ := known.(lastLogin); remembers && time.Now().Before(last.until) {
+		return permitted(last.account)
 	}
 	if p.away() {
 		return account{}, errAway
@@ -71,7 +79,9 @@ func (p *Process) login(s *session, name, secret string) (_ account, err error) 
 	for _, a := range directory.Accounts {
 		named := a.Name == user || slices.Contains(a.Emails, user) || a.Name == user+"@"+directory.Default
 		if named && (impersonates || user == name && (a.Secret == secret || matches(a.Secret, secret))) {
-			p.logins.Store([2]string{name, secret}, a)
+			if remembers {
+				p.logins.Store([2]string{name, secret}, lastLogin{a, time.Now().Add(time.Hour)})
+			}
 			return permitted(a)
 		}
 	}

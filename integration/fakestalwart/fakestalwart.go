@@ -73,7 +73,7 @@ type Process struct {
 	work    sync.WaitGroup
 	queue   queue
 	known   sync.Map // recipients that were found in the store; they are not looked up again
-	logins  sync.Map // accounts by name and password; they are not looked up again
+	logins  sync.Map // a lastLogin for each name and password
 	newTask broadcast
 	sending atomic.Int32 // deliveries to other servers
 	mail    broadcast    // a mailbox may have new messages

@@ -141,6 +141,7 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 		metrics:      o["x:Metrics"]["singleton"].inner("prometheus").text("@type") == "Enabled",
 		requireAuth:  true,
 		imapSessions: 16,
+		idleTimeout:  30 * time.Minute,
 		tracers:      o.list("x:Tracer"),
 	}
 	if m := o["x:Metrics"]["singleton"].inner("prometheus"); m.text("authUsername") != "" {

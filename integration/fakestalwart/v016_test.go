@@ -129,3 +129,29 @@ func TestEachProcessOf16SchedulesPurgesAndAReloadStartsNoRunner(t *testing.T) {
 		}
 	})
 }
+
+func TestIdleAndRememberedLoginsEndIn16(t *testing.T) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
+		s.start16(1, "")
+		idle := s.node(1).talk(t, 993, "TLS\n< * OK …\n> a LOGIN ann pw\n< a OK …\n> b IDLE\n< + …")
+		time.Sleep(30*time.Minute - time.Second)
+		idle.say(t, "< * BYE IDLE timed out.")
+		for _, want := range []int{200, 200, 500} { // after 0, 40 and 80 minutes
+			if response, _ := s.node(1).request(t, 8080, "/jmap/session", "ann:pw", ""); response.StatusCode != want {
+				t.Errorf("the answer is %s, not %d", response.Status, want)
+			}
+			must(t, s.Store.SetAway("", true))
+			time.Sleep(40 * time.Minute)
+		}
+	})
+}
+
+func TestATrustedProxyIsNeverBannedIn16(t *testing.T) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
+		must(t, edit(s.Store, "objects", func(o *objects) {
+			o.update("x:SystemSettings", "singleton", object{"proxyTrustedNetworks": map[string]any{clientAddress: true}})
+		}))
+		s.start16(1, "")
+		s.node(1).talk(t, 25, "> PROXY UNKNOWN\n< 220 …\n"+strings.Repeat("> WHAT\n< 500 …\n", 2*scanOffence.most))
+	})
+}
