@@ -1,13 +1,13 @@
 package stalwart
 
 import (
+	"errors"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
 	"reflect"
+	"slices"
 	"strconv"
-	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -15,36 +15,8 @@ import (
 	"roster/integration/fakestalwart"
 	"roster/integration/netns"
 	"roster/integration/require"
-	"roster/integration/stalwart/program"
-	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
-
-// byHand starts Stalwart 0.16 on a host without Roster, and waits until it listens.
-func (s *mailServers) byHand(t *testing.T, host *netns.Host, c *filev1.StalwartConfig) {
-	t.Helper()
-	env := []string{"FAKE_STORE=" + s.env()["FAKE_STORE"], "STALWART_HOSTNAME=" + c.GetHostname()}
-	err := s.Prepare(c.GetConfig(), password, env, func(now program.Settings) error {
-		have, err := now.List("x:NetworkListener")
-		for name, port := range ports {
-			if protocol := map[int]string{25: "smtp", 143: "imap", 8080: "http", 8081: "http"}[port]; err == nil && len(have) == 0 {
-				_, err = now.Create("x:NetworkListener", program.Object{"name": name, "protocol": protocol, "bind": program.Object{fmt.Sprint("[::]:", port): true}})
-			}
-		}
-		return err
-	})
-	argv := host.Argv(s.Path, "--config", c.GetConfig())
-	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.Env = append(append(os.Environ(), env...), "STALWART_RECOVERY_ADMIN=admin:"+password)
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	cluster.Until(t, bound, "Stalwart listens", func() error { return dial(host, 143) })
-}
 
 func dial(host *netns.Host, port int) error {
 	conn, err := net.DialTimeout("tcp", net.JoinHostPort(host.Address, strconv.Itoa(port)), time.Second)
@@ -56,15 +28,24 @@ func dial(host *netns.Host, port int) error {
 
 // cutDatabase makes the database refuse one node.
 func (s *mailSite) cutDatabase(number int) (fix func()) {
+	return s.loseDatabase(number, fakestalwart.DatabaseRefuses)
+}
+
+// loseDatabase begins a fault of the database for one node.
+func (s *mailSite) loseDatabase(number int, f fakestalwart.Fault) (fix func()) {
 	host := s.hosts[s.like[number-1].GetId()]
 	if s.servers.Real() {
-		host.Run("nft", fmt.Sprintf("add table inet cut; add chain inet cut out { type filter hook output priority 0; }; add rule inet cut out tcp dport %d reject with tcp reset", s.servers.stores.PostgreSQL))
+		verdict := "reject with tcp reset"
+		if f == fakestalwart.DatabaseSilent {
+			verdict = "drop"
+		}
+		host.Run("nft", fmt.Sprintf("add table inet cut; add chain inet cut out { type filter hook output priority 0; }; add rule inet cut out tcp dport %d %s", s.servers.stores.PostgreSQL, verdict))
 		return func() { host.Run("nft", "delete table inet cut") }
 	}
-	set := func(away bool) {
+	set := func(on bool) {
 		store, err := fakestalwart.OpenStore(s.servers.env()["FAKE_STORE"])
 		if err == nil {
-			err = store.SetAway(fmt.Sprintf("mail-%d.example.test", number), away)
+			err = store.SetFault(f, fmt.Sprintf("mail-%d.example.test", number), on)
 		}
 		if err != nil {
 			s.t.Fatal(err)
@@ -74,44 +55,114 @@ func (s *mailSite) cutDatabase(number int) (fix func()) {
 	return func() { set(false) }
 }
 
+// awaitReady waits until a number of nodes are ready for IMAP.
+func (s *mailSite) awaitReady(want int) {
+	s.t.Helper()
+	s.Until(bound, fmt.Sprint(want, " nodes are ready"), func(status *cluster.Status) error {
+		if got := status.Services["imap"].Ready; got != want {
+			return fmt.Errorf("%d are", got)
+		}
+		return nil
+	})
+}
+
+func (s *mailSite) awaitRefusal(node string, port int) {
+	s.t.Helper()
+	cluster.Until(s.t, bound, fmt.Sprint(node, " refuses clients at port ", port), func() error {
+		if err := dial(s.hosts[node], port); !errors.Is(err, syscall.ECONNREFUSED) {
+			return fmt.Errorf("a client gets %v", err) //nolint:errorlint // it may be nil
+		}
+		return nil
+	})
+}
+
 func TestAStalwartThatRosterDoesNotOwnIsGatedCheckedAndDrained(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	s, _ := scenario{nodes: 3, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", external: true}.start(t)
-	if s == nil {
-		return
-	}
-	processes, node := s.processes(), s.like[1].GetId()
-	ready := func(want int) {
-		s.Until(bound, fmt.Sprint(want, " nodes are ready"), func(status *cluster.Status) error {
-			if got := status.Services["imap"].Ready; got != want {
-				return fmt.Errorf("%d are", got)
-			}
-			return nil
-		})
-	}
-	fix, began := s.cutDatabase(2), time.Now()
-	ready(2)
-	t.Logf("the lost database was in the status after %v", time.Since(began).Round(time.Second/10))
-	fix()
-	ready(3)
+	superviseForeign(t, []string{"external", "external", "external"}, 1)
+}
 
-	s.CLI("node", "drain", node, "--wait").OK(t)
-	for _, flushed := range []bool{false, true} {
-		if flushed {
-			s.hosts[node].Run("nft", "flush", "ruleset")
-		}
-		cluster.Until(t, bound, "the drained node refuses clients", func() error {
-			if err := dial(s.hosts[node], 143); err == nil || !strings.Contains(err.Error(), "refused") {
-				return fmt.Errorf("a client gets: %w", err)
+func TestAStalwartUnderAUnitOrScriptsIsGatedCheckedAndDrained(t *testing.T) {
+	require.Slow(t)
+	require.Systemd(t)
+	t.Parallel() // it waits most of the time
+	if s := superviseForeign(t, []string{"external", "exec", "systemd"}, 1, 2); s != nil {
+		fix, began := s.loseDatabase(1, fakestalwart.DatabaseSilent), time.Now()
+		defer fix()
+		s.awaitReady(2)
+		t.Logf("the silent database was in the status after %v", time.Since(began).Round(time.Second/10))
+	}
+}
+
+// superviseForeign adopts a node for each driver. It checks and drains those with these
+// indexes. Like scenario.start, it returns nil in the test's own process.
+func superviseForeign(t *testing.T, drivers []string, tested ...int) *mailSite {
+	s, _ := scenario{nodes: len(drivers), mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", drivers: drivers}.start(t)
+	if s == nil {
+		return nil
+	}
+	processes := s.processes()
+	s.CLI("topology", "apply", "--yes", "--allow-stop", "-f", s.File("less.yaml", `name: less
+pools: [{name: mail, services: [imap, jmap, smtp], all: true}]
+policy: {drain_delay: 1s, max_moving: 100%}
+`)).OK(t)
+	for node := range s.hosts {
+		s.awaitRefusal(node, ports["webdav"])
+	}
+	s.begin("unified")
+	s.settle("unified")
+	for _, i := range tested {
+		fix, began := s.cutDatabase(i+1), time.Now()
+		s.awaitReady(len(drivers) - 1)
+		t.Logf("%s: the lost database was in the status after %v", drivers[i], time.Since(began).Round(time.Second/10))
+		fix()
+		s.awaitReady(len(drivers))
+	}
+	if now := s.processes(); !reflect.DeepEqual(now, processes) || len(now) != len(drivers) {
+		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
+	}
+	for _, i := range tested {
+		s.drainForeign(s.like[i].GetId(), drivers[i])
+	}
+	return s
+}
+
+// drainForeign drains a node that has one session, and takes it back.
+func (s *mailSite) drainForeign(node, driver string) {
+	t, before := s.t, s.processes()[node]
+	session, err := net.Dial("tcp", net.JoinHostPort(s.hosts[node].Address, "143"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer session.Close()
+	began := time.Now()
+	s.CLI("node", "drain", node).OK(t)
+	cluster.Until(t, bound, driver+" counts the session", func() error {
+		var got struct {
+			Node struct {
+				Reports []struct {
+					Service, State string
+					Sessions       int
+				}
 			}
-			return nil
-		})
+		}
+		err := s.JSON(&got, "node", "get", node)
+		for _, service := range got.Node.Reports {
+			if service.Service == "imap" && service.State == "draining" && service.Sessions == 1 {
+				return nil
+			}
+		}
+		return errors.Join(err, fmt.Errorf("the node has %+v", got))
+	})
+	s.CLI("node", "drain", node, "--wait").OK(t)
+	t.Logf("%s: the drain took %v", driver, time.Since(began).Round(time.Second/10))
+	s.awaitRefusal(node, 143)
+	s.hosts[node].Run("nft", "flush", "ruleset")
+	s.awaitRefusal(node, 143)
+	if now := s.processes()[node]; driver == "external" && !slices.Equal(now, before) || driver != "external" && len(now) > 0 {
+		t.Errorf("%s: the drained node has the processes %v, before %v", driver, now, before)
 	}
 	s.CLI("node", "undrain", node).OK(t)
 	s.settle("unified")
-	ready(3)
-	if now := s.processes(); !reflect.DeepEqual(now, processes) {
-		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
-	}
+	s.awaitReady(len(s.hosts))
 }

@@ -58,8 +58,8 @@ type scenario struct {
 	as string
 	// users are the users who wait for mail in IDLE.
 	users []string
-	// external is true if the test starts Stalwart 0.16, as a container engine would.
-	external bool
+	// drivers has a driver for each node, if Roster does not own its Stalwart 0.16.
+	drivers []string
 }
 
 // start returns nil in the test's own process, which runs the test again in its own
@@ -115,9 +115,8 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 				Driver: "stalwart", Storage: "postgresql", ChangeMode: o.mode, Services: services, Stalwart: s.servers.config(i + 1),
 			}},
 		})
-		if d := all[i].Daemons[0]; o.external {
-			s.servers.byHand(t, host, d.GetStalwart())
-			d.Driver, d.Stalwart = "external", &filev1.StalwartConfig{Admin: "admin", PasswordFile: d.GetStalwart().GetPasswordFile(), Program: s.servers.Path}
+		if o.drivers != nil {
+			s.startForeign(&all[i], o.drivers[i])
 		}
 	}
 	for i, a := range s.StartAgents(bound, all...) {
