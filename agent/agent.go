@@ -67,6 +67,7 @@ type Agent struct {
 	started       chan struct{}
 	// confirmations has a channel for each worker; see confirm.
 	confirmations []chan confirmation
+	confirmed     atomic.Pointer[confirmation]
 
 	// renewal renews the certificate. It is nil unless the certificate files are those in
 	// the data folder. renewals counts the renewals.
@@ -149,9 +150,14 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		}
 		workers = append(workers, w)
 	}
+	answerBalancers, err := a.openBalancerPort()
+	if err != nil {
+		return fmt.Errorf("agent: %w", err)
+	}
 	close(a.started)
 
 	var wait sync.WaitGroup
+	wait.Go(func() { answerBalancers(ctx) })
 	for _, w := range workers {
 		confirmations := make(chan confirmation, 1)
 		a.confirmations = append(a.confirmations, confirmations)

@@ -57,6 +57,8 @@ type Config struct {
 	// Heartbeat overrides the interval that members ask for. 0 means no
 	// override.
 	Heartbeat time.Duration
+	// Balancer opens a port for the health checks of load balancers. Default: none.
+	Balancer *filev1.BalancerConfig
 	// Version is the agent's version. It is only displayed.
 	Version string
 	// Logger is where the agent logs. Default: slog.Default.

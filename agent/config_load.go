@@ -23,6 +23,7 @@ var configFile = &strictyaml.Schema{
 	Parts: []strictyaml.Part{
 		{Message: &filev1.AgentConfig{}, Name: "agent's config", Where: "the config itself, at the left margin"},
 		{Message: &filev1.CertificateFiles{}, Name: "set of certificate files", Where: "the certificate's files, under `tls:`"},
+		{Message: &filev1.BalancerConfig{}, Name: "port for balancers", Where: "the port for balancers, under `balancer:`"},
 		{Message: &filev1.DaemonConfig{}, Name: "daemon", Where: "a daemon, under `daemons:`"},
 		{Message: &filev1.ServiceConfig{}, Name: "service", Where: "a service, under `services:` of a daemon"},
 		{Message: &filev1.EndpointConfig{}, Name: "endpoint", Where: "an endpoint, under `endpoints:` of a service"},
@@ -90,7 +91,7 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 		TLS:           identity.Files{CA: under(raw.GetTls().GetCa()), Cert: under(raw.GetTls().GetCert()), Key: under(raw.GetTls().GetKey())},
 		ProbeInterval: raw.GetProbeInterval().AsDuration(), Heartbeat: raw.GetHeartbeat().AsDuration(),
 		Claims:  &v1.NodeClaims{Region: raw.GetRegion(), Zone: raw.GetZone(), Labels: raw.GetLabels(), Capacity: raw.GetCapacity(), Mode: raw.GetMode()},
-		Daemons: raw.GetDaemons(), NeverStop: raw.GetNeverStop(),
+		Daemons: raw.GetDaemons(), NeverStop: raw.GetNeverStop(), Balancer: raw.GetBalancer(),
 	}
 	for _, d := range cfg.Daemons {
 		preset.Apply(d, systemd.Booted(), configFile) // findings reports an unknown preset

@@ -47,6 +47,7 @@ func (c Config) findings() strictyaml.Findings {
 	}
 	f.members()
 	f.location()
+	f.balancer()
 	f.daemons()
 	if limits := c.limitFindings(); len(limits) > 0 && !c.ranBefore() {
 		f.addNew(limits)

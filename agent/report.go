@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -53,6 +54,8 @@ type serviceReport struct {
 	refuses    bool
 	configured bool // false if a set names the service but the config does not have it
 	seen       bool
+	// ready is when the service last became ready. It is zero if it was at its first report.
+	ready time.Time
 	// stale is the serial of the last task before the daemon's restart. A probe made for
 	// that task, or an older one, does not prove that the service answers now.
 	stale uint64
@@ -189,6 +192,13 @@ func (r *reports) putRefusal(service string, refuses bool) bool {
 	return true
 }
 
+// readySince returns when a service last became ready, or zero.
+func (r *reports) readySince(service string) time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.services[service].ready
+}
+
 // fails reports whether the probe or the check of a service fails.
 func (r *reports) fails(service string) bool {
 	r.mu.Lock()
@@ -231,7 +241,14 @@ func (s *serviceReport) set(probed *v1.ServiceReport) {
 	if next.ChangeTime = s.GetChangeTime(); next.ChangeTime == nil || s.GetState() != next.GetState() {
 		next.ChangeTime = timestamppb.Now()
 	}
+	if isReady(next) && !isReady(s.ServiceReport) && s.GetState() != v1.ServiceState_SERVICE_STATE_UNSPECIFIED {
+		s.ready = time.Now()
+	}
 	s.ServiceReport = next
+}
+
+func isReady(r *v1.ServiceReport) bool {
+	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && !r.GetCheckFailed()
 }
 
 // shortNotice shortens the cause in a notice, so that members store the fix whole.

@@ -29,9 +29,29 @@ type confirmation struct {
 	until time.Time
 }
 
+// of returns the refusal of a service if it is confirmed now, or nil. c may be nil.
+func (c *confirmation) of(service string) *v1.RefusedService {
+	if c == nil || !time.Now().Before(c.until) {
+		return nil
+	}
+	if i := slices.IndexFunc(c.GetRefused(), func(r *v1.RefusedService) bool { return r.GetService() == service }); i >= 0 {
+		return c.GetRefused()[i]
+	}
+	return nil
+}
+
+// weightOf returns the weight of a service, however old c is, or 0. c may be nil.
+func (c *confirmation) weightOf(service string) uint32 {
+	if c == nil {
+		return 0
+	}
+	return min(c.GetWeights()[service], 100)
+}
+
 // confirm passes an acknowledgement to every worker. It replaces an unread one.
 func (a *Agent) confirm(ack *v1.HeartbeatAck) {
 	next := confirmation{ack, time.Now().Add(confirmedFor)}
+	a.confirmed.Store(&next)
 	for _, to := range a.confirmations {
 		select {
 		case <-to:
@@ -83,12 +103,10 @@ type refusal struct {
 func (r *refusal) asked(s *service) *v1.RefusedService {
 	t, _ := r.w.a.held.taskOf(r.w.name)
 	task := t.services[s.name]
-	i := slices.IndexFunc(r.last.GetRefused(), func(one *v1.RefusedService) bool { return one.GetService() == s.name })
-	if i < 0 || !time.Now().Before(r.last.until) || !r.w.a.reports.fails(s.name) ||
-		task.wanted != v1.Wanted_WANTED_SERVING || task.blocked.forbids(task.wanted) || s.claim.GetNeverStop() {
+	if !r.w.a.reports.fails(s.name) || task.wanted != v1.Wanted_WANTED_SERVING || task.blocked.forbids(task.wanted) || s.claim.GetNeverStop() {
 		return nil
 	}
-	return r.last.GetRefused()[i]
+	return r.last.of(s.name)
 }
 
 // update closes, renews or opens the gate.

@@ -33,7 +33,9 @@ func TestMailOnANodeThatIsDownIsShownAndKeepsTheNode(t *testing.T) {
 		l.must(err)
 		l.log.SetState("mx", v1.NodeState_NODE_STATE_DOWN)
 
-		stranded := func(r *v1.Reason) bool { return r.GetCode() == reasons.MailStranded && r.GetArgs()["messages"] == messages }
+		stranded := func(r *v1.Reason) bool {
+			return r.GetCode() == reasons.MailStranded && r.GetArgs()["messages"] == messages
+		}
 		s := new(status.Cache).Compute(status.Input{State: l.log.Machine.State(), Now: time.Now(), Leader: "m1", AnsweredBy: "m1"})
 		down, has := l.log.Events(fsm.EventNodeDown), messages != ""
 		if stop.GetOk() == has || slices.ContainsFunc(s.GetSentences(), stranded) != has || len(down) != 1 || stranded(down[0].GetReason()) != has {

@@ -114,8 +114,8 @@ func (c *agentSession) write(m *v1.SessionResponse) error {
 
 func (c *agentSession) ack(state *fsm.State, sequence uint64) *v1.SessionResponse {
 	ack := &v1.HeartbeatAck{Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: authority.TrustHash(state.Authorities())}
-	node := state.Node(c.node)
-	ack.Refused, ack.FailedChecks = c.hub.refusedServices(state, node), c.hub.traffic.of(state).FailedChecks(node)
+	node, counts := state.Node(c.node), c.hub.traffic.of(state)
+	ack.Refused, ack.FailedChecks, ack.Weights = c.hub.refusedServices(state, node), counts.FailedChecks(node), counts.Weights(node)
 	if members, revoked := state.MemberAddresses(), state.RevokedMembers(); !slices.Equal(members, c.members) || !slices.Equal(revoked, c.revoked) {
 		ack.Members, ack.RevokedMembers = members, revoked
 		c.members, c.revoked = members, revoked

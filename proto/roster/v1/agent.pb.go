@@ -735,7 +735,10 @@ type HeartbeatAck struct {
 	Refused []*RefusedService `protobuf:"bytes,6,rep,name=refused,proto3" json:"refused,omitempty"`
 	// The number of failed checks among the nodes that share a service and its
 	// store with this node. When it leaves 0, the agent runs its checks at once.
-	FailedChecks  uint32 `protobuf:"varint,7,opt,name=failed_checks,json=failedChecks,proto3" json:"failed_checks,omitempty"`
+	FailedChecks uint32 `protobuf:"varint,7,opt,name=failed_checks,json=failedChecks,proto3" json:"failed_checks,omitempty"`
+	// The node's share of new clients by service, in percent of the share of the
+	// largest node with that service and store. Weights of 100 are left out.
+	Weights       map[string]uint32 `protobuf:"bytes,8,rep,name=weights,proto3" json:"weights,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -817,6 +820,13 @@ func (x *HeartbeatAck) GetFailedChecks() uint32 {
 		return x.FailedChecks
 	}
 	return 0
+}
+
+func (x *HeartbeatAck) GetWeights() map[string]uint32 {
+	if x != nil {
+		return x.Weights
+	}
+	return nil
 }
 
 // RefusedService is a service for which a node gets no new clients.
@@ -944,7 +954,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\x93\x02\n" +
+	"expireTime\"\x8f\x03\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -953,7 +963,11 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0frevoked_members\x18\x05 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\x12\x14\n" +
 	"\x05trust\x18\x04 \x01(\rR\x05trust\x123\n" +
 	"\arefused\x18\x06 \x03(\v2\x19.roster.v1.RefusedServiceR\arefused\x12#\n" +
-	"\rfailed_checks\x18\a \x01(\rR\ffailedChecks\"M\n" +
+	"\rfailed_checks\x18\a \x01(\rR\ffailedChecks\x12>\n" +
+	"\aweights\x18\b \x03(\v2$.roster.v1.HeartbeatAck.WeightsEntryR\aweights\x1a:\n" +
+	"\fWeightsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
 	"\x0eRefusedService\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12!\n" +
 	"\fend_sessions\x18\x02 \x01(\bR\vendSessions2T\n" +
@@ -972,7 +986,7 @@ func file_roster_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_v1_agent_proto_rawDescData
 }
 
-var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_roster_v1_agent_proto_goTypes = []any{
 	(*SessionRequest)(nil),        // 0: roster.v1.SessionRequest
 	(*Hello)(nil),                 // 1: roster.v1.Hello
@@ -983,38 +997,40 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*FrozenServices)(nil),        // 6: roster.v1.FrozenServices
 	(*HeartbeatAck)(nil),          // 7: roster.v1.HeartbeatAck
 	(*RefusedService)(nil),        // 8: roster.v1.RefusedService
-	(*NodeClaims)(nil),            // 9: roster.v1.NodeClaims
-	(*ServiceReport)(nil),         // 10: roster.v1.ServiceReport
-	(*durationpb.Duration)(nil),   // 11: google.protobuf.Duration
-	(*Revocation)(nil),            // 12: roster.v1.Revocation
-	(*Assignment)(nil),            // 13: roster.v1.Assignment
-	(*SetVersion)(nil),            // 14: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	nil,                           // 9: roster.v1.HeartbeatAck.WeightsEntry
+	(*NodeClaims)(nil),            // 10: roster.v1.NodeClaims
+	(*ServiceReport)(nil),         // 11: roster.v1.ServiceReport
+	(*durationpb.Duration)(nil),   // 12: google.protobuf.Duration
+	(*Revocation)(nil),            // 13: roster.v1.Revocation
+	(*Assignment)(nil),            // 14: roster.v1.Assignment
+	(*SetVersion)(nil),            // 15: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
 	2,  // 1: roster.v1.SessionRequest.heartbeat:type_name -> roster.v1.Heartbeat
-	9,  // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
-	10, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
+	10, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
+	11, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
 	4,  // 4: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
 	5,  // 5: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
 	7,  // 6: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	11, // 7: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	12, // 8: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
-	13, // 9: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	12, // 7: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	13, // 8: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	14, // 9: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
 	6,  // 10: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	14, // 11: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	11, // 12: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	15, // 13: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	12, // 14: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	15, // 11: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	12, // 12: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	16, // 13: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	13, // 14: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
 	8,  // 15: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
-	0,  // 16: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 17: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	17, // [17:18] is the sub-list for method output_type
-	16, // [16:17] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	9,  // 16: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
+	0,  // 17: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 18: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	18, // [18:19] is the sub-list for method output_type
+	17, // [17:18] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1040,7 +1056,7 @@ func file_roster_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_agent_proto_rawDesc), len(file_roster_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,7 +25,11 @@ func groupOf(n *v1.Node, service string) group {
 }
 
 // health counts the nodes of a group. Nodes on which the service still starts do not count.
-type health struct{ ready, lost, failedChecks uint32 }
+type health struct {
+	ready, lost, failedChecks uint32
+	// largest is the largest capacity.
+	largest uint32
+}
 
 // Counts has the health of each service and store.
 type Counts map[group]health
@@ -41,6 +45,7 @@ func Count(nodes []*v1.Node) Counts {
 			}
 			g, report := groupOf(n, a.GetService()), record.Report(n, a.GetService())
 			h := all[g]
+			h.largest = max(h.largest, n.GetCapacity())
 			switch {
 			case !record.Live(n), record.Fails(report):
 				h.lost++
@@ -69,6 +74,20 @@ func (c Counts) Refused(n *v1.Node, downAfter time.Duration, now time.Time) (all
 		}
 	}
 	return all
+}
+
+// Weights returns a node's share of new clients by service, in percent of that of the largest
+// node with the same service and store. It leaves out weights of 100.
+func (c Counts) Weights(n *v1.Node) (weights map[string]uint32) {
+	for _, a := range n.GetAssignments() {
+		if largest := c[groupOf(n, a.GetService())].largest; n.GetCapacity() < largest {
+			if weights == nil {
+				weights = make(map[string]uint32)
+			}
+			weights[a.GetService()] = max(1, 100*n.GetCapacity()/largest)
+		}
+	}
+	return weights
 }
 
 // FailedChecks returns the number of failed checks among the services and stores of a node.

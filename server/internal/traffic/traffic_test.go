@@ -71,6 +71,18 @@ func TestSessionsEndOnlyAfterDownAfter(t *testing.T) {
 	}
 }
 
+func TestWeightsFollowCapacityWithinAStore(t *testing.T) {
+	nodes := nodesOf("ready@a ready@a ready@a ready@b")
+	for i, capacity := range []uint32{1, 250, 1000, 5} {
+		nodes[i].Capacity = capacity
+	}
+	for i, want := range []uint32{1, 25, 0, 0} {
+		if got := Count(nodes).Weights(nodes[i])["imap"]; got != want {
+			t.Errorf("node %d has weight %d, want %d", i, got, want)
+		}
+	}
+}
+
 func TestOnlyNodesOfTheSameStoreHearOfAFailedCheck(t *testing.T) {
 	nodes := nodesOf("sick@a ready@a ready@b")
 	if counts := Count(nodes); counts.FailedChecks(nodes[1]) != 1 || counts.FailedChecks(nodes[2]) != 0 {

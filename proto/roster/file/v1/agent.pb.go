@@ -52,8 +52,10 @@ type AgentConfig struct {
 	NeverStop []string `protobuf:"bytes,12,rep,name=never_stop,json=neverStop,proto3" json:"never_stop,omitempty"`
 	// While this file exists, the agent starts and stops nothing. Default: the
 	// file `freeze` in dir.
-	FreezeFile    string          `protobuf:"bytes,13,opt,name=freeze_file,json=freezeFile,proto3" json:"freeze_file,omitempty"`
-	Daemons       []*DaemonConfig `protobuf:"bytes,14,rep,name=daemons,proto3" json:"daemons,omitempty"`
+	FreezeFile string          `protobuf:"bytes,13,opt,name=freeze_file,json=freezeFile,proto3" json:"freeze_file,omitempty"`
+	Daemons    []*DaemonConfig `protobuf:"bytes,14,rep,name=daemons,proto3" json:"daemons,omitempty"`
+	// A port that answers the health checks of load balancers. Default: none.
+	Balancer      *BalancerConfig `protobuf:"bytes,15,opt,name=balancer,proto3" json:"balancer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -186,6 +188,69 @@ func (x *AgentConfig) GetDaemons() []*DaemonConfig {
 	return nil
 }
 
+func (x *AgentConfig) GetBalancer() *BalancerConfig {
+	if x != nil {
+		return x.Balancer
+	}
+	return nil
+}
+
+// BalancerConfig opens a port for HAProxy's agent-check and for
+// GET /ready/SERVICE.
+type BalancerConfig struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// An IP address with a port, or :PORT for all addresses. Required.
+	Listen string `protobuf:"bytes,1,opt,name=listen,proto3" json:"listen,omitempty"`
+	// The addresses and networks that may ask. Required.
+	Allow         []string `protobuf:"bytes,2,rep,name=allow,proto3" json:"allow,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalancerConfig) Reset() {
+	*x = BalancerConfig{}
+	mi := &file_roster_file_v1_agent_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BalancerConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BalancerConfig) ProtoMessage() {}
+
+func (x *BalancerConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_file_v1_agent_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BalancerConfig.ProtoReflect.Descriptor instead.
+func (*BalancerConfig) Descriptor() ([]byte, []int) {
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *BalancerConfig) GetListen() string {
+	if x != nil {
+		return x.Listen
+	}
+	return ""
+}
+
+func (x *BalancerConfig) GetAllow() []string {
+	if x != nil {
+		return x.Allow
+	}
+	return nil
+}
+
 // DaemonConfig is one server process, with its children, that serves one or more
 // services of the node.
 type DaemonConfig struct {
@@ -224,7 +289,7 @@ type DaemonConfig struct {
 
 func (x *DaemonConfig) Reset() {
 	*x = DaemonConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[1]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -236,7 +301,7 @@ func (x *DaemonConfig) String() string {
 func (*DaemonConfig) ProtoMessage() {}
 
 func (x *DaemonConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[1]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -249,7 +314,7 @@ func (x *DaemonConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DaemonConfig.ProtoReflect.Descriptor instead.
 func (*DaemonConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{1}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *DaemonConfig) GetName() string {
@@ -360,7 +425,7 @@ type CheckConfig struct {
 
 func (x *CheckConfig) Reset() {
 	*x = CheckConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[2]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -372,7 +437,7 @@ func (x *CheckConfig) String() string {
 func (*CheckConfig) ProtoMessage() {}
 
 func (x *CheckConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[2]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -385,7 +450,7 @@ func (x *CheckConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckConfig.ProtoReflect.Descriptor instead.
 func (*CheckConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{2}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CheckConfig) GetCommand() []string {
@@ -436,7 +501,7 @@ type SystemdConfig struct {
 
 func (x *SystemdConfig) Reset() {
 	*x = SystemdConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[3]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -448,7 +513,7 @@ func (x *SystemdConfig) String() string {
 func (*SystemdConfig) ProtoMessage() {}
 
 func (x *SystemdConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[3]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -461,7 +526,7 @@ func (x *SystemdConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SystemdConfig.ProtoReflect.Descriptor instead.
 func (*SystemdConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{3}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SystemdConfig) GetUnit() string {
@@ -535,7 +600,7 @@ type StalwartConfig struct {
 
 func (x *StalwartConfig) Reset() {
 	*x = StalwartConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[4]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +612,7 @@ func (x *StalwartConfig) String() string {
 func (*StalwartConfig) ProtoMessage() {}
 
 func (x *StalwartConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[4]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +625,7 @@ func (x *StalwartConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StalwartConfig.ProtoReflect.Descriptor instead.
 func (*StalwartConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{4}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StalwartConfig) GetProgram() string {
@@ -638,7 +703,7 @@ type CertificateFiles struct {
 
 func (x *CertificateFiles) Reset() {
 	*x = CertificateFiles{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[5]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -650,7 +715,7 @@ func (x *CertificateFiles) String() string {
 func (*CertificateFiles) ProtoMessage() {}
 
 func (x *CertificateFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[5]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -663,7 +728,7 @@ func (x *CertificateFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificateFiles.ProtoReflect.Descriptor instead.
 func (*CertificateFiles) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CertificateFiles) GetCa() string {
@@ -699,7 +764,7 @@ type ServiceConfig struct {
 
 func (x *ServiceConfig) Reset() {
 	*x = ServiceConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[6]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +776,7 @@ func (x *ServiceConfig) String() string {
 func (*ServiceConfig) ProtoMessage() {}
 
 func (x *ServiceConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[6]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +789,7 @@ func (x *ServiceConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceConfig.ProtoReflect.Descriptor instead.
 func (*ServiceConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ServiceConfig) GetName() string {
@@ -758,7 +823,7 @@ type EndpointConfig struct {
 
 func (x *EndpointConfig) Reset() {
 	*x = EndpointConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[7]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +835,7 @@ func (x *EndpointConfig) String() string {
 func (*EndpointConfig) ProtoMessage() {}
 
 func (x *EndpointConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[7]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +848,7 @@ func (x *EndpointConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointConfig.ProtoReflect.Descriptor instead.
 func (*EndpointConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EndpointConfig) GetHost() string {
@@ -854,7 +919,7 @@ type ProcessConfig struct {
 
 func (x *ProcessConfig) Reset() {
 	*x = ProcessConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -866,7 +931,7 @@ func (x *ProcessConfig) String() string {
 func (*ProcessConfig) ProtoMessage() {}
 
 func (x *ProcessConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -879,7 +944,7 @@ func (x *ProcessConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessConfig.ProtoReflect.Descriptor instead.
 func (*ProcessConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ProcessConfig) GetArgv() []string {
@@ -969,7 +1034,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1046,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1059,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Command) GetArgv() []string {
@@ -1014,7 +1079,7 @@ type AdoptConfig struct {
 
 func (x *AdoptConfig) Reset() {
 	*x = AdoptConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1091,7 @@ func (x *AdoptConfig) String() string {
 func (*AdoptConfig) ProtoMessage() {}
 
 func (x *AdoptConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1104,7 @@ func (x *AdoptConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptConfig.ProtoReflect.Descriptor instead.
 func (*AdoptConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AdoptConfig) GetPidFile() string {
@@ -1071,7 +1136,7 @@ type ExecConfig struct {
 
 func (x *ExecConfig) Reset() {
 	*x = ExecConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1148,7 @@ func (x *ExecConfig) String() string {
 func (*ExecConfig) ProtoMessage() {}
 
 func (x *ExecConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1161,7 @@ func (x *ExecConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecConfig.ProtoReflect.Descriptor instead.
 func (*ExecConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ExecConfig) GetStart() []string {
@@ -1187,7 +1252,7 @@ var File_roster_file_v1_agent_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/agent.proto\x12\x0eroster.file.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/node.proto\"\xe2\x04\n" +
+	"\x1aroster/file/v1/agent.proto\x12\x0eroster.file.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/node.proto\"\x9e\x05\n" +
 	"\vAgentConfig\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\tR\x03dir\x12\x18\n" +
@@ -1205,10 +1270,14 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"never_stop\x18\f \x03(\tR\tneverStop\x12\x1f\n" +
 	"\vfreeze_file\x18\r \x01(\tR\n" +
 	"freezeFile\x126\n" +
-	"\adaemons\x18\x0e \x03(\v2\x1c.roster.file.v1.DaemonConfigR\adaemons\x1a9\n" +
+	"\adaemons\x18\x0e \x03(\v2\x1c.roster.file.v1.DaemonConfigR\adaemons\x12:\n" +
+	"\bbalancer\x18\x0f \x01(\v2\x1e.roster.file.v1.BalancerConfigR\bbalancer\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbf\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
+	"\x0eBalancerConfig\x12\x16\n" +
+	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x14\n" +
+	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xbf\x04\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +
@@ -1319,62 +1388,64 @@ func file_roster_file_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_file_v1_agent_proto_rawDescData
 }
 
-var file_roster_file_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_roster_file_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_roster_file_v1_agent_proto_goTypes = []any{
 	(*AgentConfig)(nil),         // 0: roster.file.v1.AgentConfig
-	(*DaemonConfig)(nil),        // 1: roster.file.v1.DaemonConfig
-	(*CheckConfig)(nil),         // 2: roster.file.v1.CheckConfig
-	(*SystemdConfig)(nil),       // 3: roster.file.v1.SystemdConfig
-	(*StalwartConfig)(nil),      // 4: roster.file.v1.StalwartConfig
-	(*CertificateFiles)(nil),    // 5: roster.file.v1.CertificateFiles
-	(*ServiceConfig)(nil),       // 6: roster.file.v1.ServiceConfig
-	(*EndpointConfig)(nil),      // 7: roster.file.v1.EndpointConfig
-	(*ProcessConfig)(nil),       // 8: roster.file.v1.ProcessConfig
-	(*Command)(nil),             // 9: roster.file.v1.Command
-	(*AdoptConfig)(nil),         // 10: roster.file.v1.AdoptConfig
-	(*ExecConfig)(nil),          // 11: roster.file.v1.ExecConfig
-	nil,                         // 12: roster.file.v1.AgentConfig.LabelsEntry
-	nil,                         // 13: roster.file.v1.StalwartConfig.EnvEntry
-	nil,                         // 14: roster.file.v1.ProcessConfig.EnvEntry
-	nil,                         // 15: roster.file.v1.ExecConfig.EnvEntry
-	(*durationpb.Duration)(nil), // 16: google.protobuf.Duration
-	(v1.AgentMode)(0),           // 17: roster.v1.AgentMode
-	(v1.ChangeMode)(0),          // 18: roster.v1.ChangeMode
-	(v1.Tls)(0),                 // 19: roster.v1.Tls
-	(v1.ProxyProtocol)(0),       // 20: roster.v1.ProxyProtocol
+	(*BalancerConfig)(nil),      // 1: roster.file.v1.BalancerConfig
+	(*DaemonConfig)(nil),        // 2: roster.file.v1.DaemonConfig
+	(*CheckConfig)(nil),         // 3: roster.file.v1.CheckConfig
+	(*SystemdConfig)(nil),       // 4: roster.file.v1.SystemdConfig
+	(*StalwartConfig)(nil),      // 5: roster.file.v1.StalwartConfig
+	(*CertificateFiles)(nil),    // 6: roster.file.v1.CertificateFiles
+	(*ServiceConfig)(nil),       // 7: roster.file.v1.ServiceConfig
+	(*EndpointConfig)(nil),      // 8: roster.file.v1.EndpointConfig
+	(*ProcessConfig)(nil),       // 9: roster.file.v1.ProcessConfig
+	(*Command)(nil),             // 10: roster.file.v1.Command
+	(*AdoptConfig)(nil),         // 11: roster.file.v1.AdoptConfig
+	(*ExecConfig)(nil),          // 12: roster.file.v1.ExecConfig
+	nil,                         // 13: roster.file.v1.AgentConfig.LabelsEntry
+	nil,                         // 14: roster.file.v1.StalwartConfig.EnvEntry
+	nil,                         // 15: roster.file.v1.ProcessConfig.EnvEntry
+	nil,                         // 16: roster.file.v1.ExecConfig.EnvEntry
+	(*durationpb.Duration)(nil), // 17: google.protobuf.Duration
+	(v1.AgentMode)(0),           // 18: roster.v1.AgentMode
+	(v1.ChangeMode)(0),          // 19: roster.v1.ChangeMode
+	(v1.Tls)(0),                 // 20: roster.v1.Tls
+	(v1.ProxyProtocol)(0),       // 21: roster.v1.ProxyProtocol
 }
 var file_roster_file_v1_agent_proto_depIdxs = []int32{
-	5,  // 0: roster.file.v1.AgentConfig.tls:type_name -> roster.file.v1.CertificateFiles
-	12, // 1: roster.file.v1.AgentConfig.labels:type_name -> roster.file.v1.AgentConfig.LabelsEntry
-	16, // 2: roster.file.v1.AgentConfig.probe_interval:type_name -> google.protobuf.Duration
-	16, // 3: roster.file.v1.AgentConfig.heartbeat:type_name -> google.protobuf.Duration
-	17, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
-	1,  // 5: roster.file.v1.AgentConfig.daemons:type_name -> roster.file.v1.DaemonConfig
-	18, // 6: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
-	6,  // 7: roster.file.v1.DaemonConfig.services:type_name -> roster.file.v1.ServiceConfig
-	2,  // 8: roster.file.v1.DaemonConfig.check:type_name -> roster.file.v1.CheckConfig
-	8,  // 9: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
-	3,  // 10: roster.file.v1.DaemonConfig.systemd:type_name -> roster.file.v1.SystemdConfig
-	11, // 11: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
-	4,  // 12: roster.file.v1.DaemonConfig.stalwart:type_name -> roster.file.v1.StalwartConfig
-	16, // 13: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
-	13, // 14: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
-	7,  // 15: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
-	19, // 16: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
-	20, // 17: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
-	14, // 18: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
-	9,  // 19: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
-	16, // 20: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
-	10, // 21: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
-	15, // 22: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
-	16, // 23: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
-	16, // 24: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
-	16, // 25: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	6,  // 0: roster.file.v1.AgentConfig.tls:type_name -> roster.file.v1.CertificateFiles
+	13, // 1: roster.file.v1.AgentConfig.labels:type_name -> roster.file.v1.AgentConfig.LabelsEntry
+	17, // 2: roster.file.v1.AgentConfig.probe_interval:type_name -> google.protobuf.Duration
+	17, // 3: roster.file.v1.AgentConfig.heartbeat:type_name -> google.protobuf.Duration
+	18, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
+	2,  // 5: roster.file.v1.AgentConfig.daemons:type_name -> roster.file.v1.DaemonConfig
+	1,  // 6: roster.file.v1.AgentConfig.balancer:type_name -> roster.file.v1.BalancerConfig
+	19, // 7: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
+	7,  // 8: roster.file.v1.DaemonConfig.services:type_name -> roster.file.v1.ServiceConfig
+	3,  // 9: roster.file.v1.DaemonConfig.check:type_name -> roster.file.v1.CheckConfig
+	9,  // 10: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
+	4,  // 11: roster.file.v1.DaemonConfig.systemd:type_name -> roster.file.v1.SystemdConfig
+	12, // 12: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
+	5,  // 13: roster.file.v1.DaemonConfig.stalwart:type_name -> roster.file.v1.StalwartConfig
+	17, // 14: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
+	14, // 15: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
+	8,  // 16: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
+	20, // 17: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
+	21, // 18: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
+	15, // 19: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
+	10, // 20: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
+	17, // 21: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
+	11, // 22: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
+	16, // 23: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
+	17, // 24: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
+	17, // 25: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
+	17, // 26: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
+	27, // [27:27] is the sub-list for method output_type
+	27, // [27:27] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_agent_proto_init() }
@@ -1382,14 +1453,14 @@ func file_roster_file_v1_agent_proto_init() {
 	if File_roster_file_v1_agent_proto != nil {
 		return
 	}
-	file_roster_file_v1_agent_proto_msgTypes[1].OneofWrappers = []any{}
+	file_roster_file_v1_agent_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_file_v1_agent_proto_rawDesc), len(file_roster_file_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

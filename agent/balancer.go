@@ -1,0 +1,86 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"time"
+
+	"roster/agent/internal/balancer"
+	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
+)
+
+// fullWeightAfter is how long a service that has become ready takes to get its full weight.
+const fullWeightAfter = 30 * time.Second
+
+// balancer checks the config of the port for load balancers.
+func (c *checker) balancer() {
+	if c.Balancer == nil {
+		return
+	}
+	root := strictyaml.Path{"balancer"}
+	if at, err := netip.ParseAddrPort(listenAddress(c.Balancer.GetListen())); err != nil || at.Port() == 0 {
+		c.add(root.To("listen"), "write an IP address and a port, as `listen: 10.0.0.11:7403`, or `listen: \":7403\"` for all addresses",
+			"%q is no address to listen at", c.Balancer.GetListen())
+	}
+	if len(c.Balancer.GetAllow()) == 0 {
+		c.add(root, "list the addresses of your balancers, as `allow: [10.0.0.0/24]`", "no address may ask this port")
+	}
+	for i, text := range c.Balancer.GetAllow() {
+		if _, err := balancer.Network(text); err != nil {
+			c.add(root.To("allow").Item(i), "write an IP address, or a network such as 10.0.0.0/24", "%q is not an address or a network", text)
+		}
+	}
+}
+
+// listenAddress spells out the address in ":PORT".
+func listenAddress(text string) string {
+	if host, port, err := net.SplitHostPort(text); err == nil && host == "" {
+		return "[::]:" + port
+	}
+	return text
+}
+
+// openBalancerPort opens the port for load balancers, if the config has one. serve answers
+// until its context ends.
+func (a *Agent) openBalancerPort() (serve func(context.Context), err error) {
+	if a.cfg.Balancer == nil {
+		return func(context.Context) {}, nil
+	}
+	l, err := net.Listen("tcp", a.cfg.Balancer.GetListen())
+	if err != nil {
+		return nil, fmt.Errorf("%w; fix: correct `balancer.listen` in the agent's config", err)
+	}
+	var allow []netip.Prefix
+	for _, text := range a.cfg.Balancer.GetAllow() {
+		network, _ := balancer.Network(text) // the config is valid
+		allow = append(allow, network)
+	}
+	return func(ctx context.Context) { balancer.Serve(ctx, l, allow, a.answer) }, nil
+}
+
+// answer says whether a service gets new clients. It needs no member.
+func (a *Agent) answer(service string) balancer.Answer {
+	daemon, has := a.held.daemonOf(service)
+	if !has {
+		return balancer.Answer{}
+	}
+	t, _ := a.held.taskOf(daemon)
+	asked, state, last := t.services[service], a.reports.state(service), a.confirmed.Load()
+	follows := t.known && !asked.blocked.observe
+	switch fails := a.reports.fails(service); {
+	case follows && asked.wanted == v1.Wanted_WANTED_DRAINING, fails && last.of(service) != nil:
+		return balancer.Answer{State: balancer.Drain}
+	case follows && asked.wanted != v1.Wanted_WANTED_SERVING:
+		return balancer.Answer{State: balancer.Down}
+	// An agent that has just started trusts its set until the first probe has ended.
+	case fails, state == v1.ServiceState_SERVICE_STATE_SERVING, t.known && asked.wanted == v1.Wanted_WANTED_SERVING && state == v1.ServiceState_SERVICE_STATE_UNSPECIFIED:
+		full := time.Duration(cmp.Or(last.weightOf(service), 100))
+		ready := min(time.Since(a.reports.readySince(service)), fullWeightAfter)
+		return balancer.Answer{State: balancer.Ready, Weight: uint32(max(1, full/10, full*ready/fullWeightAfter))} //nolint:gosec // at most 100
+	}
+	return balancer.Answer{State: balancer.Down}
+}
