@@ -11,9 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
+
 	filev1 "roster/proto/roster/file/v1"
 
 	"roster/agent/daemon"
+	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/stalwart"
 	"roster/integration/loopback"
 	"roster/integration/stalwart/program"
@@ -36,7 +39,16 @@ var (
 
 const patience = time.Minute
 
-func TestMain(m *testing.M) { os.Exit(run(m)) }
+func TestMain(m *testing.M) {
+	conformance.Agent(func(spec daemon.Spec, config string) (daemon.Driver, error) {
+		c := &filev1.StalwartConfig{}
+		if err := protojson.Unmarshal([]byte(config), c); err != nil {
+			return nil, err
+		}
+		return stalwart.New(spec, c, false)
+	})
+	os.Exit(run(m))
+}
 
 func run(m *testing.M) int {
 	dir, err := os.MkdirTemp("", "roster-stalwart")

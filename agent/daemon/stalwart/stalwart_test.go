@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon"
@@ -37,6 +38,7 @@ func keepsTheContract(t *testing.T, host func(*testing.T, daemon.Spec) *node) {
 			Open:     func(*testing.T) daemon.Driver { return n.open() },
 			Mode:     v1.ChangeMode_CHANGE_MODE_OVERLAP,
 			Outlives: true,
+			Variant:  protojson.Format(n.config),
 			ByHand:   func(*testing.T) { n.byHand() },
 		}
 	})
