@@ -1,11 +1,13 @@
 # Looks up a user that does not exist, which fails if the user database is away. Then looks
 # at the folder with the mail of all users. Dovecot creates a missing one, so that folder
 # is lost only if fstab or an earlier check says that it must be there.
+# An argument names the config file of a Dovecot that does not use the default one.
+config=$1
 fail() { echo "$*"; exit 1; }
-doveadm user roster-check >/dev/null 2>&1
+doveadm ${config:+-c "$config"} user roster-check >/dev/null 2>&1
 case $? in 0|67) ;; *) fail "it cannot look up users; if logins work, write another check";; esac
 test "$(id -u)" = 0 || exit 0
-find_path() { doveconf -n 2>/dev/null | sed -nE "s#$1(/[^%: ]*).*#\2#p" | head -n 1; }
+find_path() { doveconf ${config:+-c "$config"} -n 2>/dev/null | sed -nE "s#$1(/[^%: ]*).*#\2#p" | head -n 1; }
 d=$(find_path '^(mail_location = [a-z]+:|mail_path = )')
 test -n "$d" || d=$(find_path '^(mail_home = |.*[ =]home ?= ?)')
 test -n "$d" || d=$(find_path '^(mail_location = .*INBOX=)')

@@ -15,6 +15,7 @@ import (
 	"embed"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -61,6 +62,10 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 	}
 	if d.GetPreset() == "dovecot" {
 		usual.Check = &filev1.CheckConfig{Command: []string{"sh", "-c", dovecotCheck}}
+		argv := d.GetProcess().GetArgv()
+		if i := slices.Index(argv, "-c"); i >= 0 && i+1 < len(argv) && path.Base(argv[0]) == "dovecot" {
+			usual.Check.Command = append(usual.Check.Command, "sh", argv[i+1])
+		}
 	}
 	switch {
 	case d.GetDriver() != "":

@@ -70,6 +70,9 @@ func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 // command returns a request as a shell command. curl asks for the password.
 func (a api) command(r request) string {
 	line := []string{"curl", "-u", a.user, a.base + r.path}
+	if strings.HasPrefix(a.base, "https:") {
+		line = append(line, "--insecure") // the certificate is not for the address of this host
+	}
 	if r.body != nil {
 		text, _ := json.Marshal(r.body)
 		line = append(line, "--json", "'"+string(text)+"'")
