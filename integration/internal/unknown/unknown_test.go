@@ -245,7 +245,7 @@ func (h *mailHost) drainWaits() {
 	refuses := func(s *cluster.Status) error {
 		var answer struct{ Reasons cluster.Reasons }
 		if err := h.JSON(&answer, "node", "ok-to-stop", "mail", "--allow-stop"); err == nil || !answer.Reasons.Include(reasons.LeftOnNode, "mail") || drained(s) {
-			return fmt.Errorf("ok-to-stop: %v, %s; status: %s", err, answer.Reasons, s.Sentences)
+			return fmt.Errorf("ok-to-stop: %w, %s; status: %s", err, answer.Reasons, s.Sentences)
 		}
 		return nil
 	}
