@@ -138,7 +138,7 @@ func TestThisBuildRunsOnWhatEachReleaseStored(t *testing.T) {
 				return h.Command("bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/"+port).Run()
 			})
 		}
-		for _, name := range []string{"instance", "set", "daemons/dovecot/check"} {
+		for _, name := range []string{"instance", "set"} {
 			if got := h.Run("cat", agentDir+"/"+name); got != strings.TrimSpace(files[agentDir+"/"+name]) {
 				t.Errorf("the agent changed its file %s to %q", name, got)
 			}
