@@ -83,7 +83,7 @@ func joinDetails(all ...string) string {
 	return strings.Join(slices.Compact(all), "; ")
 }
 
-// anyStalwart is the driver of a Stalwart, whoever runs its process.
+// anyStalwart is a driver for Stalwart. Roster, a unit or a container may run the process.
 type anyStalwart interface {
 	Check(context.Context) error
 	Bans(context.Context) (stalwart.Bans, error)

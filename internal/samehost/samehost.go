@@ -68,7 +68,7 @@ func Resolve(ctx context.Context, host string) ([]netip.Addr, error) {
 // it alone. The result is false for localhost, and for a host that is not a name.
 func LoopbackName(ctx context.Context, address string) (netip.Addr, bool) {
 	host, _, _ := net.SplitHostPort(address)
-	found, _ := lookup(ctx, host) // whoever uses the address reports this error
+	found, _ := lookup(ctx, host) // the caller gets this error again when it uses the address
 	if i := slices.IndexFunc(found, netip.Addr.IsLoopback); i >= 0 {
 		return found[i], true
 	}

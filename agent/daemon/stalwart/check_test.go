@@ -1,0 +1,93 @@
+package stalwart_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/stalwart"
+	"roster/integration/fakestalwart"
+	"roster/integration/loopback"
+	"roster/integration/stalwart/program"
+)
+
+func TestTheCheckSeesEachLostStore(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"0.15", "0.16"} {
+		t.Run(version, func(t *testing.T) {
+			var n *node
+			if version == "0.15" {
+				n = newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0])), "")
+			} else {
+				n, _ = imapNode(t, func(s settings) {
+					s.users("boss")
+					s.update("x:InMemoryStore", program.Object{"@type": "Redis", "url": s.redis})
+				})
+			}
+			d := n.driver()
+			n.set(d, imapOpen)
+			for _, fault := range []fakestalwart.Fault{fakestalwart.DatabaseRefuses, fakestalwart.RedisLost, fakestalwart.DatabaseSilent} {
+				n.works(d)
+				end, began := n.lose(fault), time.Now()
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+				if err := d.Check(ctx); !errors.Is(err, stalwart.ErrStore) {
+					t.Errorf("%s: %v", fault, err)
+				}
+				cancel()
+				t.Logf("%s: seen after %s", fault, time.Since(began))
+				end()
+			}
+			n.works(d)
+		})
+	}
+}
+
+func TestAPasswordOnTheMetricsStopsNothing(t *testing.T) {
+	t.Parallel()
+	n, _ := imapNode(t, func(s settings) {
+		s.update("x:Metrics", program.Object{"prometheus": program.Object{"@type": "Enabled", "authUsername": "prom",
+			"authSecret": program.Object{"@type": "Value", "secret": "scrape-secret-1"}}})
+	})
+	d := n.driver()
+	for range 2 {
+		n.set(d, imapOpen)
+		pid := int(n.modes(d, imapOpen).PID)
+		n.works(d)
+		ended := d.Ended()
+		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+			t.Fatal(err)
+		}
+		<-ended
+	}
+}
+
+func TestChecksWriteNothingIntoStalwartsLog(t *testing.T) {
+	t.Parallel()
+	n, _ := imapNode(t, func(s settings) { s.users("boss") })
+	d := n.driver()
+	n.set(d, imapOpen)
+	n.works(d)
+	const rounds = 100
+	read := func() []byte {
+		text, _ := os.ReadFile(filepath.Join(n.spec.Dir, "output.log"))
+		return text
+	}
+	before := len(read())
+	for range rounds {
+		n.works(d)
+		n.observe(d)
+	}
+	n.set(d, daemon.Set{}) // Stalwart writes its buffer when it ends
+	added := read()[before:]
+	lines := bytes.Count(added, []byte("\n"))
+	t.Logf("%d checks and observations: %d lines, %d bytes", rounds, lines, len(added))
+	if lines >= rounds/2 { // the start and the stop write some
+		t.Errorf("the log begins with:\n%.2000s", added)
+	}
+}
