@@ -7,8 +7,8 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/traffic"
 	v1 "roster/proto/roster/v1"
-	"roster/server/internal/traffic"
 )
 
 // countsPause is how many times as long as a count took the next count waits. It bounds the

@@ -76,20 +76,6 @@ func (c Counts) Refused(n *v1.Node, downAfter time.Duration, now time.Time) (all
 	return all
 }
 
-// Weights returns a node's share of new clients by service, in percent of that of the largest
-// node with the same service and store. It leaves out weights of 100.
-func (c Counts) Weights(n *v1.Node) (weights map[string]uint32) {
-	for _, a := range n.GetAssignments() {
-		if largest := c[groupOf(n, a.GetService())].largest; n.GetCapacity() < largest {
-			if weights == nil {
-				weights = make(map[string]uint32)
-			}
-			weights[a.GetService()] = max(1, 100*n.GetCapacity()/largest)
-		}
-	}
-	return weights
-}
-
 // FailedChecks returns the number of failed checks among the services and stores of a node.
 func (c Counts) FailedChecks(n *v1.Node) (sum uint32) {
 	for _, a := range n.GetAssignments() {
