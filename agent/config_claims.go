@@ -15,7 +15,7 @@ import (
 func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 	claims := cmp.Or(proto.CloneOf(c.Claims), &v1.NodeClaims{})
 	claims.Mode = cmp.Or(claims.GetMode(), v1.AgentMode_AGENT_MODE_ACT)
-	claims.Services = nil
+	claims.Services, claims.BalancerAddress = nil, c.Balancer.GetListen()
 	for _, d := range c.Daemons {
 		var alwaysOn []string
 		if find := driverKinds[d.GetDriver()].alwaysOn; find != nil {

@@ -33,7 +33,12 @@ func normalizeClaims(c *v1.NodeClaims) (*v1.NodeClaims, error) {
 	if len(c.GetServices()) > maxServices {
 		return nil, fmt.Errorf("the agent claims %d services; at most %d", len(c.GetServices()), maxServices)
 	}
-	n := &v1.NodeClaims{Region: c.GetRegion(), Zone: c.GetZone(), Labels: c.GetLabels(), Capacity: c.GetCapacity()}
+	if err := checkText("address of the port for balancers", c.GetBalancerAddress(), maxHost); err != nil {
+		return nil, err
+	}
+	n := &v1.NodeClaims{
+		Region: c.GetRegion(), Zone: c.GetZone(), Labels: c.GetLabels(), Capacity: c.GetCapacity(), BalancerAddress: c.GetBalancerAddress(),
+	}
 	switch n.Mode = c.GetMode(); n.Mode {
 	case v1.AgentMode_AGENT_MODE_ACT, v1.AgentMode_AGENT_MODE_OBSERVE:
 	case v1.AgentMode_AGENT_MODE_UNSPECIFIED:

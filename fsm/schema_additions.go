@@ -18,6 +18,7 @@ type need struct {
 var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.RegisterNode.capability": {schema: schema2},
 	"roster.store.v1.ReportNode.host_members": {schema: schema2},
+	"roster.v1.NodeClaims.balancer_address":   {schema: schema2},
 	"roster.v1.Node.host_members":             {schema: schema2},
 	"roster.v1.ServiceReport.refuses_clients": {schema: schema2},
 	"roster.v1.ServiceReport.notices":         {schema: schema2},

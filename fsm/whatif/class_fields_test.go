@@ -23,7 +23,7 @@ var alike = map[protoreflect.Name][]protoreflect.Name{
 		"id", "instance", "labels", "generation", "agent_version", "agent_capability", "host_members", "register_time", "index", "assignment_index", "supersedes",
 		"process", "address", "second_agent", "renamed_to", "trust",
 	},
-	"NodeClaims":    {"region", "zone", "labels", "capacity", "mode"},
+	"NodeClaims":    {"region", "zone", "labels", "capacity", "mode", "balancer_address"},
 	"ServiceClaim":  {"local_queue", "endpoints", "driver"},
 	"NodeSettings":  {"region", "zone", "labels", "capacity", "cordon_reason", "activated"},
 	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason"},

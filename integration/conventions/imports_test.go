@@ -49,8 +49,9 @@ var mayImport = []struct {
 	{"client", []string{"proto", "client"}},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"agent", []string{"proto", "client", "agent", "internal/samehost"}},
-	{"server", []string{"proto", "fsm", "client", "server", "internal/samehost"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/samehost"}},
+	{"server", []string{"proto", "fsm", "client", "server", "internal/samehost", "internal/traffic"}},
+	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/samehost", "internal/traffic"}},
+	{"internal/traffic", []string{"proto", "fsm/record"}},
 	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},
 	{"integration/checker", []string{"integration/checker"}},
@@ -61,7 +62,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif"}
+var pure = []string{"fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

@@ -1,5 +1,5 @@
 // Package traffic decides which nodes get new clients. It is pure: it takes node records and
-// the time as arguments. It must not know sessions or gates. Begin reading at Count.
+// the time as arguments. It must not know sessions or gates. Begin reading at Count and Backends.
 package traffic
 
 import (
@@ -30,6 +30,9 @@ type health struct {
 	// largest is the largest capacity.
 	largest uint32
 }
+
+// sparesSick reports whether enough nodes are ready to take the clients of the sick ones.
+func (h health) sparesSick() bool { return h.ready > 0 && h.ready >= h.lost }
 
 // Counts has the health of each service and store.
 type Counts map[group]health
@@ -68,7 +71,7 @@ func Count(nodes []*v1.Node) Counts {
 func (c Counts) Refused(n *v1.Node, downAfter time.Duration, now time.Time) (all []*v1.RefusedService) {
 	for _, a := range n.GetAssignments() {
 		h := c[groupOf(n, a.GetService())]
-		if a.GetWanted() == v1.Wanted_WANTED_SERVING && record.Fails(record.Report(n, a.GetService())) && h.ready > 0 && h.ready >= h.lost {
+		if a.GetWanted() == v1.Wanted_WANTED_SERVING && record.Fails(record.Report(n, a.GetService())) && h.sparesSick() {
 			since := a.GetUnreadyTime()
 			all = append(all, &v1.RefusedService{Service: a.GetService(), EndSessions: since != nil && now.Sub(since.AsTime()) >= downAfter})
 		}

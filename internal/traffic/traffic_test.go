@@ -28,6 +28,8 @@ func nodesOf(words string) (nodes []*v1.Node) {
 			r.State = v1.ServiceState_SERVICE_STATE_FAILING
 		case "starting":
 			r.State = v1.ServiceState_SERVICE_STATE_STARTING
+		case "free":
+			n.Assignments = nil
 		case "draining":
 			a.Wanted = v1.Wanted_WANTED_DRAINING
 		case "down", "replaced":

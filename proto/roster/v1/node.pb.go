@@ -332,9 +332,12 @@ type NodeClaims struct {
 	Capacity uint32          `protobuf:"varint,4,opt,name=capacity,proto3" json:"capacity,omitempty"`
 	Services []*ServiceClaim `protobuf:"bytes,5,rep,name=services,proto3" json:"services,omitempty"`
 	// The mode in the host's configuration; see Node.mode.
-	Mode          AgentMode `protobuf:"varint,6,opt,name=mode,proto3,enum=roster.v1.AgentMode" json:"mode,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Mode AgentMode `protobuf:"varint,6,opt,name=mode,proto3,enum=roster.v1.AgentMode" json:"mode,omitempty"`
+	// The agent's port for load balancers, as its config has it. Empty if it has
+	// none, or if the cluster has schema 1.
+	BalancerAddress string `protobuf:"bytes,7,opt,name=balancer_address,json=balancerAddress,proto3" json:"balancer_address,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *NodeClaims) Reset() {
@@ -407,6 +410,13 @@ func (x *NodeClaims) GetMode() AgentMode {
 		return x.Mode
 	}
 	return AgentMode_AGENT_MODE_UNSPECIFIED
+}
+
+func (x *NodeClaims) GetBalancerAddress() string {
+	if x != nil {
+		return x.BalancerAddress
+	}
+	return ""
 }
 
 // NodeDrain records that an operator drains the node. The node gets no new
@@ -3197,7 +3207,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\tendpoints\x18\x05 \x03(\v2\x13.roster.v1.EndpointR\tendpoints\x12\x16\n" +
 	"\x06driver\x18\x06 \x01(\tR\x06driver\x12\x1d\n" +
 	"\n" +
-	"never_stop\x18\a \x01(\bR\tneverStop\"\xa9\x02\n" +
+	"never_stop\x18\a \x01(\bR\tneverStop\"\xd4\x02\n" +
 	"\n" +
 	"NodeClaims\x12\x16\n" +
 	"\x06region\x18\x01 \x01(\tR\x06region\x12\x12\n" +
@@ -3205,7 +3215,8 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x06labels\x18\x03 \x03(\v2!.roster.v1.NodeClaims.LabelsEntryR\x06labels\x12\x1a\n" +
 	"\bcapacity\x18\x04 \x01(\rR\bcapacity\x123\n" +
 	"\bservices\x18\x05 \x03(\v2\x17.roster.v1.ServiceClaimR\bservices\x12(\n" +
-	"\x04mode\x18\x06 \x01(\x0e2\x14.roster.v1.AgentModeR\x04mode\x1a9\n" +
+	"\x04mode\x18\x06 \x01(\x0e2\x14.roster.v1.AgentModeR\x04mode\x12)\n" +
+	"\x10balancer_address\x18\a \x01(\tR\x0fbalancerAddress\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xca\x01\n" +
