@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that Roster's tests use: Dovecot (IMAP), Postfix (SMTP),
-# Apache (WebDAV), HAProxy, swaks to send mail by hand, ip, iptables and nft for tests in
+# Apache (WebDAV), HAProxy, nginx, swaks to send mail by hand, ip, iptables and nft for tests in
 # network namespaces, systemd-nspawn to boot whole systems there, mmdebstrap to install
 # Debian in a folder, Chromium for the web page, Prometheus for promtool, and gRPC for the Python example.
 #
@@ -11,7 +11,7 @@
 # own folders.
 set -u -o pipefail
 
-packages=(dovecot-imapd dovecot-pop3d dovecot-managesieved postfix apache2 haproxy prometheus swaks iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap chromium python3-grpcio protobuf-compiler-grpc libprotobuf-dev)
+packages=(dovecot-imapd dovecot-pop3d dovecot-managesieved postfix apache2 haproxy nginx-light libnginx-mod-stream prometheus swaks iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap chromium python3-grpcio protobuf-compiler-grpc libprotobuf-dev)
 
 missing=()
 for package in "${packages[@]}"; do
