@@ -66,6 +66,13 @@ groups:
         annotations:
           summary: mail is queued on a node that is down
           description: No other node can deliver it. `roster status` names the node. Start its host and its agent.
+      - alert: RosterMailMayBeStranded
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_unknown_nodes and on(job, instance) roster_leads == 1) > 0
+        for: 5m
+        labels: {severity: page, state: degraded}
+        annotations:
+          summary: a node that is down has a queue of unknown length
+          description: It may have mail that no other node can deliver. `roster status` names the node. Start its host and its agent.
       - alert: RosterDegraded
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="degraded"} and on(job, instance) roster_leads == 1) == 1
         for: 10m

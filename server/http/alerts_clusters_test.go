@@ -30,6 +30,7 @@ var troubles = map[string]map[string]int{
 	"RosterLeaderChanges":      {"roster_leader_changes{": 5},
 	"RosterFrozen":             {"roster_freezes{": 1},
 	"RosterMailStranded":       {"roster_stranded_messages{": 1},
+	"RosterMailMayBeStranded":  {"roster_stranded_unknown_nodes{": 1},
 	"RosterSafeMode":           {"roster_safe_mode{": 1},
 	"RosterDegraded":           {`roster_status{state="degraded",`: 1},
 	"RosterCertificateExpires": {"roster_certificates_expiring{": 1},

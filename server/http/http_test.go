@@ -255,7 +255,7 @@ func metricsOf(t *testing.T) string {
 	p.status = &v1.Status{
 		State: v1.StatusState_STATUS_STATE_SAFE_MODE, SafeMode: &v1.SafeMode{}, Index: 42, AnsweredBy: "id-1",
 		Services: map[string]*v1.ServiceStatus{"imap": {Ready: 2, Floor: 3, FloorInForce: 2, StandIns: []string{"node-7"}}},
-		Nodes:    []*v1.NodeStatus{{Id: "node-1", State: v1.NodeState_NODE_STATE_DOWN, QueuedMessages: 3}, {Id: "node-7", State: v1.NodeState_NODE_STATE_UP, Drained: true, QueuedMessages: 5}},
+		Nodes:    []*v1.NodeStatus{{Id: "node-1", State: v1.NodeState_NODE_STATE_DOWN, QueuedMessages: 3, QueueUnknown: true}, {Id: "node-7", State: v1.NodeState_NODE_STATE_UP, Drained: true, QueuedMessages: 5}},
 		Members:  []*v1.StatusMember{{Id: "id-1", Leader: true, State: v1.MemberState_MEMBER_STATE_UP}, {Id: "id-2", State: v1.MemberState_MEMBER_STATE_SILENT}},
 		Rollout:  &v1.Rollout{State: v1.RolloutState_ROLLOUT_STATE_PAUSED, Pause: &v1.Pause{Actor: "roster://example/admin/ann"}},
 		Survival: &v1.Survival{AnyNode: true, Members: 1, Unkept: []*v1.Reason{reasons.New(reasons.PromiseBroken, "promise", "zones", "count", "1")}},
@@ -275,7 +275,7 @@ func TestMetricsHaveTheWordsOfStatusAndTheSeriesOfRaft(t *testing.T) {
 		`roster_service_ready_nodes{service="imap"} 2`, `roster_service_floor{service="imap"} 3`, `roster_service_floor_in_force{service="imap"} 2`,
 		`roster_service_stand_in_nodes{service="imap"} 1`, `roster_nodes{state="down"} 1`, `roster_nodes{state="up"} 1`, `roster_nodes_drained 1`,
 		`roster_safe_mode 1`, `roster_plans_pending 1`, `roster_sessions 3`, `roster_applied_index 42`, `roster_leads 1`,
-		`roster_members{state="silent"} 1`, `roster_members{state="up"} 1`, `roster_stranded_messages 3`,
+		`roster_members{state="silent"} 1`, `roster_members{state="up"} 1`, `roster_stranded_messages 3`, `roster_stranded_unknown_nodes 1`,
 		`roster_rollout{state="paused"} 1`, `roster_rollout{state="running"} 0`, `roster_canary_failed 0`,
 		`roster_survives{loss="node"} 1`, `roster_survives{loss="zone"} 0`, `roster_survives{loss="region"} 0`, `roster_survives_members 1`, `roster_survives_unkept 1`,
 	} {

@@ -95,11 +95,12 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 		g.put("service_floor_in_force", "Fewest ready nodes that are kept at the moment.", float64(row.GetFloorInForce()), "service", name)
 		g.put("service_stand_in_nodes", "Nodes that stand in for others with it.", float64(len(row.GetStandIns())), "service", name)
 	}
-	nodes, drained, stranded := map[string]int{}, 0, 0.0
+	nodes, drained, stranded, uncounted := map[string]int{}, 0, 0.0, 0.0
 	for _, n := range s.GetNodes() {
 		nodes[enum.Word(n.GetState())]++
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 			stranded += float64(n.GetQueuedMessages())
+			uncounted += flag(n.GetQueueUnknown())
 		}
 		if n.GetDrained() || n.GetBeingDrained() {
 			drained++
@@ -110,6 +111,7 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	}
 	g.put("nodes_drained", "Nodes that are drained, or on the way.", float64(drained))
 	g.put("stranded_messages", "Messages that are queued only on nodes that are down, as last reported.", stranded)
+	g.put("stranded_unknown_nodes", "Nodes that are down and have a queue of unknown length.", uncounted)
 	g.put("shortages", "Pools and services that today's nodes cannot fill.", float64(len(s.GetShortages())))
 	members := map[v1.MemberState]int{}
 	for _, m := range s.GetMembers() {

@@ -41,6 +41,9 @@ func TestMailOnANodeThatIsDownIsShownAndKeepsTheNode(t *testing.T) {
 		if stop.GetOk() == has || slices.ContainsFunc(s.GetSentences(), stranded) != has || len(down) != 1 || stranded(down[0].GetReason()) != has {
 			t.Errorf("%q: ok-to-stop %v, status %v, events %v", messages, stop, s.GetSentences(), down)
 		}
+		if row := s.GetNodes()[0]; row.GetQueueUnknown() != (messages == reasons.Uncounted) {
+			t.Errorf("%q: the node's row is %v", messages, row)
+		}
 		if has {
 			l.stays(func() {
 				_, err := l.nodes().RemoveNode(t.Context(), &v1.RemoveNodeRequest{RequestId: l.RequestID(), Id: "mx"})

@@ -20,10 +20,11 @@ import (
 func nodeRows(nodes []*v1.Node, freezes []*v1.Freeze, now time.Time) []*v1.NodeStatus {
 	rows := make([]*v1.NodeStatus, 0, len(nodes))
 	for _, n := range nodes {
+		left := record.InUse(n)
 		row := &v1.NodeStatus{
 			Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState(),
-			QueuedMessages: record.InUse(n).Queued,
-			Cordoned:       n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: record.Drained(n), BeingDrained: isDrained(n) && !record.Drained(n),
+			QueuedMessages: left.Queued, QueueUnknown: left.Uncounted,
+			Cordoned: n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: record.Drained(n), BeingDrained: isDrained(n) && !record.Drained(n),
 			Frozen:       n.GetHostFreeze() != "" || freeze.Covering(freezes, n, nil, now) != nil,
 			AgentVersion: n.GetAgentVersion(), AgentCapability: n.GetAgentCapability(),
 		}

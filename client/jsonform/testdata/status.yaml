@@ -44,6 +44,7 @@ nodes:
     agent_version: ""
     agent_capability: 0
     queued_messages: 0
+    queue_unknown: false
   - id: node-2
     region: ""
     zone: ""
@@ -60,6 +61,7 @@ nodes:
     agent_version: ""
     agent_capability: 0
     queued_messages: 0
+    queue_unknown: false
 endpoints:
   ready: 0
   not_ready: 1

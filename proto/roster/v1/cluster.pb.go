@@ -830,8 +830,11 @@ type NodeStatus struct {
 	AgentCapability uint32 `protobuf:"varint,15,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
 	// Messages that are queued only on this node, as its agent last reported.
 	QueuedMessages uint32 `protobuf:"varint,16,opt,name=queued_messages,json=queuedMessages,proto3" json:"queued_messages,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The length of a queue on this node is unknown. queued_messages has only the
+	// messages of its other queues.
+	QueueUnknown  bool `protobuf:"varint,17,opt,name=queue_unknown,json=queueUnknown,proto3" json:"queue_unknown,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeStatus) Reset() {
@@ -974,6 +977,13 @@ func (x *NodeStatus) GetQueuedMessages() uint32 {
 		return x.QueuedMessages
 	}
 	return 0
+}
+
+func (x *NodeStatus) GetQueueUnknown() bool {
+	if x != nil {
+		return x.QueueUnknown
+	}
+	return false
 }
 
 // EndpointCounts counts the endpoints by state. ListEndpoints returns each
@@ -2342,7 +2352,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\bsessions\x18\a \x01(\rH\x00R\bsessions\x88\x01\x01\x12,\n" +
 	"\x0fqueued_messages\x18\b \x01(\rH\x01R\x0equeuedMessages\x88\x01\x01B\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\xf5\x03\n" +
+	"\x10_queued_messages\"\x9a\x04\n" +
 	"\n" +
 	"NodeStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -2361,7 +2371,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\rbeing_drained\x18\r \x01(\bR\fbeingDrained\x12#\n" +
 	"\ragent_version\x18\x0e \x01(\tR\fagentVersion\x12)\n" +
 	"\x10agent_capability\x18\x0f \x01(\rR\x0fagentCapability\x12'\n" +
-	"\x0fqueued_messages\x18\x10 \x01(\rR\x0equeuedMessages\"y\n" +
+	"\x0fqueued_messages\x18\x10 \x01(\rR\x0equeuedMessages\x12#\n" +
+	"\rqueue_unknown\x18\x11 \x01(\bR\fqueueUnknown\"y\n" +
 	"\x0eEndpointCounts\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\rR\x05ready\x12\x1b\n" +
 	"\tnot_ready\x18\x02 \x01(\rR\bnotReady\x12\x1a\n" +
