@@ -13,7 +13,7 @@ import (
 )
 
 func newEndpoint(sh *shell) *cobra.Command {
-	return group("endpoint", "Show the addresses of services", "", newEndpointList(sh))
+	return group("endpoint", "Show the addresses of services, and write configs for them", "", newEndpointList(sh), newEndpointRender(sh))
 }
 
 func newEndpointList(sh *shell) *cobra.Command {

@@ -26,6 +26,8 @@ type Node struct {
 	Observe bool
 	// NeverStop are the services that the agent's config never allows to stop.
 	NeverStop []string
+	// Balancer is the agent's port for load balancers. Nil: it has none.
+	Balancer *filev1.BalancerConfig
 	// Instance names an additional agent of this node, which has its own data folder.
 	// Empty: the first agent.
 	Instance string
@@ -145,7 +147,7 @@ func (c *Cluster) AddAgent(node Node) *Agent {
 func (a *Agent) config(c *Cluster) *filev1.AgentConfig {
 	config := &filev1.AgentConfig{
 		Node: a.Node.ID, Dir: a.Data, Region: a.Node.Region, Zone: a.Node.Zone,
-		ProbeInterval: durationpb.New(time.Second), NeverStop: a.Node.NeverStop,
+		ProbeInterval: durationpb.New(time.Second), NeverStop: a.Node.NeverStop, Balancer: a.Node.Balancer,
 	}
 	if a.Node.Observe {
 		config.Mode = v1.AgentMode_AGENT_MODE_OBSERVE

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"roster/integration/await"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,6 +98,14 @@ func (c *Cluster) environment() []string {
 func (c *Cluster) CLI(args ...string) Result {
 	c.t.Helper()
 	return RunWith(c.t, c.environment(), args...)
+}
+
+// Background starts a command against the cluster. It runs until the test ends.
+func (c *Cluster) Background(name string, args ...string) *Process {
+	c.t.Helper()
+	p := newProcess(c.t, name, c.Dir, slices.Concat([]string{"env"}, c.environment(), []string{Binary(c.t)}, args)...)
+	p.Start()
+	return p
 }
 
 // JSON runs a command with `-o json` and decodes its output into the value into.

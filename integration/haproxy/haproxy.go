@@ -48,6 +48,8 @@ type Service struct {
 type Proxy struct {
 	t      testing.TB
 	socket string
+	// reloads has a line for each new config that Follow has installed.
+	reloads string
 }
 
 var config = template.Must(template.New("").Parse(`global
@@ -91,11 +93,19 @@ func Start(t testing.TB, services ...Service) *Proxy {
 	if err := os.WriteFile(file, text.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	p.run(dir, "-f", file)
+	return p
+}
+
+// run starts HAProxy, and waits until it answers.
+func (p *Proxy) run(dir string, arguments ...string) {
+	t := p.t
+	t.Helper()
 	log, err := os.Create(filepath.Join(dir, "log")) //nolint:gosec // the test's own folder
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command("haproxy", "-db", "-f", file) //nolint:gosec // the test's own arguments
+	cmd := exec.Command("haproxy", append([]string{"-db"}, arguments...)...) //nolint:gosec // the test's own arguments
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -109,12 +119,11 @@ func Start(t testing.TB, services ...Service) *Proxy {
 		}
 	})
 	await.Within(t, patience, 20*time.Millisecond, "HAProxy runs", func() error {
-		if _, err := p.up(services[0].Name); err != nil {
+		if _, err := p.up(""); err != nil {
 			return fmt.Errorf("%w: %s", err, tail(log.Name()))
 		}
 		return nil
 	})
-	return p
 }
 
 func tail(file string) string {

@@ -3,7 +3,6 @@ package stalwart
 import (
 	"bytes"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,8 +26,8 @@ const (
 	// drainTimeout is how long sessions may continue after their service began to
 	// drain. In the last tenth of this time, the agent ends the remaining ones.
 	drainTimeout = 10 * time.Second
-	// drainDelay gives HAProxy enough time to notice a drain. It checks each server
-	// five times a second.
+	// drainDelay gives HAProxy enough time to notice a drain. It asks each agent
+	// twice a second.
 	drainDelay = 2 * time.Second
 )
 
@@ -47,6 +46,7 @@ type mailSite struct {
 	hosts   map[string]*netns.Host
 	agents  map[string]*cluster.Agent
 	proxy   *haproxy.Proxy
+	retries haproxy.Retries
 }
 
 // scenario describes the start of a test.
@@ -58,6 +58,8 @@ type scenario struct {
 	as string
 	// users are the users who wait for mail in IDLE.
 	users []string
+	// noRetries makes a client fail if HAProxy's first choice refuses it.
+	noRetries bool
 	// drivers has a driver for each node, if Roster does not own its Stalwart 0.16.
 	drivers []string
 }
@@ -88,12 +90,11 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		t.Fatal(err)
 	}
 	s := &mailSite{
-		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub}), t: t, like: like[:o.nodes],
+		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub}), t: t, like: like[:o.nodes], retries: haproxy.Retries(!o.noRetries),
 		hosts: make(map[string]*netns.Host), agents: make(map[string]*cluster.Agent),
 	}
 	s.servers = newMailServers(t, s.Dir, o.as)
 	var all []cluster.Node
-	servers := make(map[string]map[string]string)
 	for i, l := range s.like {
 		host := network.Host()
 		t.Cleanup(host.Crash)
@@ -104,13 +105,10 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 			services = append(services, &filev1.ServiceConfig{Name: name, Endpoints: []*filev1.EndpointConfig{
 				{Host: host.Address, Port: uint32(port), Path: paths[name]}, //nolint:gosec // a port
 			}})
-			if servers[name] == nil {
-				servers[name] = make(map[string]string)
-			}
-			servers[name][l.GetId()] = net.JoinHostPort(host.Address, strconv.Itoa(port))
 		}
 		all = append(all, cluster.Node{
 			ID: l.GetId(), Region: l.GetClaims().GetRegion(), Zone: l.GetClaims().GetZone(), Host: host.Address, Within: host.Argv,
+			Balancer: &filev1.BalancerConfig{Listen: ":7410", Allow: []string{netns.Hub}},
 			Daemons: []*filev1.DaemonConfig{{
 				Driver: "stalwart", Storage: "postgresql", ChangeMode: o.mode, Services: services, Stalwart: s.servers.config(i + 1),
 			}},
@@ -122,11 +120,6 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 	for i, a := range s.StartAgents(bound, all...) {
 		s.agents[all[i].ID] = a
 	}
-	var before []haproxy.Service
-	for name, port := range ports {
-		before = append(before, haproxy.Service{Name: name, Address: net.JoinHostPort(netns.Hub, strconv.Itoa(port)), Servers: servers[name]})
-	}
-	s.proxy = haproxy.Start(t, before...)
 	return s
 }
 
@@ -147,6 +140,9 @@ func (s *mailSite) begin(model string) {
 func (s *mailSite) settle(model string) *cluster.Status {
 	s.t.Helper()
 	status := s.Settled(bound, model)
+	if s.proxy == nil {
+		s.proxy = haproxy.Follow(s.t, s.Background, s.retries, "--bind", netns.Hub, "--port", "jmap=8080,webdav=8081")
+	}
 	for service := range ports {
 		s.proxy.Await(service, status.Services[service].Nodes...)
 	}

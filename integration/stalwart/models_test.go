@@ -42,7 +42,7 @@ func TestNoClientNoticesAnyChangeOfTenNodes(t *testing.T) {
 // use them.
 func changeModels(t *testing.T, nodes int, as string, walk ...string) {
 	waiting := users(12 + 2*len(walk))
-	s, _ := scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: walk[0], as: as, users: waiting}.start(t)
+	s, _ := scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: walk[0], as: as, users: waiting, noRetries: true}.start(t)
 	if s == nil {
 		return
 	}
@@ -67,6 +67,9 @@ func changeModels(t *testing.T, nodes int, as string, walk ...string) {
 		t.Logf("%s to %s: %v, %d sessions ended at their deadline", walk[i], model, time.Since(began).Round(time.Second/10), len(ended))
 	}
 	work.stop()
+	if n := s.proxy.Reloads(); n > 0 {
+		t.Errorf("HAProxy was reloaded %d times", n)
+	}
 	if now := s.processes(); !reflect.DeepEqual(now, processes) {
 		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
 	}

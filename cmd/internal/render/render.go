@@ -1,0 +1,124 @@
+// Package render writes the configs of load balancers and other files that follow the
+// cluster's endpoints. It owns the formats, the data that templates get, and how a file is
+// replaced. It must not know members or flags. Begin reading at Format.
+package render
+
+import (
+	"bytes"
+	"embed"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/template"
+
+	"roster/internal/traffic"
+)
+
+// Input is the state of the cluster.
+type Input struct {
+	traffic.Cluster
+}
+
+// Options are the operator's choices.
+type Options struct {
+	// Bind has the IP addresses at which the balancer listens. Empty: all IPv4 addresses.
+	Bind []string
+	// Ports overrides the balancer's port, by the name of a backend. 0 means no port.
+	Ports map[string]uint16
+	// Region makes the nodes of other regions backups. Empty: none is a backup.
+	Region string
+	// HTTPSCert is a file with a certificate and its key. With it, the balancer ends TLS for JMAP
+	// and WebDAV.
+	HTTPSCert string
+}
+
+// File is a rendered file.
+type File struct {
+	Text []byte
+	// Notes name what was left out or guessed, each with its fix.
+	Notes []Note
+}
+
+// Note is something that the operator should know about a file.
+type Note struct {
+	Kind NoteKind
+	Text string
+}
+
+// NoteKind is the subject of a note.
+type NoteKind uint8
+
+// Kinds of notes.
+const (
+	// BadText means that a node sent a name or an address that no config can hold.
+	BadText NoteKind = iota + 1
+	// GuessedPort means that two backends wanted one port, so that one got another.
+	GuessedPort
+	// NoAgentPort means that nodes cannot tell the balancer of their drains.
+	NoAgentPort
+	// WrongHeader means that the balancer cannot send the PROXY header that a node needs.
+	WrongHeader
+	// PlainHTTP means that web clients have no TLS.
+	PlainHTTP
+	// NoSuchBackend means that Options.Ports names a backend that does not exist now.
+	NoSuchBackend
+	// NoSuchRegion means that no node is in Options.Region.
+	NoSuchRegion
+)
+
+// Format makes a file from the state of the cluster.
+type Format func(Input, Options) (File, error)
+
+//go:embed *.tmpl
+var templates embed.FS
+
+// formats has the formats that are built in.
+var formats = map[string]Format{
+	"haproxy": builtIn("haproxy.tmpl", abilities{asksAgents: true, anyHeader: true}),
+	"nginx":   builtIn("nginx.tmpl", abilities{}),
+}
+
+// Names returns the names of the formats that are built in.
+func Names() []string { return slices.Sorted(maps.Keys(formats)) }
+
+// Named returns a format that is built in, or nil.
+func Named(name string) Format { return formats[name] }
+
+func builtIn(file string, can abilities) Format {
+	return func(in Input, o Options) (File, error) {
+		t, err := newTemplate(file).ParseFS(templates, file)
+		if err != nil {
+			return File{}, fmt.Errorf("built-in template: %w", err)
+		}
+		return execute(t, in, o, can)
+	}
+}
+
+// Template returns the format of an operator's template. path is for its errors.
+func Template(path string, text []byte) (Format, error) {
+	t, err := newTemplate(filepath.Base(path)).Parse(strings.TrimPrefix(string(text), "\ufeff"))
+	if err != nil {
+		return nil, fmt.Errorf("%w\n  fix: correct %s; docs/reference/templates.md describes templates", err, path)
+	}
+	return func(in Input, o Options) (File, error) {
+		return execute(t, in, o, abilities{anyHeader: true, own: true})
+	}, nil
+}
+
+func newTemplate(name string) *template.Template {
+	return template.New(name).Funcs(template.FuncMap{"join": strings.Join})
+}
+
+func execute(t *template.Template, in Input, o Options, can abilities) (File, error) {
+	config, err := newConfig(in, o, can)
+	if err != nil {
+		return File{}, err
+	}
+	var text bytes.Buffer
+	if err := t.Execute(&text, config); err != nil {
+		return File{}, fmt.Errorf("%w\n  fix: docs/reference/templates.md lists the fields that a template can use", err)
+	}
+	return File{text.Bytes(), config.Notes}, nil
+}

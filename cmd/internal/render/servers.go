@@ -1,0 +1,150 @@
+package render
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"roster/internal/traffic"
+	"roster/proto/hostport"
+	v1 "roster/proto/roster/v1"
+)
+
+// Server is one endpoint of a backend. Its texts have no character that a config could read as
+// syntax.
+type Server struct {
+	Node, Region string
+	// Address is Host and Port together.
+	Address, Host string
+	Port          uint16
+	TLS           bool
+	// Proxy is the version of the PROXY header that it needs, or 0.
+	Proxy int
+	// AgentPort is 0 if the agent has no port for balancers. AgentHost is empty if it is Host.
+	AgentHost string
+	AgentPort uint16
+	// Assigned is true while the service serves or drains there. Clients is true if it gets new
+	// clients. Backup is true if it is not in the balancer's region.
+	Assigned, Clients, Backup bool
+	Weight                    uint32
+}
+
+// endpointKind says which endpoints a backend takes.
+type endpointKind uint8
+
+const (
+	plain endpointKind = iota
+	implicitTLS
+	either
+)
+
+var (
+	isName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`).MatchString
+	// firstFolder matches the beginning of a path up to its second slash.
+	firstFolder = regexp.MustCompile(`^(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)(/|$)`)
+)
+
+func isHost(host string) bool {
+	ip, err := netip.ParseAddr(host)
+	return err == nil && ip.Zone() == "" && !ip.IsUnspecified() || err != nil && isName(host)
+}
+
+// addServers adds one endpoint of each node to a backend.
+func (c *Config) addServers(b *Backend, from []traffic.Server, kind endpointKind, region string, can abilities) {
+	paths := make(map[string]bool)
+	for _, s := range from {
+		agentHost, agentPort := agentOf(s)
+		if !s.Assigned && !can.own && (!can.asksAgents || agentPort == 0) {
+			continue
+		}
+		e := c.endpointOf(s, b, kind, can)
+		if e == nil {
+			continue
+		}
+		server := Server{
+			Node: s.Node, Address: hostport.Join(e.GetHost(), e.GetPort()), Host: e.GetHost(), Port: uint16(e.GetPort()), //nolint:gosec // members check ports
+			TLS: e.GetTls() == v1.Tls_TLS_IMPLICIT, Proxy: int(e.GetProxyProtocol()), AgentPort: agentPort,
+			Assigned: s.Assigned, Clients: s.Clients || s.Silent, Backup: region != "" && s.Region != region, Weight: s.Weight,
+		}
+		if isName(s.Region) {
+			server.Region = s.Region
+		}
+		if agentHost != e.GetHost() {
+			server.AgentHost = agentHost
+		}
+		if len(b.Servers) > 0 && !can.anyHeader && (server.Proxy != b.Servers[0].Proxy || server.TLS != b.Servers[0].TLS) {
+			c.note(WrongHeader, "%s is left out of %s, since its `tls` or `proxy_protocol` differs from that of %s; fix: use the same on all nodes", s.Node, b.Name, b.Servers[0].Node)
+			continue
+		}
+		if folder := firstFolder.FindStringSubmatch(e.GetPath()); folder != nil {
+			paths[folder[1]] = true
+		}
+		b.Servers = append(b.Servers, server)
+	}
+	b.Paths = slices.Sorted(maps.Keys(paths))
+	if !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.Clients }) { // any node is better than none
+		for i := range b.Servers {
+			b.Servers[i].Clients = b.Servers[i].Assigned
+		}
+	}
+}
+
+// endpointOf returns the best endpoint of a node for a backend, or nil. One that takes a PROXY
+// header is meant for the balancer.
+func (c *Config) endpointOf(s traffic.Server, b *Backend, kind endpointKind, can abilities) *v1.Endpoint {
+	var usable []*v1.Endpoint
+	var note func()
+	for _, e := range s.Endpoints {
+		header := e.GetProxyProtocol()
+		switch {
+		case kind != either && (e.GetTls() == v1.Tls_TLS_IMPLICIT) != (kind == implicitTLS):
+		case !isName(s.Node) || !isHost(e.GetHost()) || header > v1.ProxyProtocol_PROXY_PROTOCOL_V2 || header < 0:
+			note = func() {
+				c.note(BadText, "%s is left out of %s, since its endpoint has no usable address; fix: correct `host` in its agent's config", strings.Trim(strconv.QuoteToASCII(s.Node), `"`), b.Name)
+			}
+		case !can.anyHeader && (header == v1.ProxyProtocol_PROXY_PROTOCOL_V2 || header != 0 && b.HTTP):
+			note = func() {
+				c.note(WrongHeader, "nodes are left out of %s, since nginx sends only version 1 of the PROXY header, and none for HTTP; fix: add another endpoint, or use HAProxy", b.Name)
+			}
+		default:
+			usable = append(usable, e)
+		}
+	}
+	if len(usable) == 0 {
+		if note != nil {
+			note()
+		}
+		return nil
+	}
+	rank := func(e *v1.Endpoint) (worse int) {
+		for _, bad := range []bool{hostport.Machine(e.GetHost()) == "", e.GetProxyProtocol() == 0, e.GetTls() == v1.Tls_TLS_IMPLICIT} {
+			if worse *= 2; bad {
+				worse++
+			}
+		}
+		return worse
+	}
+	return slices.MinFunc(usable, func(a, b *v1.Endpoint) int { return cmp.Compare(rank(a), rank(b)) })
+}
+
+// agentOf returns the address of an agent's port for balancers. host is empty if the agent
+// listens on all addresses. port is 0 if the balancer cannot ask.
+func agentOf(s traffic.Server) (host string, port uint16) {
+	text := s.Balancer
+	if strings.HasPrefix(text, ":") {
+		text = "[::]" + text
+	}
+	at, err := netip.ParseAddrPort(text)
+	remote := slices.ContainsFunc(s.Endpoints, func(e *v1.Endpoint) bool { return hostport.Machine(e.GetHost()) != "" })
+	switch {
+	case err != nil, at.Addr().Zone() != "", at.Addr().IsLoopback() && remote:
+		return "", 0
+	case at.Addr().IsUnspecified():
+		return "", at.Port()
+	}
+	return at.Addr().String(), at.Port()
+}

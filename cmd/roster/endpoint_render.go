@@ -1,0 +1,168 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"roster/cmd/internal/connect"
+	"roster/cmd/internal/output"
+	"roster/cmd/internal/render"
+	"roster/internal/traffic"
+	v1 "roster/proto/roster/v1"
+)
+
+// renderer has the flags of `endpoint render`.
+type renderer struct {
+	sh                 *shell
+	name, templateFile string
+	ports              []string
+	stale, watch       bool
+	options            render.Options
+	target             render.Target
+	format             render.Format
+}
+
+func newEndpointRender(sh *shell) *cobra.Command {
+	r := &renderer{sh: sh}
+	cmd := &cobra.Command{
+		Use:   "render (--format FORMAT | --template FILE)",
+		Short: "Write the config of a load balancer",
+		Long: `Print a complete config for the cluster's endpoints, or keep a file current.
+
+Each service gets its usual port, and a second backend NAME-tls if it has endpoints with
+implicit TLS. LMTP and outbound SMTP get a port only with --port.
+
+With --out, a file is replaced only if it has changed and passed --check. With --watch, the
+command runs until it is stopped. While no member answers, the last file stays.
+
+A shell runs --check and --reload. In --check, {file} is the new file. Without {file}, the new
+file is the last argument. See docs/operate/traffic.md.`,
+		Example: `  roster endpoint render --format haproxy --https-cert /etc/haproxy/site.pem
+  roster endpoint render --format haproxy --out /etc/haproxy/haproxy.cfg --watch \
+    --check 'haproxy -c -f {file}' --reload 'systemctl reload haproxy'`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := r.validate(); err != nil {
+				return err
+			}
+			if r.watch {
+				return r.keepCurrent(cmd.Context())
+			}
+			return sh.withLink(r.once)(cmd, args)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&r.name, "format", "", "`format` of the file: "+strings.Join(render.Names(), ", "))
+	f.StringVar(&r.templateFile, "template", "", "your own template `file`, instead of a format")
+	f.StringSliceVar(&r.options.Bind, "bind", nil, "IP `address` at which the balancer listens; repeat the flag for more (default 0.0.0.0)")
+	f.StringSliceVar(&r.ports, "port", nil, "the balancer's port for a backend, as `NAME=PORT`; 0 leaves it out")
+	f.StringVar(&r.options.Region, "region", "", "send clients to other regions only if this `region` has no node for them")
+	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP and WebDAV")
+	f.StringVar(&r.target.Path, "out", "", "write to this `file`")
+	f.StringVar(&r.target.Check, "check", "", "`command` that a new file must pass")
+	f.StringVar(&r.target.Reload, "reload", "", "`command` to run after the file has changed")
+	f.BoolVar(&r.watch, "watch", false, "keep the file current")
+	addStaleFlag(cmd, &r.stale)
+	must(cmd.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(render.Names(), cobra.ShellCompDirectiveNoFileComp)))
+	return cmd
+}
+
+// isPlainPath matches the paths that need no quotes in any config.
+var isPlainPath = regexp.MustCompile(`^(/[A-Za-z0-9._@+-]+)+/?$`).MatchString
+
+// validate returns all mistakes in the flags, and reads the template.
+func (r *renderer) validate() error {
+	var faults []error
+	fault := func(is bool, format string, a ...any) {
+		if is {
+			faults = append(faults, fmt.Errorf(format, a...))
+		}
+	}
+	names := strings.Join(render.Names(), ", ")
+	switch {
+	case (r.name == "") == (r.templateFile == ""):
+		fault(true, "give either --format or --template; the formats are: %s", names)
+	case r.name != "":
+		r.format = render.Named(r.name)
+		fault(r.format == nil, "--format %s does not exist; the formats are: %s", r.name, names)
+	default:
+		text, err := os.ReadFile(r.templateFile)
+		if err == nil {
+			r.format, err = render.Template(r.templateFile, text)
+		}
+		faults = append(faults, err)
+	}
+	for _, address := range r.options.Bind {
+		ip, err := netip.ParseAddr(address)
+		fault(err != nil || ip.Zone() != "", "--bind %s is not an IP address; fix: write one without a port, as 192.0.2.1 or ::", address)
+	}
+	r.options.Ports = make(map[string]uint16)
+	for _, pair := range r.ports {
+		name, number, _ := strings.Cut(pair, "=")
+		port, err := strconv.ParseUint(number, 10, 16)
+		fault(err != nil || strings.ContainsAny(name, " \r\n"), "--port %q is not NAME=PORT; fix: write a backend and a port up to 65535, as imap-tls=993", pair)
+		r.options.Ports[name] = uint16(port)
+	}
+	t := r.target
+	fault(r.options.HTTPSCert != "" && !isPlainPath(r.options.HTTPSCert), "--https-cert %q cannot stand in a config; fix: give an absolute path without spaces or quotes", r.options.HTTPSCert)
+	fault(t.Path == "" && (r.watch || t.Check != "" || t.Reload != ""), "--watch, --check and --reload need a file; fix: add --out FILE")
+	fault(t.Path != "" && slices.Contains(strings.Fields(t.Check), t.Path) && !strings.Contains(t.Check, render.FileWord),
+		"--check would test the old file; fix: write %s instead of %s", render.FileWord, t.Path)
+	fault(t.Path != "" && t.Path == r.templateFile, "--out would replace the template; fix: name another file")
+	fault(r.watch && r.stale, "with --stale, a member that is behind could undo a change; fix: remove --stale")
+	fault(r.sh.format != output.Table, "this command writes a config; fix: remove --output, and use `roster endpoint list` for JSON")
+	return errors.Join(faults...)
+}
+
+// once prints or installs the file.
+func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) error {
+	file, err := r.render(ctx, link)
+	if err != nil {
+		return err
+	}
+	for _, note := range file.Notes {
+		fmt.Fprintln(r.sh.err, "note:", note.Text)
+	}
+	if r.target.Path == "" {
+		_, err := r.sh.out.Write(file.Text)
+		return err
+	}
+	changed, err := r.target.Install(ctx, file.Text)
+	switch {
+	case err != nil:
+	case changed:
+		r.sh.printLine("Wrote %s.", r.target.Path)
+	default:
+		r.sh.printLine("%s is current.", r.target.Path)
+	}
+	return err
+}
+
+// render reads the cluster, and returns the file for it.
+func (r *renderer) render(ctx context.Context, link *connect.Link) (render.File, error) {
+	nodes, err := list(ctx, r.sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{Stale: r.stale})
+	if err != nil {
+		return render.File{}, err
+	}
+	topology, err := call(ctx, r.sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: r.stale})
+	if err != nil && status.Code(err) != codes.NotFound {
+		return render.File{}, err
+	}
+	safe, err := call(ctx, r.sh, v1.NewSafeModeServiceClient(link).GetSafeMode, &v1.GetSafeModeRequest{Stale: r.stale})
+	if err != nil {
+		return render.File{}, err
+	}
+	cluster := traffic.Cluster{Nodes: nodes.GetNodes(), Topology: topology.GetEffective(), SafeMode: safe.GetSafeMode() != nil}
+	return r.format(render.Input{Cluster: cluster}, r.options)
+}

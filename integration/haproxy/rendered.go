@@ -1,0 +1,61 @@
+package haproxy
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/await"
+	"roster/integration/loopback"
+	"roster/integration/require"
+)
+
+// Retries says whether HAProxy tries another server after a refused connection.
+type Retries bool
+
+// Values of Retries.
+const (
+	AsRendered Retries = true
+	NoRetries  Retries = false
+)
+
+// Follow runs HAProxy with the config that `roster endpoint render --watch` keeps current. Call it
+// when the cluster has a topology. start must start roster with the given arguments, as
+// Cluster.Background does. flags are further ones, such as --bind. The test must run as root.
+func Follow[Process any](t testing.TB, start func(name string, args ...string) Process, retries Retries, flags ...string) *Proxy {
+	t.Helper()
+	require.HAProxy(t)
+	dir := loopback.Dir(t)
+	rendered, used, own, pid := filepath.Join(dir, "rendered.cfg"), filepath.Join(dir, "used.cfg"), filepath.Join(dir, "own.cfg"), filepath.Join(dir, "pid")
+	p := &Proxy{t: t, socket: filepath.Join(dir, "stats"), reloads: filepath.Join(dir, "reloads")}
+	if err := os.WriteFile(own, []byte("global\n  stats socket "+p.socket+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	edit := ""
+	if !retries {
+		edit = "s/retries 3/retries 0/; /redispatch/d"
+	}
+	reload := fmt.Sprintf("sed '%s' %s >%s && if [ -e %[4]s ]; then kill -USR2 $(cat %[4]s); fi && echo >>%s", edit, rendered, used, pid, p.reloads)
+	start("render-"+filepath.Base(dir), append([]string{
+		"endpoint", "render", "--format", "haproxy", "--out", rendered, "--watch", "--check", "haproxy -c -f {file}", "--reload", reload,
+	}, flags...)...)
+	await.Within(t, patience, 20*time.Millisecond, "the config is rendered", func() error {
+		_, err := os.Stat(p.reloads)
+		return err
+	})
+	p.run(dir, "-W", "-p", pid, "-f", used, "-f", own)
+	return p
+}
+
+// Reloads returns how often the config has changed since Follow.
+func (p *Proxy) Reloads() int {
+	p.t.Helper()
+	text, err := os.ReadFile(p.reloads)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return strings.Count(string(text), "\n") - 1
+}
