@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strings"
 	"time"
 
 	"roster/agent/daemon"
@@ -121,12 +122,13 @@ func agentKilled(t *fixture) {
 		t.must("close", t.driver.Close())
 		agent := exec.Command(self)
 		agent.Env = append(os.Environ(), agentSpec+"="+string(spec), agentVariant+"="+t.Variant)
-		agent.Stdout = os.Stdout
+		var output strings.Builder
+		agent.Stdout, agent.WaitDelay = &output, time.Second
 		t.must("start an agent", agent.Start())
 		<-time.After(time.Duration(i*i*5) * time.Millisecond) // kill it at different moments
 		t.must("kill the agent", agent.Process.Kill())
 		if err := agent.Wait(); agent.ProcessState.Exited() {
-			t.Fatalf("the agent ended by itself: %v", err)
+			t.Fatalf("the agent ended by itself: %v\n%s", err, &output)
 		}
 		t.driver = t.Open(t.T)
 		if err := t.driver.Set(t.Context(), t.all(daemon.Open)); err != nil {
@@ -164,9 +166,15 @@ func Agent(open func(spec daemon.Spec, variant string) (daemon.Driver, error)) {
 				set[s.GetName()] = daemon.Open
 			}
 		}
-		if err := d.Set(context.Background(), set); err != nil {
-			fmt.Println(err)
-			os.Exit(1)
+		// Like a real agent, it tries again: a script of the killed agent may still run.
+		for tries := 1; ; tries++ {
+			err := d.Set(context.Background(), set)
+			if err == nil {
+				break
+			}
+			if fmt.Println(err); tries == 3 {
+				os.Exit(1)
+			}
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package exec_test
 
 import (
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"roster/agent/daemon/conformance"
 	"roster/agent/daemon/exec"
 	"roster/integration/await"
+	"roster/integration/loopback"
 	"roster/integration/require"
 	v1 "roster/proto/roster/v1"
 )
@@ -161,5 +163,17 @@ func TestWhatSomebodyElseStartedAfterACrashIsNotStopped(t *testing.T) {
 	if o := observe(t, d); o.Running || !o.Adoptable {
 		t.Fatalf("observed %+v", o)
 	}
+	must(t, d.Close())
+}
+
+// A process counts as ended before its last thread has closed its ports.
+func TestAStartWaitsForThePortsOfAProcessThatEnds(t *testing.T) {
+	spec := conformance.Spec(t, "imap")
+	d := open(t, spec, scripts(spec, "restart"))
+	old, err := net.Listen("tcp", loopback.Address(int(spec.Services[0].GetEndpoints()[0].GetPort())))
+	must(t, err)
+	defer time.AfterFunc(200*time.Millisecond, func() { _ = old.Close() }).Stop()
+	must(t, d.Set(t.Context(), daemon.Set{"imap": daemon.Open}))
+	must(t, d.Set(t.Context(), daemon.Set{}))
 	must(t, d.Close())
 }

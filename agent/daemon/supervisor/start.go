@@ -19,6 +19,8 @@ const (
 	// applyAfter is how long apply waits for a new instance to listen before it
 	// runs the apply command anyway.
 	applyAfter = 10 * time.Second
+	// closeWithin is how long the ports of an instance may stay open after it has ended.
+	closeWithin = time.Second
 )
 
 // startAgain starts an instance if none runs.
@@ -28,10 +30,23 @@ func (d *Driver) startAgain(ctx context.Context, services []string) error {
 		name = last.Name
 		d.runner.EndLeftovers(ctx, *last)
 	}
-	if err := d.portsTaken(services, nil); err != nil {
+	if err := d.awaitFreePorts(ctx, services); err != nil {
 		return err
 	}
 	return d.start(ctx, name, services, func(r *record, i *Instance) { r.Serving = i })
+}
+
+// awaitFreePorts waits a moment for the ports of the services to close. A process counts as
+// ended before its last thread has closed them.
+func (d *Driver) awaitFreePorts(ctx context.Context, services []string) error {
+	ctx, cancel := context.WithTimeout(ctx, closeWithin)
+	defer cancel()
+	for tries := 0; ; tries++ {
+		err := d.portsTaken(services, nil)
+		if !errors.Is(err, daemon.ErrPortTaken) || !pause.For(ctx, pause.Doubled(2*time.Millisecond, 100*time.Millisecond, tries)) {
+			return err
+		}
+	}
 }
 
 func (d *Driver) start(ctx context.Context, name string, services []string, as func(*record, *Instance)) error {
