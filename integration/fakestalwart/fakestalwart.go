@@ -13,7 +13,7 @@
 // It differs from Stalwart in three intended ways. It refuses two live processes with
 // one node-id. It sends mail for other servers only to a relay host. It understands
 // expressions in the config only in the forms that Roster writes. Its background
-// tasks have no effect and need no locks, and it has only some of the metrics.
+// tasks have no effect, and it has only some of the metrics.
 package fakestalwart
 
 import (

@@ -13,7 +13,8 @@ import (
 func (s *session) jmap(w http.ResponseWriter, r *http.Request) {
 	if strings.HasPrefix(r.URL.Path, "/jmap/session") {
 		_, _, given := r.BasicAuth()
-		answer := map[string]any{"capabilities": map[string]any{"urn:ietf:params:jmap:core": map[string]any{}, "urn:ietf:params:jmap:mail": map[string]any{}},
+		answer := map[string]any{"capabilities": map[string]any{"urn:ietf:params:jmap:core": map[string]any{}, "urn:ietf:params:jmap:mail": map[string]any{},
+			"urn:ietf:params:jmap:sieve": map[string]any{"implementation": "Stalwart v1.0.0"}}, // in every version
 			"accounts": map[string]any{}, "primaryAccounts": map[string]any{}, "apiUrl": "/jmap/"}
 		if given {
 			user, ok := s.httpLogin(w, r)

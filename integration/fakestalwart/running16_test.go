@@ -3,6 +3,7 @@ package fakestalwart
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,6 +23,7 @@ type running16 struct {
 	program.Settings
 	dial server
 	role string // its id
+	host *host
 }
 
 func TestLimitsMetricsTasksAndLogOf16(t *testing.T) {
@@ -35,13 +37,16 @@ func TestLimitsMetricsTasksAndLogOf16(t *testing.T) {
 	}
 	p := newHost(t)
 	p.Need(t, "0.16")
-	r := running16{Settings: program.Settings{Base: "http://127.0.0.1:8080", Password: "secret"}, dial: on(netns.Hub)}
+	r := running16{Settings: program.Settings{Base: "http://127.0.0.1:8080", Password: "secret"}, dial: on(netns.Hub), host: p}
 	config := filepath.Join(p.dir, "config.json")
 	must(t, os.WriteFile(config, []byte(p.stores.Config16()), 0o600))
 	must(t, p.Prepare(config, "secret", []string{"FAKE_STORE=" + filepath.Join(p.dir, "store")}, func(now program.Settings) (err error) {
 		all := program.Object{"@type": "EnableAll"}
 		r.role, err = now.Create("x:ClusterRole", program.Object{"name": "node", "tasks": all, "listeners": all})
-		return errors.Join(err, prepare16(now), now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}),
+		_, local := now.Create("x:MtaRoute", program.Object{"@type": "Local", "name": "local"})
+		_, relay := now.Create("x:MtaRoute", program.Object{"@type": "Relay", "name": "mx", "address": netns.Hub, "port": relayPort, "protocol": "smtp"})
+		redis := program.Object{"@type": "Redis", "url": fmt.Sprintf("redis://127.0.0.1:%d", p.stores.Redis)}
+		return errors.Join(err, local, relay, now.Update("x:InMemoryStore", "singleton", redis), prepare16(now), now.Update("x:SpamSettings", "singleton", program.Object{"enable": false}),
 			now.Update("x:Metrics", "singleton", program.Object{"prometheus": program.Object{"@type": "Enabled"}}))
 	}))
 	p.run(p.dir, "env", "STALWART_HOSTNAME=mail-1.example.test", "STALWART_ROLE=node", "STALWART_RECOVERY_ADMIN=admin:secret", p.Path, "--config", config)
@@ -52,6 +57,9 @@ func TestLimitsMetricsTasksAndLogOf16(t *testing.T) {
 	t.Run("sessions", r.limitsSessions)
 	t.Run("tasks", r.changesTasks)
 	t.Run("metrics", r.hasMetrics)
+	t.Run("version", r.hidesItsVersion)
+	t.Run("relay", r.countsMailToOthers)
+	t.Run("redis", r.countsErrorsOfRedis)
 	t.Run("role", r.missesItsRole)
 }
 
@@ -75,6 +83,21 @@ func (r running16) limitsSessions(t *testing.T) {
 		r.dial.talk(t, 993, login+"< a OK …")
 	}
 	r.dial.talk(t, 993, login+"< a NO [LIMIT] …\n< EOF")
+}
+
+func (r running16) hidesItsVersion(t *testing.T) {
+	for path, want := range map[string]string{"/jmap/session": `"implementation":"Stalwart v1.0.0"`, "/api/account": `"edition":"oss"`} {
+		if _, got := r.dial.request(t, 8080, path, "admin:secret", ""); !strings.Contains(got, want) || strings.Contains(got, "0.16") {
+			t.Errorf("%s: %s", path, got)
+		}
+	}
+	if response, _ := r.dial.request(t, 8080, "/api/live/metrics", "admin:secret", ""); response.StatusCode != http.StatusNotFound {
+		t.Errorf("live metrics: %s", response.Status)
+	}
+	if _, got := r.dial.request(t, 8080, "POST /jmap/", "admin:secret",
+		`{"using":["urn:ietf:params:jmap:core","urn:stalwart:jmap"],"methodCalls":[["x:Metric/query",{},"0"]]}`); !strings.Contains(got, `"forbidden"`) {
+		t.Errorf("stored metrics: %s", got)
+	}
 	r.dial.talk(t, 143, "< * OK …\n> a ID NIL\n< * ID (…\"version\" \"1.0.0\"…")
 }
 
@@ -84,6 +107,9 @@ func (r running16) reload() error {
 }
 
 func (r running16) changesTasks(t *testing.T) {
+	if r.host.Real() { // the fake shows the same in virtual time
+		defer r.watchTaskLock(t)()
+	}
 	for i, step := range []struct {
 		tasks program.Object
 		waits bool

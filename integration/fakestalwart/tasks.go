@@ -3,6 +3,8 @@ package fakestalwart
 import (
 	"slices"
 	"time"
+
+	"roster/proto/pause"
 )
 
 // taskTypes has, for each type of background task, the task of a role that runs it. Any
@@ -16,6 +18,12 @@ var taskTypes = map[string]string{
 const (
 	// taskLook is the time after which a runner looks for tasks without an event.
 	taskLook = 5 * time.Minute
+	// taskTime is how long a task takes.
+	taskTime = 10 * time.Millisecond
+	// taskLock is how long no other process takes a task that a process has begun.
+	taskLock = time.Hour
+	// taskLocks is the kind of object that holds the locks. Stalwart has them in its in-memory store.
+	taskLocks = "lock"
 	// purgeEvery is how often each process with the task taskScheduler schedules a purge.
 	purgeEvery = 24 * time.Hour
 )
@@ -51,16 +59,15 @@ func (p *Process) addTask(kind string) {
 	p.newTask.send()
 }
 
-// runTasks is the task runner. A task of the fake has no effect and takes no time.
+// runTasks is the task runner. A task of the fake has no effect.
 func (p *Process) runTasks() {
 	for {
 		added := p.newTask.wait()
-		if !p.away() {
-			_ = edit(p.Store, "tasks", func(o *objects) { // the next look tries again
-				for id, task := range (*o)["x:Task"] {
-					if needed, has := taskTypes[task.text("@type")]; !has || p.config().performs(needed) {
-						delete((*o)["x:Task"], id)
-					}
+		if locked := p.lockTasks(); len(locked) > 0 && pause.For(p.alive, taskTime) {
+			_ = edit(p.Store, "tasks", func(o *objects) { // else they run again when their locks end
+				for _, id := range locked {
+					delete((*o)["x:Task"], id)
+					delete((*o)[taskLocks], id)
 				}
 			})
 		}
@@ -71,4 +78,25 @@ func (p *Process) runTasks() {
 		case <-time.After(taskLook):
 		}
 	}
+}
+
+// lockTasks locks the tasks that this process may run, and returns their ids.
+func (p *Process) lockTasks() (locked []string) {
+	if p.away() || p.has(RedisLost) {
+		return nil
+	}
+	_ = edit(p.Store, "tasks", func(o *objects) { // the next look tries again
+		for id, task := range (*o)["x:Task"] {
+			needed, has := taskTypes[task.text("@type")]
+			until, _ := time.Parse(time.RFC3339, (*o)[taskLocks][id].text("until"))
+			if (!has || p.config().performs(needed)) && time.Now().After(until) {
+				if (*o)[taskLocks] == nil {
+					(*o)[taskLocks] = map[string]object{}
+				}
+				(*o)[taskLocks][id] = object{"until": time.Now().Add(taskLock).Format(time.RFC3339)}
+				locked = append(locked, id)
+			}
+		}
+	})
+	return locked
 }

@@ -123,9 +123,28 @@ func TestEachProcessOf16SchedulesPurgesAndAReloadStartsNoRunner(t *testing.T) {
 			t.Error(got)
 		}
 		s.start16(4, "r")
-		synctest.Wait()
+		time.Sleep(time.Second)
 		if got := s.calls(2, query); !strings.Contains(got, `"total":0`) {
 			t.Error(got)
+		}
+	})
+}
+
+func TestATaskOfAKilledProcessStaysLockedForAnHourIn16(t *testing.T) {
+	runVirtual(t, func(t *testing.T, s *fixture) {
+		first := s.start16(1, "")
+		first.addTask("IndexDocument")
+		synctest.Wait()
+		first.Kill()
+		s.start16(2, "")
+		for _, step := range []struct {
+			after time.Duration
+			want  string
+		}{{59 * time.Minute, `"total":1`}, {time.Minute + taskLook + time.Second, `"total":0`}} {
+			time.Sleep(step.after)
+			if got := s.calls(2, `["x:Task/query",{"calculateTotal":true},"0"]`); !strings.Contains(got, step.want) {
+				t.Errorf("%s, not %s", got, step.want)
+			}
 		}
 	})
 }
