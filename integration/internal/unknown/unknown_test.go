@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 
 	"roster/agent/daemon/preset"
 	"roster/integration/cluster"
+	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
 	"roster/proto/reasons"
@@ -25,6 +27,8 @@ type subject struct {
 	// config has the daemon's keys, and more has its services without a port.
 	config, service, more string
 	files                 map[string]string
+	// external is true if the test starts the daemon. It needs the gate, and so a network of its own.
+	external bool
 	// ways says for each observation how it becomes unknown, or why it cannot.
 	ways map[string]way
 }
@@ -44,6 +48,8 @@ const (
 	inMemory way = "none: the daemon is a part of the agent"
 	noQueue  way = "none: it sends no mail"
 	inQueue  way = "none: a message stays in the queue during its delivery"
+	byPorts  way = "none: the kernel lists the listeners"
+	notAsked way = "none: the config must name a shared store"
 	ownChild way = "none: the kernel says whether the process lives"
 )
 
@@ -64,6 +70,23 @@ func ofStore(health way) map[string]way {
 	return map[string]way{"health": health, "sessions": toolBreaks, "queue": noQueue, "deliveries": noQueue, "unit": ownChild}
 }
 
+var stalwartConfig = strings.NewReplacer(`type = "postgresql"`, "type = \"rocksdb\"\npath = \"@dir/store\"").Replace(program.Stores{}.Config(1, password))
+
+// stalwartUnder returns a Stalwart whose process belongs to another driver.
+func stalwartUnder(driver string, unit way) subject {
+	return subject{
+		config:  driver + ", stalwart: {admin: admin, password_file: @dir/password, management_port: @manage}",
+		service: "submission", more: ", {name: smtp-outbound}", external: unit == byPorts,
+		files: map[string]string{
+			"password":  password,
+			"bin/serve": "#!/bin/sh\necho $$ >@dir/pid; FAKE_STORE=@dir/store exec @stalwart --config @dir/config.toml\n",
+			"config.toml": stalwartConfig + "[server.listener.submission]\nbind = \"127.0.0.1:@port\"\nprotocol = \"smtp\"\n" +
+				"[server.listener.manage]\nbind = \"127.0.0.1:@manage\"\nprotocol = \"http\"\n",
+		},
+		ways: map[string]way{"health": wrongPassword, "sessions": byKernel, "queue": wrongPassword, "deliveries": wrongPassword, "unit": unit},
+	}
+}
+
 var subjects = map[string]subject{
 	"process": {config: "driver: process, process: {argv: [serve], " + counted, service: "submission", ways: ofCommands(ownChild)},
 	"exec":    {config: "driver: exec, exec: {start: [start], stop: [stop], status: [status], " + counted, service: "submission", ways: ofCommands(toolBreaks)},
@@ -76,10 +99,17 @@ var subjects = map[string]subject{
 		config: "driver: stalwart, change_mode: restart, stalwart: {program: @stalwart, config: @dir/config.toml, admin: admin, " +
 			"password_file: @dir/password, management_port: @manage, env: {FAKE_STORE: @dir/store}}",
 		service: "submission", more: ", {name: smtp-outbound}",
-		files: map[string]string{"password": password, "config.toml": strings.NewReplacer(`type = "postgresql"`, "type = \"rocksdb\"\npath = \"@dir/store\"").
-			Replace(program.Stores{}.Config(1, password))},
-		ways: map[string]way{"health": wrongPassword, "sessions": byKernel, "queue": wrongPassword, "deliveries": wrongPassword, "unit": ownChild},
+		files: map[string]string{"password": password, "config.toml": stalwartConfig},
+		ways:  map[string]way{"health": wrongPassword, "sessions": byKernel, "queue": wrongPassword, "deliveries": wrongPassword, "unit": ownChild},
 	},
+	"external": {
+		config: "driver: external, storage: nfs-1, check: {command: [health], interval: 1s}", service: "submission", external: true,
+		ways: map[string]way{"health": toolNeverWorks, "sessions": byKernel, "queue": notAsked, "deliveries": notAsked, "unit": byPorts},
+	},
+	"stalwart-exec":     stalwartUnder("driver: exec, change_mode: restart, exec: {start: [start], stop: [stop], status: [status]}", toolBreaks),
+	"stalwart-systemd":  stalwartUnder("driver: systemd, change_mode: restart, systemd: {unit: mail.service}", toolBreaks),
+	"stalwart-external": stalwartUnder("driver: external", byPorts),
+
 	"postfix":  {config: "preset: postfix, " + standIn, service: "submission", ways: ofCommands(ownChild)},
 	"dovecot":  {config: "preset: dovecot, storage: nfs-1, " + standIn, service: "imap", ways: ofStore(toolNeverWorks)},
 	"cyrus":    {config: "preset: cyrus, storage: nfs-1, " + standIn, service: "imap", files: diskOf, ways: ofStore(toolNeverWorks)},
@@ -90,7 +120,7 @@ var subjects = map[string]subject{
 var observations = []string{"health", "sessions", "queue", "deliveries", "unit"}
 
 func TestTheTableHasEachPresetAndObservation(t *testing.T) {
-	for _, name := range slices.Concat(preset.Names(), []string{"process", "exec", "systemd", "builtin", "stalwart"}) {
+	for _, name := range slices.Concat(preset.Names(), []string{"process", "exec", "systemd", "builtin", "external", "stalwart", "stalwart-exec", "stalwart-systemd", "stalwart-external"}) {
 		for _, what := range observations {
 			if subjects[name].ways[what] == "" {
 				t.Errorf("%s has no way to make %s unknown, and no reason for that", name, what)
@@ -106,8 +136,20 @@ func TestAnUnknownObservationIsShownAndNeverCountsAsZero(t *testing.T) {
 
 func TestEachDriverAndPresetShowsItsUnknownObservations(t *testing.T) {
 	require.Slow(t)
-	for name := range subjects {
-		if name != "exec" {
+	for name, d := range subjects {
+		if name != "exec" && !d.external {
+			eachWay(t, name)
+		}
+	}
+}
+
+func TestAnExternalDaemonShowsItsUnknownObservations(t *testing.T) {
+	require.Slow(t)
+	if _, inside := netns.Enter(t); !inside {
+		return
+	}
+	for name, d := range subjects {
+		if d.external {
 			eachWay(t, name)
 		}
 	}
@@ -177,6 +219,13 @@ func (h *mailHost) start(d subject) {
 	services := []string{d.service}
 	if d.more != "" {
 		services = append(services, "smtp-outbound")
+	}
+	if d.external {
+		start := exec.Command(h.dir + "/bin/start")
+		start.Dir, start.Env = h.agent.Data, append(os.Environ(), h.path())
+		if err := errors.Join(os.MkdirAll(start.Dir, 0o700), start.Run()); err != nil {
+			h.t.Fatal(err)
+		}
 	}
 	h.agent.Start()
 	h.StartAgents(bound, cluster.Builtin(h.t, "other", "", "", services...))
