@@ -1,8 +1,6 @@
 package daemon
 
 import (
-	"slices"
-
 	v1 "roster/proto/roster/v1"
 )
 
@@ -34,11 +32,4 @@ func (o *Observation) AddAdvice(code string, err error) {
 	if err != nil {
 		o.Notices = append(o.Notices, Notice{Notice: &v1.Notice{Code: code, Text: err.Error(), Advice: true}})
 	}
-}
-
-// IsUnknown reports whether an observation is unknown for a service, or for the whole daemon.
-func (o *Observation) IsUnknown(what v1.Observed, service string) bool {
-	return slices.ContainsFunc(o.Notices, func(n Notice) bool {
-		return n.GetUnknown() == what && (n.Service == "" || n.Service == service)
-	})
 }

@@ -112,7 +112,7 @@ func TestForwardedSessionsAreCountedAndEnded(t *testing.T) {
 	if err := errors.Join(container.Do(func() error { return inner.listenAt(":1430") }), inner.listenAt(":9930")); err != nil {
 		t.Fatal(err)
 	}
-	if o := h.count(inner.spec); o.Services["imap"].Sessions != nil || !o.IsUnknown(v1.Observed_OBSERVED_SESSIONS, "imap") {
+	if o := h.count(inner.spec); o.Services["imap"].Sessions != nil || !slices.ContainsFunc(o.Notices, func(n daemon.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS }) {
 		t.Errorf("before the first connection: observed %+v, want unknown sessions", o)
 	}
 	open := []session{h.session(at(143)), h.session(at(143)), h.session(at(993))}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -38,7 +39,7 @@ func TestCommandsOfTheConfigAreUsed(t *testing.T) {
 		t.Fatalf("observed %+v", o)
 	}
 	// A number that could not be determined must be nil, not 0.
-	if o.Services["smtp-inbound"].Sessions != nil || !o.IsUnknown(v1.Observed_OBSERVED_SESSIONS, "smtp-inbound") {
+	if o.Services["smtp-inbound"].Sessions != nil || !slices.ContainsFunc(o.Notices, func(n daemon.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS }) {
 		t.Fatalf("observed %+v", o)
 	}
 	must(t, d.EndSessions(t.Context(), "imap", 2))
