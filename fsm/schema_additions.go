@@ -19,6 +19,8 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.RegisterNode.capability": {schema: schema2},
 	"roster.store.v1.ReportNode.host_members": {schema: schema2},
 	"roster.v1.NodeClaims.balancer_address":   {schema: schema2},
+	"roster.v1.Service.drain_idle":            {schema: schema2}, // older agents drain without it
+	"roster.v1.Assignment.drain_idle":         {schema: schema2},
 	"roster.v1.Node.host_members":             {schema: schema2},
 	"roster.v1.ServiceReport.refuses_clients": {schema: schema2},
 	"roster.v1.ServiceReport.notices":         {schema: schema2},

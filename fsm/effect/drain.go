@@ -18,11 +18,7 @@ const longestDrain = 30 * 24 * time.Hour
 // force, else from the revision that placed the service, else from the defaults. The
 // operator's deadline for draining the whole node can shorten them.
 func drainTimes(n *v1.Node, a *v1.Assignment, at At) (delay, timeout *durationpb.Duration) {
-	bound := drainOf(at.Topology, a.GetService())
-	if bound == nil && at.Kept != nil {
-		bound = drainOf(at.Kept(a.GetRevision()), a.GetService())
-	}
-	wait := at.Topology.GetPolicy().GetDrainDelay()
+	bound, wait := settingsOf(a, at).GetDrainTimeout(), at.Topology.GetPolicy().GetDrainDelay()
 	if bound == nil || wait == nil {
 		usual := topology.Effective(&v1.Topology{Pools: []*v1.Pool{{Services: []string{a.GetService()}}}})
 		bound, wait = cmp.Or(bound, drainOf(usual, a.GetService())), cmp.Or(wait, usual.GetPolicy().GetDrainDelay())
@@ -31,10 +27,23 @@ func drainTimes(n *v1.Node, a *v1.Assignment, at At) (delay, timeout *durationpb
 	return durationpb.New(open), durationpb.New(within(n, open+bound.AsDuration(), at.Now) - open)
 }
 
+// settingsOf returns the settings for the drain of an assignment: those of the topology in
+// force, else those of the revision that placed the service, else nil.
+func settingsOf(a *v1.Assignment, at At) *v1.Service {
+	if drainOf(at.Topology, a.GetService()) == nil && at.Kept != nil {
+		return entryOf(at.Kept(a.GetRevision()), a.GetService())
+	}
+	return entryOf(at.Topology, a.GetService())
+}
+
 func drainOf(top *v1.Topology, service string) *durationpb.Duration {
+	return entryOf(top, service).GetDrainTimeout()
+}
+
+func entryOf(top *v1.Topology, service string) *v1.Service {
 	for _, s := range top.GetServices() {
 		if s.GetName() == service {
-			return s.GetDrainTimeout()
+			return s
 		}
 	}
 	return nil

@@ -123,6 +123,9 @@ func Assignment(n *v1.Node, have *v1.Assignment, m *v1.Move, at At) *v1.Assignme
 		next.Wanted, next.Pool = v1.Wanted_WANTED_DRAINING, have.GetPool()
 		next.StandIn = have.GetStandIn()
 		next.DrainDelay, next.DrainTimeout = drainTimes(n, have, at)
+		if at.Schema.Since(schema.Second) {
+			next.DrainIdle = settingsOf(have, at).GetDrainIdle()
+		}
 	case v1.Action_ACTION_STOP:
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm/floor"
 	"roster/fsm/placement"
@@ -55,6 +56,9 @@ func Forward(v View) (*v1.Plan, View) {
 			continue
 		}
 		addTarget(p, sim.view.Target)
+		if sim.elapsed > 0 {
+			p.MaxDuration = durationpb.New(sim.elapsed)
+		}
 		if !step.Done {
 			for _, reason := range step.Waiting {
 				p.Shortages = append(p.Shortages, &v1.Shortage{Reason: reason})

@@ -3,6 +3,7 @@ package rollout
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -24,6 +25,8 @@ type simulation struct {
 	rounds int                     // how often the target was computed again
 	ready  map[string]uint32
 	since  *timestamppb.Timestamp
+	// elapsed is how long the moves so far take if each needs its whole time limit.
+	elapsed time.Duration
 }
 
 func newSimulation(v View) *simulation {
@@ -115,14 +118,18 @@ func (s *simulation) commit(moves []*v1.Move) {
 // settle completes every start and drain in progress, and reports whether any was
 // in progress.
 func (s *simulation) settle() bool {
-	changed := false
+	changed, longest := false, time.Duration(0)
 	for _, n := range s.view.Nodes {
 		after := n
 		for _, a := range n.GetAssignments() {
 			state := v1.ServiceState_SERVICE_STATE_SERVING
 			switch phaseOf(n, a, record.Report(n, a.GetService()), s.view.Topology.GetPolicy(), s.view.Now) {
 			case starting:
-			case draining, queued:
+				longest = max(longest, StartDeadline)
+			case draining:
+				longest = max(longest, effect.DrainEnds(n, a).Sub(a.GetChangeTime().AsTime())+StopGrace)
+				fallthrough
+			case queued:
 				state = v1.ServiceState_SERVICE_STATE_DRAINED
 			default:
 				continue
@@ -138,6 +145,7 @@ func (s *simulation) settle() bool {
 		}
 	}
 	s.count()
+	s.elapsed += longest
 	return changed
 }
 
@@ -149,6 +157,9 @@ func (s *simulation) endCanary() bool {
 	w := build(newFacts(s.view))
 	if w.canaryFails() != nil || !w.canaryHealthy(false) {
 		return false
+	}
+	if len(s.view.Restraints.Canary.GetNodes()) > 0 {
+		s.elapsed += s.view.Topology.GetPolicy().GetRollout().GetBake().AsDuration()
 	}
 	s.view.Restraints.Canary = nil
 	return true

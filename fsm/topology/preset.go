@@ -142,8 +142,13 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 	if err != nil {
 		return nil, fmt.Errorf("the model %s: %w", model, err)
 	}
+	t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle)}}
 	return t, nil
 }
+
+// presetIdle is the drain_idle of IMAP in a preset, in seconds. It is longer than the pause
+// between two progress messages that Dovecot sends during a long command.
+const presetIdle = 30
 
 // fill gives the pools of a model their sizes.
 func (b modelTemplate) fill(nodes []*v1.Node) ([]*v1.Pool, error) {

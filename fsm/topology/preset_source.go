@@ -59,6 +59,8 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 	for _, line := range poolLines(t.GetPools()) {
 		out.WriteString("  - " + line + "\n")
 	}
+	comment("A drain ends quiet IMAP sessions early. Remove these lines while a member runs Roster 0.1.")
+	fmt.Fprintf(&out, "services:\n  - {name: imap, drain_idle: %ds}\n", presetIdle)
 	return []byte(out.String()), nil
 }
 

@@ -36,6 +36,7 @@ func TestForTenNodesAPresetIsTheExample(t *testing.T) {
 			t.Errorf("%s: %v", model, err)
 			continue
 		}
+		want.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(30)}}
 		if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
 			t.Errorf("%s: -example +preset\n%s", model, diff)
 		}

@@ -18,6 +18,10 @@ const (
 	maxDrain = 24 * time.Hour
 )
 
+// confirming are the services whose quiet sessions may wait for the answer that confirms a
+// message. Ending such a session could deliver the message twice.
+var confirming = []string{"smtp-inbound", "smtp-outbound", "submission", "lmtp", "pop3"}
+
 // services checks the entries under `services:`.
 func (f *findings) services(t *v1.Topology) {
 	var used []string
@@ -57,6 +61,13 @@ func (f *findings) service(s *v1.Service, at path) {
 		f.Add(ruleFloor, at.To("floor"), fmt.Sprintf("a floor of %d is out of range", s.GetFloor()), fmt.Sprintf("write one from 0 to %d", maxNodes))
 	}
 	f.duration(ruleDrain, at.To("drain_timeout"), "a drain", s.GetDrainTimeout(), minDrain, maxDrain)
+	if s.GetDrainIdle() != nil && slices.Contains(confirming, s.GetName()) {
+		f.AddKey(ruleIdleService, at.To("drain_idle"),
+			fmt.Sprintf("%s cannot have drain_idle: a quiet session may wait for the answer that confirms a message", s.GetName()),
+			"remove drain_idle; a shorter drain_timeout also shortens the drain")
+	} else {
+		f.duration(ruleDrainIdle, at.To("drain_idle"), "drain_idle", s.GetDrainIdle(), minDrain, maxDrain)
+	}
 	f.labels(s.GetRequires(), at.To("requires"))
 	f.parts(s, at.To("floors"))
 }

@@ -28,7 +28,7 @@ var alike = map[protoreflect.Name][]protoreflect.Name{
 	"NodeSettings":  {"region", "zone", "labels", "capacity", "cordon_reason", "activated"},
 	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason"},
 	"SetVersion":    {"epoch", "generation"},
-	"Assignment":    {"node", "reason", "retry_time"},
+	"Assignment":    {"node", "reason", "retry_time", "drain_idle"},
 	"ServiceReport": {"sessions", "detail", "pid", "retry_time", "notices", "refuses_clients"},
 	"Backoff":       {"reason"},
 }
@@ -48,7 +48,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		},
 		Assignments: []*v1.Assignment{{
 			Service: "imap", Node: "node-1", Wanted: v1.Wanted_WANTED_SERVING, Pool: "imap", Reason: why, ChangeTime: at, DrainTimeout: durationpb.New(1),
-			Revision: 1, StandIn: true, UnreadyTime: at, RestartTime: at, DrainDelay: durationpb.New(1), RetryTime: at,
+			Revision: 1, StandIn: true, UnreadyTime: at, RestartTime: at, DrainDelay: durationpb.New(1), DrainIdle: durationpb.New(1), RetryTime: at,
 		}},
 		Reports: []*v1.ServiceReport{{
 			Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, ChangeTime: stamp(-24 * time.Hour), Sessions: proto.Uint32(1), Detail: "busy", Pid: 1,

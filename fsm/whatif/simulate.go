@@ -162,6 +162,9 @@ func (s *simulation) act(title string) error {
 
 func (s *simulation) stage(title string, at *Cluster, done actions) {
 	stage := &v1.Stage{Title: reasons.New(title), Elapsed: durationpb.New(at.Now.Sub(s.begin.Now)), Waves: done.waves, Waiting: done.waiting}
+	if done.longest > 0 {
+		stage.MaxDuration = durationpb.New(done.longest)
+	}
 	ready := readyCounts(at.Nodes, s.begin.Floors, s.keys)
 	for i, key := range s.keys {
 		stage.Services = append(stage.Services, s.begin.serviceLoss(key, s.before[i], ready[i], ready[i]))

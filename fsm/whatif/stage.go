@@ -79,6 +79,8 @@ func (c *Cluster) withSafeModeUpdated() *Cluster {
 type actions struct {
 	waves   []*v1.Wave
 	waiting []*v1.Reason
+	// longest is how long the waves take at most.
+	longest time.Duration
 }
 
 // act makes all moves that Roster would make at this moment. It computes the
@@ -92,6 +94,7 @@ func (c *Cluster) act() (*Cluster, actions, error) {
 		}
 		plan, end := rollout.Forward(after.Rollout(after.Topology, target))
 		done.waves = append(done.waves, plan.GetWaves()...)
+		done.longest += plan.GetMaxDuration().AsDuration()
 		done.waiting = nil
 		for _, s := range plan.GetShortages() {
 			done.waiting = append(done.waiting, s.GetReason())

@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/freeze"
+	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -48,9 +49,27 @@ func (w agentUpdate) newerThan(sent agentUpdate) bool {
 
 func (w agentUpdate) message(node *v1.Node, state *fsm.State) *v1.SessionResponse {
 	return &v1.SessionResponse{Message: &v1.SessionResponse_Set{Set: &v1.AssignmentSet{
-		Epoch: w.epoch, Generation: w.generation, Assignments: node.GetAssignments(),
+		Epoch: w.epoch, Generation: w.generation, Assignments: knownAssignments(node),
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, state), Supersedes: w.supersedes,
 	}}}
+}
+
+// knowsDrainIdle is the first capability of agents that know drain_idle.
+const knowsDrainIdle = 3
+
+// knownAssignments returns the assignments of a node without what its agent does not know. A
+// released agent would discard a stored set that has an unknown field.
+func knownAssignments(node *v1.Node) []*v1.Assignment {
+	all := node.GetAssignments()
+	if node.GetAgentCapability() >= knowsDrainIdle {
+		return all
+	}
+	all = slices.Clone(all)
+	for i, a := range all {
+		all[i] = record.CopyAssignment(a)
+		all[i].DrainIdle = nil
+	}
+	return all
 }
 
 // nodeFreeze is a freeze with the services of one node that it covers.

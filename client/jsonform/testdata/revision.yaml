@@ -41,6 +41,7 @@ topology:
       floors: []
       drain_timeout: 1h30m
       requires: {}
+      drain_idle: null
   policy:
     max_moving: 25%
     down_after: 1s500ms

@@ -6,8 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
+	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -108,10 +111,18 @@ func planSummary(look Look, response *v1.PlanTopologyResponse) string {
 		}
 		text += "\nFewest ready on the way: " + strings.Join(parts, ", ") + "."
 	}
+	if longest := plan.GetMaxDuration(); longest != nil {
+		text += "\n" + takesAtMost(longest)
+	}
 	if plan.GetBasis() != "" {
 		text += "\n" + look.Paint.Dim("Basis: "+plan.GetBasis())
 	}
 	return text
+}
+
+// takesAtMost returns the sentence about the longest duration of some waves.
+func takesAtMost(longest *durationpb.Duration) string {
+	return "Takes at most " + duration.Text(longest.AsDuration()) + ", unless queued mail has to wait."
 }
 
 // Changes returns the differences between two topologies.

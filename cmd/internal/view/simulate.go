@@ -25,6 +25,9 @@ func Simulate(look Look, r *v1.SimulateResponse, wide bool) string {
 		}
 		fmt.Fprintf(&out, "\n%s\n", look.Paint.Bold(fmt.Sprintf("%d. %s", i+1, title)))
 		waves(&out, look, "  ", stage.GetWaves(), wide)
+		if longest := stage.GetMaxDuration(); longest != nil {
+			look.sentences(&out, "  ", []string{takesAtMost(longest)})
+		}
 		look.sentences(&out, "  ", reasons.Texts(stage.GetWaiting()))
 		out.WriteString(stageReady(look, stage).String())
 	}

@@ -37,6 +37,7 @@ services:
   - name: imap
     floor: 2                      # the fewest ready nodes; default 1
     drain_timeout: 10m            # the longest drain
+    drain_idle: 30s               # a drain ends sessions that are quiet for so long
     floors:                       # further floors
       - {min: 1, per: zone}
       - {min: 2, where: {region: eu}}

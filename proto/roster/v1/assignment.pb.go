@@ -240,7 +240,10 @@ type Assignment struct {
 	DrainDelay *durationpb.Duration `protobuf:"bytes,12,opt,name=drain_delay,json=drainDelay,proto3" json:"drain_delay,omitempty"`
 	// When an operator last asked to retry a failed start immediately; the
 	// leader's time.
-	RetryTime     *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=retry_time,json=retryTime,proto3" json:"retry_time,omitempty"`
+	RetryTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=retry_time,json=retryTime,proto3" json:"retry_time,omitempty"`
+	// The drain ends sessions that carried no data for this time. Null: all
+	// sessions keep drain_timeout.
+	DrainIdle     *durationpb.Duration `protobuf:"bytes,14,opt,name=drain_idle,json=drainIdle,proto3" json:"drain_idle,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -362,6 +365,13 @@ func (x *Assignment) GetDrainDelay() *durationpb.Duration {
 func (x *Assignment) GetRetryTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.RetryTime
+	}
+	return nil
+}
+
+func (x *Assignment) GetDrainIdle() *durationpb.Duration {
+	if x != nil {
+		return x.DrainIdle
 	}
 	return nil
 }
@@ -951,7 +961,7 @@ var File_roster_v1_assignment_proto protoreflect.FileDescriptor
 
 const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/v1/assignment.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xcd\x04\n" +
+	"\x1aroster/v1/assignment.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\x87\x05\n" +
 	"\n" +
 	"Assignment\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x12\n" +
@@ -970,7 +980,9 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\vdrain_delay\x18\f \x01(\v2\x19.google.protobuf.DurationR\n" +
 	"drainDelay\x129\n" +
 	"\n" +
-	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\"\xe3\x03\n" +
+	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x128\n" +
+	"\n" +
+	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\xe3\x03\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1087,24 +1099,25 @@ var file_roster_v1_assignment_proto_depIdxs = []int32{
 	12, // 5: roster.v1.Assignment.restart_time:type_name -> google.protobuf.Timestamp
 	13, // 6: roster.v1.Assignment.drain_delay:type_name -> google.protobuf.Duration
 	12, // 7: roster.v1.Assignment.retry_time:type_name -> google.protobuf.Timestamp
-	1,  // 8: roster.v1.ServiceReport.state:type_name -> roster.v1.ServiceState
-	12, // 9: roster.v1.ServiceReport.change_time:type_name -> google.protobuf.Timestamp
-	12, // 10: roster.v1.ServiceReport.retry_time:type_name -> google.protobuf.Timestamp
-	5,  // 11: roster.v1.ServiceReport.notices:type_name -> roster.v1.Notice
-	2,  // 12: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
-	12, // 13: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
-	3,  // 14: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
-	6,  // 15: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	6,  // 16: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	7,  // 17: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
-	9,  // 18: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
-	8,  // 19: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
-	10, // 20: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
-	19, // [19:21] is the sub-list for method output_type
-	17, // [17:19] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	13, // 8: roster.v1.Assignment.drain_idle:type_name -> google.protobuf.Duration
+	1,  // 9: roster.v1.ServiceReport.state:type_name -> roster.v1.ServiceState
+	12, // 10: roster.v1.ServiceReport.change_time:type_name -> google.protobuf.Timestamp
+	12, // 11: roster.v1.ServiceReport.retry_time:type_name -> google.protobuf.Timestamp
+	5,  // 12: roster.v1.ServiceReport.notices:type_name -> roster.v1.Notice
+	2,  // 13: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
+	12, // 14: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
+	3,  // 15: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
+	6,  // 16: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	6,  // 17: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	7,  // 18: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
+	9,  // 19: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
+	8,  // 20: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
+	10, // 21: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
+	20, // [20:22] is the sub-list for method output_type
+	18, // [18:20] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_assignment_proto_init() }

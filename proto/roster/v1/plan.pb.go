@@ -1087,7 +1087,11 @@ type Plan struct {
 	Unkept []*Reason `protobuf:"bytes,14,rep,name=unkept,proto3" json:"unkept,omitempty"`
 	// Names in the topology that are not known, and things that end with this
 	// plan, in sentences. They need no flag.
-	Notices       []*Reason `protobuf:"bytes,15,rep,name=notices,proto3" json:"notices,omitempty"`
+	Notices []*Reason `protobuf:"bytes,15,rep,name=notices,proto3" json:"notices,omitempty"`
+	// How long the plan takes if every start and drain needs its whole time
+	// limit, with the canary's bake time. The delivery of a local queue has no
+	// limit, and is not counted. Null if nothing takes time.
+	MaxDuration   *durationpb.Duration `protobuf:"bytes,16,opt,name=max_duration,json=maxDuration,proto3" json:"max_duration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1216,6 +1220,13 @@ func (x *Plan) GetUnkept() []*Reason {
 func (x *Plan) GetNotices() []*Reason {
 	if x != nil {
 		return x.Notices
+	}
+	return nil
+}
+
+func (x *Plan) GetMaxDuration() *durationpb.Duration {
+	if x != nil {
+		return x.MaxDuration
 	}
 	return nil
 }
@@ -1922,7 +1933,7 @@ const file_roster_v1_plan_proto_rawDesc = "" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12)\n" +
-	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\x9d\x05\n" +
+	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xdb\x05\n" +
 	"\x04Plan\x12\x14\n" +
 	"\x05basis\x18\x01 \x01(\tR\x05basis\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12%\n" +
@@ -1939,7 +1950,8 @@ const file_roster_v1_plan_proto_rawDesc = "" +
 	"belowFloor\x121\n" +
 	"\tconflicts\x18\f \x03(\v2\x13.roster.v1.ConflictR\tconflicts\x12)\n" +
 	"\x06unkept\x18\x0e \x03(\v2\x11.roster.v1.ReasonR\x06unkept\x12+\n" +
-	"\anotices\x18\x0f \x03(\v2\x11.roster.v1.ReasonR\anotices\x1a>\n" +
+	"\anotices\x18\x0f \x03(\v2\x11.roster.v1.ReasonR\anotices\x12<\n" +
+	"\fmax_duration\x18\x10 \x01(\v2\x19.google.protobuf.DurationR\vmaxDuration\x1a>\n" +
 	"\x10LowestReadyEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x95\x02\n" +
@@ -2087,30 +2099,31 @@ var file_roster_v1_plan_proto_depIdxs = []int32{
 	9,  // 24: roster.v1.Plan.conflicts:type_name -> roster.v1.Conflict
 	26, // 25: roster.v1.Plan.unkept:type_name -> roster.v1.Reason
 	26, // 26: roster.v1.Plan.notices:type_name -> roster.v1.Reason
-	1,  // 27: roster.v1.ProposedPlan.cause:type_name -> roster.v1.Cause
-	2,  // 28: roster.v1.ProposedPlan.state:type_name -> roster.v1.PlanState
-	14, // 29: roster.v1.ProposedPlan.plan:type_name -> roster.v1.Plan
-	28, // 30: roster.v1.ProposedPlan.decide_time:type_name -> google.protobuf.Timestamp
-	26, // 31: roster.v1.ProposedPlan.reason:type_name -> roster.v1.Reason
-	1,  // 32: roster.v1.Approval.cause:type_name -> roster.v1.Cause
-	3,  // 33: roster.v1.Approval.moves:type_name -> roster.v1.Move
-	28, // 34: roster.v1.Approval.decide_time:type_name -> google.protobuf.Timestamp
-	26, // 35: roster.v1.Approval.reason:type_name -> roster.v1.Reason
-	15, // 36: roster.v1.ListPlansResponse.plans:type_name -> roster.v1.ProposedPlan
-	15, // 37: roster.v1.GetPlanResponse.plan:type_name -> roster.v1.ProposedPlan
-	17, // 38: roster.v1.PlanService.ListPlans:input_type -> roster.v1.ListPlansRequest
-	19, // 39: roster.v1.PlanService.GetPlan:input_type -> roster.v1.GetPlanRequest
-	21, // 40: roster.v1.PlanService.ApprovePlan:input_type -> roster.v1.ApprovePlanRequest
-	23, // 41: roster.v1.PlanService.RejectPlan:input_type -> roster.v1.RejectPlanRequest
-	18, // 42: roster.v1.PlanService.ListPlans:output_type -> roster.v1.ListPlansResponse
-	20, // 43: roster.v1.PlanService.GetPlan:output_type -> roster.v1.GetPlanResponse
-	22, // 44: roster.v1.PlanService.ApprovePlan:output_type -> roster.v1.ApprovePlanResponse
-	24, // 45: roster.v1.PlanService.RejectPlan:output_type -> roster.v1.RejectPlanResponse
-	42, // [42:46] is the sub-list for method output_type
-	38, // [38:42] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	27, // 27: roster.v1.Plan.max_duration:type_name -> google.protobuf.Duration
+	1,  // 28: roster.v1.ProposedPlan.cause:type_name -> roster.v1.Cause
+	2,  // 29: roster.v1.ProposedPlan.state:type_name -> roster.v1.PlanState
+	14, // 30: roster.v1.ProposedPlan.plan:type_name -> roster.v1.Plan
+	28, // 31: roster.v1.ProposedPlan.decide_time:type_name -> google.protobuf.Timestamp
+	26, // 32: roster.v1.ProposedPlan.reason:type_name -> roster.v1.Reason
+	1,  // 33: roster.v1.Approval.cause:type_name -> roster.v1.Cause
+	3,  // 34: roster.v1.Approval.moves:type_name -> roster.v1.Move
+	28, // 35: roster.v1.Approval.decide_time:type_name -> google.protobuf.Timestamp
+	26, // 36: roster.v1.Approval.reason:type_name -> roster.v1.Reason
+	15, // 37: roster.v1.ListPlansResponse.plans:type_name -> roster.v1.ProposedPlan
+	15, // 38: roster.v1.GetPlanResponse.plan:type_name -> roster.v1.ProposedPlan
+	17, // 39: roster.v1.PlanService.ListPlans:input_type -> roster.v1.ListPlansRequest
+	19, // 40: roster.v1.PlanService.GetPlan:input_type -> roster.v1.GetPlanRequest
+	21, // 41: roster.v1.PlanService.ApprovePlan:input_type -> roster.v1.ApprovePlanRequest
+	23, // 42: roster.v1.PlanService.RejectPlan:input_type -> roster.v1.RejectPlanRequest
+	18, // 43: roster.v1.PlanService.ListPlans:output_type -> roster.v1.ListPlansResponse
+	20, // 44: roster.v1.PlanService.GetPlan:output_type -> roster.v1.GetPlanResponse
+	22, // 45: roster.v1.PlanService.ApprovePlan:output_type -> roster.v1.ApprovePlanResponse
+	24, // 46: roster.v1.PlanService.RejectPlan:output_type -> roster.v1.RejectPlanResponse
+	43, // [43:47] is the sub-list for method output_type
+	39, // [39:43] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_plan_proto_init() }

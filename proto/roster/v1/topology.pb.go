@@ -533,7 +533,10 @@ type Service struct {
 	// The longest time that a drain may take. The default depends on the service.
 	DrainTimeout *durationpb.Duration `protobuf:"bytes,4,opt,name=drain_timeout,json=drainTimeout,proto3" json:"drain_timeout,omitempty"`
 	// Labels that every node must have to serve it, also as a stand-in.
-	Requires      map[string]*LabelValues `protobuf:"bytes,5,rep,name=requires,proto3" json:"requires,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Requires map[string]*LabelValues `protobuf:"bytes,5,rep,name=requires,proto3" json:"requires,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// A draining node ends sessions that carried no data for this time. Not for
+	// SMTP, submission, LMTP and POP3. Default: they keep drain_timeout.
+	DrainIdle     *durationpb.Duration `protobuf:"bytes,6,opt,name=drain_idle,json=drainIdle,proto3" json:"drain_idle,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -599,6 +602,13 @@ func (x *Service) GetDrainTimeout() *durationpb.Duration {
 func (x *Service) GetRequires() map[string]*LabelValues {
 	if x != nil {
 		return x.Requires
+	}
+	return nil
+}
+
+func (x *Service) GetDrainIdle() *durationpb.Duration {
+	if x != nil {
+		return x.DrainIdle
 	}
 	return nil
 }
@@ -1952,13 +1962,15 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x16.roster.v1.LabelValuesR\x05value:\x028\x01B\x06\n" +
 	"\x04sizeB\v\n" +
 	"\t_stand_inB\x06\n" +
-	"\x04_min\"\xbf\x02\n" +
+	"\x04_min\"\xf9\x02\n" +
 	"\aService\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\x05floor\x18\x02 \x01(\rH\x00R\x05floor\x88\x01\x01\x12(\n" +
 	"\x06floors\x18\x03 \x03(\v2\x10.roster.v1.FloorR\x06floors\x12>\n" +
 	"\rdrain_timeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\fdrainTimeout\x12<\n" +
-	"\brequires\x18\x05 \x03(\v2 .roster.v1.Service.RequiresEntryR\brequires\x1aS\n" +
+	"\brequires\x18\x05 \x03(\v2 .roster.v1.Service.RequiresEntryR\brequires\x128\n" +
+	"\n" +
+	"drain_idle\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x1aS\n" +
 	"\rRequiresEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.roster.v1.LabelValuesR\x05value:\x028\x01B\b\n" +
@@ -2145,47 +2157,48 @@ var file_roster_v1_topology_proto_depIdxs = []int32{
 	7,  // 5: roster.v1.Service.floors:type_name -> roster.v1.Floor
 	28, // 6: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
 	26, // 7: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
-	27, // 8: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
-	4,  // 9: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
-	28, // 10: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
-	28, // 11: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
-	28, // 12: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
-	4,  // 13: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
-	28, // 14: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
-	1,  // 15: roster.v1.Policy.repair:type_name -> roster.v1.Automation
-	1,  // 16: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
-	9,  // 17: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
-	28, // 18: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
-	28, // 19: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
-	0,  // 20: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
-	2,  // 21: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
-	29, // 22: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
-	30, // 23: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
-	24, // 24: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	11, // 25: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
-	2,  // 26: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
-	11, // 27: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
-	24, // 28: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	3,  // 29: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
-	3,  // 30: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
-	3,  // 31: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
-	12, // 32: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
-	14, // 33: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
-	16, // 34: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
-	18, // 35: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
-	20, // 36: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
-	22, // 37: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
-	13, // 38: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
-	15, // 39: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
-	17, // 40: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
-	19, // 41: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
-	21, // 42: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
-	23, // 43: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
-	38, // [38:44] is the sub-list for method output_type
-	32, // [32:38] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	28, // 8: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
+	27, // 9: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
+	4,  // 10: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
+	28, // 11: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
+	28, // 12: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
+	28, // 13: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
+	4,  // 14: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
+	28, // 15: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
+	1,  // 16: roster.v1.Policy.repair:type_name -> roster.v1.Automation
+	1,  // 17: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
+	9,  // 18: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
+	28, // 19: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
+	28, // 20: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
+	0,  // 21: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
+	2,  // 22: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
+	29, // 23: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
+	30, // 24: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
+	24, // 25: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	11, // 26: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
+	2,  // 27: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
+	11, // 28: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
+	24, // 29: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	3,  // 30: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
+	3,  // 31: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
+	3,  // 32: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
+	12, // 33: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
+	14, // 34: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
+	16, // 35: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
+	18, // 36: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
+	20, // 37: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
+	22, // 38: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
+	13, // 39: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
+	15, // 40: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
+	17, // 41: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
+	19, // 42: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
+	21, // 43: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
+	23, // 44: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
+	39, // [39:45] is the sub-list for method output_type
+	33, // [33:39] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_topology_proto_init() }

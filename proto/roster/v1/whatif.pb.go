@@ -303,7 +303,9 @@ type Stage struct {
 	// The ready nodes after these moves, by service.
 	Services []*ServiceLoss `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"`
 	// What Roster waits for, or cannot do.
-	Waiting       []*Reason `protobuf:"bytes,5,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	Waiting []*Reason `protobuf:"bytes,5,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	// How long these moves take at most, as in Plan.
+	MaxDuration   *durationpb.Duration `protobuf:"bytes,6,opt,name=max_duration,json=maxDuration,proto3" json:"max_duration,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -369,6 +371,13 @@ func (x *Stage) GetServices() []*ServiceLoss {
 func (x *Stage) GetWaiting() []*Reason {
 	if x != nil {
 		return x.Waiting
+	}
+	return nil
+}
+
+func (x *Stage) GetMaxDuration() *durationpb.Duration {
+	if x != nil {
+		return x.MaxDuration
 	}
 	return nil
 }
@@ -935,13 +944,14 @@ const file_roster_v1_whatif_proto_rawDesc = "" +
 	"\x05alike\x18\x05 \x01(\rR\x05alike\x12\x16\n" +
 	"\x06quorum\x18\x06 \x01(\bR\x06quorum\x12/\n" +
 	"\tshortages\x18\a \x03(\v2\x11.roster.v1.ReasonR\tshortages\x123\n" +
-	"\vunreachable\x18\b \x03(\v2\x11.roster.v1.ReasonR\vunreachable\"\xed\x01\n" +
+	"\vunreachable\x18\b \x03(\v2\x11.roster.v1.ReasonR\vunreachable\"\xab\x02\n" +
 	"\x05Stage\x12'\n" +
 	"\x05title\x18\x01 \x01(\v2\x11.roster.v1.ReasonR\x05title\x123\n" +
 	"\aelapsed\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\aelapsed\x12%\n" +
 	"\x05waves\x18\x03 \x03(\v2\x0f.roster.v1.WaveR\x05waves\x122\n" +
 	"\bservices\x18\x04 \x03(\v2\x16.roster.v1.ServiceLossR\bservices\x12+\n" +
-	"\awaiting\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\awaiting\"L\n" +
+	"\awaiting\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\awaiting\x12<\n" +
+	"\fmax_duration\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\vmaxDuration\"L\n" +
 	"\vAlternative\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12)\n" +
 	"\x06reason\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xa7\x01\n" +
@@ -1035,29 +1045,30 @@ var file_roster_v1_whatif_proto_depIdxs = []int32{
 	13, // 7: roster.v1.Stage.waves:type_name -> roster.v1.Wave
 	1,  // 8: roster.v1.Stage.services:type_name -> roster.v1.ServiceLoss
 	11, // 9: roster.v1.Stage.waiting:type_name -> roster.v1.Reason
-	11, // 10: roster.v1.Alternative.reason:type_name -> roster.v1.Reason
-	3,  // 11: roster.v1.SimulateResponse.stages:type_name -> roster.v1.Stage
-	2,  // 12: roster.v1.SimulateResponse.loss:type_name -> roster.v1.Loss
-	11, // 13: roster.v1.SimulateResponse.safe_mode:type_name -> roster.v1.Reason
-	2,  // 14: roster.v1.SurviveResponse.losses:type_name -> roster.v1.Loss
-	2,  // 15: roster.v1.SurviveResponse.fatal_at_once:type_name -> roster.v1.Loss
-	2,  // 16: roster.v1.SurviveResponse.fatal:type_name -> roster.v1.Loss
-	11, // 17: roster.v1.SurviveResponse.unkept:type_name -> roster.v1.Reason
-	11, // 18: roster.v1.SurviveResponse.left_out:type_name -> roster.v1.Reason
-	11, // 19: roster.v1.ExplainResponse.present:type_name -> roster.v1.Reason
-	11, // 20: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
-	4,  // 21: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
-	5,  // 22: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
-	7,  // 23: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
-	9,  // 24: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
-	6,  // 25: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
-	8,  // 26: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
-	10, // 27: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
-	25, // [25:28] is the sub-list for method output_type
-	22, // [22:25] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	12, // 10: roster.v1.Stage.max_duration:type_name -> google.protobuf.Duration
+	11, // 11: roster.v1.Alternative.reason:type_name -> roster.v1.Reason
+	3,  // 12: roster.v1.SimulateResponse.stages:type_name -> roster.v1.Stage
+	2,  // 13: roster.v1.SimulateResponse.loss:type_name -> roster.v1.Loss
+	11, // 14: roster.v1.SimulateResponse.safe_mode:type_name -> roster.v1.Reason
+	2,  // 15: roster.v1.SurviveResponse.losses:type_name -> roster.v1.Loss
+	2,  // 16: roster.v1.SurviveResponse.fatal_at_once:type_name -> roster.v1.Loss
+	2,  // 17: roster.v1.SurviveResponse.fatal:type_name -> roster.v1.Loss
+	11, // 18: roster.v1.SurviveResponse.unkept:type_name -> roster.v1.Reason
+	11, // 19: roster.v1.SurviveResponse.left_out:type_name -> roster.v1.Reason
+	11, // 20: roster.v1.ExplainResponse.present:type_name -> roster.v1.Reason
+	11, // 21: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
+	4,  // 22: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
+	5,  // 23: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
+	7,  // 24: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
+	9,  // 25: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
+	6,  // 26: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
+	8,  // 27: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
+	10, // 28: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
+	26, // [26:29] is the sub-list for method output_type
+	23, // [23:26] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_whatif_proto_init() }
