@@ -24,7 +24,8 @@ import (
 //
 //	1: the agent sends its capability, and ignores unknown fields in its cached set.
 //	2: the agent reports the members on its host.
-const Capability = 2
+//	3: the agent knows drain_idle.
+const Capability = 3
 
 // open opens a session with a member.
 func (a *Agent) open(ctx context.Context, address string) (*session, error) {

@@ -30,6 +30,8 @@ type request struct {
 	// delay is how long a draining service still accepts new sessions. timeout
 	// is how long the remaining sessions may take after that.
 	delay, timeout time.Duration
+	// idle is how long a session may be quiet during the drain. 0 means no limit.
+	idle time.Duration
 	// retry is when an operator last asked for an immediate retry, by the
 	// leader's clock.
 	retry time.Time
@@ -71,6 +73,7 @@ func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]re
 			// Copy these fields only for a draining service. Otherwise a new value would
 			// change the task of a serving service, and interrupt its worker.
 			next.since, next.delay, next.timeout = a.GetChangeTime().AsTime(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration()
+			next.idle = a.GetDrainIdle().AsDuration()
 		}
 		if a.GetRetryTime() != nil {
 			next.retry = a.GetRetryTime().AsTime()

@@ -35,6 +35,8 @@ type worker struct {
 	stopCheck func()
 	// unmanaged is set if the daemon last ran without Roster.
 	unmanaged mark
+	// stopsStalwart is true if the daemon is a Stalwart that the agent can stop.
+	stopsStalwart bool
 
 	// task is the task of the last step.
 	task task
@@ -120,6 +122,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		}
 	}
 	w.recordDrains(t, seen)
+	w.watchQuiet(ctx, t, seen)
 	all := w.choose(t, seen, time.Now())
 	want := all.set()
 	w.a.needs.put(w.name, seen.Running || seen.Adoptable, want.Runs())
@@ -133,6 +136,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		seen.AddWarning(warnNotKept, w.notKept(seen, all))
 		return min(w.retry.pause(), w.reportServices(ctx, t, seen, all))
 	}
+	w.endQuietSessions(ctx, t, &seen, all)
 	w.endSessions(ctx, t, seen, all)
 	return w.reportServices(ctx, t, seen, all)
 }

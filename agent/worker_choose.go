@@ -76,6 +76,8 @@ func (w *worker) chooseOne(t task, s *service, seen daemon.Observation, now time
 		return choice{mode: is.Mode, kept: true, why: detailNeverStop}
 	case asked.wanted == v1.Wanted_WANTED_DRAINING && is.Mode != daemon.Absent:
 		return w.drain(s, asked, is, now)
+	case s.quiet.busyAgain(now):
+		return choice{mode: daemon.Closed, drains: true}
 	}
 	return choice{mode: daemon.Absent}
 }

@@ -111,7 +111,7 @@ func (w *worker) drain(s *service, asked request, is daemon.Service, now time.Ti
 		return choice{mode: is.Mode, drains: true}
 	}
 	over := is.Sessions != nil && *is.Sessions == 0 || !now.Before(began.Began.Add(asked.delay+asked.timeout)) ||
-		w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_DRAINED
+		w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_DRAINED && !s.quiet.leftToStop()
 	// Some drivers cannot refuse new sessions. For them, a service counts as closed after
 	// a successful Set with the mode Closed.
 	closed := is.Mode == daemon.Closed || w.wanted[s.name] == daemon.Closed && w.retry.why == ""
@@ -123,7 +123,10 @@ func (w *worker) drain(s *service, asked request, is daemon.Service, now time.Ti
 func (w *worker) endSessions(ctx context.Context, t task, seen daemon.Observation, all choices) {
 	for _, s := range w.services {
 		c, left, asked := all[s.name], seen.Services[s.name].Sessions, t.services[s.name]
-		if c.kept || !c.drains || left == nil || *left == 0 || asked.wanted != v1.Wanted_WANTED_DRAINING || w.sharesPort(s, all) {
+		if c.kept || !c.drains || left == nil || *left == 0 || asked.wanted != v1.Wanted_WANTED_DRAINING || w.stopSaysGoodbye(s, t, all) {
+			continue
+		}
+		if w.sharesPort(s, func(other *service) bool { return all[other.name].mode == daemon.Open && !all[other.name].drains }) {
 			continue
 		}
 		remains := time.Until(w.drains.starts[s.name].Began.Add(asked.delay + asked.timeout))
@@ -137,11 +140,11 @@ func (w *worker) endSessions(ctx context.Context, t task, seen daemon.Observatio
 	}
 }
 
-// sharesPort reports whether another service stays open on a port of s. Then the agent
+// sharesPort reports whether another service that keeps its sessions has a port of s. The agent
 // cannot tell which service a connection belongs to.
-func (w *worker) sharesPort(s *service, all choices) bool {
+func (w *worker) sharesPort(s *service, keeps func(*service) bool) bool {
 	for _, other := range w.services {
-		if other == s || all[other.name].mode != daemon.Open || all[other.name].drains {
+		if other == s || !keeps(other) {
 			continue
 		}
 		for _, e := range s.claim.GetEndpoints() {
@@ -156,16 +159,31 @@ func (w *worker) sharesPort(s *service, all choices) bool {
 // closeSessions ends sessions of s, up to the limit most. If the driver cannot end them
 // gracefully, closeSessions resets their TCP connections.
 func (w *worker) closeSessions(ctx context.Context, s *service, most int) error {
-	if ender, ok := w.driver.(daemon.SessionEnder); ok {
-		if err := ender.EndSessions(ctx, s.name, most); !errors.Is(err, errors.ErrUnsupported) {
-			return err
-		}
+	if err := w.askToEndSessions(ctx, s, most); !errors.Is(err, errors.ErrUnsupported) {
+		return err
 	}
+	if s.quiet != nil && s.quiet.Kick(most) > 0 {
+		return nil
+	}
+	_, err := sockets.Destroy(w.endpointsOf(s), most)
+	return err
+}
+
+// askToEndSessions lets the driver end sessions of s. It returns errors.ErrUnsupported if the
+// driver cannot do that.
+func (w *worker) askToEndSessions(ctx context.Context, s *service, most int) error {
+	if ender, ok := w.driver.(daemon.SessionEnder); ok {
+		return ender.EndSessions(ctx, s.name, most)
+	}
+	return errors.ErrUnsupported
+}
+
+// endpointsOf returns every address at which the daemon serves s.
+func (w *worker) endpointsOf(s *service) []*v1.Endpoint {
 	claims := make([]*v1.ServiceClaim, len(w.services))
 	for i, one := range w.services {
 		claims[i] = one.claim
 	}
 	claims, _ = sockets.Complete(claims, int(w.process.pid))
-	_, err := sockets.Destroy(claims[slices.Index(w.services, s)].GetEndpoints(), most)
-	return err
+	return claims[slices.Index(w.services, s)].GetEndpoints()
 }

@@ -41,6 +41,8 @@ type service struct {
 	next time.Time
 	// failures counts failed probes in a row.
 	failures int
+	// quiet is nil unless the service drains with drain_idle.
+	quiet *quietDrain
 }
 
 // resetProbes resets the probe state, because the service starts now.

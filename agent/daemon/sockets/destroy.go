@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 
 	"github.com/mdlayher/netlink"
@@ -54,27 +53,13 @@ func destroyForwarded(forwards []forward) (ended int, err error) {
 	for _, f := range forwards {
 		wanted[connection{f.server, f.client}] = true
 	}
-	searched := make(map[string]bool)
-	for _, pid := range processes() {
-		path := fmt.Sprintf("/proc/%d/ns/net", pid)
-		name, err := os.Readlink(path)
-		if err != nil || searched[name] {
-			continue
-		}
-		namespace, err := os.Open(path)
-		if err != nil {
-			continue // the process has ended
-		}
-		searched[name] = true
-		in := &netlink.Config{NetNS: int(namespace.Fd())}
+	err = eachNamespace(func(_ int, in *netlink.Config) error {
 		all, _ := listFromDiag(in, Established) // without the right, the connections stay until the daemon stops
 		n, err := destroyIn(in, slices.DeleteFunc(all, func(s Socket) bool { return !wanted[s.connection()] }), len(wanted))
 		ended += n
-		if err = errors.Join(err, namespace.Close()); err != nil {
-			return ended, err
-		}
-	}
-	return ended, nil
+		return err
+	})
+	return ended, err
 }
 
 // destroyIn closes sockets of a network namespace, up to the limit most.

@@ -19,27 +19,35 @@ const (
 // listFromDiag returns all sockets in a state. It uses the kernel's sock_diag. If only
 // IPv6 fails, it returns the IPv4 sockets with the error. in selects a network
 // namespace; nil is the caller's.
-func listFromDiag(in *netlink.Config, state State) ([]Socket, error) {
+func listFromDiag(in *netlink.Config, state State) (found []Socket, err error) {
+	err = eachFromDiag(in, state, 0, func(s Socket, _ []byte) { found = append(found, s) })
+	return found, err
+}
+
+// eachFromDiag calls visit for each socket in a state, with its inet_diag_msg. That is followed
+// by the attributes that the bits of extensions ask for.
+func eachFromDiag(in *netlink.Config, state State, extensions byte, visit func(s Socket, row []byte)) error {
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, in)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { _ = conn.Close() }()
-	var found []Socket
 	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
-		rows, err := conn.Execute(request(unix.SOCK_DIAG_BY_FAMILY, netlink.Dump, state, family, nil))
+		ask := request(unix.SOCK_DIAG_BY_FAMILY, netlink.Dump, state, family, nil)
+		ask.Data[2] = extensions
+		rows, err := conn.Execute(ask)
 		if err != nil {
-			return found, err
+			return err
 		}
 		for _, row := range rows {
 			if len(row.Data) < rowSize {
 				continue
 			}
 			id, inode := row.Data[4:4+idSize], binary.NativeEndian.Uint32(row.Data[rowSize-4:])
-			found = append(found, Socket{address(family, id[4:]), uint32(binary.BigEndian.Uint16(id)), strconv.FormatUint(uint64(inode), 10), family, [idSize]byte(id)})
+			visit(Socket{address(family, id[4:]), uint32(binary.BigEndian.Uint16(id)), strconv.FormatUint(uint64(inode), 10), family, [idSize]byte(id)}, row.Data)
 		}
 	}
-	return found, nil
+	return nil
 }
 
 // request returns an inet_diag_req_v2 for TCP sockets in a state. It asks for all

@@ -1,0 +1,145 @@
+package sockets
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mdlayher/netlink"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// Connection is an established connection, with what the kernel knows about its data. TCP
+// keepalives and acknowledgements are not data.
+type Connection struct {
+	Socket
+	// Received and Sent count bytes.
+	Received, Sent uint64
+	// Silent is the time since the last data in either direction.
+	Silent time.Duration
+	// Answered is true if the server has sent data after the client's last data.
+	Answered bool
+	// Pending is true if the server has not read, or the client has not acknowledged, some data.
+	Pending bool
+	// close is true if the last data of both sides fell into one tick of the kernel's clock.
+	close bool
+	// namespace is a process in the connection's network namespace. 0 is the caller's.
+	namespace int
+}
+
+// Connections returns the established connections at the endpoints, including those that this
+// host forwards to a container, if the caller may enter its network.
+func Connections(endpoints []*v1.Endpoint) ([]Connection, error) {
+	at := matcher(endpoints)
+	found, err := connectionsIn(0, nil, at)
+	if err != nil && len(found) == 0 {
+		return nil, fmt.Errorf("listing connections: %w", err)
+	}
+	forwards, _ := listForwards() // without the right, those connections are not listed
+	wanted := make(map[connection]bool)
+	for _, f := range forwardsAt(forwards, endpoints) {
+		if f.open && !slices.ContainsFunc(found, func(c Connection) bool { return c.connection() == connection{f.server, f.client} }) {
+			wanted[connection{f.server, f.client}] = true
+		}
+	}
+	if len(wanted) == 0 {
+		return found, nil
+	}
+	err = eachNamespace(func(pid int, in *netlink.Config) error {
+		more, _ := connectionsIn(pid, in, func(s Socket) bool { return wanted[s.connection()] })
+		found = append(found, more...)
+		return nil
+	})
+	return found, err
+}
+
+// Offsets in inet_diag_msg of linux/inet_diag.h, and in tcp_info of linux/tcp.h.
+const (
+	unreadAt, unacknowledgedAt    = 56, 60
+	lastSentAt, lastReceivedAt    = 44, 52
+	bytesAckedAt, bytesReceivedAt = 120, 128
+	infoAttribute, infoSize       = 2, 136
+)
+
+func connectionsIn(pid int, in *netlink.Config, wanted func(Socket) bool) (found []Connection, err error) {
+	u32, u64 := binary.NativeEndian.Uint32, binary.NativeEndian.Uint64
+	err = eachFromDiag(in, Established, 1<<(infoAttribute-1), func(s Socket, row []byte) {
+		if !wanted(s) {
+			return
+		}
+		unacknowledged := u32(row[unacknowledgedAt:])
+		c := Connection{Socket: s, Pending: unacknowledged > 0 || u32(row[unreadAt:]) > 0, namespace: pid}
+		if info := attribute(row[rowSize:], infoAttribute); len(info) >= infoSize { // otherwise it never looks quiet
+			sent, received := u32(info[lastSentAt:]), u32(info[lastReceivedAt:])
+			c.Received, c.Sent = u64(info[bytesReceivedAt:]), u64(info[bytesAckedAt:])+uint64(unacknowledged)
+			c.Silent = time.Duration(min(sent, received)) * time.Millisecond
+			c.Answered, c.close = sent < received || c.Received == 0, sent == received
+		}
+		found = append(found, c)
+	})
+	if slices.ContainsFunc(found, func(c Connection) bool { return c.close }) {
+		prompt := answeredPromptly(pid)
+		for i, c := range found {
+			found[i].Answered = c.Answered || c.close && prompt[c.Inode]
+		}
+	}
+	return found, err
+}
+
+// attribute returns the value of a netlink attribute, or nil.
+func attribute(attributes []byte, kind uint16) []byte {
+	all, _ := netlink.UnmarshalAttributes(attributes) // the kernel wrote them
+	for _, a := range all {
+		if a.Type == kind {
+			return a.Data
+		}
+	}
+	return nil
+}
+
+// answeredPromptly returns the inodes of the sockets in the kernel's ping-pong mode. A socket
+// enters it when it answers data at once, and leaves it when it has to acknowledge data without
+// an answer. That tells which side was last if the times are equal. sock_diag does not have it.
+func answeredPromptly(pid int) map[string]bool {
+	const inodeField, modeField = 9, 14
+	found, process := make(map[string]bool), "thread-self"
+	if pid != 0 {
+		process = strconv.Itoa(pid)
+	}
+	for _, name := range []string{"tcp", "tcp6"} {
+		text, _ := os.ReadFile("/proc/" + process + "/net/" + name) // without it, sessions count as busy
+		for line := range strings.Lines(string(text)) {
+			if fields := strings.Fields(line); len(fields) > modeField {
+				mode, _ := strconv.Atoi(fields[modeField])
+				found[fields[inodeField]] = mode&1 == 1
+			}
+		}
+	}
+	return found
+}
+
+// Reset closes connections, with the needs of Destroy.
+func Reset(all []Connection) (err error) {
+	byNamespace := make(map[int][]Socket)
+	for _, c := range all {
+		byNamespace[c.namespace] = append(byNamespace[c.namespace], c.Socket)
+	}
+	for pid, some := range byNamespace {
+		reset := func(_ int, in *netlink.Config) error {
+			_, err := destroyIn(in, some, len(some))
+			return err
+		}
+		if pid == 0 {
+			err = errors.Join(err, reset(0, nil))
+		} else {
+			err = errors.Join(err, inNamespace(pid, reset))
+		}
+	}
+	return err
+}

@@ -1,0 +1,51 @@
+package probe
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// confirmingPorts are the usual ports of LMTP, SMTP, submission and POP3.
+var confirmingPorts = []uint32{24, 25, 110, 465, 587, 995}
+
+// ConfirmsMessages reports whether an endpoint speaks SMTP, LMTP or POP3, in which a client may
+// wait for the answer that confirms a message. For a service with an unknown name, it looks at
+// the port's number and at its greeting.
+func (p *Prober) ConfirmsMessages(ctx context.Context, e *v1.Endpoint) (bool, error) {
+	if known, is := protocols[e.GetService()]; is || e.GetService() == "jmap" || e.GetService() == "webdav" {
+		return known.goodbye == "QUIT", nil
+	}
+	if slices.Contains(confirmingPorts, e.GetPort()) {
+		return true, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	dial := p.dial
+	if e.GetTls() == v1.Tls_TLS_IMPLICIT {
+		dial = p.dialTLS
+	}
+	s, err := dial(ctx, e)
+	if err != nil {
+		return false, classify(err)
+	}
+	defer s.disconnect()
+	first, err := s.peek(ctx, 2*greetingWait)
+	if isTimeout(err) && ctx.Err() == nil {
+		return false, nil // the client speaks first
+	} else if err != nil {
+		return false, classify(err)
+	}
+	// An SMTP greeting begins with a number. One of POP3 begins with +OK or -ERR.
+	if !strings.ContainsRune("245+-", rune(first)) {
+		return false, nil
+	}
+	_ = s.raw.SetDeadline(time.Now().Add(goodbye))
+	if _, err := s.line(); err == nil && s.writeLine("QUIT") == nil {
+		_, _ = s.line() // servers count a connection that ends without a goodbye as an attack
+	}
+	return true, nil
+}
