@@ -29,6 +29,8 @@ type health struct {
 	ready, lost, failedChecks uint32
 	// largest is the largest capacity.
 	largest uint32
+	// leaving is nil unless WithLeaving has set it.
+	leaving *leaving
 }
 
 // sparesSick reports whether enough nodes are ready to take the clients of the sick ones.

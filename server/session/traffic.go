@@ -21,13 +21,20 @@ type trafficCounts struct {
 	counts traffic.Counts
 	index  uint64
 	until  time.Time
+	// later are the drains that the counts know.
+	later  *laterDrains
+	drains drainsCache
 }
 
 func (t *trafficCounts) of(state *fsm.State) traffic.Counts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if began := time.Now(); t.index != state.Index() && !began.Before(t.until) {
-		t.counts, t.index = traffic.Count(state.Nodes()), state.Index()
+	if began, later := time.Now(), t.drains.of(state); (t.index != state.Index() || t.later != later) && !began.Before(t.until) {
+		nodes := state.Nodes()
+		t.counts, t.index, t.later = traffic.Count(nodes), state.Index(), later
+		if later != nil {
+			t.counts = t.counts.WithLeaving(nodes, later.has)
+		}
 		t.until = time.Now().Add(countsPause * time.Since(began))
 	}
 	return t.counts
