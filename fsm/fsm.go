@@ -155,6 +155,7 @@ func (m *Machine) Compared() *State {
 
 // commit makes a draft the newest state.
 func (m *Machine) commit(d *draft) error {
+	d.advanceZone()
 	d.trimEvents()
 	d.trimRequests()
 	txn := m.db.Txn(true)

@@ -35,6 +35,8 @@ type core struct {
 	planningIndex uint64
 	// See LoopIndex.
 	loopIndex uint64
+	// See ZoneVersion.
+	zoneVersion uint64
 
 	// The number of nodes.
 	nodeCount int

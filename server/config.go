@@ -35,6 +35,8 @@ type Config struct {
 	// HTTPListen is the address of the HTTP port, host:port. If it is empty, the member
 	// has no HTTP port.
 	HTTPListen string
+	// DNS describes the DNS port. If it is zero, the member has none.
+	DNS DNSConfig
 	// Heartbeat is how often agents report. Default 2 s.
 	Heartbeat time.Duration
 	// Profile and RoundTripMS override the timing that `roster init` chose for the group.
@@ -82,7 +84,7 @@ func (c Config) Validate() error {
 	if c.Timings.DownAfter != 0 && c.Timings.DownAfter < 3*heartbeat {
 		faults = append(faults, fmt.Errorf("down_after is %s: at least three heartbeats of %s", c.Timings.DownAfter, heartbeat))
 	}
-	return errors.Join(faults...)
+	return errors.Join(append(faults, c.DNS.Validate())...)
 }
 
 func (c Config) secure() bool { return c.TLS.CA != "" }

@@ -19,6 +19,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/authority"
 	"roster/server/expiry"
+	"roster/server/internal/dns"
 	"roster/server/raftnode"
 	"roster/server/reach"
 	"roster/server/rebalance"
@@ -42,7 +43,8 @@ type Member struct {
 	grpc     *grpc.Server
 	services rpc.Member
 	listener net.Listener
-	web      *web // nil if the member has no HTTP port
+	web      *web        // nil if the member has no HTTP port
+	dns      *dns.Server // nil if the member has no DNS port
 	survival *survival.Cache
 	expiry   *expiry.Watcher
 	// signer is nil if the certificates come from an external authority.

@@ -95,6 +95,9 @@ func (m *Member) open() error {
 	if err := m.createServices(certs); err != nil {
 		return err
 	}
+	if err := m.openDNS(); err != nil {
+		return err
+	}
 	return m.openWeb()
 }
 
@@ -153,6 +156,9 @@ func (m *Member) survivability(state *fsm.State) *v1.Survival {
 // closeOpened closes what New opened before it failed.
 func (m *Member) closeOpened() {
 	m.web.close()
+	if m.dns != nil {
+		_ = m.dns.Close() // nothing was served
+	}
 	if m.listener != nil {
 		_ = m.listener.Close() // nothing was served
 	}
@@ -174,7 +180,7 @@ func (m *Member) Run(ctx context.Context) error {
 
 	for _, run := range []func(context.Context) error{
 		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
-		m.renewCertificate, m.watchExpiry, m.markHost,
+		m.renewCertificate, m.watchExpiry, m.markHost, m.serveDNS,
 	} {
 		group.Go(func() error { return run(ctx) })
 	}

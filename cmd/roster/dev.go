@@ -20,7 +20,11 @@ import (
 	"roster/cmd/internal/output"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
+	"roster/server"
 )
+
+// devZone is the DNS zone of a model.
+const devZone = "cluster.example.org"
 
 type devFlags struct {
 	model, file, nodes, dir      string
@@ -28,6 +32,7 @@ type devFlags struct {
 	members                      int
 	once, verbose, allowShortage bool
 	settle, startDelay           time.Duration
+	dns                          server.DNSConfig
 }
 
 func newDev(sh *shell) *cobra.Command {
@@ -43,6 +48,9 @@ with this cluster, paste the printed "export" line into a second shell.
 
 So that you need not wait, a node counts as down after ` + dev.Timings.DownAfter.String() + `, and loses its slots after ` + dev.Timings.ReplaceAfter.String() + `,
 whatever the topology says.
+
+With --dns-listen, member m1 answers DNS. A model gets the zone ` + devZone + `; a file
+needs its own "dns" key.
 
 With -o json, the command prints one JSON object for each change.`,
 		Example: `  roster dev
@@ -64,6 +72,7 @@ With -o json, the command prints one JSON object for each change.`,
 	flags.DurationVar(&f.startDelay, "start-delay", time.Second, "`duration` from the start of a daemon until it answers")
 	flags.StringVar(&f.dir, "dir", "", "`folder` for data (default: a temporary folder)")
 	flags.BoolVar(&f.verbose, "verbose", false, "write logs to stderr")
+	addDNSFlags(cmd, &f.dns)
 	exclude(cmd, "model", "file")
 	cmd.AddCommand(newDevControl(sh, "kill", "Stop a node or a member of `roster dev` suddenly, as in a crash"),
 		newDevControl(sh, "revive", "Restart a node or a member that `roster dev kill` stopped"))
@@ -90,7 +99,7 @@ func runDev(ctx context.Context, sh *shell, f devFlags) error {
 	}
 	err = dev.Session{
 		Options: dev.Options{
-			Members: f.members, Nodes: nodes, Daemon: f.daemon, ChangeMode: f.changeMode, StartDelay: f.startDelay, Dir: dir, Version: buildVersion(),
+			Members: f.members, Nodes: nodes, Daemon: f.daemon, ChangeMode: f.changeMode, StartDelay: f.startDelay, Dir: dir, Version: buildVersion(), DNS: f.dns,
 			Logger: slog.New(slog.NewTextHandler(sh.err, &slog.HandlerOptions{Level: level})),
 		},
 		Source: source, FileName: name, AllowShortage: f.allowShortage, Once: f.once, Picture: sh.format == output.Table, Timeout: f.settle,
@@ -131,6 +140,9 @@ func (f devFlags) topology(in io.Reader, nodes []*v1.Node) (source []byte, name 
 	}
 	if f.nodes != "" && slices.Contains(topology.Models(), model) {
 		source, err = topology.PresetSource(model, nodes, false)
+	}
+	if f.dns.Listen != "" {
+		source = slices.Concat(source, []byte("dns: {zone: "+devZone+", ttl: 2s}\n"))
 	}
 	return source, model + ".yaml", err
 }

@@ -46,6 +46,7 @@ cluster's present schema. See docs/operate/upgrades.md.`,
 	cmd.Flags().StringVar(&config.HTTPListen, "http-listen", "", "`address` to listen on for JSON over HTTP, metrics and health checks (default: none)")
 	cmd.Flags().DurationVar(&config.Heartbeat, "heartbeat", 2*time.Second, "`duration` between two reports of an agent; use the same value on all members")
 	cmd.Flags().Uint32Var(&config.MaxSchema, "max-schema", 0, "keep the cluster at or below this schema `number`, so that you can go back to the older version (default: no limit)")
+	addDNSFlags(cmd, &config.DNS)
 	must(cmd.MarkFlagDirname("data"))
 	timing.addTo(cmd, "", "timing `profile` (lan, wan or relaxed), instead of the one from \"roster init\"; use the same one on all members")
 	logging.addTo(cmd)
@@ -76,7 +77,7 @@ cluster's present schema. See docs/operate/upgrades.md.`,
 		if err != nil {
 			return withPermanentExitCode(err)
 		}
-		logger.Info("member listens", "address", member.Address(), "http", member.HTTPAddress(), "member", member.ID())
+		logger.Info("member listens", "address", member.Address(), "http", member.HTTPAddress(), "dns", member.DNSAddress(), "member", member.ID())
 		defer notifyWhenReady(member.Started(), logger)()
 		return withPermanentExitCode(member.Run(cmd.Context()))
 	}

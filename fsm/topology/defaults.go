@@ -67,6 +67,9 @@ func EffectiveUnder(_ schema.Number, t *v1.Topology) *v1.Topology {
 	}
 	e.Policy = cmp.Or(e.Policy, &v1.Policy{})
 	completePolicy(e.Policy)
+	if e.Dns != nil {
+		e.Dns.Ttl = cmp.Or(e.Dns.Ttl, seconds(5))
+	}
 	return e
 }
 

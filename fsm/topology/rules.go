@@ -59,6 +59,12 @@ const (
 
 	ruleCluster = "T701"
 
+	ruleZone        = "T801"
+	ruleTTL         = "T802"
+	ruleNameServers = "T803"
+	ruleBalancers   = "T804"
+	ruleDNSServices = "T805"
+
 	ruleNodeNamed    = "N001"
 	ruleNodeOnce     = "N002"
 	ruleCapacity     = "N003"

@@ -37,6 +37,7 @@ var topologyFile = &strictyaml.Schema{
 		{Message: &v1.RolloutPolicy{}, Name: "rollout", Where: "the rollout, under `rollout:` of the policy"},
 		{Message: &v1.Floor{}, Name: "floor", Where: "a further floor, under `floors:` of a service"},
 		{Message: &v1.Survives{}, Name: "survives", Where: "the promises, under `survives:`"},
+		{Message: &v1.Dns{}, Name: "dns", Where: "the DNS zone, under `dns:`"},
 	},
 }
 

@@ -85,7 +85,7 @@ func Offline(nodes []*v1.Node, from *v1.Topology, now time.Time) (*Cluster, erro
 
 // Plan returns what applying a topology would do now. If top is nil, it returns
 // what is still to be done under the topology in force. The error wraps
-// placement.ErrImpossible.
+// placement.ErrImpossible or ErrDNS.
 func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	effective := c.Topology
 	if top != nil {
@@ -99,10 +99,14 @@ func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
+	ofDNS, err := c.checkDNS(effective, target)
+	if err != nil {
+		return nil, err
+	}
 	plan := rollout.Plan(c.Rollout(effective, target))
 	plan.Revision = c.Revision
 	plan.Shortages = append(plan.Shortages, placement.Unknown(effective, c.Nodes)...)
-	plan.Notices = c.notices(effective, target)
+	plan.Notices = append(c.notices(effective, target), ofDNS...)
 	plan.Conflicts = placement.Conflicts(seen)
 	plan.Basis, plan.Needs = c.basis(effective), c.needs(effective, target, plan)
 	if plan.Unkept, err = c.BrokenPromises(effective); err != nil {

@@ -18,6 +18,7 @@ var catalogs = []map[string]string{
 	guardTexts,
 	statusTexts,
 	noticeTexts,
+	dnsTexts,
 	refusalTexts,
 	partTexts,
 	eventTexts(),

@@ -16,6 +16,8 @@ type findings struct {
 	now    time.Time
 	nodes  []*v1.Node // sorted so that mx-2 comes before mx-10
 	policy *v1.Policy
+	// dnsFaults and dnsWarnings are the result of dnsProblems.
+	dnsFaults, dnsWarnings []*v1.Reason
 	// pools maps each pool to its services.
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.

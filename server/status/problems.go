@@ -39,6 +39,7 @@ func (t *sentenceWriter) addProblems() {
 		return reasons.New(reasons.GetsNoClients, "service", x.service, "node", x.node, "check", reasons.Flag(record.CheckFailed(x.report)))
 	})
 	addEach(t, t.f.notices, record.Notice.Reason)
+	addEach(t, slices.Concat(t.f.dnsFaults, t.f.dnsWarnings), func(r *v1.Reason) *v1.Reason { return r })
 	for _, short := range t.s.GetShortages() {
 		if row := t.s.GetServices()[short.GetService()]; short.GetPool() != "" || row.GetReady() >= row.GetFloorInForce() {
 			t.add(short.GetReason())

@@ -35,6 +35,9 @@ func (c *Cache) Compute(in Input) *v1.Status {
 			Name: revision.GetTopology().GetName(), Revision: revision.GetRevision(), Model: topology.Model(revision.GetTopology()),
 		}
 	}
+	if in.State.Effective().GetDns() != nil {
+		s.DnsSerial = new(uint32(in.State.ZoneVersion()))
+	}
 	nodes := slices.SortedFunc(slices.Values(in.State.Nodes()), byID)
 	in.Now = in.State.Later(in.Now)
 	s.SafeMode = in.State.SafeMode()
@@ -56,6 +59,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		notices:      notices(nodes),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
+	found.dnsFaults, found.dnsWarnings = dnsProblems(in.State)
 	if in.effective() != nil {
 		found.addNextStep(s, in, c.place(in))
 	}
@@ -91,7 +95,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 	// A starting service does not degrade the cluster, unless it is below its floor.
 	case anyBelow(s, (*v1.ServiceStatus).GetFloor), len(s.GetShortages()) > 0, f.impossible != nil, len(f.failing) > 0,
 		voteMissing(s), len(unreached(s)) > 0, runsUnheard(s, in), len(in.Conflicts) > 0, len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0,
-		CanaryFailed(s.GetRollout()), len(f.claimedTwice) > 0, len(s.GetExpiringCertificates()) > 0,
+		CanaryFailed(s.GetRollout()), len(f.claimedTwice) > 0, len(f.dnsFaults) > 0, len(s.GetExpiringCertificates()) > 0,
 		slices.ContainsFunc(f.nodes, f.degrades):
 		return v1.StatusState_STATUS_STATE_DEGRADED
 	}

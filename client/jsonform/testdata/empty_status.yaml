@@ -22,4 +22,5 @@ plans: []
 rollout: null
 survival: null
 schema: 0
+dns_serial: null
 expiring_certificates: []

@@ -54,6 +54,7 @@ topology:
     rollout: null
     drain_delay: null
   survives: null
+  dns: null
 source: |
   # kept
   name: t

@@ -115,9 +115,13 @@ func (c *Cluster) startMember(m *member) error {
 	if m.removed {
 		return fmt.Errorf("member %s was removed from the cluster: it does not come back", m.name)
 	}
-	run, err := server.New(server.Config{
+	config := server.Config{
 		Dir: m.dir, Heartbeat: Heartbeat, Timings: Timings, Quiet: Quiet, Version: c.options.Version, Logger: c.options.Logger,
-	})
+	}
+	if m == c.members[0] {
+		config.DNS = c.options.DNS
+	}
+	run, err := server.New(config)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	v1 "roster/proto/roster/v1"
+	"roster/server"
 	"roster/server/rebalance"
 )
 
@@ -27,6 +28,8 @@ type Options struct {
 	StartDelay time.Duration
 	// Version is the version that members and agents report.
 	Version string
+	// DNS describes the DNS port of the first member.
+	DNS server.DNSConfig
 	// Dir is the folder for the data of members and agents.
 	Dir    string
 	Logger *slog.Logger
@@ -82,5 +85,5 @@ func (o Options) Validate() error {
 	if o.StartDelay < 0 {
 		faults = append(faults, fmt.Errorf("--start-delay is %s: it must not be negative", o.StartDelay))
 	}
-	return errors.Join(faults...)
+	return errors.Join(append(faults, o.DNS.Validate())...)
 }

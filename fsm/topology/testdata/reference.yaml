@@ -63,3 +63,12 @@ policy:
 
 # Losses that an apply must not leave unsurvivable.
 survives: {nodes: 1, zones: 1, regions: 1, members: 1}
+
+# The zone that members publish with --dns-listen.
+dns:
+  zone: cluster.example.org
+  ttl: 3s                         # default 5s
+  name_servers: [ns1.example.org, ns2.example.org]   # default: the members
+  balancers:                      # published in place of the region's nodes
+    eu: [192.0.2.1, "2001:db8::1"]
+  services: [imap]                # default: all that have endpoints

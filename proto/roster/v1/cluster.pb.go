@@ -1214,6 +1214,8 @@ type Status struct {
 	Survival *Survival `protobuf:"bytes,23,opt,name=survival,proto3" json:"survival,omitempty"`
 	// The cluster's schema. It rises when the max_schema of every member allows it.
 	Schema uint32 `protobuf:"varint,24,opt,name=schema,proto3" json:"schema,omitempty"`
+	// The serial of the DNS zone. Not set if the topology has no `dns`.
+	DnsSerial *uint32 `protobuf:"varint,30,opt,name=dns_serial,json=dnsSerial,proto3,oneof" json:"dns_serial,omitempty"`
 	// The certificates that end soon, and those that have ended, soonest first.
 	ExpiringCertificates []*ExpiringCertificate `protobuf:"bytes,40,rep,name=expiring_certificates,json=expiringCertificates,proto3" json:"expiring_certificates,omitempty"`
 	unknownFields        protoimpl.UnknownFields
@@ -1414,6 +1416,13 @@ func (x *Status) GetSurvival() *Survival {
 func (x *Status) GetSchema() uint32 {
 	if x != nil {
 		return x.Schema
+	}
+	return 0
+}
+
+func (x *Status) GetDnsSerial() uint32 {
+	if x != nil && x.DnsSerial != nil {
+		return *x.DnsSerial
 	}
 	return 0
 }
@@ -2390,7 +2399,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\aversion\x18\t \x01(\tR\aversion\x12\x1d\n" +
 	"\n" +
 	"max_schema\x18\n" +
-	" \x01(\rR\tmaxSchema\"\x86\t\n" +
+	" \x01(\rR\tmaxSchema\"\xb9\t\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2418,11 +2427,14 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x05plans\x18\x15 \x03(\v2\x17.roster.v1.ProposedPlanR\x05plans\x12,\n" +
 	"\arollout\x18\x16 \x01(\v2\x12.roster.v1.RolloutR\arollout\x12/\n" +
 	"\bsurvival\x18\x17 \x01(\v2\x13.roster.v1.SurvivalR\bsurvival\x12\x16\n" +
-	"\x06schema\x18\x18 \x01(\rR\x06schema\x12S\n" +
+	"\x06schema\x18\x18 \x01(\rR\x06schema\x12\"\n" +
+	"\n" +
+	"dns_serial\x18\x1e \x01(\rH\x00R\tdnsSerial\x88\x01\x01\x12S\n" +
 	"\x15expiring_certificates\x18( \x03(\v2\x1e.roster.v1.ExpiringCertificateR\x14expiringCertificates\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
-	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01\"(\n" +
+	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +
+	"\v_dns_serial\"(\n" +
 	"\x10GetStatusRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"c\n" +
 	"\x11GetStatusResponse\x12)\n" +
@@ -2646,6 +2658,7 @@ func file_roster_v1_cluster_proto_init() {
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_rollout_proto_init()
 	file_roster_v1_cluster_proto_msgTypes[5].OneofWrappers = []any{}
+	file_roster_v1_cluster_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -154,7 +154,9 @@ type Topology struct {
 	// Limits for the changes that Roster makes by itself.
 	Policy *Policy `protobuf:"bytes,5,opt,name=policy,proto3" json:"policy,omitempty"`
 	// Losses that the cluster must survive.
-	Survives      *Survives `protobuf:"bytes,6,opt,name=survives,proto3" json:"survives,omitempty"`
+	Survives *Survives `protobuf:"bytes,6,opt,name=survives,proto3" json:"survives,omitempty"`
+	// The zone that names the services. Null: members publish none.
+	Dns           *Dns `protobuf:"bytes,7,opt,name=dns,proto3" json:"dns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -231,6 +233,96 @@ func (x *Topology) GetSurvives() *Survives {
 	return nil
 }
 
+func (x *Topology) GetDns() *Dns {
+	if x != nil {
+		return x.Dns
+	}
+	return nil
+}
+
+// Dns describes the zone that members publish on their --dns-listen address.
+type Dns struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the zone, such as `cluster.example.org`. Required.
+	Zone string `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
+	// How long resolvers may keep an answer. Whole seconds. Default 5s.
+	Ttl *durationpb.Duration `protobuf:"bytes,2,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	// Names of the servers to which the zone is delegated. Default: the members.
+	NameServers []string `protobuf:"bytes,3,rep,name=name_servers,json=nameServers,proto3" json:"name_servers,omitempty"`
+	// IP addresses of load balancers, by region. They are published in place of
+	// the addresses of that region's nodes.
+	Balancers map[string]*LabelValues `protobuf:"bytes,4,rep,name=balancers,proto3" json:"balancers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The services that get names. Default: all that have endpoints.
+	Services      []string `protobuf:"bytes,5,rep,name=services,proto3" json:"services,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Dns) Reset() {
+	*x = Dns{}
+	mi := &file_roster_v1_topology_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Dns) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Dns) ProtoMessage() {}
+
+func (x *Dns) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_topology_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Dns.ProtoReflect.Descriptor instead.
+func (*Dns) Descriptor() ([]byte, []int) {
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Dns) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *Dns) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
+func (x *Dns) GetNameServers() []string {
+	if x != nil {
+		return x.NameServers
+	}
+	return nil
+}
+
+func (x *Dns) GetBalancers() map[string]*LabelValues {
+	if x != nil {
+		return x.Balancers
+	}
+	return nil
+}
+
+func (x *Dns) GetServices() []string {
+	if x != nil {
+		return x.Services
+	}
+	return nil
+}
+
 // LabelValues are the accepted values of a label. A node matches if its label
 // has one of them. In a file, a single value may be written without the list.
 type LabelValues struct {
@@ -242,7 +334,7 @@ type LabelValues struct {
 
 func (x *LabelValues) Reset() {
 	*x = LabelValues{}
-	mi := &file_roster_v1_topology_proto_msgTypes[1]
+	mi := &file_roster_v1_topology_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -254,7 +346,7 @@ func (x *LabelValues) String() string {
 func (*LabelValues) ProtoMessage() {}
 
 func (x *LabelValues) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[1]
+	mi := &file_roster_v1_topology_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -267,7 +359,7 @@ func (x *LabelValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelValues.ProtoReflect.Descriptor instead.
 func (*LabelValues) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{1}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *LabelValues) GetValues() []string {
@@ -287,7 +379,7 @@ type Percent struct {
 
 func (x *Percent) Reset() {
 	*x = Percent{}
-	mi := &file_roster_v1_topology_proto_msgTypes[2]
+	mi := &file_roster_v1_topology_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -299,7 +391,7 @@ func (x *Percent) String() string {
 func (*Percent) ProtoMessage() {}
 
 func (x *Percent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[2]
+	mi := &file_roster_v1_topology_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -312,7 +404,7 @@ func (x *Percent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Percent.ProtoReflect.Descriptor instead.
 func (*Percent) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Percent) GetValue() uint32 {
@@ -363,7 +455,7 @@ type Pool struct {
 
 func (x *Pool) Reset() {
 	*x = Pool{}
-	mi := &file_roster_v1_topology_proto_msgTypes[3]
+	mi := &file_roster_v1_topology_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +467,7 @@ func (x *Pool) String() string {
 func (*Pool) ProtoMessage() {}
 
 func (x *Pool) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[3]
+	mi := &file_roster_v1_topology_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +480,7 @@ func (x *Pool) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pool.ProtoReflect.Descriptor instead.
 func (*Pool) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Pool) GetName() string {
@@ -543,7 +635,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_roster_v1_topology_proto_msgTypes[4]
+	mi := &file_roster_v1_topology_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -555,7 +647,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[4]
+	mi := &file_roster_v1_topology_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +660,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Service) GetName() string {
@@ -629,7 +721,7 @@ type Floor struct {
 
 func (x *Floor) Reset() {
 	*x = Floor{}
-	mi := &file_roster_v1_topology_proto_msgTypes[5]
+	mi := &file_roster_v1_topology_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -641,7 +733,7 @@ func (x *Floor) String() string {
 func (*Floor) ProtoMessage() {}
 
 func (x *Floor) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[5]
+	mi := &file_roster_v1_topology_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -654,7 +746,7 @@ func (x *Floor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Floor.ProtoReflect.Descriptor instead.
 func (*Floor) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Floor) GetMin() uint32 {
@@ -715,7 +807,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_roster_v1_topology_proto_msgTypes[6]
+	mi := &file_roster_v1_topology_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -727,7 +819,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[6]
+	mi := &file_roster_v1_topology_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -740,7 +832,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Policy) GetMaxMoving() *Percent {
@@ -831,7 +923,7 @@ type RolloutPolicy struct {
 
 func (x *RolloutPolicy) Reset() {
 	*x = RolloutPolicy{}
-	mi := &file_roster_v1_topology_proto_msgTypes[7]
+	mi := &file_roster_v1_topology_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +935,7 @@ func (x *RolloutPolicy) String() string {
 func (*RolloutPolicy) ProtoMessage() {}
 
 func (x *RolloutPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[7]
+	mi := &file_roster_v1_topology_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +948,7 @@ func (x *RolloutPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutPolicy.ProtoReflect.Descriptor instead.
 func (*RolloutPolicy) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RolloutPolicy) GetCanary() uint32 {
@@ -894,7 +986,7 @@ type Survives struct {
 
 func (x *Survives) Reset() {
 	*x = Survives{}
-	mi := &file_roster_v1_topology_proto_msgTypes[8]
+	mi := &file_roster_v1_topology_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +998,7 @@ func (x *Survives) String() string {
 func (*Survives) ProtoMessage() {}
 
 func (x *Survives) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[8]
+	mi := &file_roster_v1_topology_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +1011,7 @@ func (x *Survives) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Survives.ProtoReflect.Descriptor instead.
 func (*Survives) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Survives) GetNodes() uint32 {
@@ -973,7 +1065,7 @@ type TopologyRevision struct {
 
 func (x *TopologyRevision) Reset() {
 	*x = TopologyRevision{}
-	mi := &file_roster_v1_topology_proto_msgTypes[9]
+	mi := &file_roster_v1_topology_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +1077,7 @@ func (x *TopologyRevision) String() string {
 func (*TopologyRevision) ProtoMessage() {}
 
 func (x *TopologyRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[9]
+	mi := &file_roster_v1_topology_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +1090,7 @@ func (x *TopologyRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRevision.ProtoReflect.Descriptor instead.
 func (*TopologyRevision) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TopologyRevision) GetRevision() uint64 {
@@ -1067,7 +1159,7 @@ type PlanTopologyRequest struct {
 
 func (x *PlanTopologyRequest) Reset() {
 	*x = PlanTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[10]
+	mi := &file_roster_v1_topology_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1171,7 @@ func (x *PlanTopologyRequest) String() string {
 func (*PlanTopologyRequest) ProtoMessage() {}
 
 func (x *PlanTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[10]
+	mi := &file_roster_v1_topology_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1184,7 @@ func (x *PlanTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanTopologyRequest.ProtoReflect.Descriptor instead.
 func (*PlanTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PlanTopologyRequest) GetSource() []byte {
@@ -1135,7 +1227,7 @@ type PlanTopologyResponse struct {
 
 func (x *PlanTopologyResponse) Reset() {
 	*x = PlanTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[11]
+	mi := &file_roster_v1_topology_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1239,7 @@ func (x *PlanTopologyResponse) String() string {
 func (*PlanTopologyResponse) ProtoMessage() {}
 
 func (x *PlanTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[11]
+	mi := &file_roster_v1_topology_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1252,7 @@ func (x *PlanTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanTopologyResponse.ProtoReflect.Descriptor instead.
 func (*PlanTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PlanTopologyResponse) GetPlan() *Plan {
@@ -1206,7 +1298,7 @@ type ApplyTopologyRequest struct {
 
 func (x *ApplyTopologyRequest) Reset() {
 	*x = ApplyTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[12]
+	mi := &file_roster_v1_topology_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1310,7 @@ func (x *ApplyTopologyRequest) String() string {
 func (*ApplyTopologyRequest) ProtoMessage() {}
 
 func (x *ApplyTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[12]
+	mi := &file_roster_v1_topology_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1323,7 @@ func (x *ApplyTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopologyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ApplyTopologyRequest) GetRequestId() string {
@@ -1306,7 +1398,7 @@ type ApplyTopologyResponse struct {
 
 func (x *ApplyTopologyResponse) Reset() {
 	*x = ApplyTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[13]
+	mi := &file_roster_v1_topology_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1318,7 +1410,7 @@ func (x *ApplyTopologyResponse) String() string {
 func (*ApplyTopologyResponse) ProtoMessage() {}
 
 func (x *ApplyTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[13]
+	mi := &file_roster_v1_topology_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1423,7 @@ func (x *ApplyTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopologyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{13}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ApplyTopologyResponse) GetRevision() uint64 {
@@ -1367,7 +1459,7 @@ type GetTopologyRequest struct {
 
 func (x *GetTopologyRequest) Reset() {
 	*x = GetTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[14]
+	mi := &file_roster_v1_topology_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1379,7 +1471,7 @@ func (x *GetTopologyRequest) String() string {
 func (*GetTopologyRequest) ProtoMessage() {}
 
 func (x *GetTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[14]
+	mi := &file_roster_v1_topology_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1392,7 +1484,7 @@ func (x *GetTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopologyRequest.ProtoReflect.Descriptor instead.
 func (*GetTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{14}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetTopologyRequest) GetRevision() uint64 {
@@ -1423,7 +1515,7 @@ type GetTopologyResponse struct {
 
 func (x *GetTopologyResponse) Reset() {
 	*x = GetTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[15]
+	mi := &file_roster_v1_topology_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1435,7 +1527,7 @@ func (x *GetTopologyResponse) String() string {
 func (*GetTopologyResponse) ProtoMessage() {}
 
 func (x *GetTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[15]
+	mi := &file_roster_v1_topology_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1540,7 @@ func (x *GetTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopologyResponse.ProtoReflect.Descriptor instead.
 func (*GetTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{15}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetTopologyResponse) GetRevision() *TopologyRevision {
@@ -1487,7 +1579,7 @@ type ListTopologyRevisionsRequest struct {
 
 func (x *ListTopologyRevisionsRequest) Reset() {
 	*x = ListTopologyRevisionsRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[16]
+	mi := &file_roster_v1_topology_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1499,7 +1591,7 @@ func (x *ListTopologyRevisionsRequest) String() string {
 func (*ListTopologyRevisionsRequest) ProtoMessage() {}
 
 func (x *ListTopologyRevisionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[16]
+	mi := &file_roster_v1_topology_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,7 +1604,7 @@ func (x *ListTopologyRevisionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopologyRevisionsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopologyRevisionsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{16}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListTopologyRevisionsRequest) GetStale() bool {
@@ -1548,7 +1640,7 @@ type ListTopologyRevisionsResponse struct {
 
 func (x *ListTopologyRevisionsResponse) Reset() {
 	*x = ListTopologyRevisionsResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[17]
+	mi := &file_roster_v1_topology_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1560,7 +1652,7 @@ func (x *ListTopologyRevisionsResponse) String() string {
 func (*ListTopologyRevisionsResponse) ProtoMessage() {}
 
 func (x *ListTopologyRevisionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[17]
+	mi := &file_roster_v1_topology_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1573,7 +1665,7 @@ func (x *ListTopologyRevisionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopologyRevisionsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopologyRevisionsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{17}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListTopologyRevisionsResponse) GetRevisions() []*TopologyRevision {
@@ -1606,7 +1698,7 @@ type DiffTopologyRequest struct {
 
 func (x *DiffTopologyRequest) Reset() {
 	*x = DiffTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[18]
+	mi := &file_roster_v1_topology_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1618,7 +1710,7 @@ func (x *DiffTopologyRequest) String() string {
 func (*DiffTopologyRequest) ProtoMessage() {}
 
 func (x *DiffTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[18]
+	mi := &file_roster_v1_topology_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1631,7 +1723,7 @@ func (x *DiffTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiffTopologyRequest.ProtoReflect.Descriptor instead.
 func (*DiffTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{18}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DiffTopologyRequest) GetFromRevision() uint64 {
@@ -1679,7 +1771,7 @@ type DiffTopologyResponse struct {
 
 func (x *DiffTopologyResponse) Reset() {
 	*x = DiffTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[19]
+	mi := &file_roster_v1_topology_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1691,7 +1783,7 @@ func (x *DiffTopologyResponse) String() string {
 func (*DiffTopologyResponse) ProtoMessage() {}
 
 func (x *DiffTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[19]
+	mi := &file_roster_v1_topology_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1704,7 +1796,7 @@ func (x *DiffTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiffTopologyResponse.ProtoReflect.Descriptor instead.
 func (*DiffTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{19}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DiffTopologyResponse) GetChanges() []*TopologyChange {
@@ -1731,7 +1823,7 @@ type RollbackTopologyRequest struct {
 
 func (x *RollbackTopologyRequest) Reset() {
 	*x = RollbackTopologyRequest{}
-	mi := &file_roster_v1_topology_proto_msgTypes[20]
+	mi := &file_roster_v1_topology_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1743,7 +1835,7 @@ func (x *RollbackTopologyRequest) String() string {
 func (*RollbackTopologyRequest) ProtoMessage() {}
 
 func (x *RollbackTopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[20]
+	mi := &file_roster_v1_topology_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1756,7 +1848,7 @@ func (x *RollbackTopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackTopologyRequest.ProtoReflect.Descriptor instead.
 func (*RollbackTopologyRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{20}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RollbackTopologyRequest) GetRequestId() string {
@@ -1819,7 +1911,7 @@ type RollbackTopologyResponse struct {
 
 func (x *RollbackTopologyResponse) Reset() {
 	*x = RollbackTopologyResponse{}
-	mi := &file_roster_v1_topology_proto_msgTypes[21]
+	mi := &file_roster_v1_topology_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +1923,7 @@ func (x *RollbackTopologyResponse) String() string {
 func (*RollbackTopologyResponse) ProtoMessage() {}
 
 func (x *RollbackTopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[21]
+	mi := &file_roster_v1_topology_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +1936,7 @@ func (x *RollbackTopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackTopologyResponse.ProtoReflect.Descriptor instead.
 func (*RollbackTopologyResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{21}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RollbackTopologyResponse) GetRevision() uint64 {
@@ -1876,7 +1968,7 @@ type TopologyChange struct {
 
 func (x *TopologyChange) Reset() {
 	*x = TopologyChange{}
-	mi := &file_roster_v1_topology_proto_msgTypes[22]
+	mi := &file_roster_v1_topology_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1888,7 +1980,7 @@ func (x *TopologyChange) String() string {
 func (*TopologyChange) ProtoMessage() {}
 
 func (x *TopologyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_topology_proto_msgTypes[22]
+	mi := &file_roster_v1_topology_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1901,7 +1993,7 @@ func (x *TopologyChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyChange.ProtoReflect.Descriptor instead.
 func (*TopologyChange) Descriptor() ([]byte, []int) {
-	return file_roster_v1_topology_proto_rawDescGZIP(), []int{22}
+	return file_roster_v1_topology_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TopologyChange) GetPath() string {
@@ -1929,14 +2021,24 @@ var File_roster_v1_topology_proto protoreflect.FileDescriptor
 
 const file_roster_v1_topology_proto_rawDesc = "" +
 	"\n" +
-	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\"\xeb\x01\n" +
+	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\"\x8d\x02\n" +
 	"\bTopology\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
 	"\x05pools\x18\x03 \x03(\v2\x0f.roster.v1.PoolR\x05pools\x12.\n" +
 	"\bservices\x18\x04 \x03(\v2\x12.roster.v1.ServiceR\bservices\x12)\n" +
 	"\x06policy\x18\x05 \x01(\v2\x11.roster.v1.PolicyR\x06policy\x12/\n" +
-	"\bsurvives\x18\x06 \x01(\v2\x13.roster.v1.SurvivesR\bsurvives\"%\n" +
+	"\bsurvives\x18\x06 \x01(\v2\x13.roster.v1.SurvivesR\bsurvives\x12 \n" +
+	"\x03dns\x18\a \x01(\v2\x0e.roster.v1.DnsR\x03dns\"\x98\x02\n" +
+	"\x03Dns\x12\x12\n" +
+	"\x04zone\x18\x01 \x01(\tR\x04zone\x12+\n" +
+	"\x03ttl\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12!\n" +
+	"\fname_servers\x18\x03 \x03(\tR\vnameServers\x12;\n" +
+	"\tbalancers\x18\x04 \x03(\v2\x1d.roster.v1.Dns.BalancersEntryR\tbalancers\x12\x1a\n" +
+	"\bservices\x18\x05 \x03(\tR\bservices\x1aT\n" +
+	"\x0eBalancersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
+	"\x05value\x18\x02 \x01(\v2\x16.roster.v1.LabelValuesR\x05value:\x028\x01\"%\n" +
 	"\vLabelValues\x12\x16\n" +
 	"\x06values\x18\x01 \x03(\tR\x06values\"\x1f\n" +
 	"\aPercent\x12\x14\n" +
@@ -2114,91 +2216,97 @@ func file_roster_v1_topology_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_topology_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_roster_v1_topology_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_roster_v1_topology_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_roster_v1_topology_proto_goTypes = []any{
 	(OnFail)(0),                           // 0: roster.v1.OnFail
 	(Automation)(0),                       // 1: roster.v1.Automation
 	(*Topology)(nil),                      // 2: roster.v1.Topology
-	(*LabelValues)(nil),                   // 3: roster.v1.LabelValues
-	(*Percent)(nil),                       // 4: roster.v1.Percent
-	(*Pool)(nil),                          // 5: roster.v1.Pool
-	(*Service)(nil),                       // 6: roster.v1.Service
-	(*Floor)(nil),                         // 7: roster.v1.Floor
-	(*Policy)(nil),                        // 8: roster.v1.Policy
-	(*RolloutPolicy)(nil),                 // 9: roster.v1.RolloutPolicy
-	(*Survives)(nil),                      // 10: roster.v1.Survives
-	(*TopologyRevision)(nil),              // 11: roster.v1.TopologyRevision
-	(*PlanTopologyRequest)(nil),           // 12: roster.v1.PlanTopologyRequest
-	(*PlanTopologyResponse)(nil),          // 13: roster.v1.PlanTopologyResponse
-	(*ApplyTopologyRequest)(nil),          // 14: roster.v1.ApplyTopologyRequest
-	(*ApplyTopologyResponse)(nil),         // 15: roster.v1.ApplyTopologyResponse
-	(*GetTopologyRequest)(nil),            // 16: roster.v1.GetTopologyRequest
-	(*GetTopologyResponse)(nil),           // 17: roster.v1.GetTopologyResponse
-	(*ListTopologyRevisionsRequest)(nil),  // 18: roster.v1.ListTopologyRevisionsRequest
-	(*ListTopologyRevisionsResponse)(nil), // 19: roster.v1.ListTopologyRevisionsResponse
-	(*DiffTopologyRequest)(nil),           // 20: roster.v1.DiffTopologyRequest
-	(*DiffTopologyResponse)(nil),          // 21: roster.v1.DiffTopologyResponse
-	(*RollbackTopologyRequest)(nil),       // 22: roster.v1.RollbackTopologyRequest
-	(*RollbackTopologyResponse)(nil),      // 23: roster.v1.RollbackTopologyResponse
-	(*TopologyChange)(nil),                // 24: roster.v1.TopologyChange
-	nil,                                   // 25: roster.v1.Pool.WhereEntry
-	nil,                                   // 26: roster.v1.Service.RequiresEntry
-	nil,                                   // 27: roster.v1.Floor.WhereEntry
-	(*durationpb.Duration)(nil),           // 28: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),         // 29: google.protobuf.Timestamp
-	(*Plan)(nil),                          // 30: roster.v1.Plan
+	(*Dns)(nil),                           // 3: roster.v1.Dns
+	(*LabelValues)(nil),                   // 4: roster.v1.LabelValues
+	(*Percent)(nil),                       // 5: roster.v1.Percent
+	(*Pool)(nil),                          // 6: roster.v1.Pool
+	(*Service)(nil),                       // 7: roster.v1.Service
+	(*Floor)(nil),                         // 8: roster.v1.Floor
+	(*Policy)(nil),                        // 9: roster.v1.Policy
+	(*RolloutPolicy)(nil),                 // 10: roster.v1.RolloutPolicy
+	(*Survives)(nil),                      // 11: roster.v1.Survives
+	(*TopologyRevision)(nil),              // 12: roster.v1.TopologyRevision
+	(*PlanTopologyRequest)(nil),           // 13: roster.v1.PlanTopologyRequest
+	(*PlanTopologyResponse)(nil),          // 14: roster.v1.PlanTopologyResponse
+	(*ApplyTopologyRequest)(nil),          // 15: roster.v1.ApplyTopologyRequest
+	(*ApplyTopologyResponse)(nil),         // 16: roster.v1.ApplyTopologyResponse
+	(*GetTopologyRequest)(nil),            // 17: roster.v1.GetTopologyRequest
+	(*GetTopologyResponse)(nil),           // 18: roster.v1.GetTopologyResponse
+	(*ListTopologyRevisionsRequest)(nil),  // 19: roster.v1.ListTopologyRevisionsRequest
+	(*ListTopologyRevisionsResponse)(nil), // 20: roster.v1.ListTopologyRevisionsResponse
+	(*DiffTopologyRequest)(nil),           // 21: roster.v1.DiffTopologyRequest
+	(*DiffTopologyResponse)(nil),          // 22: roster.v1.DiffTopologyResponse
+	(*RollbackTopologyRequest)(nil),       // 23: roster.v1.RollbackTopologyRequest
+	(*RollbackTopologyResponse)(nil),      // 24: roster.v1.RollbackTopologyResponse
+	(*TopologyChange)(nil),                // 25: roster.v1.TopologyChange
+	nil,                                   // 26: roster.v1.Dns.BalancersEntry
+	nil,                                   // 27: roster.v1.Pool.WhereEntry
+	nil,                                   // 28: roster.v1.Service.RequiresEntry
+	nil,                                   // 29: roster.v1.Floor.WhereEntry
+	(*durationpb.Duration)(nil),           // 30: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),         // 31: google.protobuf.Timestamp
+	(*Plan)(nil),                          // 32: roster.v1.Plan
 }
 var file_roster_v1_topology_proto_depIdxs = []int32{
-	5,  // 0: roster.v1.Topology.pools:type_name -> roster.v1.Pool
-	6,  // 1: roster.v1.Topology.services:type_name -> roster.v1.Service
-	8,  // 2: roster.v1.Topology.policy:type_name -> roster.v1.Policy
-	10, // 3: roster.v1.Topology.survives:type_name -> roster.v1.Survives
-	25, // 4: roster.v1.Pool.where:type_name -> roster.v1.Pool.WhereEntry
-	7,  // 5: roster.v1.Service.floors:type_name -> roster.v1.Floor
-	28, // 6: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
-	26, // 7: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
-	28, // 8: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
-	27, // 9: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
-	4,  // 10: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
-	28, // 11: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
-	28, // 12: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
-	28, // 13: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
-	4,  // 14: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
-	28, // 15: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
-	1,  // 16: roster.v1.Policy.repair:type_name -> roster.v1.Automation
-	1,  // 17: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
-	9,  // 18: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
-	28, // 19: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
-	28, // 20: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
-	0,  // 21: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
-	2,  // 22: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
-	29, // 23: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
-	30, // 24: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
-	24, // 25: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	11, // 26: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
-	2,  // 27: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
-	11, // 28: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
-	24, // 29: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	3,  // 30: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
-	3,  // 31: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
-	3,  // 32: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
-	12, // 33: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
-	14, // 34: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
-	16, // 35: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
-	18, // 36: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
-	20, // 37: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
-	22, // 38: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
-	13, // 39: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
-	15, // 40: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
-	17, // 41: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
-	19, // 42: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
-	21, // 43: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
-	23, // 44: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
-	39, // [39:45] is the sub-list for method output_type
-	33, // [33:39] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	6,  // 0: roster.v1.Topology.pools:type_name -> roster.v1.Pool
+	7,  // 1: roster.v1.Topology.services:type_name -> roster.v1.Service
+	9,  // 2: roster.v1.Topology.policy:type_name -> roster.v1.Policy
+	11, // 3: roster.v1.Topology.survives:type_name -> roster.v1.Survives
+	3,  // 4: roster.v1.Topology.dns:type_name -> roster.v1.Dns
+	30, // 5: roster.v1.Dns.ttl:type_name -> google.protobuf.Duration
+	26, // 6: roster.v1.Dns.balancers:type_name -> roster.v1.Dns.BalancersEntry
+	27, // 7: roster.v1.Pool.where:type_name -> roster.v1.Pool.WhereEntry
+	8,  // 8: roster.v1.Service.floors:type_name -> roster.v1.Floor
+	30, // 9: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
+	28, // 10: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
+	30, // 11: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
+	29, // 12: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
+	5,  // 13: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
+	30, // 14: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
+	30, // 15: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
+	30, // 16: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
+	5,  // 17: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
+	30, // 18: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
+	1,  // 19: roster.v1.Policy.repair:type_name -> roster.v1.Automation
+	1,  // 20: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
+	10, // 21: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
+	30, // 22: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
+	30, // 23: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
+	0,  // 24: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
+	2,  // 25: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
+	31, // 26: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
+	32, // 27: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
+	25, // 28: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	12, // 29: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
+	2,  // 30: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
+	12, // 31: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
+	25, // 32: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	4,  // 33: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
+	4,  // 34: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
+	4,  // 35: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
+	4,  // 36: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
+	13, // 37: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
+	15, // 38: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
+	17, // 39: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
+	19, // 40: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
+	21, // 41: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
+	23, // 42: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
+	14, // 43: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
+	16, // 44: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
+	18, // 45: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
+	20, // 46: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
+	22, // 47: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
+	24, // 48: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
+	43, // [43:49] is the sub-list for method output_type
+	37, // [37:43] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_topology_proto_init() }
@@ -2207,21 +2315,21 @@ func file_roster_v1_topology_proto_init() {
 		return
 	}
 	file_roster_v1_plan_proto_init()
-	file_roster_v1_topology_proto_msgTypes[3].OneofWrappers = []any{
+	file_roster_v1_topology_proto_msgTypes[4].OneofWrappers = []any{
 		(*Pool_Count)(nil),
 		(*Pool_Weight)(nil),
 		(*Pool_All)(nil),
 	}
-	file_roster_v1_topology_proto_msgTypes[4].OneofWrappers = []any{}
-	file_roster_v1_topology_proto_msgTypes[12].OneofWrappers = []any{}
-	file_roster_v1_topology_proto_msgTypes[20].OneofWrappers = []any{}
+	file_roster_v1_topology_proto_msgTypes[5].OneofWrappers = []any{}
+	file_roster_v1_topology_proto_msgTypes[13].OneofWrappers = []any{}
+	file_roster_v1_topology_proto_msgTypes[21].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_topology_proto_rawDesc), len(file_roster_v1_topology_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   26,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

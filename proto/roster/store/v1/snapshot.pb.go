@@ -38,6 +38,8 @@ type SnapshotHeader struct {
 	EventsDroppedIndex uint64            `protobuf:"varint,6,opt,name=events_dropped_index,json=eventsDroppedIndex,proto3" json:"events_dropped_index,omitempty"`
 	// Raft index of the last entry that changed the input of plans.
 	PlanningIndex uint64 `protobuf:"varint,7,opt,name=planning_index,json=planningIndex,proto3" json:"planning_index,omitempty"`
+	// Version of the DNS zone. Its low 32 bits are the zone's serial.
+	ZoneVersion   uint64 `protobuf:"varint,8,opt,name=zone_version,json=zoneVersion,proto3" json:"zone_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -117,6 +119,13 @@ func (x *SnapshotHeader) GetEventsDroppedIndex() uint64 {
 func (x *SnapshotHeader) GetPlanningIndex() uint64 {
 	if x != nil {
 		return x.PlanningIndex
+	}
+	return 0
+}
+
+func (x *SnapshotHeader) GetZoneVersion() uint64 {
+	if x != nil {
+		return x.ZoneVersion
 	}
 	return 0
 }
@@ -680,7 +689,7 @@ var File_roster_store_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x18roster/v1/topology.proto\"\xd0\x02\n" +
+	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x18roster/v1/topology.proto\"\xf3\x02\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05magic\x18\x01 \x01(\tR\x05magic\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\rR\x06schema\x12\x14\n" +
@@ -689,7 +698,8 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12F\n" +
 	"\aevicted\x18\x05 \x03(\v2,.roster.store.v1.SnapshotHeader.EvictedEntryR\aevicted\x120\n" +
 	"\x14events_dropped_index\x18\x06 \x01(\x04R\x12eventsDroppedIndex\x12%\n" +
-	"\x0eplanning_index\x18\a \x01(\x04R\rplanningIndex\x1a:\n" +
+	"\x0eplanning_index\x18\a \x01(\x04R\rplanningIndex\x12!\n" +
+	"\fzone_version\x18\b \x01(\x04R\vzoneVersion\x1a:\n" +
 	"\fEvictedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd9\b\n" +

@@ -1,0 +1,5 @@
+name: bad
+pools:
+  - {name: imap, services: [imap], count: 2}
+dns:
+  ttl: 5s

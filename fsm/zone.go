@@ -1,0 +1,70 @@
+package fsm
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
+
+// zoneTicksPerSecond is how fast the zone's version follows the clock. A serial may rise by less
+// than 2^31 at once (RFC 1982), which is 248 days at this rate.
+const zoneTicksPerSecond = 100
+
+// zoneDay is the longest time without a new version, and how far a restore sets the version
+// ahead of the clock.
+const zoneDay = 24 * time.Hour
+
+// ZoneVersion returns the version of the DNS zone. Its low 32 bits are the serial. States with
+// the same version give the same zone, and a later state never has a lower version.
+func (s *State) ZoneVersion() uint64 { return s.zoneVersion }
+
+// advanceZone raises the version if this entry may have changed the zone. The version follows
+// the leader's time, because a restored state cannot know how far a counter has come.
+func (d *draft) advanceZone() {
+	now := d.now()
+	switch {
+	case !d.since(schema2):
+	case d.base.cluster != nil && d.base.cluster.GetEpoch() != d.cluster.GetEpoch():
+		// The lost history may have had a clock that was ahead, or a burst of changes.
+		d.zoneVersion = max(d.zoneVersion+1, zoneTicks(now.Add(zoneDay)))
+	case d.effective.GetDns() == nil && d.base.effective.GetDns() == nil:
+	case d.changesZone() || d.zoneVersion < zoneTicks(now.Add(-zoneDay)):
+		d.zoneVersion = max(d.zoneVersion+1, zoneTicks(now))
+	}
+}
+
+func zoneTicks(t time.Time) uint64 {
+	return uint64(max(0, t.UnixMilli())) / (1000 / zoneTicksPerSecond)
+}
+
+// changesZone reports whether this entry changed anything that internal/zone reads.
+func (d *draft) changesZone() bool {
+	if d.effective != d.base.effective || (d.safeMode == nil) != (d.base.safeMode == nil) {
+		return true
+	}
+	for id, m := range d.members.rows {
+		if m.GetAddress() != d.base.Member(id).GetAddress() {
+			return true
+		}
+	}
+	for id, after := range d.nodes.rows {
+		if before := d.base.Node(id); before == nil || after == nil || !sameForZone(before, after) {
+			return true
+		}
+	}
+	return false
+}
+
+func sameForZone(a, b *v1.Node) bool {
+	return record.Live(a) == record.Live(b) && a.GetRegion() == b.GetRegion() && slices.Equal(a.GetLocalData(), b.GetLocalData()) &&
+		(a.GetClaims() == b.GetClaims() || proto.Equal(a.GetClaims(), b.GetClaims())) &&
+		slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
+			was, is := record.Report(a, x.GetService()), record.Report(b, y.GetService())
+			return x.GetService() == y.GetService() && x.GetWanted() == y.GetWanted() && x.GetPool() == y.GetPool() && x.GetStandIn() == y.GetStandIn() &&
+				record.Serves(was) == record.Serves(is) && record.Fails(was) == record.Fails(is)
+		})
+}

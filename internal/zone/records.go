@@ -1,0 +1,146 @@
+package zone
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"roster/internal/traffic"
+	"roster/proto/naming"
+	v1 "roster/proto/roster/v1"
+)
+
+// FixedTTL is the TTL, in seconds, of records that do not change when services move.
+const FixedTTL = 3600
+
+// offer is one SRV record that a service may get.
+type offer struct {
+	service, label string
+	// implicit is true if a connection begins with TLS.
+	implicit bool
+	// port is the usual one.
+	port uint32
+}
+
+// offers has the records of RFC 6186, 8314, 5804, 8620 and 6764.
+var offers = []offer{
+	{"imap", "imaps", true, 993}, {"imap", "imap", false, 143},
+	{"pop3", "pop3s", true, 995}, {"pop3", "pop3", false, 110},
+	{"submission", "submissions", true, 465}, {"submission", "submission", false, 587},
+	{"managesieve", "sieve", false, 4190},
+	{"jmap", "jmap", true, 443},
+	{"webdav", "caldavs", true, 443}, {"webdav", "carddavs", true, 443},
+}
+
+// web reports whether the service uses HTTP. Clients are never told to use that without TLS.
+func (o offer) web() bool { return o.port == 443 }
+
+// priority makes clients prefer IMAP to POP3, and then TLS from the start to STARTTLS.
+func (o offer) priority() (n int) {
+	if o.service == "pop3" {
+		n += 20
+	}
+	if !o.implicit {
+		n += 10
+	}
+	return n
+}
+
+// Records returns the MX, SRV and TXT records that point a mail domain at the names of the zone,
+// as lines of a master file. The topology must have `dns`, and domain must pass naming.Domain.
+func Records(c traffic.Cluster, domain string) []byte {
+	p, domain := newPublisher(c), naming.Absolute(domain)
+	text := fmt.Appendf(nil, "; Add these records to the zone of %s They stay the same when services move.\n", domain)
+	ownSubmission := slices.ContainsFunc(p.backends, func(b backend) bool { return b.Service == "submission" })
+	for _, b := range p.backends {
+		if len(p.addressesOf(b.Servers)) == 0 {
+			text = fmt.Appendf(text, "; %s has no address, so it gets no records; `roster status` says why\n", p.name(b))
+			continue
+		}
+		var lines []string
+		if b.Service == "smtp-inbound" {
+			lines = append(lines, fmt.Sprintf("%s %d IN MX 10 %s", domain, FixedTTL, p.name(b)))
+		}
+		for _, o := range offers {
+			if o.service == b.Service || o.service == "submission" && b.Service == "smtp-inbound" && !ownSubmission {
+				lines = append(lines, p.offer(o, b, domain)...)
+			}
+		}
+		prefix := ""
+		if b.Name != b.Service && len(lines) > 0 {
+			// Records for all stores would send a user to mailboxes that are not theirs.
+			prefix = "; "
+			text = fmt.Appendf(text, "; %s has several stores. If %s has the mailboxes of this domain, use:\n", b.Service, p.name(b))
+		}
+		for _, line := range lines {
+			text = fmt.Appendf(text, "%s%s\n", prefix, line)
+		}
+	}
+	return text
+}
+
+// offer returns the lines for one SRV record, or none if the backend has no such endpoint.
+func (p *publisher) offer(o offer, b backend, domain string) (lines []string) {
+	ports, paths, servers, plain := map[uint32]int{}, map[string]bool{}, 0, false
+	for _, s := range b.Servers {
+		own := map[uint32]bool{}
+		for _, e := range s.Endpoints {
+			implicit := e.GetTls() == v1.Tls_TLS_IMPLICIT
+			switch _, whyNot := p.address(e); {
+			case !o.web() && implicit != o.implicit, o.service != b.Service && e.GetPort() != o.port:
+				continue
+			case len(p.balancers(s)) > 0:
+				own[o.port] = true
+			case whyNot != "":
+				continue
+			case implicit == o.implicit:
+				own[e.GetPort()] = true
+			default:
+				plain = true
+			}
+			paths[e.GetPath()] = true
+		}
+		for port := range own {
+			ports[port]++
+		}
+		if len(p.addressesOf([]traffic.Server{s})) > 0 {
+			servers++
+		}
+	}
+	if len(ports) == 0 && !plain {
+		return nil
+	}
+	// A record names one port for all nodes.
+	maps.DeleteFunc(ports, func(_ uint32, count int) bool { return count < servers })
+	port := o.port
+	if len(ports) == 0 {
+		lines = append(lines, fmt.Sprintf("; the nodes of %s have no common port for %s; make all of them answer on %d", p.name(b), o.label, port))
+	} else if ports[port] == 0 {
+		port = slices.Min(slices.Collect(maps.Keys(ports)))
+	}
+	owner := "_" + o.label + "._tcp." + domain
+	lines = append(lines, fmt.Sprintf("%s %d IN SRV %d 1 %d %s", owner, FixedTTL, o.priority(), port, p.name(b)))
+	if o.service == "webdav" {
+		path := ""
+		if all := slices.Collect(maps.Keys(paths)); len(all) == 1 && len(all[0]) <= 250 { // a string has at most 255 bytes
+			path = all[0]
+		}
+		lines = append(lines, fmt.Sprintf("%s %d IN TXT %s", owner, FixedTTL, quote("path="+cmp.Or(path, "/.well-known/"+strings.TrimSuffix(o.label, "s")))))
+	}
+	return lines
+}
+
+// quote returns text from a node as one string of a master file.
+func quote(text string) string {
+	quoted := []byte{'"'}
+	for _, c := range []byte(text) {
+		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+			quoted = fmt.Appendf(quoted, `\%03d`, c)
+		} else {
+			quoted = append(quoted, c)
+		}
+	}
+	return string(append(quoted, '"'))
+}

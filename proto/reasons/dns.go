@@ -1,0 +1,28 @@
+package reasons
+
+// Faults and warnings of the DNS zone.
+const (
+	DNSNoAddress   = "DNS_NO_ADDRESS"
+	DNSNameTaken   = "DNS_NAME_TAKEN"
+	DNSLeavesOut   = "DNS_LEAVES_OUT"
+	DNSTooMany     = "DNS_TOO_MANY_ADDRESSES"
+	DNSLoopback    = "DNS_LOOPBACK"
+	DNSDrainDelay  = "DNS_DRAIN_DELAY"
+	DNSRegionEmpty = "DNS_REGION_EMPTY"
+	DNSNamesEnd    = "DNS_NAMES_END"
+)
+
+const whyNotPublished = `{{if eq .why "proxy"}}{{nodes . "needs" "need"}} a PROXY header; fix: add an endpoint without it` +
+	`{{else}}{{nodes . "has" "have"}} {{if eq .why "name"}}a name as host{{else}}an address that other hosts cannot reach{{end}}; ` +
+	`fix: write the IP address that clients dial into the agent's endpoints{{end}}, name the region's balancer in dns.balancers, or leave the service out of dns.services`
+
+var dnsTexts = map[string]string{
+	DNSNoAddress:   `the DNS name {{.name}} has no address, because ` + whyNotPublished,
+	DNSLeavesOut:   `the DNS name {{.name}} leaves nodes out, because ` + whyNotPublished,
+	DNSNameTaken:   `the DNS name {{.name}} is needed twice, once for {{.service}}; fix: rename the pool or the service`,
+	DNSTooMany:     `the DNS name {{.name}} has only {{.published}} of its {{.addresses}} addresses; fix: use the names of the regions, or name balancers in dns.balancers`,
+	DNSLoopback:    `the zone {{.zone}} has loopback addresses, which only clients on the same host reach`,
+	DNSDrainDelay:  `drain_delay is {{.drain_delay}}, so with a DNS ttl of {{.ttl}} clients may still dial a node that refuses them; fix: set policy.drain_delay to at least {{.needed}}`,
+	DNSRegionEmpty: `dns.balancers names the region {{.region}}, which has no node`,
+	DNSNamesEnd:    `DNS no longer has {{list .names}}; change the records and clients that point there`,
+}

@@ -1,0 +1,117 @@
+package dns
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	miekg "github.com/miekg/dns"
+)
+
+const (
+	// recordsAtOnce records fit into one message, even with the longest names.
+	recordsAtOnce = 200
+	// A NOTIFY without an answer is repeated, at first after notifyWait.
+	notifyWait    = time.Second
+	longestNotify = 30 * time.Second
+)
+
+// transfer answers AXFR and IXFR with the whole zone.
+func (s *Server) transfer(w miekg.ResponseWriter, query *miekg.Msg, p *prepared) {
+	q, reply, records := query.Question[0], newReply(query), p.all
+	switch why := s.whyNoTransfer(w, query); {
+	case why != "":
+		s.warn(w, "zone transfer refused", why)
+		reply.Rcode = miekg.RcodeRefused
+	case miekg.CanonicalName(q.Name) != p.Zone.Origin:
+		reply.Rcode = miekg.RcodeNotAuth
+	case q.Qtype == miekg.TypeAXFR && overUDP(w):
+		reply.Rcode = miekg.RcodeFormatError
+	case q.Qtype == miekg.TypeIXFR && (overUDP(w) || hasAlready(query, p.Zone.Serial)):
+		// The SOA alone means "nothing newer here", or over UDP "ask over TCP": RFC 1995.
+		records = records[:1]
+	}
+	if reply.Rcode != miekg.RcodeSuccess {
+		s.send(w, query, reply)
+		return
+	}
+	for part := range slices.Chunk(records, recordsAtOnce) {
+		reply := newReply(query)
+		reply.Authoritative, reply.Answer = true, part
+		if !s.send(w, query, reply) {
+			return
+		}
+		w.TsigTimersOnly(true)
+	}
+}
+
+// whyNoTransfer returns why the sender may not transfer the zone, or "". The caller has refused
+// a wrong signature.
+func (s *Server) whyNoTransfer(w miekg.ResponseWriter, query *miekg.Msg) string {
+	from, _ := netip.ParseAddrPort(w.RemoteAddr().String()) // no network contains the zero address
+	switch {
+	case s.key == nil && len(s.allow) == 0:
+		return "the member has neither --dns-tsig-key nor --dns-allow-transfer"
+	case len(s.allow) > 0 && !slices.ContainsFunc(s.allow, func(n netip.Prefix) bool { return n.Contains(from.Addr().Unmap().WithZone("")) }):
+		return "its address is not in --dns-allow-transfer"
+	case s.key != nil && query.IsTsig() == nil:
+		return "it is not signed with the key of --dns-tsig-key"
+	}
+	return ""
+}
+
+// hasAlready reports whether the sender of an IXFR has this serial or a later one (RFC 1982). So a
+// member that lags never replaces a newer zone.
+func hasAlready(query *miekg.Msg, serial uint32) bool {
+	return slices.ContainsFunc(query.Ns, func(r miekg.RR) bool {
+		soa, is := r.(*miekg.SOA)
+		return is && soa.Serial-serial < 1<<31
+	})
+}
+
+// keepNotified tells a secondary of each new zone, until ctx ends. Every member does so, because
+// there may be no leader, and a secondary asks the member that told it.
+func (s *Server) keepNotified(ctx context.Context, secondary netip.AddrPort) {
+	for wait := notifyWait; ctx.Err() == nil; {
+		p := s.current.Load()
+		var again <-chan time.Time
+		if err := s.tell(ctx, secondary, p); err == nil {
+			wait = notifyWait
+		} else if ctx.Err() == nil {
+			if wait > notifyWait && s.warnings.Allow(secondary.String(), time.Now()) {
+				s.log.Warn("a secondary does not accept NOTIFY, so it learns of changes late", "secondary", secondary.String(), "error", err)
+			}
+			again, wait = time.After(wait), min(2*wait, longestNotify)
+		}
+		select {
+		case <-ctx.Done():
+		case <-p.replaced:
+		case <-again:
+		}
+	}
+}
+
+// tell sends one NOTIFY, if there is a zone.
+func (s *Server) tell(ctx context.Context, secondary netip.AddrPort, p *prepared) error {
+	if p.Zone == nil {
+		return nil
+	}
+	message := new(miekg.Msg).SetNotify(p.Zone.Origin)
+	message.Answer = []miekg.RR{p.soa}
+	if s.key != nil {
+		s.key.sign(message)
+	}
+	client := miekg.Client{Timeout: notifyWait, TsigProvider: s.key, Dialer: &net.Dialer{}}
+	// A secondary accepts NOTIFY only from the address that it transfers from.
+	if own, is := s.udp.LocalAddr().(*net.UDPAddr); is && !own.IP.IsUnspecified() && (own.IP.To4() != nil) == secondary.Addr().Unmap().Is4() {
+		client.Dialer.LocalAddr = &net.UDPAddr{IP: own.IP, Zone: own.Zone}
+	}
+	reply, _, err := client.ExchangeContext(ctx, message, secondary.String())
+	if err == nil && reply.Rcode != miekg.RcodeSuccess {
+		return fmt.Errorf("it answers %s", miekg.RcodeToString[reply.Rcode])
+	}
+	return err
+}
