@@ -37,11 +37,14 @@ func newEndpointRender(sh *shell) *cobra.Command {
 	r := &renderer{sh: sh}
 	cmd := &cobra.Command{
 		Use:   "render (--format FORMAT | --template FILE)",
-		Short: "Write the config of a load balancer",
+		Short: "Write the config of a load balancer, or DNS records",
 		Long: `Print a complete config for the cluster's endpoints, or keep a file current.
 
 Each service gets its usual port, and a second backend NAME-tls if it has endpoints with
 implicit TLS. LMTP and outbound SMTP get a port only with --port.
+
+The format "zone" is the DNS zone that members publish. The format "records" has the MX, SRV and
+TXT records that point a mail domain at that zone.
 
 With --out, a file is replaced only if it has changed and passed --check. With --watch, the
 command runs until it is stopped. While no member answers, the last file stays.
@@ -50,7 +53,8 @@ A shell runs --check and --reload. In --check, {file} is the new file. Without {
 file is the last argument. See docs/operate/traffic.md.`,
 		Example: `  roster endpoint render --format haproxy --https-cert /etc/haproxy/site.pem
   roster endpoint render --format haproxy --out /etc/haproxy/haproxy.cfg --watch \
-    --check 'haproxy -c -f {file}' --reload 'systemctl reload haproxy'`,
+    --check 'haproxy -c -f {file}' --reload 'systemctl reload haproxy'
+  roster endpoint render --format records --domain example.org`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := r.validate(); err != nil {
@@ -69,6 +73,7 @@ file is the last argument. See docs/operate/traffic.md.`,
 	f.StringSliceVar(&r.ports, "port", nil, "the balancer's port for a backend, as `NAME=PORT`; 0 leaves it out")
 	f.StringVar(&r.options.Region, "region", "", "send clients to other regions only if this `region` has no node for them")
 	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP and WebDAV")
+	f.StringVar(&r.options.Domain, "domain", "", "mail `domain` for --format records")
 	f.StringVar(&r.target.Path, "out", "", "write to this `file`")
 	f.StringVar(&r.target.Check, "check", "", "`command` that a new file must pass")
 	f.StringVar(&r.target.Reload, "reload", "", "`command` to run after the file has changed")
@@ -122,7 +127,7 @@ func (r *renderer) validate() error {
 	fault(t.Path != "" && t.Path == r.templateFile, "--out would replace the template; fix: name another file")
 	fault(r.watch && r.stale, "with --stale, a member that is behind could undo a change; fix: remove --stale")
 	fault(r.sh.format != output.Table, "this command writes a config; fix: remove --output, and use `roster endpoint list` for JSON")
-	return errors.Join(faults...)
+	return errors.Join(append(faults, r.validateDNS())...)
 }
 
 // once prints or installs the file.
@@ -151,18 +156,31 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 
 // render reads the cluster, and returns the file for it.
 func (r *renderer) render(ctx context.Context, link *connect.Link) (render.File, error) {
-	nodes, err := list(ctx, r.sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{Stale: r.stale})
+	read := r.read
+	if r.name == render.Zone {
+		read = r.readWithSerial
+	}
+	in, err := read(ctx, link)
 	if err != nil {
 		return render.File{}, err
+	}
+	return r.format(in, r.options)
+}
+
+// read returns the state of the cluster.
+func (r *renderer) read(ctx context.Context, link *connect.Link) (render.Input, error) {
+	nodes, err := list(ctx, r.sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{Stale: r.stale})
+	if err != nil {
+		return render.Input{}, err
 	}
 	topology, err := call(ctx, r.sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: r.stale})
 	if err != nil && status.Code(err) != codes.NotFound {
-		return render.File{}, err
+		return render.Input{}, err
 	}
 	safe, err := call(ctx, r.sh, v1.NewSafeModeServiceClient(link).GetSafeMode, &v1.GetSafeModeRequest{Stale: r.stale})
 	if err != nil {
-		return render.File{}, err
+		return render.Input{}, err
 	}
 	cluster := traffic.Cluster{Nodes: nodes.GetNodes(), Topology: topology.GetEffective(), SafeMode: safe.GetSafeMode() != nil}
-	return r.format(render.Input{Cluster: cluster}, r.options)
+	return render.Input{Cluster: cluster}, nil
 }

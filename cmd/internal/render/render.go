@@ -19,6 +19,9 @@ import (
 // Input is the state of the cluster.
 type Input struct {
 	traffic.Cluster
+	// Members has the addresses of the members, and Serial is that of the DNS zone.
+	Members []string
+	Serial  uint32
 }
 
 // Options are the operator's choices.
@@ -32,6 +35,8 @@ type Options struct {
 	// HTTPSCert is a file with a certificate and its key. With it, the balancer ends TLS for JMAP
 	// and WebDAV.
 	HTTPSCert string
+	// Domain is the mail domain that gets DNS records.
+	Domain string
 }
 
 // File is a rendered file.
@@ -66,6 +71,8 @@ const (
 	NoSuchBackend
 	// NoSuchRegion means that no node is in Options.Region.
 	NoSuchRegion
+	// NotPublished means that DNS does not lead other hosts to some nodes.
+	NotPublished
 )
 
 // Format makes a file from the state of the cluster.
@@ -78,6 +85,8 @@ var templates embed.FS
 var formats = map[string]Format{
 	"haproxy": builtIn("haproxy.tmpl", abilities{asksAgents: true, anyHeader: true}),
 	"nginx":   builtIn("nginx.tmpl", abilities{}),
+	Zone:      zoneFile,
+	Records:   recordsFile,
 }
 
 // Names returns the names of the formats that are built in.
