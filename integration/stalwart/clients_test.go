@@ -27,7 +27,12 @@ const patience = 30 * time.Second
 // a minute from one user.
 const pace = 100 * time.Millisecond
 
-func front(service string) string { return net.JoinHostPort(netns.Hub, strconv.Itoa(ports[service])) }
+// frontHost returns the host that clients dial. A test may replace it: each has its own process.
+var frontHost = func(string) string { return netns.Hub }
+
+func front(service string) string {
+	return net.JoinHostPort(frontHost(service), strconv.Itoa(ports[service]))
+}
 
 // imapClient supports the IMAP commands that the tests need.
 type imapClient struct {

@@ -47,6 +47,8 @@ type mailSite struct {
 	agents  map[string]*cluster.Agent
 	proxy   *haproxy.Proxy
 	retries haproxy.Retries
+	// adjust changes each topology before it is applied. It may be nil.
+	adjust func(*v1.Topology)
 }
 
 // scenario describes the start of a test.
@@ -132,6 +134,9 @@ func (s *mailSite) begin(model string) {
 	}
 	preset.Services = []*v1.Service{{Name: "imap", DrainTimeout: durationpb.New(drainTimeout)}}
 	preset.Policy = &v1.Policy{MaxMoving: &v1.Percent{Value: 50}, DrainDelay: durationpb.New(drainDelay)}
+	if s.adjust != nil {
+		s.adjust(preset)
+	}
 	file := s.File(model+".yaml", string(topology.Format(preset)))
 	s.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(s.t)
 }

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	miekg "github.com/miekg/dns"
+
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
 )
 
 const (
@@ -75,8 +78,13 @@ func hasAlready(query *miekg.Msg, serial uint32) bool {
 // keepNotified tells a secondary of each new zone, until ctx ends. Every member does so, because
 // there may be no leader, and a secondary asks the member that told it.
 func (s *Server) keepNotified(ctx context.Context, secondary netip.AddrPort) {
-	for wait := notifyWait; ctx.Err() == nil; {
+	for wait, epoch := notifyWait, uint64(0); ctx.Err() == nil; {
 		p := s.current.Load()
+		if p.Epoch != epoch {
+			epoch = p.Epoch
+			s.awaitReports(ctx)
+			continue
+		}
 		var again <-chan time.Time
 		if err := s.tell(ctx, secondary, p); err == nil {
 			wait = notifyWait
@@ -91,6 +99,25 @@ func (s *Server) keepNotified(ctx context.Context, secondary netip.AddrPort) {
 		case <-p.replaced:
 		case <-again:
 		}
+	}
+}
+
+// awaitReports waits until the agents have said what they serve after a restore. Until then, the
+// zone that a secondary has is better than the one of the snapshot.
+func (s *Server) awaitReports(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, longestNotify)
+	defer cancel()
+	for state := range s.machine.States(ctx) {
+		if slices.ContainsFunc(state.Nodes(), func(n *v1.Node) bool { return n.GetUnconfirmed() && record.Live(n) }) {
+			continue
+		}
+		for p := s.current.Load(); p.olderThan(state) && ctx.Err() == nil; p = s.current.Load() {
+			select {
+			case <-ctx.Done():
+			case <-p.replaced:
+			}
+		}
+		return
 	}
 }
 

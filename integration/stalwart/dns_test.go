@@ -1,0 +1,70 @@
+package stalwart
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/integration/cluster"
+	"roster/integration/internal/dns"
+	"roster/integration/netns"
+	"roster/integration/require"
+	"roster/integration/site"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestNoClientOfDNSNoticesAnyChangeOfTenNodes(t *testing.T) {
+	require.Slow(t)
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	s := newMailSite(t, network, scenario{nodes: 10, mode: v1.ChangeMode_CHANGE_MODE_GATE})
+	dns.Start(t, s.Cluster)
+	s.adjust = func(preset *v1.Topology) {
+		preset.Policy = &v1.Policy{MaxMoving: &v1.Percent{Value: 100}, DrainDelay: durationpb.New(10 * time.Second)}
+		preset.Dns = &v1.Dns{Zone: dns.Zone, Ttl: durationpb.New(5 * time.Second), NameServers: []string{"ns1.example.org"}}
+	}
+	// A client tries only the first address, so each wrong one fails some operation.
+	frontHost = func(service string) string {
+		addresses, err := dns.Lookup(dns.Resolver, service)
+		if err != nil {
+			t.Error(err)
+			return netns.Hub
+		}
+		return addresses[0]
+	}
+	change := func(model string) {
+		s.begin(model)
+		status := s.Settled(bound, model)
+		for service := range ports {
+			var want []string
+			for _, node := range status.Services[service].Nodes {
+				want = append(want, s.hosts[node].Address)
+			}
+			slices.Sort(want)
+			cluster.Until(t, bound, "the secondary has the nodes of "+service, func() error {
+				have, err := dns.Lookup(dns.Secondary, service)
+				if slices.Sort(have); err == nil && !slices.Equal(have, want) {
+					err = fmt.Errorf("it has %v, not %v", have, want)
+				}
+				return err
+			})
+		}
+	}
+	walk := site.Tour("unified", "service-specific", "weighted", "paired", "geographic")
+	change(walk[0])
+	if err := s.servers.addUsers(ann, ben, cem, dora); err != nil {
+		t.Fatal(err)
+	}
+	work := use(t, 0)
+	for i, model := range walk[1:] {
+		began := time.Now()
+		change(model)
+		t.Logf("%s to %s: %v", walk[i], model, time.Since(began).Round(time.Second/10))
+	}
+	work.stop()
+}
