@@ -1,0 +1,206 @@
+package quiet
+
+import (
+	"bufio"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"roster/integration/await"
+	"roster/integration/loopback"
+	"roster/integration/require"
+)
+
+const dovecotConfig = `
+base_dir = DIR/run
+state_dir = DIR/state
+log_path = DIR/log
+protocols = imap
+listen = 127.0.0.1
+haproxy_trusted_networks = 127.0.0.1
+imap_idle_notify_interval = 2s
+first_valid_uid = 0
+mail_uid = nobody
+mail_gid = nogroup
+default_internal_user = nobody
+default_internal_group = nogroup
+default_login_user = nobody
+service anvil {
+  chroot =
+}
+service imap-login {
+  chroot =
+  %s
+  inet_listener imap {
+    port = %d
+    haproxy = yes
+  }
+  inet_listener imaps {
+    port = %d
+    haproxy = yes
+  }
+}
+`
+
+const (
+	dovecot23 = `
+ssl_cert = <DIR/cert
+ssl_key = <DIR/key
+disable_plaintext_auth = no
+mail_location = maildir:DIR/mail/%u
+passdb {
+  driver = static
+  args = password=word
+}
+`
+	dovecot24 = `dovecot_config_version = 2.4.0
+dovecot_storage_version = 2.4.0
+ssl_server_cert_file = DIR/cert
+ssl_server_key_file = DIR/key
+auth_allow_cleartext = yes
+mail_driver = maildir
+mail_path = DIR/mail/%{user}
+passdb static {
+  password = word
+}
+`
+)
+
+// startDovecot runs the installed Dovecot, and returns its plain port and its TLS port. Both
+// expect a PROXY header. With shared, one login process holds all TLS connections.
+func startDovecot(t *testing.T, shared bool) []int {
+	dir, ports := loopback.Dir(t), loopback.Ports(t, 2)
+	version, err := exec.Command("dovecot", "--version").Output()
+	must(t, err)
+	config, login := dovecot24, "restart_request_count = unlimited"
+	if strings.HasPrefix(string(version), "2.3") {
+		config, login = dovecot23, "service_count = 0"
+	}
+	if !shared {
+		login = ""
+	}
+	config = strings.ReplaceAll(config+fmt.Sprintf(dovecotConfig, login, ports[0], ports[1]), "DIR", dir)
+	must(t, os.WriteFile(filepath.Join(dir, "config"), []byte(config), 0o644))
+	prepare := exec.Command("sh", "-c", "chmod 755 . && mkdir -m 1777 mail && "+
+		"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -keyout key -out cert")
+	prepare.Dir = dir
+	must(t, prepare.Run())
+	cmd := exec.Command("dovecot", "-F", "-c", filepath.Join(dir, "config"))
+	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	must(t, cmd.Start())
+	t.Cleanup(func() {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		_ = cmd.Wait()
+		if log, _ := os.ReadFile(filepath.Join(dir, "log")); t.Failed() {
+			t.Logf("Dovecot %s%s", version, log)
+		}
+	})
+	await.True(t, bound, "Dovecot listens", func() bool {
+		conn, err := net.Dial("tcp", loopback.Address(ports[1]))
+		return err == nil && conn.Close() == nil
+	})
+	return ports
+}
+
+// client is an IMAP session.
+type client struct {
+	net.Conn
+	ended, goodbye atomic.Bool
+}
+
+// connect logs in, and sends a last command. An empty user does not log in.
+func connect(t *testing.T, port int, encrypted bool, user, last string) *client {
+	conn, err := net.Dial("tcp", loopback.Address(port))
+	must(t, err)
+	fmt.Fprint(conn, "PROXY TCP4 192.0.2.7 192.0.2.1 40000 143\r\n")
+	if encrypted {
+		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
+	}
+	t.Cleanup(func() { conn.Close() })
+	in, steps := bufio.NewReader(conn), [][2]string{{"", "* OK"}, {"a LOGIN " + user + " word\r\n", "a OK"}, {"b SELECT INBOX\r\n", "b OK"}, {last + "\r\n", "+ "}}
+	if user == "" {
+		steps = steps[:1]
+	}
+	must(t, conn.SetDeadline(time.Now().Add(2*bound)))
+	for _, step := range steps {
+		fmt.Fprint(conn, step[0])
+		for line := ""; !strings.HasPrefix(line, step[1]); {
+			line, err = in.ReadString('\n')
+			must(t, err)
+		}
+	}
+	c := &client{Conn: conn}
+	go func() {
+		text, _ := io.ReadAll(in)
+		c.goodbye.Store(strings.Contains(string(text), "* BYE"))
+		c.ended.Store(true)
+	}()
+	return c
+}
+
+// Dovecot sends "* OK Still here" more often than the sessions must be quiet.
+func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
+	require.Long(t)
+	require.Daemons(t)
+	t.Parallel()
+	for name, c := range map[string]struct{ encrypted, shared bool }{"plain": {}, "TLS": {true, false}, "TLS in one login process": {true, true}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ports := startDovecot(t, c.shared)
+			port := ports[0]
+			if c.encrypted {
+				port = ports[1]
+			}
+			const idle, upload = "c IDLE", "c APPEND INBOX {1000000}"
+			open := func(user, last string) *client { return connect(t, port, c.encrypted, user, last) }
+			quiet := []*client{open("ann", idle), open("ann", idle), open("bob", idle)}
+			busy, ofBusyUser, stranger := open("ben", upload), open("ben", idle), connect(t, ports[0], false, "", "")
+
+			d := &Drain{Idle: 3 * time.Second}
+			until := func(what string, uploads bool, all ...*client) {
+				await.Within(t, bound, 200*time.Millisecond, what, func() error {
+					if uploads {
+						fmt.Fprint(busy, "a line\r\n")
+					}
+					must(t, d.Look(t.Context(), endpointsAt(ports...)))
+					must(t, d.End(len(d.sessions), unsupported))
+					for _, one := range all {
+						if !one.ended.Load() {
+							return errors.New("one is open")
+						}
+					}
+					return nil
+				})
+			}
+			until("quiet sessions end", true, quiet...)
+			// The upload now waits for an answer. Its user's other session has long been quiet.
+			began := time.Now()
+			await.Within(t, bound, 200*time.Millisecond, "the upload has stood still", func() error {
+				if until("one round", false); time.Since(began) < d.Idle+time.Second {
+					return errors.New("not yet")
+				}
+				return nil
+			})
+			if busy.ended.Load() || ofBusyUser.ended.Load() {
+				t.Fatalf("ended: the upload %v, the other session of its user %v", busy.ended.Load(), ofBusyUser.ended.Load())
+			}
+			busy.Close()
+			until("the last sessions end", false, ofBusyUser, stranger)
+			for i, one := range append(quiet, ofBusyUser) {
+				if !one.goodbye.Load() {
+					t.Errorf("session %d got no BYE", i)
+				}
+			}
+		})
+	}
+}

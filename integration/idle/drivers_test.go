@@ -1,0 +1,90 @@
+package idle
+
+import (
+	"bufio"
+	"net"
+	"testing"
+	"time"
+
+	"roster/integration/cluster"
+	"roster/integration/daemons"
+	"roster/integration/netns"
+	"roster/integration/require"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// No drain here may need its whole hour.
+func TestEveryDriverEndsQuietSessionsAndLetsAnUploadFinish(t *testing.T) {
+	require.Long(t)
+	require.Daemons(t)
+	t.Parallel()
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	c := cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Heartbeat: time.Second / 2})
+	var nodes []cluster.Node
+	for id, change := range map[string]func(*filev1.DaemonConfig, *daemons.Instance, *netns.Host){
+		"gate":  func(d *filev1.DaemonConfig, _ *daemons.Instance, _ *netns.Host) { d.Process.Apply = nil },
+		"apply": func(*filev1.DaemonConfig, *daemons.Instance, *netns.Host) {},
+		"exec": func(d *filev1.DaemonConfig, i *daemons.Instance, _ *netns.Host) {
+			d.Driver, d.Process, d.Exec = "exec", nil, i.Scripts()
+		},
+		"external": func(d *filev1.DaemonConfig, i *daemons.Instance, host *netns.Host) {
+			d.Driver, d.Process = "external", nil
+			host.Run("sh", "-c", `"$0" start >/dev/null 2>&1`, i.Scripts().GetStart()[0])
+		},
+	} {
+		nodes = append(nodes, dovecotNode(t, c, network, id, change))
+	}
+	dovecots := len(nodes)
+	for _, id := range []string{"builtin", "stays"} {
+		host := network.Host()
+		t.Cleanup(host.Crash)
+		nodes = append(nodes, cluster.Node{ID: id, Host: host.Address, Within: host.Argv, Services: []cluster.Service{{Name: "imap", Port: 143}}})
+	}
+	c.StartAgents(bound, nodes...)
+	apply := func(name, size string) {
+		c.CLI("topology", "apply", "--yes", "--allow-stop", "-f", c.File(name+".yaml", "name: "+name+`
+policy: {drain_delay: 0s, max_moving: 100%}
+services: [{name: imap, drain_idle: 3s, drain_timeout: 1h}]
+pools: [{name: imap, services: [imap], `+size+"}]\n")).OK(t)
+		c.Settled(bound, name)
+	}
+	apply("all", "all: true")
+
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	open, uploads := make(map[string]*session), make(chan error, dovecots)
+	for _, n := range nodes[:dovecots] {
+		address := net.JoinHostPort(n.Host, "143")
+		quiet, err := login(address, "ann")
+		must(err)
+		must(quiet.idle())
+		busy, err := login(address, "ben")
+		must(err)
+		open[n.ID+", quiet"], open[n.ID+", after its upload"] = quiet, busy
+		go func() { uploads <- busy.upload([]byte("Subject: slow\r\n\r\nA text in several pieces.\r\n"), 7) }()
+	}
+	conn, err := net.Dial("tcp", net.JoinHostPort(nodes[dovecots].Host, "143"))
+	must(err)
+	defer conn.Close()
+	must((&session{conn, bufio.NewReader(conn)}).ask("", "* OK"))
+
+	began := time.Now()
+	apply("one", "count: 1, nodes: [stays]")
+	t.Logf("the change took %v", time.Since(began).Round(time.Second))
+	for range dovecots {
+		must(<-uploads)
+	}
+	for name, s := range open {
+		must(s.SetDeadline(time.Now().Add(bound)))
+		if !s.wait() {
+			t.Errorf("%s: no goodbye", name)
+		}
+	}
+}
