@@ -27,8 +27,9 @@ type Connection struct {
 	Answered bool
 	// Pending is true if the server has not read, or the client has not acknowledged, some data.
 	Pending bool
-	// close is true if the last data of both sides fell into one tick of the kernel's clock.
-	close bool
+	// Tied is true if the kernel cannot tell which side was last, because the last data of both
+	// fell into one tick of its clock. Answered is false then.
+	Tied bool
 	// namespace is a process in the connection's network namespace. 0 is the caller's.
 	namespace int
 }
@@ -79,14 +80,17 @@ func connectionsIn(pid int, in *netlink.Config, wanted func(Socket) bool) (found
 			sent, received := u32(info[lastSentAt:]), u32(info[lastReceivedAt:])
 			c.Received, c.Sent = u64(info[bytesReceivedAt:]), u64(info[bytesAckedAt:])+uint64(unacknowledged)
 			c.Silent = time.Duration(min(sent, received)) * time.Millisecond
-			c.Answered, c.close = sent < received || c.Received == 0, sent == received
+			c.Answered = sent < received || c.Received == 0
+			c.Tied = sent == received && !c.Answered
 		}
 		found = append(found, c)
 	})
-	if slices.ContainsFunc(found, func(c Connection) bool { return c.close }) {
+	if slices.ContainsFunc(found, func(c Connection) bool { return c.Tied }) {
 		prompt := answeredPromptly(pid)
 		for i, c := range found {
-			found[i].Answered = c.Answered || c.close && prompt[c.Inode]
+			if c.Tied && prompt[c.Inode] {
+				found[i].Answered, found[i].Tied = true, false
+			}
 		}
 	}
 	return found, err
@@ -106,6 +110,7 @@ func attribute(attributes []byte, kind uint16) []byte {
 // answeredPromptly returns the inodes of the sockets in the kernel's ping-pong mode. A socket
 // enters it when it answers data at once, and leaves it when it has to acknowledge data without
 // an answer. That tells which side was last if the times are equal. sock_diag does not have it.
+// A server that sets TCP_QUICKACK, as Dovecot does, is never in that mode.
 func answeredPromptly(pid int) map[string]bool {
 	const inodeField, modeField = 9, 14
 	found, process := make(map[string]bool), "thread-self"

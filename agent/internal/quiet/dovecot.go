@@ -36,17 +36,6 @@ type dovecot struct {
 	processes map[int]*process
 }
 
-// process serves one session.
-type process struct {
-	id   procfs.ID
-	user string
-	// connections has the inode of its connection. With TLS, a login process holds that. If that
-	// one serves several sessions, nothing tells them apart, and all of them are listed.
-	connections []string
-	activity
-	kicked time.Time
-}
-
 // look updates the processes.
 func (d *dovecot) look(ctx context.Context, sessions map[string]session) {
 	if !d.master.Alive() && time.Since(d.searched) > goodbyeWithin {
@@ -68,12 +57,15 @@ func (d *dovecot) look(ctx context.Context, sessions map[string]session) {
 			}
 			p = &process{id: id, user: user}
 			held := slices.Collect(maps.Keys(sockets.HeldBy(pid)))
-			if p.connections = among(held, sessions); len(p.connections) == 0 {
+			p.connections = among(held, sessions)
+			if p.channels = p.connections; len(p.connections) == 0 {
 				if logins == nil {
 					logins = d.throughLogins(sessions)
 				}
 				for _, inode := range held {
-					p.connections = append(p.connections, logins[inode]...)
+					if len(logins[inode]) > 0 {
+						p.channels, p.connections = append(p.channels, inode), logins[inode]
+					}
 				}
 			}
 		}
@@ -157,16 +149,6 @@ func (d *dovecot) throughLogins(sessions map[string]session) map[string][]string
 		}
 	}
 	return found
-}
-
-// current returns the activity of the process now. If it cannot be read, the process is busy.
-func (p *process) current() activity {
-	var read, written uint64
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.id.PID))
-	if _, err := fmt.Sscanf(string(text), "rchar: %d\nwchar: %d", &read, &written); err != nil {
-		return activity{}
-	}
-	return p.next(read, written, time.Now())
 }
 
 // kick ends the sessions of users whose sessions may all end, until it has ended most. It

@@ -28,7 +28,9 @@ log_path = DIR/log
 protocols = imap
 listen = 127.0.0.1
 haproxy_trusted_networks = 127.0.0.1
-imap_idle_notify_interval = 2s
+remote 192.0.2.3 {
+  imap_idle_notify_interval = 2s
+}
 first_valid_uid = 0
 mail_uid = nobody
 mail_gid = nogroup
@@ -78,8 +80,8 @@ passdb static {
 
 // startDovecot runs the installed Dovecot, and returns its plain port and its TLS port. Both
 // expect a PROXY header. With shared, one login process holds all TLS connections.
-func startDovecot(t *testing.T, shared bool) []int {
-	dir, ports := loopback.Dir(t), loopback.Ports(t, 2)
+func startDovecot(t *testing.T, dir string, shared bool) []int {
+	ports := loopback.Ports(t, 2)
 	version, err := exec.Command("dovecot", "--version").Output()
 	must(t, err)
 	config, login := dovecot24, "restart_request_count = unlimited"
@@ -118,19 +120,16 @@ type client struct {
 	ended, goodbye atomic.Bool
 }
 
-// connect logs in, and sends a last command. An empty user does not log in.
+// connect logs in, and sends a last command.
 func connect(t *testing.T, port int, encrypted bool, user, last string) *client {
 	conn, err := net.Dial("tcp", loopback.Address(port))
 	must(t, err)
-	fmt.Fprint(conn, "PROXY TCP4 192.0.2.7 192.0.2.1 40000 143\r\n")
+	fmt.Fprintf(conn, "PROXY TCP4 192.0.2.%d 192.0.2.1 40000 143\r\n", len(user))
 	if encrypted {
 		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
 	}
 	t.Cleanup(func() { conn.Close() })
 	in, steps := bufio.NewReader(conn), [][2]string{{"", "* OK"}, {"a LOGIN " + user + " word\r\n", "a OK"}, {"b SELECT INBOX\r\n", "b OK"}, {last + "\r\n", "+ "}}
-	if user == "" {
-		steps = steps[:1]
-	}
 	must(t, conn.SetDeadline(time.Now().Add(2*bound)))
 	for _, step := range steps {
 		fmt.Fprint(conn, step[0])
@@ -148,7 +147,7 @@ func connect(t *testing.T, port int, encrypted bool, user, last string) *client 
 	return c
 }
 
-// Dovecot sends "* OK Still here" more often than the sessions must be quiet.
+// Users with three letters get "* OK Still here" more often than sessions must be quiet.
 func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
@@ -156,15 +155,20 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 	for name, c := range map[string]struct{ encrypted, shared bool }{"plain": {}, "TLS": {true, false}, "TLS in one login process": {true, true}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ports := startDovecot(t, c.shared)
+			dir := loopback.Dir(t)
+			ports := startDovecot(t, dir, c.shared)
 			port := ports[0]
 			if c.encrypted {
 				port = ports[1]
 			}
 			const idle, upload = "c IDLE", "c APPEND INBOX {1000000}"
 			open := func(user, last string) *client { return connect(t, port, c.encrypted, user, last) }
-			quiet := []*client{open("ann", idle), open("ann", idle), open("bob", idle)}
-			busy, ofBusyUser, stranger := open("ben", upload), open("ben", idle), connect(t, ports[0], false, "", "")
+			quiet := []*client{open("ann", idle), open("ann", idle), open("dora", idle), open("dora", idle)}
+			busy, ofBusyUser := open("ben", upload), open("ben", idle)
+			// This session waits for a lock, although the server has sent the last data.
+			locked, lock := open("cem", idle), filepath.Join(dir, "mail", "cem", "dovecot-uidlist.lock")
+			must(t, os.WriteFile(lock, nil, 0o644))
+			fmt.Fprint(locked, "DONE\r\nd APPEND INBOX {4+}\r\ntext\r\n")
 
 			d := &Drain{Idle: 3 * time.Second}
 			until := func(what string, uploads bool, all ...*client) {
@@ -191,12 +195,15 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 				}
 				return nil
 			})
-			if busy.ended.Load() || ofBusyUser.ended.Load() {
-				t.Fatalf("ended: the upload %v, the other session of its user %v", busy.ended.Load(), ofBusyUser.ended.Load())
+			for name, one := range map[string]*client{"the upload": busy, "the other session of its user": ofBusyUser, "the one that waits for a lock": locked} {
+				if one.ended.Load() {
+					t.Fatalf("%s has ended", name)
+				}
 			}
+			must(t, os.Remove(lock))
 			busy.Close()
-			until("the last sessions end", false, ofBusyUser, stranger)
-			for i, one := range append(quiet, ofBusyUser) {
+			until("the last sessions end", false, ofBusyUser, locked)
+			for i, one := range append(quiet, ofBusyUser, locked) {
 				if !one.goodbye.Load() {
 					t.Errorf("session %d got no BYE", i)
 				}

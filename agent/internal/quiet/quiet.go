@@ -64,7 +64,7 @@ func (d *Drain) update(all []sockets.Connection, now time.Time) {
 	d.now, d.sessions = now, make(map[string]session, len(all))
 	for _, c := range all {
 		before := was[c.Inode]
-		if !before.Answered {
+		if !before.Answered && !before.Tied {
 			before = session{} // the next data is the answer, whatever its size
 		}
 		d.sessions[c.Inode] = session{c, before.next(c.Received, c.Sent, now.Add(-c.Silent))}
@@ -121,18 +121,22 @@ func (d *Drain) Kick(most int) int {
 	return d.dovecot.kick(most, func(*process) bool { return true })
 }
 
-// quietProcess reports whether the session of one of Dovecot's processes is quiet. If it is one
-// of several connections, the process must have moved no data itself. It may then still work on
-// an older command, so none of these connections may wait for a stuck process.
+// quietProcess reports whether the session of one of Dovecot's processes is quiet. The process
+// tells more than the kernel does: one that waits for its client works on no command.
+//
+// If its session is one of several connections, the process must have moved no data itself. Data
+// may then still wait in the login process, so none of these connections may be stuck.
 func (d *Drain) quietProcess(p *process) bool {
+	listens, known := p.listens()
 	all, stuck := true, false
 	for _, inode := range p.connections {
 		if s, open := d.sessions[inode]; open {
+			s.Answered = s.Answered || s.Tied && listens
 			all = all && d.quiet(s)
 			stuck = stuck || s.waits() && s.Silent >= min(d.Idle, stuckAfter)
 		}
 	}
-	return all || len(p.connections) > 1 && !stuck && d.silent(p.current())
+	return (listens || !known) && (all || len(p.connections) > 1 && !stuck && d.silent(p.current()))
 }
 
 // activity says when a connection or a process last moved data.
