@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -16,6 +17,9 @@ import (
 // shortestPause is the minimum pause between two steps. It prevents a busy
 // loop.
 const shortestPause = 10 * time.Millisecond
+
+// followEndFor is how long steps follow each other quickly after a process has ended.
+const followEndFor = 10 * time.Second
 
 // errSuperseded means that the task has changed.
 var errSuperseded = errors.New("a newer set asks for something else")
@@ -49,6 +53,10 @@ type worker struct {
 	// queued messages at that time.
 	process processID
 	queued  *uint32
+	// end is closed when the process that was last seen alive ends. It may be nil. endTime is
+	// when such a process last ended.
+	end     <-chan struct{}
+	endTime time.Time
 }
 
 // processID identifies one process of a daemon. The zero value means that the daemon
@@ -70,13 +78,16 @@ func (w *worker) run(ctx context.Context) {
 		if t.wantsNothing() && w.hasLocalQueue() {
 			pause = min(pause, countIdleEvery)
 		}
+		pause = min(pause, w.pauseAfterEnd())
 		stop()
 		cancel(nil)
 		w.runCheck(ctx, slices.ContainsFunc(w.services, w.isServing))
 		select {
 		case <-ctx.Done():
 		case <-current.Done():
-		case <-w.ended():
+		case <-w.end:
+			w.end, w.endTime = nil, time.Now()
+			w.probeNow()
 		case <-w.a.needs.changed(w.name):
 		case <-time.After(max(pause, shortestPause)):
 		}
@@ -87,13 +98,31 @@ func (w *worker) isServing(s *service) bool {
 	return w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_SERVING
 }
 
-// ended returns a channel that is closed when the current process ends. It
-// returns nil if no process runs, or if the driver cannot detect the end.
-func (w *worker) ended() <-chan struct{} {
+// watchProcess updates w.end after an observation. If the process has ended since, the
+// earlier channel stays, and causes the next step.
+func (w *worker) watchProcess() {
 	if watcher, ok := w.driver.(daemon.Watcher); ok && w.process != (processID{}) {
-		return watcher.Ended()
+		if end := watcher.Ended(); end != nil {
+			w.end, w.endTime = end, time.Time{}
+		}
 	}
-	return nil
+}
+
+// pauseAfterEnd returns the longest pause until the next step. It is short while the driver
+// says that the daemon runs although its process has ended: systemd needs a moment to stop or
+// restart the unit.
+func (w *worker) pauseAfterEnd() time.Duration {
+	if since := time.Since(w.endTime); w.process != (processID{}) && since < followEndFor {
+		return max(quickProbe, since/4)
+	}
+	return math.MaxInt64
+}
+
+// probeNow makes the probes of all services due.
+func (w *worker) probeNow() {
+	for _, s := range w.services {
+		s.next = time.Time{}
+	}
 }
 
 // step observes the daemon, changes it if necessary, and returns the pause
@@ -109,6 +138,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		return w.reportServices(ctx, t, seen, asIs(seen, ""))
 	}
 	w.trackProcess(seen)
+	w.watchProcess()
 	w.trackIdle(seen)
 	if seen.Running || seen.Adoptable {
 		w.a.claimMode(w.name, w.nextChangeMode(seen))
@@ -239,9 +269,7 @@ func (w *worker) change(ctx context.Context, t task, seen daemon.Observation, wa
 	}
 	w.retry.why = ""
 	w.a.log.Info("daemon changed", "daemon", w.name, "want", want, "set", t.version)
-	for _, s := range w.services {
-		s.next = time.Time{} // the last report may be outdated
-	}
+	w.probeNow() // the last reports may be outdated
 	if after, err := w.driver.Observe(ctx); err == nil {
 		w.got = modes(after)
 	}

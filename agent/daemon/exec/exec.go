@@ -19,6 +19,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
+	"roster/agent/internal/pidwatch"
 	"roster/proto/pause"
 )
 
@@ -30,6 +31,7 @@ type Driver struct {
 
 var (
 	_ daemon.Driver       = (*Driver)(nil)
+	_ daemon.Watcher      = (*Driver)(nil)
 	_ daemon.SessionEnder = (*Driver)(nil)
 )
 
@@ -53,10 +55,20 @@ func New(spec daemon.Spec, s Scripts) (*Driver, error) {
 // over.
 func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	o, err := d.Driver.Observe(ctx)
+	d.runner.watch.Follow(d.runner.commands.Spec, o)
 	if o.Running && o.Detail == "" {
 		o.Detail = d.runner.history().ignoredStatusReason
 	}
 	return o, err
+}
+
+// Ended returns a channel that is closed when the process that was last observed ends.
+func (d *Driver) Ended() <-chan struct{} { return d.runner.watch.Ended() }
+
+// Close releases the driver's resources. The daemon keeps running.
+func (d *Driver) Close() error {
+	d.runner.watch.Close()
+	return d.Driver.Close()
 }
 
 // runner starts and stops instances with scripts.
@@ -64,7 +76,8 @@ type runner struct {
 	scripts  Scripts
 	commands command.Runner
 	// busy has one element while a script changes the daemon.
-	busy chan struct{}
+	busy  chan struct{}
+	watch pidwatch.Watch
 
 	mu   sync.Mutex
 	seen statusHistory
@@ -74,6 +87,8 @@ const (
 	// recheckDelay is the pause after which the status script must report "not
 	// running" a second time.
 	recheckDelay = time.Second
+	// recheckEnded replaces recheckDelay if the daemon's process has ended too.
+	recheckEnded = 100 * time.Millisecond
 	// settleWithin is how long the status script may still report the old state
 	// after a start or stop.
 	settleWithin = 5 * time.Second

@@ -177,3 +177,21 @@ func TestAStartWaitsForThePortsOfAProcessThatEnds(t *testing.T) {
 	must(t, d.Set(t.Context(), daemon.Set{}))
 	must(t, d.Close())
 }
+
+func TestTheEndIsToldAlthoughStatusPrintsNoPid(t *testing.T) {
+	spec := conformance.Spec(t, "imap")
+	s := scripts(spec, "restart")
+	s.Status = []string{"/bin/sh", "-c", `/bin/sh "$0" status >/dev/null`, s.Status[1]}
+	d := open(t, spec, s)
+	defer d.Close()
+	must(t, d.Set(t.Context(), daemon.Set{"imap": daemon.Open}))
+	defer byHand(t, s, "stop")
+	await.True(t, time.Minute, "the process that listens is watched", func() bool { return observe(t, d).PID == 0 && d.Ended() != nil })
+	ended := d.Ended()
+	byHand(t, s, "stop")
+	select {
+	case <-ended:
+	case <-time.After(time.Minute):
+		t.Fatal("the end is not told")
+	}
+}

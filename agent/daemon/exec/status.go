@@ -53,7 +53,11 @@ func (r *runner) confirmedStatus(ctx context.Context, i supervisor.Instance) (su
 	if err != nil || runs || r.history().stopped == i.Name {
 		return now, runs, err
 	}
-	if !pause.For(ctx, recheckDelay) {
+	delay := recheckDelay
+	if r.watch.HasEnded() {
+		delay = recheckEnded
+	}
+	if !pause.For(ctx, delay) {
 		return i, false, context.Cause(ctx)
 	}
 	now, runs, err = r.status(ctx, i)

@@ -111,6 +111,14 @@ func (f *Foreign) EndSessions(ctx context.Context, service string, most int) err
 	return errors.ErrUnsupported
 }
 
+// Ended returns the inner driver's channel, or nil if that driver cannot detect the end.
+func (f *Foreign) Ended() <-chan struct{} {
+	if w, ok := f.inner.(daemon.Watcher); ok {
+		return w.Ended()
+	}
+	return nil
+}
+
 // StartsItself implements daemon.SelfStarter, because units and containers may start at boot.
 func (f *Foreign) StartsItself() {}
 

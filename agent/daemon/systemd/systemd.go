@@ -28,6 +28,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/supervisor"
+	"roster/agent/internal/pidwatch"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -68,10 +69,14 @@ func (u Units) Check() (f strictyaml.Findings) {
 }
 
 // Driver runs one daemon.
-type Driver struct{ *supervisor.Driver }
+type Driver struct {
+	*supervisor.Driver
+	runner *runner
+}
 
 var (
 	_ daemon.Driver       = (*Driver)(nil)
+	_ daemon.Watcher      = (*Driver)(nil)
 	_ daemon.SessionEnder = (*Driver)(nil)
 	_ daemon.SelfStarter  = (*Driver)(nil)
 )
@@ -87,17 +92,35 @@ func New(spec daemon.Spec, u Units) (*Driver, error) {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
 	commands := command.Runner{Spec: spec, Env: map[string]string{"ROSTER_UNIT": u.GetUnit()}}
+	r := &runner{units: u, commands: commands}
 	d, err := supervisor.New(supervisor.Config{
 		Control: command.Control{Runner: commands, Commands: u},
 		Overlap: u.GetOtherUnit() != "", Fixed: u.Fixed, MayStartItself: true,
-	}, &runner{units: u, commands: commands})
-	return &Driver{d}, err
+	}, r)
+	return &Driver{d, r}, err
+}
+
+// Observe returns the state of the daemon that runs, or that could be taken over.
+func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
+	o, err := d.Driver.Observe(ctx)
+	d.runner.watch.Follow(d.runner.commands.Spec, o)
+	return o, err
+}
+
+// Ended returns a channel that is closed when the process that was last observed ends.
+func (d *Driver) Ended() <-chan struct{} { return d.runner.watch.Ended() }
+
+// Close releases the driver's resources. The daemon keeps running.
+func (d *Driver) Close() error {
+	d.runner.watch.Close()
+	return d.Driver.Close()
 }
 
 // runner starts and stops units.
 type runner struct {
 	units    Units
 	commands command.Runner
+	watch    pidwatch.Watch
 }
 
 // changeWithin is the timeout of a start or stop. The unit's own timeouts are

@@ -20,6 +20,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/pidwatch"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,6 +33,7 @@ type Driver struct {
 	control command.Control
 	// managed is true after the first Set. Until then the daemon can be taken over.
 	managed atomic.Bool
+	watch   pidwatch.Watch
 }
 
 var _ daemon.SelfStarter = (*Driver)(nil)
@@ -83,6 +85,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	if runs {
 		o.Running = d.managed.Load()
 		o.Adoptable = !o.Running
+		d.watch.Follow(spec, o)
 		d.control.Count(ctx, &o)
 	}
 	return o, ctx.Err()
@@ -102,5 +105,11 @@ func accepts(ctx context.Context, e *v1.Endpoint) bool {
 // StartsItself implements daemon.SelfStarter.
 func (d *Driver) StartsItself() {}
 
-// Close does nothing, because the driver has no resources.
-func (d *Driver) Close() error { return nil }
+// Ended returns a channel that is closed when the process that listens on the ports ends.
+func (d *Driver) Ended() <-chan struct{} { return d.watch.Ended() }
+
+// Close releases the driver's resources.
+func (d *Driver) Close() error {
+	d.watch.Close()
+	return nil
+}
