@@ -115,7 +115,7 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 	running.Go(func() { n.commitLoop(ctx) })
 	running.Go(func() { n.readLoop(ctx) })
 	running.Go(func() { n.prepareLeadership(ctx) })
-	for _, loop := range []func(context.Context) error{n.compact, n.watch.run, n.watch.probe, n.superviseMembership, n.checkCluster, n.watchSchema, n.queryPeers, n.shrinkTimeout} {
+	for _, loop := range []func(context.Context) error{n.compact, n.watch.run, n.watch.probe, n.superviseMembership, n.checkCluster, n.watchSchema, n.queryPeers, n.shrinkTimeout, n.watchLeader} {
 		running.Go(func() {
 			if err := loop(ctx); err != nil {
 				n.stop(err)

@@ -40,6 +40,8 @@ type stream struct {
 	refused loglimit.Limiter
 
 	accepted chan net.Conn
+	// hungUp has one element if a connection from another member has ended.
+	hungUp chan struct{}
 	// closing is cancelled when the port closes. This ends handshakes and dials.
 	closing context.Context
 	close   context.CancelFunc
@@ -59,7 +61,7 @@ func newStream(cfg Config, listener net.Listener, dialer *net.Dialer, greeter gr
 	s := &stream{
 		listener: accept.New(listener, cfg.Logger), advertised: cfg.Identity.RaftAddress, greeter: greeter,
 		server: cfg.ServerTLS, client: cfg.ClientTLS, verify: cfg.VerifyPeer, logger: cfg.Logger, dialer: dialer,
-		accepted: make(chan net.Conn), conns: map[net.Conn]destination{},
+		accepted: make(chan net.Conn), hungUp: make(chan struct{}, 1), conns: map[net.Conn]destination{},
 	}
 	s.closing, s.close = context.WithCancel(context.Background())
 	return s
@@ -111,6 +113,7 @@ func (s *stream) admit(conn net.Conn) {
 		return
 	}
 	accept.Proven(conn, accept.Source(conn.RemoteAddr()), chainOf(proven))
+	tracked.ofMember = true
 	select {
 	case s.accepted <- proven:
 	case <-s.closing.Done():
@@ -200,7 +203,7 @@ func (s *stream) Close() error {
 }
 
 // track stores a connection until it is closed.
-func (s *stream) track(conn net.Conn) net.Conn {
+func (s *stream) track(conn net.Conn) *trackedConn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.conns[conn] = destination{}
@@ -221,12 +224,20 @@ type destination struct {
 type trackedConn struct {
 	net.Conn
 	stream *stream
+	// ofMember is true for an accepted connection that raft uses.
+	ofMember bool
 }
 
 func (c *trackedConn) Close() error {
 	c.stream.mu.Lock()
 	delete(c.stream.conns, c.Conn)
 	c.stream.mu.Unlock()
+	if c.ofMember {
+		select {
+		case c.stream.hungUp <- struct{}{}:
+		default:
+		}
+	}
 	return c.Conn.Close()
 }
 

@@ -2,7 +2,6 @@ package raftnode
 
 import (
 	"context"
-	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -140,9 +139,5 @@ func (n *Node) applyTimeout() {
 }
 
 // storedConfig returns the field in which raft keeps its raft.Config. Raft loads it at
-// each use. ReloadConfig replaces it in the same way, but cannot change the lease. Every
-// test that starts a member panics here if a new version of raft lacks the field.
-func storedConfig(r *raft.Raft) *atomic.Value {
-	field := reflect.ValueOf(r).Elem().FieldByName("conf")
-	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Interface().(*atomic.Value)
-}
+// each use. ReloadConfig replaces it in the same way, but cannot change the lease.
+func storedConfig(r *raft.Raft) *atomic.Value { return raftField[atomic.Value](r, "conf") }

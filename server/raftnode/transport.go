@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -47,6 +48,9 @@ type ackTrackingTransport struct {
 	// refuseHeartbeats sets at shutdown.
 	handling sync.RWMutex
 	refuses  bool
+
+	// quick is the last election that watchLeader began, or nil.
+	quick atomic.Pointer[quickElection]
 
 	// mayRequestVotes reports whether this member may ask for votes. Nil means true.
 	mayRequestVotes func() bool
@@ -164,8 +168,15 @@ func (w *ackTrackingTransport) RequestPreVote(id raft.ServerID, target raft.Serv
 		resp.Term, resp.Granted = args.Term, false
 		return nil
 	}
-	w.restartWait(id)
-	return w.askForVote(id, args.Term, func() error { return t.RequestPreVote(id, target, args, resp) })
+	ask := func() error {
+		w.restartWait(id)
+		return w.askForVote(id, args.Term, func() error { return t.RequestPreVote(id, target, args, resp) })
+	}
+	err := ask()
+	if err == nil && !resp.Granted && resp.Term <= args.Term && w.askAgain() {
+		err = ask()
+	}
+	return err
 }
 
 // RequestVote implements raft.Transport.
