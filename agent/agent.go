@@ -58,13 +58,16 @@ type Agent struct {
 	modes         map[string]changeMode // by daemon
 	claims        *v1.NodeClaims
 	claimsChanged chan struct{} // has one element if the claims changed since the last hello
-	held          *heldSet
-	needs         *needs
-	reports       *reports
-	inbox         inbox
-	freezing      sync.Mutex
-	membership    *membership
-	started       chan struct{}
+
+	// servingInterval is the pause between probes of a service that answers.
+	servingInterval time.Duration
+	held            *heldSet
+	needs           *needs
+	reports         *reports
+	inbox           inbox
+	freezing        sync.Mutex
+	membership      *membership
+	started         chan struct{}
 	// confirmations has a channel for each worker; see confirm.
 	confirmations []chan confirmation
 	confirmed     atomic.Pointer[confirmation]
@@ -82,6 +85,7 @@ func New(cfg Config) (*Agent, error) {
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
 	cfg.FreezeFile = cmp.Or(cfg.FreezeFile, filepath.Join(cfg.Dir, freezeFile))
+	servingInterval := cmp.Or(cfg.ProbeInterval, defaultServingInterval)
 	cfg.ProbeInterval = cmp.Or(cfg.ProbeInterval, DefaultProbeInterval)
 	a := &Agent{
 		cfg:      cfg,
@@ -90,8 +94,8 @@ func New(cfg Config) (*Agent, error) {
 		process:  randomID(),
 		observer: runsAsObserver(),
 
-		claimsChanged: make(chan struct{}, 1),
-		started:       make(chan struct{}),
+		claimsChanged: make(chan struct{}, 1), servingInterval: servingInterval,
+		started: make(chan struct{}),
 	}
 	if err := cfg.Tolerated(); err != nil {
 		a.log.Warn("correct the config: members refuse these values unless they have stored them already", "error", err)

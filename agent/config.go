@@ -23,9 +23,11 @@ const (
 	DriverSystemd  = "systemd"
 )
 
-// DefaultProbeInterval is the pause between probes of a service that is
-// serving.
+// DefaultProbeInterval is the pause between probes of a service that is stopped, or whose
+// probe has no clear result. A service that answers is probed twice as often.
 const DefaultProbeInterval = 10 * time.Second
+
+const defaultServingInterval = DefaultProbeInterval / 2
 
 // Config describes one agent, its node, and the daemons that the node can run.
 type Config struct {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -167,6 +168,21 @@ func (r *reports) put(t task, next *v1.ServiceReport) {
 	r.replace(s, next)
 }
 
+// putSilent reports a service that serves as failing since a time. It reports whether the
+// service served.
+func (r *reports) putSilent(service string, since time.Time, detail string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.services[service]
+	if s.GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
+		return false
+	}
+	next := proto.CloneOf(s.probed)
+	next.State, next.ChangeTime, next.Detail = v1.ServiceState_SERVICE_STATE_FAILING, timestamppb.New(since), detail
+	r.replace(s, next)
+	return true
+}
+
 // putCheck records the result of the check of a service's daemon.
 func (r *reports) putCheck(service string, state check.State) {
 	r.mu.Lock()
@@ -239,7 +255,7 @@ func (s *serviceReport) set(probed *v1.ServiceReport) {
 	}
 	next.Detail = readable.Line(next.GetDetail(), maxDetail)
 	if next.ChangeTime = s.GetChangeTime(); next.ChangeTime == nil || s.GetState() != next.GetState() {
-		next.ChangeTime = timestamppb.Now()
+		next.ChangeTime = cmp.Or(probed.GetChangeTime(), timestamppb.Now())
 	}
 	if isReady(next) && !isReady(s.ServiceReport) && s.GetState() != v1.ServiceState_SERVICE_STATE_UNSPECIFIED {
 		s.ready = time.Now()

@@ -57,6 +57,8 @@ type worker struct {
 	// when such a process last ended.
 	end     <-chan struct{}
 	endTime time.Time
+	// waiting is how many clients the daemon had not accepted at the last look.
+	waiting int
 }
 
 // processID identifies one process of a daemon. The zero value means that the daemon
@@ -82,15 +84,33 @@ func (w *worker) run(ctx context.Context) {
 		stop()
 		cancel(nil)
 		w.runCheck(ctx, slices.ContainsFunc(w.services, w.isServing))
+		w.sleep(ctx, current, max(pause, shortestPause))
+	}
+}
+
+// sleep waits for the pause, or for a reason to take the next step sooner. current ends with the task.
+func (w *worker) sleep(ctx, current context.Context, pause time.Duration) {
+	over, changed := time.After(pause), w.a.needs.changed(w.name)
+	var look <-chan time.Time
+	if w.waiting = 0; slices.ContainsFunc(w.services, w.isServing) {
+		look = time.Tick(lookEvery)
+	}
+	for {
 		select {
 		case <-ctx.Done():
 		case <-current.Done():
+		case <-changed:
+		case <-over:
 		case <-w.end:
 			w.end, w.endTime = nil, time.Now()
 			w.probeNow()
-		case <-w.a.needs.changed(w.name):
-		case <-time.After(max(pause, shortestPause)):
+		case <-look:
+			if !w.looksHung() {
+				continue
+			}
+			w.probeNow()
 		}
+		return
 	}
 }
 
@@ -132,8 +152,12 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		w.retry.reset()
 	}
 	w.task = t
+	for _, s := range w.services {
+		defer s.dropEarly()
+	}
+	observed := w.probeEarly(ctx, t)
 	seen, err := w.driver.Observe(ctx)
-	if err != nil {
+	if observed(); err != nil {
 		seen = w.assumeUnchanged(err)
 		return w.reportServices(ctx, t, seen, asIs(seen, ""))
 	}
@@ -207,10 +231,10 @@ func (w *worker) trackProcess(seen daemon.Observation) {
 
 // resetProbes discards the probe results of an earlier process.
 func (w *worker) resetProbes() {
-	w.prober.Forget()
 	for _, s := range w.services {
 		s.resetProbes()
 	}
+	w.prober.Forget()
 }
 
 // settled reports whether the driver has nothing to do. Some drivers cannot refuse new
@@ -255,6 +279,9 @@ func (w *worker) change(ctx context.Context, t task, seen daemon.Observation, wa
 	}
 	if !seen.Running || !maps.Equal(want, w.wanted) {
 		w.announce(t, seen, want)
+	}
+	for _, s := range w.services {
+		s.dropEarly() // the change may close its port
 	}
 	w.retry.tried(want)
 	w.wanted = want

@@ -39,14 +39,24 @@ type service struct {
 	since time.Time
 	// next is when the service is probed again.
 	next time.Time
-	// failures counts failed probes in a row.
+	// failures counts failed probes in a row. The first of them began at failedAt.
 	failures int
+	failedAt time.Time
 	// quiet is nil unless the service drains with drain_idle.
 	quiet *quietDrain
+	// managed is true if the agent managed a running daemon at the last probe.
+	managed bool
+	// slowest is the longest time that a successful probe of this process took.
+	slowest time.Duration
+	// early is the probe that began during this step's observation, or nil.
+	early *attempt
 }
 
 // resetProbes resets the probe state, because the service starts now.
-func (s *service) resetProbes() { s.since, s.next, s.failures = time.Now(), time.Time{}, 0 }
+func (s *service) resetProbes() {
+	s.dropEarly()
+	s.since, s.next, s.failures, s.slowest = time.Now(), time.Time{}, 0, 0
+}
 
 // unproven reports whether probe.ErrClosed should count as a failed probe. It should if
 // the service has not answered since it started or failed. If the service has answered,
@@ -144,7 +154,17 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 	if seen.Adoptable && w.retry.why != "" {
 		c.why = "it could not be taken over: " + w.retry.why
 	}
-	was, err := w.a.reports.state(s.name), w.probeEndpoints(ctx, s, seen)
+	was, began := w.a.reports.state(s.name), time.Now()
+	var err error
+	switch runs := seen.Running || seen.Adoptable; {
+	case s.early != nil:
+		began, err = s.early.began, s.early.wait()
+	case len(s.claim.GetEndpoints()) == 0 && (!runs || seen.Services[s.name].Mode == daemon.Absent):
+		err = errNotServed
+	default:
+		s.managed = seen.Running && !observes
+		err = w.probeEndpoints(ctx, s)
+	}
 	switch {
 	case ctx.Err() != nil:
 		return nil, 0
@@ -160,9 +180,11 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 		if !seen.Running && c.why == "" && !observes {
 			c.why = detailUnmanaged
 		}
-		return report(serving, w.a.cfg.ProbeInterval, c.why)
+		return report(serving, w.a.servingInterval, c.why)
 	}
-	s.failures++
+	if s.failures++; s.failures == 1 {
+		s.failedAt = began
+	}
 	switch {
 	case was == serving && s.failures < 2:
 		return nil, quickProbe // a single failed probe is not reported
@@ -174,7 +196,11 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 		return report(stopped, w.a.cfg.ProbeInterval)
 	case !seen.Running:
 		return report(stopped, w.a.cfg.ProbeInterval, c.why)
-	case was == serving || was == failing || c.kept:
+	case was == serving:
+		r, pause := report(failing, slowProbe, c.why, err.Error())
+		r.ChangeTime = timestamppb.New(s.failedAt) // down_after counts from it
+		return r, pause
+	case was == failing || c.kept:
 		return report(failing, slowProbe, c.why, err.Error())
 	case time.Since(s.since) >= startTimeout:
 		return report(failing, slowProbe, fmt.Sprintf("started, but no answer within %s: %v", startTimeout, err))
@@ -182,27 +208,35 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 	return report(starting, pause.Doubled(quickProbe, slowProbe, s.failures-1), err.Error())
 }
 
-// probeEndpoints probes every endpoint, each with its own timeout. All must answer. A
-// service without endpoints is serving if its daemon serves it.
-func (w *worker) probeEndpoints(ctx context.Context, s *service, seen daemon.Observation) error {
-	if runs := seen.Running || seen.Adoptable; len(s.claim.GetEndpoints()) == 0 && (!runs || seen.Services[s.name].Mode == daemon.Absent) {
-		return errNotServed
-	}
-	check, limit := w.a.cfg.Probe, probe.Timeout
-	if check == nil {
-		check, limit = w.prober.Check, probe.PatientTimeout // it has its own shorter limit
-	}
+// probeEndpoints probes every endpoint, each with its own timeout. All must answer.
+func (w *worker) probeEndpoints(ctx context.Context, s *service) error {
 	var results []error
 	for _, e := range s.claim.GetEndpoints() {
-		ctx, cancel := context.WithTimeout(ctx, limit)
-		err := check(ctx, e)
-		cancel()
+		var err error
+		began := time.Now()
+		if s.managed && w.isServing(s) {
+			err = w.probeTwice(ctx, s, e)
+		} else {
+			err = w.probeOnce(ctx, e)
+		}
+		if err == nil {
+			s.slowest = max(s.slowest, time.Since(began))
+		}
 		if err != nil && !errors.Is(err, probe.ErrUnknown) {
 			return err
 		}
 		results = append(results, err)
 	}
 	return cmp.Or(withoutExcused(results)...)
+}
+
+func (w *worker) probeOnce(ctx context.Context, e *v1.Endpoint) error {
+	if w.a.cfg.Probe == nil {
+		return w.prober.Check(ctx, e)
+	}
+	ctx, cancel := context.WithTimeout(ctx, probe.Timeout)
+	defer cancel()
+	return w.a.cfg.Probe(ctx, e)
 }
 
 // withoutExcused removes errors from the probe results of one service that say nothing against

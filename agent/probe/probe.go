@@ -102,6 +102,8 @@ type Prober struct {
 	records map[string]endpointRecord
 	// fromLoopback has the addresses that are dialled from the loopback address.
 	fromLoopback map[string]bool
+	// told has the addresses whose server has begun a greeting, and lets a check wait for its end.
+	told sync.Map
 }
 
 // Check returns nil if the endpoint's service works. It remembers nothing. Use
@@ -134,6 +136,13 @@ func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 		return nil
 	}
 	return err
+}
+
+// ToldToWait reports whether the endpoint's server has begun its greeting, and a check waits
+// for the rest of it now.
+func (p *Prober) ToldToWait(endpoint *v1.Endpoint) bool {
+	_, told := p.told.Load(address(endpoint))
+	return told
 }
 
 // Forget discards the stored results of all endpoints, including their backoffs. Call it

@@ -84,3 +84,9 @@ func (id ID) Program() string {
 	}
 	return strings.TrimSuffix(path, " (deleted)")
 }
+
+// Suspended reports whether a signal has stopped the process with a pid.
+func Suspended(pid int) bool {
+	s, err := readStat(pid)
+	return err == nil && s.state == 'T'
+}

@@ -6,6 +6,7 @@
 package sockets
 
 import (
+	"encoding/binary"
 	"fmt"
 	"net"
 	"net/netip"
@@ -58,6 +59,19 @@ func All(state State) ([]Socket, error) {
 		return listFromProc(state)
 	}
 	return all, nil
+}
+
+// Waiting returns the number of connections to the endpoints that no process has accepted
+// yet. It returns 0 if the kernel does not say.
+func Waiting(endpoints []*v1.Endpoint) (n int) {
+	at := matcher(endpoints)
+	_ = eachFromDiag(nil, Listening, 0, func(s Socket, row []byte) {
+		const rqueue = rowSize - 16 // idiag_rqueue
+		if waiting := binary.NativeEndian.Uint32(row[rqueue:]); waiting > 0 && at(s) {
+			n += int(waiting)
+		}
+	})
+	return n
 }
 
 // Held reports whether a process has one of the sockets open. It returns false if the

@@ -42,7 +42,7 @@ type AgentConfig struct {
 	Labels map[string]string `protobuf:"bytes,7,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Relative capacity of the node, used as a weight. Default 100.
 	Capacity uint32 `protobuf:"varint,8,opt,name=capacity,proto3" json:"capacity,omitempty"`
-	// Pause between two probes of a service that is serving. Default 10s.
+	// Pause between two probes of a service that is serving. Default 5s.
 	ProbeInterval *durationpb.Duration `protobuf:"bytes,9,opt,name=probe_interval,json=probeInterval,proto3" json:"probe_interval,omitempty"`
 	// Overrides the heartbeat interval that the members ask for.
 	Heartbeat *durationpb.Duration `protobuf:"bytes,10,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
