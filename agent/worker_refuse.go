@@ -12,9 +12,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// A service is sick if its probe or its check fails. Its gate closes while a member confirms
-// that enough other nodes are ready. This runs beside the worker's steps, which may wait for
-// a daemon that hangs.
+// A service is sick if its probe or its check fails. It is refused while a member confirms
+// that enough other nodes are ready: its gate closes, and balancers are told. This runs beside
+// the worker's steps, which may wait for a daemon that hangs.
 
 // confirmedFor is how long a member's confirmation lasts.
 const confirmedFor = 10 * time.Second
@@ -92,9 +92,8 @@ func (w *worker) refuseClients(ctx context.Context, confirmations <-chan confirm
 type refusal struct {
 	w    *worker
 	last confirmation
-	// closed is true if the gate may refuse clients. refused has the endpoints at which it does.
-	closed  bool
-	refused map[string][]*v1.Endpoint
+	// closed is true if a service may be refused.
+	closed bool
 	// rate is how many sessions of each service end in a second.
 	rate map[string]int
 }
@@ -120,16 +119,21 @@ func (r *refusal) update(ctx context.Context) {
 			want[s.name] = daemon.Open
 		}
 	}
-	if !gated || lasts == 0 && !r.closed {
+	if lasts == 0 && !r.closed {
 		return
 	}
-	refused, err := refuser.Refuse(ctx, want, lasts)
-	if err != nil && ctx.Err() == nil {
-		r.w.a.log.Warn("the gate of a failing service could not be changed", "daemon", r.w.name, "error", err)
+	r.closed = lasts > 0
+	var closed map[string][]*v1.Endpoint
+	if gated {
+		var err error
+		// After an error, the kernel ends the refusal.
+		if closed, err = refuser.Refuse(ctx, want, lasts); err != nil && ctx.Err() == nil {
+			r.w.a.log.Warn("the gate of a failing service could not be changed", "daemon", r.w.name, "error", err)
+		}
 	}
-	r.closed, r.refused = lasts > 0, refused // after an error, the kernel ends the refusal
 	for _, s := range r.w.services {
-		if is := len(refused[s.name]) > 0; r.w.a.reports.putRefusal(s.name, is) {
+		told := want[s.name] == daemon.Closed && r.w.a.cfg.Balancer != nil
+		if is := told || len(closed[s.name]) > 0; r.w.a.reports.putRefusal(s.name, is) {
 			r.w.a.log.Info("service", "service", s.name, "refuses_clients", is)
 			delete(r.rate, s.name)
 		}
@@ -139,8 +143,11 @@ func (r *refusal) update(ctx context.Context) {
 // endSessions ends one second's share of the sessions, so that all have ended after endWithin.
 func (r *refusal) endSessions(ctx context.Context) {
 	for _, s := range r.w.services {
-		endpoints := r.refused[s.name]
-		if len(endpoints) == 0 || !r.asked(s).GetEndSessions() || !slices.Contains(longLived, s.name) {
+		if !r.asked(s).GetEndSessions() || !slices.Contains(longLived, s.name) {
+			continue
+		}
+		endpoints := r.ownEndpoints(s)
+		if len(endpoints) == 0 {
 			continue
 		}
 		open, _ := sockets.ReadSessions() // without the list, one session ends in a second
@@ -156,4 +163,14 @@ func (r *refusal) endSessions(ctx context.Context) {
 			r.w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
 		}
 	}
+}
+
+// ownEndpoints returns the endpoints of a service whose port no service with clients shares.
+func (r *refusal) ownEndpoints(s *service) []*v1.Endpoint {
+	return slices.DeleteFunc(slices.Clone(s.claim.GetEndpoints()), func(e *v1.Endpoint) bool {
+		return slices.ContainsFunc(r.w.services, func(other *service) bool {
+			return r.asked(other) == nil && r.w.a.reports.state(other.name) != v1.ServiceState_SERVICE_STATE_STOPPED &&
+				slices.ContainsFunc(other.claim.GetEndpoints(), func(o *v1.Endpoint) bool { return o.GetPort() == e.GetPort() })
+		})
+	})
 }

@@ -181,6 +181,10 @@ func (r *renderer) read(ctx context.Context, link *connect.Link) (render.Input, 
 	if err != nil {
 		return render.Input{}, err
 	}
-	cluster := traffic.Cluster{Nodes: nodes.GetNodes(), Topology: topology.GetEffective(), SafeMode: safe.GetSafeMode() != nil}
+	frozen, err := list(ctx, r.sh, v1.NewFreezeServiceClient(link).ListFreezes, &v1.ListFreezesRequest{Stale: r.stale})
+	if err != nil {
+		return render.Input{}, err
+	}
+	cluster := traffic.Cluster{Nodes: nodes.GetNodes(), Topology: topology.GetEffective(), SafeMode: safe.GetSafeMode() != nil, Freezes: frozen.GetFreezes()}
 	return render.Input{Cluster: cluster}, nil
 }

@@ -138,14 +138,18 @@ func tail(file string) string {
 // Await waits until HAProxy sends clients of a service to exactly these servers.
 func (p *Proxy) Await(service string, servers ...string) {
 	p.t.Helper()
-	servers = slices.Sorted(slices.Values(servers))
 	await.Within(p.t, patience, 50*time.Millisecond, fmt.Sprintf("HAProxy sends %s to %v", service, servers), func() error {
-		up, err := p.up(service)
-		if err == nil && !slices.Equal(up, servers) {
-			err = fmt.Errorf("it sends them to %v", up)
-		}
-		return err
+		return p.Sends(service, servers...)
 	})
+}
+
+// Sends returns an error unless HAProxy sends clients of a service to exactly these servers.
+func (p *Proxy) Sends(service string, servers ...string) error {
+	up, err := p.up(service)
+	if err == nil && !slices.Equal(up, slices.Sorted(slices.Values(servers))) {
+		err = fmt.Errorf("it sends them to %v", up)
+	}
+	return err
 }
 
 // Server returns the server to which HAProxy has connected a client. client is the

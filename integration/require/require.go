@@ -127,6 +127,15 @@ func NameServers(t testing.TB) {
 	}
 }
 
+// Nginx skips the test unless nginx is installed, and may have a network of its own.
+func Nginx(t testing.TB) {
+	t.Helper()
+	Network(t)
+	if _, err := exec.LookPath("nginx"); err != nil {
+		skipOrFail(t, WordDaemons, "nginx is not installed (scripts/install-test-daemons.sh installs it)")
+	}
+}
+
 // Promtool skips the test unless the command line of Prometheus is installed.
 func Promtool(t testing.TB) {
 	t.Helper()

@@ -16,6 +16,7 @@ type Cluster struct {
 	// Topology is the one in force, with its defaults. It may be nil.
 	Topology *v1.Topology
 	SafeMode bool
+	Freezes  []*v1.Freeze
 }
 
 // Backend has the nodes that can take each other's clients: those with one service and store.
@@ -38,8 +39,8 @@ type Server struct {
 	Assigned bool
 	// Ready is true if it counts for floors.
 	Ready bool
-	// Clients is true if it gets new clients. It is ready, or it is sick while too few others are
-	// ready, or its node is down in safe mode.
+	// Clients is true if it gets new clients. It is ready, or it is sick and not
+	// refused, or its node is down in safe mode.
 	Clients bool
 	// Silent is true if it should serve and its node is down. It may still answer.
 	Silent bool
@@ -68,7 +69,7 @@ func Backends(c Cluster) (all []Backend) {
 			if a.GetWanted() == v1.Wanted_WANTED_SERVING {
 				s.Silent = !record.Live(n)
 				sick := !s.Silent && record.Fails(record.Report(n, g.service))
-				s.Clients = s.Ready || sick && (c.SafeMode || !counts[g].sparesSick()) || s.Silent && c.SafeMode
+				s.Clients = s.Ready || sick && (c.SafeMode || !counts.refuses(n, g.service, c.Freezes)) || s.Silent && c.SafeMode
 			}
 			servers[g] = append(servers[g], s)
 			if a != nil {

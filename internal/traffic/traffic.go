@@ -3,8 +3,10 @@
 package traffic
 
 import (
+	"slices"
 	"time"
 
+	"roster/fsm/freeze"
 	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,9 +34,6 @@ type health struct {
 	// leaving is nil unless WithLeaving has set it.
 	leaving *leaving
 }
-
-// sparesSick reports whether enough nodes are ready to take the clients of the sick ones.
-func (h health) sparesSick() bool { return h.ready > 0 && h.ready >= h.lost }
 
 // Counts has the health of each service and store.
 type Counts map[group]health
@@ -70,15 +69,23 @@ func Count(nodes []*v1.Node) Counts {
 // there, while at least half of the nodes with that service and store are ready. With fewer,
 // all nodes take clients, so that a wrong check or an overload never closes every node.
 // Sessions end when a service has failed for downAfter.
-func (c Counts) Refused(n *v1.Node, downAfter time.Duration, now time.Time) (all []*v1.RefusedService) {
+func (c Counts) Refused(n *v1.Node, freezes []*v1.Freeze, downAfter time.Duration, now time.Time) (all []*v1.RefusedService) {
 	for _, a := range n.GetAssignments() {
-		h := c[groupOf(n, a.GetService())]
-		if a.GetWanted() == v1.Wanted_WANTED_SERVING && record.Fails(record.Report(n, a.GetService())) && h.sparesSick() {
+		if a.GetWanted() == v1.Wanted_WANTED_SERVING && record.Fails(record.Report(n, a.GetService())) && c.refuses(n, a.GetService(), freezes) {
 			since := a.GetUnreadyTime()
 			all = append(all, &v1.RefusedService{Service: a.GetService(), EndSessions: since != nil && now.Sub(since.AsTime()) >= downAfter})
 		}
 	}
 	return all
+}
+
+// refuses reports whether a service that fails on a node gets no clients. A freeze without
+// restarts leaves them where they are.
+func (c Counts) refuses(n *v1.Node, service string, freezes []*v1.Freeze) bool {
+	h := c[groupOf(n, service)]
+	return h.ready > 0 && h.ready >= h.lost && !slices.ContainsFunc(freezes, func(f *v1.Freeze) bool {
+		return f.GetNoRestart() && slices.Contains(freeze.Services(f, n), service)
+	})
 }
 
 // FailedChecks returns the number of failed checks among the services and stores of a node.

@@ -58,8 +58,19 @@ func TestASickNodeRefusesClientsOnlyWhileHalfAreReady(t *testing.T) {
 		"sick sick ready ready ready": true,
 	} {
 		nodes := nodesOf(words)
-		if got := Count(nodes).Refused(nodes[0], time.Minute, began); (len(got) > 0) != want {
+		if got := Count(nodes).Refused(nodes[0], nil, time.Minute, began); (len(got) > 0) != want {
 			t.Errorf("%s: the first node refuses %v, want %v", words, got, want)
+		}
+	}
+}
+
+func TestOnlyAFreezeWithoutRestartsKeepsClientsOnASickNode(t *testing.T) {
+	nodes := nodesOf("sick ready")
+	for _, keeps := range []bool{false, true} {
+		freezes := []*v1.Freeze{{Scope: "node:0", NoRestart: keeps}}
+		refused := Count(nodes).Refused(nodes[0], freezes, time.Minute, began)
+		if s := Backends(Cluster{Nodes: nodes, Freezes: freezes})[0].Servers[0]; s.Clients != keeps || (len(refused) == 0) != keeps {
+			t.Errorf("with no_restart %v: %+v, refused %v", keeps, s, refused)
 		}
 	}
 }
@@ -67,7 +78,7 @@ func TestASickNodeRefusesClientsOnlyWhileHalfAreReady(t *testing.T) {
 func TestSessionsEndOnlyAfterDownAfter(t *testing.T) {
 	nodes := nodesOf("sick ready")
 	for age, want := range map[time.Duration]bool{59 * time.Second: false, time.Minute: true} {
-		if got := Count(nodes).Refused(nodes[0], time.Minute, began.Add(age)); got[0].GetEndSessions() != want {
+		if got := Count(nodes).Refused(nodes[0], nil, time.Minute, began.Add(age)); got[0].GetEndSessions() != want {
 			t.Errorf("after %s: %v", age, got)
 		}
 	}

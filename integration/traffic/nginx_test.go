@@ -1,0 +1,97 @@
+package traffic
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/cluster"
+	"roster/integration/daemons"
+	"roster/integration/netns"
+	"roster/integration/require"
+)
+
+// httpsCert returns a file with some certificate and its key.
+func (s *site) httpsCert() string {
+	s.t.Helper()
+	files := s.Certs("member", "site")
+	cert, err := os.ReadFile(files.Cert)
+	key, err2 := os.ReadFile(files.Key)
+	must(s.t, errors.Join(err, err2))
+	return s.File("site.pem", string(cert)+string(key))
+}
+
+var browser = &http.Client{Timeout: bound, Transport: &http.Transport{
+	DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the certificate names no web server
+}}
+
+// useAll uses each service once. JMAP and WebDAV share the balancer's port, and each server
+// would refuse the other's request.
+func useAll(ctx context.Context) error {
+	web := func(method, path string, want int) error {
+		request, err := http.NewRequestWithContext(ctx, method, "https://"+netns.Hub+path, nil)
+		if err != nil {
+			return err
+		}
+		request.Header.Set("Depth", "0")
+		answer, err := browser.Do(request)
+		if err != nil {
+			return err
+		}
+		_ = answer.Body.Close()
+		if answer.StatusCode != want {
+			return fmt.Errorf("%s %s: %s", method, path, answer.Status)
+		}
+		return nil
+	}
+	return errors.Join(useIMAP(ctx), daemons.SendMail(ctx, netns.Hub+":25", "ann@example.test", "hello"),
+		web("PROPFIND", "/dav/", http.StatusMultiStatus), web(http.MethodGet, "/jmap", http.StatusUnauthorized))
+}
+
+func TestNginxFollowsAChangeOfTheModelAndKeepsItsFileWithoutMembers(t *testing.T) {
+	require.Long(t)
+	require.Nginx(t)
+	t.Parallel() // it waits most of the time
+	s := newSite(t)
+	if s == nil {
+		return
+	}
+	s.add("a")
+	s.add("a")
+	s.apply("unified", "{name: all, services: [imap, smtp-inbound, jmap, webdav], all: true}")
+	file := filepath.Join(s.Dir, "nginx.conf")
+	nginx := fmt.Sprintf("nginx -e %s -g 'pid %s;' -c ", filepath.Join(s.Dir, "nginx.log"), filepath.Join(s.Dir, "nginx.pid"))
+	render := s.Background("render", "endpoint", "render", "--format", "nginx", "--bind", netns.Hub, "--https-cert", s.httpsCert(),
+		"--out", file, "--watch", "--check", nginx+"{file} -t", "--reload", nginx+file+" -s reload || "+nginx+file)
+	cluster.Until(t, bound, "nginx serves", func() error { return useAll(t.Context()) })
+
+	work := repeat(t, time.Second/4, useAll)
+	s.apply("split", "{name: mail, services: [imap, smtp-inbound], count: 1}, {name: web, services: [jmap, webdav], count: 1}")
+	work.none(t, "during the change")
+	var last []byte
+	cluster.Until(t, bound, "the file has one node for each service", func() (err error) {
+		if last, err = os.ReadFile(file); strings.Count(string(last), "# mail-") != 4 {
+			return fmt.Errorf("it is:\n%s", last)
+		}
+		return err
+	})
+
+	s.Members[0].Stop()
+	cluster.Until(t, bound, "the command reports that", func() error {
+		if !strings.Contains(render.Output(), "level=ERROR") {
+			return errors.New("no error yet")
+		}
+		return nil
+	})
+	if now, err := os.ReadFile(file); err != nil || string(now) != string(last) || !render.Running() {
+		t.Errorf("without members, the command ended, or the file became:\n%s%v", now, err)
+	}
+	work.none(t, "without members")
+}
