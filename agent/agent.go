@@ -227,6 +227,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, e
 	}
 	w := &worker{a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode}
 	w.stopsStalwart = d.GetStalwart() != nil && d.GetDriver() != DriverExternal
+	w.prober.HeaderOptional = d.GetStalwart() != nil
 	w.unmanaged = readMark(filepath.Join(spec.Dir, "unmanaged"))
 	for _, c := range spec.Services {
 		w.services = append(w.services, &service{claim: c, name: c.GetName()})

@@ -23,7 +23,7 @@ func (c *checker) balancer() {
 	}
 	root := strictyaml.Path{"balancer"}
 	if at, err := netip.ParseAddrPort(listenAddress(c.Balancer.GetListen())); err != nil || at.Port() == 0 {
-		c.add(root.To("listen"), "write an IP address and a port, as `listen: 10.0.0.11:7403`, or `listen: \":7403\"` for all addresses",
+		c.add(root.To("listen"), "write an IP address and a port, as `listen: 10.0.0.11:7410`, or `listen: \":7410\"` for all addresses",
 			"%q is no address to listen at", c.Balancer.GetListen())
 	}
 	if len(c.Balancer.GetAllow()) == 0 {

@@ -137,7 +137,7 @@ func inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec,
 func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, endpoints []*v1.Endpoint) (all []*filev1.EndpointCheck) {
 	var results []error
 	for _, e := range endpoints {
-		err := probe.Check(ctx, e)
+		err := (&probe.Prober{HeaderOptional: c.GetConfig().GetStalwart() != nil}).Check(ctx, e)
 		one := &filev1.EndpointCheck{Address: net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort()))), Answers: err == nil}
 		if err != nil {
 			one.Error = err.Error()

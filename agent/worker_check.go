@@ -13,6 +13,7 @@ import (
 	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
+	"roster/agent/probe"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -34,7 +35,7 @@ func newCheck(d *filev1.DaemonConfig, dir string, services []*v1.ServiceClaim, o
 	return check.New(check.Config{
 		Func:    own,
 		Command: c.GetCommand(), User: c.GetUser(), PasswordFile: passwordFile, Interval: interval,
-		Record: filepath.Join(dir, "check"),
+		Record: filepath.Join(dir, "check"), Prober: &probe.Prober{HeaderOptional: d.GetStalwart() != nil},
 	}, services)
 }
 

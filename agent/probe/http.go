@@ -74,6 +74,7 @@ func (p *Prober) webdav(ctx context.Context, e *v1.Endpoint) error {
 // endpoint itself. A redirect often names the public host, which may be another
 // node or a load balancer. Each request uses a new connection.
 func (p *Prober) Request(ctx context.Context, e *v1.Endpoint, method, path string, header http.Header) (*Answer, error) {
+	e = p.forThisHost(ctx, e)
 	if err := p.backoffError(e); err != nil {
 		return nil, err
 	}

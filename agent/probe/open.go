@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	v1 "roster/proto/roster/v1"
 )
 
@@ -47,7 +45,7 @@ var errLate = fmt.Errorf("%w: the greeting came late", ErrTimeout)
 // service with an unknown name, Open only checks that the port accepts
 // connections.
 func (p *Prober) Open(ctx context.Context, e *v1.Endpoint) (*Session, error) {
-	return p.openWithin(ctx, ctx, e)
+	return p.openWithin(ctx, ctx, p.forThisHost(ctx, e))
 }
 
 // openWithin is like Open. If the server asks clients to wait, patient replaces ctx.
@@ -162,9 +160,7 @@ func (p *Prober) expectsHeader(ctx context.Context, e *v1.Endpoint, answers func
 	if e.GetProxyProtocol() <= 0 || p.answeredAsConfigured(e) {
 		return nil
 	}
-	bare := proto.CloneOf(e)
-	bare.ProxyProtocol = 0
-	s, err := p.dial(ctx, bare)
+	s, err := p.dial(ctx, withoutHeader(e))
 	if err != nil {
 		return err
 	}
@@ -181,9 +177,7 @@ func (p *Prober) expectsHeader(ctx context.Context, e *v1.Endpoint, answers func
 // closesAtOnce reports whether a port closes a connection on which nothing was sent. A port
 // that waits for a PROXY header or for TLS keeps it open.
 func (p *Prober) closesAtOnce(ctx context.Context, e *v1.Endpoint) bool {
-	bare := proto.CloneOf(e)
-	bare.ProxyProtocol = 0
-	s, err := p.dial(ctx, bare)
+	s, err := p.dial(ctx, withoutHeader(e))
 	if err != nil {
 		return false
 	}

@@ -97,6 +97,9 @@ const (
 type Prober struct {
 	// Dial opens connections. Default: TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// HeaderOptional is for a server that expects the PROXY header only from the proxies that
+	// it trusts, as Stalwart does. This host may then be none of them.
+	HeaderOptional bool
 
 	mu      sync.Mutex
 	records map[string]endpointRecord
@@ -114,6 +117,7 @@ func Check(ctx context.Context, endpoint *v1.Endpoint) error {
 
 // Check returns nil if the endpoint's service works.
 func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
+	endpoint = p.forThisHost(ctx, endpoint)
 	patient, cancel := context.WithTimeout(ctx, PatientTimeout)
 	defer cancel()
 	limit := Timeout

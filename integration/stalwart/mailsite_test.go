@@ -41,6 +41,7 @@ var paths = map[string]string{"jmap": "/jmap/session", "webdav": "/dav/cal"}
 type mailSite struct {
 	*cluster.Cluster
 	t       *testing.T
+	network *netns.Network
 	servers *mailServers
 	like    []*v1.Node // the nodes for which presets are written
 	hosts   map[string]*netns.Host
@@ -60,6 +61,8 @@ type scenario struct {
 	as string
 	// users are the users who wait for mail in IDLE.
 	users []string
+	// proxied makes a Stalwart 0.16 expect the PROXY header from HAProxy.
+	proxied bool
 	// noRetries makes a client fail if HAProxy's first choice refuses it.
 	noRetries bool
 	// drivers has a driver for each node, if Roster does not own its Stalwart 0.16.
@@ -92,10 +95,11 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		t.Fatal(err)
 	}
 	s := &mailSite{
-		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub}), t: t, like: like[:o.nodes], retries: haproxy.Retries(!o.noRetries),
+		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub}), t: t, network: network, like: like[:o.nodes], retries: haproxy.Retries(!o.noRetries),
 		hosts: make(map[string]*netns.Host), agents: make(map[string]*cluster.Agent),
 	}
-	s.servers = newMailServers(t, s.Dir, o.as)
+	s.servers = newMailServers(t, s.Dir, o.as, o.proxied)
+	header := map[bool]v1.ProxyProtocol{true: v1.ProxyProtocol_PROXY_PROTOCOL_V2}[o.proxied]
 	var all []cluster.Node
 	for i, l := range s.like {
 		host := network.Host()
@@ -105,7 +109,7 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		for _, name := range slices.Sorted(maps.Keys(ports)) {
 			port := ports[name]
 			services = append(services, &filev1.ServiceConfig{Name: name, Endpoints: []*filev1.EndpointConfig{
-				{Host: host.Address, Port: uint32(port), Path: paths[name]}, //nolint:gosec // a port
+				{Host: host.Address, Port: uint32(port), Path: paths[name], ProxyProtocol: header}, //nolint:gosec // a port
 			}})
 		}
 		all = append(all, cluster.Node{

@@ -27,7 +27,7 @@ type mailServers struct {
 
 // newMailServers finds the program and starts its stores. The fake runs as the given
 // version.
-func newMailServers(t *testing.T, dir, version string) *mailServers {
+func newMailServers(t *testing.T, dir, version string, proxied bool) *mailServers {
 	t.Helper()
 	s := &mailServers{dir: dir}
 	var err error
@@ -39,7 +39,7 @@ func newMailServers(t *testing.T, dir, version string) *mailServers {
 		}
 	}
 	if s.is016 = strings.HasPrefix(version, "0.16"); s.is016 && err == nil {
-		err = s.prepare()
+		err = s.prepare(proxied)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func (s *mailServers) config(node int) *filev1.StalwartConfig {
 }
 
 // prepare changes the settings of a new 0.16 database for these tests.
-func (s *mailServers) prepare() error {
+func (s *mailServers) prepare(proxied bool) error {
 	return s.Prepare(s.config(0).GetConfig(), password, []string{"FAKE_STORE=" + s.env()["FAKE_STORE"]}, func(now program.Settings) error {
 		redis := program.Object{"@type": "Redis", "url": fmt.Sprintf("redis://%s:%d", s.stores.Host, s.stores.Redis)}
 		// All clients have HAProxy's address, so the limits for each address must be
@@ -80,6 +80,9 @@ func (s *mailServers) prepare() error {
 		_, err := now.Create("x:MtaInboundThrottle", program.Object{"description": "none", "enable": false,
 			"rate": program.Object{"count": 5, "period": 1000}})
 		_, err2 := now.Create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
+		if proxied {
+			err2 = errors.Join(err2, now.Update("x:SystemSettings", "singleton", program.Object{"proxyTrustedNetworks": program.Object{netns.Hub: true}}))
+		}
 		return errors.Join(err, err2,
 			now.Update("x:Coordinator", "singleton", redis),
 			now.Update("x:Imap", "singleton", program.Object{"allowPlainTextAuth": true}),

@@ -1,8 +1,11 @@
 package stalwart
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -12,6 +15,27 @@ import (
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
+
+// logInOften begins 20 IMAP sessions a second. stop returns when those that failed began.
+func logInOften(t *testing.T) (stop func() []time.Time) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	failed := make([][]time.Time, 4)
+	for i, user := range []string{ann, ben, cem, dora} {
+		running.Go(func() {
+			for every := time.NewTicker(time.Second / 5); ctx.Err() == nil; {
+				if began := <-every.C; useIMAP(user) != nil {
+					failed[i] = append(failed[i], began)
+				}
+			}
+		})
+	}
+	return func() []time.Time {
+		cancel()
+		running.Wait()
+		return slices.Concat(failed...)
+	}
+}
 
 func TestASickNodeGetsNoClientsUnlessAllAreSick(t *testing.T) {
 	require.Long(t)
@@ -41,6 +65,7 @@ func TestASickNodeGetsNoClientsUnlessAllAreSick(t *testing.T) {
 		t.Fatalf("%s has no session", sick)
 	}
 
+	stop := logInOften(t)
 	fix, began := s.cutDatabase(2), time.Now()
 	cluster.Until(t, bound, "the sick node refuses clients", func() error {
 		if err := dial(s.hosts[sick], 143); !errors.Is(err, syscall.ECONNREFUSED) {
@@ -50,6 +75,9 @@ func TestASickNodeGetsNoClientsUnlessAllAreSick(t *testing.T) {
 	})
 	t.Logf("the sick node refused clients after %v", time.Since(began).Round(time.Second/10))
 	s.proxy.Await("imap", first, third)
+	if failed := stop(); len(failed) > 0 {
+		t.Logf("%d operations failed; the last began %v after the fault", len(failed), slices.MaxFunc(failed, time.Time.Compare).Sub(began).Round(time.Second/10))
+	}
 	for range 20 {
 		if err := useIMAP(ann); err != nil {
 			t.Errorf("an operation failed: %v", err)

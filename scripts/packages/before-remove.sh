@@ -8,7 +8,7 @@ case "$1" in
   *) exit 0 ;;
 esac
 if [ -d /run/systemd/system ]; then
-  systemctl disable --now roster-server.service roster-agent.service
+  systemctl disable --now roster-server.service roster-agent.service roster-render.service
   # Without --now: stopping this unit would not remove its rules, but a restart of
   # nftables.service would.
   systemctl disable roster-gate.service

@@ -39,6 +39,9 @@ func TestAnAdoptedProcessGetsItsPathBackAndKeepsItsEnvironment(t *testing.T) {
 	n.set(d, daemon.Set{})
 	n.set(d, both)
 	n.works(d)
+	if !warns(n.observe(d), stalwart.WarnProxyHeader) {
+		t.Error("Stalwart trusts a proxy, no endpoint says so, and nothing warns")
+	}
 	if _, err := (program.Settings{Base: n.manage().Base, Password: "wrong"}).List("x:Domain"); err == nil || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the port for management wants a PROXY header: %v", err)
 	}

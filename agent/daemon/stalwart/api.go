@@ -55,6 +55,7 @@ type login struct {
 	local, proxied atomic.Bool
 	version        atomic.Pointer[version]
 	relays         atomic.Pointer[[]uint16]
+	trustsProxies  atomic.Pointer[bool]
 	refusedPaths   atomic.Pointer[[]string]
 	// metricsLocked is when the metrics last asked for a password.
 	metricsLocked atomic.Pointer[time.Time]

@@ -55,7 +55,7 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 	if unknown == nil {
 		warnings := v.warnings(within, p, a)
 		for _, code := range slices.Sorted(maps.Keys(warnings)) {
-			if code == WarnRecoveryAdmin {
+			if code == WarnRecoveryAdmin || errors.Is(warnings[code], errHeaderExpected) {
 				o.AddAdvice(code, warnings[code])
 			} else {
 				o.AddWarning(code, warnings[code])

@@ -86,6 +86,9 @@ func (v v016) warnings(ctx context.Context, p serverProcess, a api) map[string]e
 	if p.ours() && p.Environment(recoveryVariable) != "" {
 		found[WarnRecoveryAdmin] = errRecoveryAdmin
 	}
+	if err := v.headerMismatch(ctx, a); err != nil {
+		found[WarnProxyHeader] = err
+	}
 	if !v.facts.SharedStore || p.Program() == "" { // without access to the process, its host name is unknown
 		return found
 	}

@@ -110,7 +110,7 @@ func (a api) distrustProxies(ctx context.Context, all []listener) error {
 	}
 	for _, l := range all {
 		if err == nil && trusted && strings.HasPrefix(l.name, managementListener) {
-			err = a.change(ctx, "x:NetworkListener", l.id, object{"overrideProxyTrustedNetworks": object{"255.255.255.255": true}})
+			err = a.change(ctx, "x:NetworkListener", l.id, object{"overrideProxyTrustedNetworks": object{noNetwork: true}})
 		}
 	}
 	return err
