@@ -21,11 +21,9 @@ import (
 // httpsCert returns a file with some certificate and its key.
 func (s *site) httpsCert() string {
 	s.t.Helper()
-	files := s.Certs("member", "site")
-	cert, err := os.ReadFile(files.Cert)
-	key, err2 := os.ReadFile(files.Key)
-	must(s.t, errors.Join(err, err2))
-	return s.File("site.pem", string(cert)+string(key))
+	both, err := os.ReadFile(s.Admin().Cert)
+	must(s.t, err)
+	return s.File("site.pem", string(both))
 }
 
 var browser = &http.Client{Timeout: bound, Transport: &http.Transport{

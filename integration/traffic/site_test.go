@@ -49,7 +49,7 @@ func newSite(t *testing.T) *site {
 	if !inside {
 		return nil
 	}
-	return &site{Cluster: cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1}), t: t, network: network}
+	return &site{Cluster: cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Validity: 24 * time.Hour}), t: t, network: network}
 }
 
 func must(t *testing.T, err error) {
@@ -106,7 +106,7 @@ func (s *site) add(region string) *node {
 	}
 	n.Agent = s.StartAgents(bound, cluster.Node{
 		ID: id, Region: region, Host: n.host.Address, Within: n.host.Argv,
-		Balancer: &filev1.BalancerConfig{Listen: n.host.Address + ":7410", Allow: []string{netns.Hub}},
+		Balancer: &filev1.BalancerConfig{Listen: n.host.Address + ":7410", Allow: []string{netns.Hub + "/24"}},
 		Services: []cluster.Service{{Name: "jmap", Port: 8080, Path: "/jmap"}},
 		Daemons:  []*filev1.DaemonConfig{imap, n.smtp.Config(), apache},
 	})[0]

@@ -31,8 +31,8 @@ type Backend struct {
 
 // Server is one service on one node.
 type Server struct {
-	Node, Region string
-	Endpoints    []*v1.Endpoint
+	Node, Region, Daemon string
+	Endpoints            []*v1.Endpoint
 	// Balancer is the address of the agent's port for load balancers, as its config has it.
 	Balancer string
 	// Assigned is true while the service serves or drains there.
@@ -63,7 +63,8 @@ func Backends(c Cluster) (all []Backend) {
 		for _, claim := range n.GetClaims().GetServices() {
 			g, a := groupOf(n, claim.GetName()), record.Assignment(n, claim.GetName())
 			s := Server{
-				Node: n.GetId(), Region: n.GetRegion(), Endpoints: claim.GetEndpoints(), Balancer: n.GetClaims().GetBalancerAddress(),
+				Node: n.GetId(), Region: n.GetRegion(), Daemon: claim.GetDaemon(),
+				Endpoints: claim.GetEndpoints(), Balancer: n.GetClaims().GetBalancerAddress(),
 				Assigned: a != nil, Ready: record.Ready(n, g.service), Weight: cmp.Or(weights[g.service], 100),
 			}
 			if a.GetWanted() == v1.Wanted_WANTED_SERVING {

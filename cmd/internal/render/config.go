@@ -44,6 +44,8 @@ type Backend struct {
 
 	// usualPort is 0 if the service is not for clients.
 	usualPort uint16
+	// daemons has the daemon of each node.
+	daemons map[string]string
 }
 
 // abilities says what a balancer can do.
@@ -195,6 +197,9 @@ func (l *Listener) share(other *Backend) {
 	jmap, webdav := l.Backend, other
 	if jmap.Service != "jmap" {
 		jmap, webdav = webdav, jmap
+	}
+	if node := webdav.Servers[0].Node; len(webdav.Paths) == 0 && webdav.daemons[node] != "" && webdav.daemons[node] == jmap.daemons[node] {
+		webdav.Paths = []string{"/dav"} // as in Stalwart and Cyrus, the daemons that have both
 	}
 	if len(webdav.Paths) > 0 {
 		webdav.Paths = append(webdav.Paths, "/.well-known/caldav", "/.well-known/carddav")

@@ -81,10 +81,7 @@ func layout(c *Config) string {
 	return strings.Join(words, ", ")
 }
 
-var (
-	haproxyCan = abilities{asksAgents: true, anyHeader: true}
-	nginxCan   = abilities{}
-)
+var haproxyCan = abilities{asksAgents: true, anyHeader: true}
 
 type layoutCase struct {
 	nodes   []*v1.Node
@@ -98,6 +95,12 @@ func layoutCases(cert string) map[string]layoutCase {
 	asked := func(n *v1.Node, address string) *v1.Node { n.Claims.BalancerAddress = address; return n }
 	down := func(n *v1.Node) *v1.Node { n.State = v1.NodeState_NODE_STATE_DOWN; return n }
 	host := func(n *v1.Node, host string) *v1.Node { n.Claims.Services[0].Endpoints[0].Host = host; return n }
+	shared := func(n *v1.Node) *v1.Node {
+		for _, claim := range n.GetClaims().GetServices() {
+			claim.Daemon = "stalwart"
+		}
+		return n
+	}
 	nodes := func(all ...*v1.Node) []*v1.Node { return all }
 	return map[string]layoutCase{
 		"usual ports": {
@@ -133,6 +136,10 @@ func layoutCases(cert string) map[string]layoutCase {
 		"plain web": {
 			nodes: nodes(nodeOf(1, "", "jmap:8080+/jmap/session", "webdav:8080+/dav/cal")),
 			want:  "80>jmap 1:8080, 80>webdav/dav 1:8080", notes: []NoteKind{PlainHTTP},
+		},
+		"one daemon for the web, without paths": {
+			nodes: nodes(shared(nodeOf(1, "", "jmap:8080", "webdav:8081"))), options: Options{HTTPSCert: cert},
+			want: "443>jmap 1:8080, 443>webdav/dav 1:8081",
 		},
 		"TLS ends at the balancer": {
 			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080", "webdav:8443+tls+/")),

@@ -56,7 +56,9 @@ func isHost(host string) bool {
 // addServers adds one endpoint of each node to a backend.
 func (c *Config) addServers(b *Backend, from []traffic.Server, kind endpointKind, region string, can abilities) {
 	paths := make(map[string]bool)
+	b.daemons = make(map[string]string)
 	for _, s := range from {
+		b.daemons[s.Node] = s.Daemon
 		agentHost, agentPort := agentOf(s)
 		if !s.Assigned && !can.own && (!can.asksAgents || agentPort == 0) {
 			continue
