@@ -43,7 +43,7 @@ func zoneTicks(t time.Time) uint64 {
 
 // changesZone reports whether this entry changed anything that internal/zone reads.
 func (d *draft) changesZone() bool {
-	if d.effective != d.base.effective || (d.safeMode == nil) != (d.base.safeMode == nil) {
+	if d.effective != d.base.effective || (d.safeMode == nil) != (d.base.safeMode == nil) || len(d.freezes.rows) > 0 {
 		return true
 	}
 	for id, m := range d.members.rows {
@@ -60,7 +60,8 @@ func (d *draft) changesZone() bool {
 }
 
 func sameForZone(a, b *v1.Node) bool {
-	return record.Live(a) == record.Live(b) && a.GetRegion() == b.GetRegion() && slices.Equal(a.GetLocalData(), b.GetLocalData()) &&
+	return record.Live(a) == record.Live(b) && a.GetRegion() == b.GetRegion() && a.GetZone() == b.GetZone() &&
+		slices.Equal(a.GetLocalData(), b.GetLocalData()) &&
 		(a.GetClaims() == b.GetClaims() || proto.Equal(a.GetClaims(), b.GetClaims())) &&
 		slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
 			was, is := record.Report(a, x.GetService()), record.Report(b, y.GetService())

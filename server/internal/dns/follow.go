@@ -43,7 +43,7 @@ func (s *Server) follow(ctx context.Context) {
 			continue
 		}
 		began := time.Now()
-		cluster := traffic.Cluster{Nodes: state.Nodes(), Topology: state.Effective(), SafeMode: state.SafeMode() != nil}
+		cluster := traffic.Cluster{Nodes: state.Nodes(), Topology: state.Effective(), SafeMode: state.SafeMode() != nil, Freezes: state.Freezes()}
 		next := edition{state.Cluster().GetEpoch(), state.ZoneVersion(), zone.Build(cluster, state.MemberAddresses(), uint32(state.ZoneVersion()))}
 		built := time.Since(began)
 		s.publish(next)
