@@ -20,9 +20,9 @@ import (
 	"roster/server/authority"
 	"roster/server/expiry"
 	"roster/server/internal/dns"
+	"roster/server/internal/leader"
 	"roster/server/raftnode"
 	"roster/server/reach"
-	"roster/server/rebalance"
 	"roster/server/rpc"
 	"roster/server/session"
 	"roster/server/survival"
@@ -39,7 +39,7 @@ type Member struct {
 	leader   *rpc.LeaderClient
 	hub      *session.Hub
 	peer     *rpc.Peer
-	loop     *rebalance.Loop
+	loop     *leader.Loop
 	grpc     *grpc.Server
 	services rpc.Member
 	listener net.Listener

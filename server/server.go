@@ -23,9 +23,9 @@ import (
 	"roster/server/accept"
 	"roster/server/authority"
 	"roster/server/expiry"
+	"roster/server/internal/leader"
 	"roster/server/raftnode"
 	"roster/server/reach"
-	"roster/server/rebalance"
 	"roster/server/rpc"
 	"roster/server/session"
 	"roster/server/survival"
@@ -133,7 +133,7 @@ func (m *Member) createServices(certs certificates) (err error) {
 	if err != nil {
 		return err
 	}
-	m.loop = rebalance.New(rebalance.Config{
+	m.loop = leader.New(leader.Config{
 		Machine: m.machine, Proposer: rpc.Local{Raft: m.raft}, Caller: m.uri(), Now: m.raft.Time, Timings: m.cfg.Timings, Quiet: m.cfg.Quiet, Logger: m.log,
 		Tick: min(500*time.Millisecond, m.hub.Heartbeat()/2),
 	})

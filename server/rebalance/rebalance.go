@@ -1,139 +1,19 @@
-// Package rebalance owns the leader's control loop. Each pass reads the state, computes
-// the placement, selects the next steps, and proposes them. It makes no decisions
-// itself. Package placement decides which node serves what. Package rollout decides
-// which steps are safe now, and package safemode when safe mode begins. The state machine
-// refuses steps that no longer fit the state.
-//
-// Between passes, the loop keeps only caches and short timers in memory. So a new leader
-// continues where the previous leader stopped. The loop runs in one goroutine, and only
-// on the leader. Begin reading at Loop.Run.
+// Package rebalance owns the exported names of the leader's control loop, whose code is in
+// server/internal/leader. It must not know anything else.
 package rebalance
 
-import (
-	"cmp"
-	"context"
-	"log/slog"
-	"time"
+import "roster/server/internal/leader"
 
-	"roster/fsm"
-	"roster/fsm/placement"
-	"roster/proto/pause"
-	storev1 "roster/proto/roster/store/v1"
-	v1 "roster/proto/roster/v1"
-	"roster/server/session"
+type (
+	// Loop is the leader's control loop.
+	Loop = leader.Loop
+	// Config is the configuration of a Loop.
+	Config = leader.Config
+	// Proposer writes the loop's commands to the Raft log.
+	Proposer = leader.Proposer
+	// Timings override the topology's policy where they are not 0.
+	Timings = leader.Timings
 )
-
-// Proposer writes the loop's commands to the Raft log. If this member has lost the
-// leadership, Propose must fail. It must not forward the command to the new leader.
-type Proposer interface {
-	Propose(ctx context.Context, caller, requestID string, command *storev1.Command) (*storev1.Result, error)
-}
-
-// Config is the configuration of a Loop.
-type Config struct {
-	Machine  *fsm.Machine
-	Proposer Proposer
-	// Caller is the member's identity.
-	Caller string
-	// Tick is the longest time between two passes. Default 500 ms.
-	Tick time.Duration
-	// Quiet is how long the first placement waits after the last node has registered.
-	// Default 5 s.
-	Quiet time.Duration
-	// Now returns the cluster's time, for comparisons with the times in records. The
-	// silence of agents is measured with the local clock instead. Default time.Now.
-	Now func() time.Time
-	// Timings override the topology's policy. They are for roster dev.
-	Timings Timings
-	Logger  *slog.Logger
-}
-
-const (
-	defaultDown     = 10 * time.Second
-	proposalTimeout = 10 * time.Second
-	// maxLateTicks is how many ticks may pass between two passes before the loop assumes
-	// that its process was paused.
-	maxLateTicks = 4
-)
-
-// Loop is the leader's control loop.
-type Loop struct {
-	cfg Config
-
-	// These fields cache the last placement, target. placedIndex is the LoopIndex of the
-	// state that target was computed from. See also timeDependentNodes and timeKey.
-	placedIndex   uint64
-	timeDependent []*v1.Node
-	timeKey       string
-	target        *placement.Target
-	// done is true if the last pass found nothing left to do for target.
-	done bool
-	// placementError is the last placement error. It is kept so that it is logged only once.
-	placementError string
-	// held is the set of held moves that logHeld has already logged.
-	held map[heldMove]bool
-	// settled is the loop index of the last state that settleRollout has handled.
-	settled uint64
-	cached  topologyCache
-	// returns is when waves began to wait for returning nodes. returnsSeen is when a pass
-	// last saw such nodes.
-	returns, returnsSeen time.Time
-	// unheard is when waves began to wait for unheard nodes, see waitsForUnheard.
-	unheard time.Time
-	// unheardSince holds, by node id, when a pass first found no recent heartbeat.
-	unheardSince map[string]time.Time
-
-	states, waves, freezes, settles, canaries backoff
-}
 
 // New returns a loop. It starts nothing.
-func New(cfg Config) *Loop {
-	cfg.Tick = cmp.Or(cfg.Tick, 500*time.Millisecond)
-	cfg.Quiet = cmp.Or(cfg.Quiet, defaultQuiet)
-	if cfg.Now == nil {
-		cfg.Now = time.Now
-	}
-	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
-	return &Loop{cfg: cfg}
-}
-
-// Run works until ctx ends, which happens when the member loses leadership.
-func (l *Loop) Run(ctx context.Context, liveness *session.Liveness) error {
-	tick := time.NewTicker(l.cfg.Tick)
-	defer tick.Stop()
-	last := time.Now()
-	for ctx.Err() == nil {
-		changed := l.cfg.Machine.Changed()
-		seen := l.cfg.Machine.State().LoopIndex()
-		began := time.Now()
-		if late := began.Sub(last); late > maxLateTicks*l.cfg.Tick {
-			l.cfg.Logger.Warn("process was paused; ignoring missed heartbeats", "for", late)
-			liveness.ExcludePause(late, began)
-		}
-		last = began
-		l.updateNodeStates(ctx, liveness)
-		l.expireFreezes(ctx)
-		l.pass(ctx, liveness)
-		// The state of a busy cluster changes all the time. Pause for as long as the pass
-		// took, so that other work gets CPU time.
-		if !pause.For(ctx, min(time.Since(began), l.cfg.Tick)) {
-			break
-		}
-		l.wait(ctx, seen, changed, tick.C)
-	}
-	return ctx.Err()
-}
-
-// wait blocks until the next tick, or until the state's LoopIndex differs from seen.
-func (l *Loop) wait(ctx context.Context, seen uint64, changed <-chan struct{}, tick <-chan time.Time) {
-	for l.cfg.Machine.State().LoopIndex() == seen {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-			return
-		case <-changed:
-		}
-		changed = l.cfg.Machine.Changed()
-	}
-}
+func New(cfg Config) *Loop { return leader.New(cfg) }
