@@ -45,7 +45,7 @@ func SchemaOf(c *storev1.Command) uint32 { return needOf(c).schema }
 func (s *State) RefuseNewerSchema(c *storev1.Command) *storev1.Result {
 	needs := needOf(c)
 	if needs.schema > max(schema1, s.cluster.GetSchema()) {
-		return s.complete(schemaRefusal(needs.schema, s.MembersBelow(needs.schema)))
+		return s.complete(schemaRefusal(needs.schema, s.MembersBelow(needs.schema), keysAfter(s.cluster.GetSchema(), c.GetApplyTopology().GetTopology())...))
 	}
 	if old := s.agentsBelow(needs.agents, c); len(old) > 0 {
 		return s.complete(refused(codeFailedPrecondition, reasons.AgentsTooOld, "nodes", reasons.List(old), "capability", reasons.Number(needs.agents)))
@@ -80,8 +80,8 @@ func (s *State) agentsBelow(capability uint32, c *storev1.Command) (ids []string
 	return ids
 }
 
-func schemaRefusal(needs uint32, behind []string) *storev1.Result {
-	return refused(codeFailedPrecondition, reasons.SchemaNotRead, "members", reasons.List(behind), "schema", reasons.Number(needs))
+func schemaRefusal(needs uint32, behind []string, keys ...string) *storev1.Result {
+	return refused(codeFailedPrecondition, reasons.SchemaNotRead, "members", reasons.List(behind), "schema", reasons.Number(needs), "keys", reasons.List(keys))
 }
 
 // raiseSchema raises the cluster's schema to the newest one that every member

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
@@ -36,6 +38,17 @@ func needOf(m proto.Message) need {
 		most = need{max(most.schema, n.schema), max(most.agents, n.agents)}
 	})
 	return most
+}
+
+// keysAfter returns the sorted keys of a file that need a newer schema.
+func keysAfter(schema uint32, file proto.Message) (keys []string) {
+	eachAddition(file.ProtoReflect(), func(_ protoreflect.Message, field protoreflect.FieldDescriptor, n need) {
+		if n.schema > schema {
+			keys = append(keys, string(field.Name()))
+		}
+	})
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }
 
 // DropNewerFields clears the fields of m that the cluster's schema does not have yet. It is

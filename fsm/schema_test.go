@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -35,6 +36,11 @@ func TestANewSchemaIsWrittenOnceEveryMemberReadsIt(t *testing.T) {
 	refusal := b.m.State().RefuseNewerSchema(Command(drain)).GetRefusal()
 	if refusal.GetReason().GetCode() != reasons.SchemaNotRead || refusal.GetReason().GetArgs()["members"] != "name-m2" {
 		t.Errorf("told %v", refusal)
+	}
+	idle := unified("imap")
+	idle.Services = []*v1.Service{{Name: "imap", DrainIdle: durationpb.New(time.Minute)}}
+	if why := b.m.State().RefuseNewerSchema(Command(apply(idle))).GetRefusal().GetReason(); why.GetArgs()["keys"] != "drain_idle" {
+		t.Errorf("a topology with a newer key: %v", why)
 	}
 	// If the command is in the log anyway, every member refuses it.
 	b.refuse(reasons.SchemaNotRead, drain)

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/placement"
+	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -14,7 +15,7 @@ import (
 // notices returns what an operator should know about a plan but need not consent
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
-	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target))
+	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.withoutDrainIdle(effective))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
 			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", unregistered, c.Nodes))
@@ -35,6 +36,23 @@ func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (not
 	if effective != c.Topology {
 		for _, service := range c.Removes(effective) {
 			notices = append(notices, reasons.New(reasons.ServiceEnds, "service", service))
+		}
+	}
+	return notices
+}
+
+// withoutDrainIdle returns notices about nodes that serve a service with drain_idle, and whose
+// agents are too old for it. Invented nodes have no agents.
+func (c *Cluster) withoutDrainIdle(effective *v1.Topology) (notices []*v1.Reason) {
+	for _, s := range effective.GetServices() {
+		var old []string
+		for _, n := range c.Nodes {
+			if c.PlanningIndex > 0 && s.GetDrainIdle() != nil && !record.KnowsDrainIdle(n) && record.Assignment(n, s.GetName()) != nil {
+				old = append(old, n.GetId())
+			}
+		}
+		if slices.Sort(old); len(old) > 0 {
+			notices = append(notices, reasons.New(reasons.DrainIdleUnknown, "service", s.GetName(), "nodes", reasons.List(old)))
 		}
 	}
 	return notices

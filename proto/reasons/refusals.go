@@ -76,7 +76,7 @@ var refusalTexts = map[string]string{
 	NoMember:             "there is no member {{.member}}; `roster member list` shows all members",
 	MemberExists:         `member {{.member}} has the same {{.field}}; use another one, or remove that member first`,
 	LastMember:           `member {{.member}} is the last one; a cluster keeps at least one`,
-	SchemaNotRead:        "this needs schema {{.schema}}, which {{with .members}}{{list .}}{{else}}a member{{end}} cannot use yet; fix: upgrade every member, and start it without --max-schema",
+	SchemaNotRead:        "this needs schema {{.schema}}, which {{with .members}}{{list .}}{{else}}a member{{end}} cannot use yet; fix: {{with .keys}}remove {{list .}} from the file, or {{end}}upgrade every member, and start it without --max-schema",
 	AgentsTooOld:         "this needs agents with capability {{.capability}}, and those of {{list .nodes}} are older; fix: upgrade Roster there, and restart the agent",
 	Full:                 `there are {{.count}} {{.kind}} already, which is the limit; remove one first`,
 	FreezeExists:         `there is a freeze with the id {{.id}} already; use another one`,

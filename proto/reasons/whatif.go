@@ -33,6 +33,7 @@ const (
 
 	SpreadLabelMissing = "SPREAD_LABEL_MISSING"
 	ServiceEnds        = "SERVICE_ENDS"
+	DrainIdleUnknown   = "DRAIN_IDLE_UNKNOWN"
 	AlsoSends          = "ALSO_SENDS"
 	AlwaysOnNeedsFloor = "ALWAYS_ON_NEEDS_FLOOR"
 	AlwaysOnNeedsPool  = "ALWAYS_ON_NEEDS_POOL"
@@ -84,6 +85,7 @@ var whatIfTexts = map[string]string{
 	ZoneInSeveralRegions: `pool {{.pool}} takes nodes of zone {{.zone}} in regions {{list .regions}}; fix: add the region to its "where"`,
 	SpreadLabelMissing:   `pool {{.pool}} is spread over {{.label}}, and no node has that label; fix: set it on the nodes, or spread the pool over another label`,
 	ServiceEnds:          `{{.service}} ends, because no pool has it any more`,
+	DrainIdleUnknown:     `quiet sessions of {{.service}} keep drain_timeout on {{list .nodes}}, whose agents do not know drain_idle; fix: upgrade Roster there, and restart the agent`,
 
 	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} runs whenever the daemon does; ` +
 		`docs/concepts/placement.md has the network rule that makes other nodes send it`,

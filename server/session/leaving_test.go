@@ -56,7 +56,7 @@ func TestEveryMemberLowersTheWeightOfNodesThatTheRolloutDrainsLater(t *testing.T
 const withDrainIdle = "name: all\npools: [{name: imap, services: [imap], all: true}]\nservices: [{name: imap, drain_idle: 30s}]"
 
 func TestOnlyAgentsThatKnowDrainIdleAreAskedForIt(t *testing.T) {
-	for capability, want := range map[uint32]time.Duration{0: 0, knowsDrainIdle - 1: 0, knowsDrainIdle: 30 * time.Second} {
+	for capability, want := range map[uint32]time.Duration{0: 0, 2: 0, 3: 30 * time.Second} {
 		withCluster(t, func(d *testCluster) {
 			d.Register("other", "imap")
 			d.Apply(withDrainIdle)

@@ -54,14 +54,11 @@ func (w agentUpdate) message(node *v1.Node, state *fsm.State) *v1.SessionRespons
 	}}}
 }
 
-// knowsDrainIdle is the first capability of agents that know drain_idle.
-const knowsDrainIdle = 3
-
 // knownAssignments returns the assignments of a node without what its agent does not know. A
 // released agent would discard a stored set that has an unknown field.
 func knownAssignments(node *v1.Node) []*v1.Assignment {
 	all := node.GetAssignments()
-	if node.GetAgentCapability() >= knowsDrainIdle {
+	if record.KnowsDrainIdle(node) {
 		return all
 	}
 	all = slices.Clone(all)

@@ -125,6 +125,18 @@ func TestForwardedSessionsAreCountedAndEnded(t *testing.T) {
 	for _, s := range open {
 		s.dies()
 	}
+	// The data of such sessions is visible too, so drain_idle can end single ones.
+	open = []session{h.session(at(143)), h.session(at(993))}
+	found, err := sockets.Connections(inner.spec.Endpoints(nil))
+	if err != nil || len(found) != 2 || found[0].Sent == 0 || found[1].Sent == 0 {
+		t.Errorf("connections %+v, error %v", found, err)
+	}
+	if err := sockets.Reset(found); err != nil {
+		t.Error(err)
+	}
+	for _, s := range open {
+		s.dies()
+	}
 	h.counts(inner.spec, 0)
 }
 

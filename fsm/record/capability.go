@@ -1,0 +1,6 @@
+package record
+
+import v1 "roster/proto/roster/v1"
+
+// KnowsDrainIdle reports whether the agent of a node may be asked for drain_idle.
+func KnowsDrainIdle(n *v1.Node) bool { return n.GetAgentCapability() >= 3 }

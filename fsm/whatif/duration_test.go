@@ -1,0 +1,68 @@
+package whatif
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"roster/fsm/rollout"
+	"roster/fsm/topology"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+func topologyFrom(t *testing.T, text string) *v1.Topology {
+	t.Helper()
+	top, err := topology.Parse("test.yaml", []byte("name: test\n"+text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return top
+}
+
+// fourServeIMAP returns a cluster of five nodes, of which four serve imap.
+func fourServeIMAP(t *testing.T) *Cluster {
+	t.Helper()
+	c, err := Offline(topology.SampleNodes(5), topologyFrom(t, "pools: [{name: imap, services: [imap], count: 4}]"), midday)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestAPlanSaysHowLongItTakesAtMost(t *testing.T) {
+	const drain = 5*time.Second + 10*time.Minute + rollout.StopGrace
+	const one = "pools: [{name: imap, services: [imap], count: 1}]\n"
+	for text, want := range map[string]time.Duration{
+		"pools: [{name: imap, services: [imap], count: 4}]": 0,
+		"pools: [{name: imap, services: [imap], count: 5}]": rollout.StartDeadline,
+		one:                                3 * drain,
+		one + "policy: {max_moving: 100%}": drain,
+		// A busy session can need the whole drain_timeout.
+		one + "policy: {max_moving: 100%}\nservices: [{name: imap, drain_idle: 30s}]":                    drain,
+		one + "policy: {max_moving: 100%, drain_delay: 0s}\nservices: [{name: imap, drain_timeout: 1m}]": time.Minute + rollout.StopGrace,
+		one + "policy: {max_moving: 100%, rollout: {canary: 1, bake: 1h}}":                               2*drain + time.Hour,
+	} {
+		plan, err := fourServeIMAP(t).Plan(topologyFrom(t, text))
+		if got := plan.GetMaxDuration(); err != nil || got.AsDuration() != want || want == 0 && got != nil {
+			t.Errorf("%s: %v, want %v; error %v", text, got.AsDuration(), want, err)
+		}
+	}
+}
+
+func TestAPlanNamesTheAgentsThatDoNotKnowDrainIdle(t *testing.T) {
+	c := fourServeIMAP(t)
+	top := topologyFrom(t, "pools: [{name: imap, services: [imap], count: 1}]\nservices: [{name: imap, drain_idle: 30s}]")
+	old := c.Nodes[slices.IndexFunc(c.Nodes, func(n *v1.Node) bool { return len(n.GetAssignments()) > 0 })]
+	for _, n := range c.Nodes {
+		if n != old {
+			n.AgentCapability = 3
+		}
+	}
+	for index, want := range [][]string{nil, {"DRAIN_IDLE_UNKNOWN nodes=" + old.GetId() + " service=imap"}} {
+		c.PlanningIndex = uint64(index) // 0: the nodes are invented
+		if plan, err := c.Plan(top); err != nil || !slices.Equal(reasons.Keys(plan.GetNotices()), want) {
+			t.Errorf("notices %v, want %v; error %v", plan.GetNotices(), want, err)
+		}
+	}
+}
