@@ -41,10 +41,12 @@ func (w *worker) watchQuiet(ctx context.Context, t task, seen daemon.Observation
 		case drains && asked.idle > 0 && is.Mode != daemon.Absent:
 			if s.quiet == nil || !s.quiet.since.Equal(asked.since) {
 				s.quiet = &quietDrain{Drain: quiet.Drain{Idle: asked.idle}, since: asked.since, refused: w.refuseIdle(ctx, s)}
+				if ctx.Err() != nil {
+					s.quiet = nil // the next step asks the service again
+					continue
+				}
 			}
-			if s.quiet.ends = began.Began.Add(asked.delay + asked.timeout); ctx.Err() != nil {
-				s.quiet = nil // the next step asks the service again
-			}
+			s.quiet.ends = began.Began.Add(asked.delay + asked.timeout)
 		case !s.quiet.leftToStop() || asked.wanted != v1.Wanted_WANTED_UNSPECIFIED || is.Mode == daemon.Absent:
 			s.quiet = nil
 		}
@@ -101,10 +103,12 @@ func (w *worker) endQuietSessions(ctx context.Context, t task, seen *daemon.Obse
 				all[s.name] = c
 			}
 		case !w.sharesPort(s, func(other *service) bool { return all[other.name].mode != daemon.Absent && !other.quietAs(q, all) }):
-			q.failed = q.End(int(*count), func(most int) error { return w.askToEndSessions(ctx, s, most) })
+			if err := q.End(int(*count), func(most int) error { return w.askToEndSessions(ctx, s, most) }); err != nil && ctx.Err() == nil {
+				q.failed = err
+			}
 		}
-		if err := errors.Join(q.refused, q.failed); err != nil && ctx.Err() == nil {
-			seen.AddAdvice(warnDrainIdle, fmt.Errorf("quiet sessions of %s keep drain_timeout: %w", s.name, err))
+		if err := errors.Join(q.refused, q.failed); err != nil {
+			seen.AddAdvice(warnDrainIdle, fmt.Errorf("quiet sessions of %s may keep drain_timeout: %w", s.name, err))
 		}
 	}
 }
