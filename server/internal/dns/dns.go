@@ -58,11 +58,16 @@ func New(cfg Config, machine *fsm.Machine, dir string, log *slog.Logger) (*Serve
 	return s, nil
 }
 
+// listen opens one port for TCP and UDP. It tries again, because for port 0 the kernel chooses one
+// that is only known to be free for TCP.
 func (s *Server) listen(address string) (err error) {
-	if s.tcp, err = net.Listen("tcp", address); err != nil {
-		return err
-	}
-	if s.udp, err = net.ListenPacket("udp", s.tcp.Addr().String()); err != nil {
+	for range 10 {
+		if s.tcp, err = net.Listen("tcp", address); err != nil {
+			return err
+		}
+		if s.udp, err = net.ListenPacket("udp", s.tcp.Addr().String()); err == nil {
+			return nil
+		}
 		_ = s.tcp.Close() // nothing was served
 	}
 	return err

@@ -1,0 +1,148 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"pgregory.net/rapid"
+
+	"roster/internal/traffic"
+	"roster/internal/zone"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// published returns a cluster with a zone, in which node-1 to node-4 serve imap.
+func published(t testing.TB) *testMachine {
+	b := initialised(t)
+	b.topology(withZone(withFloor(unified("imap"), "imap", 0)))
+	for i := 1; i <= 4; i++ {
+		b.register(nodeID(i), ownAddress(nodeID(i), claims("imap", "jmap")))
+		b.serve(nodeID(i), "imap")
+	}
+	return b
+}
+
+func withZone(t *v1.Topology) *v1.Topology {
+	t.Dns = &v1.Dns{Zone: "z.test"}
+	return t
+}
+
+func ownAddress(id string, c *v1.NodeClaims) *v1.NodeClaims {
+	for _, s := range c.GetServices() {
+		s.Endpoints = []*v1.Endpoint{{Host: "10.0.0." + id[len("node-"):], Port: 143}}
+	}
+	return c
+}
+
+func zoneOf(s *State) *zone.Zone {
+	return zone.Build(traffic.Cluster{Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode() != nil}, s.MemberAddresses(), 0)
+}
+
+// later compares serials as a secondary does.
+func later(a, b uint64) bool { return int32(uint32(a)-uint32(b)) > 0 }
+
+func (b *testMachine) restoredFrom(s *Snapshot) *testMachine {
+	b.t.Helper()
+	var file bytes.Buffer
+	r := blank(b.t, standardLimits)
+	if _, err := s.WriteTo(&file); err != nil {
+		b.t.Fatal(err)
+	}
+	if err := r.m.Restore(&file); err != nil {
+		b.t.Fatal(err)
+	}
+	r.index, r.now = s.Index(), b.now
+	return r
+}
+
+func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		b := published(t)
+		for range 60 {
+			command := commandGenerator{r, b.m}.command()
+			switch c := command.(type) {
+			case *storev1.ApplyTopology:
+				if c.GetTopology() != nil && rapid.IntRange(0, 9).Draw(r, "has dns") > 0 {
+					withZone(c.GetTopology())
+				}
+			case *storev1.RegisterNode:
+				ownAddress(c.GetId(), c.GetClaims())
+			case *storev1.UpdateNode:
+				c.Region = proto.String(rapid.SampledFrom([]string{"a", "b"}).Draw(r, "region"))
+			case *storev1.ReportNode:
+				c.Reports[0].CheckFailed = rapid.Bool().Draw(r, "sick")
+			}
+			before := b.m.State()
+			b.now = b.now.Add(rapid.SampledFrom([]time.Duration{0, -time.Second}).Draw(r, "the clock stands still"))
+			b.do(command)
+			after := b.m.State()
+			if after.ZoneVersion() < before.ZoneVersion() || after.ZoneVersion() == before.ZoneVersion() && !reflect.DeepEqual(zoneOf(before), zoneOf(after)) {
+				r.Fatalf("%T %v: version %d has %v, and version %d has %v", command, command, before.ZoneVersion(), zoneOf(before), after.ZoneVersion(), zoneOf(after))
+			}
+		}
+		if have, want := b.restoredFrom(b.m.Snapshot()).m.State().ZoneVersion(), b.m.State().ZoneVersion(); have != want {
+			r.Fatalf("a snapshot has version %d, not %d", have, want)
+		}
+	})
+}
+
+func TestLabelsAndSessionsChangeNoSerial(t *testing.T) {
+	b := published(t)
+	before := b.m.State().ZoneVersion()
+	b.mustDo(&storev1.UpdateNode{Id: "node-1", SetLabels: map[string]string{"a": "b"}})
+	report := b.reports("node-1", serving, "imap")
+	report.Reports[0].Sessions = new(uint32(100))
+	b.mustDo(report)
+	b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_SUSPECT))
+	if after := b.m.State().ZoneVersion(); after != before {
+		t.Errorf("the version went from %d to %d", before, after)
+	}
+}
+
+func TestTheSerialRisesAcrossRestores(t *testing.T) {
+	b := published(t)
+	old := b.m.Snapshot()
+	// The first host's clock is behind that of the lost leader.
+	for _, clock := range []time.Duration{-12 * time.Hour, time.Minute, 200 * 24 * time.Hour} {
+		for i := range 1000 { // a burst, within one second
+			b.now = b.now.Add(-time.Second)
+			b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: proto.String(fmt.Sprint("r", i))})
+		}
+		lost := b.m.State().ZoneVersion()
+		b = b.restoredFrom(old)
+		b.now = b.now.Add(clock)
+		b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})
+		if have := b.m.State().ZoneVersion(); !later(have, lost) {
+			t.Errorf("%v later, the version is %d, before %d", clock, have, lost)
+		}
+	}
+}
+
+func TestTheSerialOfAQuietZoneRisesInSmallSteps(t *testing.T) {
+	b := published(t)
+	for day := range 600 {
+		before := b.m.State().ZoneVersion()
+		b.now = b.now.Add(24 * time.Hour)
+		b.do(&storev1.CompareStates{})
+		if after := b.m.State().ZoneVersion(); !later(after, before) {
+			t.Fatalf("day %d: version %d follows %d", day, after, before)
+		}
+	}
+}
+
+func TestDNSNeedsSchema2(t *testing.T) {
+	b := blank(t, standardLimits)
+	b.schema = schema1
+	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example"}})
+	b.refuse(reasons.SchemaNotRead, apply(withZone(unified("imap"))))
+	b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})
+	if version := b.m.State().ZoneVersion(); version != 0 {
+		t.Errorf("schema 1 stores the version %d", version)
+	}
+}
