@@ -22,7 +22,7 @@ var ErrDNS = errors.New("the zone under `dns` cannot be published")
 // checkDNS returns the notices about the zone after a plan. It refuses only a new topology: the
 // plan of the one in force must stay readable.
 func (c *Cluster) checkDNS(effective *v1.Topology, target *placement.Target) ([]*v1.Reason, error) {
-	if effective.GetDns() == nil {
+	if effective.GetDns() == nil && c.Topology.GetDns() == nil {
 		return nil, nil
 	}
 	before := slices.SortedFunc(slices.Values(c.Nodes), func(a, b *v1.Node) int { return cmp.Compare(a.GetId(), b.GetId()) })

@@ -38,7 +38,10 @@ func TestAPlanChecksTheZone(t *testing.T) {
 	if _, err := c.Plan(file("imap, jmap", "proxied", "7s", "")); !errors.Is(err, whatif.ErrDNS) {
 		t.Errorf("only PROXY endpoints would serve: %v", err)
 	}
+	without := file("imap, jmap", "direct", "7s", "")
+	without.Dns = nil
 	for want, top := range map[string]*v1.Topology{
+		reasons.DNSZoneEnds:    without,
 		"":                     file("imap, jmap", "proxied", "7s", ", balancers: {us: 192.0.2.1}"),
 		reasons.DNSDrainDelay:  file("imap, jmap", "direct", "7s", ", ttl: 6s"),
 		reasons.DNSLeavesOut:   file("imap, jmap", "direct, proxied", "7s", ""),

@@ -7,6 +7,7 @@ import (
 
 	"roster/internal/traffic"
 	"roster/proto/duration"
+	"roster/proto/naming"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -67,11 +68,16 @@ func (p *publisher) leftOut(servers []traffic.Server) map[string][]string {
 // CheckPlanned is like Check for the cluster after a plan. It also warns of settings that do not
 // fit, and of names that the cluster has before the plan and then loses.
 func CheckPlanned(before, after traffic.Cluster) (faults, warnings []*v1.Reason) {
-	d := after.Topology.GetDns()
-	if d == nil {
-		return nil, nil
+	d, old := after.Topology.GetDns(), before.Topology.GetDns()
+	ends := old != nil && (d == nil || naming.Absolute(d.GetZone()) != naming.Absolute(old.GetZone()))
+	if ends {
+		warnings = append(warnings, reasons.New(reasons.DNSZoneEnds, "zone", naming.Absolute(old.GetZone())))
 	}
-	faults, warnings = Check(after)
+	if d == nil {
+		return nil, warnings
+	}
+	faults, found := Check(after)
+	warnings = append(warnings, found...)
 	ttl, delay := d.GetTtl().AsDuration(), after.Topology.GetPolicy().GetDrainDelay().AsDuration()
 	if delay < ttl+spreadTime {
 		warnings = append(warnings, reasons.New(reasons.DNSDrainDelay, "drain_delay", duration.Text(delay), "ttl", duration.Text(ttl), "needed", duration.Text(ttl+spreadTime)))
@@ -81,10 +87,10 @@ func CheckPlanned(before, after traffic.Cluster) (faults, warnings []*v1.Reason)
 			warnings = append(warnings, reasons.New(reasons.DNSRegionEmpty, "region", region))
 		}
 	}
-	if before.Topology.GetDns() != nil {
+	if old != nil && !ends {
 		stays := names(after)
-		if ends := slices.DeleteFunc(names(before), func(name string) bool { _, found := slices.BinarySearch(stays, name); return found }); len(ends) > 0 {
-			warnings = append(warnings, reasons.New(reasons.DNSNamesEnd, "names", reasons.List(ends)))
+		if gone := slices.DeleteFunc(names(before), func(name string) bool { _, found := slices.BinarySearch(stays, name); return found }); len(gone) > 0 {
+			warnings = append(warnings, reasons.New(reasons.DNSNamesEnd, "names", reasons.List(gone)))
 		}
 	}
 	return faults, warnings

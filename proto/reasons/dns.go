@@ -10,6 +10,7 @@ const (
 	DNSDrainDelay  = "DNS_DRAIN_DELAY"
 	DNSRegionEmpty = "DNS_REGION_EMPTY"
 	DNSNamesEnd    = "DNS_NAMES_END"
+	DNSZoneEnds    = "DNS_ZONE_ENDS"
 )
 
 const whyNotPublished = `{{if eq .why "proxy"}}{{nodes . "needs" "need"}} a PROXY header; fix: add an endpoint without it` +
@@ -25,4 +26,5 @@ var dnsTexts = map[string]string{
 	DNSDrainDelay:  `drain_delay is {{.drain_delay}}, so with a DNS ttl of {{.ttl}} clients may still dial a node that refuses them; fix: set policy.drain_delay to at least {{.needed}}`,
 	DNSRegionEmpty: `dns.balancers names the region {{.region}}, which has no node`,
 	DNSNamesEnd:    `DNS no longer has {{list .names}}; change the records and clients that point there`,
+	DNSZoneEnds:    `members stop publishing the zone {{.zone}}, and secondaries keep its old addresses; fix: if clients use it, copy the key dns from the topology in force`,
 }

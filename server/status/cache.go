@@ -19,6 +19,7 @@ type Cache struct {
 	state  *fsm.State
 	second time.Time // the placement also depends on the time
 	last   cachedPlacement
+	zone   checkedZone
 }
 
 // cachedPlacement is the placement of a state at a time, and the plans that follow from it.

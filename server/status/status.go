@@ -59,7 +59,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		notices:      notices(nodes),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
-	found.dnsFaults, found.dnsWarnings = dnsProblems(in.State)
+	found.dnsFaults, found.dnsWarnings = c.dnsProblems(in.State)
 	if in.effective() != nil {
 		found.addNextStep(s, in, c.place(in))
 	}
