@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 	"pgregory.net/rapid"
 
 	"roster/internal/traffic"
@@ -41,7 +42,7 @@ func ownAddress(id string, c *v1.NodeClaims) *v1.NodeClaims {
 }
 
 func zoneOf(s *State) *zone.Zone {
-	return zone.Build(traffic.Cluster{Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode() != nil}, s.MemberAddresses(), 0)
+	return zone.Build(traffic.Cluster{Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode() != nil, Freezes: s.Freezes()}, s.MemberAddresses(), 0)
 }
 
 // later compares serials as a secondary does.
@@ -90,6 +91,26 @@ func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
 			r.Fatalf("a snapshot has version %d, not %d", have, want)
 		}
 	})
+}
+
+func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
+	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 4 {
+		t.Errorf("traffic.Cluster has %d fields: changesZone must compare a new one, and server/internal/dns must set it", fields)
+	}
+	b := published(t)
+	report := b.reports("node-1", serving, "imap")
+	report.Reports[0].CheckFailed = true
+	for _, command := range []proto.Message{
+		report,
+		&storev1.CreateFreeze{Freeze: &v1.Freeze{Id: "f1", Scope: "zone:a1", Reason: reasons.Quote("why"), NoRestart: true}, Duration: durationpb.New(time.Hour)},
+		&storev1.UpdateNode{Id: "node-1", Zone: proto.String("a2")},
+	} {
+		before := b.m.State()
+		b.mustDo(command)
+		if after := b.m.State(); reflect.DeepEqual(zoneOf(before), zoneOf(after)) || !later(after.ZoneVersion(), before.ZoneVersion()) {
+			t.Errorf("%T: version %d has %v, and version %d has %v", command, before.ZoneVersion(), zoneOf(before), after.ZoneVersion(), zoneOf(after))
+		}
+	}
 }
 
 func TestLabelsAndSessionsChangeNoSerial(t *testing.T) {
