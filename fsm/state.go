@@ -103,6 +103,9 @@ func (s *State) Nodes() []*v1.Node {
 	return s.nodes
 }
 
+// NodeCount returns the number of nodes.
+func (s *State) NodeCount() int { return s.nodeCount }
+
 // Node returns a node, or nil.
 func (s *State) Node(id string) *v1.Node {
 	return tableNodes.find(s.db.Txn(false), id)

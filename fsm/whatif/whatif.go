@@ -99,20 +99,11 @@ func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("plan: %w", err)
 	}
-	ofDNS, err := c.checkDNS(effective, target)
-	if err != nil {
-		return nil, err
-	}
 	plan := rollout.Plan(c.Rollout(effective, target))
-	plan.Revision = c.Revision
+	plan.Revision, plan.Basis = c.Revision, c.basis(effective)
 	plan.Shortages = append(plan.Shortages, placement.Unknown(effective, c.Nodes)...)
-	plan.Notices = append(c.notices(effective, target), ofDNS...)
 	plan.Conflicts = placement.Conflicts(seen)
-	plan.Basis, plan.Needs = c.basis(effective), c.needs(effective, target, plan)
-	if plan.Unkept, err = c.BrokenPromises(effective); err != nil {
-		return nil, err
-	}
-	return plan, nil
+	return c.judged(plan, effective, target)
 }
 
 // basis identifies the input of a plan. It has the planning index of the state

@@ -81,7 +81,10 @@ func (s *mailServers) prepare(proxied bool) error {
 			"rate": program.Object{"count": 5, "period": 1000}})
 		_, err2 := now.Create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
 		if proxied {
-			err2 = errors.Join(err2, now.Update("x:SystemSettings", "singleton", program.Object{"proxyTrustedNetworks": program.Object{netns.Hub: true}}))
+			domain, err := now.Create("x:Domain", program.Object{"name": "host.test"})
+			err2 = errors.Join(err2, err, now.Update("x:SystemSettings", "singleton", program.Object{
+				"defaultHostname": "mail.host.test", "defaultDomainId": domain, "proxyTrustedNetworks": program.Object{netns.Hub: true},
+			}))
 		}
 		return errors.Join(err, err2,
 			now.Update("x:Coordinator", "singleton", redis),

@@ -1,140 +1,24 @@
-// Package consent decides whether the operator accepted the consequences of a command.
-//
-// The leader calls Check before it writes a command whose consequences only a plan can
-// show. Examples are slots that the present nodes cannot fill, services that would stop,
-// floors that cannot be kept during the change, and broken promises under `survives`. The
-// state machine never plans. It receives the versions that the plan was based on, and
-// refuses the command if those versions have changed.
-//
-// Package consent must not know Raft, or which member forwards a request. It is pure:
-// the time is an argument. Begin reading at Check.
+// Package consent owns the exported names for the check of whether an operator accepted the
+// consequences of a command. The code is in server/internal/leader. This package must not know
+// anything else.
 package consent
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/protobuf/proto"
-
 	"roster/fsm"
-	"roster/fsm/placement"
-	"roster/fsm/planner"
-	"roster/fsm/topology"
-	"roster/fsm/whatif"
-	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
-	v1 "roster/proto/roster/v1"
-	"roster/server/problem"
+	"roster/server/internal/leader"
 )
 
 // Needed reports whether a command must be checked before it is written.
-func Needed(c *storev1.Command) bool {
-	switch c := c.GetCommand().(type) {
-	case *storev1.Command_ApplyTopology, *storev1.Command_ActivateNode:
-		return true
-	case *storev1.Command_DrainNode:
-		return c.DrainNode.GetDrained()
-	}
-	return false
-}
+func Needed(c *storev1.Command) bool { return leader.NeedsConsent(c) }
 
 // Check returns a refusal if the operator did not accept all consequences of a command.
 // The PlanBasis holds the topology revision and node generation that Check looked at.
-// Check does not repeat the state machine's own validation.
 func Check(state *fsm.State, env *storev1.Envelope, now time.Time) (*storev1.PlanBasis, *storev1.Refusal) {
-	basis := &storev1.PlanBasis{Revision: state.Topology().GetRevision()}
-	if state.StoredResult(env.GetCaller(), env.GetRequestId()) != nil {
-		return basis, nil // a retry: the state machine returns the stored result
-	}
-	switch c := env.GetCommand().GetCommand().(type) {
-	case *storev1.Command_ApplyTopology:
-		return basis, checkTopology(state, c.ApplyTopology, now)
-	case *storev1.Command_ActivateNode:
-		basis.Generation = state.Node(c.ActivateNode.GetId()).GetGeneration()
-		return basis, checkActivation(state, c.ActivateNode, now)
-	case *storev1.Command_DrainNode:
-		n := state.Node(c.DrainNode.GetId())
-		basis.Generation = n.GetGeneration()
-		return basis, checkDrain(n, c.DrainNode)
-	}
-	return basis, nil
-}
-
-func checkTopology(state *fsm.State, c *storev1.ApplyTopology, now time.Time) *storev1.Refusal {
-	wanted, source := c.GetTopology(), c.GetSource()
-	if c.GetRollbackTo() != 0 {
-		kept := state.Revision(c.GetRollbackTo())
-		wanted, source = kept.GetTopology(), kept.GetSource()
-	}
-	force := state.Topology()
-	switch {
-	case wanted == nil,
-		proto.Equal(force.GetTopology(), wanted) && bytes.Equal(force.GetSource(), source),
-		c.ExpectedRevision != nil && c.GetExpectedRevision() != force.GetRevision(),
-		c.GetBasis() != 0 && c.GetBasis() != state.PlanningIndex():
-		return nil // the state machine will refuse the command or change nothing
-	}
-	cluster := planner.Cluster(state, state.Effective(), now)
-	plan, err := cluster.Plan(wanted)
-	if err != nil {
-		return Fault(err)
-	}
-	topology.Lines(c.GetFileName(), source).Mark(plan.GetConflicts())
-	needs := plan.GetNeeds()
-	floorless := slices.IndexFunc(plan.GetNotices(), func(r *v1.Reason) bool { return r.GetCode() == reasons.AlwaysOnNeedsFloor })
-	switch {
-	case floorless >= 0:
-		return refuse(problem.Conflict, "%s", reasons.Text(plan.GetNotices()[floorless]))
-	case slices.Contains(needs, whatif.NeedAllowShortage) && !c.GetAllowShortage():
-		return refuse(problem.Shortage, "the registered nodes cannot fill this topology: %s; %s, or use --allow-shortage",
-			strings.TrimRight(shortageSentence(c.GetFileName(), plan), "."), shortageFix(cluster.Blockers(topology.Effective(wanted))))
-	case slices.Contains(needs, whatif.NeedAllowStop) && !c.GetAllowStop():
-		return refuse(problem.NeedsAllowStop, "this topology %s; fix: change the topology, or use --allow-stop", stopSentence(cluster, wanted))
-	case len(plan.GetUnkept()) > 0:
-		return refuse(problem.Survives, "the cluster would not survive every loss that `survives` lists: %s; change the pools or nodes, or lower `survives`",
-			strings.TrimRight(joinFirst(reasons.Texts(plan.GetUnkept())), "."))
-	case slices.Contains(needs, whatif.NeedAllowBelowFloor) && !c.GetAllowBelowFloor():
-		return refuse(problem.NeedsAllowBelowFloor, "the rollout would take services below their floors: %s; fix: check the steps with `roster topology plan`, then add nodes, lower the floors, or use --allow-below-floor",
-			strings.TrimRight(belowFloorSentence(plan), "."))
-	}
-	return nil
-}
-
-func checkActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *storev1.Refusal {
-	if c.GetObserve() || c.GetAllowStop() {
-		return nil
-	}
-	stopped := planner.Cluster(state, state.Effective(), now).StoppedBy(c.GetId())
-	if len(stopped) == 0 {
-		return nil
-	}
-	return refuse(problem.NeedsAllowStop, "%s serves %s without a slot in topology %s, so Roster would drain and stop these services; fix: add the node to a pool in the file that `roster topology get` prints, or use --allow-stop",
-		c.GetId(), strings.Join(stopped, ", "), state.Effective().GetName())
-}
-
-func checkDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Refusal {
-	if c.GetAllowStop() || n.GetSettings().GetDrain() != nil {
-		return nil
-	}
-	if only := whatif.OnlyOn(n); len(only) > 0 {
-		return refuse(problem.NeedsAllowStop, "%s; users cannot reach these mailboxes while the node is drained; fix: to accept this, use --allow-stop", joinFirst(reasons.Texts(only)))
-	}
-	return nil
+	return new(leader.Planner).Check(state, env, now)
 }
 
 // Fault returns the refusal for a command that cannot be planned.
-func Fault(err error) *storev1.Refusal {
-	if errors.Is(err, placement.ErrImpossible) || errors.Is(err, whatif.ErrDNS) {
-		return refuse(problem.Conflict, "%s", err.Error())
-	}
-	return &storev1.Refusal{Code: uint32(codes.Internal), Reason: &v1.Reason{Code: string(problem.Internal), Text: err.Error()}}
-}
-
-func refuse(reason problem.Reason, format string, args ...any) *storev1.Refusal {
-	return &storev1.Refusal{Code: uint32(codes.FailedPrecondition), Reason: &v1.Reason{Code: string(reason), Text: fmt.Sprintf(format, args...)}}
-}
+func Fault(err error) *storev1.Refusal { return leader.Fault(err) }

@@ -10,7 +10,7 @@ import (
 
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/authority"
-	"roster/server/consent"
+	"roster/server/internal/leader"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )
@@ -67,7 +67,7 @@ func planError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return problem.FromRefusal(consent.Fault(err))
+	return problem.FromRefusal(leader.Fault(err))
 }
 
 func unknownNode(id string) error {

@@ -15,13 +15,16 @@ import (
 	"roster/fsm"
 	"roster/proto/reasons"
 	"roster/server/auth"
-	"roster/server/consent"
+	"roster/server/internal/leader"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )
 
 // LeaderClient sends writes and linearizable reads to the leader, from any member.
 type LeaderClient struct {
+	// Planner checks commands while this member leads. The leader's loop should use it too.
+	Planner leader.Planner
+
 	self    string
 	raft    group
 	machine *fsm.Machine
@@ -139,10 +142,10 @@ func (l *LeaderClient) ProposeHere(ctx context.Context, envelopes []*storev1.Env
 }
 
 func needPlan(envelopes []*storev1.Envelope) bool {
-	return slices.ContainsFunc(envelopes, func(e *storev1.Envelope) bool { return consent.Needed(e.GetCommand()) })
+	return slices.ContainsFunc(envelopes, func(e *storev1.Envelope) bool { return leader.NeedsConsent(e.GetCommand()) })
 }
 
-// planAndPropose runs consent.Check on a linearizable read of the state, and proposes the
+// planAndPropose runs Planner.Check on a linearizable read of the state, and proposes the
 // command if the check passes.
 func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope) (*storev1.Result, error) {
 	for try := 1; ; try++ {
@@ -156,7 +159,7 @@ func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope
 		state := l.machine.State()
 		var refusal *storev1.Refusal
 		basis, err := runQueued(ctx, l.plans, func() (basis *storev1.PlanBasis, _ error) {
-			basis, refusal = consent.Check(state, env, timeOf(state))
+			basis, refusal = l.Planner.Check(state, env, timeOf(state))
 			return basis, nil
 		})
 		if err != nil {

@@ -16,10 +16,8 @@ import (
 	"time"
 
 	"roster/fsm"
-	"roster/fsm/placement"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
-	v1 "roster/proto/roster/v1"
 	"roster/server/session"
 )
 
@@ -33,6 +31,8 @@ type Proposer interface {
 type Config struct {
 	Machine  *fsm.Machine
 	Proposer Proposer
+	// Planner is the one that checks topologies on this member. It may be nil.
+	Planner *Planner
 	// Caller is the member's identity.
 	Caller string
 	// Tick is the longest time between two passes. Default 500 ms.
@@ -46,6 +46,9 @@ type Config struct {
 	// Timings override the topology's policy. They are for roster dev.
 	Timings Timings
 	Logger  *slog.Logger
+
+	// afterPlacing lets a test see each target that a pass uses. It may be nil.
+	afterPlacing func(*Loop, time.Time)
 }
 
 const (
@@ -60,13 +63,11 @@ const (
 type Loop struct {
 	cfg Config
 
-	// These fields cache the last placement, target. placedIndex is the LoopIndex of the
-	// state that target was computed from. See also timeDependentNodes and timeKey.
-	placedIndex   uint64
-	timeDependent []*v1.Node
-	timeKey       string
-	target        *placement.Target
-	// done is true if the last pass found nothing left to do for target.
+	// placed is the last placement, or nil.
+	placed *placed
+	// looked counts the nodes that passes have looked at.
+	looked int
+	// done is true if the last pass found nothing left to do for placed.
 	done bool
 	// placementError is the last placement error. It is kept so that it is logged only once.
 	placementError string
@@ -89,6 +90,7 @@ type Loop struct {
 // New returns a loop. It starts nothing.
 func New(cfg Config) *Loop {
 	cfg.Tick = cmp.Or(cfg.Tick, 500*time.Millisecond)
+	cfg.Planner = cmp.Or(cfg.Planner, new(Planner))
 	cfg.Quiet = cmp.Or(cfg.Quiet, defaultQuiet)
 	if cfg.Now == nil {
 		cfg.Now = time.Now

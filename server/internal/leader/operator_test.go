@@ -220,21 +220,21 @@ func TestAnIdleClusterOfManyNodesIsNotPlacedAgainAndAgain(t *testing.T) {
 		if !l.place(state, time.Now()) {
 			t.Fatal("nothing is placed")
 		}
-		first := l.target
+		first := l.placed.target
 		w.Must(&storev1.Command{Command: &storev1.Command_UpdateNode{UpdateNode: &storev1.UpdateNode{Id: "node-1", SetLabels: map[string]string{"bench": "1"}}}})
-		if l.place(w.Machine.State(), time.Now().Add(time.Hour)); l.target != first {
+		if l.place(w.Machine.State(), time.Now().Add(time.Hour)); l.placed.target != first {
 			t.Error("placed again, though nothing that counts has changed")
 		}
 		w.SetState("node-1", v1.NodeState_NODE_STATE_DOWN)
 		l.place(w.Machine.State(), time.Now())
-		down := l.target
+		down := l.placed.target
 		if down == first {
 			t.Error("not placed again after a node went down")
 		}
-		if l.place(w.Machine.State(), time.Now().Add(time.Second)); l.target != down {
+		if l.place(w.Machine.State(), time.Now().Add(time.Second)); l.placed.target != down {
 			t.Error("placed again a second later")
 		}
-		if l.place(w.Machine.State(), time.Now().Add(6*time.Minute)); l.target == down {
+		if l.place(w.Machine.State(), time.Now().Add(6*time.Minute)); l.placed.target == down {
 			t.Error("not placed again though replace_after has passed")
 		}
 	})

@@ -21,10 +21,17 @@ func (l *Loop) pass(ctx context.Context, liveness *session.Liveness) {
 	if topology == nil || l.waves.waiting(clock) || safeModeBegins(state, now) || !l.place(state, now) {
 		return
 	}
-	view := planner.Cluster(state, topology, now).Rollout(topology, l.target)
+	if l.cfg.afterPlacing != nil {
+		l.cfg.afterPlacing(l, now)
+	}
+	// A canary's bake time ends without a state change.
+	if l.done && state.RolloutOrder().GetCanary() == nil {
+		return
+	}
+	l.looked += state.NodeCount()
+	view := planner.Cluster(state, topology, now).Rollout(topology, l.placed.target)
 	view.Heard = l.heardNodes(state, liveness, clock)
-	// Check the canary even if l.done is true: its bake time ends without a state change.
-	if l.settleCanary(ctx, state, view) || l.done || tooEarly(state, l.target, l.cfg.Quiet, now) {
+	if l.settleCanary(ctx, state, view) || l.done || tooEarly(state, l.placed.target, l.cfg.Quiet, now) {
 		return
 	}
 	step := rollout.Next(view)

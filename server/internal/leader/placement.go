@@ -3,6 +3,7 @@ package leader
 import (
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"roster/fsm"
@@ -15,29 +16,58 @@ import (
 // replanInterval is the maximum age of a placement while there are timeDependentNodes.
 const replanInterval = 30 * time.Second
 
-// place computes the placement, and reports whether there is one. It keeps the previous
-// placement if neither the state nor the time has changed anything that matters.
+// place makes l.placed hold for a state, and reports whether there is a target. It computes a
+// placement only if the state or the time has changed something that matters.
 func (l *Loop) place(state *fsm.State, now time.Time) bool {
-	policy := l.topology(state).GetPolicy()
-	if l.placedIndex != state.LoopIndex() {
-		l.timeDependent = timeDependentNodes(state.Nodes(), policy, now)
-	} else if timeKey(l.timeDependent, policy, now) == l.timeKey {
-		return l.target != nil
-	}
-	l.placedIndex, l.timeKey, l.done = state.LoopIndex(), timeKey(l.timeDependent, policy, now), false
 	own := l.topology(state)
-	target, err := placement.Place(planner.Cluster(state, own, now).Placement(own))
-	l.target = target
-	if err == nil {
-		l.placementError = ""
-		return true
+	view := sync.OnceValue(func() placement.View {
+		l.looked += state.NodeCount()
+		return planner.Cluster(state, own, now).Placement(own)
+	})
+	if l.placed == nil || l.placed.view.Topology != own {
+		l.placed, l.done = l.cfg.Planner.checkedFor(own), false
 	}
-	l.target = nil
-	if err.Error() != l.placementError {
+	changed := l.impactSince(state, view, now)
+	if l.done = l.done && changed == noImpact; changed != newTarget {
+		l.placed.state = state
+		return l.placed.err == nil
+	}
+	l.placed = l.cfg.Planner.place(state, view())
+	if err := l.placed.err; err == nil {
+		l.placementError = ""
+	} else if err.Error() != l.placementError {
 		l.placementError = err.Error()
 		l.cfg.Logger.Error("nothing can be placed", "rev", state.Topology().GetRevision(), "error", err)
 	}
-	return false
+	return l.placed.err == nil
+}
+
+// impactSince returns the greatest impact of the changes since l.placed last held. It looks only
+// at the nodes that have changed, and at those that wait for a time.
+func (l *Loop) impactSince(state *fsm.State, view func() placement.View, now time.Time) (most impact) {
+	p := l.placed
+	if p == nil || p.state.Cluster().GetEpoch() != state.Cluster().GetEpoch() || p.state.Index() > state.Index() {
+		return newTarget
+	}
+	// Labels that no rule reads leave the loop index as it is.
+	if p.state.LoopIndex() != state.LoopIndex() {
+		if !sameRules(p.state, state) {
+			most = p.ofRules(state, view())
+		}
+		changed, removed := state.ChangedNodes(p.state.Index())
+		if len(removed) > 0 {
+			return newTarget
+		}
+		for _, n := range changed {
+			if l.looked++; most == newTarget {
+				return newTarget
+			}
+			most = max(most, p.ofNode(n, now))
+		}
+	}
+	ofTime, looked := p.ofTime(now)
+	l.looked += looked
+	return max(most, ofTime)
 }
 
 // timeDependentNodes returns the nodes whose placement may change only because time

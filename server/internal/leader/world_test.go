@@ -19,6 +19,8 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
+	"roster/fsm/placement"
+	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/server/internal/fixture"
 	"roster/server/session"
@@ -42,6 +44,7 @@ type world struct {
 	// ahead is how far the log's time is ahead of this process's clock.
 	ahead   time.Duration
 	history []timedMove
+	planner Planner
 }
 
 type timedMove struct {
@@ -131,7 +134,7 @@ func (w *world) runUntil(d time.Duration, done func() bool) (time.Duration, bool
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = New(Config{Machine: w.Machine, Proposer: w, Caller: "roster://test/member/m1", Now: w.now}).Run(ctx, w.view)
+		_ = New(Config{Machine: w.Machine, Proposer: w, Caller: "roster://test/member/m1", Now: w.now, Planner: &w.planner, afterPlacing: w.checkTarget}).Run(ctx, w.view)
 	}()
 	defer func() { cancel(); <-ended; w.record() }()
 	began := time.Now()
@@ -150,6 +153,18 @@ func (w *world) runUntil(d time.Duration, done func() bool) (time.Duration, bool
 		}
 	}
 	return d, false
+}
+
+// checkTarget checks that a target which the loop has kept equals a new one.
+func (w *world) checkTarget(l *Loop, now time.Time) {
+	p := l.placed
+	fresh, err := placement.Place(planner.Cluster(p.state, p.view.Topology, now).Placement(p.view.Topology))
+	text := func(t *placement.Target) string {
+		return fmt.Sprint(t.Wanted(p.view.Topology), t.StandInServices(), t.Sizes, len(t.Shortages))
+	}
+	if err != nil || text(fresh) != text(p.target) {
+		w.t.Errorf("the loop has kept the target\n%s\nA new one is\n%s, %v", text(p.target), text(fresh), err)
+	}
 }
 
 func (w *world) now() time.Time { return time.Now().Add(w.ahead) }

@@ -1,11 +1,10 @@
-package consent
+package leader
 
 import (
 	"fmt"
 	"strings"
 
 	"roster/fsm/placement"
-	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -66,14 +65,9 @@ func belowFloorSentence(plan *v1.Plan) string {
 }
 
 // stopSentence says which services a topology would stop. The operator must allow that.
-func stopSentence(c *whatif.Cluster, wanted *v1.Topology) string {
-	effective := topology.Effective(wanted)
+func stopSentence(c *whatif.Cluster, effective *v1.Topology, target *placement.Target) string {
 	if removed := c.Removes(effective); len(removed) > 0 {
 		return "removes service " + strings.Join(removed, ", ")
-	}
-	target, err := placement.Place(c.Placement(effective))
-	if err != nil {
-		return "cannot be placed"
 	}
 	if left := c.AbandonedMailboxes(effective, target); len(left) > 0 {
 		return "stops services whose mailboxes no other node serves: " + joinFirst(reasons.Texts(left))

@@ -1,4 +1,4 @@
-package consent
+package leader
 
 import (
 	"strings"
@@ -21,7 +21,7 @@ import (
 func check(t *testing.T, log *fixture.Log, c *storev1.Command) (reason problem.Reason, sentence string) {
 	t.Helper()
 	state := log.Machine.State()
-	basis, refusal := Check(state, &storev1.Envelope{Caller: fixture.User, Command: c}, time.Now())
+	basis, refusal := new(Planner).Check(state, &storev1.Envelope{Caller: fixture.User, Command: c}, time.Now())
 	if basis.GetRevision() != state.Topology().GetRevision() {
 		t.Errorf("it relied on revision %d", basis.GetRevision())
 	}
