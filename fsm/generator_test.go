@@ -137,6 +137,9 @@ func (s commandGenerator) command() proto.Message {
 			{Id: s.node(), Instance: "i1", State: v1.NodeState_NODE_STATE_DOWN},
 		}}
 		if !s.often() {
+			c.Changes[0].State, c.Changes[0].ClosedServices = v1.NodeState_NODE_STATE_SUSPECT, []string{s.service()}
+		}
+		if !s.often() {
 			c.SafeMode = &storev1.SafeModeChange{Reason: reasons.Quote("they were heard")}
 			if rapid.Bool().Draw(s.t, "holds") {
 				c.SafeMode.SafeMode = &v1.SafeMode{SilentNodeCount: rapid.Uint32Range(3, 4).Draw(s.t, "silent"), RegisteredNodeCount: 6, Slow: !s.often(), SilentNodes: []string{id}}

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 
 	"roster/fsm/record"
 	"roster/proto/enum"
@@ -49,9 +50,44 @@ func (d *draft) setNodeState(c *storev1.NodeStateChange, result *storev1.Result)
 		return reasons.New(reasons.OtherInstance, "node", c.GetId())
 	case c.GetState() == v1.NodeState_NODE_STATE_UP && (d.retired(before) || before.GetRenamedTo() != ""):
 		return reasons.New(reasons.NodeRemoved, "node", c.GetId())
-	case before.GetState() == c.GetState():
-		return nil
+	case before.GetState() != c.GetState():
+		d.changeNodeState(before, c, kind)
+		result.Changed = true
 	}
+	if d.since(schema2) && c.GetState() == v1.NodeState_NODE_STATE_SUSPECT && d.closePorts(d.nodes.get(c.GetId()), c.GetClosedServices()) {
+		result.Changed = true
+	}
+	return nil
+}
+
+// portClosed is the detail of a report that closePorts has replaced.
+const portClosed = "its agent is gone, and its port refuses connections"
+
+// closePorts marks ready services of a node as failing and lost, until its agent reports again.
+// It reports whether there were any.
+func (d *draft) closePorts(before *v1.Node, services []string) bool {
+	var after *v1.Node
+	for i, r := range before.GetReports() {
+		if !slices.Contains(services, r.GetService()) || !record.Ready(before, r.GetService()) {
+			continue
+		}
+		if after == nil {
+			after = record.Copy(before)
+			after.Reports = slices.Clone(before.GetReports())
+		}
+		after.Reports[i] = &v1.ServiceReport{
+			Service: r.GetService(), State: v1.ServiceState_SERVICE_STATE_FAILING, PortClosed: true, ChangeTime: d.env.GetTime(), Detail: portClosed,
+			QueuedMessages: r.QueuedMessages, Notices: r.GetNotices(),
+		}
+	}
+	if after != nil {
+		d.putNode(before, after)
+	}
+	return after != nil
+}
+
+// changeNodeState gives a node another state, and emits an event of a kind.
+func (d *draft) changeNodeState(before *v1.Node, c *storev1.NodeStateChange, kind string) {
 	after := record.Copy(before)
 	if before.GetState() == v1.NodeState_NODE_STATE_DOWN {
 		d.markUp(after)
@@ -63,6 +99,4 @@ func (d *draft) setNodeState(c *storev1.NodeStateChange, result *storev1.Result)
 	}
 	d.emit(&v1.Event{Kind: kind, Node: c.GetId(), Reason: why, Before: enum.Word(before.GetState())})
 	d.putNode(before, after)
-	result.Changed = true
-	return nil
 }

@@ -18,17 +18,19 @@ type need struct {
 // additions has every field, command and enum value that stored messages gained after
 // schema 1, by its full name in the proto files. A test fails if one is missing.
 var additions = map[protoreflect.FullName]need{
-	"roster.store.v1.RegisterNode.capability":     {schema: schema2},
-	"roster.store.v1.ReportNode.host_members":     {schema: schema2},
-	"roster.v1.NodeClaims.balancer_address":       {schema: schema2},
-	"roster.v1.Service.drain_idle":                {schema: schema2}, // older agents drain without it
-	"roster.v1.Assignment.drain_idle":             {schema: schema2},
-	"roster.v1.Node.host_members":                 {schema: schema2},
-	"roster.v1.ServiceReport.refuses_clients":     {schema: schema2},
-	"roster.v1.ServiceReport.notices":             {schema: schema2},
-	"roster.v1.Node.agent_capability":             {schema: schema2},
-	"roster.v1.Topology.dns":                      {schema: schema2},
-	"roster.store.v1.SnapshotHeader.zone_version": {schema: schema2},
+	"roster.store.v1.RegisterNode.capability":         {schema: schema2},
+	"roster.store.v1.ReportNode.host_members":         {schema: schema2},
+	"roster.store.v1.NodeStateChange.closed_services": {schema: schema2},
+	"roster.v1.ServiceReport.port_closed":             {schema: schema2},
+	"roster.v1.NodeClaims.balancer_address":           {schema: schema2},
+	"roster.v1.Service.drain_idle":                    {schema: schema2}, // older agents drain without it
+	"roster.v1.Assignment.drain_idle":                 {schema: schema2},
+	"roster.v1.Node.host_members":                     {schema: schema2},
+	"roster.v1.ServiceReport.refuses_clients":         {schema: schema2},
+	"roster.v1.ServiceReport.notices":                 {schema: schema2},
+	"roster.v1.Node.agent_capability":                 {schema: schema2},
+	"roster.v1.Topology.dns":                          {schema: schema2},
+	"roster.store.v1.SnapshotHeader.zone_version":     {schema: schema2},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

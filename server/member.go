@@ -21,6 +21,7 @@ import (
 	"roster/server/expiry"
 	"roster/server/internal/dns"
 	"roster/server/internal/leader"
+	"roster/server/internal/portwatch"
 	"roster/server/raftnode"
 	"roster/server/reach"
 	"roster/server/rpc"
@@ -38,6 +39,7 @@ type Member struct {
 	peers    *rpc.Peers
 	leader   *rpc.LeaderClient
 	hub      *session.Hub
+	ports    *portwatch.Watcher
 	peer     *rpc.Peer
 	loop     *leader.Loop
 	grpc     *grpc.Server

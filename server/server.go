@@ -24,6 +24,7 @@ import (
 	"roster/server/authority"
 	"roster/server/expiry"
 	"roster/server/internal/leader"
+	"roster/server/internal/portwatch"
 	"roster/server/raftnode"
 	"roster/server/reach"
 	"roster/server/rpc"
@@ -87,6 +88,7 @@ func (m *Member) open() error {
 	if m.listener, err = listen(address); err != nil {
 		return fmt.Errorf("listen for agents and clients on %s: %w: is another member running, or the port taken? (--listen)", address, err)
 	}
+	m.listener = portwatch.Listen(m.listener)
 	if m.cfg.secure() {
 		m.listener = accept.New(m.listener, m.log)
 	}
@@ -126,9 +128,10 @@ func (m *Member) openRaft(certs certificates) (err error) {
 // other members.
 func (m *Member) createServices(certs certificates) (err error) {
 	m.leader = rpc.NewLeaderClient(m.identity.ID, m.raft, m.machine, m.peers)
+	m.ports = portwatch.New(m.machine.State)
 	m.hub, err = session.New(session.Config{
 		Machine: m.machine, Proposer: m.leader, HasLeader: m.leader.HasLeader, Fresh: m.leader.Fresh,
-		Heartbeat: m.cfg.Heartbeat, Logger: m.log,
+		Heartbeat: m.cfg.Heartbeat, Logger: m.log, Ports: m.ports,
 	})
 	if err != nil {
 		return err
@@ -181,7 +184,7 @@ func (m *Member) Run(ctx context.Context) error {
 
 	for _, run := range []func(context.Context) error{
 		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
-		m.renewCertificate, m.watchExpiry, m.markHost, m.serveDNS,
+		m.renewCertificate, m.watchExpiry, m.markHost, m.ports.Run, m.serveDNS,
 	} {
 		group.Go(func() error { return run(ctx) })
 	}

@@ -23,7 +23,8 @@ const (
 // Lost reports whether a service on a node must be replaced. All services are lost on a
 // node that is down or drained. On other nodes, only a service that should serve can be
 // lost. It is lost if it has failed for down_after, did not start within StartDeadline,
-// or stopped being ready down_after ago. A failed check must last at least checkPatience.
+// or stopped being ready down_after ago. A failed check must last at least checkPatience. A
+// service that ended together with its agent is lost at once.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN || drained(n) {
 		return true
@@ -115,6 +116,8 @@ func failure(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) (si
 	switch {
 	case Serves(r):
 		return time.Time{}, 0, false
+	case r.GetPortClosed():
+		return changedSince(a, r, now), 0, true
 	case CheckFailed(r):
 		return checkFailedSince(a), max(checkPatience, policy.GetDownAfter().AsDuration()), true
 	}

@@ -34,6 +34,8 @@ type Config struct {
 	// WriteTimeout ends a session whose agent does not read. Default 10 s.
 	WriteTimeout time.Duration
 	Logger       *slog.Logger
+	// Ports may be nil.
+	Ports PortWatcher
 }
 
 // Validate reports every fault at once.
@@ -98,6 +100,9 @@ func New(cfg Config) (*Hub, error) {
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, DefaultHeartbeat)
 	cfg.WriteTimeout = cmp.Or(cfg.WriteTimeout, 10*time.Second)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	if cfg.Ports == nil {
+		cfg.Ports = noPorts{}
+	}
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}

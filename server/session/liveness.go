@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"roster/proto/reasons"
+	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,6 +27,10 @@ type Liveness struct {
 	checked bool
 	nodes   map[string]*nodeContact
 	termHistory
+	// closed has, by node, what TakeClosedPorts has not returned yet. urgent has one element
+	// after an addition.
+	closed map[string]*peerv1.ClosedPorts
+	urgent chan struct{}
 }
 
 // nodeContact is what the leader knows about the agents of one node.
@@ -67,7 +72,10 @@ func (h *nodeContact) drop(source string) {
 
 // NewLiveness makes the view of a term that begins now.
 func NewLiveness(heartbeat time.Duration, now time.Time) *Liveness {
-	return &Liveness{heartbeat: heartbeat, began: now, nodes: map[string]*nodeContact{}}
+	return &Liveness{
+		heartbeat: heartbeat, began: now, nodes: map[string]*nodeContact{},
+		closed: map[string]*peerv1.ClosedPorts{}, urgent: make(chan struct{}, 1),
+	}
 }
 
 func (l *Liveness) node(id string) *nodeContact {

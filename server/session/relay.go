@@ -57,21 +57,24 @@ func (h *Hub) relayMessages(ctx context.Context, member string, every time.Durat
 	return func(yield func(*peerv1.RelayRequest, time.Time) bool) {
 		var diff sessionDiff
 		tick := time.Tick(every)
+		var closed *peerv1.ClosedPorts
 		for full := true; ; full = false {
 			since, past := h.pastSessions(time.Now())
 			heard, ended := diff.next(h.Sessions())
 			now := time.Now()
-			m := &peerv1.RelayRequest{Member: member, Full: full, Ended: ended, Sessions: toRelay(heard, now)}
+			m := &peerv1.RelayRequest{Member: member, Full: full, Ended: ended, Sessions: toRelay(heard, now), Closed: closed}
 			if full {
 				m.ListeningDuration, m.Past = durationpb.New(now.Sub(since)), toRelay(past, now)
 			}
-			if (full || len(heard)+len(ended) > 0) && !yield(m, now) {
+			if (full || closed != nil || len(heard)+len(ended) > 0) && !yield(m, now) {
 				return
 			}
 			select {
 			case <-ctx.Done():
 				return
 			case <-tick:
+				closed = nil
+			case closed = <-h.cfg.Ports.Closed():
 			}
 		}
 	}
@@ -114,6 +117,9 @@ func (l *Liveness) apply(source string, m *peerv1.RelayRequest, now time.Time) {
 	}
 	for _, node := range m.GetEnded() {
 		l.Ended(source, node)
+	}
+	if m.GetClosed() != nil {
+		l.RecordClosedPorts(m.GetClosed())
 	}
 	if m.GetFull() {
 		l.RecordPast(m.GetMember(), now.Add(-m.GetListeningDuration().AsDuration()), fromRelay(m.GetPast(), now))

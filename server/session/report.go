@@ -43,6 +43,9 @@ func (c *agentSession) report(ctx context.Context) {
 		} else {
 			c.hub.markRecorded(c.entry, beat, index)
 		}
+		if r.failures == 0 {
+			c.hub.cfg.Ports.Heard(ctx, c.node)
+		}
 		c.registerAgain(ctx)
 	}
 }

@@ -60,6 +60,7 @@ func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
 	c.begin(hello)
 	c.log.Debug("session opened")
 	err = c.run(ctx)
+	h.cfg.Ports.Ended(ctx, c.node, func() bool { return h.hasSession(hello.GetNode()) })
 	c.log.Debug("session ended", "reason", err)
 	return err
 }

@@ -400,8 +400,11 @@ type ServiceReport struct {
 	Notices []*Notice `protobuf:"bytes,10,rep,name=notices,proto3" json:"notices,omitempty"`
 	// The service fails, and the gate refuses its new clients.
 	RefusesClients bool `protobuf:"varint,11,opt,name=refuses_clients,json=refusesClients,proto3" json:"refuses_clients,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The agent is gone, and the service's port refuses a member. Members set it.
+	// The service is lost at once, without down_after.
+	PortClosed    bool `protobuf:"varint,12,opt,name=port_closed,json=portClosed,proto3" json:"port_closed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ServiceReport) Reset() {
@@ -507,6 +510,13 @@ func (x *ServiceReport) GetNotices() []*Notice {
 func (x *ServiceReport) GetRefusesClients() bool {
 	if x != nil {
 		return x.RefusesClients
+	}
+	return false
+}
+
+func (x *ServiceReport) GetPortClosed() bool {
+	if x != nil {
+		return x.PortClosed
 	}
 	return false
 }
@@ -982,7 +992,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x128\n" +
 	"\n" +
-	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\xe3\x03\n" +
+	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\x84\x04\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -997,7 +1007,9 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\fcheck_failed\x18\t \x01(\bR\vcheckFailed\x12+\n" +
 	"\anotices\x18\n" +
 	" \x03(\v2\x11.roster.v1.NoticeR\anotices\x12'\n" +
-	"\x0frefuses_clients\x18\v \x01(\bR\x0erefusesClientsB\v\n" +
+	"\x0frefuses_clients\x18\v \x01(\bR\x0erefusesClients\x12\x1f\n" +
+	"\vport_closed\x18\f \x01(\bR\n" +
+	"portClosedB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +
 	"\x06Notice\x12-\n" +

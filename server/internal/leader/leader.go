@@ -121,18 +121,20 @@ func (l *Loop) Run(ctx context.Context, liveness *session.Liveness) error {
 		if !pause.For(ctx, min(time.Since(began), l.cfg.Tick)) {
 			break
 		}
-		l.wait(ctx, seen, changed, tick.C)
+		l.wait(ctx, seen, changed, liveness.Urgent(), tick.C)
 	}
 	return ctx.Err()
 }
 
-// wait blocks until the next tick, or until the state's LoopIndex differs from seen.
-func (l *Loop) wait(ctx context.Context, seen uint64, changed <-chan struct{}, tick <-chan time.Time) {
+// wait blocks until the next tick or urgent news, or until the state's LoopIndex differs from seen.
+func (l *Loop) wait(ctx context.Context, seen uint64, changed, urgent <-chan struct{}, tick <-chan time.Time) {
 	for l.cfg.Machine.State().LoopIndex() == seen {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick:
+			return
+		case <-urgent:
 			return
 		case <-changed:
 		}

@@ -33,6 +33,7 @@ func (l *Loop) updateNodeStates(ctx context.Context, liveness *session.Liveness)
 		// Safe mode would begin only because of agents that may be looking for another member.
 		safeMode = nil
 	}
+	changes = l.withClosedPorts(state, changes, liveness.TakeClosedPorts())
 	if len(changes) == 0 && safeMode == nil {
 		return
 	}
@@ -41,6 +42,9 @@ func (l *Loop) updateNodeStates(ctx context.Context, liveness *session.Liveness)
 	}
 	for _, c := range changes {
 		l.cfg.Logger.Info("node changes state", "node", c.GetId(), "state", c.GetState().String(), "reason", reasons.Text(c.GetReason()))
+		if closed := c.GetClosedServices(); len(closed) > 0 {
+			l.cfg.Logger.Warn("services ended with their agent: their ports refuse connections", "node", c.GetId(), "services", closed)
+		}
 	}
 	l.logSafeMode(state.SafeMode(), safeMode)
 }

@@ -222,7 +222,9 @@ type RelayRequest struct {
 	ListeningDuration *durationpb.Duration `protobuf:"bytes,6,opt,name=listening_duration,json=listeningDuration,proto3" json:"listening_duration,omitempty"`
 	// Only if full is set: the last session of each agent that the member no
 	// longer hears from.
-	Past          []*RelaySession `protobuf:"bytes,7,rep,name=past,proto3" json:"past,omitempty"`
+	Past []*RelaySession `protobuf:"bytes,7,rep,name=past,proto3" json:"past,omitempty"`
+	// Services that ended together with their agent. Null if there are none.
+	Closed        *ClosedPorts `protobuf:"bytes,8,opt,name=closed,proto3" json:"closed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -306,6 +308,84 @@ func (x *RelayRequest) GetPast() []*RelaySession {
 	return nil
 }
 
+func (x *RelayRequest) GetClosed() *ClosedPorts {
+	if x != nil {
+		return x.Closed
+	}
+	return nil
+}
+
+// ClosedPorts names the services of a node whose ports refuse a member that
+// could reach them while the agent was connected.
+type ClosedPorts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The agent that closed its connection, as in roster.v1.Node.
+	Instance      string   `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"`
+	Process       string   `protobuf:"bytes,3,opt,name=process,proto3" json:"process,omitempty"`
+	Services      []string `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClosedPorts) Reset() {
+	*x = ClosedPorts{}
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClosedPorts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClosedPorts) ProtoMessage() {}
+
+func (x *ClosedPorts) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClosedPorts.ProtoReflect.Descriptor instead.
+func (*ClosedPorts) Descriptor() ([]byte, []int) {
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ClosedPorts) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ClosedPorts) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *ClosedPorts) GetProcess() string {
+	if x != nil {
+		return x.Process
+	}
+	return ""
+}
+
+func (x *ClosedPorts) GetServices() []string {
+	if x != nil {
+		return x.Services
+	}
+	return nil
+}
+
 // RelaySession is the session of one agent with a member.
 type RelaySession struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -321,7 +401,7 @@ type RelaySession struct {
 
 func (x *RelaySession) Reset() {
 	*x = RelaySession{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +413,7 @@ func (x *RelaySession) String() string {
 func (*RelaySession) ProtoMessage() {}
 
 func (x *RelaySession) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +426,7 @@ func (x *RelaySession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelaySession.ProtoReflect.Descriptor instead.
 func (*RelaySession) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{5}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RelaySession) GetNode() string {
@@ -387,7 +467,7 @@ type RelayResponse struct {
 
 func (x *RelayResponse) Reset() {
 	*x = RelayResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -399,7 +479,7 @@ func (x *RelayResponse) String() string {
 func (*RelayResponse) ProtoMessage() {}
 
 func (x *RelayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -412,7 +492,7 @@ func (x *RelayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RelayResponse.ProtoReflect.Descriptor instead.
 func (*RelayResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{6}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RelayResponse) GetTerm() uint64 {
@@ -433,7 +513,7 @@ type PromoteRequest struct {
 
 func (x *PromoteRequest) Reset() {
 	*x = PromoteRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -445,7 +525,7 @@ func (x *PromoteRequest) String() string {
 func (*PromoteRequest) ProtoMessage() {}
 
 func (x *PromoteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +538,7 @@ func (x *PromoteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteRequest.ProtoReflect.Descriptor instead.
 func (*PromoteRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{7}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PromoteRequest) GetMember() string {
@@ -487,7 +567,7 @@ type PromoteResponse struct {
 
 func (x *PromoteResponse) Reset() {
 	*x = PromoteResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -499,7 +579,7 @@ func (x *PromoteResponse) String() string {
 func (*PromoteResponse) ProtoMessage() {}
 
 func (x *PromoteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -512,7 +592,7 @@ func (x *PromoteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteResponse.ProtoReflect.Descriptor instead.
 func (*PromoteResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{8}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PromoteResponse) GetPromoted() bool {
@@ -544,7 +624,7 @@ type MembershipRequest struct {
 
 func (x *MembershipRequest) Reset() {
 	*x = MembershipRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -556,7 +636,7 @@ func (x *MembershipRequest) String() string {
 func (*MembershipRequest) ProtoMessage() {}
 
 func (x *MembershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -569,7 +649,7 @@ func (x *MembershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembershipRequest.ProtoReflect.Descriptor instead.
 func (*MembershipRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MembershipRequest) GetChange() isMembershipRequest_Change {
@@ -642,7 +722,7 @@ type AddMember struct {
 
 func (x *AddMember) Reset() {
 	*x = AddMember{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -654,7 +734,7 @@ func (x *AddMember) String() string {
 func (*AddMember) ProtoMessage() {}
 
 func (x *AddMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -667,7 +747,7 @@ func (x *AddMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMember.ProtoReflect.Descriptor instead.
 func (*AddMember) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AddMember) GetId() string {
@@ -693,7 +773,7 @@ type MembershipResponse struct {
 
 func (x *MembershipResponse) Reset() {
 	*x = MembershipResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -705,7 +785,7 @@ func (x *MembershipResponse) String() string {
 func (*MembershipResponse) ProtoMessage() {}
 
 func (x *MembershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -718,7 +798,7 @@ func (x *MembershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembershipResponse.ProtoReflect.Descriptor instead.
 func (*MembershipResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 // Requests the times since the last answers.
@@ -730,7 +810,7 @@ type ContactsRequest struct {
 
 func (x *ContactsRequest) Reset() {
 	*x = ContactsRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -742,7 +822,7 @@ func (x *ContactsRequest) String() string {
 func (*ContactsRequest) ProtoMessage() {}
 
 func (x *ContactsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -755,7 +835,7 @@ func (x *ContactsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactsRequest.ProtoReflect.Descriptor instead.
 func (*ContactsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 // Every member that the leader contacts, without the leader itself.
@@ -770,7 +850,7 @@ type ContactsResponse struct {
 
 func (x *ContactsResponse) Reset() {
 	*x = ContactsResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +862,7 @@ func (x *ContactsResponse) String() string {
 func (*ContactsResponse) ProtoMessage() {}
 
 func (x *ContactsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +875,7 @@ func (x *ContactsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContactsResponse.ProtoReflect.Descriptor instead.
 func (*ContactsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ContactsResponse) GetContacts() []*Contact {
@@ -831,7 +911,7 @@ type Conflict struct {
 
 func (x *Conflict) Reset() {
 	*x = Conflict{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +923,7 @@ func (x *Conflict) String() string {
 func (*Conflict) ProtoMessage() {}
 
 func (x *Conflict) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +936,7 @@ func (x *Conflict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conflict.ProtoReflect.Descriptor instead.
 func (*Conflict) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Conflict) GetMember() string {
@@ -897,7 +977,7 @@ type WaitAppliedRequest struct {
 
 func (x *WaitAppliedRequest) Reset() {
 	*x = WaitAppliedRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +989,7 @@ func (x *WaitAppliedRequest) String() string {
 func (*WaitAppliedRequest) ProtoMessage() {}
 
 func (x *WaitAppliedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1002,7 @@ func (x *WaitAppliedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitAppliedRequest.ProtoReflect.Descriptor instead.
 func (*WaitAppliedRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WaitAppliedRequest) GetIndex() uint64 {
@@ -942,7 +1022,7 @@ type WaitAppliedResponse struct {
 
 func (x *WaitAppliedResponse) Reset() {
 	*x = WaitAppliedResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -954,7 +1034,7 @@ func (x *WaitAppliedResponse) String() string {
 func (*WaitAppliedResponse) ProtoMessage() {}
 
 func (x *WaitAppliedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -967,7 +1047,7 @@ func (x *WaitAppliedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitAppliedResponse.ProtoReflect.Descriptor instead.
 func (*WaitAppliedResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WaitAppliedResponse) GetApplied() bool {
@@ -987,7 +1067,7 @@ type EndRevokedRequest struct {
 
 func (x *EndRevokedRequest) Reset() {
 	*x = EndRevokedRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1079,7 @@ func (x *EndRevokedRequest) String() string {
 func (*EndRevokedRequest) ProtoMessage() {}
 
 func (x *EndRevokedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1092,7 @@ func (x *EndRevokedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRevokedRequest.ProtoReflect.Descriptor instead.
 func (*EndRevokedRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *EndRevokedRequest) GetIndex() uint64 {
@@ -1032,7 +1112,7 @@ type EndRevokedResponse struct {
 
 func (x *EndRevokedResponse) Reset() {
 	*x = EndRevokedResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1044,7 +1124,7 @@ func (x *EndRevokedResponse) String() string {
 func (*EndRevokedResponse) ProtoMessage() {}
 
 func (x *EndRevokedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1057,7 +1137,7 @@ func (x *EndRevokedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRevokedResponse.ProtoReflect.Descriptor instead.
 func (*EndRevokedResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EndRevokedResponse) GetConfirmed() bool {
@@ -1078,7 +1158,7 @@ type Contact struct {
 
 func (x *Contact) Reset() {
 	*x = Contact{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1170,7 @@ func (x *Contact) String() string {
 func (*Contact) ProtoMessage() {}
 
 func (x *Contact) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1183,7 @@ func (x *Contact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contact.ProtoReflect.Descriptor instead.
 func (*Contact) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Contact) GetMember() string {
@@ -1130,7 +1210,7 @@ type HashStateRequest struct {
 
 func (x *HashStateRequest) Reset() {
 	*x = HashStateRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1222,7 @@ func (x *HashStateRequest) String() string {
 func (*HashStateRequest) ProtoMessage() {}
 
 func (x *HashStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1235,7 @@ func (x *HashStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashStateRequest.ProtoReflect.Descriptor instead.
 func (*HashStateRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HashStateRequest) GetIndex() uint64 {
@@ -1175,7 +1255,7 @@ type HashStateResponse struct {
 
 func (x *HashStateResponse) Reset() {
 	*x = HashStateResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1187,7 +1267,7 @@ func (x *HashStateResponse) String() string {
 func (*HashStateResponse) ProtoMessage() {}
 
 func (x *HashStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1200,7 +1280,7 @@ func (x *HashStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashStateResponse.ProtoReflect.Descriptor instead.
 func (*HashStateResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{21}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HashStateResponse) GetHash() []byte {
@@ -1224,7 +1304,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1236,7 +1316,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1249,7 +1329,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{22}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReachRequest) GetMember() string {
@@ -1278,7 +1358,7 @@ type Unreached struct {
 
 func (x *Unreached) Reset() {
 	*x = Unreached{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1370,7 @@ func (x *Unreached) String() string {
 func (*Unreached) ProtoMessage() {}
 
 func (x *Unreached) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1383,7 @@ func (x *Unreached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unreached.ProtoReflect.Descriptor instead.
 func (*Unreached) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Unreached) GetMember() string {
@@ -1333,7 +1413,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1425,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1438,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReachResponse) GetMember() string {
@@ -1396,7 +1476,7 @@ type LocateRequest struct {
 
 func (x *LocateRequest) Reset() {
 	*x = LocateRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1408,7 +1488,7 @@ func (x *LocateRequest) String() string {
 func (*LocateRequest) ProtoMessage() {}
 
 func (x *LocateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1421,7 +1501,7 @@ func (x *LocateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateRequest.ProtoReflect.Descriptor instead.
 func (*LocateRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LocateRequest) GetMember() string {
@@ -1457,7 +1537,7 @@ type LocateResponse struct {
 
 func (x *LocateResponse) Reset() {
 	*x = LocateResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1549,7 @@ func (x *LocateResponse) String() string {
 func (*LocateResponse) ProtoMessage() {}
 
 func (x *LocateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1562,7 @@ func (x *LocateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateResponse.ProtoReflect.Descriptor instead.
 func (*LocateResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LocateResponse) GetAddress() string {
@@ -1513,7 +1593,7 @@ type AnnounceRequest struct {
 
 func (x *AnnounceRequest) Reset() {
 	*x = AnnounceRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1605,7 @@ func (x *AnnounceRequest) String() string {
 func (*AnnounceRequest) ProtoMessage() {}
 
 func (x *AnnounceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1618,7 @@ func (x *AnnounceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AnnounceRequest) GetMember() string {
@@ -1578,7 +1658,7 @@ type AnnounceResponse struct {
 
 func (x *AnnounceResponse) Reset() {
 	*x = AnnounceResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1590,7 +1670,7 @@ func (x *AnnounceResponse) String() string {
 func (*AnnounceResponse) ProtoMessage() {}
 
 func (x *AnnounceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1603,7 +1683,7 @@ func (x *AnnounceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 var File_roster_peer_v1_peer_proto protoreflect.FileDescriptor
@@ -1618,7 +1698,7 @@ const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\"=\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\x9a\x02\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xcf\x02\n" +
 	"\fRelayRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
@@ -1626,7 +1706,13 @@ const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\bsessions\x18\x04 \x03(\v2\x1c.roster.peer.v1.RelaySessionR\bsessions\x12\x14\n" +
 	"\x05ended\x18\x05 \x03(\tR\x05ended\x12H\n" +
 	"\x12listening_duration\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x11listeningDuration\x120\n" +
-	"\x04past\x18\a \x03(\v2\x1c.roster.peer.v1.RelaySessionR\x04past\"\xa2\x01\n" +
+	"\x04past\x18\a \x03(\v2\x1c.roster.peer.v1.RelaySessionR\x04past\x123\n" +
+	"\x06closed\x18\b \x01(\v2\x1b.roster.peer.v1.ClosedPortsR\x06closed\"s\n" +
+	"\vClosedPorts\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
+	"\binstance\x18\x02 \x01(\tR\binstance\x12\x18\n" +
+	"\aprocess\x18\x03 \x01(\tR\aprocess\x12\x1a\n" +
+	"\bservices\x18\x04 \x03(\tR\bservices\"\xa2\x01\n" +
 	"\fRelaySession\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12B\n" +
@@ -1726,84 +1812,86 @@ func file_roster_peer_v1_peer_proto_rawDescGZIP() []byte {
 	return file_roster_peer_v1_peer_proto_rawDescData
 }
 
-var file_roster_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_roster_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_roster_peer_v1_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),      // 0: roster.peer.v1.ProposeRequest
 	(*ProposeResponse)(nil),     // 1: roster.peer.v1.ProposeResponse
 	(*ReadIndexRequest)(nil),    // 2: roster.peer.v1.ReadIndexRequest
 	(*ReadIndexResponse)(nil),   // 3: roster.peer.v1.ReadIndexResponse
 	(*RelayRequest)(nil),        // 4: roster.peer.v1.RelayRequest
-	(*RelaySession)(nil),        // 5: roster.peer.v1.RelaySession
-	(*RelayResponse)(nil),       // 6: roster.peer.v1.RelayResponse
-	(*PromoteRequest)(nil),      // 7: roster.peer.v1.PromoteRequest
-	(*PromoteResponse)(nil),     // 8: roster.peer.v1.PromoteResponse
-	(*MembershipRequest)(nil),   // 9: roster.peer.v1.MembershipRequest
-	(*AddMember)(nil),           // 10: roster.peer.v1.AddMember
-	(*MembershipResponse)(nil),  // 11: roster.peer.v1.MembershipResponse
-	(*ContactsRequest)(nil),     // 12: roster.peer.v1.ContactsRequest
-	(*ContactsResponse)(nil),    // 13: roster.peer.v1.ContactsResponse
-	(*Conflict)(nil),            // 14: roster.peer.v1.Conflict
-	(*WaitAppliedRequest)(nil),  // 15: roster.peer.v1.WaitAppliedRequest
-	(*WaitAppliedResponse)(nil), // 16: roster.peer.v1.WaitAppliedResponse
-	(*EndRevokedRequest)(nil),   // 17: roster.peer.v1.EndRevokedRequest
-	(*EndRevokedResponse)(nil),  // 18: roster.peer.v1.EndRevokedResponse
-	(*Contact)(nil),             // 19: roster.peer.v1.Contact
-	(*HashStateRequest)(nil),    // 20: roster.peer.v1.HashStateRequest
-	(*HashStateResponse)(nil),   // 21: roster.peer.v1.HashStateResponse
-	(*ReachRequest)(nil),        // 22: roster.peer.v1.ReachRequest
-	(*Unreached)(nil),           // 23: roster.peer.v1.Unreached
-	(*ReachResponse)(nil),       // 24: roster.peer.v1.ReachResponse
-	(*LocateRequest)(nil),       // 25: roster.peer.v1.LocateRequest
-	(*LocateResponse)(nil),      // 26: roster.peer.v1.LocateResponse
-	(*AnnounceRequest)(nil),     // 27: roster.peer.v1.AnnounceRequest
-	(*AnnounceResponse)(nil),    // 28: roster.peer.v1.AnnounceResponse
-	(*v1.Envelope)(nil),         // 29: roster.store.v1.Envelope
-	(*v1.Result)(nil),           // 30: roster.store.v1.Result
-	(*durationpb.Duration)(nil), // 31: google.protobuf.Duration
+	(*ClosedPorts)(nil),         // 5: roster.peer.v1.ClosedPorts
+	(*RelaySession)(nil),        // 6: roster.peer.v1.RelaySession
+	(*RelayResponse)(nil),       // 7: roster.peer.v1.RelayResponse
+	(*PromoteRequest)(nil),      // 8: roster.peer.v1.PromoteRequest
+	(*PromoteResponse)(nil),     // 9: roster.peer.v1.PromoteResponse
+	(*MembershipRequest)(nil),   // 10: roster.peer.v1.MembershipRequest
+	(*AddMember)(nil),           // 11: roster.peer.v1.AddMember
+	(*MembershipResponse)(nil),  // 12: roster.peer.v1.MembershipResponse
+	(*ContactsRequest)(nil),     // 13: roster.peer.v1.ContactsRequest
+	(*ContactsResponse)(nil),    // 14: roster.peer.v1.ContactsResponse
+	(*Conflict)(nil),            // 15: roster.peer.v1.Conflict
+	(*WaitAppliedRequest)(nil),  // 16: roster.peer.v1.WaitAppliedRequest
+	(*WaitAppliedResponse)(nil), // 17: roster.peer.v1.WaitAppliedResponse
+	(*EndRevokedRequest)(nil),   // 18: roster.peer.v1.EndRevokedRequest
+	(*EndRevokedResponse)(nil),  // 19: roster.peer.v1.EndRevokedResponse
+	(*Contact)(nil),             // 20: roster.peer.v1.Contact
+	(*HashStateRequest)(nil),    // 21: roster.peer.v1.HashStateRequest
+	(*HashStateResponse)(nil),   // 22: roster.peer.v1.HashStateResponse
+	(*ReachRequest)(nil),        // 23: roster.peer.v1.ReachRequest
+	(*Unreached)(nil),           // 24: roster.peer.v1.Unreached
+	(*ReachResponse)(nil),       // 25: roster.peer.v1.ReachResponse
+	(*LocateRequest)(nil),       // 26: roster.peer.v1.LocateRequest
+	(*LocateResponse)(nil),      // 27: roster.peer.v1.LocateResponse
+	(*AnnounceRequest)(nil),     // 28: roster.peer.v1.AnnounceRequest
+	(*AnnounceResponse)(nil),    // 29: roster.peer.v1.AnnounceResponse
+	(*v1.Envelope)(nil),         // 30: roster.store.v1.Envelope
+	(*v1.Result)(nil),           // 31: roster.store.v1.Result
+	(*durationpb.Duration)(nil), // 32: google.protobuf.Duration
 }
 var file_roster_peer_v1_peer_proto_depIdxs = []int32{
-	29, // 0: roster.peer.v1.ProposeRequest.envelopes:type_name -> roster.store.v1.Envelope
-	30, // 1: roster.peer.v1.ProposeResponse.results:type_name -> roster.store.v1.Result
-	5,  // 2: roster.peer.v1.RelayRequest.sessions:type_name -> roster.peer.v1.RelaySession
-	31, // 3: roster.peer.v1.RelayRequest.listening_duration:type_name -> google.protobuf.Duration
-	5,  // 4: roster.peer.v1.RelayRequest.past:type_name -> roster.peer.v1.RelaySession
-	31, // 5: roster.peer.v1.RelaySession.silent_duration:type_name -> google.protobuf.Duration
-	10, // 6: roster.peer.v1.MembershipRequest.add:type_name -> roster.peer.v1.AddMember
-	19, // 7: roster.peer.v1.ContactsResponse.contacts:type_name -> roster.peer.v1.Contact
-	14, // 8: roster.peer.v1.ContactsResponse.conflicts:type_name -> roster.peer.v1.Conflict
-	31, // 9: roster.peer.v1.Contact.silent_duration:type_name -> google.protobuf.Duration
-	23, // 10: roster.peer.v1.ReachRequest.unreached:type_name -> roster.peer.v1.Unreached
-	31, // 11: roster.peer.v1.Unreached.duration:type_name -> google.protobuf.Duration
-	23, // 12: roster.peer.v1.ReachResponse.unreached:type_name -> roster.peer.v1.Unreached
-	0,  // 13: roster.peer.v1.PeerService.Propose:input_type -> roster.peer.v1.ProposeRequest
-	2,  // 14: roster.peer.v1.PeerService.ReadIndex:input_type -> roster.peer.v1.ReadIndexRequest
-	4,  // 15: roster.peer.v1.PeerService.Relay:input_type -> roster.peer.v1.RelayRequest
-	7,  // 16: roster.peer.v1.PeerService.Promote:input_type -> roster.peer.v1.PromoteRequest
-	9,  // 17: roster.peer.v1.PeerService.Membership:input_type -> roster.peer.v1.MembershipRequest
-	12, // 18: roster.peer.v1.PeerService.Contacts:input_type -> roster.peer.v1.ContactsRequest
-	15, // 19: roster.peer.v1.PeerService.WaitApplied:input_type -> roster.peer.v1.WaitAppliedRequest
-	17, // 20: roster.peer.v1.PeerService.EndRevoked:input_type -> roster.peer.v1.EndRevokedRequest
-	20, // 21: roster.peer.v1.PeerService.HashState:input_type -> roster.peer.v1.HashStateRequest
-	22, // 22: roster.peer.v1.PeerService.Reach:input_type -> roster.peer.v1.ReachRequest
-	25, // 23: roster.peer.v1.PeerService.Locate:input_type -> roster.peer.v1.LocateRequest
-	27, // 24: roster.peer.v1.PeerService.Announce:input_type -> roster.peer.v1.AnnounceRequest
-	1,  // 25: roster.peer.v1.PeerService.Propose:output_type -> roster.peer.v1.ProposeResponse
-	3,  // 26: roster.peer.v1.PeerService.ReadIndex:output_type -> roster.peer.v1.ReadIndexResponse
-	6,  // 27: roster.peer.v1.PeerService.Relay:output_type -> roster.peer.v1.RelayResponse
-	8,  // 28: roster.peer.v1.PeerService.Promote:output_type -> roster.peer.v1.PromoteResponse
-	11, // 29: roster.peer.v1.PeerService.Membership:output_type -> roster.peer.v1.MembershipResponse
-	13, // 30: roster.peer.v1.PeerService.Contacts:output_type -> roster.peer.v1.ContactsResponse
-	16, // 31: roster.peer.v1.PeerService.WaitApplied:output_type -> roster.peer.v1.WaitAppliedResponse
-	18, // 32: roster.peer.v1.PeerService.EndRevoked:output_type -> roster.peer.v1.EndRevokedResponse
-	21, // 33: roster.peer.v1.PeerService.HashState:output_type -> roster.peer.v1.HashStateResponse
-	24, // 34: roster.peer.v1.PeerService.Reach:output_type -> roster.peer.v1.ReachResponse
-	26, // 35: roster.peer.v1.PeerService.Locate:output_type -> roster.peer.v1.LocateResponse
-	28, // 36: roster.peer.v1.PeerService.Announce:output_type -> roster.peer.v1.AnnounceResponse
-	25, // [25:37] is the sub-list for method output_type
-	13, // [13:25] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	30, // 0: roster.peer.v1.ProposeRequest.envelopes:type_name -> roster.store.v1.Envelope
+	31, // 1: roster.peer.v1.ProposeResponse.results:type_name -> roster.store.v1.Result
+	6,  // 2: roster.peer.v1.RelayRequest.sessions:type_name -> roster.peer.v1.RelaySession
+	32, // 3: roster.peer.v1.RelayRequest.listening_duration:type_name -> google.protobuf.Duration
+	6,  // 4: roster.peer.v1.RelayRequest.past:type_name -> roster.peer.v1.RelaySession
+	5,  // 5: roster.peer.v1.RelayRequest.closed:type_name -> roster.peer.v1.ClosedPorts
+	32, // 6: roster.peer.v1.RelaySession.silent_duration:type_name -> google.protobuf.Duration
+	11, // 7: roster.peer.v1.MembershipRequest.add:type_name -> roster.peer.v1.AddMember
+	20, // 8: roster.peer.v1.ContactsResponse.contacts:type_name -> roster.peer.v1.Contact
+	15, // 9: roster.peer.v1.ContactsResponse.conflicts:type_name -> roster.peer.v1.Conflict
+	32, // 10: roster.peer.v1.Contact.silent_duration:type_name -> google.protobuf.Duration
+	24, // 11: roster.peer.v1.ReachRequest.unreached:type_name -> roster.peer.v1.Unreached
+	32, // 12: roster.peer.v1.Unreached.duration:type_name -> google.protobuf.Duration
+	24, // 13: roster.peer.v1.ReachResponse.unreached:type_name -> roster.peer.v1.Unreached
+	0,  // 14: roster.peer.v1.PeerService.Propose:input_type -> roster.peer.v1.ProposeRequest
+	2,  // 15: roster.peer.v1.PeerService.ReadIndex:input_type -> roster.peer.v1.ReadIndexRequest
+	4,  // 16: roster.peer.v1.PeerService.Relay:input_type -> roster.peer.v1.RelayRequest
+	8,  // 17: roster.peer.v1.PeerService.Promote:input_type -> roster.peer.v1.PromoteRequest
+	10, // 18: roster.peer.v1.PeerService.Membership:input_type -> roster.peer.v1.MembershipRequest
+	13, // 19: roster.peer.v1.PeerService.Contacts:input_type -> roster.peer.v1.ContactsRequest
+	16, // 20: roster.peer.v1.PeerService.WaitApplied:input_type -> roster.peer.v1.WaitAppliedRequest
+	18, // 21: roster.peer.v1.PeerService.EndRevoked:input_type -> roster.peer.v1.EndRevokedRequest
+	21, // 22: roster.peer.v1.PeerService.HashState:input_type -> roster.peer.v1.HashStateRequest
+	23, // 23: roster.peer.v1.PeerService.Reach:input_type -> roster.peer.v1.ReachRequest
+	26, // 24: roster.peer.v1.PeerService.Locate:input_type -> roster.peer.v1.LocateRequest
+	28, // 25: roster.peer.v1.PeerService.Announce:input_type -> roster.peer.v1.AnnounceRequest
+	1,  // 26: roster.peer.v1.PeerService.Propose:output_type -> roster.peer.v1.ProposeResponse
+	3,  // 27: roster.peer.v1.PeerService.ReadIndex:output_type -> roster.peer.v1.ReadIndexResponse
+	7,  // 28: roster.peer.v1.PeerService.Relay:output_type -> roster.peer.v1.RelayResponse
+	9,  // 29: roster.peer.v1.PeerService.Promote:output_type -> roster.peer.v1.PromoteResponse
+	12, // 30: roster.peer.v1.PeerService.Membership:output_type -> roster.peer.v1.MembershipResponse
+	14, // 31: roster.peer.v1.PeerService.Contacts:output_type -> roster.peer.v1.ContactsResponse
+	17, // 32: roster.peer.v1.PeerService.WaitApplied:output_type -> roster.peer.v1.WaitAppliedResponse
+	19, // 33: roster.peer.v1.PeerService.EndRevoked:output_type -> roster.peer.v1.EndRevokedResponse
+	22, // 34: roster.peer.v1.PeerService.HashState:output_type -> roster.peer.v1.HashStateResponse
+	25, // 35: roster.peer.v1.PeerService.Reach:output_type -> roster.peer.v1.ReachResponse
+	27, // 36: roster.peer.v1.PeerService.Locate:output_type -> roster.peer.v1.LocateResponse
+	29, // 37: roster.peer.v1.PeerService.Announce:output_type -> roster.peer.v1.AnnounceResponse
+	26, // [26:38] is the sub-list for method output_type
+	14, // [14:26] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_roster_peer_v1_peer_proto_init() }
@@ -1811,7 +1899,7 @@ func file_roster_peer_v1_peer_proto_init() {
 	if File_roster_peer_v1_peer_proto != nil {
 		return
 	}
-	file_roster_peer_v1_peer_proto_msgTypes[9].OneofWrappers = []any{
+	file_roster_peer_v1_peer_proto_msgTypes[10].OneofWrappers = []any{
 		(*MembershipRequest_Add)(nil),
 		(*MembershipRequest_Remove)(nil),
 		(*MembershipRequest_Transfer)(nil),
@@ -1822,7 +1910,7 @@ func file_roster_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_peer_v1_peer_proto_rawDesc), len(file_roster_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1530,9 +1530,12 @@ type NodeStateChange struct {
 	Instance string                 `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"`
 	State    v1.NodeState           `protobuf:"varint,3,opt,name=state,proto3,enum=roster.v1.NodeState" json:"state,omitempty"`
 	// Why, in a sentence.
-	Reason        *v1.Reason `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Reason *v1.Reason `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Only if the state is suspect: services whose ports refuse a member, now that
+	// the agent is gone.
+	ClosedServices []string `protobuf:"bytes,5,rep,name=closed_services,json=closedServices,proto3" json:"closed_services,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *NodeStateChange) Reset() {
@@ -1589,6 +1592,13 @@ func (x *NodeStateChange) GetState() v1.NodeState {
 func (x *NodeStateChange) GetReason() *v1.Reason {
 	if x != nil {
 		return x.Reason
+	}
+	return nil
+}
+
+func (x *NodeStateChange) GetClosedServices() []string {
+	if x != nil {
+		return x.ClosedServices
 	}
 	return nil
 }
@@ -4338,12 +4348,13 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\tsafe_mode\x18\x02 \x01(\v2\x1f.roster.store.v1.SafeModeChangeR\bsafeMode\"m\n" +
 	"\x0eSafeModeChange\x120\n" +
 	"\tsafe_mode\x18\x01 \x01(\v2\x13.roster.v1.SafeModeR\bsafeMode\x12)\n" +
-	"\x06reason\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\x94\x01\n" +
+	"\x06reason\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xbd\x01\n" +
 	"\x0fNodeStateChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12*\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x14.roster.v1.NodeStateR\x05state\x12)\n" +
-	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\x90\x03\n" +
+	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\x12'\n" +
+	"\x0fclosed_services\x18\x05 \x03(\tR\x0eclosedServices\"\x90\x03\n" +
 	"\n" +
 	"UpdateNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +

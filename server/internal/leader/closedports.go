@@ -1,0 +1,48 @@
+package leader
+
+import (
+	"slices"
+
+	"roster/fsm"
+	"roster/proto/reasons"
+	peerv1 "roster/proto/roster/peer/v1"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// withClosedPorts adds the services that ended with their agent to the changes of the nodes'
+// states. It adds none if the loss of all nodes that are not up would begin safe mode. That is
+// decided when they are down, and nothing may move before.
+func (l *Loop) withClosedPorts(state *fsm.State, changes []*storev1.NodeStateChange, closed []*peerv1.ClosedPorts) []*storev1.NodeStateChange {
+	if len(closed) == 0 || state.SafeMode() != nil {
+		return changes
+	}
+	states, away := map[string]v1.NodeState{}, map[string]bool{}
+	for _, n := range state.Nodes() {
+		states[n.GetId()] = n.GetState()
+	}
+	for _, c := range changes {
+		states[c.GetId()] = c.GetState()
+	}
+	var ifDown []*storev1.NodeStateChange
+	for id, s := range states {
+		if away[id] = s != v1.NodeState_NODE_STATE_UP; away[id] {
+			ifDown = append(ifDown, &storev1.NodeStateChange{Id: id, State: v1.NodeState_NODE_STATE_DOWN})
+		}
+	}
+	if l.safeModeChange(state, away, ifDown, l.cfg.Now()) != nil {
+		return changes
+	}
+	for _, c := range closed {
+		n := state.Node(c.GetNode())
+		if states[c.GetNode()] != v1.NodeState_NODE_STATE_SUSPECT || n.GetInstance() != c.GetInstance() || n.GetProcess() != c.GetProcess() {
+			continue
+		}
+		changes = slices.DeleteFunc(changes, func(o *storev1.NodeStateChange) bool { return o.GetId() == n.GetId() })
+		changes = append(changes, &storev1.NodeStateChange{
+			Id: n.GetId(), Instance: n.GetInstance(), State: v1.NodeState_NODE_STATE_SUSPECT, Reason: reasons.New(reasons.SessionBroke),
+			ClosedServices: c.GetServices(),
+		})
+	}
+	return changes
+}
