@@ -15,7 +15,18 @@ import (
 func TestQuietSessionsGetAGoodbyeIfTheProcessStopsAndEndWithoutOneOtherwise(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	s, _ := scenario{nodes: 3, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified"}.start(t)
+	quietSessions(t, v1.ChangeMode_CHANGE_MODE_GATE)
+}
+
+func TestQuietSessionsGetAGoodbyeIfTheProcessIsReplaced(t *testing.T) {
+	require.Slow(t)
+	t.Parallel()
+	quietSessions(t, v1.ChangeMode_CHANGE_MODE_OVERLAP)
+}
+
+// quietSessions takes imap from node-2, and everything from node-3.
+func quietSessions(t *testing.T, mode v1.ChangeMode) {
+	s, _ := scenario{nodes: 3, mode: mode, model: "unified"}.start(t)
 	if s == nil {
 		return
 	}
@@ -48,7 +59,7 @@ pools:
 `)).OK(t)
 	s.Settled(bound, "smaller")
 	t.Logf("the change took %v", time.Since(began).Round(time.Second))
-	for node, want := range map[string]bool{"node-2": false, "node-3": true} {
+	for node, want := range map[string]bool{"node-2": mode != v1.ChangeMode_CHANGE_MODE_GATE, "node-3": true} {
 		select {
 		case got := <-goodbyes[node]:
 			if got != want {

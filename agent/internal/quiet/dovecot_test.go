@@ -165,10 +165,10 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 			open := func(user, last string) *client { return connect(t, port, c.encrypted, user, last) }
 			quiet := []*client{open("ann", idle), open("ann", idle), open("dora", idle), open("dora", idle)}
 			busy, ofBusyUser := open("ben", upload), open("ben", idle)
-			// This session waits for a lock, although the server has sent the last data.
-			locked, lock := open("cem", idle), filepath.Join(dir, "mail", "cem", "dovecot-uidlist.lock")
+			// This session waits for a lock, and both sides mostly send their last data in one tick.
+			locked, lock := open("cem", "c APPEND INBOX {4}"), filepath.Join(dir, "mail", "cem", "dovecot-uidlist.lock")
 			must(t, os.WriteFile(lock, nil, 0o644))
-			fmt.Fprint(locked, "DONE\r\nd APPEND INBOX {4+}\r\ntext\r\n")
+			fmt.Fprint(locked, "text\r\n")
 
 			d := &Drain{Idle: 3 * time.Second}
 			until := func(what string, uploads bool, all ...*client) {
@@ -198,6 +198,11 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 			for name, one := range map[string]*client{"the upload": busy, "the other session of its user": ofBusyUser, "the one that waits for a lock": locked} {
 				if one.ended.Load() {
 					t.Fatalf("%s has ended", name)
+				}
+			}
+			for _, p := range d.dovecot.processes { // one that waits for a lock would end only later
+				if p.user == "cem" && !p.kicked.IsZero() {
+					t.Error("the process that waits for a lock was signalled")
 				}
 			}
 			must(t, os.Remove(lock))
