@@ -192,7 +192,10 @@ func (d *draft) admitWave(c *storev1.MoveAssignments) *storev1.Result {
 // allowed broken floors and the leader found no other way. Such a wave has only
 // one node.
 func (w *wave) keepFloors() {
-	if len(w.moves) == 0 || w.belowFloor {
+	loses := func(m *v1.Move) bool {
+		return len(effect.Losses(w.draft.nodes.get(m.GetNode()), m.GetService(), m.GetAction())) > 0
+	}
+	if w.belowFloor || !slices.ContainsFunc(w.moves, loses) {
 		return
 	}
 	type at struct{ node, service string }

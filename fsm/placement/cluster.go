@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"roster/fsm/eligible"
+	"roster/fsm/floor"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,6 +32,7 @@ type cluster struct {
 	byName    map[string]int      // by name of a pool
 	poolsWith [][]int             // by service: the pools that have it
 	floors    []serviceFloors     // by service: the floors in force
+	shared    floor.Shared
 	now       time.Time
 	orderHeld bool // see View
 	// refusals has, by pool and then node, why the node may not be a member of the pool.
@@ -58,6 +60,7 @@ func newCluster(v View) (*cluster, error) {
 	if c.nodes, err = c.readNodes(v.Nodes); err != nil {
 		return nil, err
 	}
+	c.shared = floor.FindShared(c.records())
 	c.floors = c.readFloors(v.Floors, v.Parts)
 	c.findRefusals()
 	return c, nil

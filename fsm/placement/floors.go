@@ -45,7 +45,7 @@ func (c *cluster) readFloors(floors map[string]uint32, parts []Part) []serviceFl
 			all[s].all = append(all[s].all, floorCount{where: part.Where, name: floor.PartName(part.Where), least: int(part.Min)})
 		}
 	}
-	for _, server := range floor.FindShared(c.records()) {
+	for _, server := range c.shared {
 		s, named := c.numbers[server.Service]
 		if !named {
 			continue

@@ -90,6 +90,9 @@ func OnlyOn(n *v1.Node) []*v1.Reason {
 // store that no node serves any more.
 func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.Target) []*v1.Reason {
 	slots, standIns := target.Wanted(effective), target.StandInServices()
+	if !slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return len(stops(n, slots[n.GetId()], standIns[n.GetId()])) > 0 }) {
+		return nil
+	}
 	after := map[mailboxes]int{}
 	for _, n := range c.Nodes {
 		for _, set := range []map[string]string{slots[n.GetId()], standIns[n.GetId()]} {

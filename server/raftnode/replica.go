@@ -22,6 +22,8 @@ type replica struct {
 	// stop makes the member stop.
 	stop func(error)
 	dir  string
+	// committed is called before an entry is applied. It may be nil.
+	committed func(*raft.Log)
 
 	mu sync.Mutex
 	// broken is the machine's fatal error. Once set, Apply, Snapshot and Restore return it.
@@ -47,6 +49,9 @@ type applyResult struct {
 func (r *replica) Apply(entry *raft.Log) any {
 	if err := r.failure(); err != nil {
 		return applyResult{err: err}
+	}
+	if r.committed != nil {
+		r.committed(entry)
 	}
 	results, err := r.machine.Apply(entry.Index, entry.Data)
 	if err != nil {

@@ -35,6 +35,13 @@ type ackTrackingTransport struct {
 	// waiters holds the channels of waitForAnswer. A peer's next answer closes its channel.
 	waiters map[raft.ServerID]chan struct{}
 
+	// matches holds how far each peer's log equals this leader's. newestCommit is the newest entry
+	// that this member has applied as a leader, and commitTerm its term.
+	// See commitnotice.go.
+	matches                  map[raft.ServerID]*match
+	commitTerm, newestCommit uint64
+	closing                  bool
+	tellers                  sync.WaitGroup
 	// leadershipEnded is Node.leadershipEnded.
 	leadershipEnded func(id raft.ServerID) <-chan struct{}
 	closed          chan struct{}
@@ -71,7 +78,7 @@ func newAckTrackingTransport(t raft.Transport, leads func(raft.ServerID) <-chan 
 	return &ackTrackingTransport{
 		Transport: t, acks: map[raft.ServerID]ack{}, committed: map[raft.ServerID]uint64{}, contacts: map[raft.ServerID]contact{},
 		busy: map[raft.ServerID]time.Time{}, waiters: map[raft.ServerID]chan struct{}{}, leadershipEnded: leads, closed: make(chan struct{}), votingAllowed: make(chan struct{}),
-		answered: func(raft.ServerID, time.Time) {},
+		answered: func(raft.ServerID, time.Time) {}, matches: map[raft.ServerID]*match{},
 	}
 }
 
@@ -101,11 +108,13 @@ func (w *ackTrackingTransport) AppendEntries(id raft.ServerID, target raft.Serve
 		w.waitForAnswer(id)
 	}
 	if err == nil && resp.Success {
-		if heartbeat(args) {
-			w.answered(id, since)
-		}
 		w.recordAck(id, ack{term: term, sent: asked})
 		w.recordCommit(id, commit)
+		if heartbeat(args) {
+			w.answered(id, since)
+		} else {
+			w.recordMatch(id, target, args)
+		}
 	}
 	return err
 }
@@ -214,7 +223,9 @@ func (w *ackTrackingTransport) waitUntilVotingAllowed() bool {
 
 // Close implements raft.WithClose.
 func (w *ackTrackingTransport) Close() error {
+	w.stopTelling()
 	w.close.Do(func() { close(w.closed) })
+	defer w.tellers.Wait()
 	if t, ok := w.Transport.(raft.WithClose); ok {
 		return t.Close()
 	}

@@ -9,6 +9,7 @@ import (
 	"roster/fsm/rollout"
 	"roster/proto/enum"
 	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/session"
 )
@@ -47,11 +48,26 @@ func (l *Loop) pass(ctx context.Context, liveness *session.Liveness) {
 	if l.waitsForReturning(state, now) {
 		return
 	}
-	if !l.propose(ctx, &l.waves, fsm.Command(wave(state, step))) {
+	for _, entry := range wave(state, step) {
+		if !l.propose(ctx, &l.waves, fsm.Command(entry)) {
+			return
+		}
+		l.logMoves(entry)
+	}
+}
+
+// mostLogged is the most nodes of an entry whose moves are logged one by one. Events have all moves.
+const mostLogged = 100
+
+func (l *Loop) logMoves(entry *storev1.MoveAssignments) {
+	if len(entry.GetNodes()) > mostLogged {
+		l.cfg.Logger.Info("moves", "nodes", len(entry.GetNodes()), "rev", entry.GetTopologyRevision())
 		return
 	}
-	for _, m := range step.Moves {
-		l.cfg.Logger.Info("move", "action", enum.Word(m.GetAction()), "service", m.GetService(), "node", m.GetNode(), "pool", m.GetPool(), "reason", reasons.Text(m.GetReason()))
+	for _, n := range entry.GetNodes() {
+		for _, m := range n.GetMoves() {
+			l.cfg.Logger.Info("move", "action", enum.Word(m.GetAction()), "service", m.GetService(), "node", m.GetNode(), "pool", m.GetPool(), "reason", reasons.Text(m.GetReason()))
+		}
 	}
 }
 

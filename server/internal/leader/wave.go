@@ -12,38 +12,58 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// wave returns the command for the moves of a step. The command names all nodes that
-// the moves rely on. These are the nodes that change, and the nodes that count for the
-// floor of a service that the moves end or restart.
-func wave(state *fsm.State, step rollout.Step) *storev1.MoveAssignments {
-	command := &storev1.MoveAssignments{TopologyRevision: state.Topology().GetRevision(), AllowBelowFloor: step.BelowFloor}
-	if len(step.Parts) > 0 || partsDiffer(state, step.Parts) {
-		command.Parts, command.WithParts = step.Parts, true
-	}
-	at := map[string]int{}
-	lowered := map[string]bool{}
+// nodesPerEntry is the most nodes whose moves share an entry of the log. Members send the sets of
+// one entry while they apply the next. Any part of a wave is safe, and Apply checks each entry.
+const nodesPerEntry = 1000
+
+// wave returns the commands for the moves of a step, in the order in which they must be written.
+func wave(state *fsm.State, step rollout.Step) (commands []*storev1.MoveAssignments) {
+	var nodes []*storev1.NodeMoves
+	byID := map[string]*storev1.NodeMoves{}
 	for _, m := range step.Moves {
-		node := state.Node(m.GetNode())
-		i, ok := at[m.GetNode()]
-		if !ok {
-			i = len(command.Nodes)
-			at[m.GetNode()] = i
-			command.Nodes = append(command.Nodes, &storev1.NodeMoves{Basis: basis(node)})
+		n := byID[m.GetNode()]
+		if n == nil {
+			n = &storev1.NodeMoves{Basis: basis(state.Node(m.GetNode()))}
+			byID[m.GetNode()], nodes = n, append(nodes, n)
 		}
-		command.Nodes[i].Moves = append(command.Nodes[i].Moves, m)
-		for _, service := range effect.Losses(node, m.GetService(), m.GetAction()) {
-			lowered[service] = true
+		n.Moves = append(n.Moves, m)
+	}
+	moved := map[string]bool{}
+	for len(nodes) > 0 || len(commands) == 0 {
+		size := min(len(nodes), nodesPerEntry)
+		command := &storev1.MoveAssignments{TopologyRevision: state.Topology().GetRevision(), AllowBelowFloor: step.BelowFloor, Nodes: nodes[:size]}
+		if len(step.Parts) > 0 || partsDiffer(state, step.Parts) {
+			command.Parts, command.WithParts = step.Parts, true
+		}
+		command.Counted = counted(state, command.GetNodes(), moved)
+		commands, nodes = append(commands, command), nodes[size:]
+	}
+	return commands
+}
+
+// counted returns the other nodes that some moves rely on: those that count for the floor of a
+// service that the moves end or restart. It adds the nodes of the moves to moved, and leaves out
+// all of those.
+func counted(state *fsm.State, moves []*storev1.NodeMoves, moved map[string]bool) (all []*storev1.NodeBasis) {
+	lowered := map[string]bool{}
+	for _, part := range moves {
+		n := state.Node(part.GetBasis().GetNode())
+		moved[n.GetId()] = true
+		for _, m := range part.GetMoves() {
+			for _, service := range effect.Losses(n, m.GetService(), m.GetAction()) {
+				lowered[service] = true
+			}
 		}
 	}
 	if len(lowered) == 0 {
-		return command
+		return nil
 	}
 	for _, n := range state.Nodes() {
-		if _, moved := at[n.GetId()]; !moved && readyForAny(n, lowered) {
-			command.Counted = append(command.Counted, basis(n))
+		if !moved[n.GetId()] && readyForAny(n, lowered) {
+			all = append(all, basis(n))
 		}
 	}
-	return command
+	return all
 }
 
 // readyForAny reports whether a node is ready for one of the services.
