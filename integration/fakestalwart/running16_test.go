@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -60,6 +61,7 @@ func TestLimitsMetricsTasksAndLogOf16(t *testing.T) {
 	t.Run("version", r.hidesItsVersion)
 	t.Run("relay", r.countsMailToOthers)
 	t.Run("redis", r.countsErrorsOfRedis)
+	t.Run("knocks", r.bansNobodyForEmptyConnections)
 	t.Run("role", r.missesItsRole)
 }
 
@@ -152,6 +154,17 @@ func (r running16) hasMetrics(t *testing.T) {
 		`auth_success \d+`, `store_data_write \d+`, `tls_handshake_error \d+`, "queue_message_queued 2", "message_ingest_ham 2",
 		"delivery_attempt_time_count 2", "delivery_total_time_count 2", `imap_request_time_count \d\d`,
 		`imap_request_time_bucket\{le="inf"\} 0`) // the buckets are not cumulative
+}
+
+// Members test ports in this way.
+func (r running16) bansNobodyForEmptyConnections(t *testing.T) {
+	for _, port := range slices.Repeat([]int{25, 143, 587, 993, 8080}, 2*scanOffence.most) {
+		conn, err := r.dial(port)
+		must(t, err)
+		conn.Close()
+	}
+	r.awaitMetrics(t, "smtp_active_connections [01]", "imap_active_connections 0")
+	r.dial.talk(t, 143, "< * OK …")
 }
 
 func (r running16) missesItsRole(t *testing.T) {
