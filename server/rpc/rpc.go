@@ -77,6 +77,9 @@ func NewServer(cfg ServerConfig) *grpc.Server {
 		grpc.WaitForHandlers(true),
 		grpc.ReadBufferSize(4 << 10),
 		grpc.WriteBufferSize(4 << 10),
+		// With dynamic windows, gRPC would answer each heartbeat with a ping.
+		grpc.StaticStreamWindowSize(64 << 10),
+		grpc.StaticConnWindowSize(1 << 20),
 		grpc.InTapHandle(guard.Tap),
 		grpc.ChainUnaryInterceptor(guard.Unary, calls.unary),
 		grpc.ChainStreamInterceptor(guard.Stream, calls.stream),

@@ -2,8 +2,6 @@ package session
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	peerv1 "roster/proto/roster/peer/v1"
 )
@@ -31,32 +29,4 @@ func (h *Hub) hasSession(node string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.sessions[node] != nil
-}
-
-// RecordClosedPorts records that the ports of services refuse a member.
-func (l *Liveness) RecordClosedPorts(c *peerv1.ClosedPorts) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.closed[c.GetNode()] = c
-	select {
-	case l.urgent <- struct{}{}:
-	default:
-	}
-}
-
-// Urgent returns a channel that gets an element when TakeClosedPorts may have a result.
-func (l *Liveness) Urgent() <-chan struct{} { return l.urgent }
-
-// TakeClosedPorts returns and forgets what RecordClosedPorts got, sorted by node. It leaves out
-// the agents that have a session with any member.
-func (l *Liveness) TakeClosedPorts() (all []*peerv1.ClosedPorts) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, id := range slices.Sorted(maps.Keys(l.closed)) {
-		if v := l.node(id).agent(l.closed[id].GetInstance()); v != nil && len(v.sources) == 0 {
-			all = append(all, l.closed[id])
-		}
-	}
-	clear(l.closed)
-	return all
 }

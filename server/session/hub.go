@@ -2,16 +2,19 @@ package session
 
 import (
 	"cmp"
+	"container/list"
 	"context"
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
+	"roster/server/internal/leader"
 	"roster/server/loglimit"
 )
 
@@ -65,34 +68,41 @@ type Hub struct {
 	refusalLog loglimit.Limiter
 	refused    refusedAgents
 	traffic    trafficCounts
+	common     atomic.Pointer[common]
 
 	mu       sync.Mutex
 	sessions map[string]*sessionEntry // by node
 	history  sessionHistory
+	changes  changeList
+	// stopFollowing ends follow, which runs while there are sessions.
+	stopFollowing context.CancelFunc
 }
 
 // sessionEntry is one agent's session, as the hub stores it.
 type sessionEntry struct {
 	end context.CancelCauseFunc
+	// wake makes the session send what has changed. It does not block.
+	wake func()
 
 	// The hub's mutex protects the fields below.
-	instance string
-	heard    time.Time
+	node, instance string
+	heard          time.Time
 	// beat is the newest heartbeat. recorded is the newest heartbeat that needs no further
 	// write, and index is the index of the node record that it was compared with.
 	beat, recorded *v1.Heartbeat
 	index          uint64
 }
 
-// Seen is an agent that has, or had, a session with this member.
-type Seen struct {
-	Node     string
-	Instance string
-	// Heard is when the agent's last message arrived.
-	Heard time.Time
-	// Unrecorded means that the node's record differs from what the agent reports, for
-	// example after a time without a leader.
-	Unrecorded bool
+type (
+	// Seen is an agent that has, or had, a session with this member.
+	Seen = leader.Seen
+	// Liveness is the leader's view of which agents are heard by any member.
+	Liveness = leader.Liveness
+)
+
+// NewLiveness makes the view of a term that begins now.
+func NewLiveness(heartbeat time.Duration, now time.Time) *Liveness {
+	return leader.NewLiveness(heartbeat, now)
 }
 
 // New makes a Hub without sessions.
@@ -113,11 +123,12 @@ func New(cfg Config) (*Hub, error) {
 		registering: make(chan struct{}, 16),
 		sessions:    map[string]*sessionEntry{},
 		history:     newSessionHistory(time.Now()),
+		changes:     changeList{byNode: map[string]*list.Element{}},
 	}, nil
 }
 
 // DefaultHeartbeat is how often agents report if the configuration sets nothing else.
-const DefaultHeartbeat = 2 * time.Second
+const DefaultHeartbeat = leader.DefaultHeartbeat
 
 // Heartbeat is how often agents report.
 func (h *Hub) Heartbeat() time.Duration { return h.cfg.Heartbeat }
@@ -127,7 +138,12 @@ func (h *Hub) Heartbeat() time.Duration { return h.cfg.Heartbeat }
 func (h *Hub) open(node, instance string, l *sessionEntry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	l.instance, l.heard = instance, time.Now()
+	l.node, l.instance, l.heard = node, instance, time.Now()
+	if len(h.sessions) == 0 {
+		var ctx context.Context
+		ctx, h.stopFollowing = context.WithCancel(context.Background())
+		go h.follow(ctx, h.cfg.Machine.State())
+	}
 	switch old := h.sessions[node]; {
 	case old == nil:
 	case old.instance == instance:
@@ -136,6 +152,7 @@ func (h *Hub) open(node, instance string, l *sessionEntry) {
 		old.end(nodeTakenError(node, instance))
 	}
 	h.sessions[node] = l
+	h.changes.note(node)
 	delete(h.history.past, node)
 }
 
@@ -145,6 +162,16 @@ func (h *Hub) close(node string, l *sessionEntry) {
 	if h.sessions[node] == l {
 		delete(h.sessions, node)
 		h.history.past[node] = Seen{Node: node, Instance: l.instance, Heard: l.heard}
+		if h.changes.note(node); len(h.sessions) == 0 {
+			h.stopFollowing()
+		}
+	}
+}
+
+// noteChange tells the relay that a session has changed. The caller holds mu.
+func (h *Hub) noteChange(l *sessionEntry) {
+	if l.node != "" {
+		h.changes.note(l.node)
 	}
 }
 
@@ -152,6 +179,7 @@ func (h *Hub) touch(l *sessionEntry, beat *v1.Heartbeat) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	l.heard, l.beat = time.Now(), beat
+	h.noteChange(l)
 }
 
 // lastHeard returns when the session's agent last sent a message.
@@ -167,20 +195,37 @@ func (h *Hub) markRecorded(l *sessionEntry, beat *v1.Heartbeat, index uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	l.recorded, l.index = beat, index
+	h.noteChange(l)
 }
 
 // Sessions lists the agents that have a session with this member now.
 func (h *Hub) Sessions() []Seen {
-	state := h.cfg.Machine.State()
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	seen := make([]Seen, 0, len(h.sessions))
-	for node, l := range h.sessions {
-		record := state.Node(node)
-		known := l.beat != nil && (l.beat == l.recorded && record.GetIndex() == l.index || differenceOf(record, l.beat) != diffState)
-		seen = append(seen, Seen{Node: node, Instance: l.instance, Heard: l.heard, Unrecorded: !known})
-	}
+	seen, _, _ := h.changedSessions(0)
 	return seen
+}
+
+// changedSessions returns the sessions that have changed, and the nodes whose sessions have ended,
+// after an earlier call. after is the last result of that call, or 0 for all.
+func (h *Hub) changedSessions(after uint64) (seen []Seen, ended []string, newest uint64) {
+	h.mu.Lock()
+	nodes, newest := h.changes.after(after), h.changes.newest
+	entries := make([]sessionEntry, 0, len(nodes))
+	for _, node := range nodes {
+		if l := h.sessions[node]; l != nil {
+			entries = append(entries, *l)
+		} else {
+			ended = append(ended, node)
+		}
+	}
+	h.mu.Unlock()
+	state := h.cfg.Machine.State()
+	seen = make([]Seen, len(entries))
+	for i, l := range entries {
+		record := state.Node(l.node)
+		known := l.beat != nil && (l.beat == l.recorded && record.GetIndex() == l.index || differenceOf(record, l.beat) != diffState)
+		seen[i] = Seen{Node: l.node, Instance: l.instance, Heard: l.heard, Unrecorded: !known}
+	}
+	return seen, ended, newest
 }
 
 // waitApplied waits until this member's own state has applied an entry.

@@ -292,16 +292,6 @@ func TestAnAcknowledgementSaysWhoTheMembersAre(t *testing.T) {
 	})
 }
 
-func TestTheChannelHoldsTheNewestValue(t *testing.T) {
-	box := make(chan int, 1)
-	for i := range 5 {
-		newest(box, i)
-	}
-	if got := <-box; got != 4 || len(box) != 0 {
-		t.Errorf("%d, and %d more", got, len(box))
-	}
-}
-
 func TestEachSetIsWholeWhateverChanged(t *testing.T) {
 	withCluster(t, func(d *testCluster) {
 		a := d.agent("n", "imap", "jmap")

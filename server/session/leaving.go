@@ -42,10 +42,11 @@ func drainsAfter(state *fsm.State) *laterDrains {
 	return &laterDrains{later}
 }
 
-// rollsOut reports whether an order is open or a service drains. Otherwise no client has to
-// move, and a member does not spend time on a plan.
+// rollsOut reports whether an order is open or a service drains, and an agent can tell balancers
+// its weight. Otherwise a member does not spend time on a plan.
 func rollsOut(state *fsm.State, nodes []*v1.Node) bool {
-	return state.Effective() != nil && (state.RolloutOrder().GetOpen() || slices.ContainsFunc(nodes, func(n *v1.Node) bool {
+	tells := slices.ContainsFunc(nodes, func(n *v1.Node) bool { return n.GetClaims().GetBalancerAddress() != "" })
+	return tells && state.Effective() != nil && (state.RolloutOrder().GetOpen() || slices.ContainsFunc(nodes, func(n *v1.Node) bool {
 		return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_DRAINING })
 	}))
 }

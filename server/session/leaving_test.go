@@ -6,13 +6,14 @@ import (
 
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/fixture"
 )
 
 // weightAt returns the weight of imap that a hub tells a node, once it has planned. 0 means 100.
 func weightAt(hub *Hub, node string) (weight uint32) {
 	for range 3 {
 		c := &agentSession{hub: hub, node: node}
-		weight = c.ack(hub.cfg.Machine.State(), 1).GetAck().GetWeights()["imap"]
+		weight = c.ack(hub.commonNow(), hub.cfg.Machine.State().Node(node), 1).GetAck().GetWeights()["imap"]
 		time.Sleep(time.Second)
 	}
 	return weight
@@ -22,7 +23,9 @@ func TestEveryMemberLowersTheWeightOfNodesThatTheRolloutDrainsLater(t *testing.T
 	withCluster(t, func(d *testCluster) {
 		nodes := []string{"n-1", "n-2", "n-3", "n-4"}
 		for _, id := range nodes {
-			d.Register(id, "imap")
+			claims := fixture.Claims("imap")
+			claims.BalancerAddress = ":7410"
+			d.RegisterAs(id, fixture.Instance(id), claims)
 		}
 		d.Apply("name: all\npools: [{name: imap, services: [imap], all: true}]")
 		for _, id := range nodes {

@@ -135,21 +135,6 @@ func TestOnlyNodesHeardWithinTwoHeartbeatsAreHeardRecently(t *testing.T) {
 	}
 }
 
-func TestASessionDiffHasAllSessionsFirstThenChanges(t *testing.T) {
-	var diff sessionDiff
-	a, b := Seen{Node: "a", Instance: "1", Heard: termStart}, Seen{Node: "b", Instance: "1", Heard: termStart}
-	if heard, ended := diff.next([]Seen{b, a}); len(heard) != 2 || heard[0].Node != "a" || len(ended) != 0 {
-		t.Fatalf("first: %v %v", heard, ended)
-	}
-	if heard, ended := diff.next([]Seen{a, b}); len(heard)+len(ended) != 0 {
-		t.Fatalf("nothing changed: %v %v", heard, ended)
-	}
-	a.Heard = termStart.Add(beat)
-	if heard, ended := diff.next([]Seen{a}); len(heard) != 1 || heard[0] != a || len(ended) != 1 || ended[0] != "b" {
-		t.Fatalf("a was heard, b ended: %v %v", heard, ended)
-	}
-}
-
 func TestANodeThatJustRegisteredIsNotBlamedForTheSilenceBefore(t *testing.T) {
 	l := NewLiveness(beat, termStart)
 	l.Heard("m1", Seen{Node: "n", Instance: "i", Heard: termStart})

@@ -27,6 +27,8 @@ type rateLimiter struct {
 	mu sync.Mutex
 	// fullAt is when each bucket has all its tokens again.
 	fullAt map[string]time.Time
+	// kept is how many buckets the last cleanup left.
+	kept int
 }
 
 func newRateLimiter(every time.Duration, burst int) *rateLimiter {
@@ -38,9 +40,10 @@ func (l *rateLimiter) take(key string, now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	fullAt, known := l.fullAt[key]
-	if !known && len(l.fullAt) >= 1024 {
+	if !known && len(l.fullAt) >= max(1024, 2*l.kept) {
 		// A full bucket needs no entry.
 		maps.DeleteFunc(l.fullAt, func(_ string, at time.Time) bool { return !at.After(now) })
+		l.kept = len(l.fullAt)
 	}
 	refill := max(0, fullAt.Sub(now)) + l.every
 	if wait := refill - time.Duration(l.burst)*l.every; wait > 0 {

@@ -74,13 +74,13 @@ func (h *Hub) register(ctx context.Context, hello *v1.Hello) error {
 // schema. It does nothing unless the cluster's schema has risen since the registration.
 func (c *agentSession) registerAgain(ctx context.Context) {
 	state := c.hub.cfg.Machine.State()
-	if state.Cluster().GetSchema() <= c.schema {
+	if c.first == nil || state.Cluster().GetSchema() <= c.schema {
 		return
 	}
 	hello := proto.CloneOf(c.first)
 	hello.Generation = state.Node(c.node).GetReportedGeneration()
 	if err := c.hub.register(ctx, hello); err != nil {
-		c.log.Debug("not registered under the new schema yet", "error", err)
+		c.log().Debug("not registered under the new schema yet", "error", err)
 		return
 	}
 	c.schema = state.Cluster().GetSchema()

@@ -24,37 +24,45 @@ const (
 	firstRetry = 50 * time.Millisecond
 )
 
-// report writes what the agent reports whenever it differs from the record.
-func (c *agentSession) report(ctx context.Context) {
-	r := &reporter{c: c, caller: auth.Caller(ctx).URI()}
-	var again <-chan time.Time
-	var beat *v1.Heartbeat
-	for {
-		select {
-		case <-ctx.Done():
+// heard starts the reporter for a complete heartbeat, unless the record has all that it says.
+func (c *agentSession) heard(beat *v1.Heartbeat) {
+	c.toReport.Store(beat)
+	state := c.hub.cfg.Machine.State()
+	if c.reporting.idle() && c.first == nil {
+		if node := state.Node(c.node); differenceOf(node, beat) == diffNone && slices.Equal(hostMembers(state, beat), node.GetHostMembers()) {
+			c.hub.markRecorded(c.entry, beat, node.GetIndex())
+			c.hub.cfg.Ports.Heard(c.stream.Context(), c.node)
 			return
-		case beat = <-c.beats:
-		case <-again:
 		}
-		again = nil
-		index := c.hub.cfg.Machine.State().Node(c.node).GetIndex()
-		if pause := r.write(ctx, beat); pause > 0 {
-			again = time.After(pause)
-		} else {
-			c.hub.markRecorded(c.entry, beat, index)
-		}
-		if r.failures == 0 {
-			c.hub.cfg.Ports.Heard(ctx, c.node)
-		}
-		c.registerAgain(ctx)
 	}
+	c.reporting.soon()
 }
 
-// reporter holds what one session remembers about its reports.
-type reporter struct {
-	c      *agentSession
-	caller string
+// report writes the newest heartbeat if it differs from the record.
+func (c *agentSession) report(ctx context.Context) {
+	beat := c.toReport.Load()
+	if beat == nil {
+		return
+	}
+	if c.again != nil {
+		c.again.Stop()
+	}
+	index := c.hub.cfg.Machine.State().Node(c.node).GetIndex()
+	if pause := c.writeReport(ctx, beat); pause > 0 {
+		c.again = time.AfterFunc(pause, c.reporting.soon)
+	} else {
+		c.hub.markRecorded(c.entry, beat, index)
+	}
+	if c.failures == 0 {
+		c.hub.cfg.Ports.Heard(ctx, c.node)
+	}
+	c.registerAgain(ctx)
+}
 
+// reporter has the fields of a session that only report uses.
+type reporter struct {
+	// again starts the next try. It may be nil.
+	again *time.Timer
 	// writtenAt is when the last report was written.
 	writtenAt time.Time
 	// lastReport is the last report that was applied or refused, and lastIndex is the index
@@ -66,54 +74,54 @@ type reporter struct {
 	failures   int
 }
 
-// write writes a report if it differs enough from the record. It returns how long to
+// writeReport writes a report if it differs enough from the record. It returns how long to
 // wait before the next check, or 0 to wait for the next heartbeat.
-func (r *reporter) write(ctx context.Context, beat *v1.Heartbeat) time.Duration {
-	record := r.c.hub.cfg.Machine.State().Node(r.c.node)
+func (c *agentSession) writeReport(ctx context.Context, beat *v1.Heartbeat) time.Duration {
+	record := c.hub.cfg.Machine.State().Node(c.node)
 	if record == nil {
 		return 0
 	}
 	differs := differenceOf(record, beat)
-	beside := hostMembers(r.c.hub.cfg.Machine.State(), beat)
+	beside := hostMembers(c.hub.cfg.Machine.State(), beat)
 	if !slices.Equal(beside, record.GetHostMembers()) {
 		differs = diffState
 	}
 	if differs == diffNone {
 		return 0
 	}
-	if r.lastReport != nil && record.GetIndex() == r.lastIndex && sameReports(r.lastReport, beat) && slices.Equal(beside, r.lastBeside) {
+	if c.lastReport != nil && record.GetIndex() == c.lastIndex && sameReports(c.lastReport, beat) && slices.Equal(beside, c.lastBeside) {
 		return 0
 	}
-	if left := time.Duration(differs.every())*r.c.hub.cfg.Heartbeat - time.Since(r.writtenAt); left > 0 && !r.writtenAt.IsZero() {
+	if left := time.Duration(differs.every())*c.hub.cfg.Heartbeat - time.Since(c.writtenAt); left > 0 && !c.writtenAt.IsZero() {
 		return left
 	}
-	if pause := r.c.hub.writes.take(r.c.node, time.Now()); pause > 0 {
+	if pause := c.hub.writes.take(c.node, time.Now()); pause > 0 {
 		return pause
 	}
 	limited, cancel := context.WithTimeout(ctx, writeWithin)
 	defer cancel()
-	result, err := r.c.hub.cfg.Proposer.Propose(limited, r.caller, "", fsm.Command(&storev1.ReportNode{
-		Id: r.c.node, Instance: r.c.instance, Reports: beat.GetReports(), ReportedGeneration: beat.GetGeneration(),
+	result, err := c.hub.cfg.Proposer.Propose(limited, auth.Caller(ctx).URI(), "", fsm.Command(&storev1.ReportNode{
+		Id: c.node, Instance: c.instance, Reports: beat.GetReports(), ReportedGeneration: beat.GetGeneration(),
 		HostFreeze: beat.GetHostFreeze(), Ahead: ahead(beat), HostMembers: beside,
 	}))
 	if err == nil {
 		// Wait until this member's own state has the report. Otherwise it would write the
 		// same report again.
-		err = r.c.hub.waitApplied(limited, result.GetIndex())
+		err = c.hub.waitApplied(limited, result.GetIndex())
 	}
 	if err != nil {
-		r.c.log.Debug("report not written yet", "error", err)
-		r.failures++
-		return pause.Doubled(firstRetry, r.c.hub.cfg.Heartbeat, r.failures)
+		c.log().Debug("report not written yet", "error", err)
+		c.failures++
+		return pause.Doubled(firstRetry, c.hub.cfg.Heartbeat, c.failures)
 	}
-	r.failures, r.writtenAt, r.lastBeside = 0, time.Now(), beside
+	c.failures, c.writtenAt, c.lastBeside = 0, time.Now(), beside
 	// Remember the report only if the node record has not changed since the write. For
 	// example, the node may have been marked down and up again.
-	if r.lastReport = nil; r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex() <= result.GetIndex() {
-		r.lastReport, r.lastIndex = beat, r.c.hub.cfg.Machine.State().Node(r.c.node).GetIndex()
+	if c.lastReport = nil; c.hub.cfg.Machine.State().Node(c.node).GetIndex() <= result.GetIndex() {
+		c.lastReport, c.lastIndex = beat, c.hub.cfg.Machine.State().Node(c.node).GetIndex()
 	}
 	if refusal := result.GetRefusal(); refusal != nil {
-		r.c.log.Warn("report refused", "reason", reasons.Text(refusal.GetReason()))
+		c.log().Warn("report refused", "reason", reasons.Text(refusal.GetReason()))
 	}
 	return 0
 }

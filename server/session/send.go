@@ -11,116 +11,111 @@ import (
 	"roster/fsm"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
-	"roster/server/authority"
 	"roster/server/problem"
 )
 
-// send sends the set whenever it has changed, and acknowledges the newest heartbeat. It
-// looks only at the newest state, so a slow agent skips the states in between.
-func (c *agentSession) send(ctx context.Context) error {
-	welcome := c.hub.welcome(c.hub.cfg.Machine.State())
-	c.members, c.revoked = welcome.GetMembers(), welcome.GetRevokedMembers()
-	if err := c.write(&v1.SessionResponse{Message: &v1.SessionResponse_Welcome{Welcome: welcome}}); err != nil {
-		return err
-	}
-	// sent is what the agent received last. It is nil at first.
-	var sent *agentUpdate
-	var fresh <-chan struct{}
-	var acked *v1.HeartbeatAck // the last acknowledgement
-	acknowledge := func(sequence uint64) error {
-		ack := c.ack(c.hub.cfg.Machine.State(), sequence)
-		acked = ack.GetAck()
-		return c.write(ack)
-	}
-	for {
-		state := c.hub.cfg.Machine.State()
-		node, changed := state.NodeAndWatch(c.node)
-		switch {
-		case node == nil:
-			return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "node %s was removed from the cluster: what it runs is left running", c.node)
-		case node.GetInstance() != c.instance, node.GetProcess() != c.process:
-			return nodeTakenError(c.node, node.GetInstance())
-		case node.GetRenamedTo() != "":
-			return problem.New(codes.Unavailable, problem.Replaced, "the host of node %s was renamed to %s: what it runs is left running", c.node, node.GetRenamedTo())
-		case state.Retired(c.node, c.instance):
-			return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "this agent of node %s was retired for another one; what it runs is left running", c.node)
-		}
-		freezes, freezesChanged := state.FreezesAndWatch()
-		now := updateOf(state, node, freezes)
-		switch {
-		case node.GetUnconfirmed():
-			// After a restore, the set may lack services that the agent runs. So the agent
-			// must report first.
-		case sent == nil && !c.held.before(now.version) && !c.fresh:
-			// The agent's set is at least as new as this member's, so this member may lag. Even
-			// with equal versions, the agent may know a newer freeze. Send no set until this
-			// member has caught up. The set then shows the agent whether it is ahead.
-			if fresh == nil {
-				fresh = c.catchUp(ctx)
-			}
-		case sent == nil || now.newerThan(*sent):
-			if err := c.write(now.message(node, state)); err != nil {
-				return err
-			}
-			sent = &now
-		}
-		// Clients fail until the agent knows, so do not wait for its next heartbeat.
-		if acked != nil && len(c.hub.refusedServices(state, node)) != len(acked.GetRefused()) {
-			if err := acknowledge(acked.GetSequence()); err != nil {
-				return err
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-changed:
-		case <-freezesChanged:
-		case <-fresh:
-			c.fresh, fresh = true, nil
-		case sequence := <-c.acks:
-			if err := acknowledge(sequence); err != nil {
-				return err
-			}
-		}
-	}
+// sender has the fields of a session that only send uses.
+type sender struct {
+	// members, revoked and sent are what the agent received last. sent is nil at first.
+	members []string
+	revoked []*v1.Revocation
+	sent    *agentUpdate
+	// acked is the last acknowledgement, or nil.
+	acked     *v1.HeartbeatAck
+	catchesUp bool
+	// stuck ends the session if a message is not read in time. It is nil before the first one.
+	stuck *time.Timer
 }
 
-// catchUp returns a channel that is closed once this member's state has everything that
-// the cluster knew at the time of the call.
-func (c *agentSession) catchUp(ctx context.Context) <-chan struct{} {
-	done := make(chan struct{})
-	go func() {
-		for ctx.Err() == nil {
-			limited, cancel := context.WithTimeout(ctx, writeWithin)
-			err := c.hub.cfg.Fresh(limited)
-			cancel()
-			if err == nil {
-				close(done)
-				return
-			}
-			c.log.Debug("cannot check yet whether the agent is ahead of the cluster", "error", err)
-			pause.For(ctx, c.hub.cfg.Heartbeat)
+// send sends the set if it has changed, and acknowledges the newest heartbeat. It looks only
+// at the newest state, so a slow agent skips the states in between.
+func (c *agentSession) send(ctx context.Context) error {
+	fresh := c.fresh.Load() // before the state, which must be at least as new
+	all := c.hub.commonNow()
+	state := all.state
+	if c.stuck == nil {
+		welcome := c.hub.welcome(state)
+		c.members, c.revoked = welcome.GetMembers(), welcome.GetRevokedMembers()
+		c.stuck = time.AfterFunc(c.hub.cfg.WriteTimeout, func() { c.end(errSlow) })
+		if err := c.write(&v1.SessionResponse{Message: &v1.SessionResponse_Welcome{Welcome: welcome}}); err != nil {
+			return err
 		}
-	}()
-	return done
+	}
+	node := state.Node(c.node)
+	switch {
+	case node == nil:
+		return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "node %s was removed from the cluster: what it runs is left running", c.node)
+	case node.GetInstance() != c.instance, node.GetProcess() != c.process:
+		return nodeTakenError(c.node, node.GetInstance())
+	case node.GetRenamedTo() != "":
+		return problem.New(codes.Unavailable, problem.Replaced, "the host of node %s was renamed to %s: what it runs is left running", c.node, node.GetRenamedTo())
+	case state.Retired(c.node, c.instance):
+		return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "this agent of node %s was retired for another one; what it runs is left running", c.node)
+	}
+	now := updateOf(state, node, all.freezes)
+	switch {
+	case node.GetUnconfirmed():
+		// After a restore, the set may lack services that the agent runs. So the agent
+		// must report first.
+	case c.sent == nil && !c.held.before(now.version) && !fresh:
+		// The agent's set is at least as new as this member's, so this member may lag. Even
+		// with equal versions, the agent may know a newer freeze. Send no set until this
+		// member has caught up. The set then shows the agent whether it is ahead.
+		if !c.catchesUp {
+			c.catchesUp = true
+			go c.catchUp(ctx)
+		}
+	case c.sent == nil || now.newerThan(*c.sent):
+		if err := c.write(now.message(node, state)); err != nil {
+			return err
+		}
+		c.sent = new(now)
+	}
+	if beat := c.toAck.Swap(nil); beat != nil {
+		return c.write(c.ack(all, node, beat.GetSequence()))
+	}
+	// Clients fail until the agent knows, so do not wait for its next heartbeat.
+	if c.acked != nil && len(c.hub.refusedServices(state, node)) != len(c.acked.GetRefused()) {
+		return c.write(c.ack(all, node, c.acked.GetSequence()))
+	}
+	return nil
+}
+
+// catchUp waits until this member's state has everything that the cluster knew at the time of
+// the call. It then wakes the sender.
+func (c *agentSession) catchUp(ctx context.Context) {
+	for ctx.Err() == nil {
+		limited, cancel := context.WithTimeout(ctx, writeWithin)
+		err := c.hub.cfg.Fresh(limited)
+		cancel()
+		if err == nil {
+			c.fresh.Store(true)
+			c.sending.here()
+			return
+		}
+		c.log().Debug("cannot check yet whether the agent is ahead of the cluster", "error", err)
+		pause.For(ctx, c.hub.cfg.Heartbeat)
+	}
 }
 
 // write sends one message. If the agent does not read it in time, the session ends.
 func (c *agentSession) write(m *v1.SessionResponse) error {
-	stuck := time.AfterFunc(c.hub.cfg.WriteTimeout, func() { c.end(errSlow) })
-	defer stuck.Stop()
+	c.stuck.Reset(c.hub.cfg.WriteTimeout)
+	defer c.stuck.Stop()
 	return c.stream.Send(m)
 }
 
-func (c *agentSession) ack(state *fsm.State, sequence uint64) *v1.SessionResponse {
-	ack := &v1.HeartbeatAck{Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: authority.TrustHash(state.Authorities())}
-	node, counts := state.Node(c.node), c.hub.traffic.of(state)
-	ack.Refused, ack.FailedChecks, ack.Weights = c.hub.refusedServices(state, node), counts.FailedChecks(node), counts.Weights(node)
-	if members, revoked := state.MemberAddresses(), state.RevokedMembers(); !slices.Equal(members, c.members) || !slices.Equal(revoked, c.revoked) {
-		ack.Members, ack.RevokedMembers = members, revoked
-		c.members, c.revoked = members, revoked
+func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.SessionResponse {
+	counts := c.hub.traffic.of(all.state)
+	c.acked = &v1.HeartbeatAck{
+		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
+		Refused: c.hub.refusedServices(all.state, node), FailedChecks: counts.FailedChecks(node), Weights: counts.Weights(node),
 	}
-	return &v1.SessionResponse{Message: &v1.SessionResponse_Ack{Ack: ack}}
+	if revoked := all.state.RevokedMembers(); !slices.Equal(all.members, c.members) || !slices.Equal(revoked, c.revoked) {
+		c.acked.Members, c.acked.RevokedMembers = all.members, revoked
+		c.members, c.revoked = all.members, revoked
+	}
+	return &v1.SessionResponse{Message: &v1.SessionResponse_Ack{Ack: c.acked}}
 }
 
 // welcome returns the first message to an agent in a session.

@@ -11,11 +11,12 @@ package session
 import (
 	"context"
 	"log/slog"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
 
+	"roster/fsm"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
@@ -37,7 +38,7 @@ func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
 	}
 	ctx, end := context.WithCancelCause(stream.Context())
 	defer end(nil)
-	c := newAgentSession(h, stream, end)
+	c := newAgentSession(ctx, h, stream, end)
 	// This goroutine may outlive the handler: Recv unblocks only when the stream ends.
 	go func() { end(c.receive()) }()
 
@@ -52,56 +53,66 @@ func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
 		return err
 	}
 	c.schema = h.cfg.Machine.State().Cluster().GetSchema()
-	if err := h.register(ctx, hello); err != nil {
+	// A registration needs a large stack, which this goroutine would keep for the whole session.
+	registered := make(chan error)
+	go func() { registered <- h.register(ctx, hello) }()
+	if err := <-registered; err != nil {
 		return err
 	}
-	h.open(hello.GetNode(), hello.GetInstance(), c.entry)
-	defer h.close(hello.GetNode(), c.entry)
 	c.begin(hello)
-	c.log.Debug("session opened")
+	h.open(c.node, c.instance, c.entry)
+	defer h.close(c.node, c.entry)
+	h.cfg.Logger.Debug("session opened", "node", c.node, "instance", c.instance)
 	err = c.run(ctx)
-	h.cfg.Ports.Ended(ctx, c.node, func() bool { return h.hasSession(hello.GetNode()) })
-	c.log.Debug("session ended", "reason", err)
+	h.cfg.Ports.Ended(ctx, c.node, func() bool { return h.hasSession(c.node) })
+	c.log().Debug("session ended", "reason", err)
 	return err
 }
 
-// agentSession is one agent's session. It has a receiver, and after the handshake also
-// a reporter and a sender. If one of them fails, the others end too.
+// agentSession is one agent's session. Besides the handler, it has one goroutine, the receiver.
+// The sender and the reporter run only while they have work. If one fails, the others end too.
 type agentSession struct {
 	hub    *Hub
 	stream v1.AgentService_SessionServer
 	end    context.CancelCauseFunc
 	entry  *sessionEntry
-
 	hellos chan *v1.Hello
-	beats  chan *v1.Heartbeat // holds only the newest value
-	acks   chan uint64        // holds only the newest value
+
+	sending, reporting serial
+	// toAck is the newest heartbeat until it is acknowledged. toReport is the newest complete one.
+	toAck, toReport atomic.Pointer[v1.Heartbeat]
+	// fresh is true once catchUp has finished.
+	fresh atomic.Bool
 
 	// schema is the cluster's schema before the agent was last registered.
 	schema uint32
-
-	// Set by begin.
+	// Set by begin. first is nil if schema is the newest one.
 	first    *v1.Hello
-	log      *slog.Logger
 	node     string
 	instance string
 	process  string
 	// held is the version of the set that the agent had when it connected.
 	held version
 
-	// Only the sender uses the fields below.
-	// members and revoked are what the agent received last.
-	members []string
-	revoked []*v1.Revocation
-	// fresh is true once catchUp has finished.
-	fresh bool
+	sender
+	reporter
 }
 
-func newAgentSession(h *Hub, stream v1.AgentService_SessionServer, end context.CancelCauseFunc) *agentSession {
-	return &agentSession{
-		hub: h, stream: stream, end: end, entry: &sessionEntry{end: end},
-		hellos: make(chan *v1.Hello, 1), beats: make(chan *v1.Heartbeat, 1), acks: make(chan uint64, 1),
+func newAgentSession(ctx context.Context, h *Hub, stream v1.AgentService_SessionServer, end context.CancelCauseFunc) *agentSession {
+	c := &agentSession{hub: h, stream: stream, end: end, hellos: make(chan *v1.Hello, 1)}
+	c.entry = &sessionEntry{end: end, wake: c.sending.soon}
+	c.sending.run = func() {
+		if err := c.send(ctx); err != nil {
+			c.sending.stop()
+			end(err)
+		}
 	}
+	c.reporting.run = func() { c.report(ctx) }
+	return c
+}
+
+func (c *agentSession) log() *slog.Logger {
+	return c.hub.cfg.Logger.With("node", c.node, "instance", c.instance)
 }
 
 // hello waits for the first message.
@@ -118,20 +129,23 @@ func (c *agentSession) hello(ctx context.Context) (*v1.Hello, error) {
 
 // begin stores what the Hello says about the agent.
 func (c *agentSession) begin(hello *v1.Hello) {
-	c.first, c.node, c.instance, c.process = hello, hello.GetNode(), hello.GetInstance(), hello.GetProcess()
+	if c.schema < fsm.Schema {
+		c.first = hello
+	}
+	c.node, c.instance, c.process = hello.GetNode(), hello.GetInstance(), hello.GetProcess()
 	c.held = version{hello.GetEpoch(), hello.GetGeneration()}
-	c.log = c.hub.cfg.Logger.With("node", c.node, "instance", c.instance)
 }
 
 // run serves the session until it ends. It does not wait for the sender and the
 // receiver. They may block in Send and Recv until the stream ends, and the stream ends
 // only when this handler returns.
 func (c *agentSession) run(ctx context.Context) error {
-	var reporter sync.WaitGroup
-	reporter.Go(func() { c.report(ctx) })
-	go func() { c.end(c.send(ctx)) }()
+	c.sending.start()
+	c.reporting.start()
 	c.watchSilence(ctx)
-	reporter.Wait()
+	c.sending.stop()
+	c.reporting.stop()
+	c.reporting.runs.Wait()
 	return sessionError(ctx)
 }
 
@@ -180,19 +194,10 @@ func (c *agentSession) receive() error {
 		}
 		c.hub.cfg.Machine.State().DropNewerFields(beat)
 		c.hub.touch(c.entry, beat)
-		newest(c.acks, beat.GetSequence())
 		if complete(beat) {
-			newest(c.beats, beat)
+			c.heard(beat)
 		}
+		c.toAck.Store(beat)
+		c.sending.here()
 	}
-}
-
-// newest puts v into a channel that holds one value, and replaces an older value there. Only
-// one goroutine may send on the channel.
-func newest[T any](box chan T, v T) {
-	select {
-	case <-box:
-	default:
-	}
-	box <- v
 }

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"maps"
 	"slices"
 
 	"roster/fsm"
@@ -45,4 +46,32 @@ func (l *Loop) withClosedPorts(state *fsm.State, changes []*storev1.NodeStateCha
 		})
 	}
 	return changes
+}
+
+// RecordClosedPorts records that the ports of services refuse a member.
+func (l *Liveness) RecordClosedPorts(c *peerv1.ClosedPorts) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closed[c.GetNode()] = c
+	select {
+	case l.urgent <- struct{}{}:
+	default:
+	}
+}
+
+// Urgent returns a channel that gets an element when TakeClosedPorts may have a result.
+func (l *Liveness) Urgent() <-chan struct{} { return l.urgent }
+
+// TakeClosedPorts returns and forgets what RecordClosedPorts got, sorted by node. It leaves out
+// the agents that have a session with any member.
+func (l *Liveness) TakeClosedPorts() (all []*peerv1.ClosedPorts) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, id := range slices.Sorted(maps.Keys(l.closed)) {
+		if v := l.node(id).agent(l.closed[id].GetInstance()); v != nil && len(v.sources) == 0 {
+			all = append(all, l.closed[id])
+		}
+	}
+	clear(l.closed)
+	return all
 }

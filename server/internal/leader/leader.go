@@ -18,7 +18,6 @@ import (
 	"roster/fsm"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
-	"roster/server/session"
 )
 
 // Proposer writes the loop's commands to the Raft log. If this member has lost the
@@ -65,6 +64,9 @@ type Loop struct {
 
 	// placed is the last placement, or nil.
 	placed *placed
+	// failing has the nodes with a failed check in the state with failingIndex.
+	failing      map[string]bool
+	failingIndex uint64
 	// looked counts the nodes that passes have looked at.
 	looked int
 	// done is true if the last pass found nothing left to do for placed.
@@ -100,7 +102,7 @@ func New(cfg Config) *Loop {
 }
 
 // Run works until ctx ends, which happens when the member loses leadership.
-func (l *Loop) Run(ctx context.Context, liveness *session.Liveness) error {
+func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
 	tick := time.NewTicker(l.cfg.Tick)
 	defer tick.Stop()
 	last := time.Now()

@@ -13,7 +13,6 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/server/internal/fixture"
-	"roster/server/session"
 )
 
 func TestMain(m *testing.M) { leak.Main(m) }
@@ -23,11 +22,11 @@ func TestMain(m *testing.M) { leak.Main(m) }
 type harness struct {
 	*fixture.Log
 	t    *testing.T
-	view *session.Liveness
+	view *Liveness
 }
 
 func newHarness(t *testing.T) *harness {
-	return &harness{Log: fixture.New(t), t: t, view: session.NewLiveness(2*time.Second, time.Now())}
+	return &harness{Log: fixture.New(t), t: t, view: NewLiveness(2*time.Second, time.Now())}
 }
 
 // obey sends what agents would send: heartbeats, and reports that they have applied
@@ -41,7 +40,7 @@ func (h *harness) obey() {
 }
 
 func (h *harness) hear(id string) {
-	h.view.Heard("m1", session.Seen{Node: id, Instance: h.Machine.State().Node(id).GetInstance(), Heard: time.Now()})
+	h.view.Heard("m1", Seen{Node: id, Instance: h.Machine.State().Node(id).GetInstance(), Heard: time.Now()})
 }
 
 // run lets the loop work for d. In that time, it calls step every 100 ms.

@@ -6,30 +6,32 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/fsm/record"
 	"roster/fsm/safemode"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/session"
 )
 
 // updateNodeStates proposes new node states and a change of safe mode in one command. If
 // safe mode began one pass later, the moves that it must prevent could already have
 // started. A new leader does not change an active safe mode until it has had enough time
 // to hear from the agents.
-func (l *Loop) updateNodeStates(ctx context.Context, liveness *session.Liveness) {
+func (l *Loop) updateNodeStates(ctx context.Context, liveness *Liveness) {
 	now := time.Now()
 	if l.states.waiting(now) {
 		return
 	}
 	state := l.cfg.Machine.State()
-	nodes := state.Nodes()
+	nodes := l.doubtful(state, liveness, now)
 	changes := liveness.Transitions(nodes, l.downAfter(state), now)
 	var safeMode *storev1.SafeModeChange
-	if state.SafeMode() == nil || liveness.Listened(now) {
-		safeMode = l.safeModeChange(state, liveness.Silent(nodes, now), changes, l.cfg.Now())
+	// Safe mode begins only with a node that is silent or fails a check.
+	silent, active := liveness.Silent(nodes, now), state.SafeMode() != nil
+	if !active && len(silent)+len(l.failingChecks(state)) > 0 || active && liveness.Listened(now) {
+		safeMode = l.safeModeChange(state, silent, changes, l.cfg.Now())
 	}
-	if safeMode != nil && state.SafeMode() == nil && l.safeModeChange(state, l.lost(state, liveness, changes, now), changes, l.cfg.Now()) == nil {
+	if safeMode != nil && state.SafeMode() == nil && l.safeModeChange(state, l.lost(state, nodes, liveness, changes, now), changes, l.cfg.Now()) == nil {
 		// Safe mode would begin only because of agents that may be looking for another member.
 		safeMode = nil
 	}
@@ -49,10 +51,34 @@ func (l *Loop) updateNodeStates(ctx context.Context, liveness *session.Liveness)
 	l.logSafeMode(state.SafeMode(), safeMode)
 }
 
+func (l *Loop) doubtful(state *fsm.State, liveness *Liveness, now time.Time) []*v1.Node {
+	nodes, looked := liveness.doubtful(state, now)
+	l.looked += looked
+	return nodes
+}
+
+// failingChecks returns the nodes on which a check fails. It looks only at changed records.
+func (l *Loop) failingChecks(state *fsm.State) map[string]bool {
+	if l.failing == nil || state.Index() < l.failingIndex {
+		l.failing, l.failingIndex = map[string]bool{}, 0
+	}
+	changed, removed := state.ChangedNodes(l.failingIndex)
+	for _, n := range changed {
+		if _, l.failing[n.GetId()] = record.ChecksFailSince(n); !l.failing[n.GetId()] {
+			delete(l.failing, n.GetId())
+		}
+	}
+	for _, n := range removed {
+		delete(l.failing, n.GetId())
+	}
+	l.looked, l.failingIndex = l.looked+len(changed), state.Index()
+	return l.failing
+}
+
 // lost returns the silent nodes that are down, and those that went silent together with a node
 // that is being marked down.
-func (l *Loop) lost(state *fsm.State, liveness *session.Liveness, changes []*storev1.NodeStateChange, now time.Time) map[string]bool {
-	nodes, lost := state.Nodes(), map[string]bool{}
+func (l *Loop) lost(state *fsm.State, nodes []*v1.Node, liveness *Liveness, changes []*storev1.NodeStateChange, now time.Time) map[string]bool {
+	lost := map[string]bool{}
 	if slices.ContainsFunc(changes, func(c *storev1.NodeStateChange) bool { return c.GetState() == v1.NodeState_NODE_STATE_DOWN }) {
 		lost = liveness.NearlyDown(nodes, l.downAfter(state), now)
 	}
@@ -64,6 +90,7 @@ func (l *Loop) lost(state *fsm.State, liveness *session.Liveness, changes []*sto
 
 // safeModeChange returns the change of safe mode, or nil.
 func (l *Loop) safeModeChange(state *fsm.State, silent map[string]bool, changes []*storev1.NodeStateChange, now time.Time) *storev1.SafeModeChange {
+	l.looked += state.NodeCount()
 	states := make(map[string]v1.NodeState, len(changes))
 	for _, c := range changes {
 		states[c.GetId()] = c.GetState()

@@ -11,11 +11,10 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
-	"roster/server/session"
 )
 
 // pass proposes the next wave, if there is one.
-func (l *Loop) pass(ctx context.Context, liveness *session.Liveness) {
+func (l *Loop) pass(ctx context.Context, liveness *Liveness) {
 	now, clock := l.cfg.Now(), time.Now()
 	state := l.cfg.Machine.State()
 	topology := l.topology(state)

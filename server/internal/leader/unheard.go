@@ -10,18 +10,17 @@ import (
 	"roster/fsm"
 	"roster/fsm/rollout"
 	v1 "roster/proto/roster/v1"
-	"roster/server/session"
 )
 
 // longestUnheard limits the wait for nodes that the leader does not hear, both for each wave
 // and for each node.
-const longestUnheard = 2 * session.DefaultHeartbeat
+const longestUnheard = 2 * DefaultHeartbeat
 
 // heardNodes returns a function for rollout.View.Heard. Its answers do not change during a
 // pass, so that all decisions of the pass agree. It also updates l.unheardSince.
-func (l *Loop) heardNodes(state *fsm.State, liveness *session.Liveness, clock time.Time) func(node string) bool {
+func (l *Loop) heardNodes(state *fsm.State, liveness *Liveness, clock time.Time) func(node string) bool {
 	since := map[string]time.Time{}
-	for _, n := range state.Nodes() {
+	for _, n := range l.doubtful(state, liveness, clock) {
 		if !liveness.HeardRecently(n.GetId(), n.GetInstance(), clock) {
 			since[n.GetId()] = cmp.Or(l.unheardSince[n.GetId()], clock)
 		}

@@ -23,7 +23,6 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/server/internal/fixture"
-	"roster/server/session"
 )
 
 // world is a cluster in virtual time. It has the loop, the real state machine, and
@@ -32,7 +31,7 @@ import (
 type world struct {
 	*fixture.Log
 	t     *testing.T
-	view  *session.Liveness
+	view  *Liveness
 	hosts map[string]*host
 	// faulted means that a host failed in this step, so fewer hosts may answer.
 	faulted bool
@@ -45,6 +44,9 @@ type world struct {
 	ahead   time.Duration
 	history []timedMove
 	planner Planner
+	// checkTarget ran last for this state, at this time.
+	checkedState *fsm.State
+	checkedAt    time.Time
 }
 
 type timedMove struct {
@@ -82,7 +84,7 @@ const (
 func inWorld(t *testing.T, file string, f func(*world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{Log: fixture.New(t), t: t, view: session.NewLiveness(2*time.Second, time.Now()), hosts: map[string]*host{}}
+		w := &world{Log: fixture.New(t), t: t, view: NewLiveness(2*time.Second, time.Now()), hosts: map[string]*host{}}
 		nodes, err := topology.ParseNodes("nodes.yaml", topology.ExampleNodes())
 		if err != nil {
 			t.Fatal(err)
@@ -121,7 +123,7 @@ func example(t *testing.T, name string) string {
 
 // newLeader makes another member lead in the next run. That member has heard no agents
 // yet.
-func (w *world) newLeader() { w.view = session.NewLiveness(2*time.Second, time.Now()) }
+func (w *world) newLeader() { w.view = NewLiveness(2*time.Second, time.Now()) }
 
 // run lets a leader work for d.
 func (w *world) run(d time.Duration) { w.runUntil(d, func() bool { return false }) }
@@ -158,6 +160,10 @@ func (w *world) runUntil(d time.Duration, done func() bool) (time.Duration, bool
 // checkTarget checks that a target which the loop has kept equals a new one.
 func (w *world) checkTarget(l *Loop, now time.Time) {
 	p := l.placed
+	if p.state == w.checkedState && now.Sub(w.checkedAt) < 7*time.Second {
+		return // a placement in each pass would take too long
+	}
+	w.checkedState, w.checkedAt = p.state, now
 	fresh, err := placement.Place(planner.Cluster(p.state, p.view.Topology, now).Placement(p.view.Topology))
 	text := func(t *placement.Target) string {
 		return fmt.Sprint(t.Wanted(p.view.Topology), t.StandInServices(), t.Sizes, len(t.Shortages))
@@ -198,7 +204,7 @@ func (w *world) live() {
 		}
 		n := w.Machine.State().Node(id)
 		if !h.cut {
-			w.view.Heard("m1", session.Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: id == w.unconfirmed})
+			w.view.Heard("m1", Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: id == w.unconfirmed})
 			if h.generation < n.GetGeneration() {
 				h.generation, h.held = n.GetGeneration(), n.GetAssignments()
 			}
@@ -206,7 +212,7 @@ func (w *world) live() {
 		h.act()
 		if reports := h.reports(); !h.cut && !fsm.Reported(n, h.generation, reports) {
 			if slices.Contains(w.lagging, id) {
-				w.view.Heard("m1", session.Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: true})
+				w.view.Heard("m1", Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: true})
 			}
 			w.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{
 				Id: id, Instance: n.GetInstance(), ReportedGeneration: h.generation, Reports: reports,

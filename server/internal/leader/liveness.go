@@ -1,4 +1,4 @@
-package session
+package leader
 
 import (
 	"slices"
@@ -11,6 +11,20 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
+
+// DefaultHeartbeat is how often agents report if the configuration sets nothing else.
+const DefaultHeartbeat = 2 * time.Second
+
+// Seen is an agent that has, or had, a session with a member.
+type Seen struct {
+	Node     string
+	Instance string
+	// Heard is when the agent's last message arrived.
+	Heard time.Time
+	// Unrecorded means that the node's record differs from what the agent reports, for
+	// example after a time without a leader.
+	Unrecorded bool
+}
 
 // Liveness is the leader's view of which agents are heard by any member. It is empty
 // when a term begins, and members then report everything again. For nodes that no
@@ -31,10 +45,15 @@ type Liveness struct {
 	// after an addition.
 	closed map[string]*peerv1.ClosedPorts
 	urgent chan struct{}
+	// Each node is in certain or in doubted, as far as the state with this index has it.
+	certain deadlines
+	doubted map[string]bool
+	index   uint64
 }
 
 // nodeContact is what the leader knows about the agents of one node.
 type nodeContact struct {
+	id string
 	// agents are the node's agents. There is almost always exactly one.
 	agents []*agentContact
 	// instance and since identify the record that was checked last. noticed is when the
@@ -44,6 +63,10 @@ type nodeContact struct {
 	noticed  time.Time
 	// past is the node's last ended session, as reported by the members.
 	past Seen
+	// certain is true while the node is in Liveness.certain, at place. It is silent after silentAt.
+	certain  bool
+	place    int
+	silentAt time.Time
 }
 
 // agentContact is what the leader knows about one agent.
@@ -74,14 +97,14 @@ func (h *nodeContact) drop(source string) {
 func NewLiveness(heartbeat time.Duration, now time.Time) *Liveness {
 	return &Liveness{
 		heartbeat: heartbeat, began: now, nodes: map[string]*nodeContact{},
-		closed: map[string]*peerv1.ClosedPorts{}, urgent: make(chan struct{}, 1),
+		closed: map[string]*peerv1.ClosedPorts{}, urgent: make(chan struct{}, 1), doubted: map[string]bool{},
 	}
 }
 
 func (l *Liveness) node(id string) *nodeContact {
 	h := l.nodes[id]
 	if h == nil {
-		h = &nodeContact{}
+		h = &nodeContact{id: id}
 		l.nodes[id] = h
 	}
 	return h
@@ -103,6 +126,7 @@ func (l *Liveness) Heard(source string, s Seen) {
 	}
 	h.drop(source) // a source has a session with only one agent of a node
 	v.sources[source] = s.Unrecorded
+	l.recheck(h)
 }
 
 // Ended records that a node's session with a source has ended. It does not affect the
@@ -112,6 +136,7 @@ func (l *Liveness) Ended(source, node string) {
 	defer l.mu.Unlock()
 	if h := l.nodes[node]; h != nil {
 		h.drop(source)
+		l.recheck(h)
 	}
 }
 
@@ -121,6 +146,7 @@ func (l *Liveness) endAll(source string) {
 	defer l.mu.Unlock()
 	for _, h := range l.nodes {
 		h.drop(source)
+		l.recheck(h)
 	}
 }
 
@@ -131,11 +157,16 @@ func (l *Liveness) HeardRecently(node, instance string, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	h := l.nodes[node]
-	if h == nil {
-		return false
-	}
-	v := h.agent(instance)
-	if v == nil || len(v.sources) == 0 || now.Sub(v.at) > 2*l.heartbeat {
+	return h != nil && l.heardRecently(h.agent(instance), now)
+}
+
+func (l *Liveness) heardRecently(v *agentContact, now time.Time) bool {
+	return v.recorded() && now.Sub(v.at) <= 2*l.heartbeat
+}
+
+// recorded reports whether an agent has a session, and its report is in its record. v may be nil.
+func (v *agentContact) recorded() bool {
+	if v == nil {
 		return false
 	}
 	for _, unrecorded := range v.sources {
@@ -143,7 +174,7 @@ func (l *Liveness) HeardRecently(node, instance string, now time.Time) bool {
 			return false
 		}
 	}
-	return true
+	return len(v.sources) > 0
 }
 
 // Silent lists the nodes that no member has heard for two heartbeats. A broken session

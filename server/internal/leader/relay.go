@@ -1,0 +1,52 @@
+package leader
+
+import (
+	"fmt"
+	"time"
+
+	peerv1 "roster/proto/roster/peer/v1"
+)
+
+// Receive is the leader's side of a member's relay. When the stream breaks, all sessions that the
+// member reported count as broken. Their agents connect to another member, or the
+// member reports them again in its next relay. Each relay is a separate source, so the
+// end of an old relay does not affect a newer one.
+func (l *Liveness) Receive(stream peerv1.PeerService_RelayServer) error {
+	source := fmt.Sprintf("relay %d", l.relays.Add(1))
+	defer l.endAll(source)
+	for {
+		m, err := stream.Recv()
+		if err != nil {
+			return err
+		}
+		if m.GetFull() {
+			l.endAll(source)
+		}
+		l.Record(source, m, time.Now())
+	}
+}
+
+// Record records a relay message of a source.
+func (l *Liveness) Record(source string, m *peerv1.RelayRequest, now time.Time) {
+	for _, s := range fromRelay(m.GetSessions(), now) {
+		l.Heard(source, s)
+	}
+	for _, node := range m.GetEnded() {
+		l.Ended(source, node)
+	}
+	if m.GetClosed() != nil {
+		l.RecordClosedPorts(m.GetClosed())
+	}
+	if m.GetFull() {
+		l.RecordPast(m.GetMember(), now.Add(-m.GetListeningDuration().AsDuration()), fromRelay(m.GetPast(), now))
+	}
+}
+
+// fromRelay converts the sessions of a relay message.
+func fromRelay(sessions []*peerv1.RelaySession, now time.Time) (seen []Seen) {
+	for _, s := range sessions {
+		heard := now.Add(-max(0, s.GetSilentDuration().AsDuration()))
+		seen = append(seen, Seen{Node: s.GetNode(), Instance: s.GetInstance(), Heard: heard, Unrecorded: s.GetUnrecorded()})
+	}
+	return seen
+}

@@ -1,0 +1,78 @@
+package session
+
+import (
+	"context"
+	"maps"
+	"runtime"
+	"slices"
+
+	"roster/fsm"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/authority"
+)
+
+// wakeAtOnce is how many sessions follow wakes before it lets other goroutines run. Thousands of
+// runnable goroutines would delay Raft's heartbeats, and cause an election.
+const wakeAtOnce = 32
+
+// follow wakes the sessions whose set may have changed since last, until ctx ends.
+func (h *Hub) follow(ctx context.Context, last *fsm.State) {
+	for state := range h.cfg.Machine.States(ctx) {
+		for i, l := range h.concerned(last, state) {
+			if l.wake(); i%wakeAtOnce == wakeAtOnce-1 {
+				runtime.Gosched()
+			}
+		}
+		last = state
+	}
+}
+
+// concerned returns the sessions that the changes between two states concern.
+func (h *Hub) concerned(before, after *fsm.State) (all []*sessionEntry) {
+	everyone := before.Cluster().GetEpoch() != after.Cluster().GetEpoch() || !slices.Equal(before.Freezes(), after.Freezes())
+	changed, removed := after.ChangedNodes(before.Index())
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	add := func(node string) {
+		if l := h.sessions[node]; l != nil {
+			all = append(all, l)
+			h.changes.note(node) // its record may no longer have its report
+		}
+	}
+	for _, n := range changed {
+		add(n.GetId())
+	}
+	for _, n := range removed {
+		add(n.GetId())
+	}
+	if everyone {
+		return slices.Collect(maps.Values(h.sessions))
+	}
+	return all
+}
+
+// common is what all sessions read from one state. It never changes.
+type common struct {
+	state       *fsm.State
+	freezes     []*v1.Freeze
+	members     []string
+	authorities *storev1.Authorities
+	trust       uint32
+}
+
+// commonNow returns the common part of the newest state.
+func (h *Hub) commonNow() *common {
+	state, last := h.cfg.Machine.State(), h.common.Load()
+	if last != nil && last.state == state {
+		return last
+	}
+	next := &common{state: state, freezes: state.Freezes(), members: state.MemberAddresses(), authorities: state.Authorities()}
+	if last != nil && last.authorities == next.authorities {
+		next.trust = last.trust
+	} else {
+		next.trust = authority.TrustHash(next.authorities)
+	}
+	h.common.Store(next)
+	return next
+}
