@@ -2,6 +2,9 @@ package agent
 
 import (
 	"context"
+	"io"
+	"log/slog"
+	"net"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -9,6 +12,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/probe"
+	"roster/integration/await"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -100,4 +104,81 @@ func TestASlowDaemonOrOneLostProbeIsNoFailure(t *testing.T) {
 			}
 		})
 	}
+}
+
+// servingWorker returns a worker with the real prober, whose one service serves.
+func servingWorker(e *v1.Endpoint) (*worker, *service) {
+	s := &service{name: e.GetService(), managed: true, claim: &v1.ServiceClaim{Name: e.GetService(), Endpoints: []*v1.Endpoint{e}}}
+	a := &Agent{reports: newReports([]*v1.ServiceClaim{s.claim}), log: slog.New(slog.DiscardHandler)}
+	a.reports.put(task{serial: 1}, &v1.ServiceReport{Service: s.name, State: isServing})
+	return &worker{a: a, services: []*service{s}}, s
+}
+
+func TestPostscreenMayLetTheProbeWaitButNotHang(t *testing.T) {
+	const banner, never = "220-mx\r\n", time.Minute
+	for _, c := range []struct {
+		first string
+		// waits are the times to the end of the greeting, in one probe after the other.
+		waits []time.Duration
+		// failsAfter is the silence in the last probe after which the service fails. 0: it does not.
+		failsAfter time.Duration
+	}{
+		{"", []time.Duration{0, 6 * time.Second, 0, 6 * time.Second}, 0},
+		{banner, []time.Duration{0, 20 * time.Second, 20 * time.Second}, 0},
+		{"", []time.Duration{0, never}, inboundSilence},
+		{banner, []time.Duration{6 * time.Second, never}, 6*time.Second + silenceMargin},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, s := servingWorker(&v1.Endpoint{Service: "smtp-inbound"})
+			for i, wait := range c.waits {
+				w.prober.Dial = func(context.Context, string, string) (net.Conn, error) {
+					client, server := net.Pipe()
+					go func() {
+						defer server.Close()
+						if c.first != "" {
+							_, _ = io.WriteString(server, c.first)
+						}
+						time.Sleep(wait)
+						_, _ = io.WriteString(server, "220 mx\r\n")
+					}()
+					return client, nil
+				}
+				probing := w.beginProbe(t.Context(), s)
+				if c.failsAfter > 0 && i == len(c.waits)-1 {
+					advance(c.failsAfter)
+					early := !w.isServing(s)
+					if advance(lastChance); early || w.isServing(s) {
+						t.Errorf("%+v: it fails too early (%t) or too late", c, early)
+					}
+				} else if err := probing.wait(); err != nil || !w.isServing(s) {
+					t.Errorf("%+v: probe %d: %v", c, i, err)
+				}
+				probing.stop()
+			}
+			advance(never) // the servers end
+		})
+	}
+}
+
+func TestADaemonThatAcceptsNoWaitingClientLooksHung(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	w, _ := servingWorker(&v1.Endpoint{Service: "imap", Host: "127.0.0.1", Port: uint32(l.Addr().(*net.TCPAddr).Port)})
+	for range 2 {
+		if w.looksHung() {
+			t.Fatal("it looks hung without a client")
+		}
+	}
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if w.looksHung() {
+		t.Fatal("one look is enough")
+	}
+	await.True(t, time.Minute, "it looks hung", w.looksHung)
 }
