@@ -2,9 +2,11 @@ package rpc
 
 import (
 	"context"
+	"iter"
 	"slices"
 
 	"roster/fsm"
+	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -27,18 +29,29 @@ func (a *Assignments) ListAssignments(ctx context.Context, r *v1.ListAssignments
 		}
 		nodes = []*v1.Node{state.Node(r.GetNode())}
 	}
-	var sets []*v1.NodeAssignments
-	for _, n := range nodes {
-		set := fsm.Assignments(n)
-		if r.GetService() != "" {
-			set = onlyService(set, r.GetService())
-		}
-		if len(set.GetAssignments()) > 0 || r.GetService() == "" {
-			sets = append(sets, set)
+	sets, next, err := pageFrom(func(last string) iter.Seq[*v1.NodeAssignments] {
+		return setsOf(itemsFrom(nodes, (*v1.Node).GetId, last), r.GetService())
+	}, (*v1.NodeAssignments).GetNode, r)
+	return &v1.ListAssignmentsResponse{Nodes: sets, Index: state.Index(), NextPageToken: next}, err
+}
+
+// setsOf returns the assignments of nodes. If service is not empty, it returns only that
+// service, and leaves out the nodes without it.
+func setsOf(nodes []*v1.Node, service string) iter.Seq[*v1.NodeAssignments] {
+	return func(yield func(*v1.NodeAssignments) bool) {
+		for _, n := range nodes {
+			if service != "" && record.Assignment(n, service) == nil {
+				continue
+			}
+			set := fsm.Assignments(n)
+			if service != "" {
+				set = onlyService(set, service)
+			}
+			if !yield(set) {
+				return
+			}
 		}
 	}
-	sets, next, err := pageOf(sets, (*v1.NodeAssignments).GetNode, r)
-	return &v1.ListAssignmentsResponse{Nodes: sets, Index: state.Index(), NextPageToken: next}, err
 }
 
 func onlyService(set *v1.NodeAssignments, service string) *v1.NodeAssignments {

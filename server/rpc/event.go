@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,18 +41,16 @@ func (e *Events) ListEvents(ctx context.Context, r *v1.ListEventsRequest) (*v1.L
 	newestFirst := func(e *v1.Event) string {
 		return fmt.Sprintf("%020d %010d", math.MaxUint64-e.GetIndex(), math.MaxUint32-e.GetOrdinal())
 	}
+	size := min(cmp.Or(r.GetPageSize(), eventsAtOnce), eventsAtOnce)
 	// Read one extra event to find out whether there is another page.
-	events, oldest, err := state.LastEvents(r.GetAfterIndex(), eventsAtOnce+1, func(e *v1.Event) bool {
+	events, oldest, err := state.LastEvents(r.GetAfterIndex(), int(size)+1, func(e *v1.Event) bool {
 		return matches(e, r.GetNode(), r.GetKind()) && (r.GetService() == "" || e.GetService() == r.GetService()) &&
 			(r.GetStartTime() == nil || !e.GetTime().AsTime().Before(r.GetStartTime().AsTime())) && newestFirst(e) > last
 	})
 	if err != nil {
 		return nil, compacted(err, oldest)
 	}
-	if r.GetPageSize() == 0 || r.GetPageSize() > eventsAtOnce {
-		r = &v1.ListEventsRequest{PageSize: eventsAtOnce, PageToken: r.GetPageToken()}
-	}
-	events, next, err := pageOf(events, newestFirst, r)
+	events, next, err := pageOf(events, newestFirst, &v1.ListEventsRequest{PageSize: size, PageToken: r.GetPageToken()})
 	return &v1.ListEventsResponse{Events: events, Index: state.Index(), OldestIndex: oldest, NextPageToken: next, CompleteSinceTime: state.EventsCompleteSince()}, err
 }
 

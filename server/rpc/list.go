@@ -2,6 +2,8 @@ package rpc
 
 import (
 	"encoding/base64"
+	"iter"
+	"slices"
 	"sort"
 
 	"google.golang.org/protobuf/proto"
@@ -23,21 +25,33 @@ type listRequest interface {
 // be sorted by key. The token holds the key of the last item sent, so insertions and
 // deletions between two requests do not skip or repeat other items.
 func pageOf[T proto.Message](items []T, key func(T) string, r listRequest) (page []T, next string, err error) {
+	return pageFrom(func(last string) iter.Seq[T] { return slices.Values(itemsFrom(items, key, last)) }, key, r)
+}
+
+// pageFrom is like pageOf, for items that are made for the answer. It makes only those of
+// the page. from returns the items in order, and may leave out those with keys before last.
+func pageFrom[T proto.Message](from func(last string) iter.Seq[T], key func(T) string, r listRequest) (page []T, next string, err error) {
 	last, err := lastSent(r)
 	if err != nil {
 		return nil, "", err
 	}
-	if last != "" {
-		items = items[sort.Search(len(items), func(i int) bool { return key(items[i]) > last }):]
-	}
 	size := 0
-	for i, item := range items {
-		size += proto.Size(item)
-		if i > 0 && (size > largestPage || r.GetPageSize() > 0 && i >= int(r.GetPageSize())) {
-			return items[:i], base64.RawURLEncoding.EncodeToString([]byte(key(items[i-1]))), nil
+	for item := range from(last) {
+		if len(page) == 0 && last != "" && key(item) <= last {
+			continue
 		}
+		size += proto.Size(item)
+		if n := len(page); n > 0 && (size > largestPage || r.GetPageSize() > 0 && n >= int(r.GetPageSize())) {
+			return page, base64.RawURLEncoding.EncodeToString([]byte(key(page[n-1]))), nil
+		}
+		page = append(page, item)
 	}
-	return items, "", nil
+	return page, "", nil
+}
+
+// itemsFrom returns the sorted items without those whose keys come before first.
+func itemsFrom[T any](items []T, key func(T) string, first string) []T {
+	return items[sort.Search(len(items), func(i int) bool { return key(items[i]) >= first }):]
 }
 
 // lastSent returns the key in the page token of a request. It is empty if there is no
