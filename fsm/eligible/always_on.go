@@ -1,6 +1,7 @@
 package eligible
 
 import (
+	"maps"
 	"slices"
 
 	"roster/fsm/location"
@@ -26,6 +27,9 @@ func (r *Rules) forbiddenAlwaysOn(n *v1.Node, s *Service) *v1.Service {
 
 // alwaysOn reports whether any node has an always-on service that requires labels.
 func (r *Rules) alwaysOn(nodes []*v1.Node) bool {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(r.settings)), func(s *v1.Service) bool { return len(s.GetRequires()) > 0 }) {
+		return false
+	}
 	return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
 		return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
 			return c.GetAlwaysOn() && len(r.settings[c.GetName()].GetRequires()) > 0

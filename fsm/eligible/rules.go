@@ -157,9 +157,13 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 		f := flags[3*services*i : 3*services*(i+1)]
 		n := &out[i]
 		*n = Node{Node: msg, Runs: f[:services], Ready: f[services : 2*services], Fails: f[2*services:], blocked: OnNode(msg), failed: len(msg.GetBackoffs()) > 0}
-		for _, claim := range msg.GetClaims().GetServices() {
-			if s, named := r.Numbers[claim.GetName()]; named {
-				n.Runs[s] = true
+		if i > 0 && msg.GetClaims() == nodes[i-1].GetClaims() { // simulations share equal claims
+			n.Runs = out[i-1].Runs
+		} else {
+			for _, claim := range msg.GetClaims().GetServices() {
+				if s, named := r.Numbers[claim.GetName()]; named {
+					n.Runs[s] = true
+				}
 			}
 		}
 		if msg.GetState() == v1.NodeState_NODE_STATE_DOWN {

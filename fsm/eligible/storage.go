@@ -74,6 +74,9 @@ func (r *Rules) findMailboxes(nodes []*v1.Node) {
 	}
 	for _, n := range nodes {
 		for _, c := range n.GetClaims().GetServices() {
+			if c.GetStorage() == "" {
+				continue
+			}
 			if s, named := r.Numbers[c.GetName()]; named {
 				in(r.Services[s], c.GetStorage())
 			}

@@ -87,17 +87,18 @@ func FindShared(nodes []*v1.Node) Shared {
 // names too. This is much faster than a comparison of all endpoints, and usually finds none.
 func onSharedHosts(nodes []*v1.Node) (found []*v1.Node) {
 	first, shares := map[string]*v1.Node{}, map[*v1.Node]bool{}
+	var hostless *v1.NodeClaims // simulations share equal claims
 	for _, n := range nodes {
-		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
+		if n.GetState() == v1.NodeState_NODE_STATE_DOWN || n.GetClaims() == hostless {
 			continue
 		}
-		last := ""
+		last, named := "", false
 		for _, claim := range n.GetClaims().GetServices() {
 			for _, e := range claim.GetEndpoints() {
 				if e.GetHost() == last {
 					continue
 				}
-				last = e.GetHost()
+				last, named = e.GetHost(), true
 				switch host := hostport.Machine(last); {
 				case host == "" || first[host] == n:
 				case first[host] == nil:
@@ -106,6 +107,9 @@ func onSharedHosts(nodes []*v1.Node) (found []*v1.Node) {
 					shares[first[host]], shares[n] = true, true
 				}
 			}
+		}
+		if !named {
+			hostless = n.GetClaims()
 		}
 	}
 	if len(shares) == 0 {

@@ -98,6 +98,9 @@ func (d *serviceFloors) withMembers(nodes []nodeFacts, counts func(i int) bool) 
 
 // addsServer reports whether a node is a server that no earlier call has named.
 func (d *serviceFloors) addsServer(n *v1.Node) bool {
+	if len(d.shared) == 0 {
+		return true
+	}
 	server := d.shared[n.GetId()]
 	if server == nil {
 		return true

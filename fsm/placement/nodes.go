@@ -1,7 +1,6 @@
 package placement
 
 import (
-	"cmp"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -47,19 +46,22 @@ const (
 // (see bucket), and then by id (see Compare).
 func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 	records = slices.Clone(records)
-	slices.SortFunc(records, func(a, b *v1.Node) int {
-		return cmp.Or(bucket(b)-bucket(a), Compare(a.GetId(), b.GetId()))
-	})
+	slices.SortFunc(records, func(a, b *v1.Node) int { return Compare(a.GetId(), b.GetId()) })
+	oneBucket := true
+	for i := 1; i < len(records); i++ {
+		if records[i].GetId() == records[i-1].GetId() {
+			return nil, fmt.Errorf("%w: node %s occurs twice", ErrImpossible, records[i].GetId())
+		}
+		oneBucket = oneBucket && bucket(records[i]) == bucket(records[0])
+	}
+	if !oneBucket {
+		slices.SortStableFunc(records, func(a, b *v1.Node) int { return bucket(b) - bucket(a) })
+	}
 	nodes, hosts := make([]nodeFacts, len(records)), c.rules.Nodes(records)
 	// All nodes share these two allocations.
 	services := slices.Repeat([]serviceFacts{{pool: noPool}}, len(c.services)*len(nodes))
 	flags := make([]bool, 2*len(c.pools)*len(nodes))
-	seen := make(map[string]bool, len(nodes))
 	for i, msg := range records {
-		if seen[msg.GetId()] {
-			return nil, fmt.Errorf("%w: node %s occurs twice", ErrImpossible, msg.GetId())
-		}
-		seen[msg.GetId()] = true
 		nodes[i] = nodeFacts{
 			Node: msg, host: &hosts[i], services: chunk(services, i, len(c.services)),
 			hasSlot: chunk(flags, 2*i, len(c.pools)), standsIn: chunk(flags, 2*i+1, len(c.pools)),
@@ -78,8 +80,11 @@ func chunk[T any](all []T, i, size int) []T { return all[i*size : (i+1)*size] }
 func (c *cluster) readDaemons(n *nodeFacts) {
 	var names []string
 	for _, claim := range n.GetClaims().GetServices() {
+		if record.RestartDaemon(claim) == "" {
+			continue
+		}
 		s, named := c.numbers[claim.GetName()]
-		if !named || record.RestartDaemon(claim) == "" {
+		if !named {
 			continue
 		}
 		if !slices.Contains(names, claim.GetDaemon()) {
@@ -160,6 +165,10 @@ func (c *cluster) membersNow(k int) []bool {
 // sortedByID returns some nodes in the order of their ids.
 func (c *cluster) sortedByID(nodes []int) []int {
 	nodes = slices.Clone(nodes)
+	if last := len(c.nodes) - 1; last < 0 || bucket(c.nodes[0].Node) == bucket(c.nodes[last].Node) {
+		slices.Sort(nodes) // the numbers are in the order of the ids; see readNodes
+		return nodes
+	}
 	slices.SortFunc(nodes, func(a, b int) int { return Compare(c.nodes[a].GetId(), c.nodes[b].GetId()) })
 	return nodes
 }

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 )
@@ -28,9 +29,13 @@ type partition struct {
 // partitionBy groups the nodes that have equal keys.
 func partitionBy(nodes int, appendKey func(key []byte, i int) []byte) partition {
 	p, known := partition{of: make([]int32, nodes)}, map[string]int32{}
-	var key []byte
+	var key, before []byte
 	for i := range nodes {
-		key = appendKey(key[:0], i)
+		key, before = appendKey(before[:0], i), key
+		if i > 0 && bytes.Equal(key, before) { // neighbours are often alike
+			p.of[i] = p.of[i-1]
+			continue
+		}
 		group, there := known[string(key)]
 		if !there {
 			group = int32(len(p.samples))

@@ -54,6 +54,9 @@ func (c *cluster) unknownLabels(k int) []string {
 func (c *cluster) similarNames(k int) []*v1.Reason {
 	var misses []*v1.Reason
 	check := func(key, label string, wanted []string) {
+		if len(wanted) == 0 {
+			return
+		}
 		var values []string
 		for i := range c.nodes {
 			value, _ := location.Label(c.nodes[i].Node, label)

@@ -89,7 +89,11 @@ func (s *standIns) startReplacements(k int, lost []int, taken replacements, fail
 	if len(lost) == 0 {
 		return
 	}
-	spread, idle := s.countSpread(k, taken), s.idle(k, failing)
+	idle := s.idle(k, failing)
+	if len(idle) == 0 {
+		return
+	}
+	spread := s.countSpread(k, taken)
 	for _, from := range lost {
 		services := s.lostServices(from, k)
 		free := filter(idle, func(i int) bool { return !taken.hasAny(i, services) })

@@ -20,8 +20,12 @@ func (m *membership) target() *Target {
 				Pool: pool.GetName(), Wanted: uint32(wanted), Got: uint32(o.got), Reason: m.shortageReason(k, wanted),
 			})
 		}
-		for _, i := range m.sortedByID(m.members[k]) {
-			t.Slots = append(t.Slots, &v1.Slot{Pool: pool.GetName(), Node: m.nodes[i].GetId(), Reason: r.reason(i, k)})
+		slots := make([]v1.Slot, len(m.members[k])) // one allocation
+		t.Slots = slices.Grow(t.Slots, len(slots))
+		for at, i := range m.sortedByID(m.members[k]) {
+			s := &slots[at]
+			s.Pool, s.Node, s.Reason = pool.GetName(), m.nodes[i].GetId(), r.reason(i, k)
+			t.Slots = append(t.Slots, s)
 		}
 	}
 	return t

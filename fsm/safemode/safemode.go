@@ -64,6 +64,9 @@ type View struct {
 // Nodes that have been lost for replace_after do not count, because other nodes
 // already have their slots.
 func Decide(v View) *storev1.SafeModeChange {
+	if v.SafeMode == nil && v.fewLost() {
+		return nil
+	}
 	v.Policy = topology.Effective(&v1.Topology{Policy: v.Policy}).GetPolicy()
 	v.Nodes = v.recent()
 	s := v.findSilence()
@@ -81,6 +84,19 @@ func Decide(v View) *storev1.SafeModeChange {
 		return nil
 	}
 	return &storev1.SafeModeChange{SafeMode: mode}
+}
+
+// fewLost reports whether too few nodes are lost to begin safe mode.
+func (v View) fewLost() bool {
+	lost := 0
+	for _, n := range v.Nodes {
+		if v.lost(n) {
+			if lost++; lost >= minLost {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // recent leaves out nodes that have been down, or have failed a check, for

@@ -39,6 +39,7 @@ func (c *class) index(pool int) int {
 func Classes(nodes, flags int, flag func(node, at int) bool) (classes [][]bool, sizes []int) {
 	known := map[string]int{}
 	own, key := make([]bool, flags), make([]byte, flags)
+	class := 0
 	for i := range nodes {
 		clear(key)
 		for at := range flags {
@@ -46,7 +47,12 @@ func Classes(nodes, flags int, flag func(node, at int) bool) (classes [][]bool, 
 				key[at] = 1
 			}
 		}
-		class, there := known[string(key)]
+		if i > 0 && slices.Equal(own, classes[class]) { // neighbours are often alike
+			sizes[class]++
+			continue
+		}
+		var there bool
+		class, there = known[string(key)]
 		if !there {
 			class = len(classes)
 			known[string(key)] = class

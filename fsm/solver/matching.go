@@ -21,6 +21,7 @@ type Matching struct {
 	// The result of the last search. via[pool] is the class through which the search
 	// reached the pool. from[class] is the pool from which it reached the class.
 	via, from []int
+	queue     []int // room for the pools that search reaches
 }
 
 const (
@@ -41,7 +42,7 @@ func MatchingOf(nodes, pools int, fits func(node, pool int) bool) *Matching {
 
 // NewMatching returns a matching without nodes.
 func NewMatching(pools int) *Matching {
-	return &Matching{Got: make([]int, pools), via: make([]int, pools)}
+	return &Matching{Got: make([]int, pools), via: make([]int, pools), queue: make([]int, pools)}
 }
 
 // Add adds a class of nodes that fit the same pools. The caller may change fits between
@@ -59,7 +60,7 @@ func (m *Matching) Grow(pool, size int) (competitors []int) {
 	for m.Got[pool] < size {
 		reached, end := m.search(pool)
 		if end == start {
-			return reached
+			return slices.Clone(reached)
 		}
 		m.move(pool, end, size-m.Got[pool])
 	}
@@ -75,7 +76,7 @@ func (m *Matching) search(pool int) (reached []int, end int) {
 		m.from[c] = unknown
 	}
 	m.via[pool] = start
-	reached = append(reached, pool)
+	reached = append(m.queue[:0], pool)
 	for at := 0; at < len(reached); at++ {
 		q := reached[at]
 		for c := range m.fits {

@@ -20,18 +20,26 @@ const maxTried = 200
 // a hypothetical cluster, by examining the losses again.
 type fixer struct {
 	s     *lossAnalysis
-	short int // number of shortages without any change
+	short int // see shortages
 	// Cached results of search and try.
 	found map[string]*v1.Reason
 	tried map[string]*lossAnalysis
 }
 
 func (s *lossAnalysis) fixer() *fixer {
-	m := &fixer{s: s, found: map[string]*v1.Reason{}, tried: map[string]*lossAnalysis{}}
-	if _, target, err := s.c.settled(s.c.Topology); err == nil {
-		m.short = len(target.Shortages)
+	return &fixer{s: s, found: map[string]*v1.Reason{}, tried: map[string]*lossAnalysis{}, short: -1}
+}
+
+// shortages returns the number of shortages without any change. Most clusters need no fix,
+// so it is computed at the first call.
+func (m *fixer) shortages() int {
+	if m.short < 0 {
+		m.short = 0
+		if _, target, err := m.s.c.settled(m.s.c.Topology); err == nil {
+			m.short = len(target.Shortages)
+		}
 	}
-	return m
+	return m.short
 }
 
 // fixes returns changes that make the losses of g survivable. The list begins with starting
@@ -120,7 +128,7 @@ func (m *fixer) try(c candidate) *lossAnalysis {
 	as := *m.s.c
 	as.Nodes = append(slices.Clone(as.Nodes), c.nodes...)
 	settled, target, err := as.settled(topology.Effective(top))
-	if err != nil || len(target.Shortages) > m.short {
+	if err != nil || len(target.Shortages) > m.shortages() {
 		return nil
 	}
 	m.tried[asked] = settled.newLossAnalysis()

@@ -120,6 +120,10 @@ type SurviveOptions struct {
 	// Called before each loss and each fix. Survive stops early if it returns true,
 	// because the answer is no longer needed. It may be nil.
 	Stop func() bool
+	// Each lets the caller examine losses on several goroutines; it may be nil. It must call
+	// examine once for each number below losses, unless Stop returns true, and wait for these
+	// calls. Progress is not called then.
+	Each func(losses int, examine func(i int))
 }
 
 func (o SurviveOptions) stopped() bool { return o.Stop != nil && o.Stop() }
@@ -127,23 +131,32 @@ func (o SurviveOptions) stopped() bool { return o.Stop != nil && o.Stop() }
 // examine computes the consequences of losses. It returns false if it was stopped
 // early.
 func (s *lossAnalysis) examine(groups []*lossGroup, o SurviveOptions) bool {
+	if o.Each != nil {
+		o.Each(len(groups), func(i int) { s.examineOne(groups[i]) })
+		return !o.stopped()
+	}
 	for i, g := range groups {
 		if o.stopped() {
 			return false
 		}
-		end, after := s.simulateLoss(g.nodes)
-		g.outcome = end
-		g.atOnce, g.after = s.broken(end)
-		g.shortages = s.shortages(after, g.after)
-		if g.gone = s.gone(g.nodes); len(g.gone) > 0 && after != nil {
-			serves := served(after.Nodes)
-			g.gone = slices.DeleteFunc(g.gone, func(m mailboxes) bool { return serves[m] > 0 })
-		}
+		s.examineOne(g)
 		if o.Progress != nil {
 			o.Progress(i+1, len(groups))
 		}
 	}
 	return true
+}
+
+// examineOne changes only g.
+func (s *lossAnalysis) examineOne(g *lossGroup) {
+	end, after := s.simulateLoss(g.nodes)
+	g.outcome = end
+	g.atOnce, g.after = s.broken(end)
+	g.shortages = s.shortages(after, g.after)
+	if g.gone = s.gone(g.nodes); len(g.gone) > 0 && after != nil {
+		serves := served(after.Nodes)
+		g.gone = slices.DeleteFunc(g.gone, func(m mailboxes) bool { return serves[m] > 0 })
+	}
 }
 
 // each calls write once for every loss in a group, with the names of the lost nodes, zone

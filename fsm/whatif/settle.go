@@ -68,10 +68,12 @@ func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 	nodes := make([]*v1.Node, len(c.Nodes))
 	for i, old := range c.Nodes {
 		nodes[i] = old
-		want := map[string]string{}
-		maps.Copy(want, standIns[old.GetId()])
-		maps.Copy(want, wanted[old.GetId()]) // a slot overrides a stand-in
-		n := proto.CloneOf(old)
+		want := wanted[old.GetId()]
+		if len(standIns[old.GetId()]) > 0 {
+			want = maps.Clone(standIns[old.GetId()])
+			maps.Copy(want, wanted[old.GetId()]) // a slot overrides a stand-in
+		}
+		n := record.Copy(old)
 		n.Assignments, n.Reports, n.Backoffs, n.ReturnTime, n.Flaps = nil, nil, nil, nil, 0
 		for _, service := range slices.Sorted(maps.Keys(want)) {
 			n.Assignments = append(n.Assignments, &v1.Assignment{
@@ -83,7 +85,7 @@ func (c *Cluster) nodesAtTarget(target *placement.Target) []*v1.Node {
 			}
 		}
 		effect.KeepMailboxes(n)
-		if !proto.Equal(n, old) {
+		if len(n.Assignments) != len(old.GetAssignments()) || !proto.Equal(n, old) {
 			nodes[i] = n
 		}
 	}

@@ -103,6 +103,9 @@ func movesToTarget(n *v1.Node, slots, standIns map[string]string) (moves []*v1.M
 			moves = append(moves, &v1.Move{Node: n.GetId(), Service: a.GetService(), Pool: pool, StandIn: isStandIn, Action: v1.Action_ACTION_CHANGE_POOL})
 		}
 	}
+	if len(standIns) == 0 && len(slots) == len(n.GetAssignments()) {
+		return moves, true // the node has all services of its slots
+	}
 	for isStandIn, wanted := range map[bool]map[string]string{false: slots, true: standIns} {
 		for service, pool := range wanted {
 			if record.Assignment(n, service) != nil || isStandIn && slots[service] != "" {

@@ -29,6 +29,10 @@ const (
 // Survive examines every loss of a node, two nodes, a zone, a region, or members.
 // It checks every promise, even if it does not list pairs. It returns nil if Stop ended it early.
 func (c *Cluster) Survive(o SurviveOptions) *v1.SurviveResponse {
+	return c.compact().survive(o)
+}
+
+func (c *Cluster) survive(o SurviveOptions) *v1.SurviveResponse {
 	s := c.newLossAnalysis()
 	answer := &v1.SurviveResponse{}
 	groups, skipped := s.limitGroups(slices.Concat(s.single(), s.zones(), s.regions()))
