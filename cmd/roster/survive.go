@@ -3,13 +3,15 @@ package main
 import (
 	"context"
 	"fmt"
-	"time"
+	"runtime"
+	"sync"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/terminal"
+	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
@@ -41,18 +43,21 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
 
 	live := func(ctx context.Context, link *connect.Link, name string, source []byte) (*v1.SurviveResponse, error) {
 		request.FileName, request.Source = name, source
+		progress := screen.StartProgress(sh.err, "waiting for a member to simulate the losses")
+		defer progress.Close()
 		return callLong(ctx, sh, v1.NewWhatIfServiceClient(link).Survive, request)
 	}
 	simulated := func(before *simulatedCluster) (*v1.SurviveResponse, error) {
 		ctx := cmd.Context()
+		progress := screen.StartProgress(sh.err, "placing the services")
+		defer progress.Close()
 		c, err := before.settled()
 		if err != nil {
 			return nil, err
 		}
-		progress, done := sh.lossProgress()
-		defer done()
 		response := c.Survive(whatif.SurviveOptions{
-			Pairs: !request.GetWithoutPairs(), Progress: progress, Stop: func() bool { return ctx.Err() != nil },
+			Pairs: !request.GetWithoutPairs(), Stop: func() bool { return ctx.Err() != nil },
+			Each: func(losses int, examine func(int)) { examineLosses(ctx, losses, examine, progress) },
 		})
 		return response, ctx.Err()
 	}
@@ -72,22 +77,19 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
 	return cmd
 }
 
-// lossProgress returns functions that show and remove a progress line. They do
-// nothing if stderr is not a terminal.
-func (sh *shell) lossProgress() (update func(done, all int), end func()) {
-	if !terminal.Is(sh.err) {
-		return nil, func() {}
+// examineLosses examines losses on all processors, until ctx ends.
+func examineLosses(ctx context.Context, losses int, examine func(int), progress *screen.Progress) {
+	var begun, done atomic.Int64
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for i := int(begun.Add(1)); i <= losses && ctx.Err() == nil; i = int(begun.Add(1)) {
+				progress.Set(fmt.Sprintf("%d of %d losses looked at", done.Load(), losses))
+				examine(i - 1)
+				done.Add(1)
+			}
+		})
 	}
-	var last time.Time
-	update = func(done, all int) {
-		if now := time.Now(); now.Sub(last) > 100*time.Millisecond {
-			last = now
-			fmt.Fprintf(sh.err, "\r\x1b[K%d of %d losses looked at", done, all)
-		}
-	}
-	return update, func() {
-		if !last.IsZero() {
-			fmt.Fprint(sh.err, "\r\x1b[K")
-		}
-	}
+	workers.Wait()
+	progress.Set("searching for fixes")
 }

@@ -2,7 +2,7 @@
 // services on a terminal, or one line per change if the output is not a
 // terminal. It knows the API's messages, and must not know any connection: its
 // caller reads the status and the events. Begin reading at Screen.Draw. Only
-// one goroutine may use a Screen.
+// one goroutine may use a Screen. Progress shows one line for a slow command.
 package screen
 
 import (
