@@ -56,10 +56,15 @@ func run(t testing.TB, program string, env, args []string) Result {
 	ctx, cancel := context.WithTimeout(context.Background(), cliBound)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...) //nolint:gosec // our own binary
-	cmd.Env = append(plainEnvironment(), env...)
+	config, err := os.MkdirTemp("", "roster-config")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = os.RemoveAll(config) }() // a folder of the system's temporary ones
+	cmd.Env = append(plainEnvironment(config), env...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	err := cmd.Run()
+	err = cmd.Run()
 	result := Result{Args: args, Stdout: stdout.String(), Stderr: stderr.String()}
 	var exited *exec.ExitError
 	switch {
@@ -72,9 +77,10 @@ func run(t testing.TB, program string, env, args []string) Result {
 }
 
 // plainEnvironment returns the environment of the test without the variables and files
-// that configure Roster.
-func plainEnvironment() []string {
-	env := []string{"XDG_CONFIG_HOME=/nonexistent"}
+// that configure Roster. config must be a new folder: `roster init` may write a context
+// there, which no later command must read.
+func plainEnvironment(config string) []string {
+	env := []string{"XDG_CONFIG_HOME=" + config}
 	for _, e := range os.Environ() {
 		if !strings.HasPrefix(e, "ROSTER_") && !strings.HasPrefix(e, "XDG_CONFIG_HOME=") {
 			env = append(env, e)

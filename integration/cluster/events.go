@@ -40,7 +40,7 @@ func (c *Cluster) FollowEvents(tell *Watcher) *Events {
 	e := &Events{t: c.t}
 	newest := c.newestIndex()
 	e.cmd = exec.Command(Binary(c.t), "event", "watch", "--after", fmt.Sprint(newest), "-o", "json") //nolint:gosec // our own binary
-	e.cmd.Env = append(plainEnvironment(), c.environment()...)
+	e.cmd.Env = append(plainEnvironment(c.t.TempDir()), c.environment()...)
 	e.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	out, err := e.cmd.StdoutPipe()
 	if err != nil {
