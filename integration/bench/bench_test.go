@@ -32,16 +32,18 @@ type size struct {
 	kills, rounds   int
 	batchClients    int
 	changesPerBatch int
+	// runs is how often the comparison with etcd measures each system.
+	runs int
 }
 
 func sizeOf(name string) size {
 	switch name {
 	case "full":
-		return size{name, 1000, []int{1, 256, 1024}, 10 * time.Second, 20, 5, 16, 128}
+		return size{name, 1000, []int{1, 256, 1024}, 10 * time.Second, 20, 5, 16, 128, 3}
 	case "short":
-		return size{name, 1000, []int{1, 256}, 3 * time.Second, 3, 2, 16, 128}
+		return size{name, 1000, []int{1, 256}, 3 * time.Second, 3, 2, 16, 128, 1}
 	default:
-		return size{"tiny", 20, []int{1, 8}, 300 * time.Millisecond, 1, 1, 2, 16}
+		return size{"tiny", 20, []int{1, 8}, 300 * time.Millisecond, 1, 1, 2, 16, 0}
 	}
 }
 
@@ -52,13 +54,23 @@ func TestBenchMembersAsProcesses(t *testing.T) {
 	if size.name == "tiny" {
 		profile = "relaxed" // other tests use the processors too
 	}
+	figures := measure(t, size, profile)
+	t.Logf("\n%s\nthree members and %d connected agents on this machine, without TLS, profile %s, fsync on, %s\n\n%s",
+		Machine(), size.nodes, profile, size.name, Table(figures))
+}
+
+// measure starts three members and the agents, and returns all figures.
+func measure(t *testing.T, size size, profile string) []Figure {
+	t.Helper()
 	c := cluster.New(t, cluster.Options{Plain: true, Profile: profile})
 	var addresses []string
 	for _, m := range c.Members {
 		addresses = append(addresses, m.Address)
 	}
+	began := time.Now()
 	fleet := NewFleet(addresses, size.nodes, Network{})
 	defer fleet.Close()
+	_, connected := awaitSets(t, fleet, 0, size.nodes)
 	cluster.Until(t, 2*time.Minute, "every node is registered", func() error {
 		status, err := getStatus(t, addresses, false)
 		if err != nil {
@@ -76,12 +88,24 @@ func TestBenchMembersAsProcesses(t *testing.T) {
 		return nil
 	})
 
-	var figures []Figure
+	figures := []Figure{timeFigure("connect", fmt.Sprintf("%d agents connect and register", size.nodes), connected.Sub(began), "")}
 	figures = append(figures, fanOut(t, addresses, fleet, size)...)
 	figures = append(figures, writes(t, c, addresses, size)...)
-	figures = append(figures, kills(t, c, addresses, size)...)
-	t.Logf("\n%s\nthree members and %d connected agents on this machine, without TLS, profile %s, fsync on, %s\n\n%s",
-		Machine(), size.nodes, profile, size.name, Table(figures))
+	return append(figures, kills(t, c, addresses, size)...)
+}
+
+// awaitSets waits until every agent has a set with this many assignments. It returns when
+// the first and the last agent received theirs.
+func awaitSets(t *testing.T, fleet *Fleet, assignments, agents int) (first, last time.Time) {
+	t.Helper()
+	cluster.Until(t, 2*time.Minute, "every agent holds its set", func() error {
+		var n int
+		if n, first, last = fleet.Holding(assignments); n != agents {
+			return errors.Join(fmt.Errorf("%d of %d agents", n, agents), fleet.LastError())
+		}
+		return nil
+	})
+	return first, last
 }
 
 // getStatus returns the status from any member.
@@ -107,7 +131,7 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }() // the rounds are over
-	var whole, spread []time.Duration
+	var toFirst, whole, spread []time.Duration
 	for round := 1; round <= 1+size.rounds; round++ {
 		name := fmt.Sprintf("round-%d", round)
 		source := fmt.Sprintf("name: %s\npools:\n  - {name: all, services: [%s], all: true}\npolicy: {max_moving: 100%%}\n",
@@ -121,16 +145,9 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 		if err != nil {
 			t.Fatal(err)
 		}
-		var first, last time.Time
-		cluster.Until(t, 2*time.Minute, "every agent holds its set", func() error {
-			var n int
-			if n, first, last = fleet.Holding(round); n != size.nodes {
-				return errors.Join(fmt.Errorf("%d of %d agents", n, size.nodes), fleet.LastError())
-			}
-			return nil
-		})
+		first, last := awaitSets(t, fleet, round, size.nodes)
 		if round > 1 { // the first placement waits for nodes that may still register
-			whole, spread = append(whole, last.Sub(began)), append(spread, last.Sub(first))
+			toFirst, whole, spread = append(toFirst, first.Sub(began)), append(whole, last.Sub(began)), append(spread, last.Sub(first))
 		}
 		cluster.Until(t, 2*time.Minute, name+" settles", func() error {
 			status, err := getStatus(t, addresses, false)
@@ -141,8 +158,10 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 		})
 	}
 	return []Figure{
-		{fmt.Sprintf("apply → last of %d simulated agents has received one more service, median", size.nodes), millis(percentile(whole, 50)), fmt.Sprintf("of %d; planning and proposing included", len(whole))},
-		{"first agent → last agent, median", millis(percentile(spread, 50)), ""},
+		timeFigure("first", "apply → first agent, median", percentile(toFirst, 50), ""),
+		timeFigure("last", fmt.Sprintf("apply → last of %d simulated agents has received one more service, median", size.nodes),
+			percentile(whole, 50), fmt.Sprintf("of %d; planning and proposing included", len(whole))),
+		timeFigure("spread", "first agent → last agent, median", percentile(spread, 50), ""),
 	}
 }
 
@@ -150,7 +169,7 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 func writes(t *testing.T, c *cluster.Cluster, addresses []string, size size) []Figure {
 	t.Helper()
 	var figures []Figure
-	measure := func(what string, to []string, clients, batch int) {
+	load := func(key, what string, to []string, clients, batch int) {
 		w, err := Write(to, clients, batch, size.nodes, size.length)
 		if err != nil {
 			t.Fatal(err)
@@ -162,14 +181,14 @@ func writes(t *testing.T, c *cluster.Cluster, addresses []string, size size) []F
 		if w.Failed > 0 {
 			note += fmt.Sprintf(", %d failed: %v", w.Failed, w.Err)
 		}
-		figures = append(figures, Figure{what, fmt.Sprintf("%.0f /s", w.PerSecond()), note})
+		figures = append(figures, newFigure(key, what, "%.0f /s", w.PerSecond(), note))
 	}
 	leader := []string{c.Leader(time.Minute).Address}
 	for _, clients := range size.clients {
-		measure(fmt.Sprintf("label updates, %d clients, to the leader", clients), leader, clients, 1)
+		load(fmt.Sprint("writes-", clients), fmt.Sprintf("label updates, %d clients, to the leader", clients), leader, clients, 1)
 	}
-	measure(fmt.Sprintf("label updates, %d clients, to any member", size.clients[len(size.clients)-1]), addresses, size.clients[len(size.clients)-1], 1)
-	measure(fmt.Sprintf("changes, %d in one request, %d clients", size.changesPerBatch, size.batchClients), leader, size.batchClients, size.changesPerBatch)
+	load("any", fmt.Sprintf("label updates, %d clients, to any member", size.clients[len(size.clients)-1]), addresses, size.clients[len(size.clients)-1], 1)
+	load("batches", fmt.Sprintf("changes, %d in one request, %d clients", size.changesPerBatch, size.batchClients), leader, size.batchClients, size.changesPerBatch)
 	return figures
 }
 
@@ -201,8 +220,8 @@ func kills(t *testing.T, c *cluster.Cluster, addresses []string, size size) []Fi
 		})
 	}
 	return []Figure{
-		{"leader killed → next acknowledged write, p50", millis(percentile(belowFloors, 50)), fmt.Sprintf("of %d", len(belowFloors))},
-		{"leader killed → next acknowledged write, p99", millis(percentile(belowFloors, 99)), "the worst, where there are fewer than 100"},
+		timeFigure("kill", "leader killed → next acknowledged write, p50", percentile(belowFloors, 50), fmt.Sprintf("of %d", len(belowFloors))),
+		timeFigure("kill-worst", "leader killed → next acknowledged write, p99", percentile(belowFloors, 99), "the worst, where there are fewer than 100"),
 	}
 }
 

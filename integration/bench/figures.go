@@ -8,7 +8,20 @@ import (
 )
 
 // Figure is one row of the table.
-type Figure struct{ What, Value, Notes string }
+type Figure struct {
+	What, Value, Notes string
+	// key finds the same figure of etcd. Value is number, written with format.
+	key, format string
+	number      float64
+}
+
+func newFigure(key, what, format string, number float64, notes string) Figure {
+	return Figure{What: what, Value: fmt.Sprintf(format, number), Notes: notes, key: key, format: format, number: number}
+}
+
+func timeFigure(key, what string, d time.Duration, notes string) Figure {
+	return newFigure(key, what, "%.1f ms", float64(d)/float64(time.Millisecond), notes)
+}
 
 // Table returns the figures as a table.
 func Table(figures []Figure) string {
