@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -60,8 +61,10 @@ func (d *draft) changesZone() bool {
 }
 
 func sameForZone(a, b *v1.Node) bool {
+	drained := a.GetSettings().GetDrain() != nil
 	return record.Live(a) == record.Live(b) && a.GetRegion() == b.GetRegion() && a.GetZone() == b.GetZone() &&
-		slices.Equal(a.GetLocalData(), b.GetLocalData()) &&
+		slices.Equal(a.GetLocalData(), b.GetLocalData()) && a.GetRegisterTime().AsTime().Equal(b.GetRegisterTime().AsTime()) &&
+		drained == (b.GetSettings().GetDrain() != nil) && (!drained || maps.Equal(a.GetLabels(), b.GetLabels())) &&
 		(a.GetClaims() == b.GetClaims() || proto.Equal(a.GetClaims(), b.GetClaims())) &&
 		slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
 			was, is := record.Report(a, x.GetService()), record.Report(b, y.GetService())

@@ -51,7 +51,7 @@ var mayImport = []struct {
 	{"agent", []string{"proto", "client", "agent", "internal/samehost"}},
 	{"server", []string{"proto", "fsm", "client", "server", "internal/samehost", "internal/traffic", "internal/zone"}},
 	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/samehost", "internal/traffic", "internal/zone"}},
-	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze"}},
+	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
 	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},
 	{"integration/checker", []string{"integration/checker"}},

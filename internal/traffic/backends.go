@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
@@ -17,6 +18,8 @@ type Cluster struct {
 	Topology *v1.Topology
 	SafeMode bool
 	Freezes  []*v1.Freeze
+	// Leaves reports whether a rollout drains a service on a node later. It may be nil.
+	Leaves func(node, service string) bool
 }
 
 // Backend has the nodes that can take each other's clients: those with one service and store.
@@ -25,8 +28,16 @@ type Backend struct {
 	// has several stores too, it is SERVICE-STORE, or SERVICE-NODE for local mailboxes.
 	Name           string
 	Service, Store string
+	// Main is true for one backend of each service. With several stores, it is that of the first
+	// pool. If that has several too, it is the one with the most nodes, then with the oldest node.
+	Main bool
 	// Servers has every node that can serve it, also those that are not assigned now.
 	Servers []Server
+}
+
+// SameStore reports whether two backends have the same mailboxes.
+func (b Backend) SameStore(other Backend) bool {
+	return b.Store == other.Store && (b.Store != record.Local || b.Servers[0].Node == other.Servers[0].Node)
 }
 
 // Server is one service on one node.
@@ -46,13 +57,18 @@ type Server struct {
 	Silent bool
 	// Weight is its share of new clients, from 1 to 100.
 	Weight uint32
+
+	registered time.Time
 }
 
 // Backends returns the backends of all services that are assigned or in a pool. They are sorted
 // by service, then by the order of the pools.
 func Backends(c Cluster) (all []Backend) {
 	counts, servers := Count(c.Nodes), make(map[group][]Server)
-	stores := make(map[string]poolStores)
+	if c.Leaves != nil {
+		counts = counts.WithLeaving(c.Nodes, c.Leaves)
+	}
+	stores, poolOfDrained := make(map[string]poolStores), drainedPools(c)
 	for _, p := range c.Topology.GetPools() {
 		for _, service := range p.GetServices() {
 			stores[service] = poolStores{}
@@ -66,6 +82,7 @@ func Backends(c Cluster) (all []Backend) {
 				Node: n.GetId(), Region: n.GetRegion(), Daemon: claim.GetDaemon(),
 				Endpoints: claim.GetEndpoints(), Balancer: n.GetClaims().GetBalancerAddress(),
 				Assigned: a != nil, Ready: record.Ready(n, g.service), Weight: cmp.Or(weights[g.service], 100),
+				registered: n.GetRegisterTime().AsTime(),
 			}
 			if a.GetWanted() == v1.Wanted_WANTED_SERVING {
 				s.Silent = !record.Live(n)
@@ -75,69 +92,17 @@ func Backends(c Cluster) (all []Backend) {
 			servers[g] = append(servers[g], s)
 			if a != nil {
 				stores[g.service] = stores[g.service].with(a.GetPool(), g)
+			} else if pool := poolOfDrained(n, g.service); pool != nil {
+				stores[g.service] = stores[g.service].with(pool.GetName(), g)
 			}
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(stores)) {
-		for _, b := range stores[service].names(service, c.Topology, servers) {
-			all = append(all, Backend{Name: b.name, Service: service, Store: b.store, Servers: servers[b.group]})
+		named := stores[service].names(service, c.Topology, servers)
+		main := mainOf(named, servers)
+		for i, b := range named {
+			all = append(all, Backend{Name: b.name, Service: service, Store: b.store, Main: i == main, Servers: servers[b.group]})
 		}
-	}
-	return all
-}
-
-// poolStores has the stores from which each pool serves one service, in the order of the nodes.
-type poolStores map[string][]group
-
-func (p poolStores) with(pool string, g group) poolStores {
-	if p == nil {
-		p = poolStores{}
-	}
-	if g.node != "" || !slices.Contains(p[pool], g) {
-		p[pool] = append(p[pool], g)
-	}
-	return p
-}
-
-type namedGroup struct {
-	name string
-	group
-}
-
-// names returns the backends of a service.
-func (p poolStores) names(service string, t *v1.Topology, servers map[group][]Server) (all []namedGroup) {
-	place := func(pool string) uint { // a pool that the topology does not have comes last
-		return uint(slices.IndexFunc(t.GetPools(), func(p *v1.Pool) bool { return p.GetName() == pool })) //nolint:gosec // -1 becomes the largest
-	}
-	pools := slices.SortedFunc(maps.Keys(p), func(a, b string) int { return cmp.Or(cmp.Compare(place(a), place(b)), cmp.Compare(a, b)) })
-	named, taken := make(map[group]bool), make(map[string]bool)
-	for _, pool := range pools {
-		for _, g := range p[pool] {
-			name := pool
-			if pool == "" || len(p[pool]) > 1 {
-				if name = cmp.Or(g.node, g.store, "default"); named[g] {
-					continue
-				}
-			}
-			for taken[name] { // a pool, a store and a node can have the same name
-				name += "-2"
-			}
-			named[g], taken[name] = true, true
-			all = append(all, namedGroup{service + "-" + name, g})
-		}
-	}
-	if len(all) == 0 { // nothing is assigned yet
-		for g := range servers {
-			if g.service == service {
-				all, named[g] = append(all, namedGroup{group: g}), true
-			}
-		}
-		if len(all) > 1 {
-			return nil
-		}
-	}
-	if len(named) == 1 {
-		return []namedGroup{{service, all[0].group}}
 	}
 	return all
 }

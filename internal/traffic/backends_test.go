@@ -33,6 +33,34 @@ func TestWhichServersGetClients(t *testing.T) {
 	}
 }
 
+func TestADrainRenamesNoBackend(t *testing.T) {
+	all, imap := &v1.Pool_All{All: true}, []string{"imap"}
+	for _, c := range []struct {
+		words, in string
+		pools     []*v1.Pool
+		want      string
+	}{
+		{"ready@a free@b", "one", []*v1.Pool{{Name: "one", Nodes: []string{"0"}}, {Name: "two", Nodes: []string{"1"}}}, "imap-one imap-two"},
+		{"ready@a free@b", "two", []*v1.Pool{{Name: "one", Exclude: []string{"0"}}, {Name: "two"}}, "imap-one imap-two"},
+		{"ready@local free@local", "one", []*v1.Pool{{Name: "one", Size: all}}, "imap-0 imap-1"},
+		{"ready@a free@b", "one", []*v1.Pool{{Name: "one"}}, "imap"}, // a spare
+		{"ready@a free@b", "one", []*v1.Pool{{Name: "one", Size: all, Where: map[string]*v1.LabelValues{"id": {Values: []string{"0"}}}}}, "imap"},
+	} {
+		nodes := nodesOf(c.words)
+		nodes[0].Assignments[0].Pool, nodes[1].Settings = c.in, &v1.NodeSettings{Drain: &v1.NodeDrain{}}
+		for _, p := range c.pools {
+			p.Services = imap
+		}
+		var got []string
+		for _, b := range Backends(Cluster{Nodes: nodes, Topology: &v1.Topology{Pools: c.pools}}) {
+			got = append(got, b.Name)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
 func TestABackendNeverMixesStores(t *testing.T) {
 	topology := &v1.Topology{Pools: []*v1.Pool{{Name: "new", Services: []string{"imap"}}, {Name: "all", Services: []string{"imap"}}}}
 	for _, c := range []struct{ words, pools, want string }{

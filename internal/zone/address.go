@@ -24,6 +24,9 @@ type publisher struct {
 	origin string
 	// backends get a name. clashes get none, because another one has it.
 	backends, clashes []backend
+	// aliases give the name of a service with several stores to its main backend. So that name
+	// stays when a second store appears.
+	aliases []backend
 	// oneHost is true if no endpoint has an address that other hosts reach, as in a test cluster.
 	// Only then are loopback addresses published.
 	oneHost bool
@@ -52,6 +55,11 @@ func newPublisher(c traffic.Cluster) *publisher {
 			p.clashes = append(p.clashes, named)
 		default:
 			p.backends, taken[named.label] = append(p.backends, named), true
+		}
+	}
+	for _, b := range p.backends {
+		if b.label = label(b.Service); b.Main && !taken[b.label] {
+			p.aliases, taken[b.label] = append(p.aliases, b), true
 		}
 	}
 	return p

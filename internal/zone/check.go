@@ -93,13 +93,31 @@ func CheckPlanned(before, after traffic.Cluster) (faults, warnings []*v1.Reason)
 			warnings = append(warnings, reasons.New(reasons.DNSNamesEnd, "names", reasons.List(gone)))
 		}
 	}
-	return faults, warnings
+	return faults, append(warnings, changedStores(before, after)...)
+}
+
+// changedStores warns if the name of a service begins to lead to only one of several stores, or
+// to another one of them.
+func changedStores(before, after traffic.Cluster) (warnings []*v1.Reason) {
+	was, p := newPublisher(before), newPublisher(after)
+	for _, b := range p.backends {
+		i := slices.IndexFunc(was.backends, func(old backend) bool { return old.Main && old.Service == b.Service })
+		several, had := b.Name != b.Service, i >= 0 && was.dns != nil && was.backends[i].Name != b.Service
+		if b.Main && (several && !had || had && !b.SameStore(was.backends[i].Backend)) {
+			var nodes []string
+			for _, s := range b.Servers {
+				nodes = append(nodes, s.Node)
+			}
+			warnings = append(warnings, reasons.New(reasons.DNSOneStore, "name", label(b.Service)+"."+p.origin, "nodes", reasons.List(nodes)))
+		}
+	}
+	return warnings
 }
 
 // names returns the names of the backends, sorted.
 func names(c traffic.Cluster) (all []string) {
 	p := newPublisher(c)
-	for _, b := range p.backends {
+	for _, b := range slices.Concat(p.backends, p.aliases) {
 		all = append(all, p.name(b))
 	}
 	slices.Sort(all)

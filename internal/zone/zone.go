@@ -56,11 +56,16 @@ func Build(c traffic.Cluster, members []string, serial uint32) *Zone {
 	for region := range p.dns.GetBalancers() {
 		regions[region] = ""
 	}
+	for _, pool := range c.Topology.GetPools() {
+		for _, region := range pool.GetWhere()["region"].GetValues() {
+			regions[region] = ""
+		}
+	}
 	delete(regions, "")
 	for region := range regions {
 		regions[region] = label(region)
 	}
-	for _, b := range p.backends {
+	for _, b := range slices.Concat(p.backends, p.aliases) {
 		p.addNames(z, b, regions)
 	}
 	z.addNameServers(p.dns, members)

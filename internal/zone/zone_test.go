@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	miekg "github.com/miekg/dns"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/topology"
 	"roster/internal/traffic"
@@ -107,11 +108,19 @@ func TestWhereNamesLead(t *testing.T) {
 		"an odd region":        {nodes: []*v1.Node{node(a, "EU West.1")}, want: names{"imap": {a}, "imap.eu-west-1": {a}}},
 		"two stores": {
 			nodes: []*v1.Node{node(a, "eu", stored("one", "nfs"), down), node(b, "eu", stored("two", "sql"))},
-			want:  names{"imap-one": {a}, "imap-one.eu": {a}, "imap-two": {b}, "imap-two.eu": {b}},
+			want:  names{"imap": {a}, "imap.eu": {a}, "imap-one": {a}, "imap-one.eu": {a}, "imap-two": {b}, "imap-two.eu": {b}},
+		},
+		"one node with another store": {
+			nodes: []*v1.Node{node(a, "", stored("one", "typo")), node(b, "", stored("one", "nfs")), node(c, "", stored("one", "nfs"))},
+			want:  names{"imap": {b, c}, "imap-nfs": {b, c}, "imap-typo": {a}},
+		},
+		"a second node with local mailboxes": {
+			nodes: []*v1.Node{node(a, "", stored("one", "local"), func(n *v1.Node) { n.RegisterTime = timestamppb.Now() }), node(b, "", stored("one", "local"))},
+			want:  names{"imap": {b}, "imap-10-0-0-1": {a}, "imap-10-0-0-2": {b}},
 		},
 		"one name for two": {
 			nodes: []*v1.Node{node(a, "", stored("one", "nfs")), node(b, "", stored("two", "sql")), node(c, "", serving("imap-two", &v1.Endpoint{}))},
-			want:  names{"imap-one": {a}, "imap-two": {b}}, faults: reasons.DNSNameTaken,
+			want:  names{"imap": {a}, "imap-one": {a}, "imap-two": {b}}, faults: reasons.DNSNameTaken,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -128,6 +137,44 @@ func TestWhereNamesLead(t *testing.T) {
 				t.Errorf("faults %v, warnings %v", reasons.Texts(faults), reasons.Texts(warnings))
 			}
 		})
+	}
+}
+
+func TestARegionOfTheTopologyKeepsItsNamesWithoutNodes(t *testing.T) {
+	in := cluster(t, "", node("10.0.0.1", "us"))
+	in.Topology.Pools[1].Where = map[string]*v1.LabelValues{"region": {Values: []string{"eu"}}}
+	if have := fmt.Sprint(Build(in, nil, 1).Addresses["imap.eu.z.test."]); have != "[10.0.0.1]" {
+		t.Error(have)
+	}
+}
+
+func TestAPlanSaysWhichOfSeveralStoresKeepsTheName(t *testing.T) {
+	old := node("10.0.0.1", "", stored("two", "nfs"))
+	one, two := cluster(t, "", old), cluster(t, "", old, node("10.0.0.2", "", stored("one", "sql")))
+	for _, c := range []struct {
+		before, after traffic.Cluster
+		warns         bool
+	}{{one, one, false}, {one, two, true}, {two, two, false}, {two, one, true}} {
+		if _, warnings := CheckPlanned(c.before, c.after); strings.Contains(codes(warnings), reasons.DNSOneStore) != c.warns {
+			t.Errorf("from %d to %d stores: %v", len(c.before.Nodes), len(c.after.Nodes), reasons.Texts(warnings))
+		}
+	}
+}
+
+func TestALargeNameHasAddressesOfEveryRegion(t *testing.T) {
+	in := cluster(t, "")
+	for i := range 5000 {
+		in.Nodes = append(in.Nodes, node(fmt.Sprintf("10.%d.%d.%d", i/1000, i%1000/200, 1+i%200), fmt.Sprint("r", i/1000)))
+	}
+	z, regions := Build(in, nil, 1), map[byte]int{}
+	for _, ip := range z.Addresses["imap.z.test."] {
+		regions[ip.As4()[1]]++
+	}
+	for region := range byte(5) {
+		own := z.Addresses[fmt.Sprintf("imap.r%d.z.test.", region)]
+		if regions[region] < 10 || len(own) != MostAddresses || slices.ContainsFunc(own, func(ip netip.Addr) bool { return ip.As4()[1] != region }) {
+			t.Errorf("region %d has %d addresses in the common name, and its own has %v", region, regions[region], own)
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ const (
 	DNSDrainDelay  = "DNS_DRAIN_DELAY"
 	DNSRegionEmpty = "DNS_REGION_EMPTY"
 	DNSNamesEnd    = "DNS_NAMES_END"
+	DNSOneStore    = "DNS_ONE_STORE"
 	DNSZoneEnds    = "DNS_ZONE_ENDS"
 )
 
@@ -26,5 +27,6 @@ var dnsTexts = map[string]string{
 	DNSDrainDelay:  `drain_delay is {{.drain_delay}}, so with a DNS ttl of {{.ttl}} clients may still dial a node that refuses them; fix: set policy.drain_delay to at least {{.needed}}`,
 	DNSRegionEmpty: `dns.balancers names the region {{.region}}, which has no node`,
 	DNSNamesEnd:    `DNS no longer has {{list .names}}; change the records and clients that point there`,
+	DNSOneStore:    `the DNS name {{.name}} will lead only to the store of {{list .nodes}}; if its users have another store, put that pool first, or point them at that pool's name`,
 	DNSZoneEnds:    `members stop publishing the zone {{.zone}}, and secondaries keep its old addresses; fix: if clients use it, copy the key dns from the topology in force`,
 }
