@@ -9,6 +9,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/quiet"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -96,6 +97,8 @@ type refusal struct {
 	closed bool
 	// rate is how many sessions of each service end in a second.
 	rate map[string]int
+	// imap follows the IMAP sessions while they are ended.
+	imap *quiet.Drain
 }
 
 // asked returns the confirmed refusal of a service if the agent may follow it now, or nil.
@@ -136,6 +139,9 @@ func (r *refusal) update(ctx context.Context) {
 		if is := told || len(closed[s.name]) > 0; r.w.a.reports.putRefusal(s.name, is) {
 			r.w.a.log.Info("service", "service", s.name, "refuses_clients", is)
 			delete(r.rate, s.name)
+			if s.name == "imap" {
+				r.imap = nil
+			}
 		}
 	}
 }
@@ -156,6 +162,9 @@ func (r *refusal) endSessions(ctx context.Context) {
 		if ender, ok := r.w.driver.(daemon.SessionEnder); ok && r.w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_SERVING {
 			err = ender.EndSessions(ctx, s.name, r.rate[s.name])
 		}
+		if err != nil && s.name == "imap" {
+			err = r.dismiss(ctx, endpoints, r.rate[s.name])
+		}
 		if err != nil { // a sick daemon may be unable to say goodbye
 			_, err = sockets.DestroyRemote(endpoints, r.rate[s.name])
 		}
@@ -163,6 +172,19 @@ func (r *refusal) endSessions(ctx context.Context) {
 			r.w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
 		}
 	}
+}
+
+// dismiss lets Dovecot say goodbye. The gate's refusal must be renewed soon, so it waits only briefly.
+func (r *refusal) dismiss(ctx context.Context, endpoints []*v1.Endpoint, most int) error {
+	ctx, cancel := context.WithTimeout(ctx, countEvery)
+	defer cancel()
+	if r.imap == nil {
+		r.imap = &quiet.Drain{Remote: true}
+	}
+	if err := r.imap.Look(ctx, endpoints); err != nil {
+		return err
+	}
+	return r.imap.Dismiss(most)
 }
 
 // ownEndpoints returns the endpoints of a service whose port no service with clients shares.

@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -8,10 +9,12 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"roster/integration/cluster"
+	"roster/integration/daemons"
 	"roster/integration/haproxy"
 	"roster/integration/netns"
 	"roster/integration/require"
@@ -45,6 +48,17 @@ func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 	cluster.HoldsFor(t, 2*time.Second, "HAProxy keeps the node whose agent restarts", func() error { return proxy.Sends("imap", "mail-1", "mail-2", "mail-3") })
 	work.none(t, "while an agent restarted")
 
+	open, err := net.Dial("tcp", sick.host.Address+":143")
+	must(t, err)
+	defer func() { _ = open.Close() }()
+	must(t, open.SetDeadline(time.Now().Add(bound)))
+	_, err = fmt.Fprintf(open, "a LOGIN ben %s\r\n", daemons.Password)
+	in := bufio.NewReader(open)
+	for line := ""; err == nil && !strings.HasPrefix(line, "a OK"); {
+		line, err = in.ReadString('\n')
+	}
+	must(t, err)
+
 	fix, began := sick.loseStore(t), time.Now()
 	proxy.Await("imap", "mail-1", "mail-3")
 	if failed, _ := work.take(t, 8); len(failed) > 0 {
@@ -61,6 +75,11 @@ func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 		}
 		return nil
 	})
+
+	if text, err := io.ReadAll(in); !strings.Contains(string(text), "* BYE") {
+		t.Errorf("the session on the sick node got %q: %v", text, err)
+	}
+	t.Logf("the session on the sick node ended %v after the fault", time.Since(began).Round(time.Second))
 
 	s.Members[0].Stop()
 	proxy.Await("imap", "mail-1", "mail-2", "mail-3")

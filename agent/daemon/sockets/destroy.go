@@ -24,8 +24,18 @@ func Destroy(endpoints []*v1.Endpoint, most int) (ended int, err error) {
 
 // DestroyRemote is like Destroy, but keeps connections from this host, such as probes.
 func DestroyRemote(endpoints []*v1.Endpoint, most int) (ended int, err error) {
+	return destroyExcept(endpoints, most, onThisHost())
+}
+
+// Remote removes the connections from this host, such as probes.
+func Remote(all []Connection) []Connection {
+	own := onThisHost()
+	return slices.DeleteFunc(all, func(c Connection) bool { return own(c.connection().client.Addr()) })
+}
+
+func onThisHost() func(client netip.Addr) bool {
 	local := localAddresses()
-	return destroyExcept(endpoints, most, func(client netip.Addr) bool { return client.IsLoopback() || slices.Contains(local, client) })
+	return func(client netip.Addr) bool { return client.IsLoopback() || slices.Contains(local, client) }
 }
 
 func destroyExcept(endpoints []*v1.Endpoint, most int, keep func(client netip.Addr) bool) (ended int, err error) {

@@ -165,12 +165,17 @@ func (d *dovecot) kick(most int, mayEnd func(*process) bool) (ended int) {
 			continue
 		}
 		for _, p := range all {
-			_ = p.id.Signal(unix.SIGTERM) // after an error, the connection is reset later
-			p.kicked = time.Now()
+			p.kick()
 			ended++
 		}
 	}
 	return ended
+}
+
+// kick makes the process say goodbye and end.
+func (p *process) kick() {
+	_ = p.id.Signal(unix.SIGTERM) // after an error, the connection is reset later
+	p.kicked = time.Now()
 }
 
 // owned returns the inodes of the connections that kick is responsible for.

@@ -216,3 +216,35 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 		})
 	}
 }
+
+func TestASickDovecotSaysGoodbyeUnlessItHangs(t *testing.T) {
+	require.Daemons(t)
+	t.Parallel()
+	ports := startDovecot(t, loopback.Dir(t), false)
+	works, hangs := connect(t, ports[1], true, "dora", "c IDLE"), connect(t, ports[0], false, "emil", "c IDLE")
+	remote := &Drain{Remote: true}
+	must(t, remote.Look(t.Context(), endpointsAt(ports...)))
+	if err := remote.Dismiss(2); !errors.Is(err, errors.ErrUnsupported) {
+		t.Fatalf("with sessions of this host only: %v", err)
+	}
+	d := &Drain{}
+	await.True(t, bound, "Dovecot lists both sessions", func() bool {
+		must(t, d.Look(t.Context(), endpointsAt(ports...)))
+		return len(d.dovecot.processes) == 2
+	})
+	for _, p := range d.dovecot.processes {
+		if p.user == "emil" {
+			must(t, p.id.Signal(syscall.SIGSTOP))
+			t.Cleanup(func() { _ = p.id.Signal(syscall.SIGKILL) })
+		}
+	}
+	await.Within(t, bound, 500*time.Millisecond, "both sessions end", func() error {
+		if works.ended.Load() && hangs.ended.Load() {
+			return nil
+		}
+		return errors.Join(errors.New("one is open"), d.Look(t.Context(), endpointsAt(ports...)), d.Dismiss(1))
+	})
+	if !works.goodbye.Load() {
+		t.Error("the session got no BYE")
+	}
+}

@@ -29,6 +29,8 @@ const (
 type Drain struct {
 	// Idle is how long a session must carry no data.
 	Idle time.Duration
+	// Remote leaves the connections from this host alone.
+	Remote bool
 
 	endpoints []*v1.Endpoint
 	now       time.Time
@@ -55,6 +57,9 @@ func (d *Drain) Look(ctx context.Context, endpoints []*v1.Endpoint) error {
 
 func (d *Drain) read() error {
 	all, err := sockets.Connections(d.endpoints)
+	if d.Remote {
+		all = sockets.Remote(all)
+	}
 	d.update(all, time.Now())
 	return err
 }
@@ -119,6 +124,30 @@ func (d *Drain) End(count int, endAny func(most int) error) error {
 // end of a drain.
 func (d *Drain) Kick(most int) int {
 	return d.dovecot.kick(most, func(*process) bool { return true })
+}
+
+// Dismiss makes a Dovecot that may hang end up to most sessions, quiet or not. It also resets up to
+// most sessions that Dovecot cannot end, or has not ended in time. It returns errors.ErrUnsupported
+// if the last Look found no session of Dovecot.
+func (d *Drain) Dismiss(most int) error {
+	if len(d.sessions) == 0 || len(d.dovecot.processes) == 0 {
+		return errors.ErrUnsupported
+	}
+	left := most
+	for _, p := range d.dovecot.processes { // not by user, since one user may have all sessions
+		if left > 0 && len(p.connections) > 0 && p.kicked.IsZero() {
+			p.kick()
+			left--
+		}
+	}
+	var reset []sockets.Connection
+	owned := d.dovecot.owned()
+	for inode, s := range d.sessions {
+		if len(reset) < most && !owned[inode] {
+			reset = append(reset, s.Connection)
+		}
+	}
+	return sockets.Reset(reset)
 }
 
 // quietProcess reports whether the session of one of Dovecot's processes is quiet. The process
