@@ -3,9 +3,12 @@
 package presets
 
 import (
+	"bufio"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"slices"
@@ -47,7 +50,7 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 	h.Run("chmod", "600", "/etc/roster/agent-key.pem")
 	h.Run("systemctl", "enable", "--now", "roster-gate")
 
-	apply(t, c, "imap", "pop3", "managesieve", "smtp-inbound", "smtp-outbound", "webdav")
+	applyWith(t, c, "services: [{name: imap, drain_idle: 2s, drain_timeout: 1h}]\n", "imap", "pop3", "managesieve", "smtp-inbound", "smtp-outbound", "webdav")
 	untouched(t, h, imap, before, "adopted")
 
 	check(t, h)
@@ -72,6 +75,13 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 		t.Errorf("with pop3 again: processes %v, before %v", after, before)
 	}
 
+	// A session in IDLE gets a goodbye, and does not hold up the drain.
+	idle := idleSession(t, h, on)
+	apply(t, c, "pop3", "smtp-inbound", "smtp-outbound", "webdav")
+	if text, err := io.ReadAll(idle); !strings.Contains(string(text), "* BYE") {
+		t.Errorf("the session in IDLE got %q: %v", text, err)
+	}
+
 	// systemd starts Dovecot at boot, although the node serves none of its services.
 	apply(t, c, "smtp-inbound", "smtp-outbound", "webdav")
 	answers(t, on, "smtp-inbound", "webdav")
@@ -85,6 +95,32 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 	})
 	answers(t, on, "smtp-inbound", "webdav")
 	stop()
+}
+
+// idleSession logs a new user of the host in over TLS, and begins IDLE.
+func idleSession(t *testing.T, h *systemd.Host, on *netns.Host) io.Reader {
+	t.Helper()
+	h.Run("sh", "-c", "useradd --home-dir /run/idler --create-home idler && echo idler:secret | chpasswd")
+	conn, err := net.Dial("tcp", net.JoinHostPort(on.Address, services["imap"]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	_ = conn.SetDeadline(time.Now().Add(bound))
+	ask := func(conn net.Conn, command, answer string) *bufio.Reader {
+		in := bufio.NewReader(conn)
+		_, err := io.WriteString(conn, command+"\r\n")
+		for line := ""; !strings.HasPrefix(line, answer); line, err = in.ReadString('\n') {
+			if err != nil || strings.HasPrefix(line, "a ") {
+				t.Fatalf("%s: %q, %v", command, line, err)
+			}
+		}
+		return in
+	}
+	ask(conn, "a STARTTLS", "a OK")
+	secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // the package's own certificate
+	ask(secure, "a LOGIN idler secret", "a OK")
+	return ask(secure, "a IDLE", "+ ")
 }
 
 // check compares the output of `roster agent check` with the real state: one IMAP
@@ -168,8 +204,11 @@ daemons:
 }
 
 // apply applies a topology with these services, and waits until the host serves them.
-func apply(t *testing.T, c *cluster.Cluster, services ...string) {
-	file := c.File("mail.yaml", fmt.Sprintf("name: mail\npools:\n  - {name: all, services: [%s], count: 1}\n", strings.Join(services, ", ")))
+func apply(t *testing.T, c *cluster.Cluster, services ...string) { applyWith(t, c, "", services...) }
+
+// applyWith is like apply, for a topology with further keys.
+func applyWith(t *testing.T, c *cluster.Cluster, keys string, services ...string) {
+	file := c.File("mail.yaml", fmt.Sprintf("name: mail\npools:\n  - {name: all, services: [%s], count: 1}\n%s", strings.Join(services, ", "), keys))
 	c.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(t)
 	c.Until(bound, "it serves "+strings.Join(services, " "), ready(services...))
 }
