@@ -25,6 +25,8 @@ type node struct {
 	dir     string
 	claims  *v1.NodeClaims
 	daemons []*filev1.DaemonConfig
+	// balancer is the agent's port for load balancers on this host.
+	balancer *filev1.BalancerConfig
 
 	mu   sync.Mutex
 	stop context.CancelFunc
@@ -47,7 +49,14 @@ func (c *Cluster) newNodes() error {
 		if err != nil {
 			return err
 		}
-		c.nodes = append(c.nodes, &node{id: like.GetId(), dir: filepath.Join(c.options.Dir, "agent-"+like.GetId()), claims: claims, daemons: daemons})
+		port, err := c.ports.take()
+		if err != nil {
+			return err
+		}
+		c.nodes = append(c.nodes, &node{
+			id: like.GetId(), dir: filepath.Join(c.options.Dir, "agent-"+like.GetId()), claims: claims, daemons: daemons,
+			balancer: &filev1.BalancerConfig{Listen: loopback(port), Allow: []string{"127.0.0.0/8"}},
+		})
 	}
 	return nil
 }
@@ -120,7 +129,7 @@ func (c *Cluster) startNode(n *node) error {
 	}
 	a, err := agent.New(agent.Config{
 		Node: n.id, Dir: n.dir, Members: c.Addresses(), Claims: n.claims, Daemons: n.daemons, Version: c.options.Version,
-		Drivers: drivers, Logger: c.options.Logger.With("node", n.id),
+		Drivers: drivers, Balancer: n.balancer, Logger: c.options.Logger.With("node", n.id),
 	})
 	if err != nil {
 		return err
