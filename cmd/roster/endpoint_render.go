@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
@@ -21,6 +23,9 @@ import (
 	"roster/internal/traffic"
 	v1 "roster/proto/roster/v1"
 )
+
+// planWithin limits how long a file waits for the plan of a rollout.
+const planWithin = time.Second
 
 // renderer has the flags of `endpoint render`.
 type renderer struct {
@@ -124,7 +129,14 @@ func (r *renderer) validate() error {
 	fault(t.Path == "" && (r.watch || t.Check != "" || t.Reload != ""), "--watch, --check and --reload need a file; fix: add --out FILE")
 	fault(t.Path != "" && slices.Contains(strings.Fields(t.Check), t.Path) && !strings.Contains(t.Check, render.FileWord),
 		"--check would test the old file; fix: write %s instead of %s", render.FileWord, t.Path)
-	fault(t.Path != "" && t.Path == r.templateFile, "--out would replace the template; fix: name another file")
+	if t.Path != "" {
+		folder, err := os.Stat(filepath.Dir(t.Path))
+		fault(err != nil || !folder.IsDir(), "--out %s is in no folder that can be reached; fix: create %s, or correct the path", t.Path, filepath.Dir(t.Path))
+		file, err := os.Stat(t.Path)
+		fault(err == nil && !file.Mode().IsRegular(), "--out %s is not a regular file; fix: name one, or remove --out to print the text", t.Path)
+		template, _ := os.Stat(r.templateFile) // nil is no file
+		fault(os.SameFile(file, template), "--out would replace the template; fix: name another file")
+	}
 	fault(r.watch && r.stale, "with --stale, a member that is behind could undo a change; fix: remove --stale")
 	fault(r.sh.format != output.Table, "this command writes a config; fix: remove --output, and use `roster endpoint list` for JSON")
 	return errors.Join(append(faults, r.validateDNS())...)
@@ -186,5 +198,41 @@ func (r *renderer) read(ctx context.Context, link *connect.Link) (render.Input, 
 		return render.Input{}, err
 	}
 	cluster := traffic.Cluster{Nodes: nodes.GetNodes(), Topology: topology.GetEffective(), SafeMode: safe.GetSafeMode() != nil, Freezes: frozen.GetFreezes()}
+	if r.needsWeights(cluster.Nodes) {
+		cluster.Leaves = r.laterDrains(ctx, link)
+	}
 	return render.Input{Cluster: cluster}, nil
+}
+
+// needsWeights reports whether the file has weights. DNS has none, and HAProxy asks the agents if it can.
+func (r *renderer) needsWeights(nodes []*v1.Node) bool {
+	if r.name == "haproxy" {
+		return slices.ContainsFunc(nodes, func(n *v1.Node) bool { return n.GetClaims().GetBalancerAddress() == "" })
+	}
+	return r.name != render.Zone && r.name != render.Records
+}
+
+// laterDrains returns whether the rollout in progress drains a service on a node later. Without an
+// answer it returns nil: the file must still follow the nodes, and only some clients move twice.
+func (r *renderer) laterDrains(ctx context.Context, link *connect.Link) func(node, service string) bool {
+	ctx, cancel := context.WithTimeout(ctx, planWithin)
+	defer cancel()
+	rollout, err := v1.NewRolloutServiceClient(link).GetRollout(ctx, &v1.GetRolloutRequest{Stale: r.stale})
+	if state := rollout.GetRollout().GetState(); err != nil || state == v1.RolloutState_ROLLOUT_STATE_UNSPECIFIED ||
+		state == v1.RolloutState_ROLLOUT_STATE_DONE || state == v1.RolloutState_ROLLOUT_STATE_PAUSED {
+		return nil
+	}
+	planned, err := v1.NewTopologyServiceClient(link).PlanTopology(ctx, &v1.PlanTopologyRequest{Stale: r.stale})
+	if err != nil {
+		return nil
+	}
+	drains := make(map[[2]string]bool)
+	for _, wave := range planned.GetPlan().GetWaves() {
+		for _, m := range wave.GetMoves() {
+			if m.GetAction() == v1.Action_ACTION_DRAIN {
+				drains[[2]string{m.GetNode(), m.GetService()}] = true
+			}
+		}
+	}
+	return func(node, service string) bool { return drains[[2]string{node, service}] }
 }

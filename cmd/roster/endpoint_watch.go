@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"roster/client"
@@ -121,6 +122,9 @@ func failureKind(err error) string {
 	}
 	if _, unanswered := errors.AsType[*client.UnansweredError](err); unanswered {
 		return "no member answers"
+	}
+	if errno, is := errors.AsType[syscall.Errno](err); is { // the name of the new file differs each time
+		return errno.Error()
 	}
 	return err.Error()
 }

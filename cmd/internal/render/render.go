@@ -12,8 +12,10 @@ import (
 	"slices"
 	"strings"
 	"text/template"
+	"text/template/parse"
 
 	"roster/internal/traffic"
+	"roster/proto/strictyaml"
 )
 
 // Input is the state of the cluster.
@@ -107,9 +109,12 @@ func builtIn(file string, can abilities) Format {
 
 // Template returns the format of an operator's template. path is for its errors.
 func Template(path string, text []byte) (Format, error) {
-	t, err := newTemplate(filepath.Base(path)).Parse(strings.TrimPrefix(string(text), "\ufeff"))
+	t, err := newTemplate(filepath.Base(path)).Parse(strings.TrimPrefix(string(strictyaml.UTF8(text)), "\ufeff"))
 	if err != nil {
 		return nil, fmt.Errorf("%w\n  fix: correct %s; docs/reference/templates.md describes templates", err, path)
+	}
+	if t.Tree == nil || parse.IsEmptyTree(t.Root) {
+		return nil, fmt.Errorf("the template %s writes nothing\n  fix: put its text outside of comments and `define`; docs/reference/templates.md has an example", path)
 	}
 	return func(in Input, o Options) (File, error) {
 		return execute(t, in, o, abilities{anyHeader: true, own: true})

@@ -35,6 +35,7 @@ func TestWrongFlagsAreRefusedWithAFix(t *testing.T) {
 var keyFiles = map[string]bool{
 	"hmac-sha512:roster:" + secret + "\n":                                           true,
 	"# a key\r\nkey roster. { algorithm HMAC-SHA256; secret \"" + secret + "\"; };": true,
+	"\ufeffhmac-sha256:roster:" + secret:                                            true,
 	"hmac-md5:roster:" + secret:                                                     false,
 	"hmac-sha256:a..b:" + secret:                                                    false,
 	"hmac-sha256:roster:c2hvcnQ=":                                                   false,

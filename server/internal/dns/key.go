@@ -41,7 +41,7 @@ var (
 
 // parseKey reads a key file. Its errors quote nothing from the file, which is secret.
 func parseKey(text string) (*key, error) {
-	text = strings.TrimSpace(comment.ReplaceAllString(text, ""))
+	text = strings.TrimSpace(comment.ReplaceAllString(strings.TrimPrefix(text, "\ufeff"), ""))
 	for _, form := range keyForms {
 		found := form.FindStringSubmatch(text)
 		if found == nil {
