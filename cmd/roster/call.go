@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -11,13 +12,32 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
+	"roster/fsm/topology"
+	"roster/proto/strictyaml"
 )
 
 // call makes one call with the usual timeout.
 func call[Request, Response any](ctx context.Context, sh *shell, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) (Response, error) {
 	ctx, cancel := sh.connect.Call(ctx)
 	defer cancel()
-	return method(ctx, request)
+	response, err := method(ctx, request)
+	if file, has := any(request).(interface{ GetSource() []byte }); has {
+		err = explainNewerKey(err, file.GetSource())
+	}
+	return response, err
+}
+
+// explainNewerKey explains that a member refuses a key of a topology that this program knows.
+func explainNewerKey(err error, source []byte) error {
+	refusal := status.Convert(err).Proto()
+	if !strings.Contains(refusal.GetMessage(), "["+strictyaml.RuleUnknownKey+"]") {
+		return err
+	}
+	if _, own := topology.Parse("topology", source); own != nil {
+		return err
+	}
+	refusal.Message += "\nThe member that answered is too old to know this key. Remove the key, or upgrade the members."
+	return status.ErrorProto(refusal)
 }
 
 // list calls a list method until it has all pages, and returns them as one
