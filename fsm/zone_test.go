@@ -94,7 +94,7 @@ func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
 }
 
 func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
-	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 4 {
+	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 5 { // Leaves changes only weights, and DNS has none
 		t.Errorf("traffic.Cluster has %d fields: changesZone must compare a new one, and server/internal/dns must set it", fields)
 	}
 	b := published(t)
