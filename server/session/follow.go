@@ -5,6 +5,8 @@ import (
 	"maps"
 	"runtime"
 	"slices"
+	"sync"
+	"time"
 
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
@@ -50,6 +52,42 @@ func (h *Hub) concerned(before, after *fsm.State) (all []*sessionEntry) {
 		return slices.Collect(maps.Values(h.sessions))
 	}
 	return all
+}
+
+// While a large wave goes out, its first agents already report. A report costs all members more
+// than a set costs one, so reports wait until the last agents have their sets.
+const (
+	// A member that has sent manySets sets, each within setGap of the last, sends a large wave.
+	manySets = 100
+	setGap   = 100 * time.Millisecond
+	// reportsWaitAtMost limits the wait of a report.
+	reportsWaitAtMost = time.Second
+)
+
+// setRate knows whether a member sends a large wave.
+type setRate struct {
+	mu    sync.Mutex
+	last  time.Time
+	count int
+}
+
+func (r *setRate) note(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now.Sub(r.last) > setGap {
+		r.count = 0
+	}
+	r.last, r.count = now, r.count+1
+}
+
+// wait returns how long a report should wait now, or 0.
+func (r *setRate) wait(now time.Time) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.count < manySets {
+		return 0
+	}
+	return max(0, setGap-now.Sub(r.last))
 }
 
 // common is what all sessions read from one state. It never changes.

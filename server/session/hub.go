@@ -68,6 +68,7 @@ type Hub struct {
 	refusalLog loglimit.Limiter
 	refused    refusedAgents
 	traffic    trafficCounts
+	sets       setRate
 	common     atomic.Pointer[common]
 
 	mu       sync.Mutex

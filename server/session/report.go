@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -47,6 +48,13 @@ func (c *agentSession) report(ctx context.Context) {
 	if c.again != nil {
 		c.again.Stop()
 	}
+	now := time.Now()
+	c.waitsSince = cmp.Or(c.waitsSince, now)
+	if wait := c.hub.sets.wait(now); wait > 0 && now.Sub(c.waitsSince) < reportsWaitAtMost {
+		c.again = time.AfterFunc(wait+pause.Jitter(2*setGap), c.reporting.soon)
+		return
+	}
+	c.waitsSince = time.Time{}
 	index := c.hub.cfg.Machine.State().Node(c.node).GetIndex()
 	if pause := c.writeReport(ctx, beat); pause > 0 {
 		c.again = time.AfterFunc(pause, c.reporting.soon)
@@ -63,6 +71,8 @@ func (c *agentSession) report(ctx context.Context) {
 type reporter struct {
 	// again starts the next try. It may be nil.
 	again *time.Timer
+	// waitsSince is when the newest report began to wait for a wave, or zero.
+	waitsSince time.Time
 	// writtenAt is when the last report was written.
 	writtenAt time.Time
 	// lastReport is the last report that was applied or refused, and lastIndex is the index

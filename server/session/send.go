@@ -69,6 +69,9 @@ func (c *agentSession) send(ctx context.Context) error {
 		if err := c.write(now.message(node, state)); err != nil {
 			return err
 		}
+		if c.sent != nil {
+			c.hub.sets.note(time.Now())
+		}
 		c.sent = new(now)
 	}
 	if beat := c.toAck.Swap(nil); beat != nil {

@@ -133,9 +133,9 @@ func TestAPassLooksOnlyAtTheNodesThatChanged(t *testing.T) {
 	})
 }
 
-func TestALargeWaveIsWrittenInSeveralEntries(t *testing.T) {
+func TestALargeWaveIsWrittenInSeveralCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newStepper(t, nodesPerEntry+1)
+		s := newStepper(t, nodesPerCommand+1)
 		s.Apply(unified)
 		time.Sleep(time.Second)
 		s.obey()
@@ -145,8 +145,9 @@ func TestALargeWaveIsWrittenInSeveralEntries(t *testing.T) {
 		for _, c := range s.Commands()[before:] {
 			sizes = append(sizes, len(c.GetMoveAssignments().GetNodes()))
 		}
-		if s.obey(); !slices.Equal(sizes, []int{nodesPerEntry, 1}) || s.ready()["jmap"] != nodesPerEntry+1 {
-			t.Errorf("entries of %v nodes, and then %v are ready", sizes, s.ready())
+		slices.Sort(sizes)
+		if s.obey(); !slices.Equal(sizes, []int{1, nodesPerCommand}) || s.ready()["jmap"] != nodesPerCommand+1 {
+			t.Errorf("commands of %v nodes, and then %v are ready", sizes, s.ready())
 		}
 	})
 }

@@ -2,6 +2,8 @@ package leader
 
 import (
 	"context"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"roster/fsm"
@@ -47,23 +49,30 @@ func (l *Loop) pass(ctx context.Context, liveness *Liveness) {
 	if l.waitsForReturning(state, now) {
 		return
 	}
-	for _, entry := range wave(state, step) {
-		if !l.propose(ctx, &l.waves, fsm.Command(entry)) {
-			return
-		}
-		l.logMoves(entry)
+	// All commands are on their way before the first agents report.
+	var changed atomic.Bool
+	var writing sync.WaitGroup
+	for _, command := range wave(state, step) {
+		writing.Go(func() {
+			if l.write(ctx, fsm.Command(command)) {
+				changed.Store(true)
+				l.logMoves(command)
+			}
+		})
 	}
+	writing.Wait()
+	l.waves.after(changed.Load(), time.Now())
 }
 
-// mostLogged is the most nodes of an entry whose moves are logged one by one. Events have all moves.
+// mostLogged is the most nodes of a command whose moves are logged one by one. Events have all moves.
 const mostLogged = 100
 
-func (l *Loop) logMoves(entry *storev1.MoveAssignments) {
-	if len(entry.GetNodes()) > mostLogged {
-		l.cfg.Logger.Info("moves", "nodes", len(entry.GetNodes()), "rev", entry.GetTopologyRevision())
+func (l *Loop) logMoves(command *storev1.MoveAssignments) {
+	if len(command.GetNodes()) > mostLogged {
+		l.cfg.Logger.Info("moves", "nodes", len(command.GetNodes()), "rev", command.GetTopologyRevision())
 		return
 	}
-	for _, n := range entry.GetNodes() {
+	for _, n := range command.GetNodes() {
 		for _, m := range n.GetMoves() {
 			l.cfg.Logger.Info("move", "action", enum.Word(m.GetAction()), "service", m.GetService(), "node", m.GetNode(), "pool", m.GetPool(), "reason", reasons.Text(m.GetReason()))
 		}

@@ -12,7 +12,13 @@ import (
 // propose writes a command, and reports whether it changed anything. It records the
 // result in the backoff for that kind of command.
 func (l *Loop) propose(ctx context.Context, retry *backoff, command *storev1.Command) (changed bool) {
-	defer func() { retry.after(changed, time.Now()) }()
+	changed = l.write(ctx, command)
+	retry.after(changed, time.Now())
+	return changed
+}
+
+// write is like propose, without a backoff. Several goroutines may call it at once.
+func (l *Loop) write(ctx context.Context, command *storev1.Command) (changed bool) {
 	limited, cancel := context.WithTimeout(ctx, proposalTimeout)
 	defer cancel()
 	result, err := l.cfg.Proposer.Propose(limited, l.cfg.Caller, "", command)

@@ -12,11 +12,11 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// nodesPerEntry is the most nodes whose moves share an entry of the log. Members send the sets of
-// one entry while they apply the next. Any part of a wave is safe, and Apply checks each entry.
-const nodesPerEntry = 1000
+// nodesPerCommand is the most nodes whose moves share a command. Members send the sets of one
+// entry while they apply the next. Any part of a wave is safe, and Apply checks each command.
+const nodesPerCommand = 1000
 
-// wave returns the commands for the moves of a step, in the order in which they must be written.
+// wave returns the commands for the moves of a step. They may be written in any order.
 func wave(state *fsm.State, step rollout.Step) (commands []*storev1.MoveAssignments) {
 	var nodes []*storev1.NodeMoves
 	byID := map[string]*storev1.NodeMoves{}
@@ -28,27 +28,24 @@ func wave(state *fsm.State, step rollout.Step) (commands []*storev1.MoveAssignme
 		}
 		n.Moves = append(n.Moves, m)
 	}
-	moved := map[string]bool{}
 	for len(nodes) > 0 || len(commands) == 0 {
-		size := min(len(nodes), nodesPerEntry)
+		size := min(len(nodes), nodesPerCommand)
 		command := &storev1.MoveAssignments{TopologyRevision: state.Topology().GetRevision(), AllowBelowFloor: step.BelowFloor, Nodes: nodes[:size]}
 		if len(step.Parts) > 0 || partsDiffer(state, step.Parts) {
 			command.Parts, command.WithParts = step.Parts, true
 		}
-		command.Counted = counted(state, command.GetNodes(), moved)
+		command.Counted = counted(state, command.GetNodes(), byID)
 		commands, nodes = append(commands, command), nodes[size:]
 	}
 	return commands
 }
 
 // counted returns the other nodes that some moves rely on: those that count for the floor of a
-// service that the moves end or restart. It adds the nodes of the moves to moved, and leaves out
-// all of those.
-func counted(state *fsm.State, moves []*storev1.NodeMoves, moved map[string]bool) (all []*storev1.NodeBasis) {
+// service that the moves end or restart. It leaves out all nodes of the wave.
+func counted(state *fsm.State, moves []*storev1.NodeMoves, ofWave map[string]*storev1.NodeMoves) (all []*storev1.NodeBasis) {
 	lowered := map[string]bool{}
 	for _, part := range moves {
 		n := state.Node(part.GetBasis().GetNode())
-		moved[n.GetId()] = true
 		for _, m := range part.GetMoves() {
 			for _, service := range effect.Losses(n, m.GetService(), m.GetAction()) {
 				lowered[service] = true
@@ -59,7 +56,7 @@ func counted(state *fsm.State, moves []*storev1.NodeMoves, moved map[string]bool
 		return nil
 	}
 	for _, n := range state.Nodes() {
-		if !moved[n.GetId()] && readyForAny(n, lowered) {
+		if ofWave[n.GetId()] == nil && readyForAny(n, lowered) {
 			all = append(all, basis(n))
 		}
 	}
