@@ -22,7 +22,7 @@ func (m *Member) lead(ctx context.Context, term uint64) error {
 	defer m.peer.Follow()
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return m.hub.Feed(ctx, m.identity.ID, view, m.relayEvery()) })
-	group.Go(func() error { return m.loop.Run(ctx, view) })
+	group.Go(func() error { return m.loop.Run(ctx, view.Liveness) })
 	group.Go(func() error { return m.compare(ctx) })
 	group.Go(func() error { return m.keepAuthorities(ctx) })
 	group.Go(func() error { return m.stayReachable(ctx) })

@@ -1,19 +1,54 @@
-// Package rebalance owns the exported names of the leader's control loop, whose code is in
-// server/internal/leader. It must not know anything else.
+// Package rebalance owns the exported types of the leader's control loop, whose code is in
+// server/internal/leader. It must not know how the loop works.
 package rebalance
 
-import "roster/server/internal/leader"
+import (
+	"context"
+	"log/slog"
+	"time"
 
-type (
-	// Loop is the leader's control loop.
-	Loop = leader.Loop
-	// Config is the configuration of a Loop.
-	Config = leader.Config
-	// Proposer writes the loop's commands to the Raft log.
-	Proposer = leader.Proposer
-	// Timings override the topology's policy where they are not 0.
-	Timings = leader.Timings
+	"roster/fsm"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/leader"
+	"roster/server/session"
 )
 
+// Proposer writes the loop's commands to the Raft log. If this member has lost the
+// leadership, Propose must fail. It must not forward the command to the new leader.
+type Proposer interface {
+	Propose(ctx context.Context, caller, requestID string, command *storev1.Command) (*storev1.Result, error)
+}
+
+// Config is the configuration of a Loop. Its fields are those of the same name in package leader.
+type Config struct {
+	Machine     *fsm.Machine
+	Proposer    Proposer
+	Caller      string
+	Tick, Quiet time.Duration
+	Now         func() time.Time
+	Timings     Timings
+	Logger      *slog.Logger
+}
+
+// Timings override the topology's policy where they are not 0.
+type Timings leader.Timings
+
+// Over returns a copy of effective in which the non-zero timings override the policy.
+func (t Timings) Over(effective *v1.Topology) *v1.Topology { return leader.Timings(t).Over(effective) }
+
+// Loop is the leader's control loop.
+type Loop struct{ loop *leader.Loop }
+
 // New returns a loop. It starts nothing.
-func New(cfg Config) *Loop { return leader.New(cfg) }
+func New(c Config) *Loop {
+	return &Loop{leader.New(leader.Config{
+		Machine: c.Machine, Proposer: c.Proposer, Caller: c.Caller, Tick: c.Tick, Quiet: c.Quiet, Now: c.Now,
+		Timings: leader.Timings(c.Timings), Logger: c.Logger,
+	})}
+}
+
+// Run works until ctx ends, which happens when the member loses leadership.
+func (l *Loop) Run(ctx context.Context, liveness *session.Liveness) error {
+	return l.loop.Run(ctx, liveness.Liveness)
+}

@@ -94,18 +94,6 @@ type sessionEntry struct {
 	index          uint64
 }
 
-type (
-	// Seen is an agent that has, or had, a session with this member.
-	Seen = leader.Seen
-	// Liveness is the leader's view of which agents are heard by any member.
-	Liveness = leader.Liveness
-)
-
-// NewLiveness makes the view of a term that begins now.
-func NewLiveness(heartbeat time.Duration, now time.Time) *Liveness {
-	return leader.NewLiveness(heartbeat, now)
-}
-
 // New makes a Hub without sessions.
 func New(cfg Config) (*Hub, error) {
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, DefaultHeartbeat)

@@ -1,12 +1,14 @@
-// Package leader owns the leader's control loop. Each pass reads the state, computes
-// the placement, selects the next steps, and proposes them. It makes no decisions
-// itself. Package placement decides which node serves what. Package rollout decides
-// which steps are safe now, and package safemode when safe mode begins. The state machine
-// refuses steps that no longer fit the state.
+// Package leader owns the decisions that only the leader makes. Planner.Check tests whether the
+// operator accepted the consequences of a command. Liveness knows which agents any member hears.
+// Loop marks nodes down, and proposes the next moves.
+//
+// Package placement decides which node serves what, package rollout which moves are safe now,
+// and package safemode when safe mode begins. The state machine refuses moves that no longer fit
+// the state. This package must not know Raft, gRPC servers, or how sessions work.
 //
 // Between passes, the loop keeps only caches and short timers in memory. So a new leader
-// continues where the previous leader stopped. The loop runs in one goroutine, and only
-// on the leader. Begin reading at Loop.Run.
+// continues where the previous leader stopped. A pass looks at the nodes that changed or wait
+// for a time, and at all nodes only while moves are left. Begin reading at Loop.Run.
 package leader
 
 import (

@@ -1,4 +1,4 @@
-package consent
+package leader
 
 import (
 	"testing"
@@ -22,7 +22,7 @@ func TestNoFlagAllowsADNSNameWithoutAnAddress(t *testing.T) {
 			t.Fatal(err)
 		}
 		command := fsm.Command(&storev1.ApplyTopology{Topology: wanted, AllowStop: true, AllowShortage: true, AllowBelowFloor: true})
-		_, refusal := Check(log.Machine.State(), &storev1.Envelope{Command: command}, time.Now())
+		_, refusal := new(Planner).Check(log.Machine.State(), &storev1.Envelope{Command: command}, time.Now())
 		if t.Log(refusal.GetReason().GetText()); refusal.GetReason().GetCode() != string(want) {
 			t.Errorf("%q: %v", keys, refusal)
 		}
