@@ -28,8 +28,9 @@ func (d *Driver) api(p serverProcess) api {
 		}
 	}
 	a := d.apis[p.ID]
-	if a.login == nil {
-		a.login = &login{user: cmp.Or(p.Environment(loginVariable), d.config.GetAdmin()), passwordFile: d.config.GetPasswordFile()}
+	// The environment is empty for a moment while a new process loads its program.
+	if own := p.Environment(loginVariable); a.login == nil || own != "" && own != a.user {
+		a.login = &login{user: cmp.Or(own, d.config.GetAdmin()), passwordFile: d.config.GetPasswordFile()}
 	}
 	if !a.local.Load() {
 		base, local := d.locate(p)
