@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 
@@ -51,6 +52,7 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
 		ctx := cmd.Context()
 		progress := screen.StartProgress(sh.err, "placing the services")
 		defer progress.Close()
+		defer debug.SetGCPercent(debug.SetGCPercent(400)) // simulations make much short-lived garbage
 		c, err := before.settled()
 		if err != nil {
 			return nil, err

@@ -3,6 +3,7 @@ package placement
 import (
 	"slices"
 
+	"roster/fsm/eligible"
 	"roster/fsm/floor"
 	"roster/fsm/location"
 	"roster/proto/reasons"
@@ -15,6 +16,9 @@ import (
 // topology. If filling the open slots would meet the floor, nothing is added, since the
 // pool already has a shortage.
 func (m *membership) addFloorsAboveSlots(shortages []*v1.Shortage, t *Target, all []standIn) []*v1.Shortage {
+	if !slices.ContainsFunc(m.services, m.mayLackSlots) {
+		return shortages
+	}
 	floors := map[string]uint32{}
 	var parts []Part
 	for _, service := range m.services {
@@ -43,6 +47,13 @@ func (m *membership) addFloorsAboveSlots(shortages []*v1.Shortage, t *Target, al
 		}
 	}
 	return shortages
+}
+
+// mayLackSlots reports whether the slots of a service must be counted node by node. That is
+// not needed if it has only one floor, and one pool alone meets it.
+func (m *membership) mayLackSlots(s *eligible.Service) bool {
+	return len(m.shared) > 0 || len(s.GetFloors()) > 0 ||
+		!slices.ContainsFunc(m.poolsWith[s.Number], func(k int) bool { return len(m.members[k]) >= int(s.GetFloor()) })
 }
 
 // openSlots returns how many members the pools with a service lack.

@@ -37,12 +37,15 @@ func (c *Cluster) settled(effective *v1.Topology) (*Cluster, *placement.Target, 
 	s.Topology, s.Prefer, s.Restraints = effective, nil, rollout.Restraints{}
 	s.Floors = nil
 	before := &placement.Target{}
-	for range maxRounds {
+	for round := range maxRounds {
 		target, err := s.place(effective)
 		if err != nil {
 			return nil, nil, err
 		}
-		s.Nodes = s.nodesAtTarget(target)
+		// sameTarget does not compare the pools of stand-ins.
+		if round == 0 || len(target.StandIns) > 0 || !sameTarget(before, target) {
+			s.Nodes = s.nodesAtTarget(target)
+		}
 		s.Floors = floor.Advance(s.Floors, effective, floor.PartFloors(effective, target.Wanted(effective), s.Nodes), nil)
 		s.Floors = floor.Advance(s.Floors, effective, floor.PartsOf(s.Floors), floor.CountServers(s.Nodes, s.Floors))
 		if sameTarget(before, target) {
