@@ -25,7 +25,8 @@ func (d *draft) do(env *storev1.Envelope) (*storev1.Result, error) {
 		// The result is not stored, so that the leader can plan the request again.
 		return d.complete(refused(codeAborted, reasons.ChangedWhilePlanning)), nil
 	}
-	d.touched, d.frozen = map[string]uint32{}, nil
+	clear(d.touched)
+	d.frozen = nil
 	result, err := d.dispatch(env.GetCommand())
 	if err != nil {
 		return nil, err

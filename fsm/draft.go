@@ -64,6 +64,7 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 		freezes:      tableFreezes.stage(txn),
 		tokens:       tableTokens.stage(txn),
 		certificates: tableCertificates.stage(txn),
+		touched:      map[string]uint32{},
 		recorded:     map[requestKey]*storev1.RequestRecord{},
 	}
 	d.index = index

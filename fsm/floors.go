@@ -117,7 +117,8 @@ func (d *draft) settleFloors() {
 			emit(EventFloorReached)
 		}
 	}
-	d.newPartFloors, d.hasNewPartFloors, d.topologyChanged, d.touched = nil, false, false, map[string]uint32{}
+	d.newPartFloors, d.hasNewPartFloors, d.topologyChanged = nil, false, false
+	clear(d.touched)
 }
 
 // advanceFloors returns the floors in force after the command. If the required

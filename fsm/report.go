@@ -50,7 +50,7 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	}
 	after := record.Copy(before)
 	after.ReportedGeneration = c.GetReportedGeneration()
-	if !slices.EqualFunc(reports, before.GetReports(), func(a, b *v1.ServiceReport) bool { return proto.Equal(a, b) }) {
+	if !sameReports(reports, before.GetReports()) {
 		after.Reports = reports
 	}
 	if d.since(schema2) {
@@ -58,7 +58,8 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	}
 	d.recordAgentStatus(before, after, clip(c.GetHostFreeze()), version)
 	d.emitNotices(before, after)
-	if proto.Equal(before, after) {
+	// A comparison of the whole records takes long, and most reports fail one of the first two.
+	if before.GetReportedGeneration() == after.GetReportedGeneration() && sameReports(before.GetReports(), after.GetReports()) && proto.Equal(before, after) {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
 	return d.putNode(before, after)
@@ -166,4 +167,9 @@ func Reported(n *v1.Node, generation uint64, reports []*v1.ServiceReport) bool {
 		}
 	}
 	return true
+}
+
+func sameReports(a, b []*v1.ServiceReport) bool {
+	return slices.EqualFunc(a, b, func(x, y *v1.ServiceReport) bool { return x.GetState() == y.GetState() }) &&
+		slices.EqualFunc(a, b, func(x, y *v1.ServiceReport) bool { return proto.Equal(x, y) })
 }

@@ -94,7 +94,7 @@ func (d *draft) cordonNode(before *v1.Node, c *storev1.CordonNode) *storev1.Resu
 // drained, it also clears the backoffs, because the operator has just examined the node.
 func (d *draft) setSettings(before *v1.Node, settings *v1.NodeSettings, event *v1.Event) *storev1.Result {
 	forgets := len(before.GetBackoffs()) > 0 && !settings.GetCordoned() && settings.GetDrain() == nil
-	if proto.Equal(cmp.Or(before.GetSettings(), &v1.NodeSettings{}), settings) && !forgets {
+	if maps.Equal(before.GetSettings().GetLabels(), settings.GetLabels()) && proto.Equal(cmp.Or(before.GetSettings(), &v1.NodeSettings{}), settings) && !forgets {
 		return &storev1.Result{Generation: before.GetGeneration()}
 	}
 	after := record.Copy(before)
@@ -110,9 +110,14 @@ func (d *draft) setSettings(before *v1.Node, settings *v1.NodeSettings, event *v
 	return d.putNode(before, after)
 }
 
-// copySettings returns a copy of the settings, which the caller may change.
+// copySettings returns a shallow copy of the settings. Its fields may be set, but the values
+// that they point to are shared.
 func copySettings(s *v1.NodeSettings) *v1.NodeSettings {
-	return proto.CloneOf(cmp.Or(s, &v1.NodeSettings{}))
+	s = cmp.Or(s, &v1.NodeSettings{})
+	return &v1.NodeSettings{
+		Region: s.Region, Zone: s.Zone, Capacity: s.Capacity, Labels: s.GetLabels(),
+		Cordoned: s.GetCordoned(), CordonReason: s.GetCordonReason(), Drain: s.GetDrain(), Activated: s.GetActivated(),
+	}
 }
 
 // orNil returns nil for a zero value, which removes a setting.

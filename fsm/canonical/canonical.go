@@ -24,7 +24,14 @@ func appendText(b []byte, s string) []byte { return append(appendUint(b, uint64(
 
 // Append appends the encoding of a message to b.
 func Append(b []byte, m protoreflect.Message) []byte {
-	for _, field := range fieldsByNumber(m.Descriptor()) {
+	fields := fieldsByNumber(m.Descriptor())
+	// A command is one of many, and asking for each takes long.
+	if oneofs := m.Descriptor().Oneofs(); oneofs.Len() == 1 && oneofs.Get(0).Fields().Len() == len(fields) {
+		if set := m.WhichOneof(oneofs.Get(0)); set != nil {
+			fields = []protoreflect.FieldDescriptor{set}
+		}
+	}
+	for _, field := range fields {
 		if !m.Has(field) {
 			continue
 		}

@@ -65,6 +65,9 @@ func within(n *v1.Node, bound time.Duration, from time.Time) time.Duration {
 // ShortenDrains shortens the drains in progress in an unpublished record, so that they
 // end at the operator's deadline. The new generation makes the agent read the new times.
 func ShortenDrains(n *v1.Node) {
+	if n.GetSettings().GetDrain() == nil {
+		return
+	}
 	changed := false
 	for _, a := range n.GetAssignments() {
 		delay, whole := a.GetDrainDelay().AsDuration(), a.GetDrainDelay().AsDuration()+a.GetDrainTimeout().AsDuration()

@@ -32,6 +32,9 @@ func (h *Hub) follow(ctx context.Context, last *fsm.State) {
 
 // concerned returns the sessions that the changes between two states concern.
 func (h *Hub) concerned(before, after *fsm.State) (all []*sessionEntry) {
+	if before.LoopIndex() == after.LoopIndex() {
+		return nil // at most labels have changed, and no set depends on those
+	}
 	everyone := before.Cluster().GetEpoch() != after.Cluster().GetEpoch() || !slices.Equal(before.Freezes(), after.Freezes())
 	changed, removed := after.ChangedNodes(before.Index())
 	h.mu.Lock()

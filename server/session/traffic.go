@@ -29,9 +29,9 @@ type trafficCounts struct {
 func (t *trafficCounts) of(state *fsm.State) traffic.Counts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if began, later := time.Now(), t.drains.of(state); (t.index != state.Index() || t.later != later) && !began.Before(t.until) {
+	if began, later := time.Now(), t.drains.of(state); (t.index != state.LoopIndex() || t.later != later) && !began.Before(t.until) {
 		nodes := state.Nodes()
-		t.counts, t.index, t.later = traffic.Count(nodes), state.Index(), later
+		t.counts, t.index, t.later = traffic.Count(nodes), state.LoopIndex(), later
 		if later != nil {
 			t.counts = t.counts.WithLeaving(nodes, later.has)
 		}
