@@ -44,8 +44,7 @@ func (m *Member) init(c *Cluster) {
 	if c.validity != 0 {
 		args = append(args, "--own-authority", "--certificate-validity", c.validity.String())
 	}
-	// With its own authority, init saves a context, which other tests must not find.
-	RunWith(c.t, []string{"XDG_CONFIG_HOME=" + c.Dir}, append(args, c.tls("member", m.Name)...)...).OK(c.t)
+	Run(c.t, append(args, c.tls("member", m.Name)...)...).OK(c.t)
 }
 
 func (m *Member) join(c *Cluster) {
