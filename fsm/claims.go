@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unique"
 
 	"google.golang.org/protobuf/proto"
 
@@ -94,11 +95,15 @@ func normalizeClaim(s *v1.ServiceClaim) (*v1.ServiceClaim, error) {
 		}
 	}
 	return &v1.ServiceClaim{
-		Name: s.GetName(), ChangeMode: mode, Daemon: s.GetDaemon(),
+		Name: interned(s.GetName()), ChangeMode: mode, Daemon: interned(s.GetDaemon()),
 		Storage: s.GetStorage(), LocalQueue: s.GetLocalQueue(), AlwaysOn: s.GetAlwaysOn(),
 		Endpoints: s.GetEndpoints(), Driver: s.GetDriver(), NeverStop: s.GetNeverStop(),
 	}, nil
 }
+
+// interned returns a text in memory that equal texts share. Thousands of nodes have the same names,
+// and comparing them is faster if they are in the processor's cache.
+func interned(text string) string { return unique.Make(text).Value() }
 
 func checkEndpoint(service string, e *v1.Endpoint) error {
 	if e.GetPort() == 0 || e.GetPort() > 65535 {

@@ -156,6 +156,7 @@ func (m *Machine) Compared() *State {
 // commit makes a draft the newest state.
 func (m *Machine) commit(d *draft) error {
 	d.advanceZone()
+	d.noteNodeChanges()
 	d.trimEvents()
 	d.trimRequests()
 	txn := m.db.Txn(true)
@@ -205,7 +206,7 @@ func (m *Machine) replace(l *loader) error {
 	); err != nil {
 		return err
 	}
-	m.seen, m.broken = l.seen, nil
+	m.seen, m.broken, l.nodeChanges.after = l.seen, nil, l.index
 	m.publish(l.core, txn, false)
 	return nil
 }

@@ -124,8 +124,7 @@ func normalizeReports(reports []*v1.ServiceReport) ([]*v1.ServiceReport, error) 
 	if len(reports) > maxServices {
 		return nil, fmt.Errorf("%d services are reported; at most %d", len(reports), maxServices)
 	}
-	reports = slices.Clone(reports)
-	for i, r := range reports {
+	for _, r := range reports {
 		if err := naming.Err(naming.Plain(r.GetService())); err != nil {
 			return nil, fmt.Errorf("reported service: %w", err)
 		}
@@ -135,11 +134,7 @@ func normalizeReports(reports []*v1.ServiceReport) ([]*v1.ServiceReport, error) 
 		if len(r.GetNotices()) > MaxNotices {
 			return nil, fmt.Errorf("service %s is reported with %d notices; at most %d", r.GetService(), len(r.GetNotices()), MaxNotices)
 		}
-		if detail := clip(r.GetDetail()); detail != r.GetDetail() {
-			r = proto.CloneOf(r)
-			r.Detail = detail
-			reports[i] = r
-		}
+		r.Service, r.Detail = interned(r.GetService()), clip(r.GetDetail()) // Apply has decoded it, so it is not shared yet
 	}
 	slices.SortFunc(reports, func(a, b *v1.ServiceReport) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	for i := 1; i < len(reports); i++ {

@@ -39,7 +39,8 @@ type core struct {
 	zoneVersion uint64
 
 	// The number of nodes.
-	nodeCount int
+	nodeCount   int
+	nodeChanges nodeChanges
 	// ready has the number of ready nodes, floors has the floors in force. Both
 	// have one entry for each service and for each part of the nodes with a
 	// floor of its own. The keys are those of floor.Key, and the counts are
@@ -139,7 +140,7 @@ func (s *State) Retired(id, instance string) bool {
 // index of the change.
 func (s *State) ChangedNodes(after uint64) (nodes []*v1.Node, removed []*storev1.RemovedNode) {
 	txn := s.db.Txn(false)
-	nodes = tableNodes.changedAfter(txn, after)
+	nodes = s.nodesAfter(after)
 	for _, r := range tableRemoved.changedAfter(txn, after) {
 		if tableNodes.find(txn, r.GetId()) == nil {
 			removed = append(removed, r)

@@ -24,7 +24,7 @@ type table[T any] struct {
 }
 
 var (
-	tableNodes      = table[v1.Node]{name: "nodes", key: (*v1.Node).GetId, index: (*v1.Node).GetIndex}
+	tableNodes      = table[v1.Node]{name: "nodes", key: (*v1.Node).GetId}
 	tableMembers    = table[v1.Member]{name: "members", key: (*v1.Member).GetId}
 	tableTopologies = table[v1.TopologyRevision]{name: "topologies", key: topologyKey}
 	tableRemoved    = table[storev1.RemovedNode]{name: "removed", key: removedKey, index: (*storev1.RemovedNode).GetIndex}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"sync"
 	"sync/atomic"
+	"slices"
 	"testing"
 
 	storev1 "roster/proto/roster/store/v1"
@@ -89,6 +90,18 @@ func TestAWatchOnANodeWakesForARestore(t *testing.T) {
 	}
 	if len(s.Nodes()) != 2 || len(other.m.State().Nodes()) != 3 {
 		t.Fatal("the old state changed, or the new one is not there")
+	}
+}
+
+func TestChangedNodesAreTheSameWhenTheListOfChangesIsTrimmed(t *testing.T) {
+	b := served(t, claims("imap"), "imap")
+	state := b.m.State()
+	for after := range state.Index() + 1 {
+		trimmed := &State{core: state.core, db: state.db}
+		trimmed.nodeChanges = nodeChanges{after: state.Index()}
+		if listed, searched := state.nodesAfter(after), trimmed.nodesAfter(after); !slices.Equal(listed, searched) {
+			t.Errorf("after %d: the list gives %v, the search %v", after, listed, searched)
+		}
 	}
 }
 

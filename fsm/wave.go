@@ -149,7 +149,7 @@ func (w *wave) admit(part *storev1.NodeMoves) {
 			w.refuse(id, m.GetService(), reasons.New(reasons.CountUncertain, "service", service, "on", w.uncertainCounts[service], "unconfirmed", reasons.Flag(unconfirmed)))
 			continue
 		}
-		w.moves = append(w.moves, &v1.Move{Service: m.GetService(), Pool: m.GetPool(), Node: id, Action: m.GetAction(), Reason: boundReason(m.GetReason()), Cause: m.GetCause(), StandIn: m.GetStandIn()})
+		w.moves = append(w.moves, &v1.Move{Service: interned(m.GetService()), Pool: interned(m.GetPool()), Node: n.GetId(), Action: m.GetAction(), Reason: boundReason(m.GetReason()), Cause: m.GetCause(), StandIn: m.GetStandIn()})
 	}
 }
 

@@ -87,7 +87,7 @@ func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 	proxy.Await("imap", "mail-1", "mail-3")
 	fix()
 	proxy.Await("imap", "mail-1", "mail-2", "mail-3")
-	work.take(t, 8)
+	_, _ = work.take(t, 8) // these may have begun earlier
 	work.none(t, "after the store came back")
 	if n := proxy.Reloads(); n > 0 {
 		t.Errorf("HAProxy was reloaded %d times", n)

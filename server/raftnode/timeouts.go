@@ -20,14 +20,17 @@ const (
 	longestTimeout = 4 * time.Second
 	// lateWindow is how long a member remembers a late answer.
 	lateWindow = 10 * time.Second
+	// When thousands of agents report at once, Raft's messages wait behind theirs. So each node
+	// beyond smallCluster adds perNode to the timeout of the profile.
+	smallCluster = 1000
+	perNode      = 250 * time.Microsecond
 )
 
 // adaptiveTimeout is the heartbeat timeout, election timeout and lease that are in force.
 type adaptiveTimeout struct {
-	// base is the timeout of the profile.
-	base time.Duration
-
-	mu    sync.Mutex
+	mu sync.Mutex
+	// base is the timeout of the profile, for the size of the cluster.
+	base  time.Duration
 	extra time.Duration
 	// late is when the last late answer arrived.
 	late time.Time
@@ -40,6 +43,20 @@ func (a *adaptiveTimeout) current() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.base + a.extra
+}
+
+// setBase changes the shortest timeout, and reports whether it differs.
+func (a *adaptiveTimeout) setBase(base time.Duration) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	before := a.base
+	a.base, a.extra = base, max(0, min(a.extra, longestTimeout-base))
+	return base != before
+}
+
+// timeoutFor returns the shortest timeout for a cluster with this many nodes.
+func (t timing) timeoutFor(nodes int) time.Duration {
+	return max(t.heartbeat, min(t.heartbeat+time.Duration(nodes-smallCluster)*perNode, longestTimeout))
 }
 
 // waited records a wait for a message, and reports whether it took the whole timeout.
@@ -107,9 +124,13 @@ func (n *Node) majorityAnswersWithout(id raft.ServerID) bool {
 	return prompt > len(voters)/2
 }
 
-// shrinkTimeout returns to the timeouts of the profile when messages are on time again.
+// shrinkTimeout follows the size of the cluster, and shortens the timeouts when messages are on
+// time again.
 func (n *Node) shrinkTimeout(ctx context.Context) error {
 	return every(ctx, n.timing.heartbeat, func() error {
+		if n.timeout.setBase(n.timing.timeoutFor(n.cfg.Machine.State().NodeCount())) {
+			n.applyTimeout()
+		}
 		// A follower gets no answers, so it looks at the pauses between the leader's messages.
 		if leader, known := n.Leader(); known && leader != n.cfg.Identity.ID {
 			n.timeout.waited(time.Since(n.raft().LastContact()))

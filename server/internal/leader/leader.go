@@ -120,9 +120,9 @@ func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
 		l.updateNodeStates(ctx, liveness)
 		l.expireFreezes(ctx)
 		l.pass(ctx, liveness)
-		// The state of a busy cluster changes all the time. Pause for as long as the pass
+		// The state of a busy cluster changes all the time. Pause for longer than the pass
 		// took, so that other work gets CPU time.
-		if !pause.For(ctx, min(time.Since(began), l.cfg.Tick)) {
+		if !pause.For(ctx, min(3*time.Since(began), l.cfg.Tick)) {
 			break
 		}
 		l.wait(ctx, seen, changed, liveness.Urgent(), tick.C)
