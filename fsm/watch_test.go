@@ -2,9 +2,9 @@ package fsm
 
 import (
 	"bytes"
+	"slices"
 	"sync"
 	"sync/atomic"
-	"slices"
 	"testing"
 
 	storev1 "roster/proto/roster/store/v1"
