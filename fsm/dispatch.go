@@ -97,6 +97,7 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetPauseRollout, (*draft).pauseRollout),
 	on((*storev1.Command).GetAbortRollout, (*draft).abortRollout),
 	on((*storev1.Command).GetSettleCanary, (*draft).settleCanary),
+	on((*storev1.Command).GetResizePools, (*draft).resizePools),
 	on((*storev1.Command).GetCompareStates, (*draft).compareStates),
 	on((*storev1.Command).GetPutAuthorities, (*draft).putAuthorities),
 	on((*storev1.Command).GetCreateToken, (*draft).createToken),

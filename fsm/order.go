@@ -17,6 +17,7 @@ func (s *State) RolloutOrder() *storev1.RolloutOrder { return s.order }
 // both.
 func (d *draft) openOrder() {
 	if !d.order.GetOpen() {
+		d.sizeForOrder(d.effective)
 		d.order = &storev1.RolloutOrder{Order: d.index, Open: true}
 		return
 	}
@@ -27,6 +28,7 @@ func (d *draft) openOrder() {
 // an open order, but keeps the revision and the slots from which that order
 // began. Callers must call it while the previous topology is still in force.
 func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
+	d.sizeForOrder(effective)
 	before := d.order
 	d.order = &storev1.RolloutOrder{Order: d.index, Open: true, AllowBelowFloor: allowBelowFloor}
 	// The first topology has no canary, because there is no earlier one to go back to.

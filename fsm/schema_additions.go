@@ -29,6 +29,9 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.ServiceReport.refuses_clients":         {schema: schema2},
 	"roster.v1.ServiceReport.notices":                 {schema: schema2},
 	"roster.v1.Node.agent_capability":                 {schema: schema2},
+	"roster.v1.Pool.scale":                            {schema: schema2},
+	"roster.store.v1.Command.resize_pools":            {schema: schema2},
+	"roster.store.v1.SnapshotRecord.pool_size":        {schema: schema2},
 	"roster.v1.Topology.dns":                          {schema: schema2},
 	"roster.store.v1.SnapshotHeader.zone_version":     {schema: schema2},
 }

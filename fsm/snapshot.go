@@ -119,6 +119,9 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 	if s.order != nil {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_RolloutOrder{RolloutOrder: s.order}})
 	}
+	for _, size := range s.sizes {
+		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_PoolSize{PoolSize: size}})
+	}
 	if s.authorities != nil {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Authorities{Authorities: s.authorities}})
 	}

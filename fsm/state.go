@@ -58,6 +58,8 @@ type core struct {
 	override  *v1.SafeModeOverride
 	approvals []*v1.Approval // sorted by cause, at most one for each
 	order     *storev1.RolloutOrder
+	// sizes has one record for each pool with `scale`, sorted by pool.
+	sizes []*v1.PoolSize
 
 	authorities *storev1.Authorities
 

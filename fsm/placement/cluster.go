@@ -63,6 +63,7 @@ func newCluster(v View) (*cluster, error) {
 	c.shared = floor.FindShared(c.records())
 	c.floors = c.readFloors(v.Floors, v.Parts)
 	c.findRefusals()
+	c.sizeScaled(v.Sizes)
 	return c, nil
 }
 

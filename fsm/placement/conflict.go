@@ -15,6 +15,7 @@ import (
 // rule never makes a topology harder to fill. The size of each pool belongs to at most
 // one conflict.
 func Conflicts(v View) []*v1.Conflict {
+	v.Sizes = nil // a pool with `scale` needs only its smallest size
 	c, err := newCluster(v)
 	if err != nil {
 		return nil // Place returns this error

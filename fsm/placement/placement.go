@@ -63,6 +63,8 @@ type View struct {
 	// OrderHeld is true while a rollout is paused or in its canary phase. A service that never
 	// was ready on a member then gets no stand-in, and does not cost the member its slot.
 	OrderHeld bool
+	// Sizes in force of the pools with `scale`. A pool without one has its smallest size.
+	Sizes []*v1.PoolSize
 }
 
 // Part is a floor over a part of the nodes.

@@ -21,6 +21,10 @@ type poolFacts struct {
 	rules    *eligible.Pool
 	services []int
 	observed bool // a node that only observes has a slot, and keeps it
+	// If the pool has `scale`, Pool is a copy with a count instead; see sizeScaled.
+	scale *v1.Scale
+	// leaves has a cost, by id, for the nodes that leave first when such a pool shrinks.
+	leaves map[string]int
 }
 
 // readPools checks the pools, and returns them with the number for each name.

@@ -49,6 +49,7 @@ var preferences = arrange(slices.Concat([]*preference{
 	{bits: 23, against: restarts, reason: reasons.MoreRestarts, hasAmount: true},
 	{bits: 23, against: undrains, reason: reasons.MoreUndrains, hasAmount: true},
 	{bits: 18, against: movesSlot, reason: reasons.MoreSlotsMove, hasAmount: true},
+	{bits: 21, against: hadFewSessions, reason: reasons.EmptiestLeaves},
 }))
 
 var (
@@ -106,6 +107,9 @@ func (x *choice) signature(b []byte, i int) []byte {
 	for _, k := range x.group {
 		o := &x.openings[k]
 		b = appendFlags(b, o.refusals[i] == eligible.Yes, o.hasSlot[i], n.standsIn[k], x.givesAll(i, k), x.prefer != nil && x.prefer[k][n.GetId()])
+		if leaves := x.pools[k].leaves; leaves != nil {
+			b = appendNumbers(b, leaves[n.GetId()])
+		}
 	}
 	for s, f := range n.services {
 		b = append(appendNumbers(b, int(f.pool)), byte(f.asMember), f.daemon)

@@ -13,6 +13,8 @@ import (
 func (c *cluster) sizeRule(k int) *v1.Rule {
 	pool := c.pools[k]
 	switch {
+	case pool.scale != nil:
+		return &v1.Rule{Path: "pools." + pool.GetName() + ".scale.min", Text: reasons.New(reasons.RulePoolSize, "pool", pool.GetName(), "size", reasons.Number(pool.least()), "least", "true")}
 	case kind(pool.Pool) == byCount:
 		return &v1.Rule{Path: "pools." + pool.GetName() + ".count", Text: reasons.New(reasons.RulePoolSize, "pool", pool.GetName(), "size", reasons.Number(pool.GetCount()))}
 	case pool.least() == 0:

@@ -1,14 +1,18 @@
 package rollout
 
-import v1 "roster/proto/roster/v1"
+import (
+	"slices"
+
+	v1 "roster/proto/roster/v1"
+)
 
 // lastWave refuses changes until the last wave is finished. Cancelled drains, repairs,
-// stand-ins, and starts of a service below its floor do not wait.
+// stand-ins, and starts below a floor or in a pool with `scale` do not wait.
 func lastWave(w *wave) rule[change] {
 	var last *unfinished
 	return rule[change]{check: func(c change) *refusal {
 		t := c.task
-		if c.kind == v1.Action_ACTION_UNDRAIN || c.kind == v1.Action_ACTION_START && (c.cause == v1.Cause_CAUSE_REPAIR || t.standIn || t.belowFloor) {
+		if c.kind == v1.Action_ACTION_UNDRAIN || c.kind == v1.Action_ACTION_START && (c.cause == v1.Cause_CAUSE_REPAIR || t.standIn || t.belowFloor || w.scales(t.pool)) {
 			return nil
 		}
 		if last == nil { // build tries undrains first, so the wave has all of them now
@@ -114,4 +118,10 @@ func (t *ties) join(a, b tie) {
 	if a, b = t.root(a), t.root(b); a != b {
 		t.parent[a] = b
 	}
+}
+
+// scales reports whether a pool has `scale`. Its load waits for its starts, so these wait neither
+// for the last wave nor for max_moving.
+func (w *wave) scales(pool string) bool {
+	return slices.ContainsFunc(w.Topology.GetPools(), func(p *v1.Pool) bool { return p.GetScale() != nil && p.GetName() == pool })
 }

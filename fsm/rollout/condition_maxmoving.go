@@ -81,7 +81,7 @@ func (m *movingPools) countedPools(c change) []string {
 		}
 	}
 	for _, t := range append([]*task{c.task}, c.with...) {
-		if !m.pool(t.pool).unlimited {
+		if !m.pool(t.pool).unlimited && !m.scales(t.pool) {
 			pools = append(pools, t.pool)
 		}
 	}

@@ -127,7 +127,8 @@ type Step struct {
 
 // Next decides the next wave. Most moves wait until the last wave is finished.
 // These moves do not wait: repairs, pool changes, cancelled drains, starts of a
-// service below its floor, and stand-ins for a node that the operator drains.
+// service below its floor or in a pool with `scale`, and stand-ins for a node that
+// the operator drains.
 //
 // If only floors block the rollout and nothing is in progress, Next proposes the
 // least harmful step that breaks a floor. It does so only if the operator accepts

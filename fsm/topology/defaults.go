@@ -55,7 +55,11 @@ func EffectiveUnder(_ schema.Number, t *v1.Topology) *v1.Topology {
 	e := proto.CloneOf(t)
 	for _, pool := range e.GetPools() {
 		pool.StandIn = cmp.Or(pool.StandIn, new(true))
-		pool.Min = cmp.Or(pool.Min, proto.Uint32(1))
+		if s := pool.GetScale(); s != nil {
+			s.Min, s.ShrinkAfter = cmp.Or(s.Min, proto.Uint32(1)), cmp.Or(s.ShrinkAfter, seconds(10*60))
+		} else {
+			pool.Min = cmp.Or(pool.Min, proto.Uint32(1))
+		}
 		for _, name := range pool.GetServices() {
 			if !slices.ContainsFunc(e.Services, func(s *v1.Service) bool { return s.GetName() == name }) {
 				e.Services = append(e.Services, &v1.Service{Name: name})

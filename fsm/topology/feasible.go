@@ -45,7 +45,7 @@ func minNodes(pool *v1.Pool) int {
 	if pool.Min != nil {
 		return int(pool.GetMin())
 	}
-	return 1
+	return int(max(1, pool.GetScale().GetMin()))
 }
 
 // checkFeasible reports requirements that no set of nodes could ever meet.
@@ -107,6 +107,8 @@ func maxNodesOf(t *v1.Topology, sets []nodeSet, service string, where map[string
 		size := unbounded
 		if count, ok := pool.GetSize().(*v1.Pool_Count); ok {
 			size = int(count.Count)
+		} else if scale := pool.GetScale(); scale != nil {
+			size = int(scale.GetMax())
 		}
 		ids, listed := sets[j].intersect(part)
 		if unlisted = unlisted || !listed; listed {

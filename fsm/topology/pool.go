@@ -97,7 +97,9 @@ func (f *findings) knownService(t *v1.Topology, name string, at path) {
 func (f *findings) poolSize(pool *v1.Pool, at path) {
 	switch size := pool.GetSize().(type) {
 	case nil:
-		f.Add(ruleOneSize, at, fmt.Sprintf("%s has no size", poolTitle(pool)), "write one of `count: 2`, `weight: 1` or `all: true`")
+		f.Add(ruleOneSize, at, fmt.Sprintf("%s has no size", poolTitle(pool)), "write one of `count: 2`, `weight: 1`, `all: true` or `scale`")
+	case *v1.Pool_Scale:
+		f.scale(pool, at)
 	case *v1.Pool_Count:
 		if size.Count < 1 || size.Count > maxNodes {
 			f.Add(ruleSize1, at.To("count"), fmt.Sprintf("a count of %d is out of range", size.Count), fmt.Sprintf("write one from 1 to %d, or remove the pool", maxNodes))

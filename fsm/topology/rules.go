@@ -30,6 +30,7 @@ const (
 	ruleOneAll      = "T313"
 	ruleAllWeight   = "T314"
 	ruleSharedSize  = "T315"
+	ruleScale       = "T316"
 
 	ruleKnown       = "T401"
 	ruleEntryOnce   = "T402"

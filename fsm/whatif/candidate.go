@@ -96,6 +96,15 @@ func (m *fixer) enlarge(services []string) []candidate {
 					fix:    reasons.New(reasons.FixCount, "pool", p.GetName(), "count", reasons.Number(n), "before", reasons.Number(size.Count)),
 					change: func(top *v1.Topology) { top.Pools[i].Size = &v1.Pool_Count{Count: n} },
 				})
+			case *v1.Pool_Scale:
+				n := size.Scale.GetMin() + more
+				all = append(all, candidate{
+					fix: reasons.New(reasons.FixScale, "pool", p.GetName(), "count", reasons.Number(n), "before", reasons.Number(size.Scale.GetMin())),
+					change: func(top *v1.Topology) {
+						s := top.Pools[i].GetScale()
+						s.Min, s.Max = &n, max(s.GetMax(), n)
+					},
+				})
 			case *v1.Pool_Weight:
 				n := size.Weight + more
 				all = append(all, candidate{

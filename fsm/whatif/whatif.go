@@ -64,6 +64,8 @@ type Cluster struct {
 	// The slots from before the current rollout, if it is being aborted; otherwise
 	// nil.
 	Prefer []*v1.Slot
+	// Sizes in force of the pools with `scale`, sorted by pool.
+	Sizes []*v1.PoolSize
 }
 
 // Offline returns a cluster of nodes that topology.ParseNodes has read. All nodes
@@ -104,7 +106,11 @@ func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	plan.Revision, plan.Basis = c.Revision, c.basis(effective)
 	plan.Shortages = append(plan.Shortages, placement.Unknown(effective, c.Nodes)...)
 	plan.Conflicts = placement.Conflicts(seen)
-	return c.judged(plan, effective, target)
+	plan, err = c.judged(plan, effective, target)
+	if err == nil {
+		plan.Notices = append(plan.Notices, c.scaleNotices(effective, target)...)
+	}
+	return plan, err
 }
 
 // basis identifies the input of a plan. It has the planning index of the state

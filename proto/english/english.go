@@ -79,3 +79,12 @@ func Quote(text string) string {
 	}
 	return strconv.Quote(text)
 }
+
+// Thousands puts commas between the thousands of a number in decimal digits: "9,100.5".
+func Thousands(number string) string {
+	whole, _, _ := strings.Cut(number, ".")
+	for at := len(whole) - 3; at > 0; at -= 3 {
+		number = number[:at] + "," + number[at:]
+	}
+	return number
+}

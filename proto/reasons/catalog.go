@@ -19,6 +19,7 @@ var catalogs = []map[string]string{
 	statusTexts,
 	noticeTexts,
 	dnsTexts,
+	scaleTexts,
 	refusalTexts,
 	partTexts,
 	eventTexts(),
@@ -39,6 +40,8 @@ var functions = template.FuncMap{
 	"join":    strings.Join,
 	"left":    left,
 	"several": several,
+	"amount":  amount,
+	"load":    load,
 }
 
 // mostNamed is the maximum number of names in a text. Further names are only

@@ -35,6 +35,9 @@ var samples = map[string]string{
 	"state": "down", "text": "disks are replaced", "timeout": "7m", "until": "2030-01-01T12:00:00Z", "values": "yes", "wanted": "serving", "weight": "2",
 	"weights": "6", "before": "3", "missing": "m3", "promise": "zones", "yaml": "{name: imap-elsewhere, services: [imap], count: 1}", "detail": "address in use",
 
+	"load": "9100", "metric": "sessions", "target": "2000", "max": "6", "during": "rollout", "window": "10m", "POOL_LACKS_NODES missing": "2", "POOL_LACKS_NODES needed": "5",
+	"POOL_AT_MAX needed": "7", "POOL_SCALES most": "5", "POOL_MAY_SHRINK least": "2", "ABOVE_TARGET percent": "152", "ABOVE_TARGET ready": "3", "SIZE_GIVEN_AWAY to": "mx",
+
 	"INVALID_VALUE key": "zone", "INVALID_VALUE value": `"z1 "`,
 	"also": "smtp-outbound", "store": "files-b", "stores": "files-a", "placed": "true", "ALSO_SENDS service": "smtp-outbound", "ALWAYS_ON_NEEDS_FLOOR service": "smtp-outbound",
 	"OTHER_NODE_FIRST by": "capacity", "SERVICE_ON_NODE state": "serving", "REVERT_LATE_START timeout": "1m",

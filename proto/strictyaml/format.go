@@ -108,6 +108,8 @@ func FormatValue(field protoreflect.FieldDescriptor, v protoreflect.Value) strin
 	switch field.Kind() {
 	case protoreflect.StringKind:
 		return Quote(v.String())
+	case protoreflect.DoubleKind:
+		return strconv.FormatFloat(v.Float(), 'f', -1, 64)
 	case protoreflect.EnumKind:
 		if field.Enum().Values().ByNumber(v.Enum()) == nil {
 			return strconv.Itoa(int(v.Enum()))

@@ -44,6 +44,8 @@ func (r *reader) one(n ast.Node, m protoreflect.Message, field protoreflect.Fiel
 	case protoreflect.Int32Kind:
 		i, ok := r.number(n, math.MinInt32, math.MaxInt32)
 		return protoreflect.ValueOfInt32(int32(i)), ok
+	case protoreflect.DoubleKind:
+		return r.decimal(n)
 	case protoreflect.EnumKind:
 		return r.word(n, field.Enum())
 	case protoreflect.MessageKind:
@@ -147,6 +149,21 @@ func (r *reader) boolean(n ast.Node) (v protoreflect.Value, ok bool) {
 }
 
 var wholeNumber = regexp.MustCompile(`^(0|-?[1-9][0-9]*)$`)
+
+var decimalNumber = regexp.MustCompile(`^(0|-?[1-9][0-9]{0,17})(\.[0-9]+)?$`)
+
+func (r *reader) decimal(n ast.Node) (protoreflect.Value, bool) {
+	w, ok := r.take(n, "a number")
+	if !ok {
+		return protoreflect.ValueOfFloat64(0), false
+	}
+	f, err := strconv.ParseFloat(w.text, 64)
+	if err != nil || w.quoted || !decimalNumber.MatchString(w.text) {
+		r.refuse(RuleNumber, w.at, "expected a number in decimal digits, found "+english.Quote(w.text), "write it as 2000 or 0.5, without quotes or a unit")
+		return protoreflect.ValueOfFloat64(0), false
+	}
+	return protoreflect.ValueOfFloat64(f), true
+}
 
 func (r *reader) number(n ast.Node, least, most int64) (int64, bool) {
 	w, ok := r.take(n, "a whole number")

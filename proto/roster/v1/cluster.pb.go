@@ -1214,6 +1214,8 @@ type Status struct {
 	Survival *Survival `protobuf:"bytes,23,opt,name=survival,proto3" json:"survival,omitempty"`
 	// The cluster's schema. It rises when the max_schema of every member allows it.
 	Schema uint32 `protobuf:"varint,24,opt,name=schema,proto3" json:"schema,omitempty"`
+	// The sizes of the pools with `scale`, sorted by pool.
+	ScaledPools []*PoolSize `protobuf:"bytes,25,rep,name=scaled_pools,json=scaledPools,proto3" json:"scaled_pools,omitempty"`
 	// The serial of the DNS zone. Not set if the topology has no `dns`.
 	DnsSerial *uint32 `protobuf:"varint,30,opt,name=dns_serial,json=dnsSerial,proto3,oneof" json:"dns_serial,omitempty"`
 	// The certificates that end soon, and those that have ended, soonest first.
@@ -1418,6 +1420,13 @@ func (x *Status) GetSchema() uint32 {
 		return x.Schema
 	}
 	return 0
+}
+
+func (x *Status) GetScaledPools() []*PoolSize {
+	if x != nil {
+		return x.ScaledPools
+	}
+	return nil
 }
 
 func (x *Status) GetDnsSerial() uint32 {
@@ -2308,7 +2317,7 @@ var File_roster_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\"\xf0\x01\n" +
+	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\"\xf0\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2399,7 +2408,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\aversion\x18\t \x01(\tR\aversion\x12\x1d\n" +
 	"\n" +
 	"max_schema\x18\n" +
-	" \x01(\rR\tmaxSchema\"\xb9\t\n" +
+	" \x01(\rR\tmaxSchema\"\xf1\t\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2427,7 +2436,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x05plans\x18\x15 \x03(\v2\x17.roster.v1.ProposedPlanR\x05plans\x12,\n" +
 	"\arollout\x18\x16 \x01(\v2\x12.roster.v1.RolloutR\arollout\x12/\n" +
 	"\bsurvival\x18\x17 \x01(\v2\x13.roster.v1.SurvivalR\bsurvival\x12\x16\n" +
-	"\x06schema\x18\x18 \x01(\rR\x06schema\x12\"\n" +
+	"\x06schema\x18\x18 \x01(\rR\x06schema\x126\n" +
+	"\fscaled_pools\x18\x19 \x03(\v2\x13.roster.v1.PoolSizeR\vscaledPools\x12\"\n" +
 	"\n" +
 	"dns_serial\x18\x1e \x01(\rH\x00R\tdnsSerial\x88\x01\x01\x12S\n" +
 	"\x15expiring_certificates\x18( \x03(\v2\x1e.roster.v1.ExpiringCertificateR\x14expiringCertificates\x1aU\n" +
@@ -2574,8 +2584,9 @@ var file_roster_v1_cluster_proto_goTypes = []any{
 	(*Freeze)(nil),                     // 37: roster.v1.Freeze
 	(*ProposedPlan)(nil),               // 38: roster.v1.ProposedPlan
 	(*Rollout)(nil),                    // 39: roster.v1.Rollout
-	(*ExpiringCertificate)(nil),        // 40: roster.v1.ExpiringCertificate
-	(*Event)(nil),                      // 41: roster.v1.Event
+	(*PoolSize)(nil),                   // 40: roster.v1.PoolSize
+	(*ExpiringCertificate)(nil),        // 41: roster.v1.ExpiringCertificate
+	(*Event)(nil),                      // 42: roster.v1.Event
 }
 var file_roster_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Cluster.profile:type_name -> roster.v1.TimingProfile
@@ -2607,42 +2618,43 @@ var file_roster_v1_cluster_proto_depIdxs = []int32{
 	38, // 26: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
 	39, // 27: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
 	7,  // 28: roster.v1.Status.survival:type_name -> roster.v1.Survival
-	40, // 29: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
-	12, // 30: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	30, // 31: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	30, // 32: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 33: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	30, // 34: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	30, // 35: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	30, // 36: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	30, // 37: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	41, // 38: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 39: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 40: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 41: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 42: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 43: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	13, // 44: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	15, // 45: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	17, // 46: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	19, // 47: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	21, // 48: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	23, // 49: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	25, // 50: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	27, // 51: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	14, // 52: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	16, // 53: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	18, // 54: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	20, // 55: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	22, // 56: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	24, // 57: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	26, // 58: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	28, // 59: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	52, // [52:60] is the sub-list for method output_type
-	44, // [44:52] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	40, // 29: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
+	41, // 30: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
+	12, // 31: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	30, // 32: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	30, // 33: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	12, // 34: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	30, // 35: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	30, // 36: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	30, // 37: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	30, // 38: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	42, // 39: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 40: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 41: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 42: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 43: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	8,  // 44: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	13, // 45: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	15, // 46: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	17, // 47: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	19, // 48: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	21, // 49: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	23, // 50: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	25, // 51: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	27, // 52: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	14, // 53: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	16, // 54: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	18, // 55: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	20, // 56: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	22, // 57: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	24, // 58: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	26, // 59: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	28, // 60: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	53, // [53:61] is the sub-list for method output_type
+	45, // [45:53] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }
@@ -2657,6 +2669,7 @@ func file_roster_v1_cluster_proto_init() {
 	file_roster_v1_plan_proto_init()
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_rollout_proto_init()
+	file_roster_v1_scale_proto_init()
 	file_roster_v1_cluster_proto_msgTypes[5].OneofWrappers = []any{}
 	file_roster_v1_cluster_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}

@@ -3004,8 +3004,11 @@ type CheckStopResponse struct {
 	// The number of nodes that would still be ready immediately, per service.
 	Ready map[string]uint32 `protobuf:"bytes,3,rep,name=ready,proto3" json:"ready,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Members that would stop too, because they run on these hosts.
-	Members       []string `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
-	Index         uint64   `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
+	Members []string `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
+	Index   uint64   `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
+	// Pools with `scale` whose remaining nodes would be above their target. They
+	// do not change ok.
+	Warnings      []*Reason `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3073,6 +3076,13 @@ func (x *CheckStopResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *CheckStopResponse) GetWarnings() []*Reason {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // The node to remove.
@@ -3476,13 +3486,14 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\amembers\x18\x02 \x03(\tR\amembers\x12\x14\n" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\x12\x1d\n" +
 	"\n" +
-	"allow_stop\x18\x04 \x01(\bR\tallowStop\"\xf9\x01\n" +
+	"allow_stop\x18\x04 \x01(\bR\tallowStop\"\xa8\x02\n" +
 	"\x11CheckStopResponse\x12\x0e\n" +
 	"\x02ok\x18\x01 \x01(\bR\x02ok\x12+\n" +
 	"\areasons\x18\x02 \x03(\v2\x11.roster.v1.ReasonR\areasons\x12=\n" +
 	"\x05ready\x18\x03 \x03(\v2'.roster.v1.CheckStopResponse.ReadyEntryR\x05ready\x12\x18\n" +
 	"\amembers\x18\x04 \x03(\tR\amembers\x12\x14\n" +
-	"\x05index\x18\x05 \x01(\x04R\x05index\x1a8\n" +
+	"\x05index\x18\x05 \x01(\x04R\x05index\x12-\n" +
+	"\bwarnings\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\bwarnings\x1a8\n" +
 	"\n" +
 	"ReadyEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -3644,43 +3655,44 @@ var file_roster_v1_node_proto_depIdxs = []int32{
 	51, // 35: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
 	51, // 36: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
 	48, // 37: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
-	11, // 38: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
-	13, // 39: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
-	15, // 40: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
-	17, // 41: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
-	19, // 42: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
-	22, // 43: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
-	24, // 44: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
-	42, // 45: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
-	26, // 46: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
-	28, // 47: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
-	30, // 48: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
-	32, // 49: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
-	34, // 50: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
-	36, // 51: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
-	38, // 52: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
-	40, // 53: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
-	12, // 54: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
-	14, // 55: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
-	16, // 56: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
-	18, // 57: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
-	20, // 58: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
-	23, // 59: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
-	25, // 60: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
-	43, // 61: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
-	27, // 62: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
-	29, // 63: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
-	31, // 64: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
-	33, // 65: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
-	35, // 66: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
-	37, // 67: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
-	39, // 68: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
-	41, // 69: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
-	54, // [54:70] is the sub-list for method output_type
-	38, // [38:54] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	51, // 38: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
+	11, // 39: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
+	13, // 40: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
+	15, // 41: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
+	17, // 42: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
+	19, // 43: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
+	22, // 44: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
+	24, // 45: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
+	42, // 46: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
+	26, // 47: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
+	28, // 48: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
+	30, // 49: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
+	32, // 50: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
+	34, // 51: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
+	36, // 52: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
+	38, // 53: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
+	40, // 54: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
+	12, // 55: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
+	14, // 56: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
+	16, // 57: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
+	18, // 58: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
+	20, // 59: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
+	23, // 60: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
+	25, // 61: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
+	43, // 62: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
+	27, // 63: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
+	29, // 64: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
+	31, // 65: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
+	33, // 66: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
+	35, // 67: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
+	37, // 68: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
+	39, // 69: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
+	41, // 70: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
+	55, // [55:71] is the sub-list for method output_type
+	39, // [39:55] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_node_proto_init() }

@@ -429,6 +429,7 @@ type Pool struct {
 	//	*Pool_Count
 	//	*Pool_Weight
 	//	*Pool_All
+	//	*Pool_Scale
 	Size isPool_Size `protobuf_oneof:"size"`
 	// Labels that a node of the pool must have. `region`, `zone` and `id` also
 	// count as labels.
@@ -531,6 +532,15 @@ func (x *Pool) GetAll() bool {
 	return false
 }
 
+func (x *Pool) GetScale() *Scale {
+	if x != nil {
+		if x, ok := x.Size.(*Pool_Scale); ok {
+			return x.Scale
+		}
+	}
+	return nil
+}
+
 func (x *Pool) GetWhere() map[string]*LabelValues {
 	if x != nil {
 		return x.Where
@@ -607,11 +617,18 @@ type Pool_All struct {
 	All bool `protobuf:"varint,5,opt,name=all,proto3,oneof"`
 }
 
+type Pool_Scale struct {
+	// The pool has as many nodes as its load needs.
+	Scale *Scale `protobuf:"bytes,14,opt,name=scale,proto3,oneof"`
+}
+
 func (*Pool_Count) isPool_Size() {}
 
 func (*Pool_Weight) isPool_Size() {}
 
 func (*Pool_All) isPool_Size() {}
+
+func (*Pool_Scale) isPool_Size() {}
 
 // Service has the settings of one service.
 type Service struct {
@@ -2021,7 +2038,7 @@ var File_roster_v1_topology_proto protoreflect.FileDescriptor
 
 const file_roster_v1_topology_proto_rawDesc = "" +
 	"\n" +
-	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\"\x8d\x02\n" +
+	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x15roster/v1/scale.proto\"\x8d\x02\n" +
 	"\bTopology\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
@@ -2042,13 +2059,14 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\vLabelValues\x12\x16\n" +
 	"\x06values\x18\x01 \x03(\tR\x06values\"\x1f\n" +
 	"\aPercent\x12\x14\n" +
-	"\x05value\x18\x01 \x01(\rR\x05value\"\xd0\x03\n" +
+	"\x05value\x18\x01 \x01(\rR\x05value\"\xfa\x03\n" +
 	"\x04Pool\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bservices\x18\x02 \x03(\tR\bservices\x12\x16\n" +
 	"\x05count\x18\x03 \x01(\rH\x00R\x05count\x12\x18\n" +
 	"\x06weight\x18\x04 \x01(\rH\x00R\x06weight\x12\x12\n" +
-	"\x03all\x18\x05 \x01(\bH\x00R\x03all\x120\n" +
+	"\x03all\x18\x05 \x01(\bH\x00R\x03all\x12(\n" +
+	"\x05scale\x18\x0e \x01(\v2\x10.roster.v1.ScaleH\x00R\x05scale\x120\n" +
 	"\x05where\x18\x06 \x03(\v2\x1a.roster.v1.Pool.WhereEntryR\x05where\x12\x14\n" +
 	"\x05nodes\x18\a \x03(\tR\x05nodes\x12\x18\n" +
 	"\aexclude\x18\b \x03(\tR\aexclude\x12\x16\n" +
@@ -2249,8 +2267,9 @@ var file_roster_v1_topology_proto_goTypes = []any{
 	nil,                                   // 28: roster.v1.Service.RequiresEntry
 	nil,                                   // 29: roster.v1.Floor.WhereEntry
 	(*durationpb.Duration)(nil),           // 30: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),         // 31: google.protobuf.Timestamp
-	(*Plan)(nil),                          // 32: roster.v1.Plan
+	(*Scale)(nil),                         // 31: roster.v1.Scale
+	(*timestamppb.Timestamp)(nil),         // 32: google.protobuf.Timestamp
+	(*Plan)(nil),                          // 33: roster.v1.Plan
 }
 var file_roster_v1_topology_proto_depIdxs = []int32{
 	6,  // 0: roster.v1.Topology.pools:type_name -> roster.v1.Pool
@@ -2260,53 +2279,54 @@ var file_roster_v1_topology_proto_depIdxs = []int32{
 	3,  // 4: roster.v1.Topology.dns:type_name -> roster.v1.Dns
 	30, // 5: roster.v1.Dns.ttl:type_name -> google.protobuf.Duration
 	26, // 6: roster.v1.Dns.balancers:type_name -> roster.v1.Dns.BalancersEntry
-	27, // 7: roster.v1.Pool.where:type_name -> roster.v1.Pool.WhereEntry
-	8,  // 8: roster.v1.Service.floors:type_name -> roster.v1.Floor
-	30, // 9: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
-	28, // 10: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
-	30, // 11: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
-	29, // 12: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
-	5,  // 13: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
-	30, // 14: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
-	30, // 15: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
-	30, // 16: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
-	5,  // 17: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
-	30, // 18: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
-	1,  // 19: roster.v1.Policy.repair:type_name -> roster.v1.Automation
-	1,  // 20: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
-	10, // 21: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
-	30, // 22: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
-	30, // 23: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
-	0,  // 24: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
-	2,  // 25: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
-	31, // 26: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
-	32, // 27: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
-	25, // 28: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	12, // 29: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
-	2,  // 30: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
-	12, // 31: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
-	25, // 32: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	4,  // 33: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
-	4,  // 34: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
-	4,  // 35: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
-	4,  // 36: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
-	13, // 37: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
-	15, // 38: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
-	17, // 39: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
-	19, // 40: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
-	21, // 41: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
-	23, // 42: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
-	14, // 43: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
-	16, // 44: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
-	18, // 45: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
-	20, // 46: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
-	22, // 47: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
-	24, // 48: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
-	43, // [43:49] is the sub-list for method output_type
-	37, // [37:43] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	31, // 7: roster.v1.Pool.scale:type_name -> roster.v1.Scale
+	27, // 8: roster.v1.Pool.where:type_name -> roster.v1.Pool.WhereEntry
+	8,  // 9: roster.v1.Service.floors:type_name -> roster.v1.Floor
+	30, // 10: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
+	28, // 11: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
+	30, // 12: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
+	29, // 13: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
+	5,  // 14: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
+	30, // 15: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
+	30, // 16: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
+	30, // 17: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
+	5,  // 18: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
+	30, // 19: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
+	1,  // 20: roster.v1.Policy.repair:type_name -> roster.v1.Automation
+	1,  // 21: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
+	10, // 22: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
+	30, // 23: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
+	30, // 24: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
+	0,  // 25: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
+	2,  // 26: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
+	32, // 27: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
+	33, // 28: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
+	25, // 29: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	12, // 30: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
+	2,  // 31: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
+	12, // 32: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
+	25, // 33: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	4,  // 34: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
+	4,  // 35: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
+	4,  // 36: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
+	4,  // 37: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
+	13, // 38: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
+	15, // 39: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
+	17, // 40: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
+	19, // 41: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
+	21, // 42: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
+	23, // 43: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
+	14, // 44: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
+	16, // 45: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
+	18, // 46: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
+	20, // 47: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
+	22, // 48: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
+	24, // 49: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
+	44, // [44:50] is the sub-list for method output_type
+	38, // [38:44] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_topology_proto_init() }
@@ -2315,10 +2335,12 @@ func file_roster_v1_topology_proto_init() {
 		return
 	}
 	file_roster_v1_plan_proto_init()
+	file_roster_v1_scale_proto_init()
 	file_roster_v1_topology_proto_msgTypes[4].OneofWrappers = []any{
 		(*Pool_Count)(nil),
 		(*Pool_Weight)(nil),
 		(*Pool_All)(nil),
+		(*Pool_Scale)(nil),
 	}
 	file_roster_v1_topology_proto_msgTypes[5].OneofWrappers = []any{}
 	file_roster_v1_topology_proto_msgTypes[13].OneofWrappers = []any{}

@@ -686,7 +686,10 @@ type SurviveResponse struct {
 	Unkept []*Reason `protobuf:"bytes,4,rep,name=unkept,proto3" json:"unkept,omitempty"`
 	// Which losses are not in the list, and why: PAIRS_LEFT_OUT,
 	// HARMLESS_LOSSES_LEFT_OUT.
-	LeftOut       []*Reason `protobuf:"bytes,5,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
+	LeftOut []*Reason `protobuf:"bytes,5,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
+	// Losses after which the remaining nodes of a pool with `scale` would be above
+	// their target, at the present load.
+	Warnings      []*Reason `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -756,14 +759,24 @@ func (x *SurviveResponse) GetLeftOut() []*Reason {
 	return nil
 }
 
+func (x *SurviveResponse) GetWarnings() []*Reason {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 // The service and the node to explain.
 type ExplainRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Service       string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
-	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	Source        []byte                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
-	FileName      string                 `protobuf:"bytes,4,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
-	Stale         bool                   `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Service  string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	Node     string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Source   []byte                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	FileName string                 `protobuf:"bytes,4,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
+	Stale    bool                   `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`
+	// A pool whose size to explain, in place of service and node. The name of a
+	// service means all its pools.
+	Pool          string `protobuf:"bytes,6,opt,name=pool,proto3" json:"pool,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -833,6 +846,13 @@ func (x *ExplainRequest) GetStale() bool {
 	return false
 }
 
+func (x *ExplainRequest) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
 // Why the service is or is not on the node.
 type ExplainResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -847,7 +867,10 @@ type ExplainResponse struct {
 	// Why the planned placement does or does not have the service on this node.
 	Reason *Reason `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Every pool with this service that does not include the node, and why.
-	Alternatives  []*Alternative `protobuf:"bytes,6,rep,name=alternatives,proto3" json:"alternatives,omitempty"`
+	Alternatives []*Alternative `protobuf:"bytes,6,rep,name=alternatives,proto3" json:"alternatives,omitempty"`
+	// Why pools have their size, and why they cannot grow: the requested pool, or
+	// the pools with `scale` that have the service.
+	Sizes         []*Reason `protobuf:"bytes,7,rep,name=sizes,proto3" json:"sizes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -924,6 +947,13 @@ func (x *ExplainResponse) GetAlternatives() []*Alternative {
 	return nil
 }
 
+func (x *ExplainResponse) GetSizes() []*Reason {
+	if x != nil {
+		return x.Sizes
+	}
+	return nil
+}
+
 var File_roster_v1_whatif_proto protoreflect.FileDescriptor
 
 const file_roster_v1_whatif_proto_rawDesc = "" +
@@ -972,26 +1002,29 @@ const file_roster_v1_whatif_proto_rawDesc = "" +
 	"\tfile_name\x18\x02 \x01(\tR\bfileName\x12#\n" +
 	"\rwithout_pairs\x18\x03 \x01(\bR\fwithoutPairs\x12\x14\n" +
 	"\x05stale\x18\x04 \x01(\bR\x05stale\x12\x14\n" +
-	"\x05nodes\x18\x05 \x03(\tR\x05nodes\"\xef\x01\n" +
+	"\x05nodes\x18\x05 \x03(\tR\x05nodes\"\x9e\x02\n" +
 	"\x0fSurviveResponse\x12'\n" +
 	"\x06losses\x18\x01 \x03(\v2\x0f.roster.v1.LossR\x06losses\x123\n" +
 	"\rfatal_at_once\x18\x02 \x03(\v2\x0f.roster.v1.LossR\vfatalAtOnce\x12%\n" +
 	"\x05fatal\x18\x03 \x03(\v2\x0f.roster.v1.LossR\x05fatal\x12)\n" +
 	"\x06unkept\x18\x04 \x03(\v2\x11.roster.v1.ReasonR\x06unkept\x12,\n" +
-	"\bleft_out\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\aleftOut\"\x89\x01\n" +
+	"\bleft_out\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\aleftOut\x12-\n" +
+	"\bwarnings\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\bwarnings\"\x9d\x01\n" +
 	"\x0eExplainRequest\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\fR\x06source\x12\x1b\n" +
 	"\tfile_name\x18\x04 \x01(\tR\bfileName\x12\x14\n" +
-	"\x05stale\x18\x05 \x01(\bR\x05stale\"\xec\x01\n" +
+	"\x05stale\x18\x05 \x01(\bR\x05stale\x12\x12\n" +
+	"\x04pool\x18\x06 \x01(\tR\x04pool\"\x95\x02\n" +
 	"\x0fExplainResponse\x12\x16\n" +
 	"\x06wanted\x18\x01 \x01(\bR\x06wanted\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12\x19\n" +
 	"\bstand_in\x18\x03 \x01(\bR\astandIn\x12+\n" +
 	"\apresent\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\apresent\x12)\n" +
 	"\x06reason\x18\x05 \x01(\v2\x11.roster.v1.ReasonR\x06reason\x12:\n" +
-	"\falternatives\x18\x06 \x03(\v2\x16.roster.v1.AlternativeR\falternatives*\x8f\x01\n" +
+	"\falternatives\x18\x06 \x03(\v2\x16.roster.v1.AlternativeR\falternatives\x12'\n" +
+	"\x05sizes\x18\a \x03(\v2\x11.roster.v1.ReasonR\x05sizes*\x8f\x01\n" +
 	"\bLossKind\x12\x19\n" +
 	"\x15LOSS_KIND_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eLOSS_KIND_NODE\x10\x01\x12\x13\n" +
@@ -1055,20 +1088,22 @@ var file_roster_v1_whatif_proto_depIdxs = []int32{
 	2,  // 17: roster.v1.SurviveResponse.fatal:type_name -> roster.v1.Loss
 	11, // 18: roster.v1.SurviveResponse.unkept:type_name -> roster.v1.Reason
 	11, // 19: roster.v1.SurviveResponse.left_out:type_name -> roster.v1.Reason
-	11, // 20: roster.v1.ExplainResponse.present:type_name -> roster.v1.Reason
-	11, // 21: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
-	4,  // 22: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
-	5,  // 23: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
-	7,  // 24: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
-	9,  // 25: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
-	6,  // 26: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
-	8,  // 27: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
-	10, // 28: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
-	26, // [26:29] is the sub-list for method output_type
-	23, // [23:26] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	11, // 20: roster.v1.SurviveResponse.warnings:type_name -> roster.v1.Reason
+	11, // 21: roster.v1.ExplainResponse.present:type_name -> roster.v1.Reason
+	11, // 22: roster.v1.ExplainResponse.reason:type_name -> roster.v1.Reason
+	4,  // 23: roster.v1.ExplainResponse.alternatives:type_name -> roster.v1.Alternative
+	11, // 24: roster.v1.ExplainResponse.sizes:type_name -> roster.v1.Reason
+	5,  // 25: roster.v1.WhatIfService.Simulate:input_type -> roster.v1.SimulateRequest
+	7,  // 26: roster.v1.WhatIfService.Survive:input_type -> roster.v1.SurviveRequest
+	9,  // 27: roster.v1.WhatIfService.Explain:input_type -> roster.v1.ExplainRequest
+	6,  // 28: roster.v1.WhatIfService.Simulate:output_type -> roster.v1.SimulateResponse
+	8,  // 29: roster.v1.WhatIfService.Survive:output_type -> roster.v1.SurviveResponse
+	10, // 30: roster.v1.WhatIfService.Explain:output_type -> roster.v1.ExplainResponse
+	28, // [28:31] is the sub-list for method output_type
+	25, // [25:28] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_whatif_proto_init() }

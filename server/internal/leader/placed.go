@@ -154,7 +154,7 @@ func (p *placed) movedCloser(before, after *v1.Node) bool {
 
 // sameRules reports whether two states have the same records besides nodes that a wave depends on.
 func sameRules(a, b *fsm.State) bool {
-	return a.Effective() == b.Effective() && a.RolloutOrder() == b.RolloutOrder() && a.SafeMode() == b.SafeMode() &&
+	return a.Effective() == b.Effective() && a.RolloutOrder() == b.RolloutOrder() && a.SafeMode() == b.SafeMode() && slices.Equal(a.PoolSizes(), b.PoolSizes()) &&
 		slices.Equal(a.Approvals(), b.Approvals()) && slices.Equal(a.Freezes(), b.Freezes()) && maps.Equal(a.Floors(), b.Floors())
 }
 
@@ -162,10 +162,16 @@ func sameRules(a, b *fsm.State) bool {
 func (p *placed) ofRules(state *fsm.State, view placement.View) impact {
 	was := p.view
 	if was.Topology != view.Topology || !slices.Equal(p.state.Freezes(), state.Freezes()) || !slices.Equal(was.Prefer, view.Prefer) ||
+		!slices.EqualFunc(was.Sizes, view.Sizes, sameSize) ||
 		!p.steady() && (was.OrderHeld != view.OrderHeld || !maps.Equal(was.Floors, view.Floors) || len(was.Parts)+len(view.Parts) > 0) {
 		return newTarget
 	}
 	return newWave
+}
+
+// sameSize compares what placement reads of two records.
+func sameSize(a, b *v1.PoolSize) bool {
+	return a.GetSize() == b.GetSize() && slices.Equal(a.GetEmptiest(), b.GetEmptiest())
 }
 
 // ofTime returns the impact of the time, and how many nodes it looked at.

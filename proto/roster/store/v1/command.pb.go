@@ -314,6 +314,7 @@ type Command struct {
 	//	*Command_SettleCanary
 	//	*Command_CompareStates
 	//	*Command_RetryNode
+	//	*Command_ResizePools
 	//	*Command_PutAuthorities
 	//	*Command_CreateToken
 	//	*Command_DeleteToken
@@ -608,6 +609,15 @@ func (x *Command) GetRetryNode() *RetryNode {
 	return nil
 }
 
+func (x *Command) GetResizePools() *ResizePools {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ResizePools); ok {
+			return x.ResizePools
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetPutAuthorities() *PutAuthorities {
 	if x != nil {
 		if x, ok := x.Command.(*Command_PutAuthorities); ok {
@@ -801,6 +811,10 @@ type Command_RetryNode struct {
 	RetryNode *RetryNode `protobuf:"bytes,27,opt,name=retry_node,json=retryNode,proto3,oneof"`
 }
 
+type Command_ResizePools struct {
+	ResizePools *ResizePools `protobuf:"bytes,28,opt,name=resize_pools,json=resizePools,proto3,oneof"`
+}
+
 type Command_PutAuthorities struct {
 	PutAuthorities *PutAuthorities `protobuf:"bytes,40,opt,name=put_authorities,json=putAuthorities,proto3,oneof"`
 }
@@ -891,6 +905,8 @@ func (*Command_CompareStates) isCommand_Command() {}
 
 func (*Command_RetryNode) isCommand_Command() {}
 
+func (*Command_ResizePools) isCommand_Command() {}
+
 func (*Command_PutAuthorities) isCommand_Command() {}
 
 func (*Command_CreateToken) isCommand_Command() {}
@@ -909,6 +925,61 @@ func (*Command_NoteAuthorityExported) isCommand_Command() {}
 
 func (*Command_NoteAccess) isCommand_Command() {}
 
+// ResizePools replaces the records of pools with `scale`. The leader has checked
+// floors and `survives`.
+type ResizePools struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The planning index of the state that the leader checked.
+	Basis         uint64         `protobuf:"varint,1,opt,name=basis,proto3" json:"basis,omitempty"`
+	Sizes         []*v1.PoolSize `protobuf:"bytes,2,rep,name=sizes,proto3" json:"sizes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResizePools) Reset() {
+	*x = ResizePools{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResizePools) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResizePools) ProtoMessage() {}
+
+func (x *ResizePools) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResizePools.ProtoReflect.Descriptor instead.
+func (*ResizePools) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ResizePools) GetBasis() uint64 {
+	if x != nil {
+		return x.Basis
+	}
+	return 0
+}
+
+func (x *ResizePools) GetSizes() []*v1.PoolSize {
+	if x != nil {
+		return x.Sizes
+	}
+	return nil
+}
+
 // InitCluster is the first command of a cluster.
 type InitCluster struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -919,7 +990,7 @@ type InitCluster struct {
 
 func (x *InitCluster) Reset() {
 	*x = InitCluster{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[5]
+	mi := &file_roster_store_v1_command_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -931,7 +1002,7 @@ func (x *InitCluster) String() string {
 func (*InitCluster) ProtoMessage() {}
 
 func (x *InitCluster) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[5]
+	mi := &file_roster_store_v1_command_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -944,7 +1015,7 @@ func (x *InitCluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitCluster.ProtoReflect.Descriptor instead.
 func (*InitCluster) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{5}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *InitCluster) GetCluster() *v1.Cluster {
@@ -964,7 +1035,7 @@ type PutMember struct {
 
 func (x *PutMember) Reset() {
 	*x = PutMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	mi := &file_roster_store_v1_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -976,7 +1047,7 @@ func (x *PutMember) String() string {
 func (*PutMember) ProtoMessage() {}
 
 func (x *PutMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	mi := &file_roster_store_v1_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -989,7 +1060,7 @@ func (x *PutMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutMember.ProtoReflect.Descriptor instead.
 func (*PutMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{6}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PutMember) GetMember() *v1.Member {
@@ -1011,7 +1082,7 @@ type CompareStates struct {
 
 func (x *CompareStates) Reset() {
 	*x = CompareStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	mi := &file_roster_store_v1_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1094,7 @@ func (x *CompareStates) String() string {
 func (*CompareStates) ProtoMessage() {}
 
 func (x *CompareStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	mi := &file_roster_store_v1_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1107,7 @@ func (x *CompareStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareStates.ProtoReflect.Descriptor instead.
 func (*CompareStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{7}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CompareStates) GetDiverged() []string {
@@ -1056,7 +1127,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1068,7 +1139,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1081,7 +1152,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{8}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RemoveMember) GetId() string {
@@ -1116,7 +1187,7 @@ type ApplyTopology struct {
 
 func (x *ApplyTopology) Reset() {
 	*x = ApplyTopology{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1128,7 +1199,7 @@ func (x *ApplyTopology) String() string {
 func (*ApplyTopology) ProtoMessage() {}
 
 func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1141,7 +1212,7 @@ func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopology.ProtoReflect.Descriptor instead.
 func (*ApplyTopology) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ApplyTopology) GetTopology() *v1.Topology {
@@ -1226,7 +1297,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1309,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1322,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RegisterNode) GetId() string {
@@ -1336,7 +1407,7 @@ type ReportNode struct {
 
 func (x *ReportNode) Reset() {
 	*x = ReportNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1419,7 @@ func (x *ReportNode) String() string {
 func (*ReportNode) ProtoMessage() {}
 
 func (x *ReportNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1432,7 @@ func (x *ReportNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportNode.ProtoReflect.Descriptor instead.
 func (*ReportNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReportNode) GetId() string {
@@ -1426,7 +1497,7 @@ type SetNodeStates struct {
 
 func (x *SetNodeStates) Reset() {
 	*x = SetNodeStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1509,7 @@ func (x *SetNodeStates) String() string {
 func (*SetNodeStates) ProtoMessage() {}
 
 func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1522,7 @@ func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNodeStates.ProtoReflect.Descriptor instead.
 func (*SetNodeStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetNodeStates) GetChanges() []*NodeStateChange {
@@ -1481,7 +1552,7 @@ type SafeModeChange struct {
 
 func (x *SafeModeChange) Reset() {
 	*x = SafeModeChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1564,7 @@ func (x *SafeModeChange) String() string {
 func (*SafeModeChange) ProtoMessage() {}
 
 func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1577,7 @@ func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeModeChange.ProtoReflect.Descriptor instead.
 func (*SafeModeChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SafeModeChange) GetSafeMode() *v1.SafeMode {
@@ -1540,7 +1611,7 @@ type NodeStateChange struct {
 
 func (x *NodeStateChange) Reset() {
 	*x = NodeStateChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1623,7 @@ func (x *NodeStateChange) String() string {
 func (*NodeStateChange) ProtoMessage() {}
 
 func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1636,7 @@ func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStateChange.ProtoReflect.Descriptor instead.
 func (*NodeStateChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *NodeStateChange) GetId() string {
@@ -1619,7 +1690,7 @@ type UpdateNode struct {
 
 func (x *UpdateNode) Reset() {
 	*x = UpdateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1631,7 +1702,7 @@ func (x *UpdateNode) String() string {
 func (*UpdateNode) ProtoMessage() {}
 
 func (x *UpdateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1644,7 +1715,7 @@ func (x *UpdateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNode.ProtoReflect.Descriptor instead.
 func (*UpdateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateNode) GetId() string {
@@ -1709,7 +1780,7 @@ type CordonNode struct {
 
 func (x *CordonNode) Reset() {
 	*x = CordonNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1792,7 @@ func (x *CordonNode) String() string {
 func (*CordonNode) ProtoMessage() {}
 
 func (x *CordonNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1805,7 @@ func (x *CordonNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNode.ProtoReflect.Descriptor instead.
 func (*CordonNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CordonNode) GetId() string {
@@ -1789,7 +1860,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1801,7 +1872,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1814,7 +1885,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DrainNode) GetId() string {
@@ -1881,7 +1952,7 @@ type ActivateNode struct {
 
 func (x *ActivateNode) Reset() {
 	*x = ActivateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1893,7 +1964,7 @@ func (x *ActivateNode) String() string {
 func (*ActivateNode) ProtoMessage() {}
 
 func (x *ActivateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1906,7 +1977,7 @@ func (x *ActivateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateNode.ProtoReflect.Descriptor instead.
 func (*ActivateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ActivateNode) GetId() string {
@@ -1948,7 +2019,7 @@ type AdoptNode struct {
 
 func (x *AdoptNode) Reset() {
 	*x = AdoptNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1960,7 +2031,7 @@ func (x *AdoptNode) String() string {
 func (*AdoptNode) ProtoMessage() {}
 
 func (x *AdoptNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1973,7 +2044,7 @@ func (x *AdoptNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptNode.ProtoReflect.Descriptor instead.
 func (*AdoptNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AdoptNode) GetId() string {
@@ -2003,7 +2074,7 @@ type RetryNode struct {
 
 func (x *RetryNode) Reset() {
 	*x = RetryNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2015,7 +2086,7 @@ func (x *RetryNode) String() string {
 func (*RetryNode) ProtoMessage() {}
 
 func (x *RetryNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2028,7 +2099,7 @@ func (x *RetryNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNode.ProtoReflect.Descriptor instead.
 func (*RetryNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RetryNode) GetId() string {
@@ -2065,7 +2136,7 @@ type ReplaceNode struct {
 
 func (x *ReplaceNode) Reset() {
 	*x = ReplaceNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2077,7 +2148,7 @@ func (x *ReplaceNode) String() string {
 func (*ReplaceNode) ProtoMessage() {}
 
 func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2090,7 +2161,7 @@ func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNode.ProtoReflect.Descriptor instead.
 func (*ReplaceNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReplaceNode) GetId() string {
@@ -2127,7 +2198,7 @@ type CreateFreeze struct {
 
 func (x *CreateFreeze) Reset() {
 	*x = CreateFreeze{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2210,7 @@ func (x *CreateFreeze) String() string {
 func (*CreateFreeze) ProtoMessage() {}
 
 func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2223,7 @@ func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFreeze.ProtoReflect.Descriptor instead.
 func (*CreateFreeze) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CreateFreeze) GetFreeze() *v1.Freeze {
@@ -2181,7 +2252,7 @@ type DeleteFreezes struct {
 
 func (x *DeleteFreezes) Reset() {
 	*x = DeleteFreezes{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2264,7 @@ func (x *DeleteFreezes) String() string {
 func (*DeleteFreezes) ProtoMessage() {}
 
 func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2277,7 @@ func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFreezes.ProtoReflect.Descriptor instead.
 func (*DeleteFreezes) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteFreezes) GetId() string {
@@ -2245,7 +2316,7 @@ type ExitSafeMode struct {
 
 func (x *ExitSafeMode) Reset() {
 	*x = ExitSafeMode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2257,7 +2328,7 @@ func (x *ExitSafeMode) String() string {
 func (*ExitSafeMode) ProtoMessage() {}
 
 func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2270,7 +2341,7 @@ func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExitSafeMode.ProtoReflect.Descriptor instead.
 func (*ExitSafeMode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ExitSafeMode) GetExpireTime() *timestamppb.Timestamp {
@@ -2305,7 +2376,7 @@ type DecidePlan struct {
 
 func (x *DecidePlan) Reset() {
 	*x = DecidePlan{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2317,7 +2388,7 @@ func (x *DecidePlan) String() string {
 func (*DecidePlan) ProtoMessage() {}
 
 func (x *DecidePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2330,7 +2401,7 @@ func (x *DecidePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecidePlan.ProtoReflect.Descriptor instead.
 func (*DecidePlan) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DecidePlan) GetApproval() *v1.Approval {
@@ -2355,7 +2426,7 @@ type SettleRollout struct {
 
 func (x *SettleRollout) Reset() {
 	*x = SettleRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2367,7 +2438,7 @@ func (x *SettleRollout) String() string {
 func (*SettleRollout) ProtoMessage() {}
 
 func (x *SettleRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2380,7 +2451,7 @@ func (x *SettleRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRollout.ProtoReflect.Descriptor instead.
 func (*SettleRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SettleRollout) GetRevision() uint64 {
@@ -2419,7 +2490,7 @@ type NoteAgent struct {
 
 func (x *NoteAgent) Reset() {
 	*x = NoteAgent{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2502,7 @@ func (x *NoteAgent) String() string {
 func (*NoteAgent) ProtoMessage() {}
 
 func (x *NoteAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2515,7 @@ func (x *NoteAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAgent.ProtoReflect.Descriptor instead.
 func (*NoteAgent) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NoteAgent) GetId() string {
@@ -2488,7 +2559,7 @@ type RaiseEpoch struct {
 
 func (x *RaiseEpoch) Reset() {
 	*x = RaiseEpoch{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2571,7 @@ func (x *RaiseEpoch) String() string {
 func (*RaiseEpoch) ProtoMessage() {}
 
 func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2584,7 @@ func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseEpoch) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RaiseEpoch) GetEpoch() uint64 {
@@ -2556,7 +2627,7 @@ type RolloutOrder struct {
 
 func (x *RolloutOrder) Reset() {
 	*x = RolloutOrder{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2568,7 +2639,7 @@ func (x *RolloutOrder) String() string {
 func (*RolloutOrder) ProtoMessage() {}
 
 func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2581,7 +2652,7 @@ func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutOrder.ProtoReflect.Descriptor instead.
 func (*RolloutOrder) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RolloutOrder) GetOrder() uint64 {
@@ -2653,7 +2724,7 @@ type PauseRollout struct {
 
 func (x *PauseRollout) Reset() {
 	*x = PauseRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +2736,7 @@ func (x *PauseRollout) String() string {
 func (*PauseRollout) ProtoMessage() {}
 
 func (x *PauseRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2749,7 @@ func (x *PauseRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRollout.ProtoReflect.Descriptor instead.
 func (*PauseRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PauseRollout) GetPaused() bool {
@@ -2706,7 +2777,7 @@ type AbortRollout struct {
 
 func (x *AbortRollout) Reset() {
 	*x = AbortRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2718,7 +2789,7 @@ func (x *AbortRollout) String() string {
 func (*AbortRollout) ProtoMessage() {}
 
 func (x *AbortRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2731,7 +2802,7 @@ func (x *AbortRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRollout.ProtoReflect.Descriptor instead.
 func (*AbortRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AbortRollout) GetReason() string {
@@ -2761,7 +2832,7 @@ type SettleCanary struct {
 
 func (x *SettleCanary) Reset() {
 	*x = SettleCanary{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2773,7 +2844,7 @@ func (x *SettleCanary) String() string {
 func (*SettleCanary) ProtoMessage() {}
 
 func (x *SettleCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2786,7 +2857,7 @@ func (x *SettleCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCanary.ProtoReflect.Descriptor instead.
 func (*SettleCanary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SettleCanary) GetRevision() uint64 {
@@ -2835,7 +2906,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2847,7 +2918,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2860,7 +2931,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RevokeCertificates) GetParty() string {
@@ -2885,7 +2956,7 @@ type NoteAccess struct {
 
 func (x *NoteAccess) Reset() {
 	*x = NoteAccess{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2897,7 +2968,7 @@ func (x *NoteAccess) String() string {
 func (*NoteAccess) ProtoMessage() {}
 
 func (x *NoteAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +2981,7 @@ func (x *NoteAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAccess.ProtoReflect.Descriptor instead.
 func (*NoteAccess) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NoteAccess) GetKind() string {
@@ -2946,7 +3017,7 @@ type RemoveNode struct {
 
 func (x *RemoveNode) Reset() {
 	*x = RemoveNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2958,7 +3029,7 @@ func (x *RemoveNode) String() string {
 func (*RemoveNode) ProtoMessage() {}
 
 func (x *RemoveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2971,7 +3042,7 @@ func (x *RemoveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNode.ProtoReflect.Descriptor instead.
 func (*RemoveNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RemoveNode) GetId() string {
@@ -3017,7 +3088,7 @@ type MoveAssignments struct {
 
 func (x *MoveAssignments) Reset() {
 	*x = MoveAssignments{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3100,7 @@ func (x *MoveAssignments) String() string {
 func (*MoveAssignments) ProtoMessage() {}
 
 func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3113,7 @@ func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveAssignments.ProtoReflect.Descriptor instead.
 func (*MoveAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MoveAssignments) GetTopologyRevision() uint64 {
@@ -3098,7 +3169,7 @@ type NodeMoves struct {
 
 func (x *NodeMoves) Reset() {
 	*x = NodeMoves{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3110,7 +3181,7 @@ func (x *NodeMoves) String() string {
 func (*NodeMoves) ProtoMessage() {}
 
 func (x *NodeMoves) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3123,7 +3194,7 @@ func (x *NodeMoves) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMoves.ProtoReflect.Descriptor instead.
 func (*NodeMoves) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *NodeMoves) GetBasis() *NodeBasis {
@@ -3152,7 +3223,7 @@ type NodeBasis struct {
 
 func (x *NodeBasis) Reset() {
 	*x = NodeBasis{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3164,7 +3235,7 @@ func (x *NodeBasis) String() string {
 func (*NodeBasis) ProtoMessage() {}
 
 func (x *NodeBasis) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3177,7 +3248,7 @@ func (x *NodeBasis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeBasis.ProtoReflect.Descriptor instead.
 func (*NodeBasis) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NodeBasis) GetNode() string {
@@ -3216,7 +3287,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3299,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3312,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Refusal) GetCode() uint32 {
@@ -3284,7 +3355,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3367,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3380,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -3387,7 +3458,7 @@ type PartRefusal struct {
 
 func (x *PartRefusal) Reset() {
 	*x = PartRefusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3470,7 @@ func (x *PartRefusal) String() string {
 func (*PartRefusal) ProtoMessage() {}
 
 func (x *PartRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3483,7 @@ func (x *PartRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRefusal.ProtoReflect.Descriptor instead.
 func (*PartRefusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PartRefusal) GetNode() string {
@@ -3453,7 +3524,7 @@ type FloorInForce struct {
 
 func (x *FloorInForce) Reset() {
 	*x = FloorInForce{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3465,7 +3536,7 @@ func (x *FloorInForce) String() string {
 func (*FloorInForce) ProtoMessage() {}
 
 func (x *FloorInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3478,7 +3549,7 @@ func (x *FloorInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FloorInForce.ProtoReflect.Descriptor instead.
 func (*FloorInForce) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *FloorInForce) GetService() string {
@@ -3523,7 +3594,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3535,7 +3606,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3548,7 +3619,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RequestRecord) GetCaller() string {
@@ -3593,7 +3664,7 @@ type RemovedNode struct {
 
 func (x *RemovedNode) Reset() {
 	*x = RemovedNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3605,7 +3676,7 @@ func (x *RemovedNode) String() string {
 func (*RemovedNode) ProtoMessage() {}
 
 func (x *RemovedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3618,7 +3689,7 @@ func (x *RemovedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNode.ProtoReflect.Descriptor instead.
 func (*RemovedNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RemovedNode) GetId() string {
@@ -3669,7 +3740,7 @@ type Authorities struct {
 
 func (x *Authorities) Reset() {
 	*x = Authorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3681,7 +3752,7 @@ func (x *Authorities) String() string {
 func (*Authorities) ProtoMessage() {}
 
 func (x *Authorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3694,7 +3765,7 @@ func (x *Authorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authorities.ProtoReflect.Descriptor instead.
 func (*Authorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Authorities) GetAuthorities() []*Authority {
@@ -3748,7 +3819,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3760,7 +3831,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3773,7 +3844,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -3808,7 +3879,7 @@ type PutAuthorities struct {
 
 func (x *PutAuthorities) Reset() {
 	*x = PutAuthorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3820,7 +3891,7 @@ func (x *PutAuthorities) String() string {
 func (*PutAuthorities) ProtoMessage() {}
 
 func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3833,7 +3904,7 @@ func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAuthorities.ProtoReflect.Descriptor instead.
 func (*PutAuthorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PutAuthorities) GetAuthorities() *Authorities {
@@ -3855,7 +3926,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3867,7 +3938,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3880,7 +3951,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Token) GetToken() *v1.JoinToken {
@@ -3910,7 +3981,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3922,7 +3993,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3935,7 +4006,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -3962,7 +4033,7 @@ type DeleteToken struct {
 
 func (x *DeleteToken) Reset() {
 	*x = DeleteToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3974,7 +4045,7 @@ func (x *DeleteToken) String() string {
 func (*DeleteToken) ProtoMessage() {}
 
 func (x *DeleteToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3987,7 +4058,7 @@ func (x *DeleteToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteToken.ProtoReflect.Descriptor instead.
 func (*DeleteToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DeleteToken) GetId() string {
@@ -4014,7 +4085,7 @@ type UseToken struct {
 
 func (x *UseToken) Reset() {
 	*x = UseToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4026,7 +4097,7 @@ func (x *UseToken) String() string {
 func (*UseToken) ProtoMessage() {}
 
 func (x *UseToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4039,7 +4110,7 @@ func (x *UseToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseToken.ProtoReflect.Descriptor instead.
 func (*UseToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *UseToken) GetSecretHash() []byte {
@@ -4090,7 +4161,7 @@ type NoteTokenRefused struct {
 
 func (x *NoteTokenRefused) Reset() {
 	*x = NoteTokenRefused{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4102,7 +4173,7 @@ func (x *NoteTokenRefused) String() string {
 func (*NoteTokenRefused) ProtoMessage() {}
 
 func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4115,7 +4186,7 @@ func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenRefused.ProtoReflect.Descriptor instead.
 func (*NoteTokenRefused) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *NoteTokenRefused) GetReason() *v1.Reason {
@@ -4150,7 +4221,7 @@ type NoteCertificate struct {
 
 func (x *NoteCertificate) Reset() {
 	*x = NoteCertificate{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4162,7 +4233,7 @@ func (x *NoteCertificate) String() string {
 func (*NoteCertificate) ProtoMessage() {}
 
 func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4175,7 +4246,7 @@ func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCertificate.ProtoReflect.Descriptor instead.
 func (*NoteCertificate) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *NoteCertificate) GetCertificate() *v1.ExpiringCertificate {
@@ -4194,7 +4265,7 @@ type NoteAuthorityExported struct {
 
 func (x *NoteAuthorityExported) Reset() {
 	*x = NoteAuthorityExported{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4206,7 +4277,7 @@ func (x *NoteAuthorityExported) String() string {
 func (*NoteAuthorityExported) ProtoMessage() {}
 
 func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4219,14 +4290,14 @@ func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAuthorityExported.ProtoReflect.Descriptor instead.
 func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 var File_roster_store_v1_command_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x18roster/v1/topology.proto\"4\n" +
+	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"4\n" +
 	"\x05Entry\x12+\n" +
 	"\x05items\x18\x01 \x03(\v2\x15.roster.store.v1.ItemR\x05items\":\n" +
 	"\x04Item\x12\x1a\n" +
@@ -4247,7 +4318,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xe1\x13\n" +
+	"generation\"\xa4\x14\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -4287,7 +4358,8 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\rsettle_canary\x18\x19 \x01(\v2\x1d.roster.store.v1.SettleCanaryH\x00R\fsettleCanary\x12G\n" +
 	"\x0ecompare_states\x18\x1a \x01(\v2\x1e.roster.store.v1.CompareStatesH\x00R\rcompareStates\x12;\n" +
 	"\n" +
-	"retry_node\x18\x1b \x01(\v2\x1a.roster.store.v1.RetryNodeH\x00R\tretryNode\x12J\n" +
+	"retry_node\x18\x1b \x01(\v2\x1a.roster.store.v1.RetryNodeH\x00R\tretryNode\x12A\n" +
+	"\fresize_pools\x18\x1c \x01(\v2\x1c.roster.store.v1.ResizePoolsH\x00R\vresizePools\x12J\n" +
 	"\x0fput_authorities\x18( \x01(\v2\x1f.roster.store.v1.PutAuthoritiesH\x00R\x0eputAuthorities\x12A\n" +
 	"\fcreate_token\x18) \x01(\v2\x1c.roster.store.v1.CreateTokenH\x00R\vcreateToken\x12A\n" +
 	"\fdelete_token\x18* \x01(\v2\x1c.roster.store.v1.DeleteTokenH\x00R\vdeleteToken\x128\n" +
@@ -4298,7 +4370,10 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x17note_authority_exported\x18. \x01(\v2&.roster.store.v1.NoteAuthorityExportedH\x00R\x15noteAuthorityExported\x12>\n" +
 	"\vnote_access\x18= \x01(\v2\x1b.roster.store.v1.NoteAccessH\x00R\n" +
 	"noteAccessB\t\n" +
-	"\acommand\";\n" +
+	"\acommand\"N\n" +
+	"\vResizePools\x12\x14\n" +
+	"\x05basis\x18\x01 \x01(\x04R\x05basis\x12)\n" +
+	"\x05sizes\x18\x02 \x03(\v2\x13.roster.v1.PoolSizeR\x05sizes\";\n" +
 	"\vInitCluster\x12,\n" +
 	"\acluster\x18\x01 \x01(\v2\x12.roster.v1.ClusterR\acluster\"6\n" +
 	"\tPutMember\x12)\n" +
@@ -4579,184 +4654,188 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
 	(*Envelope)(nil),               // 2: roster.store.v1.Envelope
 	(*PlanBasis)(nil),              // 3: roster.store.v1.PlanBasis
 	(*Command)(nil),                // 4: roster.store.v1.Command
-	(*InitCluster)(nil),            // 5: roster.store.v1.InitCluster
-	(*PutMember)(nil),              // 6: roster.store.v1.PutMember
-	(*CompareStates)(nil),          // 7: roster.store.v1.CompareStates
-	(*RemoveMember)(nil),           // 8: roster.store.v1.RemoveMember
-	(*ApplyTopology)(nil),          // 9: roster.store.v1.ApplyTopology
-	(*RegisterNode)(nil),           // 10: roster.store.v1.RegisterNode
-	(*ReportNode)(nil),             // 11: roster.store.v1.ReportNode
-	(*SetNodeStates)(nil),          // 12: roster.store.v1.SetNodeStates
-	(*SafeModeChange)(nil),         // 13: roster.store.v1.SafeModeChange
-	(*NodeStateChange)(nil),        // 14: roster.store.v1.NodeStateChange
-	(*UpdateNode)(nil),             // 15: roster.store.v1.UpdateNode
-	(*CordonNode)(nil),             // 16: roster.store.v1.CordonNode
-	(*DrainNode)(nil),              // 17: roster.store.v1.DrainNode
-	(*ActivateNode)(nil),           // 18: roster.store.v1.ActivateNode
-	(*AdoptNode)(nil),              // 19: roster.store.v1.AdoptNode
-	(*RetryNode)(nil),              // 20: roster.store.v1.RetryNode
-	(*ReplaceNode)(nil),            // 21: roster.store.v1.ReplaceNode
-	(*CreateFreeze)(nil),           // 22: roster.store.v1.CreateFreeze
-	(*DeleteFreezes)(nil),          // 23: roster.store.v1.DeleteFreezes
-	(*ExitSafeMode)(nil),           // 24: roster.store.v1.ExitSafeMode
-	(*DecidePlan)(nil),             // 25: roster.store.v1.DecidePlan
-	(*SettleRollout)(nil),          // 26: roster.store.v1.SettleRollout
-	(*NoteAgent)(nil),              // 27: roster.store.v1.NoteAgent
-	(*RaiseEpoch)(nil),             // 28: roster.store.v1.RaiseEpoch
-	(*RolloutOrder)(nil),           // 29: roster.store.v1.RolloutOrder
-	(*PauseRollout)(nil),           // 30: roster.store.v1.PauseRollout
-	(*AbortRollout)(nil),           // 31: roster.store.v1.AbortRollout
-	(*SettleCanary)(nil),           // 32: roster.store.v1.SettleCanary
-	(*RevokeCertificates)(nil),     // 33: roster.store.v1.RevokeCertificates
-	(*NoteAccess)(nil),             // 34: roster.store.v1.NoteAccess
-	(*RemoveNode)(nil),             // 35: roster.store.v1.RemoveNode
-	(*MoveAssignments)(nil),        // 36: roster.store.v1.MoveAssignments
-	(*NodeMoves)(nil),              // 37: roster.store.v1.NodeMoves
-	(*NodeBasis)(nil),              // 38: roster.store.v1.NodeBasis
-	(*Refusal)(nil),                // 39: roster.store.v1.Refusal
-	(*Result)(nil),                 // 40: roster.store.v1.Result
-	(*PartRefusal)(nil),            // 41: roster.store.v1.PartRefusal
-	(*FloorInForce)(nil),           // 42: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 43: roster.store.v1.RequestRecord
-	(*RemovedNode)(nil),            // 44: roster.store.v1.RemovedNode
-	(*Authorities)(nil),            // 45: roster.store.v1.Authorities
-	(*Authority)(nil),              // 46: roster.store.v1.Authority
-	(*PutAuthorities)(nil),         // 47: roster.store.v1.PutAuthorities
-	(*Token)(nil),                  // 48: roster.store.v1.Token
-	(*CreateToken)(nil),            // 49: roster.store.v1.CreateToken
-	(*DeleteToken)(nil),            // 50: roster.store.v1.DeleteToken
-	(*UseToken)(nil),               // 51: roster.store.v1.UseToken
-	(*NoteTokenRefused)(nil),       // 52: roster.store.v1.NoteTokenRefused
-	(*NoteCertificate)(nil),        // 53: roster.store.v1.NoteCertificate
-	(*NoteAuthorityExported)(nil),  // 54: roster.store.v1.NoteAuthorityExported
-	nil,                            // 55: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 56: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 57: google.protobuf.Timestamp
-	(*v1.Cluster)(nil),             // 58: roster.v1.Cluster
-	(*v1.Member)(nil),              // 59: roster.v1.Member
-	(*v1.Topology)(nil),            // 60: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 61: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 62: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 63: roster.v1.SetVersion
-	(*v1.SafeMode)(nil),            // 64: roster.v1.SafeMode
-	(*v1.Reason)(nil),              // 65: roster.v1.Reason
-	(v1.NodeState)(0),              // 66: roster.v1.NodeState
-	(*durationpb.Duration)(nil),    // 67: google.protobuf.Duration
-	(*v1.Freeze)(nil),              // 68: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 69: roster.v1.Approval
-	(*v1.Pause)(nil),               // 70: roster.v1.Pause
-	(*v1.Slot)(nil),                // 71: roster.v1.Slot
-	(*v1.Canary)(nil),              // 72: roster.v1.Canary
-	(*v1.Move)(nil),                // 73: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 74: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 75: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 76: roster.v1.ExpiringCertificate
-	(*v1.LabelValues)(nil),         // 77: roster.v1.LabelValues
+	(*ResizePools)(nil),            // 5: roster.store.v1.ResizePools
+	(*InitCluster)(nil),            // 6: roster.store.v1.InitCluster
+	(*PutMember)(nil),              // 7: roster.store.v1.PutMember
+	(*CompareStates)(nil),          // 8: roster.store.v1.CompareStates
+	(*RemoveMember)(nil),           // 9: roster.store.v1.RemoveMember
+	(*ApplyTopology)(nil),          // 10: roster.store.v1.ApplyTopology
+	(*RegisterNode)(nil),           // 11: roster.store.v1.RegisterNode
+	(*ReportNode)(nil),             // 12: roster.store.v1.ReportNode
+	(*SetNodeStates)(nil),          // 13: roster.store.v1.SetNodeStates
+	(*SafeModeChange)(nil),         // 14: roster.store.v1.SafeModeChange
+	(*NodeStateChange)(nil),        // 15: roster.store.v1.NodeStateChange
+	(*UpdateNode)(nil),             // 16: roster.store.v1.UpdateNode
+	(*CordonNode)(nil),             // 17: roster.store.v1.CordonNode
+	(*DrainNode)(nil),              // 18: roster.store.v1.DrainNode
+	(*ActivateNode)(nil),           // 19: roster.store.v1.ActivateNode
+	(*AdoptNode)(nil),              // 20: roster.store.v1.AdoptNode
+	(*RetryNode)(nil),              // 21: roster.store.v1.RetryNode
+	(*ReplaceNode)(nil),            // 22: roster.store.v1.ReplaceNode
+	(*CreateFreeze)(nil),           // 23: roster.store.v1.CreateFreeze
+	(*DeleteFreezes)(nil),          // 24: roster.store.v1.DeleteFreezes
+	(*ExitSafeMode)(nil),           // 25: roster.store.v1.ExitSafeMode
+	(*DecidePlan)(nil),             // 26: roster.store.v1.DecidePlan
+	(*SettleRollout)(nil),          // 27: roster.store.v1.SettleRollout
+	(*NoteAgent)(nil),              // 28: roster.store.v1.NoteAgent
+	(*RaiseEpoch)(nil),             // 29: roster.store.v1.RaiseEpoch
+	(*RolloutOrder)(nil),           // 30: roster.store.v1.RolloutOrder
+	(*PauseRollout)(nil),           // 31: roster.store.v1.PauseRollout
+	(*AbortRollout)(nil),           // 32: roster.store.v1.AbortRollout
+	(*SettleCanary)(nil),           // 33: roster.store.v1.SettleCanary
+	(*RevokeCertificates)(nil),     // 34: roster.store.v1.RevokeCertificates
+	(*NoteAccess)(nil),             // 35: roster.store.v1.NoteAccess
+	(*RemoveNode)(nil),             // 36: roster.store.v1.RemoveNode
+	(*MoveAssignments)(nil),        // 37: roster.store.v1.MoveAssignments
+	(*NodeMoves)(nil),              // 38: roster.store.v1.NodeMoves
+	(*NodeBasis)(nil),              // 39: roster.store.v1.NodeBasis
+	(*Refusal)(nil),                // 40: roster.store.v1.Refusal
+	(*Result)(nil),                 // 41: roster.store.v1.Result
+	(*PartRefusal)(nil),            // 42: roster.store.v1.PartRefusal
+	(*FloorInForce)(nil),           // 43: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 44: roster.store.v1.RequestRecord
+	(*RemovedNode)(nil),            // 45: roster.store.v1.RemovedNode
+	(*Authorities)(nil),            // 46: roster.store.v1.Authorities
+	(*Authority)(nil),              // 47: roster.store.v1.Authority
+	(*PutAuthorities)(nil),         // 48: roster.store.v1.PutAuthorities
+	(*Token)(nil),                  // 49: roster.store.v1.Token
+	(*CreateToken)(nil),            // 50: roster.store.v1.CreateToken
+	(*DeleteToken)(nil),            // 51: roster.store.v1.DeleteToken
+	(*UseToken)(nil),               // 52: roster.store.v1.UseToken
+	(*NoteTokenRefused)(nil),       // 53: roster.store.v1.NoteTokenRefused
+	(*NoteCertificate)(nil),        // 54: roster.store.v1.NoteCertificate
+	(*NoteAuthorityExported)(nil),  // 55: roster.store.v1.NoteAuthorityExported
+	nil,                            // 56: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 57: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 58: google.protobuf.Timestamp
+	(*v1.PoolSize)(nil),            // 59: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 60: roster.v1.Cluster
+	(*v1.Member)(nil),              // 61: roster.v1.Member
+	(*v1.Topology)(nil),            // 62: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 63: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 64: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 65: roster.v1.SetVersion
+	(*v1.SafeMode)(nil),            // 66: roster.v1.SafeMode
+	(*v1.Reason)(nil),              // 67: roster.v1.Reason
+	(v1.NodeState)(0),              // 68: roster.v1.NodeState
+	(*durationpb.Duration)(nil),    // 69: google.protobuf.Duration
+	(*v1.Freeze)(nil),              // 70: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 71: roster.v1.Approval
+	(*v1.Pause)(nil),               // 72: roster.v1.Pause
+	(*v1.Slot)(nil),                // 73: roster.v1.Slot
+	(*v1.Canary)(nil),              // 74: roster.v1.Canary
+	(*v1.Move)(nil),                // 75: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 76: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 77: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 78: roster.v1.ExpiringCertificate
+	(*v1.LabelValues)(nil),         // 79: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,  // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	57, // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	58, // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,  // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,  // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
-	5,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
-	6,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
-	8,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
-	9,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
-	10, // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
-	11, // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
-	12, // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
-	15, // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
-	16, // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	35, // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	36, // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
-	17, // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
-	18, // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
-	19, // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
-	21, // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
-	22, // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
-	23, // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
-	24, // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
-	25, // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
-	26, // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
-	27, // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
-	28, // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
-	30, // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
-	31, // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
-	32, // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
-	7,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
-	20, // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
-	47, // 31: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	49, // 32: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	50, // 33: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	51, // 34: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	52, // 35: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	53, // 36: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
-	33, // 37: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	54, // 38: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
-	34, // 39: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	58, // 40: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	59, // 41: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	60, // 42: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	61, // 43: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	62, // 44: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	63, // 45: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	14, // 46: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	13, // 47: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	64, // 48: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	65, // 49: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	66, // 50: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	65, // 51: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	55, // 52: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	57, // 53: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	67, // 54: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	68, // 55: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	67, // 56: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	57, // 57: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	67, // 58: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	69, // 59: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	65, // 60: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	65, // 61: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	70, // 62: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	71, // 63: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	72, // 64: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	57, // 65: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	65, // 66: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	37, // 67: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	38, // 68: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	42, // 69: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	38, // 70: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	73, // 71: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	66, // 72: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	65, // 73: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	39, // 74: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	41, // 75: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	65, // 76: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	56, // 77: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	40, // 78: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	57, // 79: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	46, // 80: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	67, // 81: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	57, // 82: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	45, // 83: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	74, // 84: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	48, // 85: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	67, // 86: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	75, // 87: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	65, // 88: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	76, // 89: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	77, // 90: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	91, // [91:91] is the sub-list for method output_type
-	91, // [91:91] is the sub-list for method input_type
-	91, // [91:91] is the sub-list for extension type_name
-	91, // [91:91] is the sub-list for extension extendee
-	0,  // [0:91] is the sub-list for field type_name
+	6,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
+	7,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
+	9,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
+	10, // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
+	11, // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
+	12, // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
+	13, // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
+	16, // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
+	17, // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
+	36, // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	37, // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	18, // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
+	19, // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
+	20, // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
+	22, // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
+	23, // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
+	24, // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
+	25, // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
+	26, // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
+	27, // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
+	28, // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
+	29, // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
+	31, // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
+	32, // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
+	33, // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
+	8,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
+	21, // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
+	5,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
+	48, // 32: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	50, // 33: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	51, // 34: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	52, // 35: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	53, // 36: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	54, // 37: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	34, // 38: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
+	55, // 39: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	35, // 40: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
+	59, // 41: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	60, // 42: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	61, // 43: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	62, // 44: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	63, // 45: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	64, // 46: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	65, // 47: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	15, // 48: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	14, // 49: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	66, // 50: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	67, // 51: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	68, // 52: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	67, // 53: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	56, // 54: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	58, // 55: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	69, // 56: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	70, // 57: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	69, // 58: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	58, // 59: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	69, // 60: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	71, // 61: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	67, // 62: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	67, // 63: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	72, // 64: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	73, // 65: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	74, // 66: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	58, // 67: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	67, // 68: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	38, // 69: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	39, // 70: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	43, // 71: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	39, // 72: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	75, // 73: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	68, // 74: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	67, // 75: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	40, // 76: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	42, // 77: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	67, // 78: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	57, // 79: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	41, // 80: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	58, // 81: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	47, // 82: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	69, // 83: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	58, // 84: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	46, // 85: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	76, // 86: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	49, // 87: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	69, // 88: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	77, // 89: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	67, // 90: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	78, // 91: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	79, // 92: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	93, // [93:93] is the sub-list for method output_type
+	93, // [93:93] is the sub-list for method input_type
+	93, // [93:93] is the sub-list for extension type_name
+	93, // [93:93] is the sub-list for extension extendee
+	0,  // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -4792,6 +4871,7 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_SettleCanary)(nil),
 		(*Command_CompareStates)(nil),
 		(*Command_RetryNode)(nil),
+		(*Command_ResizePools)(nil),
 		(*Command_PutAuthorities)(nil),
 		(*Command_CreateToken)(nil),
 		(*Command_DeleteToken)(nil),
@@ -4802,22 +4882,22 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_NoteAuthorityExported)(nil),
 		(*Command_NoteAccess)(nil),
 	}
-	file_roster_store_v1_command_proto_msgTypes[9].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[15].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[10].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[16].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[17].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[18].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[19].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[20].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[21].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[35].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[22].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   57,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

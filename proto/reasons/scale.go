@@ -1,0 +1,88 @@
+package reasons
+
+import (
+	"math"
+	"strconv"
+
+	"roster/proto/english"
+)
+
+// The sizes of pools, and replays of load.
+const (
+	SizeFollowsLoad  = "SIZE_FOLLOWS_LOAD"
+	SizeGivenAway    = "SIZE_GIVEN_AWAY"
+	SizeAsBefore     = "SIZE_AS_BEFORE"
+	SizeFromTopology = "SIZE_FROM_TOPOLOGY"
+	SizeDoesNotFit   = "SIZE_DOES_NOT_FIT"
+	SizesKept        = "SIZES_KEPT"
+	PoolHasSize      = "POOL_HAS_SIZE"
+	PoolAtMax        = "POOL_AT_MAX"
+	PoolLacksNodes   = "POOL_LACKS_NODES"
+	PoolWaits        = "POOL_WAITS"
+	PoolKeepsNodes   = "POOL_KEEPS_NODES"
+	PoolNeedsStandIn = "POOL_NEEDS_STAND_IN"
+	LoadUnconfirmed  = "LOAD_UNCONFIRMED"
+	EmptiestLeaves   = "EMPTIEST_LEAVES"
+	PoolScales       = "POOL_SCALES"
+	PoolMayShrink    = "POOL_MAY_SHRINK"
+	AboveTarget      = "ABOVE_TARGET"
+	LoadUnknown      = "LOAD_UNKNOWN"
+	FixScale         = "FIX_SCALE"
+	ReplayNoRows     = "REPLAY_NO_ROWS"
+	ReplayRowsUnused = "REPLAY_ROWS_UNUSED"
+)
+
+const needsNodes = `pool {{.pool}} needs {{plural .needed "node"}} for {{load .load .metric}}`
+
+var scaleTexts = map[string]string{
+	SizeFollowsLoad:  `{{if .window}}at most {{end}}{{load .load .metric}}{{with .window}} for {{.}}{{end}}, target {{amount .target}} a node`,
+	SizeGivenAway:    `pool {{.to}} needs the nodes more; this one has {{load .load .metric}}, target {{amount .target}} a node`,
+	SizeAsBefore:     `it had these nodes when the last rollout began`,
+	SizeFromTopology: `that is the {{if .largest}}largest{{else}}smallest{{end}} size that the topology allows`,
+	SizeDoesNotFit:   `the other pools leave no more nodes for it`,
+	SizesKept:        `no pool gives up a node {{with .during}}during a {{.}}{{else}}in safe mode{{end}}`,
+	PoolHasSize: `pool {{.pool}} has {{plural .size "node"}}{{with .since}} since {{.}}{{end}}` +
+		`{{with .count}}: its count is {{.}}{{end}}{{with .weight}}: its weight of {{.}} is its share of the nodes that are left{{end}}{{if .all}}: it takes all nodes that are left{{end}}`,
+	PoolAtMax: needsNodes + `, but its max is {{.max}}; fix: raise scale.max`,
+	PoolLacksNodes: needsNodes + `, and cannot grow{{with .details}} ({{join . "; "}}){{end}}; ` +
+		`fix: add {{plural .missing "node"}} for {{list .services}}{{with .part}} with {{part .}}{{end}}`,
+	PoolWaits:        needsNodes + `, and waits`,
+	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its last {{plural .size "node"}}{{else}}no other node is free for it{{end}}`,
+	PoolNeedsStandIn: `a floor or local mailboxes would need a stand-in`,
+	LoadUnconfirmed:  `one node reports most of this load, and no other node confirms it`,
+	EmptiestLeaves:   `a pool that shrinks gives up the nodes with the fewest sessions`,
+	PoolScales:       `pool {{.pool}} begins with {{plural .size "node"}}, and follows its load up to {{.most}}{{with .max}}; the other pools leave too few nodes for its max of {{.}}{{end}}`,
+	PoolMayShrink:    `if the pools with scale grow as far as they can, pool {{.pool}} keeps {{.least}} of its {{plural .size "node"}}`,
+	AboveTarget: `without {{with .place}}{{part .}}{{end}}{{with .nodes}}{{list .}}{{end}}, the {{plural .ready "remaining node"}} of pool {{.pool}} would carry {{.percent}} % of the target: ` +
+		`{{load .load .metric}}, target {{amount .target}} a node`,
+	LoadUnknown:      `the load of pool {{.pool}} is not fully known, so its remaining nodes may be above their target`,
+	FixScale:         `give pool {{.pool}} a scale.min of {{.count}} instead of {{.before}}`,
+	ReplayNoRows:     `pool {{.pool}} keeps its smallest size: the file has no rows with {{.metric}} of {{either .services}}`,
+	ReplayRowsUnused: `the topology has no service {{either .services}}, so these rows are not used`,
+}
+
+// Decimal returns a figure as an argument of a reason, with three significant digits or as a whole
+// number.
+func Decimal(value float64) string {
+	if value >= 100 {
+		return strconv.FormatFloat(math.Round(value), 'f', 0, 64)
+	}
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(value, 'g', 3, 64), 64) // it is a number
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// amount returns a number with commas between its thousands.
+func amount(number string) string { return english.Thousands(number) }
+
+// load returns a figure with its unit, such as "9,100 sessions".
+func load(number, metric string) string {
+	switch metric {
+	case "connections":
+		return amount(number) + " connections a second"
+	case "queue":
+		return amount(number) + " queued messages"
+	case "cpu":
+		return amount(number) + " % cpu"
+	}
+	return amount(number) + " " + metric
+}
