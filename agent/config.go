@@ -71,6 +71,9 @@ type Config struct {
 	Drivers map[string]daemon.Driver
 	// Probe tests one endpoint. Default: a probe.Prober.
 	Probe func(context.Context, *v1.Endpoint) error
+	// Figures returns figures of a service that serves. They replace measured figures with
+	// the same metric. The agent sets their service. It may be nil.
+	Figures func(service string) []*v1.Figure
 	// Dial connects to a member. Default: TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }

@@ -23,6 +23,8 @@ const (
 	// heartbeatGap is the shortest time between heartbeats. Reports that change within
 	// this time are sent in one heartbeat.
 	heartbeatGap = 20 * time.Millisecond
+	// figuresEvery is the number of heartbeat intervals between two heartbeats with figures.
+	figuresEvery = 2
 	// noLeaderTimeout is how long a member may know no leader before the agent tries
 	// other members.
 	noLeaderTimeout = 2 * time.Second
@@ -48,6 +50,8 @@ type session struct {
 	renewals uint64
 	// sequence is the number of the last heartbeat that was sent.
 	sequence uint64
+	// figuresTime is when a heartbeat last had figures.
+	figuresTime time.Time
 	// acked has the newest acknowledgement that watch has not read yet.
 	acked chan *v1.HeartbeatAck
 }
@@ -124,6 +128,9 @@ func (s *session) send() {
 	h := s.a.reports.heartbeat()
 	s.sequence++
 	h.Sequence = s.sequence
+	if time.Since(s.figuresTime) >= figuresEvery*s.heartbeat {
+		h.Figures, s.figuresTime = s.a.figures(h.GetReports()), time.Now()
+	}
 	// A failed Send returns only io.EOF. Recv returns the reason.
 	_ = s.stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Heartbeat{Heartbeat: h}})
 }

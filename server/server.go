@@ -184,7 +184,7 @@ func (m *Member) Run(ctx context.Context) error {
 
 	for _, run := range []func(context.Context) error{
 		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
-		m.renewCertificate, m.watchExpiry, m.markHost, m.ports.Run, m.serveDNS,
+		m.renewCertificate, m.watchExpiry, m.markHost, m.ports.Run, m.serveDNS, m.followScaled,
 	} {
 		group.Go(func() error { return run(ctx) })
 	}

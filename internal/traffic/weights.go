@@ -9,12 +9,18 @@ import (
 
 // Weights returns a node's share of new clients by service, in percent of that of the largest
 // node with the same service and store. It leaves out weights of 100.
-func (c Counts) Weights(n *v1.Node) (weights map[string]uint32) {
+func (c Counts) Weights(n *v1.Node) map[string]uint32 { return c.WeightsUnder(nil, n) }
+
+// WeightsUnder is like Weights, but lowers the weights of full nodes. While nodes are leaving a
+// service, only that counts: clients should not move twice.
+func (c Counts) WeightsUnder(load Percents, n *v1.Node) (weights map[string]uint32) {
 	for _, a := range n.GetAssignments() {
 		h := c[groupOf(n, a.GetService())]
 		weight := h.fullWeight(n)
 		if h.leaving.has(n) {
 			weight = h.leaving.lowered(weight)
+		} else if percent, full := load[NodeService{n.GetId(), a.GetService()}]; full && !h.leaving.any() {
+			weight = max(1, weight*percent/100)
 		}
 		if weight < 100 {
 			if weights == nil {
@@ -43,6 +49,9 @@ type leaving struct {
 
 // has reports whether a node gets a lower weight. If all nodes leave, none does. l may be nil.
 func (l *leaving) has(n *v1.Node) bool { return l != nil && l.stay > 0 && l.nodes[n.GetId()] }
+
+// any reports whether some node gets a lower weight. l may be nil.
+func (l *leaving) any() bool { return l != nil && l.stay > 0 && l.leave > 0 }
 
 // lowered returns the smallest weight with which no node that stays gets more than twice its
 // share. That holds while the sum of all weights is at least half of what it was. The result

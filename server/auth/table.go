@@ -103,6 +103,9 @@ var table = map[string][]identity.Role{
 	v1.EventService_ListEvents_FullMethodName:  readers,
 	v1.EventService_WatchEvents_FullMethodName: readers,
 
+	v1.LoadService_ListLoad_FullMethodName:  readers,
+	v1.LoadService_WatchLoad_FullMethodName: readers,
+
 	v1.AgentService_Session_FullMethodName: agents,
 
 	v1.AuthorityService_CreateToken_FullMethodName:     admins,
@@ -131,6 +134,10 @@ var table = map[string][]identity.Role{
 	peerv1.PeerService_Reach_FullMethodName:       members,
 	peerv1.PeerService_Locate_FullMethodName:      members,
 	peerv1.PeerService_Announce_FullMethodName:    members,
+
+	peerv1.FigureService_ListFigures_FullMethodName: members,
+	peerv1.FigureService_ReadLoad_FullMethodName:    members,
+	peerv1.FigureService_GetScaled_FullMethodName:   members,
 
 	"/grpc.health.v1.Health/Check":                                   anybody,
 	"/grpc.health.v1.Health/List":                                    anybody,

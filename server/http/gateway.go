@@ -47,6 +47,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterRevocationServiceHandlerClient(ctx, mux, v1.NewRevocationServiceClient(api)),
 		gateway.RegisterSafeModeServiceHandlerClient(ctx, mux, v1.NewSafeModeServiceClient(api)),
 		gateway.RegisterRolloutServiceHandlerClient(ctx, mux, v1.NewRolloutServiceClient(api)),
+		gateway.RegisterLoadServiceHandlerClient(ctx, mux, v1.NewLoadServiceClient(api)),
 		gateway.RegisterWhatIfServiceHandlerClient(ctx, mux, v1.NewWhatIfServiceClient(api)),
 	)
 }

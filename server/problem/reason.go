@@ -84,6 +84,9 @@ const (
 	// Silent means that the other side of a session has sent nothing for too long.
 	Silent Reason = "SILENT"
 
+	// OldLeader means that the leader's version cannot answer the call.
+	OldLeader Reason = "OLD_LEADER"
+
 	// Internal means that Roster itself has a fault.
 	Internal Reason = "INTERNAL"
 )

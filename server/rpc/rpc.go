@@ -110,6 +110,8 @@ func Register(s *grpc.Server, m Member) {
 	v1.RegisterAuthorityServiceServer(s, &Authorities{Member: m})
 	v1.RegisterCertificateServiceServer(s, newCertificates(m))
 	peerv1.RegisterPeerServiceServer(s, m.Peer)
+	v1.RegisterLoadServiceServer(s, &loads{Member: m})
+	peerv1.RegisterFigureServiceServer(s, &figures{Member: m})
 	healthv1.RegisterHealthServer(s, healthServer{health.NewServer(), m.Raft})
 	reflection.Register(s)
 }

@@ -70,6 +70,7 @@ type Hub struct {
 	traffic    trafficCounts
 	sets       setRate
 	common     atomic.Pointer[common]
+	scaled     atomic.Pointer[scaled]
 
 	mu       sync.Mutex
 	sessions map[string]*sessionEntry // by node
@@ -92,6 +93,7 @@ type sessionEntry struct {
 	// write, and index is the index of the node record that it was compared with.
 	beat, recorded *v1.Heartbeat
 	index          uint64
+	figures        nodeFigures
 }
 
 // New makes a Hub without sessions.

@@ -53,7 +53,7 @@ func (h *Hub) Relay(ctx context.Context, member string, to peerv1.PeerServiceCli
 // Each message comes with the time that its durations refer to.
 func (h *Hub) relayMessages(ctx context.Context, member string, every time.Duration) iter.Seq2[*peerv1.RelayRequest, time.Time] {
 	return func(yield func(*peerv1.RelayRequest, time.Time) bool) {
-		var told uint64
+		var told, toldFigures uint64
 		tick := time.Tick(every)
 		var closed *peerv1.ClosedPorts
 		for full := true; ; full = false {
@@ -70,6 +70,13 @@ func (h *Hub) relayMessages(ctx context.Context, member string, every time.Durat
 			}
 			if (full || closed != nil || len(heard)+len(ended) > 0) && !yield(m, now) {
 				return
+			}
+			var figures []*peerv1.NodeFigures
+			figures, now, toldFigures = h.changedFigures(toldFigures)
+			for part := range inParts(figures) {
+				if !yield(&peerv1.RelayRequest{Member: member, Figures: part}, now) {
+					return
+				}
 			}
 			select {
 			case <-ctx.Done():

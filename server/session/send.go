@@ -112,7 +112,7 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 	counts := c.hub.traffic.of(all.state)
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
-		Refused: c.hub.refusedServices(all.state, node), FailedChecks: counts.FailedChecks(node), Weights: counts.Weights(node),
+		Refused: c.hub.refusedServices(all.state, node), FailedChecks: counts.FailedChecks(node), Weights: counts.WeightsUnder(c.hub.scaledNow().percents, node),
 	}
 	if revoked := all.state.RevokedMembers(); !slices.Equal(all.members, c.members) || !slices.Equal(revoked, c.revoked) {
 		c.acked.Members, c.acked.RevokedMembers = all.members, revoked

@@ -189,6 +189,7 @@ func (c *agentSession) receive() error {
 		if beat == nil {
 			return problem.Invalid("after the Hello, a session takes heartbeats only")
 		}
+		c.hub.takeFigures(c.entry, beat)
 		if err := sanitize(m); err != nil {
 			return err
 		}

@@ -250,7 +250,9 @@ type Heartbeat struct {
 	// neither.
 	Ahead bool `protobuf:"varint,6,opt,name=ahead,proto3" json:"ahead,omitempty"`
 	// API addresses of the members on the agent's host, as in Welcome.members.
-	HostMembers   []string `protobuf:"bytes,10,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
+	HostMembers []string `protobuf:"bytes,10,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
+	// Replaces the node's figures. Only about every second heartbeat has them.
+	Figures       *Figures `protobuf:"bytes,50,opt,name=figures,proto3" json:"figures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -330,6 +332,13 @@ func (x *Heartbeat) GetAhead() bool {
 func (x *Heartbeat) GetHostMembers() []string {
 	if x != nil {
 		return x.HostMembers
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetFigures() *Figures {
+	if x != nil {
+		return x.Figures
 	}
 	return nil
 }
@@ -887,7 +896,7 @@ var File_roster_v1_agent_proto protoreflect.FileDescriptor
 
 const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x14roster/v1/node.proto\x1a\x1aroster/v1/revocation.proto\"{\n" +
+	"\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x1aroster/v1/revocation.proto\"{\n" +
 	"\x0eSessionRequest\x12(\n" +
 	"\x05hello\x18\x01 \x01(\v2\x10.roster.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.roster.v1.HeartbeatH\x00R\theartbeatB\t\n" +
@@ -908,7 +917,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"capability\x18\n" +
 	" \x01(\rR\n" +
-	"capability\"\xeb\x01\n" +
+	"capability\"\x99\x02\n" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x1e\n" +
@@ -920,7 +929,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"hostFreeze\x12\x14\n" +
 	"\x05ahead\x18\x06 \x01(\bR\x05ahead\x12!\n" +
 	"\fhost_members\x18\n" +
-	" \x03(\tR\vhostMembers\"\xa7\x01\n" +
+	" \x03(\tR\vhostMembers\x12,\n" +
+	"\afigures\x182 \x01(\v2\x12.roster.v1.FiguresR\afigures\"\xa7\x01\n" +
 	"\x0fSessionResponse\x12.\n" +
 	"\awelcome\x18\x01 \x01(\v2\x12.roster.v1.WelcomeH\x00R\awelcome\x12,\n" +
 	"\x03set\x18\x02 \x01(\v2\x18.roster.v1.AssignmentSetH\x00R\x03set\x12+\n" +
@@ -1000,37 +1010,39 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	nil,                           // 9: roster.v1.HeartbeatAck.WeightsEntry
 	(*NodeClaims)(nil),            // 10: roster.v1.NodeClaims
 	(*ServiceReport)(nil),         // 11: roster.v1.ServiceReport
-	(*durationpb.Duration)(nil),   // 12: google.protobuf.Duration
-	(*Revocation)(nil),            // 13: roster.v1.Revocation
-	(*Assignment)(nil),            // 14: roster.v1.Assignment
-	(*SetVersion)(nil),            // 15: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	(*Figures)(nil),               // 12: roster.v1.Figures
+	(*durationpb.Duration)(nil),   // 13: google.protobuf.Duration
+	(*Revocation)(nil),            // 14: roster.v1.Revocation
+	(*Assignment)(nil),            // 15: roster.v1.Assignment
+	(*SetVersion)(nil),            // 16: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
 	2,  // 1: roster.v1.SessionRequest.heartbeat:type_name -> roster.v1.Heartbeat
 	10, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
 	11, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
-	4,  // 4: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
-	5,  // 5: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
-	7,  // 6: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	12, // 7: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	13, // 8: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
-	14, // 9: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
-	6,  // 10: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	15, // 11: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	12, // 12: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	16, // 13: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	13, // 14: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
-	8,  // 15: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
-	9,  // 16: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
-	0,  // 17: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 18: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	18, // [18:19] is the sub-list for method output_type
-	17, // [17:18] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	12, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
+	4,  // 5: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
+	5,  // 6: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
+	7,  // 7: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
+	13, // 8: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	14, // 9: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	15, // 10: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	6,  // 11: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
+	16, // 12: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	13, // 13: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	17, // 14: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	14, // 15: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	8,  // 16: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
+	9,  // 17: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
+	0,  // 18: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 19: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	19, // [19:20] is the sub-list for method output_type
+	18, // [18:19] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1039,6 +1051,7 @@ func file_roster_v1_agent_proto_init() {
 		return
 	}
 	file_roster_v1_assignment_proto_init()
+	file_roster_v1_load_proto_init()
 	file_roster_v1_node_proto_init()
 	file_roster_v1_revocation_proto_init()
 	file_roster_v1_agent_proto_msgTypes[0].OneofWrappers = []any{

@@ -11,6 +11,8 @@ package rosterv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -99,16 +101,866 @@ func (x *Figure) GetStore() string {
 	return ""
 }
 
+// Figures has all figures of a node at one moment.
+type Figures struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Figures       []*Figure              `protobuf:"bytes,1,rep,name=figures,proto3" json:"figures,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Figures) Reset() {
+	*x = Figures{}
+	mi := &file_roster_v1_load_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Figures) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Figures) ProtoMessage() {}
+
+func (x *Figures) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Figures.ProtoReflect.Descriptor instead.
+func (*Figures) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Figures) GetFigures() []*Figure {
+	if x != nil {
+		return x.Figures
+	}
+	return nil
+}
+
+// The load to list.
+type ListLoadRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How much history to return. The leader has at most 24 hours, and one hour
+	// for nodes. Default: none.
+	HistoryDuration *durationpb.Duration `protobuf:"bytes,1,opt,name=history_duration,json=historyDuration,proto3" json:"history_duration,omitempty"`
+	// The shortest step of the history. Default: as fine as the leader has it.
+	StepDuration *durationpb.Duration `protobuf:"bytes,2,opt,name=step_duration,json=stepDuration,proto3" json:"step_duration,omitempty"`
+	// Also list the nodes. Pages after the first have only nodes.
+	Nodes bool `protobuf:"varint,3,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	// The maximum number of nodes in one answer. 0: as many as fit. See
+	// docs/reference/api.md.
+	PageSize int32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The next_page_token of the previous answer. Empty: the first page.
+	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLoadRequest) Reset() {
+	*x = ListLoadRequest{}
+	mi := &file_roster_v1_load_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLoadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLoadRequest) ProtoMessage() {}
+
+func (x *ListLoadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLoadRequest.ProtoReflect.Descriptor instead.
+func (*ListLoadRequest) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ListLoadRequest) GetHistoryDuration() *durationpb.Duration {
+	if x != nil {
+		return x.HistoryDuration
+	}
+	return nil
+}
+
+func (x *ListLoadRequest) GetStepDuration() *durationpb.Duration {
+	if x != nil {
+		return x.StepDuration
+	}
+	return nil
+}
+
+func (x *ListLoadRequest) GetNodes() bool {
+	if x != nil {
+		return x.Nodes
+	}
+	return false
+}
+
+func (x *ListLoadRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListLoadRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// The load at one moment.
+type ListLoadResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Load  *Load                  `protobuf:"bytes,1,opt,name=load,proto3" json:"load,omitempty"`
+	// The token for the next page. Empty on the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLoadResponse) Reset() {
+	*x = ListLoadResponse{}
+	mi := &file_roster_v1_load_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLoadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLoadResponse) ProtoMessage() {}
+
+func (x *ListLoadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLoadResponse.ProtoReflect.Descriptor instead.
+func (*ListLoadResponse) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ListLoadResponse) GetLoad() *Load {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+func (x *ListLoadResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// The load to watch. The fields are those of ListLoadRequest.
+type WatchLoadRequest struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	HistoryDuration *durationpb.Duration   `protobuf:"bytes,1,opt,name=history_duration,json=historyDuration,proto3" json:"history_duration,omitempty"`
+	StepDuration    *durationpb.Duration   `protobuf:"bytes,2,opt,name=step_duration,json=stepDuration,proto3" json:"step_duration,omitempty"`
+	Nodes           bool                   `protobuf:"varint,3,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *WatchLoadRequest) Reset() {
+	*x = WatchLoadRequest{}
+	mi := &file_roster_v1_load_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchLoadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchLoadRequest) ProtoMessage() {}
+
+func (x *WatchLoadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchLoadRequest.ProtoReflect.Descriptor instead.
+func (*WatchLoadRequest) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *WatchLoadRequest) GetHistoryDuration() *durationpb.Duration {
+	if x != nil {
+		return x.HistoryDuration
+	}
+	return nil
+}
+
+func (x *WatchLoadRequest) GetStepDuration() *durationpb.Duration {
+	if x != nil {
+		return x.StepDuration
+	}
+	return nil
+}
+
+func (x *WatchLoadRequest) GetNodes() bool {
+	if x != nil {
+		return x.Nodes
+	}
+	return false
+}
+
+// The load at one moment, or a part of it.
+type WatchLoadResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Load  *Load                  `protobuf:"bytes,1,opt,name=load,proto3" json:"load,omitempty"`
+	// True if the next message has more nodes of this load.
+	More          bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchLoadResponse) Reset() {
+	*x = WatchLoadResponse{}
+	mi := &file_roster_v1_load_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchLoadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchLoadResponse) ProtoMessage() {}
+
+func (x *WatchLoadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchLoadResponse.ProtoReflect.Descriptor instead.
+func (*WatchLoadResponse) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *WatchLoadResponse) GetLoad() *Load {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+func (x *WatchLoadResponse) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+// Load has the figures of ready services, and their totals.
+type Load struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When the leader added up the figures.
+	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	// When the leader's history begins. A new leader begins a new history.
+	HistoryStartTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=history_start_time,json=historyStartTime,proto3" json:"history_start_time,omitempty"`
+	// Sorted by name.
+	Services []*ServiceLoad `protobuf:"bytes,3,rep,name=services,proto3" json:"services,omitempty"`
+	// In the order of the topology.
+	Pools []*PoolLoad `protobuf:"bytes,4,rep,name=pools,proto3" json:"pools,omitempty"`
+	// The nodes with a ready service, sorted by id.
+	Nodes []*NodeLoad `protobuf:"bytes,5,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// The nodes that have a ready service and send no figures, sorted.
+	NodesWithoutFigures []string `protobuf:"bytes,6,rep,name=nodes_without_figures,json=nodesWithoutFigures,proto3" json:"nodes_without_figures,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *Load) Reset() {
+	*x = Load{}
+	mi := &file_roster_v1_load_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Load) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Load) ProtoMessage() {}
+
+func (x *Load) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Load.ProtoReflect.Descriptor instead.
+func (*Load) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Load) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *Load) GetHistoryStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.HistoryStartTime
+	}
+	return nil
+}
+
+func (x *Load) GetServices() []*ServiceLoad {
+	if x != nil {
+		return x.Services
+	}
+	return nil
+}
+
+func (x *Load) GetPools() []*PoolLoad {
+	if x != nil {
+		return x.Pools
+	}
+	return nil
+}
+
+func (x *Load) GetNodes() []*NodeLoad {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *Load) GetNodesWithoutFigures() []string {
+	if x != nil {
+		return x.NodesWithoutFigures
+	}
+	return nil
+}
+
+// ServiceLoad is the load of a service on all nodes.
+type ServiceLoad struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Service    string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	ReadyNodes uint32                 `protobuf:"varint,2,opt,name=ready_nodes,json=readyNodes,proto3" json:"ready_nodes,omitempty"`
+	// One total for each metric.
+	Series        []*Series `protobuf:"bytes,3,rep,name=series,proto3" json:"series,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServiceLoad) Reset() {
+	*x = ServiceLoad{}
+	mi := &file_roster_v1_load_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServiceLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServiceLoad) ProtoMessage() {}
+
+func (x *ServiceLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServiceLoad.ProtoReflect.Descriptor instead.
+func (*ServiceLoad) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ServiceLoad) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *ServiceLoad) GetReadyNodes() uint32 {
+	if x != nil {
+		return x.ReadyNodes
+	}
+	return 0
+}
+
+func (x *ServiceLoad) GetSeries() []*Series {
+	if x != nil {
+		return x.Series
+	}
+	return nil
+}
+
+// PoolLoad is the load of all services of a pool.
+type PoolLoad struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Pool     string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	Services []string               `protobuf:"bytes,2,rep,name=services,proto3" json:"services,omitempty"`
+	// With `scale`, the size in force. Otherwise the number of its nodes.
+	Size       uint32 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
+	ReadyNodes uint32 `protobuf:"varint,4,opt,name=ready_nodes,json=readyNodes,proto3" json:"ready_nodes,omitempty"`
+	// One total for each metric.
+	Series []*Series `protobuf:"bytes,5,rep,name=series,proto3" json:"series,omitempty"`
+	// Null if the pool has no `scale`. Its target is that of one node.
+	Scale *Scale `protobuf:"bytes,6,opt,name=scale,proto3" json:"scale,omitempty"`
+	// With `scale`, the target of all ready nodes together.
+	TotalTarget float64 `protobuf:"fixed64,7,opt,name=total_target,json=totalTarget,proto3" json:"total_target,omitempty"`
+	// The largest size in each step.
+	SizeHistory []*Span `protobuf:"bytes,8,rep,name=size_history,json=sizeHistory,proto3" json:"size_history,omitempty"`
+	// With `scale`, the ready nodes that lack a figure for its metric, sorted.
+	NodesWithoutMetric []string `protobuf:"bytes,9,rep,name=nodes_without_metric,json=nodesWithoutMetric,proto3" json:"nodes_without_metric,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *PoolLoad) Reset() {
+	*x = PoolLoad{}
+	mi := &file_roster_v1_load_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PoolLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PoolLoad) ProtoMessage() {}
+
+func (x *PoolLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PoolLoad.ProtoReflect.Descriptor instead.
+func (*PoolLoad) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PoolLoad) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *PoolLoad) GetServices() []string {
+	if x != nil {
+		return x.Services
+	}
+	return nil
+}
+
+func (x *PoolLoad) GetSize() uint32 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *PoolLoad) GetReadyNodes() uint32 {
+	if x != nil {
+		return x.ReadyNodes
+	}
+	return 0
+}
+
+func (x *PoolLoad) GetSeries() []*Series {
+	if x != nil {
+		return x.Series
+	}
+	return nil
+}
+
+func (x *PoolLoad) GetScale() *Scale {
+	if x != nil {
+		return x.Scale
+	}
+	return nil
+}
+
+func (x *PoolLoad) GetTotalTarget() float64 {
+	if x != nil {
+		return x.TotalTarget
+	}
+	return 0
+}
+
+func (x *PoolLoad) GetSizeHistory() []*Span {
+	if x != nil {
+		return x.SizeHistory
+	}
+	return nil
+}
+
+func (x *PoolLoad) GetNodesWithoutMetric() []string {
+	if x != nil {
+		return x.NodesWithoutMetric
+	}
+	return nil
+}
+
+// NodeLoad has the figures of a node's ready services.
+type NodeLoad struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Node     string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Capacity uint32                 `protobuf:"varint,2,opt,name=capacity,proto3" json:"capacity,omitempty"`
+	// One for each service and metric.
+	Series        []*Series `protobuf:"bytes,3,rep,name=series,proto3" json:"series,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeLoad) Reset() {
+	*x = NodeLoad{}
+	mi := &file_roster_v1_load_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeLoad) ProtoMessage() {}
+
+func (x *NodeLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
+func (*NodeLoad) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *NodeLoad) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *NodeLoad) GetCapacity() uint32 {
+	if x != nil {
+		return x.Capacity
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetSeries() []*Series {
+	if x != nil {
+		return x.Series
+	}
+	return nil
+}
+
+// Series is the value of a metric, with its history. In a total, `cpu` is the sum
+// of percent × capacity / 100, and a shared store counts once.
+type Series struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Metric string                 `protobuf:"bytes,1,opt,name=metric,proto3" json:"metric,omitempty"`
+	// Not set if no node has a figure now.
+	Value *float64 `protobuf:"fixed64,2,opt,name=value,proto3,oneof" json:"value,omitempty"`
+	// Oldest first. Nothing is known about the time between two spans.
+	History []*Span `protobuf:"bytes,3,rep,name=history,proto3" json:"history,omitempty"`
+	// For a total, the number of nodes that have a figure.
+	Nodes uint32 `protobuf:"varint,4,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	// For a node: the service, its pool, and the store as in Figure.
+	Service       string `protobuf:"bytes,5,opt,name=service,proto3" json:"service,omitempty"`
+	Pool          string `protobuf:"bytes,6,opt,name=pool,proto3" json:"pool,omitempty"`
+	Store         string `protobuf:"bytes,7,opt,name=store,proto3" json:"store,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Series) Reset() {
+	*x = Series{}
+	mi := &file_roster_v1_load_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Series) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Series) ProtoMessage() {}
+
+func (x *Series) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Series.ProtoReflect.Descriptor instead.
+func (*Series) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Series) GetMetric() string {
+	if x != nil {
+		return x.Metric
+	}
+	return ""
+}
+
+func (x *Series) GetValue() float64 {
+	if x != nil && x.Value != nil {
+		return *x.Value
+	}
+	return 0
+}
+
+func (x *Series) GetHistory() []*Span {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
+func (x *Series) GetNodes() uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return 0
+}
+
+func (x *Series) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *Series) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *Series) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+// Span has the mean values of equal steps that follow each other.
+type Span struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StartTime     *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	StepDuration  *durationpb.Duration   `protobuf:"bytes,2,opt,name=step_duration,json=stepDuration,proto3" json:"step_duration,omitempty"`
+	Values        []float64              `protobuf:"fixed64,3,rep,packed,name=values,proto3" json:"values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Span) Reset() {
+	*x = Span{}
+	mi := &file_roster_v1_load_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Span) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Span) ProtoMessage() {}
+
+func (x *Span) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_load_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Span.ProtoReflect.Descriptor instead.
+func (*Span) Descriptor() ([]byte, []int) {
+	return file_roster_v1_load_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Span) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *Span) GetStepDuration() *durationpb.Duration {
+	if x != nil {
+		return x.StepDuration
+	}
+	return nil
+}
+
+func (x *Span) GetValues() []float64 {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
 var File_roster_v1_load_proto protoreflect.FileDescriptor
 
 const file_roster_v1_load_proto_rawDesc = "" +
 	"\n" +
-	"\x14roster/v1/load.proto\x12\troster.v1\"f\n" +
+	"\x14roster/v1/load.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15roster/v1/scale.proto\"f\n" +
 	"\x06Figure\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x16\n" +
 	"\x06metric\x18\x02 \x01(\tR\x06metric\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\x01R\x05value\x12\x14\n" +
-	"\x05store\x18\x04 \x01(\tR\x05storeB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
+	"\x05store\x18\x04 \x01(\tR\x05store\"6\n" +
+	"\aFigures\x12+\n" +
+	"\afigures\x18\x01 \x03(\v2\x11.roster.v1.FigureR\afigures\"\xe9\x01\n" +
+	"\x0fListLoadRequest\x12D\n" +
+	"\x10history_duration\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x0fhistoryDuration\x12>\n" +
+	"\rstep_duration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\fstepDuration\x12\x14\n" +
+	"\x05nodes\x18\x03 \x01(\bR\x05nodes\x12\x1b\n" +
+	"\tpage_size\x18\x04 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x05 \x01(\tR\tpageToken\"_\n" +
+	"\x10ListLoadResponse\x12#\n" +
+	"\x04load\x18\x01 \x01(\v2\x0f.roster.v1.LoadR\x04load\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xae\x01\n" +
+	"\x10WatchLoadRequest\x12D\n" +
+	"\x10history_duration\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x0fhistoryDuration\x12>\n" +
+	"\rstep_duration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\fstepDuration\x12\x14\n" +
+	"\x05nodes\x18\x03 \x01(\bR\x05nodes\"L\n" +
+	"\x11WatchLoadResponse\x12#\n" +
+	"\x04load\x18\x01 \x01(\v2\x0f.roster.v1.LoadR\x04load\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xbe\x02\n" +
+	"\x04Load\x12.\n" +
+	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12H\n" +
+	"\x12history_start_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x10historyStartTime\x122\n" +
+	"\bservices\x18\x03 \x03(\v2\x16.roster.v1.ServiceLoadR\bservices\x12)\n" +
+	"\x05pools\x18\x04 \x03(\v2\x13.roster.v1.PoolLoadR\x05pools\x12)\n" +
+	"\x05nodes\x18\x05 \x03(\v2\x13.roster.v1.NodeLoadR\x05nodes\x122\n" +
+	"\x15nodes_without_figures\x18\x06 \x03(\tR\x13nodesWithoutFigures\"s\n" +
+	"\vServiceLoad\x12\x18\n" +
+	"\aservice\x18\x01 \x01(\tR\aservice\x12\x1f\n" +
+	"\vready_nodes\x18\x02 \x01(\rR\n" +
+	"readyNodes\x12)\n" +
+	"\x06series\x18\x03 \x03(\v2\x11.roster.v1.SeriesR\x06series\"\xcb\x02\n" +
+	"\bPoolLoad\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x1a\n" +
+	"\bservices\x18\x02 \x03(\tR\bservices\x12\x12\n" +
+	"\x04size\x18\x03 \x01(\rR\x04size\x12\x1f\n" +
+	"\vready_nodes\x18\x04 \x01(\rR\n" +
+	"readyNodes\x12)\n" +
+	"\x06series\x18\x05 \x03(\v2\x11.roster.v1.SeriesR\x06series\x12&\n" +
+	"\x05scale\x18\x06 \x01(\v2\x10.roster.v1.ScaleR\x05scale\x12!\n" +
+	"\ftotal_target\x18\a \x01(\x01R\vtotalTarget\x122\n" +
+	"\fsize_history\x18\b \x03(\v2\x0f.roster.v1.SpanR\vsizeHistory\x120\n" +
+	"\x14nodes_without_metric\x18\t \x03(\tR\x12nodesWithoutMetric\"e\n" +
+	"\bNodeLoad\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
+	"\bcapacity\x18\x02 \x01(\rR\bcapacity\x12)\n" +
+	"\x06series\x18\x03 \x03(\v2\x11.roster.v1.SeriesR\x06series\"\xca\x01\n" +
+	"\x06Series\x12\x16\n" +
+	"\x06metric\x18\x01 \x01(\tR\x06metric\x12\x19\n" +
+	"\x05value\x18\x02 \x01(\x01H\x00R\x05value\x88\x01\x01\x12)\n" +
+	"\ahistory\x18\x03 \x03(\v2\x0f.roster.v1.SpanR\ahistory\x12\x14\n" +
+	"\x05nodes\x18\x04 \x01(\rR\x05nodes\x12\x18\n" +
+	"\aservice\x18\x05 \x01(\tR\aservice\x12\x12\n" +
+	"\x04pool\x18\x06 \x01(\tR\x04pool\x12\x14\n" +
+	"\x05store\x18\a \x01(\tR\x05storeB\b\n" +
+	"\x06_value\"\x99\x01\n" +
+	"\x04Span\x129\n" +
+	"\n" +
+	"start_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12>\n" +
+	"\rstep_duration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\fstepDuration\x12\x16\n" +
+	"\x06values\x18\x03 \x03(\x01R\x06values2\xa6\x01\n" +
+	"\vLoadService\x12H\n" +
+	"\bListLoad\x12\x1a.roster.v1.ListLoadRequest\x1a\x1b.roster.v1.ListLoadResponse\"\x03\x90\x02\x01\x12M\n" +
+	"\tWatchLoad\x12\x1b.roster.v1.WatchLoadRequest\x1a\x1c.roster.v1.WatchLoadResponse\"\x03\x90\x02\x010\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
 var (
 	file_roster_v1_load_proto_rawDescOnce sync.Once
@@ -122,16 +974,54 @@ func file_roster_v1_load_proto_rawDescGZIP() []byte {
 	return file_roster_v1_load_proto_rawDescData
 }
 
-var file_roster_v1_load_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
+var file_roster_v1_load_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_roster_v1_load_proto_goTypes = []any{
-	(*Figure)(nil), // 0: roster.v1.Figure
+	(*Figure)(nil),                // 0: roster.v1.Figure
+	(*Figures)(nil),               // 1: roster.v1.Figures
+	(*ListLoadRequest)(nil),       // 2: roster.v1.ListLoadRequest
+	(*ListLoadResponse)(nil),      // 3: roster.v1.ListLoadResponse
+	(*WatchLoadRequest)(nil),      // 4: roster.v1.WatchLoadRequest
+	(*WatchLoadResponse)(nil),     // 5: roster.v1.WatchLoadResponse
+	(*Load)(nil),                  // 6: roster.v1.Load
+	(*ServiceLoad)(nil),           // 7: roster.v1.ServiceLoad
+	(*PoolLoad)(nil),              // 8: roster.v1.PoolLoad
+	(*NodeLoad)(nil),              // 9: roster.v1.NodeLoad
+	(*Series)(nil),                // 10: roster.v1.Series
+	(*Span)(nil),                  // 11: roster.v1.Span
+	(*durationpb.Duration)(nil),   // 12: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
+	(*Scale)(nil),                 // 14: roster.v1.Scale
 }
 var file_roster_v1_load_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	0,  // 0: roster.v1.Figures.figures:type_name -> roster.v1.Figure
+	12, // 1: roster.v1.ListLoadRequest.history_duration:type_name -> google.protobuf.Duration
+	12, // 2: roster.v1.ListLoadRequest.step_duration:type_name -> google.protobuf.Duration
+	6,  // 3: roster.v1.ListLoadResponse.load:type_name -> roster.v1.Load
+	12, // 4: roster.v1.WatchLoadRequest.history_duration:type_name -> google.protobuf.Duration
+	12, // 5: roster.v1.WatchLoadRequest.step_duration:type_name -> google.protobuf.Duration
+	6,  // 6: roster.v1.WatchLoadResponse.load:type_name -> roster.v1.Load
+	13, // 7: roster.v1.Load.time:type_name -> google.protobuf.Timestamp
+	13, // 8: roster.v1.Load.history_start_time:type_name -> google.protobuf.Timestamp
+	7,  // 9: roster.v1.Load.services:type_name -> roster.v1.ServiceLoad
+	8,  // 10: roster.v1.Load.pools:type_name -> roster.v1.PoolLoad
+	9,  // 11: roster.v1.Load.nodes:type_name -> roster.v1.NodeLoad
+	10, // 12: roster.v1.ServiceLoad.series:type_name -> roster.v1.Series
+	10, // 13: roster.v1.PoolLoad.series:type_name -> roster.v1.Series
+	14, // 14: roster.v1.PoolLoad.scale:type_name -> roster.v1.Scale
+	11, // 15: roster.v1.PoolLoad.size_history:type_name -> roster.v1.Span
+	10, // 16: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
+	11, // 17: roster.v1.Series.history:type_name -> roster.v1.Span
+	13, // 18: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
+	12, // 19: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
+	2,  // 20: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
+	4,  // 21: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
+	3,  // 22: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
+	5,  // 23: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
+	22, // [22:24] is the sub-list for method output_type
+	20, // [20:22] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_load_proto_init() }
@@ -139,15 +1029,17 @@ func file_roster_v1_load_proto_init() {
 	if File_roster_v1_load_proto != nil {
 		return
 	}
+	file_roster_v1_scale_proto_init()
+	file_roster_v1_load_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_load_proto_rawDesc), len(file_roster_v1_load_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   1,
+			NumMessages:   12,
 			NumExtensions: 0,
-			NumServices:   0,
+			NumServices:   1,
 		},
 		GoTypes:           file_roster_v1_load_proto_goTypes,
 		DependencyIndexes: file_roster_v1_load_proto_depIdxs,

@@ -10,6 +10,7 @@ import (
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/load"
 )
 
 // DefaultHeartbeat is how often agents report if the configuration sets nothing else.
@@ -35,6 +36,7 @@ type Seen struct {
 type Liveness struct {
 	heartbeat time.Duration
 	relays    atomic.Uint64 // counter that gives each relay stream an id
+	board     *load.Board
 
 	mu      sync.Mutex
 	began   time.Time
@@ -96,7 +98,7 @@ func (h *nodeContact) drop(source string) {
 // NewLiveness makes the view of a term that begins now.
 func NewLiveness(heartbeat time.Duration, now time.Time) *Liveness {
 	return &Liveness{
-		heartbeat: heartbeat, began: now, nodes: map[string]*nodeContact{},
+		heartbeat: heartbeat, board: load.NewBoard(heartbeat), began: now, nodes: map[string]*nodeContact{},
 		closed: map[string]*peerv1.ClosedPorts{}, urgent: make(chan struct{}, 1), doubted: map[string]bool{},
 	}
 }

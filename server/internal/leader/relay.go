@@ -5,6 +5,8 @@ import (
 	"time"
 
 	peerv1 "roster/proto/roster/peer/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/load"
 )
 
 // Receive is the leader's side of a member's relay. When the stream breaks, all sessions that the
@@ -31,6 +33,7 @@ func (l *Liveness) Record(source string, m *peerv1.RelayRequest, now time.Time) 
 	for _, s := range fromRelay(m.GetSessions(), now) {
 		l.Heard(source, s)
 	}
+	l.board.Put(m.GetFigures(), now)
 	for _, node := range m.GetEnded() {
 		l.Ended(source, node)
 	}
@@ -41,6 +44,15 @@ func (l *Liveness) Record(source string, m *peerv1.RelayRequest, now time.Time) 
 		l.RecordPast(m.GetMember(), now.Add(-m.GetListeningDuration().AsDuration()), fromRelay(m.GetPast(), now))
 	}
 }
+
+// Figures returns the newest figures of a node, or nil if they are older than about 15 s. They may
+// include services that are not ready. Callers must not change them.
+func (l *Liveness) Figures(node string, now time.Time) []*v1.Figure {
+	return l.board.Figures(node, now)
+}
+
+// Board returns the figures of this term, with their totals and history.
+func (l *Liveness) Board() *load.Board { return l.board }
 
 // fromRelay converts the sessions of a relay message.
 func fromRelay(sessions []*peerv1.RelaySession, now time.Time) (seen []Seen) {

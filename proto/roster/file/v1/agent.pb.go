@@ -757,7 +757,9 @@ type ServiceConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Empty if no client connects to the service, as with a queue runner.
-	Endpoints     []*EndpointConfig `protobuf:"bytes,2,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	Endpoints []*EndpointConfig `protobuf:"bytes,2,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	// The operator's own figures of this service. At most 8.
+	Metrics       []*MetricConfig `protobuf:"bytes,50,rep,name=metrics,proto3" json:"metrics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -806,6 +808,79 @@ func (x *ServiceConfig) GetEndpoints() []*EndpointConfig {
 	return nil
 }
 
+func (x *ServiceConfig) GetMetrics() []*MetricConfig {
+	if x != nil {
+		return x.Metrics
+	}
+	return nil
+}
+
+// MetricConfig measures one figure with a command.
+type MetricConfig struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Lower-case letters, digits, - and _. Required.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Prints a number that is not negative as its last line, within 4 seconds.
+	// Required.
+	Command []string `protobuf:"bytes,2,rep,name=command,proto3" json:"command,omitempty"`
+	// Set it if the number describes a store that several nodes share. Nodes with
+	// the same store then count once.
+	Store         string `protobuf:"bytes,3,opt,name=store,proto3" json:"store,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetricConfig) Reset() {
+	*x = MetricConfig{}
+	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetricConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetricConfig) ProtoMessage() {}
+
+func (x *MetricConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetricConfig.ProtoReflect.Descriptor instead.
+func (*MetricConfig) Descriptor() ([]byte, []int) {
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *MetricConfig) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MetricConfig) GetCommand() []string {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *MetricConfig) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
 // EndpointConfig is the address at which clients reach the service.
 type EndpointConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -823,7 +898,7 @@ type EndpointConfig struct {
 
 func (x *EndpointConfig) Reset() {
 	*x = EndpointConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +910,7 @@ func (x *EndpointConfig) String() string {
 func (*EndpointConfig) ProtoMessage() {}
 
 func (x *EndpointConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +923,7 @@ func (x *EndpointConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointConfig.ProtoReflect.Descriptor instead.
 func (*EndpointConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EndpointConfig) GetHost() string {
@@ -919,7 +994,7 @@ type ProcessConfig struct {
 
 func (x *ProcessConfig) Reset() {
 	*x = ProcessConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -931,7 +1006,7 @@ func (x *ProcessConfig) String() string {
 func (*ProcessConfig) ProtoMessage() {}
 
 func (x *ProcessConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -944,7 +1019,7 @@ func (x *ProcessConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessConfig.ProtoReflect.Descriptor instead.
 func (*ProcessConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ProcessConfig) GetArgv() []string {
@@ -1034,7 +1109,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1121,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1134,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Command) GetArgv() []string {
@@ -1079,7 +1154,7 @@ type AdoptConfig struct {
 
 func (x *AdoptConfig) Reset() {
 	*x = AdoptConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1091,7 +1166,7 @@ func (x *AdoptConfig) String() string {
 func (*AdoptConfig) ProtoMessage() {}
 
 func (x *AdoptConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1104,7 +1179,7 @@ func (x *AdoptConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptConfig.ProtoReflect.Descriptor instead.
 func (*AdoptConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AdoptConfig) GetPidFile() string {
@@ -1136,7 +1211,7 @@ type ExecConfig struct {
 
 func (x *ExecConfig) Reset() {
 	*x = ExecConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1148,7 +1223,7 @@ func (x *ExecConfig) String() string {
 func (*ExecConfig) ProtoMessage() {}
 
 func (x *ExecConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1161,7 +1236,7 @@ func (x *ExecConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecConfig.ProtoReflect.Descriptor instead.
 func (*ExecConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ExecConfig) GetStart() []string {
@@ -1324,10 +1399,15 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x10CertificateFiles\x12\x0e\n" +
 	"\x02ca\x18\x01 \x01(\tR\x02ca\x12\x12\n" +
 	"\x04cert\x18\x02 \x01(\tR\x04cert\x12\x10\n" +
-	"\x03key\x18\x03 \x01(\tR\x03key\"a\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\"\x99\x01\n" +
 	"\rServiceConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12<\n" +
-	"\tendpoints\x18\x02 \x03(\v2\x1e.roster.file.v1.EndpointConfigR\tendpoints\"\xaf\x01\n" +
+	"\tendpoints\x18\x02 \x03(\v2\x1e.roster.file.v1.EndpointConfigR\tendpoints\x126\n" +
+	"\ametrics\x182 \x03(\v2\x1c.roster.file.v1.MetricConfigR\ametrics\"R\n" +
+	"\fMetricConfig\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\acommand\x18\x02 \x03(\tR\acommand\x12\x14\n" +
+	"\x05store\x18\x03 \x01(\tR\x05store\"\xaf\x01\n" +
 	"\x0eEndpointConfig\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12 \n" +
@@ -1388,7 +1468,7 @@ func file_roster_file_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_file_v1_agent_proto_rawDescData
 }
 
-var file_roster_file_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_roster_file_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_roster_file_v1_agent_proto_goTypes = []any{
 	(*AgentConfig)(nil),         // 0: roster.file.v1.AgentConfig
 	(*BalancerConfig)(nil),      // 1: roster.file.v1.BalancerConfig
@@ -1398,54 +1478,56 @@ var file_roster_file_v1_agent_proto_goTypes = []any{
 	(*StalwartConfig)(nil),      // 5: roster.file.v1.StalwartConfig
 	(*CertificateFiles)(nil),    // 6: roster.file.v1.CertificateFiles
 	(*ServiceConfig)(nil),       // 7: roster.file.v1.ServiceConfig
-	(*EndpointConfig)(nil),      // 8: roster.file.v1.EndpointConfig
-	(*ProcessConfig)(nil),       // 9: roster.file.v1.ProcessConfig
-	(*Command)(nil),             // 10: roster.file.v1.Command
-	(*AdoptConfig)(nil),         // 11: roster.file.v1.AdoptConfig
-	(*ExecConfig)(nil),          // 12: roster.file.v1.ExecConfig
-	nil,                         // 13: roster.file.v1.AgentConfig.LabelsEntry
-	nil,                         // 14: roster.file.v1.StalwartConfig.EnvEntry
-	nil,                         // 15: roster.file.v1.ProcessConfig.EnvEntry
-	nil,                         // 16: roster.file.v1.ExecConfig.EnvEntry
-	(*durationpb.Duration)(nil), // 17: google.protobuf.Duration
-	(v1.AgentMode)(0),           // 18: roster.v1.AgentMode
-	(v1.ChangeMode)(0),          // 19: roster.v1.ChangeMode
-	(v1.Tls)(0),                 // 20: roster.v1.Tls
-	(v1.ProxyProtocol)(0),       // 21: roster.v1.ProxyProtocol
+	(*MetricConfig)(nil),        // 8: roster.file.v1.MetricConfig
+	(*EndpointConfig)(nil),      // 9: roster.file.v1.EndpointConfig
+	(*ProcessConfig)(nil),       // 10: roster.file.v1.ProcessConfig
+	(*Command)(nil),             // 11: roster.file.v1.Command
+	(*AdoptConfig)(nil),         // 12: roster.file.v1.AdoptConfig
+	(*ExecConfig)(nil),          // 13: roster.file.v1.ExecConfig
+	nil,                         // 14: roster.file.v1.AgentConfig.LabelsEntry
+	nil,                         // 15: roster.file.v1.StalwartConfig.EnvEntry
+	nil,                         // 16: roster.file.v1.ProcessConfig.EnvEntry
+	nil,                         // 17: roster.file.v1.ExecConfig.EnvEntry
+	(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
+	(v1.AgentMode)(0),           // 19: roster.v1.AgentMode
+	(v1.ChangeMode)(0),          // 20: roster.v1.ChangeMode
+	(v1.Tls)(0),                 // 21: roster.v1.Tls
+	(v1.ProxyProtocol)(0),       // 22: roster.v1.ProxyProtocol
 }
 var file_roster_file_v1_agent_proto_depIdxs = []int32{
 	6,  // 0: roster.file.v1.AgentConfig.tls:type_name -> roster.file.v1.CertificateFiles
-	13, // 1: roster.file.v1.AgentConfig.labels:type_name -> roster.file.v1.AgentConfig.LabelsEntry
-	17, // 2: roster.file.v1.AgentConfig.probe_interval:type_name -> google.protobuf.Duration
-	17, // 3: roster.file.v1.AgentConfig.heartbeat:type_name -> google.protobuf.Duration
-	18, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
+	14, // 1: roster.file.v1.AgentConfig.labels:type_name -> roster.file.v1.AgentConfig.LabelsEntry
+	18, // 2: roster.file.v1.AgentConfig.probe_interval:type_name -> google.protobuf.Duration
+	18, // 3: roster.file.v1.AgentConfig.heartbeat:type_name -> google.protobuf.Duration
+	19, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
 	2,  // 5: roster.file.v1.AgentConfig.daemons:type_name -> roster.file.v1.DaemonConfig
 	1,  // 6: roster.file.v1.AgentConfig.balancer:type_name -> roster.file.v1.BalancerConfig
-	19, // 7: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
+	20, // 7: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
 	7,  // 8: roster.file.v1.DaemonConfig.services:type_name -> roster.file.v1.ServiceConfig
 	3,  // 9: roster.file.v1.DaemonConfig.check:type_name -> roster.file.v1.CheckConfig
-	9,  // 10: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
+	10, // 10: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
 	4,  // 11: roster.file.v1.DaemonConfig.systemd:type_name -> roster.file.v1.SystemdConfig
-	12, // 12: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
+	13, // 12: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
 	5,  // 13: roster.file.v1.DaemonConfig.stalwart:type_name -> roster.file.v1.StalwartConfig
-	17, // 14: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
-	14, // 15: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
-	8,  // 16: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
-	20, // 17: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
-	21, // 18: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
-	15, // 19: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
-	10, // 20: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
-	17, // 21: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
-	11, // 22: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
-	16, // 23: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
-	17, // 24: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
-	17, // 25: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
-	17, // 26: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	18, // 14: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
+	15, // 15: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
+	9,  // 16: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
+	8,  // 17: roster.file.v1.ServiceConfig.metrics:type_name -> roster.file.v1.MetricConfig
+	21, // 18: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
+	22, // 19: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
+	16, // 20: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
+	11, // 21: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
+	18, // 22: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
+	12, // 23: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
+	17, // 24: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
+	18, // 25: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
+	18, // 26: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
+	18, // 27: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_agent_proto_init() }
@@ -1460,7 +1542,7 @@ func file_roster_file_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_file_v1_agent_proto_rawDesc), len(file_roster_file_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

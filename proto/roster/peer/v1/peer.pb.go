@@ -224,7 +224,9 @@ type RelayRequest struct {
 	// longer hears from.
 	Past []*RelaySession `protobuf:"bytes,7,rep,name=past,proto3" json:"past,omitempty"`
 	// Services that ended together with their agent. Null if there are none.
-	Closed        *ClosedPorts `protobuf:"bytes,8,opt,name=closed,proto3" json:"closed,omitempty"`
+	Closed *ClosedPorts `protobuf:"bytes,8,opt,name=closed,proto3" json:"closed,omitempty"`
+	// New figures of some nodes.
+	Figures       []*NodeFigures `protobuf:"bytes,50,rep,name=figures,proto3" json:"figures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -311,6 +313,13 @@ func (x *RelayRequest) GetPast() []*RelaySession {
 func (x *RelayRequest) GetClosed() *ClosedPorts {
 	if x != nil {
 		return x.Closed
+	}
+	return nil
+}
+
+func (x *RelayRequest) GetFigures() []*NodeFigures {
+	if x != nil {
+		return x.Figures
 	}
 	return nil
 }
@@ -1690,7 +1699,7 @@ var File_roster_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x19roster/peer/v1/peer.proto\x12\x0eroster.peer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1droster/store/v1/command.proto\"I\n" +
+	"\x19roster/peer/v1/peer.proto\x12\x0eroster.peer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1broster/peer/v1/figure.proto\x1a\x1droster/store/v1/command.proto\"I\n" +
 	"\x0eProposeRequest\x127\n" +
 	"\tenvelopes\x18\x01 \x03(\v2\x19.roster.store.v1.EnvelopeR\tenvelopes\"D\n" +
 	"\x0fProposeResponse\x121\n" +
@@ -1698,7 +1707,7 @@ const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\"=\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\xcf\x02\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\x86\x03\n" +
 	"\fRelayRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
@@ -1707,7 +1716,8 @@ const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\x05ended\x18\x05 \x03(\tR\x05ended\x12H\n" +
 	"\x12listening_duration\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x11listeningDuration\x120\n" +
 	"\x04past\x18\a \x03(\v2\x1c.roster.peer.v1.RelaySessionR\x04past\x123\n" +
-	"\x06closed\x18\b \x01(\v2\x1b.roster.peer.v1.ClosedPortsR\x06closed\"s\n" +
+	"\x06closed\x18\b \x01(\v2\x1b.roster.peer.v1.ClosedPortsR\x06closed\x125\n" +
+	"\afigures\x182 \x03(\v2\x1b.roster.peer.v1.NodeFiguresR\afigures\"s\n" +
 	"\vClosedPorts\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12\x18\n" +
@@ -1847,6 +1857,7 @@ var file_roster_peer_v1_peer_proto_goTypes = []any{
 	(*v1.Envelope)(nil),         // 30: roster.store.v1.Envelope
 	(*v1.Result)(nil),           // 31: roster.store.v1.Result
 	(*durationpb.Duration)(nil), // 32: google.protobuf.Duration
+	(*NodeFigures)(nil),         // 33: roster.peer.v1.NodeFigures
 }
 var file_roster_peer_v1_peer_proto_depIdxs = []int32{
 	30, // 0: roster.peer.v1.ProposeRequest.envelopes:type_name -> roster.store.v1.Envelope
@@ -1855,43 +1866,44 @@ var file_roster_peer_v1_peer_proto_depIdxs = []int32{
 	32, // 3: roster.peer.v1.RelayRequest.listening_duration:type_name -> google.protobuf.Duration
 	6,  // 4: roster.peer.v1.RelayRequest.past:type_name -> roster.peer.v1.RelaySession
 	5,  // 5: roster.peer.v1.RelayRequest.closed:type_name -> roster.peer.v1.ClosedPorts
-	32, // 6: roster.peer.v1.RelaySession.silent_duration:type_name -> google.protobuf.Duration
-	11, // 7: roster.peer.v1.MembershipRequest.add:type_name -> roster.peer.v1.AddMember
-	20, // 8: roster.peer.v1.ContactsResponse.contacts:type_name -> roster.peer.v1.Contact
-	15, // 9: roster.peer.v1.ContactsResponse.conflicts:type_name -> roster.peer.v1.Conflict
-	32, // 10: roster.peer.v1.Contact.silent_duration:type_name -> google.protobuf.Duration
-	24, // 11: roster.peer.v1.ReachRequest.unreached:type_name -> roster.peer.v1.Unreached
-	32, // 12: roster.peer.v1.Unreached.duration:type_name -> google.protobuf.Duration
-	24, // 13: roster.peer.v1.ReachResponse.unreached:type_name -> roster.peer.v1.Unreached
-	0,  // 14: roster.peer.v1.PeerService.Propose:input_type -> roster.peer.v1.ProposeRequest
-	2,  // 15: roster.peer.v1.PeerService.ReadIndex:input_type -> roster.peer.v1.ReadIndexRequest
-	4,  // 16: roster.peer.v1.PeerService.Relay:input_type -> roster.peer.v1.RelayRequest
-	8,  // 17: roster.peer.v1.PeerService.Promote:input_type -> roster.peer.v1.PromoteRequest
-	10, // 18: roster.peer.v1.PeerService.Membership:input_type -> roster.peer.v1.MembershipRequest
-	13, // 19: roster.peer.v1.PeerService.Contacts:input_type -> roster.peer.v1.ContactsRequest
-	16, // 20: roster.peer.v1.PeerService.WaitApplied:input_type -> roster.peer.v1.WaitAppliedRequest
-	18, // 21: roster.peer.v1.PeerService.EndRevoked:input_type -> roster.peer.v1.EndRevokedRequest
-	21, // 22: roster.peer.v1.PeerService.HashState:input_type -> roster.peer.v1.HashStateRequest
-	23, // 23: roster.peer.v1.PeerService.Reach:input_type -> roster.peer.v1.ReachRequest
-	26, // 24: roster.peer.v1.PeerService.Locate:input_type -> roster.peer.v1.LocateRequest
-	28, // 25: roster.peer.v1.PeerService.Announce:input_type -> roster.peer.v1.AnnounceRequest
-	1,  // 26: roster.peer.v1.PeerService.Propose:output_type -> roster.peer.v1.ProposeResponse
-	3,  // 27: roster.peer.v1.PeerService.ReadIndex:output_type -> roster.peer.v1.ReadIndexResponse
-	7,  // 28: roster.peer.v1.PeerService.Relay:output_type -> roster.peer.v1.RelayResponse
-	9,  // 29: roster.peer.v1.PeerService.Promote:output_type -> roster.peer.v1.PromoteResponse
-	12, // 30: roster.peer.v1.PeerService.Membership:output_type -> roster.peer.v1.MembershipResponse
-	14, // 31: roster.peer.v1.PeerService.Contacts:output_type -> roster.peer.v1.ContactsResponse
-	17, // 32: roster.peer.v1.PeerService.WaitApplied:output_type -> roster.peer.v1.WaitAppliedResponse
-	19, // 33: roster.peer.v1.PeerService.EndRevoked:output_type -> roster.peer.v1.EndRevokedResponse
-	22, // 34: roster.peer.v1.PeerService.HashState:output_type -> roster.peer.v1.HashStateResponse
-	25, // 35: roster.peer.v1.PeerService.Reach:output_type -> roster.peer.v1.ReachResponse
-	27, // 36: roster.peer.v1.PeerService.Locate:output_type -> roster.peer.v1.LocateResponse
-	29, // 37: roster.peer.v1.PeerService.Announce:output_type -> roster.peer.v1.AnnounceResponse
-	26, // [26:38] is the sub-list for method output_type
-	14, // [14:26] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	33, // 6: roster.peer.v1.RelayRequest.figures:type_name -> roster.peer.v1.NodeFigures
+	32, // 7: roster.peer.v1.RelaySession.silent_duration:type_name -> google.protobuf.Duration
+	11, // 8: roster.peer.v1.MembershipRequest.add:type_name -> roster.peer.v1.AddMember
+	20, // 9: roster.peer.v1.ContactsResponse.contacts:type_name -> roster.peer.v1.Contact
+	15, // 10: roster.peer.v1.ContactsResponse.conflicts:type_name -> roster.peer.v1.Conflict
+	32, // 11: roster.peer.v1.Contact.silent_duration:type_name -> google.protobuf.Duration
+	24, // 12: roster.peer.v1.ReachRequest.unreached:type_name -> roster.peer.v1.Unreached
+	32, // 13: roster.peer.v1.Unreached.duration:type_name -> google.protobuf.Duration
+	24, // 14: roster.peer.v1.ReachResponse.unreached:type_name -> roster.peer.v1.Unreached
+	0,  // 15: roster.peer.v1.PeerService.Propose:input_type -> roster.peer.v1.ProposeRequest
+	2,  // 16: roster.peer.v1.PeerService.ReadIndex:input_type -> roster.peer.v1.ReadIndexRequest
+	4,  // 17: roster.peer.v1.PeerService.Relay:input_type -> roster.peer.v1.RelayRequest
+	8,  // 18: roster.peer.v1.PeerService.Promote:input_type -> roster.peer.v1.PromoteRequest
+	10, // 19: roster.peer.v1.PeerService.Membership:input_type -> roster.peer.v1.MembershipRequest
+	13, // 20: roster.peer.v1.PeerService.Contacts:input_type -> roster.peer.v1.ContactsRequest
+	16, // 21: roster.peer.v1.PeerService.WaitApplied:input_type -> roster.peer.v1.WaitAppliedRequest
+	18, // 22: roster.peer.v1.PeerService.EndRevoked:input_type -> roster.peer.v1.EndRevokedRequest
+	21, // 23: roster.peer.v1.PeerService.HashState:input_type -> roster.peer.v1.HashStateRequest
+	23, // 24: roster.peer.v1.PeerService.Reach:input_type -> roster.peer.v1.ReachRequest
+	26, // 25: roster.peer.v1.PeerService.Locate:input_type -> roster.peer.v1.LocateRequest
+	28, // 26: roster.peer.v1.PeerService.Announce:input_type -> roster.peer.v1.AnnounceRequest
+	1,  // 27: roster.peer.v1.PeerService.Propose:output_type -> roster.peer.v1.ProposeResponse
+	3,  // 28: roster.peer.v1.PeerService.ReadIndex:output_type -> roster.peer.v1.ReadIndexResponse
+	7,  // 29: roster.peer.v1.PeerService.Relay:output_type -> roster.peer.v1.RelayResponse
+	9,  // 30: roster.peer.v1.PeerService.Promote:output_type -> roster.peer.v1.PromoteResponse
+	12, // 31: roster.peer.v1.PeerService.Membership:output_type -> roster.peer.v1.MembershipResponse
+	14, // 32: roster.peer.v1.PeerService.Contacts:output_type -> roster.peer.v1.ContactsResponse
+	17, // 33: roster.peer.v1.PeerService.WaitApplied:output_type -> roster.peer.v1.WaitAppliedResponse
+	19, // 34: roster.peer.v1.PeerService.EndRevoked:output_type -> roster.peer.v1.EndRevokedResponse
+	22, // 35: roster.peer.v1.PeerService.HashState:output_type -> roster.peer.v1.HashStateResponse
+	25, // 36: roster.peer.v1.PeerService.Reach:output_type -> roster.peer.v1.ReachResponse
+	27, // 37: roster.peer.v1.PeerService.Locate:output_type -> roster.peer.v1.LocateResponse
+	29, // 38: roster.peer.v1.PeerService.Announce:output_type -> roster.peer.v1.AnnounceResponse
+	27, // [27:39] is the sub-list for method output_type
+	15, // [15:27] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_roster_peer_v1_peer_proto_init() }
@@ -1899,6 +1911,7 @@ func file_roster_peer_v1_peer_proto_init() {
 	if File_roster_peer_v1_peer_proto != nil {
 		return
 	}
+	file_roster_peer_v1_figure_proto_init()
 	file_roster_peer_v1_peer_proto_msgTypes[10].OneofWrappers = []any{
 		(*MembershipRequest_Add)(nil),
 		(*MembershipRequest_Remove)(nil),

@@ -1,0 +1,64 @@
+package load
+
+import (
+	"time"
+
+	"roster/internal/metric"
+	"roster/internal/traffic"
+	peerv1 "roster/proto/roster/peer/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// missingAfter is the number of intervals for which a ready node may lack its pool's metric before
+// status names it. A service that has just started has no figures yet.
+const missingAfter = 3
+
+type poolNode struct{ pool, node string }
+
+// scaled has what follows from the figures of the pools with `scale`.
+type scaled struct {
+	balance    traffic.Balance
+	lacksSince map[poolNode]time.Time
+	// answer is never changed, only replaced.
+	answer *peerv1.GetScaledResponse
+}
+
+func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Load, now time.Time, interval time.Duration) {
+	s.answer = &peerv1.GetScaledResponse{}
+	s.balance = s.balance.Next(c.Nodes, c.Pools, func(node, service string) (float64, bool) {
+		for _, f := range figures[node] {
+			if f.GetService() == service && f.GetMetric() == metric.Sessions {
+				return f.GetValue(), true
+			}
+		}
+		return 0, false
+	})
+	for at, percent := range s.balance.Percents() {
+		s.answer.Weights = append(s.answer.Weights, &peerv1.LoadWeight{Node: at.Node, Service: at.Service, Percent: percent})
+	}
+	before := s.lacksSince
+	s.lacksSince = make(map[poolNode]time.Time)
+	for _, p := range load.GetPools() {
+		missing := &peerv1.MissingMetric{Pool: p.GetPool()}
+		for _, node := range p.GetNodesWithoutMetric() {
+			since, lacked := before[poolNode{p.GetPool(), node}]
+			if !lacked {
+				since = now
+			}
+			if s.lacksSince[poolNode{p.GetPool(), node}] = since; now.Sub(since) > missingAfter*interval-interval/2 {
+				missing.Nodes = append(missing.Nodes, node)
+			}
+		}
+		if len(missing.GetNodes()) > 0 {
+			s.answer.Missing = append(s.answer.Missing, missing)
+		}
+	}
+}
+
+// Scaled returns the weights and the missing figures of the pools with `scale`, or nil before the
+// first sample. Callers must not change the result.
+func (b *Board) Scaled() *peerv1.GetScaledResponse {
+	b.sampling.RLock()
+	defer b.sampling.RUnlock()
+	return b.scaled.answer
+}

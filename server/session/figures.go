@@ -1,0 +1,93 @@
+package session
+
+import (
+	"iter"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/internal/traffic"
+	peerv1 "roster/proto/roster/peer/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/load"
+)
+
+// nodeFigures are the newest figures of a session.
+type nodeFigures struct {
+	all []*v1.Figure
+	at  time.Time
+	// change is the number that they have in the hub's list of changes, or 0.
+	change uint64
+}
+
+// takeFigures moves the figures out of a heartbeat, so that nothing that writes to the log sees
+// them. Only the session's receiver calls it.
+func (h *Hub) takeFigures(l *sessionEntry, beat *v1.Heartbeat) {
+	if beat.GetFigures() == nil {
+		return
+	}
+	all := load.Accept(beat, l.figures.all)
+	beat.Figures = nil
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.noteChange(l)
+	l.figures = nodeFigures{all, time.Now(), h.changes.newest}
+}
+
+// changedFigures is like changedSessions, for figures. Their ages refer to now.
+func (h *Hub) changedFigures(after uint64) (all []*peerv1.NodeFigures, now time.Time, newest uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now = time.Now()
+	for _, node := range h.changes.after(after) {
+		if l := h.sessions[node]; l != nil && l.figures.change > after {
+			all = append(all, &peerv1.NodeFigures{Node: node, Figures: l.figures.all, AgeDuration: durationpb.New(now.Sub(l.figures.at))})
+		}
+	}
+	return all, now, h.changes.newest
+}
+
+// figuresInMessage keeps a relay message far below the size that would break the relay.
+const figuresInMessage = 500
+
+// inParts splits the figures of many nodes into messages.
+func inParts(all []*peerv1.NodeFigures) iter.Seq[[]*peerv1.NodeFigures] {
+	return func(yield func([]*peerv1.NodeFigures) bool) {
+		first, count := 0, 0
+		for i, n := range all {
+			if count += 1 + len(n.GetFigures()); count >= figuresInMessage || i == len(all)-1 {
+				if !yield(all[first : i+1]) {
+					return
+				}
+				first, count = i+1, 0
+			}
+		}
+	}
+}
+
+// scaled is what the leader last said about the pools with `scale`.
+type scaled struct {
+	percents traffic.Percents
+	missing  []*peerv1.MissingMetric
+	until    time.Time
+}
+
+// SetScaled stores what the leader says about the pools with `scale`. It is valid as long as
+// figures are. So without a leader, weights soon follow from capacity alone.
+func (h *Hub) SetScaled(from *peerv1.GetScaledResponse) {
+	next := &scaled{make(traffic.Percents), from.GetMissing(), time.Now().Add(load.MaxAge(h.cfg.Heartbeat))}
+	for _, w := range from.GetWeights() {
+		next.percents[traffic.NodeService{Node: w.GetNode(), Service: w.GetService()}] = w.GetPercent()
+	}
+	h.scaled.Store(next)
+}
+
+func (h *Hub) scaledNow() scaled {
+	if s := h.scaled.Load(); s != nil && time.Now().Before(s.until) {
+		return *s
+	}
+	return scaled{}
+}
+
+// MissingMetrics returns the nodes that have lacked the metric of their pool for some time.
+func (h *Hub) MissingMetrics() []*peerv1.MissingMetric { return h.scaledNow().missing }
