@@ -270,6 +270,8 @@ func scalar(t *rapid.T, fd protoreflect.FieldDescriptor) protoreflect.Value {
 		return protoreflect.ValueOfUint32(rapid.Uint32().Draw(t, "v"))
 	case protoreflect.Uint64Kind:
 		return protoreflect.ValueOfUint64(rapid.Uint64().Draw(t, "v"))
+	case protoreflect.DoubleKind:
+		return protoreflect.ValueOfFloat64(float64(rapid.Int32Range(0, 999_999).Draw(t, "v")) / 8)
 	}
 	panic("a kind that the messages did not have before: " + fd.Kind().String())
 }

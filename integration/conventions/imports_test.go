@@ -22,7 +22,7 @@ const root = "../.."
 // both the state machine and the planner use.
 var (
 	rules  = []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
-	shared = []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
+	shared = []string{"proto", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
 // mayImport lists, for each folder, the folders that its packages may import.
@@ -32,7 +32,7 @@ var mayImport = []struct {
 }{
 	{"proto", []string{"proto"}},
 	{"fsm/solver", []string{}},
-	{"fsm/topology", []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology"}},
+	{"fsm/topology", []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology", "internal/metric"}},
 	{"fsm/location", []string{"proto", "fsm/location"}},
 	{"fsm/record", []string{"proto", "fsm/record"}},
 	{"fsm/canonical", []string{"fsm/canonical"}},
@@ -48,9 +48,9 @@ var mayImport = []struct {
 	{"fsm", append(shared, "fsm/canonical")},
 	{"client", []string{"proto", "client"}},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
-	{"agent", []string{"proto", "client", "agent", "internal/samehost"}},
-	{"server", []string{"proto", "fsm", "client", "server", "internal/samehost", "internal/traffic", "internal/zone"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/samehost", "internal/traffic", "internal/zone"}},
+	{"agent", []string{"proto", "client", "agent", "internal/metric", "internal/samehost"}},
+	{"server", []string{"proto", "fsm", "client", "server", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
+	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
 	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
 	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},

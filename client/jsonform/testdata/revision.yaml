@@ -9,6 +9,7 @@ topology:
       count: 4
       weight: null
       all: null
+      scale: null
       where:
         egress:
           - "yes"
@@ -27,6 +28,7 @@ topology:
       count: null
       weight: null
       all: true
+      scale: null
       where: {}
       nodes: []
       exclude: []

@@ -100,5 +100,6 @@ plans: []
 rollout: null
 survival: null
 schema: 0
+scaled_pools: []
 dns_serial: null
 expiring_certificates: []
