@@ -86,6 +86,7 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetActivateNode, withNode((*draft).activateNode)),
 	on((*storev1.Command).GetAdoptNode, withNode((*draft).adoptNode)),
 	on((*storev1.Command).GetRetryNode, withNode((*draft).retryNode)),
+	on((*storev1.Command).GetMoveQueue, (*draft).moveQueue),
 	on((*storev1.Command).GetReplaceNode, withNode((*draft).replaceNode)),
 	on((*storev1.Command).GetCreateFreeze, (*draft).createFreeze),
 	on((*storev1.Command).GetDeleteFreezes, (*draft).deleteFreezes),

@@ -49,6 +49,10 @@ const (
 	EventNodeFrozen          = "node.frozen"
 	EventNodeUnfrozen        = "node.unfrozen"
 	EventNodeNotice          = "node.notice"
+	EventQueueMove           = "queue.move"
+	EventQueueMoved          = "queue.moved"
+	EventQueueMoveFailed     = "queue.move_failed"
+	EventQueueMoveCancelled  = "queue.move_cancelled"
 	EventAgentRefused        = "agent.refused"
 	EventAssignmentStandIn   = "assignment.stand_in"
 	EventAssignmentReturned  = "assignment.returned"
@@ -123,7 +127,7 @@ var operatorEvents = map[string]bool{
 	EventAuthorityCreated: true, EventAuthorityAdded: true, EventAuthorityIssues: true, EventAuthorityReplaced: true,
 	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true,
 	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true,
-	EventTokenRepeated: true,
+	EventTokenRepeated: true, EventQueueMove: true, EventQueueMoveCancelled: true,
 }
 
 // byOperator reports whether an event is about an operator's action. Agents cause

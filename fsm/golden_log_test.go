@@ -174,6 +174,7 @@ func (b *testMachine) goldenFailover() {
 	b.do(&storev1.RetryNode{Id: "node-6", Service: "imap"})
 	b.mustDo(b.reports("node-1", failing, "jmap"))
 	b.mustDo(&storev1.RetryNode{Id: "node-1"})
+	b.goldenQueueMove()
 	b.mustDo(&storev1.RevokeCertificates{Party: "user/ann"})
 	b.mustDo(&storev1.NoteAccess{Kind: EventSnapshotSaved, Address: "192.0.2.1"})
 	b.do(&storev1.ReplaceNode{Id: "node-2"})

@@ -55,6 +55,7 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	}
 	if d.since(schema2) {
 		after.HostMembers = d.knownMembers(c.GetHostMembers())
+		d.recordDaemons(before, after, c.GetDaemons())
 	}
 	d.recordAgentStatus(before, after, clip(c.GetHostFreeze()), version)
 	d.emitNotices(before, after)

@@ -32,6 +32,10 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Pool.scale":                            {schema: schema2},
 	"roster.store.v1.Command.resize_pools":            {schema: schema2},
 	"roster.store.v1.SnapshotRecord.pool_size":        {schema: schema2},
+	"roster.v1.Node.daemons":                          {schema: schema2},
+	"roster.v1.Node.queue_move":                       {schema: schema2},
+	"roster.store.v1.ReportNode.daemons":              {schema: schema2},
+	"roster.store.v1.Command.move_queue":              {schema: schema2},
 	"roster.v1.Topology.dns":                          {schema: schema2},
 	"roster.store.v1.SnapshotHeader.zone_version":     {schema: schema2},
 }

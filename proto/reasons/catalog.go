@@ -19,6 +19,7 @@ var catalogs = []map[string]string{
 	statusTexts,
 	noticeTexts,
 	dnsTexts,
+	daemonTexts,
 	scaleTexts,
 	refusalTexts,
 	partTexts,

@@ -38,6 +38,11 @@ var samples = map[string]string{
 	"load": "9100", "metric": "sessions", "target": "2000", "max": "6", "during": "rollout", "window": "10m", "POOL_LACKS_NODES missing": "2", "POOL_LACKS_NODES needed": "5",
 	"POOL_AT_MAX needed": "7", "POOL_SCALES most": "5", "POOL_MAY_SHRINK least": "2", "ABOVE_TARGET percent": "152", "ABOVE_TARGET ready": "3", "SIZE_GIVEN_AWAY to": "mx",
 
+	"software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "0.16", "SERIES_CONFLICT other": "0.15", "SERIES_CONFLICT nodes": "mail-1,mail-2",
+	"NEEDS_RESTART version": "3.7.11", "NODE_DRAINING why": "queue", "QUEUE_CANNOT_MOVE why": "serves", "QUEUE_CANNOT_MOVE service": "smtp-inbound", "QUEUE_TARGET_UNFIT why": "sends",
+	"QUEUE_MOVING to": "mail-1", "QUEUE_RELAY_REFUSED to": "mail-1", "QUEUE_MOVE_RUNS to": "mail-1", "EVENT_QUEUE_MOVE to": "mail-1", "EVENT_QUEUE_MOVED to": "mail-1",
+	"EVENT_QUEUE_MOVE_FAILED to": "mail-1", "EVENT_QUEUE_MOVE_CANCELLED to": "mail-1",
+
 	"INVALID_VALUE key": "zone", "INVALID_VALUE value": `"z1 "`,
 	"also": "smtp-outbound", "store": "files-b", "stores": "files-a", "placed": "true", "ALSO_SENDS service": "smtp-outbound", "ALWAYS_ON_NEEDS_FLOOR service": "smtp-outbound",
 	"OTHER_NODE_FIRST by": "capacity", "SERVICE_ON_NODE state": "serving", "REVERT_LATE_START timeout": "1m",

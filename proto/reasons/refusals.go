@@ -34,6 +34,10 @@ const (
 	Acts                 = "ACTS"
 	NotAhead             = "NOT_AHEAD"
 	NothingFailed        = "NOTHING_FAILED"
+	QueueCannotMove      = "QUEUE_CANNOT_MOVE"
+	QueueTargetUnfit     = "QUEUE_TARGET_UNFIT"
+	QueueMoveRuns        = "QUEUE_MOVE_RUNS"
+	NoQueueMove          = "NO_QUEUE_MOVE"
 	NoTopology           = "NO_TOPOLOGY"
 	NotAsked             = "NOT_ASKED"
 	StaleOrder           = "STALE_ORDER"
@@ -102,4 +106,14 @@ var refusalTexts = map[string]string{
 	TokenExpired:         "the join token expired at {{.since}}; create another one with `roster token create`",
 	TokenUsedUp:          "the join token was used {{plural .count \"time\"}}, which is its limit; create another one with `roster token create`",
 	NeedsAllowBelowFloor: `the operator did not allow the rollout of revision {{.revision}} to break a floor`,
+
+	QueueCannotMove: `the queue of {{.node}} cannot move, because {{if eq .why "down"}}its agent is down; fix: start the agent` +
+		`{{else if eq .why "passive"}}its agent only observes, or its host is frozen; fix: activate the node, or remove its freeze file` +
+		`{{else if eq .why "several"}}several daemons have messages{{with .names}}: {{list .}}{{end}}; fix: choose one with --daemon` +
+		"{{else if eq .why \"serves\"}}the node still serves {{or .service \"SMTP\"}}, and could get the messages back; fix: run `roster node drain {{.node}}` first" +
+		"{{else}}its agent knows no way to move {{with .daemon}}that of daemon {{.}}{{else}}it{{end}}; fix: upgrade the agent, and give the daemon the preset postfix or a command `move_queue`{{end}}",
+	QueueTargetUnfit: `{{.node}} cannot take the queue, because {{if eq .why "same"}}it has the queue{{else if eq .why "drains"}}it is drained, or its own queue moves` +
+		`{{else if eq .why "sends"}}it is not ready for smtp-outbound{{else}}it has no ready SMTP endpoint without implicit TLS and without a PROXY header{{end}}; fix: choose another node`,
+	QueueMoveRuns: "the queue of {{.node}} already moves to {{.to}}; fix: wait, or run `roster queue move {{.node}} --cancel`",
+	NoQueueMove:   `no queue of {{.node}} moves`,
 }

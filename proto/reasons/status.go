@@ -131,7 +131,7 @@ var statusTexts = map[string]string{
 	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{.node}}, because they exist there only`,
 	NodeDraining: `{{.node}} has been draining since {{.since}}{{with .actor}}, as {{.}} asked{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
 		`{{with .serving}}; it still serves {{list .}}{{end}}{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
-		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}, but a floor would break{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
+		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}` + lateBecause + `{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
 	NodeDrainDone: `{{.node}} is drained, as {{or .actor "an operator"}} asked at {{.since}}{{with .details}} ({{join . "; "}}){{end}}; it serves nothing and can be stopped`,
 	TwoAgents:     `two agents call themselves {{.node}}: the one at {{or .address "an unknown address"}} is accepted, the one at {{or .second "an unknown address"}} is refused`,
 	InvalidValue:  "{{.node}} has the {{.key}} {{.value}}, which stays in force but cannot be set any more{{with .details}} ({{join . \"; \"}}){{end}}; fix: {{if .setting}}correct it with `roster node update {{.node}}`{{else}}correct the config of its agent{{end}}",

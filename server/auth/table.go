@@ -58,6 +58,9 @@ var table = map[string][]identity.Role{
 	v1.NodeService_ReplaceNode_FullMethodName:    operators,
 	v1.NodeService_CheckStop_FullMethodName:      readers,
 
+	v1.QueueService_MoveQueue_FullMethodName:       operators,
+	v1.QueueService_CancelQueueMove_FullMethodName: operators,
+
 	v1.PlanService_ListPlans_FullMethodName:   readers,
 	v1.PlanService_GetPlan_FullMethodName:     readers,
 	v1.PlanService_ApprovePlan_FullMethodName: operators,

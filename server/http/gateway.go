@@ -44,6 +44,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterFreezeServiceHandlerClient(ctx, mux, v1.NewFreezeServiceClient(api)),
 		gateway.RegisterAuthorityServiceHandlerClient(ctx, mux, v1.NewAuthorityServiceClient(api)),
 		gateway.RegisterUserServiceHandlerClient(ctx, mux, v1.NewUserServiceClient(api)),
+		gateway.RegisterQueueServiceHandlerClient(ctx, mux, v1.NewQueueServiceClient(api)),
 		gateway.RegisterRevocationServiceHandlerClient(ctx, mux, v1.NewRevocationServiceClient(api)),
 		gateway.RegisterSafeModeServiceHandlerClient(ctx, mux, v1.NewSafeModeServiceClient(api)),
 		gateway.RegisterRolloutServiceHandlerClient(ctx, mux, v1.NewRolloutServiceClient(api)),

@@ -101,6 +101,7 @@ func Register(s *grpc.Server, m Member) {
 	v1.RegisterEventServiceServer(s, &Events{Member: m})
 	v1.RegisterPlanServiceServer(s, &Plans{Member: m})
 	v1.RegisterFreezeServiceServer(s, &Freezes{Member: m})
+	v1.RegisterQueueServiceServer(s, &Queues{Member: m})
 	v1.RegisterRevocationServiceServer(s, &Revocations{Member: m})
 	v1.RegisterUserServiceServer(s, &users{Member: m})
 	v1.RegisterSafeModeServiceServer(s, &SafeMode{Member: m})

@@ -72,9 +72,9 @@ func differenceOf(node *v1.Node, beat *v1.Heartbeat) difference {
 	if node.GetReportedGeneration() != beat.GetGeneration() || len(node.GetReports()) != len(beat.GetReports()) || heldBack(node, beat) {
 		return diffState
 	}
-	most := diffNone
+	most := daemonsDiffer(node, beat)
 	if !fsm.Reported(node, beat.GetGeneration(), beat.GetReports()) {
-		most = diffTexts
+		most = max(most, diffTexts)
 	}
 	for _, r := range beat.GetReports() {
 		most = max(most, compare(record.Report(node, r.GetService()), r))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/fsm/record"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
@@ -100,6 +101,8 @@ type common struct {
 	members     []string
 	authorities *storev1.Authorities
 	trust       uint32
+	// storeUsers reads all nodes at its first call.
+	storeUsers func() record.StoreUsers
 }
 
 // commonNow returns the common part of the newest state.
@@ -109,6 +112,7 @@ func (h *Hub) commonNow() *common {
 		return last
 	}
 	next := &common{state: state, freezes: state.Freezes(), members: state.MemberAddresses(), authorities: state.Authorities()}
+	next.storeUsers = sync.OnceValue(func() record.StoreUsers { return record.UsersOfStores(state.Nodes()) })
 	if last != nil && last.authorities == next.authorities {
 		next.trust = last.trust
 	} else {

@@ -30,7 +30,7 @@ func (c *agentSession) heard(beat *v1.Heartbeat) {
 	c.toReport.Store(beat)
 	state := c.hub.cfg.Machine.State()
 	if c.reporting.idle() && c.first == nil {
-		if node := state.Node(c.node); differenceOf(node, beat) == diffNone && slices.Equal(hostMembers(state, beat), node.GetHostMembers()) {
+		if node := state.Node(c.node); differenceOf(node, beat) == diffNone && !c.hub.mayAdmit(node) && slices.Equal(hostMembers(state, beat), node.GetHostMembers()) {
 			c.hub.markRecorded(c.entry, beat, node.GetIndex())
 			c.hub.cfg.Ports.Heard(c.stream.Context(), c.node)
 			return
@@ -93,13 +93,14 @@ func (c *agentSession) writeReport(ctx context.Context, beat *v1.Heartbeat) time
 	}
 	differs := differenceOf(record, beat)
 	beside := hostMembers(c.hub.cfg.Machine.State(), beat)
-	if !slices.Equal(beside, record.GetHostMembers()) {
+	admits := c.hub.mayAdmit(record)
+	if admits || !slices.Equal(beside, record.GetHostMembers()) {
 		differs = diffState
 	}
 	if differs == diffNone {
 		return 0
 	}
-	if c.lastReport != nil && record.GetIndex() == c.lastIndex && sameReports(c.lastReport, beat) && slices.Equal(beside, c.lastBeside) {
+	if !admits && c.lastReport != nil && record.GetIndex() == c.lastIndex && sameReports(c.lastReport, beat) && slices.Equal(beside, c.lastBeside) {
 		return 0
 	}
 	if left := time.Duration(differs.every())*c.hub.cfg.Heartbeat - time.Since(c.writtenAt); left > 0 && !c.writtenAt.IsZero() {
@@ -112,7 +113,7 @@ func (c *agentSession) writeReport(ctx context.Context, beat *v1.Heartbeat) time
 	defer cancel()
 	result, err := c.hub.cfg.Proposer.Propose(limited, auth.Caller(ctx).URI(), "", fsm.Command(&storev1.ReportNode{
 		Id: c.node, Instance: c.instance, Reports: beat.GetReports(), ReportedGeneration: beat.GetGeneration(),
-		HostFreeze: beat.GetHostFreeze(), Ahead: ahead(beat), HostMembers: beside,
+		HostFreeze: beat.GetHostFreeze(), Ahead: ahead(beat), HostMembers: beside, Daemons: beat.GetDaemons(),
 	}))
 	if err == nil {
 		// Wait until this member's own state has the report. Otherwise it would write the
@@ -156,6 +157,9 @@ func hostMembers(state *fsm.State, beat *v1.Heartbeat) []string {
 // sameReports reports whether two heartbeats have equivalent reports in the same order.
 func sameReports(a, b *v1.Heartbeat) bool {
 	if a.GetGeneration() != b.GetGeneration() || a.GetHostFreeze() != b.GetHostFreeze() || !proto.Equal(ahead(a), ahead(b)) {
+		return false
+	}
+	if !slices.EqualFunc(a.GetDaemons(), b.GetDaemons(), func(x, y *v1.DaemonReport) bool { return proto.Equal(x, y) }) {
 		return false
 	}
 	return slices.EqualFunc(a.GetReports(), b.GetReports(), func(r, o *v1.ServiceReport) bool {

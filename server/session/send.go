@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm"
+	"roster/fsm/record"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/problem"
@@ -77,8 +78,8 @@ func (c *agentSession) send(ctx context.Context) error {
 	if beat := c.toAck.Swap(nil); beat != nil {
 		return c.write(c.ack(all, node, beat.GetSequence()))
 	}
-	// Clients fail until the agent knows, so do not wait for its next heartbeat.
-	if c.acked != nil && len(c.hub.refusedServices(state, node)) != len(c.acked.GetRefused()) {
+	// Clients fail or a start waits until the agent knows, so do not wait for its next heartbeat.
+	if c.acked != nil && (len(c.hub.refusedServices(state, node)) != len(c.acked.GetRefused()) || answersChanged(all, node, c.acked)) {
 		return c.write(c.ack(all, node, c.acked.GetSequence()))
 	}
 	return nil
@@ -113,6 +114,7 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
 		Refused: c.hub.refusedServices(all.state, node), FailedChecks: counts.FailedChecks(node), Weights: counts.WeightsUnder(c.hub.scaledNow().percents, node),
+		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, node), QueueMove: record.RunningQueueMove(node),
 	}
 	if revoked := all.state.RevokedMembers(); !slices.Equal(all.members, c.members) || !slices.Equal(revoked, c.revoked) {
 		c.acked.Members, c.acked.RevokedMembers = all.members, revoked

@@ -194,6 +194,9 @@ func (c *agentSession) receive() error {
 			return err
 		}
 		c.hub.cfg.Machine.State().DropNewerFields(beat)
+		if !storesDaemons(c.hub.cfg.Machine.State()) {
+			beat.Daemons = nil
+		}
 		c.hub.touch(c.entry, beat)
 		if complete(beat) {
 			c.heard(beat)

@@ -21,6 +21,7 @@ const maxCode = 64
 func sanitize(m *v1.SessionRequest) error {
 	if beat := m.GetHeartbeat(); beat != nil {
 		beat.HostFreeze = readable.Line(beat.GetHostFreeze(), fsm.MaxText)
+		beat.Daemons = fsm.CleanDaemons(beat.GetDaemons())
 		for _, r := range beat.GetReports() {
 			r.Detail = readable.Line(r.GetDetail(), fsm.MaxText)
 			r.Notices = r.GetNotices()[:min(len(r.GetNotices()), fsm.MaxNotices)]

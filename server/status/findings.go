@@ -18,6 +18,9 @@ type findings struct {
 	policy *v1.Policy
 	// dnsFaults and dnsWarnings are the result of dnsProblems.
 	dnsFaults, dnsWarnings []*v1.Reason
+	// seriesConflicts and mixesSeries are the result of the function seriesConflicts.
+	seriesConflicts []*v1.Reason
+	mixesSeries     bool
 	// pools maps each pool to its services.
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.

@@ -13,6 +13,7 @@ import (
 // addProblems reports what is wrong with members, nodes, floors and services, and which slots
 // no node can fill.
 func (t *sentenceWriter) addProblems() {
+	addEach(t, t.f.seriesConflicts, itself)
 	t.addMembers()
 	t.addDownNodes()
 	addEach(t, filter(t.f.nodes, hasStrandedMail), record.Stranded)

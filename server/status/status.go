@@ -59,6 +59,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		notices:      notices(nodes),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
+	found.seriesConflicts, found.mixesSeries = seriesConflicts(nodes)
 	found.dnsFaults, found.dnsWarnings = c.dnsProblems(in.State)
 	if in.effective() != nil {
 		found.addNextStep(s, in, c.place(in))
@@ -77,6 +78,7 @@ func describe(s *v1.Status, in Input, f findings) {
 	t.addActionsTaken()
 	t.addWaits()
 	t.addVersions()
+	t.addDaemonVersions()
 	t.addFixes()
 	s.Sentences = t.sentences
 }
@@ -95,7 +97,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 	// A starting service does not degrade the cluster, unless it is below its floor.
 	case anyBelow(s, (*v1.ServiceStatus).GetFloor), len(s.GetShortages()) > 0, f.impossible != nil, len(f.failing) > 0,
 		voteMissing(s), len(unreached(s)) > 0, runsUnheard(s, in), len(in.Conflicts) > 0, len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0,
-		CanaryFailed(s.GetRollout()), len(f.claimedTwice) > 0, len(f.dnsFaults) > 0, len(s.GetExpiringCertificates()) > 0,
+		CanaryFailed(s.GetRollout()), len(f.claimedTwice) > 0, len(f.dnsFaults) > 0, f.mixesSeries, len(s.GetExpiringCertificates()) > 0,
 		slices.ContainsFunc(f.nodes, f.degrades):
 		return v1.StatusState_STATUS_STATE_DEGRADED
 	}

@@ -19,6 +19,7 @@ func (t *sentenceWriter) addWaits() {
 	t.addRolloutWaits()
 	t.add(t.f.waiting...)
 	addEach(t, filter(t.f.nodes, isDrained), t.drain)
+	t.addQueues()
 	addEach(t, t.mailboxes(record.Drained), itself)
 	for _, r := range limitedReasons(t.backoffs(), t.inBackoff) {
 		if !t.f.alreadyReported(r) {
@@ -64,6 +65,9 @@ func (t *sentenceWriter) drain(n *v1.Node) *v1.Reason {
 		}
 	}
 	late := d.GetDeadlineTime() != nil && !d.GetDeadlineTime().AsTime().After(t.in.Now)
+	if late {
+		args = append(args, "why", t.lateCause(n, serving))
+	}
 	args = t.until(d.GetDeadlineTime(), append(args, "serving", reasons.List(serving), "draining", reasons.List(draining), "late", reasons.Flag(late))...)
 	return reasons.With(reasons.New(reasons.NodeDraining, args...), d.GetReason(), record.Ending(n).Reason(n.GetId()))
 }

@@ -32,3 +32,5 @@ renamed_to: ""
 agent_capability: 0
 host_members: []
 trust: 0
+daemons: []
+queue_move: null

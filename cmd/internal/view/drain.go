@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -37,6 +38,9 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 		if why := record.Ending(node).Reason(node.GetId()); why != nil {
 			left = append(left, reasons.Text(why))
 		}
+	}
+	if record.Ending(node).Queued > 0 {
+		left = append(left, reasons.Texts(record.Queues(node, time.Time{}))...) // an age would change the line all the time
 	}
 	return left
 }

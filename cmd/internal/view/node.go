@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
@@ -78,6 +79,7 @@ func Node(look Look, node *v1.Node) string {
 	section(&out, facts)
 
 	section(&out, nodeServiceTable(look, node))
+	section(&out, daemonTable(look, node))
 	section(&out, backoffTable(look, node))
 
 	rest := look.table("", "") // without a header
@@ -130,6 +132,10 @@ func nodeSentences(node *v1.Node, settings *v1.NodeSettings) (all []string) {
 	}
 	for _, n := range record.Notices(node) {
 		say("%s", reasons.Text(n.Reason()))
+	}
+	all = append(all, reasons.Texts(record.Queues(node, time.Now()))...)
+	if record.RunningQueueMove(node) != nil {
+		say("%s", QueueMove(node))
 	}
 	if node.GetFlaps() > 1 {
 		say("came back %d times lately, last at %s", node.GetFlaps(), word.Time(node.GetReturnTime()))

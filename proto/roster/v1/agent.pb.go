@@ -252,7 +252,9 @@ type Heartbeat struct {
 	// API addresses of the members on the agent's host, as in Welcome.members.
 	HostMembers []string `protobuf:"bytes,10,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
 	// Replaces the node's figures. Only about every second heartbeat has them.
-	Figures       *Figures `protobuf:"bytes,50,opt,name=figures,proto3" json:"figures,omitempty"`
+	Figures *Figures `protobuf:"bytes,50,opt,name=figures,proto3" json:"figures,omitempty"`
+	// One report for every daemon, sorted by name.
+	Daemons       []*DaemonReport `protobuf:"bytes,70,rep,name=daemons,proto3" json:"daemons,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -339,6 +341,13 @@ func (x *Heartbeat) GetHostMembers() []string {
 func (x *Heartbeat) GetFigures() *Figures {
 	if x != nil {
 		return x.Figures
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetDaemons() []*DaemonReport {
+	if x != nil {
+		return x.Daemons
 	}
 	return nil
 }
@@ -747,7 +756,14 @@ type HeartbeatAck struct {
 	FailedChecks uint32 `protobuf:"varint,7,opt,name=failed_checks,json=failedChecks,proto3" json:"failed_checks,omitempty"`
 	// The node's share of new clients by service, in percent of the share of the
 	// largest node with that service and store. Weights of 100 are left out.
-	Weights       map[string]uint32 `protobuf:"bytes,8,rep,name=weights,proto3" json:"weights,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Weights map[string]uint32 `protobuf:"bytes,8,rep,name=weights,proto3" json:"weights,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The cluster decides which series of Stalwart may use a store. It does so
+	// from schema 2.
+	GuardsStores bool `protobuf:"varint,70,opt,name=guards_stores,json=guardsStores,proto3" json:"guards_stores,omitempty"`
+	// The answers to the daemons' store_use, as far as they are stored.
+	StoreAnswers []*StoreAnswer `protobuf:"bytes,71,rep,name=store_answers,json=storeAnswers,proto3" json:"store_answers,omitempty"`
+	// The move of a queue that the agent must work on. Null if none runs.
+	QueueMove     *QueueMove `protobuf:"bytes,72,opt,name=queue_move,json=queueMove,proto3" json:"queue_move,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -838,6 +854,27 @@ func (x *HeartbeatAck) GetWeights() map[string]uint32 {
 	return nil
 }
 
+func (x *HeartbeatAck) GetGuardsStores() bool {
+	if x != nil {
+		return x.GuardsStores
+	}
+	return false
+}
+
+func (x *HeartbeatAck) GetStoreAnswers() []*StoreAnswer {
+	if x != nil {
+		return x.StoreAnswers
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetQueueMove() *QueueMove {
+	if x != nil {
+		return x.QueueMove
+	}
+	return nil
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -896,7 +933,7 @@ var File_roster_v1_agent_proto protoreflect.FileDescriptor
 
 const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x1aroster/v1/revocation.proto\"{\n" +
+	"\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x15roster/v1/queue.proto\x1a\x1aroster/v1/revocation.proto\"{\n" +
 	"\x0eSessionRequest\x12(\n" +
 	"\x05hello\x18\x01 \x01(\v2\x10.roster.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.roster.v1.HeartbeatH\x00R\theartbeatB\t\n" +
@@ -917,7 +954,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"capability\x18\n" +
 	" \x01(\rR\n" +
-	"capability\"\x99\x02\n" +
+	"capability\"\xcc\x02\n" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x1e\n" +
@@ -930,7 +967,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05ahead\x18\x06 \x01(\bR\x05ahead\x12!\n" +
 	"\fhost_members\x18\n" +
 	" \x03(\tR\vhostMembers\x12,\n" +
-	"\afigures\x182 \x01(\v2\x12.roster.v1.FiguresR\afigures\"\xa7\x01\n" +
+	"\afigures\x182 \x01(\v2\x12.roster.v1.FiguresR\afigures\x121\n" +
+	"\adaemons\x18F \x03(\v2\x17.roster.v1.DaemonReportR\adaemons\"\xa7\x01\n" +
 	"\x0fSessionResponse\x12.\n" +
 	"\awelcome\x18\x01 \x01(\v2\x12.roster.v1.WelcomeH\x00R\awelcome\x12,\n" +
 	"\x03set\x18\x02 \x01(\v2\x18.roster.v1.AssignmentSetH\x00R\x03set\x12+\n" +
@@ -964,7 +1002,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\x8f\x03\n" +
+	"expireTime\"\xa6\x04\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -974,7 +1012,11 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05trust\x18\x04 \x01(\rR\x05trust\x123\n" +
 	"\arefused\x18\x06 \x03(\v2\x19.roster.v1.RefusedServiceR\arefused\x12#\n" +
 	"\rfailed_checks\x18\a \x01(\rR\ffailedChecks\x12>\n" +
-	"\aweights\x18\b \x03(\v2$.roster.v1.HeartbeatAck.WeightsEntryR\aweights\x1a:\n" +
+	"\aweights\x18\b \x03(\v2$.roster.v1.HeartbeatAck.WeightsEntryR\aweights\x12#\n" +
+	"\rguards_stores\x18F \x01(\bR\fguardsStores\x12;\n" +
+	"\rstore_answers\x18G \x03(\v2\x16.roster.v1.StoreAnswerR\fstoreAnswers\x123\n" +
+	"\n" +
+	"queue_move\x18H \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
@@ -1011,11 +1053,14 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*NodeClaims)(nil),            // 10: roster.v1.NodeClaims
 	(*ServiceReport)(nil),         // 11: roster.v1.ServiceReport
 	(*Figures)(nil),               // 12: roster.v1.Figures
-	(*durationpb.Duration)(nil),   // 13: google.protobuf.Duration
-	(*Revocation)(nil),            // 14: roster.v1.Revocation
-	(*Assignment)(nil),            // 15: roster.v1.Assignment
-	(*SetVersion)(nil),            // 16: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+	(*DaemonReport)(nil),          // 13: roster.v1.DaemonReport
+	(*durationpb.Duration)(nil),   // 14: google.protobuf.Duration
+	(*Revocation)(nil),            // 15: roster.v1.Revocation
+	(*Assignment)(nil),            // 16: roster.v1.Assignment
+	(*SetVersion)(nil),            // 17: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
+	(*StoreAnswer)(nil),           // 19: roster.v1.StoreAnswer
+	(*QueueMove)(nil),             // 20: roster.v1.QueueMove
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
@@ -1023,26 +1068,29 @@ var file_roster_v1_agent_proto_depIdxs = []int32{
 	10, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
 	11, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
 	12, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
-	4,  // 5: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
-	5,  // 6: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
-	7,  // 7: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	13, // 8: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	14, // 9: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
-	15, // 10: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
-	6,  // 11: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	16, // 12: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	13, // 13: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	17, // 14: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	14, // 15: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
-	8,  // 16: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
-	9,  // 17: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
-	0,  // 18: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 19: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	19, // [19:20] is the sub-list for method output_type
-	18, // [18:19] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	13, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
+	4,  // 6: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
+	5,  // 7: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
+	7,  // 8: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
+	14, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	15, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	16, // 11: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	6,  // 12: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
+	17, // 13: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	14, // 14: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	18, // 15: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	15, // 16: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	8,  // 17: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
+	9,  // 18: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
+	19, // 19: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
+	20, // 20: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
+	0,  // 21: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 22: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	22, // [22:23] is the sub-list for method output_type
+	21, // [21:22] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1051,8 +1099,10 @@ func file_roster_v1_agent_proto_init() {
 		return
 	}
 	file_roster_v1_assignment_proto_init()
+	file_roster_v1_daemon_proto_init()
 	file_roster_v1_load_proto_init()
 	file_roster_v1_node_proto_init()
+	file_roster_v1_queue_proto_init()
 	file_roster_v1_revocation_proto_init()
 	file_roster_v1_agent_proto_msgTypes[0].OneofWrappers = []any{
 		(*SessionRequest_Hello)(nil),

@@ -859,7 +859,12 @@ type Node struct {
 	// capability 2.
 	HostMembers []string `protobuf:"bytes,35,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
 	// Describes the agent's certificate files; see HeartbeatAck.trust.
-	Trust         uint32 `protobuf:"varint,40,opt,name=trust,proto3" json:"trust,omitempty"`
+	Trust uint32 `protobuf:"varint,40,opt,name=trust,proto3" json:"trust,omitempty"`
+	// Versions and queues of the node's daemons, sorted by name. Agents report
+	// them from capability 3.
+	Daemons []*DaemonReport `protobuf:"bytes,70,rep,name=daemons,proto3" json:"daemons,omitempty"`
+	// The last move of a queue away from this node. Null if there was none.
+	QueueMove     *QueueMove `protobuf:"bytes,71,opt,name=queue_move,json=queueMove,proto3" json:"queue_move,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1130,6 +1135,20 @@ func (x *Node) GetTrust() uint32 {
 		return x.Trust
 	}
 	return 0
+}
+
+func (x *Node) GetDaemons() []*DaemonReport {
+	if x != nil {
+		return x.Daemons
+	}
+	return nil
+}
+
+func (x *Node) GetQueueMove() *QueueMove {
+	if x != nil {
+		return x.QueueMove
+	}
+	return nil
 }
 
 // Lists all nodes.
@@ -3203,7 +3222,7 @@ var File_roster_v1_node_proto protoreflect.FileDescriptor
 
 const file_roster_v1_node_proto_rawDesc = "" +
 	"\n" +
-	"\x14roster/v1/node.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x18roster/v1/endpoint.proto\x1a\x16roster/v1/reason.proto\"\xb4\x02\n" +
+	"\x14roster/v1/node.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/reason.proto\"\xb4\x02\n" +
 	"\fServiceClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x126\n" +
 	"\vchange_mode\x18\x02 \x01(\x0e2\x15.roster.v1.ChangeModeR\n" +
@@ -3265,7 +3284,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\x8c\v\n" +
+	"refuseTime\"\xf4\v\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3309,7 +3328,10 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"renamed_to\x18\x1f \x01(\tR\trenamedTo\x12)\n" +
 	"\x10agent_capability\x18  \x01(\rR\x0fagentCapability\x12!\n" +
 	"\fhost_members\x18# \x03(\tR\vhostMembers\x12\x14\n" +
-	"\x05trust\x18( \x01(\rR\x05trust\x1a9\n" +
+	"\x05trust\x18( \x01(\rR\x05trust\x121\n" +
+	"\adaemons\x18F \x03(\v2\x17.roster.v1.DaemonReportR\adaemons\x123\n" +
+	"\n" +
+	"queue_move\x18G \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"d\n" +
@@ -3614,7 +3636,9 @@ var file_roster_v1_node_proto_goTypes = []any{
 	(*Reason)(nil),                 // 51: roster.v1.Reason
 	(*Assignment)(nil),             // 52: roster.v1.Assignment
 	(*ServiceReport)(nil),          // 53: roster.v1.ServiceReport
-	(*durationpb.Duration)(nil),    // 54: google.protobuf.Duration
+	(*DaemonReport)(nil),           // 54: roster.v1.DaemonReport
+	(*QueueMove)(nil),              // 55: roster.v1.QueueMove
+	(*durationpb.Duration)(nil),    // 56: google.protobuf.Duration
 }
 var file_roster_v1_node_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.ServiceClaim.change_mode:type_name -> roster.v1.ChangeMode
@@ -3645,54 +3669,56 @@ var file_roster_v1_node_proto_depIdxs = []int32{
 	7,  // 25: roster.v1.Node.ahead:type_name -> roster.v1.SetVersion
 	7,  // 26: roster.v1.Node.supersedes:type_name -> roster.v1.SetVersion
 	9,  // 27: roster.v1.Node.second_agent:type_name -> roster.v1.SecondAgent
-	10, // 28: roster.v1.ListNodesResponse.nodes:type_name -> roster.v1.Node
-	10, // 29: roster.v1.GetNodeResponse.node:type_name -> roster.v1.Node
-	10, // 30: roster.v1.WatchNodesResponse.nodes:type_name -> roster.v1.Node
-	47, // 31: roster.v1.UpdateNodeRequest.set_labels:type_name -> roster.v1.UpdateNodeRequest.SetLabelsEntry
-	17, // 32: roster.v1.UpdateNodesRequest.updates:type_name -> roster.v1.UpdateNodeRequest
-	21, // 33: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
-	54, // 34: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
-	51, // 35: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
-	51, // 36: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
-	48, // 37: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
-	51, // 38: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
-	11, // 39: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
-	13, // 40: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
-	15, // 41: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
-	17, // 42: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
-	19, // 43: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
-	22, // 44: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
-	24, // 45: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
-	42, // 46: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
-	26, // 47: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
-	28, // 48: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
-	30, // 49: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
-	32, // 50: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
-	34, // 51: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
-	36, // 52: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
-	38, // 53: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
-	40, // 54: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
-	12, // 55: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
-	14, // 56: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
-	16, // 57: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
-	18, // 58: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
-	20, // 59: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
-	23, // 60: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
-	25, // 61: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
-	43, // 62: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
-	27, // 63: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
-	29, // 64: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
-	31, // 65: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
-	33, // 66: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
-	35, // 67: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
-	37, // 68: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
-	39, // 69: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
-	41, // 70: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
-	55, // [55:71] is the sub-list for method output_type
-	39, // [39:55] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	54, // 28: roster.v1.Node.daemons:type_name -> roster.v1.DaemonReport
+	55, // 29: roster.v1.Node.queue_move:type_name -> roster.v1.QueueMove
+	10, // 30: roster.v1.ListNodesResponse.nodes:type_name -> roster.v1.Node
+	10, // 31: roster.v1.GetNodeResponse.node:type_name -> roster.v1.Node
+	10, // 32: roster.v1.WatchNodesResponse.nodes:type_name -> roster.v1.Node
+	47, // 33: roster.v1.UpdateNodeRequest.set_labels:type_name -> roster.v1.UpdateNodeRequest.SetLabelsEntry
+	17, // 34: roster.v1.UpdateNodesRequest.updates:type_name -> roster.v1.UpdateNodeRequest
+	21, // 35: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
+	56, // 36: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
+	51, // 37: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
+	51, // 38: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
+	48, // 39: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
+	51, // 40: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
+	11, // 41: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
+	13, // 42: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
+	15, // 43: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
+	17, // 44: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
+	19, // 45: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
+	22, // 46: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
+	24, // 47: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
+	42, // 48: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
+	26, // 49: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
+	28, // 50: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
+	30, // 51: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
+	32, // 52: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
+	34, // 53: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
+	36, // 54: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
+	38, // 55: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
+	40, // 56: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
+	12, // 57: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
+	14, // 58: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
+	16, // 59: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
+	18, // 60: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
+	20, // 61: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
+	23, // 62: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
+	25, // 63: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
+	43, // 64: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
+	27, // 65: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
+	29, // 66: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
+	31, // 67: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
+	33, // 68: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
+	35, // 69: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
+	37, // 70: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
+	39, // 71: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
+	41, // 72: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
+	57, // [57:73] is the sub-list for method output_type
+	41, // [41:57] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_node_proto_init() }
@@ -3701,7 +3727,9 @@ func file_roster_v1_node_proto_init() {
 		return
 	}
 	file_roster_v1_assignment_proto_init()
+	file_roster_v1_daemon_proto_init()
 	file_roster_v1_endpoint_proto_init()
+	file_roster_v1_queue_proto_init()
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_node_proto_msgTypes[5].OneofWrappers = []any{}
 	file_roster_v1_node_proto_msgTypes[14].OneofWrappers = []any{}

@@ -282,7 +282,19 @@ type DaemonConfig struct {
 	KeepRunning *bool `protobuf:"varint,12,opt,name=keep_running,json=keepRunning,proto3,oneof" json:"keep_running,omitempty"`
 	// Names of daemons that must run while this one runs. The preset postfix adds
 	// the Dovecot or Cyrus that it uses for logins or delivery.
-	Needs         []string `protobuf:"bytes,13,rep,name=needs,proto3" json:"needs,omitempty"`
+	Needs []string `protobuf:"bytes,13,rep,name=needs,proto3" json:"needs,omitempty"`
+	// Prints the daemon's version. The argument {program} stands for the program
+	// of the running process, or for the one on disk.
+	Version []string `protobuf:"bytes,70,rep,name=version,proto3" json:"version,omitempty"`
+	// The daemon's config files, as absolute paths or patterns. The agent reports
+	// when they differ from what the process has read.
+	ConfigFiles []string `protobuf:"bytes,71,rep,name=config_files,json=configFiles,proto3" json:"config_files,omitempty"`
+	// Asks the daemon to deliver its queue now. A drain runs it from time to time.
+	FlushQueue []string `protobuf:"bytes,72,rep,name=flush_queue,json=flushQueue,proto3" json:"flush_queue,omitempty"`
+	// Prints the queue as `postqueue -j` does.
+	ListQueue []string `protobuf:"bytes,73,rep,name=list_queue,json=listQueue,proto3" json:"list_queue,omitempty"`
+	// Makes the daemon deliver its queue to ROSTER_TO_HOST at ROSTER_TO_PORT.
+	MoveQueue     []string `protobuf:"bytes,74,rep,name=move_queue,json=moveQueue,proto3" json:"move_queue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -404,6 +416,41 @@ func (x *DaemonConfig) GetKeepRunning() bool {
 func (x *DaemonConfig) GetNeeds() []string {
 	if x != nil {
 		return x.Needs
+	}
+	return nil
+}
+
+func (x *DaemonConfig) GetVersion() []string {
+	if x != nil {
+		return x.Version
+	}
+	return nil
+}
+
+func (x *DaemonConfig) GetConfigFiles() []string {
+	if x != nil {
+		return x.ConfigFiles
+	}
+	return nil
+}
+
+func (x *DaemonConfig) GetFlushQueue() []string {
+	if x != nil {
+		return x.FlushQueue
+	}
+	return nil
+}
+
+func (x *DaemonConfig) GetListQueue() []string {
+	if x != nil {
+		return x.ListQueue
+	}
+	return nil
+}
+
+func (x *DaemonConfig) GetMoveQueue() []string {
+	if x != nil {
+		return x.MoveQueue
 	}
 	return nil
 }
@@ -1352,7 +1399,7 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
 	"\x0eBalancerConfig\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x14\n" +
-	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xbf\x04\n" +
+	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xdb\x05\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +
@@ -1368,7 +1415,15 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	" \x01(\v2\x1a.roster.file.v1.ExecConfigR\x04exec\x12:\n" +
 	"\bstalwart\x18\v \x01(\v2\x1e.roster.file.v1.StalwartConfigR\bstalwart\x12&\n" +
 	"\fkeep_running\x18\f \x01(\bH\x00R\vkeepRunning\x88\x01\x01\x12\x14\n" +
-	"\x05needs\x18\r \x03(\tR\x05needsB\x0f\n" +
+	"\x05needs\x18\r \x03(\tR\x05needs\x12\x18\n" +
+	"\aversion\x18F \x03(\tR\aversion\x12!\n" +
+	"\fconfig_files\x18G \x03(\tR\vconfigFiles\x12\x1f\n" +
+	"\vflush_queue\x18H \x03(\tR\n" +
+	"flushQueue\x12\x1d\n" +
+	"\n" +
+	"list_queue\x18I \x03(\tR\tlistQueue\x12\x1d\n" +
+	"\n" +
+	"move_queue\x18J \x03(\tR\tmoveQueueB\x0f\n" +
 	"\r_keep_running\"\x97\x01\n" +
 	"\vCheckConfig\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12\x12\n" +

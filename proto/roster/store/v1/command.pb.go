@@ -324,6 +324,7 @@ type Command struct {
 	//	*Command_RevokeCertificates
 	//	*Command_NoteAuthorityExported
 	//	*Command_NoteAccess
+	//	*Command_MoveQueue
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -699,6 +700,15 @@ func (x *Command) GetNoteAccess() *NoteAccess {
 	return nil
 }
 
+func (x *Command) GetMoveQueue() *MoveQueue {
+	if x != nil {
+		if x, ok := x.Command.(*Command_MoveQueue); ok {
+			return x.MoveQueue
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -851,6 +861,10 @@ type Command_NoteAccess struct {
 	NoteAccess *NoteAccess `protobuf:"bytes,61,opt,name=note_access,json=noteAccess,proto3,oneof"`
 }
 
+type Command_MoveQueue struct {
+	MoveQueue *MoveQueue `protobuf:"bytes,70,opt,name=move_queue,json=moveQueue,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Command() {}
 
 func (*Command_PutMember) isCommand_Command() {}
@@ -924,6 +938,8 @@ func (*Command_RevokeCertificates) isCommand_Command() {}
 func (*Command_NoteAuthorityExported) isCommand_Command() {}
 
 func (*Command_NoteAccess) isCommand_Command() {}
+
+func (*Command_MoveQueue) isCommand_Command() {}
 
 // ResizePools replaces the records of pools with `scale`. The leader has checked
 // floors and `survives`.
@@ -1400,7 +1416,8 @@ type ReportNode struct {
 	// The newer set that the agent holds. Null if it holds none.
 	Ahead *v1.SetVersion `protobuf:"bytes,6,opt,name=ahead,proto3" json:"ahead,omitempty"`
 	// As in roster.v1.Node.
-	HostMembers   []string `protobuf:"bytes,10,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
+	HostMembers   []string           `protobuf:"bytes,10,rep,name=host_members,json=hostMembers,proto3" json:"host_members,omitempty"`
+	Daemons       []*v1.DaemonReport `protobuf:"bytes,70,rep,name=daemons,proto3" json:"daemons,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1480,6 +1497,13 @@ func (x *ReportNode) GetAhead() *v1.SetVersion {
 func (x *ReportNode) GetHostMembers() []string {
 	if x != nil {
 		return x.HostMembers
+	}
+	return nil
+}
+
+func (x *ReportNode) GetDaemons() []*v1.DaemonReport {
+	if x != nil {
+		return x.Daemons
 	}
 	return nil
 }
@@ -2123,6 +2147,83 @@ func (x *RetryNode) GetService() string {
 	return ""
 }
 
+// Begins or cancels the move of a node's queue; see roster.v1.MoveQueueRequest.
+type MoveQueue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Daemon        string                 `protobuf:"bytes,3,opt,name=daemon,proto3" json:"daemon,omitempty"`
+	KeepHeld      bool                   `protobuf:"varint,4,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
+	Cancel        bool                   `protobuf:"varint,5,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveQueue) Reset() {
+	*x = MoveQueue{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveQueue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveQueue) ProtoMessage() {}
+
+func (x *MoveQueue) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveQueue.ProtoReflect.Descriptor instead.
+func (*MoveQueue) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *MoveQueue) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *MoveQueue) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *MoveQueue) GetDaemon() string {
+	if x != nil {
+		return x.Daemon
+	}
+	return ""
+}
+
+func (x *MoveQueue) GetKeepHeld() bool {
+	if x != nil {
+		return x.KeepHeld
+	}
+	return false
+}
+
+func (x *MoveQueue) GetCancel() bool {
+	if x != nil {
+		return x.Cancel
+	}
+	return false
+}
+
 // Refuses the current agent of a node from now on, so that a new one can take
 // over.
 type ReplaceNode struct {
@@ -2136,7 +2237,7 @@ type ReplaceNode struct {
 
 func (x *ReplaceNode) Reset() {
 	*x = ReplaceNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2148,7 +2249,7 @@ func (x *ReplaceNode) String() string {
 func (*ReplaceNode) ProtoMessage() {}
 
 func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2161,7 +2262,7 @@ func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNode.ProtoReflect.Descriptor instead.
 func (*ReplaceNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReplaceNode) GetId() string {
@@ -2198,7 +2299,7 @@ type CreateFreeze struct {
 
 func (x *CreateFreeze) Reset() {
 	*x = CreateFreeze{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2311,7 @@ func (x *CreateFreeze) String() string {
 func (*CreateFreeze) ProtoMessage() {}
 
 func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2324,7 @@ func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFreeze.ProtoReflect.Descriptor instead.
 func (*CreateFreeze) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateFreeze) GetFreeze() *v1.Freeze {
@@ -2252,7 +2353,7 @@ type DeleteFreezes struct {
 
 func (x *DeleteFreezes) Reset() {
 	*x = DeleteFreezes{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2264,7 +2365,7 @@ func (x *DeleteFreezes) String() string {
 func (*DeleteFreezes) ProtoMessage() {}
 
 func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2277,7 +2378,7 @@ func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFreezes.ProtoReflect.Descriptor instead.
 func (*DeleteFreezes) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteFreezes) GetId() string {
@@ -2316,7 +2417,7 @@ type ExitSafeMode struct {
 
 func (x *ExitSafeMode) Reset() {
 	*x = ExitSafeMode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2328,7 +2429,7 @@ func (x *ExitSafeMode) String() string {
 func (*ExitSafeMode) ProtoMessage() {}
 
 func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2442,7 @@ func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExitSafeMode.ProtoReflect.Descriptor instead.
 func (*ExitSafeMode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ExitSafeMode) GetExpireTime() *timestamppb.Timestamp {
@@ -2376,7 +2477,7 @@ type DecidePlan struct {
 
 func (x *DecidePlan) Reset() {
 	*x = DecidePlan{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2388,7 +2489,7 @@ func (x *DecidePlan) String() string {
 func (*DecidePlan) ProtoMessage() {}
 
 func (x *DecidePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2401,7 +2502,7 @@ func (x *DecidePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecidePlan.ProtoReflect.Descriptor instead.
 func (*DecidePlan) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DecidePlan) GetApproval() *v1.Approval {
@@ -2426,7 +2527,7 @@ type SettleRollout struct {
 
 func (x *SettleRollout) Reset() {
 	*x = SettleRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2438,7 +2539,7 @@ func (x *SettleRollout) String() string {
 func (*SettleRollout) ProtoMessage() {}
 
 func (x *SettleRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2451,7 +2552,7 @@ func (x *SettleRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRollout.ProtoReflect.Descriptor instead.
 func (*SettleRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SettleRollout) GetRevision() uint64 {
@@ -2490,7 +2591,7 @@ type NoteAgent struct {
 
 func (x *NoteAgent) Reset() {
 	*x = NoteAgent{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2502,7 +2603,7 @@ func (x *NoteAgent) String() string {
 func (*NoteAgent) ProtoMessage() {}
 
 func (x *NoteAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2515,7 +2616,7 @@ func (x *NoteAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAgent.ProtoReflect.Descriptor instead.
 func (*NoteAgent) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *NoteAgent) GetId() string {
@@ -2559,7 +2660,7 @@ type RaiseEpoch struct {
 
 func (x *RaiseEpoch) Reset() {
 	*x = RaiseEpoch{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2571,7 +2672,7 @@ func (x *RaiseEpoch) String() string {
 func (*RaiseEpoch) ProtoMessage() {}
 
 func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2584,7 +2685,7 @@ func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseEpoch) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RaiseEpoch) GetEpoch() uint64 {
@@ -2627,7 +2728,7 @@ type RolloutOrder struct {
 
 func (x *RolloutOrder) Reset() {
 	*x = RolloutOrder{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2639,7 +2740,7 @@ func (x *RolloutOrder) String() string {
 func (*RolloutOrder) ProtoMessage() {}
 
 func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2652,7 +2753,7 @@ func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutOrder.ProtoReflect.Descriptor instead.
 func (*RolloutOrder) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RolloutOrder) GetOrder() uint64 {
@@ -2724,7 +2825,7 @@ type PauseRollout struct {
 
 func (x *PauseRollout) Reset() {
 	*x = PauseRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +2837,7 @@ func (x *PauseRollout) String() string {
 func (*PauseRollout) ProtoMessage() {}
 
 func (x *PauseRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +2850,7 @@ func (x *PauseRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRollout.ProtoReflect.Descriptor instead.
 func (*PauseRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PauseRollout) GetPaused() bool {
@@ -2777,7 +2878,7 @@ type AbortRollout struct {
 
 func (x *AbortRollout) Reset() {
 	*x = AbortRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2789,7 +2890,7 @@ func (x *AbortRollout) String() string {
 func (*AbortRollout) ProtoMessage() {}
 
 func (x *AbortRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +2903,7 @@ func (x *AbortRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRollout.ProtoReflect.Descriptor instead.
 func (*AbortRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AbortRollout) GetReason() string {
@@ -2832,7 +2933,7 @@ type SettleCanary struct {
 
 func (x *SettleCanary) Reset() {
 	*x = SettleCanary{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2844,7 +2945,7 @@ func (x *SettleCanary) String() string {
 func (*SettleCanary) ProtoMessage() {}
 
 func (x *SettleCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2857,7 +2958,7 @@ func (x *SettleCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCanary.ProtoReflect.Descriptor instead.
 func (*SettleCanary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SettleCanary) GetRevision() uint64 {
@@ -2906,7 +3007,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2918,7 +3019,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2931,7 +3032,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RevokeCertificates) GetParty() string {
@@ -2956,7 +3057,7 @@ type NoteAccess struct {
 
 func (x *NoteAccess) Reset() {
 	*x = NoteAccess{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3069,7 @@ func (x *NoteAccess) String() string {
 func (*NoteAccess) ProtoMessage() {}
 
 func (x *NoteAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3082,7 @@ func (x *NoteAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAccess.ProtoReflect.Descriptor instead.
 func (*NoteAccess) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *NoteAccess) GetKind() string {
@@ -3017,7 +3118,7 @@ type RemoveNode struct {
 
 func (x *RemoveNode) Reset() {
 	*x = RemoveNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3130,7 @@ func (x *RemoveNode) String() string {
 func (*RemoveNode) ProtoMessage() {}
 
 func (x *RemoveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3143,7 @@ func (x *RemoveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNode.ProtoReflect.Descriptor instead.
 func (*RemoveNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RemoveNode) GetId() string {
@@ -3088,7 +3189,7 @@ type MoveAssignments struct {
 
 func (x *MoveAssignments) Reset() {
 	*x = MoveAssignments{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3201,7 @@ func (x *MoveAssignments) String() string {
 func (*MoveAssignments) ProtoMessage() {}
 
 func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3214,7 @@ func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveAssignments.ProtoReflect.Descriptor instead.
 func (*MoveAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MoveAssignments) GetTopologyRevision() uint64 {
@@ -3169,7 +3270,7 @@ type NodeMoves struct {
 
 func (x *NodeMoves) Reset() {
 	*x = NodeMoves{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3181,7 +3282,7 @@ func (x *NodeMoves) String() string {
 func (*NodeMoves) ProtoMessage() {}
 
 func (x *NodeMoves) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3194,7 +3295,7 @@ func (x *NodeMoves) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMoves.ProtoReflect.Descriptor instead.
 func (*NodeMoves) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NodeMoves) GetBasis() *NodeBasis {
@@ -3223,7 +3324,7 @@ type NodeBasis struct {
 
 func (x *NodeBasis) Reset() {
 	*x = NodeBasis{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3235,7 +3336,7 @@ func (x *NodeBasis) String() string {
 func (*NodeBasis) ProtoMessage() {}
 
 func (x *NodeBasis) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3248,7 +3349,7 @@ func (x *NodeBasis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeBasis.ProtoReflect.Descriptor instead.
 func (*NodeBasis) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *NodeBasis) GetNode() string {
@@ -3287,7 +3388,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3299,7 +3400,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3312,7 +3413,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Refusal) GetCode() uint32 {
@@ -3355,7 +3456,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3367,7 +3468,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3380,7 +3481,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -3458,7 +3559,7 @@ type PartRefusal struct {
 
 func (x *PartRefusal) Reset() {
 	*x = PartRefusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3571,7 @@ func (x *PartRefusal) String() string {
 func (*PartRefusal) ProtoMessage() {}
 
 func (x *PartRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3584,7 @@ func (x *PartRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRefusal.ProtoReflect.Descriptor instead.
 func (*PartRefusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PartRefusal) GetNode() string {
@@ -3524,7 +3625,7 @@ type FloorInForce struct {
 
 func (x *FloorInForce) Reset() {
 	*x = FloorInForce{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3637,7 @@ func (x *FloorInForce) String() string {
 func (*FloorInForce) ProtoMessage() {}
 
 func (x *FloorInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3650,7 @@ func (x *FloorInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FloorInForce.ProtoReflect.Descriptor instead.
 func (*FloorInForce) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FloorInForce) GetService() string {
@@ -3594,7 +3695,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3606,7 +3707,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3619,7 +3720,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RequestRecord) GetCaller() string {
@@ -3664,7 +3765,7 @@ type RemovedNode struct {
 
 func (x *RemovedNode) Reset() {
 	*x = RemovedNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3777,7 @@ func (x *RemovedNode) String() string {
 func (*RemovedNode) ProtoMessage() {}
 
 func (x *RemovedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3689,7 +3790,7 @@ func (x *RemovedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNode.ProtoReflect.Descriptor instead.
 func (*RemovedNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RemovedNode) GetId() string {
@@ -3740,7 +3841,7 @@ type Authorities struct {
 
 func (x *Authorities) Reset() {
 	*x = Authorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3752,7 +3853,7 @@ func (x *Authorities) String() string {
 func (*Authorities) ProtoMessage() {}
 
 func (x *Authorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3765,7 +3866,7 @@ func (x *Authorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authorities.ProtoReflect.Descriptor instead.
 func (*Authorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Authorities) GetAuthorities() []*Authority {
@@ -3819,7 +3920,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3831,7 +3932,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3844,7 +3945,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -3879,7 +3980,7 @@ type PutAuthorities struct {
 
 func (x *PutAuthorities) Reset() {
 	*x = PutAuthorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3891,7 +3992,7 @@ func (x *PutAuthorities) String() string {
 func (*PutAuthorities) ProtoMessage() {}
 
 func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3904,7 +4005,7 @@ func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAuthorities.ProtoReflect.Descriptor instead.
 func (*PutAuthorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PutAuthorities) GetAuthorities() *Authorities {
@@ -3926,7 +4027,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3938,7 +4039,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3951,7 +4052,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Token) GetToken() *v1.JoinToken {
@@ -3981,7 +4082,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3993,7 +4094,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4006,7 +4107,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -4033,7 +4134,7 @@ type DeleteToken struct {
 
 func (x *DeleteToken) Reset() {
 	*x = DeleteToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4045,7 +4146,7 @@ func (x *DeleteToken) String() string {
 func (*DeleteToken) ProtoMessage() {}
 
 func (x *DeleteToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4058,7 +4159,7 @@ func (x *DeleteToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteToken.ProtoReflect.Descriptor instead.
 func (*DeleteToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DeleteToken) GetId() string {
@@ -4085,7 +4186,7 @@ type UseToken struct {
 
 func (x *UseToken) Reset() {
 	*x = UseToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4097,7 +4198,7 @@ func (x *UseToken) String() string {
 func (*UseToken) ProtoMessage() {}
 
 func (x *UseToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4110,7 +4211,7 @@ func (x *UseToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseToken.ProtoReflect.Descriptor instead.
 func (*UseToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *UseToken) GetSecretHash() []byte {
@@ -4161,7 +4262,7 @@ type NoteTokenRefused struct {
 
 func (x *NoteTokenRefused) Reset() {
 	*x = NoteTokenRefused{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4173,7 +4274,7 @@ func (x *NoteTokenRefused) String() string {
 func (*NoteTokenRefused) ProtoMessage() {}
 
 func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4186,7 +4287,7 @@ func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenRefused.ProtoReflect.Descriptor instead.
 func (*NoteTokenRefused) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *NoteTokenRefused) GetReason() *v1.Reason {
@@ -4221,7 +4322,7 @@ type NoteCertificate struct {
 
 func (x *NoteCertificate) Reset() {
 	*x = NoteCertificate{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4233,7 +4334,7 @@ func (x *NoteCertificate) String() string {
 func (*NoteCertificate) ProtoMessage() {}
 
 func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4246,7 +4347,7 @@ func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCertificate.ProtoReflect.Descriptor instead.
 func (*NoteCertificate) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *NoteCertificate) GetCertificate() *v1.ExpiringCertificate {
@@ -4265,7 +4366,7 @@ type NoteAuthorityExported struct {
 
 func (x *NoteAuthorityExported) Reset() {
 	*x = NoteAuthorityExported{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4277,7 +4378,7 @@ func (x *NoteAuthorityExported) String() string {
 func (*NoteAuthorityExported) ProtoMessage() {}
 
 func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4290,14 +4391,14 @@ func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAuthorityExported.ProtoReflect.Descriptor instead.
 func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 var File_roster_store_v1_command_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"4\n" +
+	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"4\n" +
 	"\x05Entry\x12+\n" +
 	"\x05items\x18\x01 \x03(\v2\x15.roster.store.v1.ItemR\x05items\":\n" +
 	"\x04Item\x12\x1a\n" +
@@ -4318,7 +4419,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xa4\x14\n" +
+	"generation\"\xe1\x14\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -4369,7 +4470,9 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x13revoke_certificates\x18< \x01(\v2#.roster.store.v1.RevokeCertificatesH\x00R\x12revokeCertificates\x12`\n" +
 	"\x17note_authority_exported\x18. \x01(\v2&.roster.store.v1.NoteAuthorityExportedH\x00R\x15noteAuthorityExported\x12>\n" +
 	"\vnote_access\x18= \x01(\v2\x1b.roster.store.v1.NoteAccessH\x00R\n" +
-	"noteAccessB\t\n" +
+	"noteAccess\x12;\n" +
+	"\n" +
+	"move_queue\x18F \x01(\v2\x1a.roster.store.v1.MoveQueueH\x00R\tmoveQueueB\t\n" +
 	"\acommand\"N\n" +
 	"\vResizePools\x12\x14\n" +
 	"\x05basis\x18\x01 \x01(\x04R\x05basis\x12)\n" +
@@ -4406,7 +4509,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x05trust\x18\b \x01(\rR\x05trust\x12\x1e\n" +
 	"\n" +
 	"capability\x18\t \x01(\rR\n" +
-	"capability\"\x8e\x02\n" +
+	"capability\"\xc1\x02\n" +
 	"\n" +
 	"ReportNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
@@ -4417,7 +4520,8 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"hostFreeze\x12+\n" +
 	"\x05ahead\x18\x06 \x01(\v2\x15.roster.v1.SetVersionR\x05ahead\x12!\n" +
 	"\fhost_members\x18\n" +
-	" \x03(\tR\vhostMembers\"\x89\x01\n" +
+	" \x03(\tR\vhostMembers\x121\n" +
+	"\adaemons\x18F \x03(\v2\x17.roster.v1.DaemonReportR\adaemons\"\x89\x01\n" +
 	"\rSetNodeStates\x12:\n" +
 	"\achanges\x18\x01 \x03(\v2 .roster.store.v1.NodeStateChangeR\achanges\x12<\n" +
 	"\tsafe_mode\x18\x02 \x01(\v2\x1f.roster.store.v1.SafeModeChangeR\bsafeMode\"m\n" +
@@ -4479,7 +4583,13 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x13expected_generation\x18\x02 \x01(\x04H\x00R\x12expectedGeneration\x88\x01\x01\x12\x18\n" +
 	"\aservice\x18\x03 \x01(\tR\aserviceB\x16\n" +
-	"\x14_expected_generation\"\x81\x01\n" +
+	"\x14_expected_generation\"x\n" +
+	"\tMoveQueue\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\x12\x16\n" +
+	"\x06daemon\x18\x03 \x01(\tR\x06daemon\x12\x1b\n" +
+	"\tkeep_held\x18\x04 \x01(\bR\bkeepHeld\x12\x16\n" +
+	"\x06cancel\x18\x05 \x01(\bR\x06cancel\"\x81\x01\n" +
 	"\vReplaceNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x13expected_generation\x18\x02 \x01(\x04H\x00R\x12expectedGeneration\x88\x01\x01\x12\x14\n" +
@@ -4654,7 +4764,7 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
@@ -4678,68 +4788,70 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*ActivateNode)(nil),           // 19: roster.store.v1.ActivateNode
 	(*AdoptNode)(nil),              // 20: roster.store.v1.AdoptNode
 	(*RetryNode)(nil),              // 21: roster.store.v1.RetryNode
-	(*ReplaceNode)(nil),            // 22: roster.store.v1.ReplaceNode
-	(*CreateFreeze)(nil),           // 23: roster.store.v1.CreateFreeze
-	(*DeleteFreezes)(nil),          // 24: roster.store.v1.DeleteFreezes
-	(*ExitSafeMode)(nil),           // 25: roster.store.v1.ExitSafeMode
-	(*DecidePlan)(nil),             // 26: roster.store.v1.DecidePlan
-	(*SettleRollout)(nil),          // 27: roster.store.v1.SettleRollout
-	(*NoteAgent)(nil),              // 28: roster.store.v1.NoteAgent
-	(*RaiseEpoch)(nil),             // 29: roster.store.v1.RaiseEpoch
-	(*RolloutOrder)(nil),           // 30: roster.store.v1.RolloutOrder
-	(*PauseRollout)(nil),           // 31: roster.store.v1.PauseRollout
-	(*AbortRollout)(nil),           // 32: roster.store.v1.AbortRollout
-	(*SettleCanary)(nil),           // 33: roster.store.v1.SettleCanary
-	(*RevokeCertificates)(nil),     // 34: roster.store.v1.RevokeCertificates
-	(*NoteAccess)(nil),             // 35: roster.store.v1.NoteAccess
-	(*RemoveNode)(nil),             // 36: roster.store.v1.RemoveNode
-	(*MoveAssignments)(nil),        // 37: roster.store.v1.MoveAssignments
-	(*NodeMoves)(nil),              // 38: roster.store.v1.NodeMoves
-	(*NodeBasis)(nil),              // 39: roster.store.v1.NodeBasis
-	(*Refusal)(nil),                // 40: roster.store.v1.Refusal
-	(*Result)(nil),                 // 41: roster.store.v1.Result
-	(*PartRefusal)(nil),            // 42: roster.store.v1.PartRefusal
-	(*FloorInForce)(nil),           // 43: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 44: roster.store.v1.RequestRecord
-	(*RemovedNode)(nil),            // 45: roster.store.v1.RemovedNode
-	(*Authorities)(nil),            // 46: roster.store.v1.Authorities
-	(*Authority)(nil),              // 47: roster.store.v1.Authority
-	(*PutAuthorities)(nil),         // 48: roster.store.v1.PutAuthorities
-	(*Token)(nil),                  // 49: roster.store.v1.Token
-	(*CreateToken)(nil),            // 50: roster.store.v1.CreateToken
-	(*DeleteToken)(nil),            // 51: roster.store.v1.DeleteToken
-	(*UseToken)(nil),               // 52: roster.store.v1.UseToken
-	(*NoteTokenRefused)(nil),       // 53: roster.store.v1.NoteTokenRefused
-	(*NoteCertificate)(nil),        // 54: roster.store.v1.NoteCertificate
-	(*NoteAuthorityExported)(nil),  // 55: roster.store.v1.NoteAuthorityExported
-	nil,                            // 56: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 57: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 58: google.protobuf.Timestamp
-	(*v1.PoolSize)(nil),            // 59: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 60: roster.v1.Cluster
-	(*v1.Member)(nil),              // 61: roster.v1.Member
-	(*v1.Topology)(nil),            // 62: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 63: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 64: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 65: roster.v1.SetVersion
-	(*v1.SafeMode)(nil),            // 66: roster.v1.SafeMode
-	(*v1.Reason)(nil),              // 67: roster.v1.Reason
-	(v1.NodeState)(0),              // 68: roster.v1.NodeState
-	(*durationpb.Duration)(nil),    // 69: google.protobuf.Duration
-	(*v1.Freeze)(nil),              // 70: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 71: roster.v1.Approval
-	(*v1.Pause)(nil),               // 72: roster.v1.Pause
-	(*v1.Slot)(nil),                // 73: roster.v1.Slot
-	(*v1.Canary)(nil),              // 74: roster.v1.Canary
-	(*v1.Move)(nil),                // 75: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 76: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 77: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 78: roster.v1.ExpiringCertificate
-	(*v1.LabelValues)(nil),         // 79: roster.v1.LabelValues
+	(*MoveQueue)(nil),              // 22: roster.store.v1.MoveQueue
+	(*ReplaceNode)(nil),            // 23: roster.store.v1.ReplaceNode
+	(*CreateFreeze)(nil),           // 24: roster.store.v1.CreateFreeze
+	(*DeleteFreezes)(nil),          // 25: roster.store.v1.DeleteFreezes
+	(*ExitSafeMode)(nil),           // 26: roster.store.v1.ExitSafeMode
+	(*DecidePlan)(nil),             // 27: roster.store.v1.DecidePlan
+	(*SettleRollout)(nil),          // 28: roster.store.v1.SettleRollout
+	(*NoteAgent)(nil),              // 29: roster.store.v1.NoteAgent
+	(*RaiseEpoch)(nil),             // 30: roster.store.v1.RaiseEpoch
+	(*RolloutOrder)(nil),           // 31: roster.store.v1.RolloutOrder
+	(*PauseRollout)(nil),           // 32: roster.store.v1.PauseRollout
+	(*AbortRollout)(nil),           // 33: roster.store.v1.AbortRollout
+	(*SettleCanary)(nil),           // 34: roster.store.v1.SettleCanary
+	(*RevokeCertificates)(nil),     // 35: roster.store.v1.RevokeCertificates
+	(*NoteAccess)(nil),             // 36: roster.store.v1.NoteAccess
+	(*RemoveNode)(nil),             // 37: roster.store.v1.RemoveNode
+	(*MoveAssignments)(nil),        // 38: roster.store.v1.MoveAssignments
+	(*NodeMoves)(nil),              // 39: roster.store.v1.NodeMoves
+	(*NodeBasis)(nil),              // 40: roster.store.v1.NodeBasis
+	(*Refusal)(nil),                // 41: roster.store.v1.Refusal
+	(*Result)(nil),                 // 42: roster.store.v1.Result
+	(*PartRefusal)(nil),            // 43: roster.store.v1.PartRefusal
+	(*FloorInForce)(nil),           // 44: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 45: roster.store.v1.RequestRecord
+	(*RemovedNode)(nil),            // 46: roster.store.v1.RemovedNode
+	(*Authorities)(nil),            // 47: roster.store.v1.Authorities
+	(*Authority)(nil),              // 48: roster.store.v1.Authority
+	(*PutAuthorities)(nil),         // 49: roster.store.v1.PutAuthorities
+	(*Token)(nil),                  // 50: roster.store.v1.Token
+	(*CreateToken)(nil),            // 51: roster.store.v1.CreateToken
+	(*DeleteToken)(nil),            // 52: roster.store.v1.DeleteToken
+	(*UseToken)(nil),               // 53: roster.store.v1.UseToken
+	(*NoteTokenRefused)(nil),       // 54: roster.store.v1.NoteTokenRefused
+	(*NoteCertificate)(nil),        // 55: roster.store.v1.NoteCertificate
+	(*NoteAuthorityExported)(nil),  // 56: roster.store.v1.NoteAuthorityExported
+	nil,                            // 57: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 58: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 59: google.protobuf.Timestamp
+	(*v1.PoolSize)(nil),            // 60: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 61: roster.v1.Cluster
+	(*v1.Member)(nil),              // 62: roster.v1.Member
+	(*v1.Topology)(nil),            // 63: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 64: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 65: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 66: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 67: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 68: roster.v1.SafeMode
+	(*v1.Reason)(nil),              // 69: roster.v1.Reason
+	(v1.NodeState)(0),              // 70: roster.v1.NodeState
+	(*durationpb.Duration)(nil),    // 71: google.protobuf.Duration
+	(*v1.Freeze)(nil),              // 72: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 73: roster.v1.Approval
+	(*v1.Pause)(nil),               // 74: roster.v1.Pause
+	(*v1.Slot)(nil),                // 75: roster.v1.Slot
+	(*v1.Canary)(nil),              // 76: roster.v1.Canary
+	(*v1.Move)(nil),                // 77: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 78: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 79: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 80: roster.v1.ExpiringCertificate
+	(*v1.LabelValues)(nil),         // 81: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,  // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	58, // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	59, // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,  // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,  // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
 	6,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
@@ -4751,91 +4863,93 @@ var file_roster_store_v1_command_proto_depIdxs = []int32{
 	13, // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
 	16, // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
 	17, // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	36, // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	37, // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	37, // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	38, // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
 	18, // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
 	19, // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
 	20, // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
-	22, // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
-	23, // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
-	24, // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
-	25, // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
-	26, // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
-	27, // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
-	28, // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
-	29, // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
-	31, // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
-	32, // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
-	33, // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
+	23, // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
+	24, // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
+	25, // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
+	26, // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
+	27, // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
+	28, // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
+	29, // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
+	30, // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
+	32, // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
+	33, // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
+	34, // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
 	8,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
 	21, // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
 	5,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
-	48, // 32: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	50, // 33: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	51, // 34: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	52, // 35: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	53, // 36: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	54, // 37: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
-	34, // 38: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	55, // 39: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
-	35, // 40: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	59, // 41: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	60, // 42: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	61, // 43: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	62, // 44: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	63, // 45: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	64, // 46: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	65, // 47: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	15, // 48: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	14, // 49: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	66, // 50: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	67, // 51: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	68, // 52: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	67, // 53: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	56, // 54: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	58, // 55: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	69, // 56: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	70, // 57: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	69, // 58: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	58, // 59: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	69, // 60: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	71, // 61: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	67, // 62: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	67, // 63: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	72, // 64: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	73, // 65: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	74, // 66: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	58, // 67: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	67, // 68: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	38, // 69: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	39, // 70: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	43, // 71: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	39, // 72: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	75, // 73: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	68, // 74: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	67, // 75: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	40, // 76: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	42, // 77: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	67, // 78: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	57, // 79: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	41, // 80: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	58, // 81: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	47, // 82: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	69, // 83: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	58, // 84: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	46, // 85: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	76, // 86: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	49, // 87: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	69, // 88: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	77, // 89: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	67, // 90: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	78, // 91: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	79, // 92: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	93, // [93:93] is the sub-list for method output_type
-	93, // [93:93] is the sub-list for method input_type
-	93, // [93:93] is the sub-list for extension type_name
-	93, // [93:93] is the sub-list for extension extendee
-	0,  // [0:93] is the sub-list for field type_name
+	49, // 32: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	51, // 33: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	52, // 34: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	53, // 35: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	54, // 36: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	55, // 37: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	35, // 38: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
+	56, // 39: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	36, // 40: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
+	22, // 41: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
+	60, // 42: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	61, // 43: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	62, // 44: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	63, // 45: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	64, // 46: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	65, // 47: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	66, // 48: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	67, // 49: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	15, // 50: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	14, // 51: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	68, // 52: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	69, // 53: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	70, // 54: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	69, // 55: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	57, // 56: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	59, // 57: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	71, // 58: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	72, // 59: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	71, // 60: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	59, // 61: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	71, // 62: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	73, // 63: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	69, // 64: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	69, // 65: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	74, // 66: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	75, // 67: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	76, // 68: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	59, // 69: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	69, // 70: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	39, // 71: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	40, // 72: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	44, // 73: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	40, // 74: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	77, // 75: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	70, // 76: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	69, // 77: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	41, // 78: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	43, // 79: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	69, // 80: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	58, // 81: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	42, // 82: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	59, // 83: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	48, // 84: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	71, // 85: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	59, // 86: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	47, // 87: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	78, // 88: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	50, // 89: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	71, // 90: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	79, // 91: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	69, // 92: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	80, // 93: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	81, // 94: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	95, // [95:95] is the sub-list for method output_type
+	95, // [95:95] is the sub-list for method input_type
+	95, // [95:95] is the sub-list for extension type_name
+	95, // [95:95] is the sub-list for extension extendee
+	0,  // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -4881,6 +4995,7 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_RevokeCertificates)(nil),
 		(*Command_NoteAuthorityExported)(nil),
 		(*Command_NoteAccess)(nil),
+		(*Command_MoveQueue)(nil),
 	}
 	file_roster_store_v1_command_proto_msgTypes[10].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[16].OneofWrappers = []any{}
@@ -4889,15 +5004,15 @@ func file_roster_store_v1_command_proto_init() {
 	file_roster_store_v1_command_proto_msgTypes[19].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[20].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[21].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[22].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[36].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[23].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[37].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   58,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

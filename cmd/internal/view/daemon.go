@@ -1,0 +1,127 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/cmd/internal/table"
+	"roster/cmd/internal/word"
+	"roster/fsm/record"
+	"roster/proto/duration"
+	"roster/proto/english"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+const unknown = "unknown"
+
+// daemonTable returns the versions of a node's daemons.
+func daemonTable(look Look, node *v1.Node) *table.Table {
+	t := look.table("DAEMON", "RUNS", "ON DISK", "DETAIL")
+	for _, d := range node.GetDaemons() {
+		runs, notes := word.None, []string{d.GetVersionError()}
+		if d.GetRunning() {
+			runs = cmp.Or(d.GetVersion(), unknown)
+		}
+		if d.GetProgramChanged() {
+			notes = append(notes, "needs a restart: its program on disk is newer")
+		}
+		if d.GetChangedConfig() != "" {
+			notes = append(notes, "needs a reload or a restart: "+d.GetChangedConfig()+" is newer")
+		}
+		if use := d.GetStoreUse(); use != nil && !use.GetAdmitted() {
+			notes = append(notes, "must not start: another series uses its store")
+		}
+		t.Row(d.GetName(), runs, cmp.Or(d.GetDiskVersion(), unknown), strings.Join(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), "; "))
+	}
+	return t
+}
+
+// Queues returns a table with each queue that is on the disk of a node, and below it the main
+// destinations of each.
+func Queues(look Look, nodes []*v1.Node) string {
+	t := look.table("NODE", "DAEMON", ">MESSAGES", ">DEFERRED", ">HELD", ">OLDEST", "DETAIL")
+	destinations := look.table("NODE", "DESTINATION", ">MESSAGES", "LAST ERROR")
+	for _, node := range slices.SortedStableFunc(slices.Values(nodes), byID) {
+		for _, daemon := range QueueDaemons(node) {
+			q := record.Daemon(node, daemon).GetQueue()
+			t.Row(append([]any{node.GetId(), daemon}, append(queueCounts(node, daemon), queueDetail(node, daemon))...)...)
+			for _, to := range q.GetDestinations() {
+				destinations.Row(node.GetId(), word.Or(to.GetDomain()), to.GetMessages(), word.Or(to.GetLastError()))
+			}
+		}
+	}
+	var out strings.Builder
+	out.WriteString(orNone(t, "No node has a queue on its own disk."))
+	section(&out, destinations)
+	return out.String()
+}
+
+// QueueDaemons returns the daemons of a node that have a queue on its disk.
+func QueueDaemons(node *v1.Node) (names []string) {
+	for _, c := range node.GetClaims().GetServices() {
+		if c.GetLocalQueue() && !slices.Contains(names, c.GetDaemon()) {
+			names = append(names, c.GetDaemon())
+		}
+	}
+	return names
+}
+
+// queueCounts returns the cells for all, deferred and held messages, and for the oldest one's age.
+func queueCounts(node *v1.Node, daemon string) []any {
+	if q := record.Daemon(node, daemon).GetQueue(); q.GetMessages() > 0 {
+		all, age := fmt.Sprint(q.GetMessages()), word.None
+		if q.GetPartial() {
+			all += "+"
+		}
+		if q.GetOldestTime() != nil {
+			age = duration.Seconds(max(0, time.Since(q.GetOldestTime().AsTime())))
+		}
+		return []any{all, q.GetDeferred(), q.GetHeld(), age}
+	}
+	all := unknown
+	for _, r := range record.QueueReports(node, daemon) {
+		if r.QueuedMessages != nil {
+			all = fmt.Sprint(r.GetQueuedMessages())
+		}
+	}
+	return []any{all, word.None, word.None, word.None}
+}
+
+func queueDetail(node *v1.Node, daemon string) string {
+	q := record.Daemon(node, daemon).GetQueue()
+	if !record.Live(node) {
+		return "the node is down; this is its last report"
+	}
+	if m := node.GetQueueMove(); m.GetDaemon() == daemon && (record.RunningQueueMove(node) != nil || q != nil && m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED) {
+		return QueueMove(node)
+	}
+	return cmp.Or(q.GetListError(), q.GetFlushError())
+}
+
+// QueueMove says how far the last move of a node's queue is.
+func QueueMove(node *v1.Node) string {
+	m := node.GetQueueMove()
+	p, why := m.GetProgress(), ""
+	if failure := record.QueueMoveFailure(node); failure != nil {
+		why = ": " + reasons.Text(failure)
+	}
+	switch p.GetState() {
+	case v1.QueueMoveState_QUEUE_MOVE_STATE_DONE:
+		return fmt.Sprintf("%s moved to %s", english.Count(p.GetTotal(), "message"), m.GetTo())
+	case v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED:
+		return fmt.Sprintf("the move to %s failed with %s left%s", m.GetTo(), english.Count(p.GetLeft(), "message"), why)
+	case v1.QueueMoveState_QUEUE_MOVE_STATE_CANCELLED:
+		return fmt.Sprintf("the move to %s was cancelled", m.GetTo())
+	}
+	if !record.Live(node) {
+		return "the move to " + m.GetTo() + " waits for the node's agent, which is down"
+	}
+	if p.GetTotal() == 0 {
+		return "the move to " + m.GetTo() + " begins" + why
+	}
+	return fmt.Sprintf("%d of %s moved to %s%s", p.GetTotal()-min(p.GetLeft(), p.GetTotal()), english.Count(p.GetTotal(), "message"), m.GetTo(), why)
+}

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"roster/cmd/internal/connect"
+	"roster/cmd/internal/follow"
+	"roster/cmd/internal/view"
+	"roster/proto/english"
+	v1 "roster/proto/roster/v1"
+)
+
+func newQueue(sh *shell) *cobra.Command {
+	return group("queue", "Show and move the mail queues of nodes",
+		"A queue on a node's own disk must be empty before the host is removed. A queue in a shared store needs no move.",
+		newQueueList(sh), newQueueMove(sh))
+}
+
+func newQueueList(sh *shell) *cobra.Command {
+	request := &v1.ListNodesRequest{}
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List the queues that are on the disks of nodes",
+	}
+	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+		response, err := list(ctx, sh, v1.NewNodeServiceClient(link).ListNodes, request)
+		if err == nil {
+			response.Nodes = slices.DeleteFunc(response.Nodes, func(n *v1.Node) bool { return len(view.QueueDaemons(n)) == 0 })
+		}
+		return show(sh, response, err, view.Queues, response.GetNodes())
+	})
+}
+
+// queueMoveTimeout is how long `queue move` waits by default.
+const queueMoveTimeout = time.Hour
+
+func newQueueMove(sh *shell) *cobra.Command {
+	var write writeFlags
+	var cancel bool
+	request := &v1.MoveQueueRequest{}
+	cmd := &cobra.Command{
+		Use:   "move NODE --to NODE",
+		Short: "Hand the queue of a drained node to another node",
+		Long: `Hand the queue of a drained node to another node, and wait until it is empty.
+
+The node's mail server delivers the messages to the target with SMTP. The target must be
+ready for smtp-outbound, and must relay mail for the node's address. Held messages move
+too, and the target delivers them, unless you add --keep-held.
+
+The move continues if this command ends. The same command then shows its progress again.`,
+		Example:           "  roster queue move mail-3 --to mail-1",
+		Args:              arguments(1, 1),
+		ValidArgsFunction: sh.complete(nodeIDs),
+	}
+	cmd.Flags().StringVar(&request.To, "to", "", "the `node` that gets the messages")
+	cmd.Flags().StringVar(&request.Daemon, "daemon", "", "the `name` of the daemon, if several daemons of the node have messages")
+	cmd.Flags().BoolVar(&request.KeepHeld, "keep-held", false, "leave held messages on the node")
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "end the running move; the messages that are left stay on the node")
+	write.addTo(cmd)
+	exclude(cmd, "cancel", "to")
+	validate := func() error {
+		if request.GetTo() == "" && !cancel {
+			return errors.New("the target is missing; fix: add --to NODE")
+		}
+		return nil
+	}
+	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, args []string) error {
+		if cancel {
+			response, err := call(ctx, sh, v1.NewQueueServiceClient(link).CancelQueueMove, &v1.CancelQueueMoveRequest{RequestId: write.id(link), Id: args[0]})
+			return write.printResult(sh, explainUnsupported(err), response, "The move is cancelled. The messages that are left stay on %s.", args[0])
+		}
+		request.RequestId, request.Id = write.id(link), args[0]
+		if _, err := call(ctx, sh, v1.NewQueueServiceClient(link).MoveQueue, request); err != nil {
+			return write.outcome(explainUnsupported(err))
+		}
+		node, err := waitOnScreen(ctx, sh, queueMoveTimeout, args[0]+": ", func(ctx context.Context, progress follow.Progress) (*v1.Node, error) {
+			return follow.QueueMoved(ctx, args[0], func(ctx context.Context) (*v1.Node, *v1.Status, error) {
+				response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]})
+				if err != nil {
+					return nil, nil, err
+				}
+				s, err := sh.status(ctx, link, false)
+				return response.GetNode(), s, err
+			}, progress)
+		})
+		if err != nil {
+			return err
+		}
+		return sh.printQueueMove(node)
+	})
+	return cmd
+}
+
+// printQueueMove prints how a move has ended. It returns an error unless the move is done.
+func (sh *shell) printQueueMove(node *v1.Node) error {
+	move := node.GetQueueMove()
+	if err := sh.printData(move); err != nil {
+		return err
+	}
+	if move.GetProgress().GetState() != v1.QueueMoveState_QUEUE_MOVE_STATE_DONE {
+		return fmt.Errorf("%s: %s", node.GetId(), view.QueueMove(node))
+	}
+	sh.printLine("%s: %s.", node.GetId(), view.QueueMove(node))
+	if released := move.GetProgress().GetReleased(); released > 0 {
+		sh.printLine("This includes %s, which %s does not hold.", english.Count(released, "held message"), move.GetTo())
+	}
+	if move.GetKeepHeld() {
+		sh.printLine("Held messages stay on %s.", node.GetId())
+	}
+	return nil
+}

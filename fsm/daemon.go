@@ -1,0 +1,70 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm/record"
+	"roster/proto/readable"
+	v1 "roster/proto/roster/v1"
+)
+
+// maxDestinations is the maximum number of domains in the summary of a queue.
+const maxDestinations = 3
+
+// CleanDaemons bounds an agent's reports on its daemons, removes control characters from them,
+// and sorts them. It changes the reports that it gets.
+func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
+	all = all[:min(len(all), maxServices)]
+	short := func(texts ...*string) {
+		for _, text := range texts {
+			*text = readable.Line(*text, maxIdentity)
+		}
+	}
+	for _, r := range all {
+		short(&r.Name, &r.Software, &r.Version, &r.DiskVersion, &r.ChangedConfig)
+		r.VersionError = clip(r.GetVersionError())
+		if use := r.GetStoreUse(); use != nil {
+			short(&use.Store, &use.Series, &use.Ticket)
+		}
+		if m := r.GetMove(); m != nil {
+			m.LastError = clip(m.GetLastError())
+		}
+		if q := r.GetQueue(); q != nil {
+			q.ListError, q.FlushError = clip(q.GetListError()), clip(q.GetFlushError())
+			if q.GetOldestTime().CheckValid() != nil {
+				q.OldestTime = nil
+			}
+			q.Destinations = q.GetDestinations()[:min(len(q.GetDestinations()), maxDestinations)]
+			for _, to := range q.GetDestinations() {
+				short(&to.Domain)
+				to.LastError = clip(to.GetLastError())
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *v1.DaemonReport) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	return slices.CompactFunc(all, func(a, b *v1.DaemonReport) bool { return a.GetName() == b.GetName() })
+}
+
+// recordDaemons stores the reports on a node's daemons, and admits them to their stores. Entries
+// are applied one after the other, so two series that ask at the same time are never both admitted.
+func (d *draft) recordDaemons(before, after *v1.Node, reported []*v1.DaemonReport) {
+	after.Daemons = CleanDaemons(reported) // Apply has decoded them, so they are not shared yet
+	for _, r := range after.GetDaemons() {
+		use, was := r.GetStoreUse(), record.Daemon(before, r.GetName()).GetStoreUse()
+		switch {
+		case use == nil || use.GetAdmitted():
+		case was.GetAdmitted() && was.GetTicket() == use.GetTicket() && was.GetSeries() == use.GetSeries():
+			use.Admitted = true // the agent has not got the answer yet
+		default:
+			others := slices.DeleteFunc(d.nodes.list(), func(n *v1.Node) bool { return n.GetId() == after.GetId() })
+			use.Admitted = record.UsersOfStores(append(others, after)).Conflict(after.GetId(), r) == nil
+		}
+	}
+	if slices.EqualFunc(before.GetDaemons(), after.GetDaemons(), func(a, b *v1.DaemonReport) bool { return proto.Equal(a, b) }) {
+		after.Daemons = before.GetDaemons()
+	}
+	d.recordQueueMove(after)
+}

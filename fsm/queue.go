@@ -1,0 +1,149 @@
+package fsm
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm/record"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// smtpServices are the services that take mail, the best target of a queue first.
+var smtpServices = []string{"smtp-outbound", "smtp-inbound", "submission"}
+
+// moveQueue begins or cancels the move of a node's queue.
+func (d *draft) moveQueue(c *storev1.MoveQueue) *storev1.Result {
+	before := d.nodes.get(c.GetId())
+	if before == nil {
+		return noNode(c.GetId())
+	}
+	after, running := record.Copy(before), record.RunningQueueMove(before)
+	switch {
+	case c.GetCancel() && running == nil:
+		return refused(codeFailedPrecondition, reasons.NoQueueMove, "node", c.GetId())
+	case c.GetCancel():
+		after.QueueMove = proto.CloneOf(running)
+		after.QueueMove.Progress.State = v1.QueueMoveState_QUEUE_MOVE_STATE_CANCELLED
+		d.emitQueueMove(EventQueueMoveCancelled, after)
+		return d.putNode(before, after)
+	case running == nil:
+	case running.GetTo() == c.GetTo() && running.GetKeepHeld() == c.GetKeepHeld() && (c.GetDaemon() == "" || c.GetDaemon() == running.GetDaemon()):
+		return &storev1.Result{Generation: before.GetGeneration()}
+	default:
+		return refused(codeFailedPrecondition, reasons.QueueMoveRuns, "node", c.GetId(), "to", running.GetTo())
+	}
+	target := d.nodes.get(c.GetTo())
+	if target == nil {
+		return noNode(c.GetTo())
+	}
+	daemon, refusal := queueToMove(before, c.GetDaemon())
+	if refusal != nil {
+		return refusal
+	}
+	port, why := d.relayOf(target)
+	if c.GetTo() == c.GetId() {
+		why = "same"
+	}
+	if why != "" {
+		return refused(codeFailedPrecondition, reasons.QueueTargetUnfit, "node", c.GetTo(), "why", why)
+	}
+	after.QueueMove = &v1.QueueMove{
+		Id: d.index, Daemon: daemon, To: c.GetTo(), Host: port.GetHost(), Port: port.GetPort(), KeepHeld: c.GetKeepHeld(),
+		Actor: d.env.GetCaller(), CreateTime: d.env.GetTime(),
+		Progress: &v1.QueueMoveProgress{Id: d.index, State: v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING},
+	}
+	d.emitQueueMove(EventQueueMove, after)
+	return d.putNode(before, after)
+}
+
+// queueToMove returns the daemon whose queue moves, or a refusal. name may be empty.
+func queueToMove(n *v1.Node, name string) (string, *storev1.Result) {
+	var able, filled []string
+	for _, r := range n.GetDaemons() {
+		if r.GetMovesQueue() && (name == "" || name == r.GetName()) {
+			able = append(able, r.GetName())
+			if slices.ContainsFunc(record.QueueReports(n, r.GetName()), func(r *v1.ServiceReport) bool { return r.GetQueuedMessages() > 0 }) {
+				filled = append(filled, r.GetName())
+			}
+		}
+	}
+	stays := func(why string, args ...string) (string, *storev1.Result) {
+		return "", refused(codeFailedPrecondition, reasons.QueueCannotMove, append(args, "node", n.GetId(), "why", why)...)
+	}
+	switch {
+	case !record.Live(n):
+		return stays("down")
+	case record.Observes(n) || n.GetHostFreeze() != "":
+		return stays("passive")
+	case len(able) == 0:
+		return stays("unable", "daemon", clip(name))
+	case len(filled) > 1:
+		return stays("several", "names", reasons.List(filled))
+	}
+	name = append(filled, able...)[0]
+	// A daemon that takes mail could get the same messages back from the target.
+	for _, a := range n.GetAssignments() {
+		if c := record.Claim(n, a.GetService()); c.GetDaemon() == name && a.GetWanted() == v1.Wanted_WANTED_SERVING {
+			return stays("serves", "service", a.GetService())
+		}
+	}
+	return name, nil
+}
+
+// relayOf returns the endpoint at which a node takes another node's queue, or why it has none.
+func (d *draft) relayOf(n *v1.Node) (*v1.Endpoint, string) {
+	const outbound = "smtp-outbound"
+	// Where the topology does not say who sends, every mail server does.
+	placed := slices.ContainsFunc(d.effective.GetPools(), func(p *v1.Pool) bool { return slices.Contains(p.GetServices(), outbound) })
+	switch {
+	case n.GetSettings().GetDrain() != nil || record.RunningQueueMove(n) != nil:
+		return nil, "drains"
+	case placed && !record.Ready(n, outbound):
+		return nil, "sends"
+	}
+	for _, service := range smtpServices {
+		for _, e := range record.Claim(n, service).GetEndpoints() {
+			if record.Ready(n, service) && e.GetTls() != v1.Tls_TLS_IMPLICIT && e.GetProxyProtocol() == v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED {
+				return e, ""
+			}
+		}
+	}
+	return nil, "port"
+}
+
+// recordQueueMove copies the progress that an agent reports into the running move of its node.
+func (d *draft) recordQueueMove(n *v1.Node) {
+	running := record.RunningQueueMove(n)
+	reported := record.Daemon(n, running.GetDaemon()).GetMove()
+	if running == nil || reported.GetId() != running.GetId() {
+		return
+	}
+	was, now := running.GetProgress(), proto.CloneOf(reported)
+	// A restarted agent counts only what is left.
+	now.Total, now.Released = max(now.GetTotal(), was.GetTotal()), max(now.GetReleased(), was.GetReleased())
+	n.QueueMove = proto.CloneOf(running)
+	n.QueueMove.Progress = now
+	switch now.GetState() {
+	case v1.QueueMoveState_QUEUE_MOVE_STATE_DONE:
+		d.emitQueueMove(EventQueueMoved, n)
+	case v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED:
+		d.emitQueueMove(EventQueueMoveFailed, n)
+	default:
+		now.State = v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING
+	}
+}
+
+func (d *draft) emitQueueMove(kind string, n *v1.Node) {
+	m := n.GetQueueMove()
+	args := []string{"to", m.GetTo()}
+	switch kind {
+	case EventQueueMove:
+		args = append(args, "keep_held", reasons.Flag(m.GetKeepHeld()))
+	case EventQueueMoved:
+		args = append(args, "messages", reasons.Number(m.GetProgress().GetTotal()))
+	}
+	d.emit(&v1.Event{Kind: kind, Node: n.GetId(), Message: reasons.OfEvent(kind, args...), Reason: record.QueueMoveFailure(n)})
+}

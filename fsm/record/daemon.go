@@ -1,0 +1,123 @@
+package record
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"roster/proto/duration"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// Daemon returns the report on a daemon, or nil.
+func Daemon(n *v1.Node, name string) *v1.DaemonReport {
+	for _, d := range n.GetDaemons() {
+		if d.GetName() == name {
+			return d
+		}
+	}
+	return nil
+}
+
+// QueueReports returns the reports on the services of a daemon that have a local queue. The
+// reports on one daemon all count the same queue.
+func QueueReports(n *v1.Node, daemon string) (all []*v1.ServiceReport) {
+	for _, r := range n.GetReports() {
+		if c := Claim(n, r.GetService()); c.GetLocalQueue() && c.GetDaemon() == daemon {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// RunningQueueMove returns the move of a node's queue if it has not ended, or nil.
+func RunningQueueMove(n *v1.Node) *v1.QueueMove {
+	if m := n.GetQueueMove(); m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING {
+		return m
+	}
+	return nil
+}
+
+// Queues says what waits in the queues of a node. If now is zero, the reasons have no age.
+func Queues(n *v1.Node, now time.Time) (all []*v1.Reason) {
+	for _, d := range n.GetDaemons() {
+		q, args := d.GetQueue(), []string{"node", n.GetId(), "daemon", d.GetName()}
+		if q.GetListError() != "" {
+			all = append(all, reasons.With(reasons.New(reasons.QueueNotListed, args...), reasons.Quote(q.GetListError())))
+		}
+		if q.GetFlushError() != "" {
+			all = append(all, reasons.With(reasons.New(reasons.QueueNotFlushed, args...), reasons.Quote(q.GetFlushError())))
+		}
+		if q.GetMessages() > 0 {
+			all = append(all, queueLeft(q, now, args))
+		}
+	}
+	return all
+}
+
+func queueLeft(q *v1.QueueSummary, now time.Time, args []string) *v1.Reason {
+	if oldest := q.GetOldestTime(); oldest != nil {
+		if args = append(args, "since", reasons.Time(oldest.AsTime())); now.After(oldest.AsTime()) {
+			args = append(args, "age", duration.Seconds(now.Sub(oldest.AsTime())))
+		}
+	}
+	r := reasons.New(reasons.QueueLeft, append(args, "messages", reasons.Number(q.GetMessages()), "partial", reasons.Flag(q.GetPartial()),
+		"deferred", reasons.NumberOrEmpty(q.GetDeferred()), "held", reasons.NumberOrEmpty(q.GetHeld()))...)
+	for _, to := range q.GetDestinations() {
+		reasons.With(r, reasons.With(reasons.New(reasons.QueueDestination, "domain", cmp.Or(to.GetDomain(), "this host"), "messages", reasons.Number(to.GetMessages())),
+			reasons.Quote(to.GetLastError())))
+	}
+	return r
+}
+
+// QueueMoveFailure returns why the last move of a node's queue failed, or why it waits. It may
+// be nil.
+func QueueMoveFailure(n *v1.Node) *v1.Reason {
+	m := n.GetQueueMove()
+	why := reasons.Quote(m.GetProgress().GetLastError())
+	if m.GetProgress().GetRelayRefused() {
+		return reasons.With(reasons.New(reasons.QueueRelayRefused, "node", n.GetId(), "to", m.GetTo()), why)
+	}
+	return why
+}
+
+// StoreUsers knows which nodes are admitted to which store, with which series of Stalwart.
+type StoreUsers []storeUsers
+
+type storeUsers struct {
+	store, series string
+	nodes         []string
+}
+
+// UsersOfStores returns the admitted nodes. Nodes that are down or drained count: their agents
+// may start Stalwart without asking.
+func UsersOfStores(nodes []*v1.Node) (all StoreUsers) {
+	for _, n := range nodes {
+		for _, d := range n.GetDaemons() {
+			use := d.GetStoreUse()
+			if !use.GetAdmitted() || n.GetRenamedTo() != "" {
+				continue
+			}
+			i := slices.IndexFunc(all, func(u storeUsers) bool { return u.store == use.GetStore() && u.series == use.GetSeries() })
+			if i < 0 {
+				i, all = len(all), append(all, storeUsers{store: use.GetStore(), series: use.GetSeries()})
+			}
+			all[i].nodes = append(all[i].nodes, n.GetId())
+		}
+	}
+	return all
+}
+
+// Conflict returns why a daemon of a node must not use its store, or nil if it may.
+func (all StoreUsers) Conflict(node string, d *v1.DaemonReport) *v1.Reason {
+	use := d.GetStoreUse()
+	for _, u := range all {
+		sameStore := u.store == use.GetStore() || u.store == "" || use.GetStore() == ""
+		if use != nil && sameStore && u.series != use.GetSeries() {
+			return reasons.New(reasons.SeriesConflict, "node", node, "series", use.GetSeries(), "running", reasons.Flag(d.GetRunning()),
+				"store", cmp.Or(use.GetStore(), u.store), "other", u.series, "nodes", reasons.List(u.nodes))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,41 @@
+package reasons
+
+// Versions and queues of daemons.
+const (
+	DaemonVersions    = "DAEMON_VERSIONS"
+	VersionUnknown    = "VERSION_UNKNOWN"
+	NeedsRestart      = "NEEDS_RESTART"
+	NeedsReload       = "NEEDS_RELOAD"
+	SeriesConflict    = "SERIES_CONFLICT"
+	QueueLeft         = "QUEUE_LEFT"
+	QueueDestination  = "QUEUE_DESTINATION"
+	QueueNotListed    = "QUEUE_NOT_LISTED"
+	QueueNotFlushed   = "QUEUE_NOT_FLUSHED"
+	QueueMoving       = "QUEUE_MOVING"
+	QueueRelayRefused = "QUEUE_RELAY_REFUSED"
+)
+
+var daemonTexts = map[string]string{
+	DaemonVersions: `{{.software}} runs in several versions{{with .details}}: {{join . "; "}}{{end}}`,
+	VersionUnknown: `the version of {{.software}} on {{list .nodes}} is unknown`,
+	NeedsRestart:   `{{.software}} on {{list .nodes}} needs a restart, because its program on disk is newer{{with .version}} ({{.}}){{end}}`,
+	NeedsReload:    `{{.software}} on {{list .nodes}} needs a reload or a restart, because its config on disk is newer`,
+	SeriesConflict: `Stalwart {{.series}} {{if .running}}runs{{else}}must not start{{end}} on {{.node}}{{if .running}}, but{{else}}, because{{end}} {{list .nodes}} {{if several .nodes}}have{{else}}has{{end}} Stalwart {{.other}} ` +
+		`on {{with .store}}store {{.}}{{else}}the same store{{end}}, and two series on one store destroy data; ` +
+		`fix: {{if .running}}stop one of them now; {{end}}install the same series on all these nodes while all are stopped, and remove nodes that are gone`,
+	QueueLeft: `the queue of {{.daemon}} on {{.node}} has {{if .partial}}at least {{end}}{{plural .messages "message"}}` +
+		`{{with .deferred}}, {{.}} deferred{{end}}{{with .held}}, {{.}} held{{end}}` +
+		`{{if .age}}, the oldest is {{.age}} old{{else if .since}}, the oldest from {{.since}}{{end}}{{with .details}}: {{join . "; "}}{{end}}`,
+	QueueDestination: `{{.messages}} for {{.domain}}{{with .details}} ({{join . "; "}}){{end}}`,
+	QueueNotListed:   `the queue of {{.daemon}} on {{.node}} cannot be listed`,
+	QueueNotFlushed:  `{{.daemon}} on {{.node}} cannot be asked to deliver its queue`,
+	QueueMoving:      `the queue of {{.node}} moves to {{.to}}{{with .messages}}, {{plural . "message"}} left{{end}}`,
+	QueueRelayRefused: `{{.to}} refuses to relay mail for {{.node}}{{with .details}} ({{join . "; "}}){{end}}; ` +
+		`fix: let {{.to}} relay for the address of {{.node}}, in Postfix with mynetworks, and move the queue again`,
+}
+
+// lateBecause is the part of NodeDraining that says why a drain has passed its deadline.
+const lateBecause = `{{with .why}}, but {{if eq . "floor"}}a floor would break{{else if eq . "queue"}}its queue is not empty` +
+	`{{else if eq . "down"}}its agent is down{{else if eq . "observes"}}its agent only observes{{else if eq . "frozen"}}it is frozen` +
+	`{{else if eq . "never_stop"}}never_stop of its host keeps a service{{else if eq . "safe_mode"}}safe mode is on{{else if eq . "paused"}}the rollout is paused` +
+	`{{else if eq . "replacement"}}a service waits for its turn or for its replacement{{else}}its services have not stopped yet{{end}}{{end}}`

@@ -1,0 +1,81 @@
+package session
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm"
+	"roster/fsm/record"
+	"roster/proto/readable"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// storesDaemons reports whether the cluster's schema has the reports on daemons.
+func storesDaemons(state *fsm.State) bool {
+	return state.Cluster().GetSchema() >= daemonsSchema
+}
+
+var daemonsSchema = fsm.SchemaOf(fsm.Command(&storev1.ReportNode{Daemons: []*v1.DaemonReport{{}}}))
+
+// daemonsDiffer returns how much the daemons in a heartbeat differ from the record of its node.
+func daemonsDiffer(node *v1.Node, beat *v1.Heartbeat) (most difference) {
+	if len(node.GetDaemons()) != len(beat.GetDaemons()) {
+		return diffState
+	}
+	for i, r := range beat.GetDaemons() {
+		known := node.GetDaemons()[i]
+		if proto.Equal(known, r) {
+			continue
+		}
+		rest := proto.CloneOf(r)
+		if rest.Queue = known.GetQueue(); rest.GetStoreUse() != nil && known.GetStoreUse().GetAdmitted() {
+			rest.StoreUse.Admitted = true // the answer is on its way to the agent
+		}
+		drains := slices.ContainsFunc(record.QueueReports(node, r.GetName()), func(r *v1.ServiceReport) bool {
+			return r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING
+		})
+		switch {
+		case !proto.Equal(known, rest):
+			return diffState
+		case proto.Equal(known.GetQueue(), r.GetQueue()):
+		case (known.GetQueue() == nil) != (r.GetQueue() == nil) && (drains || node.GetSettings().GetDrain() != nil):
+			return diffState // an operator waits for it
+		case drains:
+			most = max(most, diffTexts)
+		default:
+			most = max(most, diffCounts)
+		}
+	}
+	return most
+}
+
+// mayAdmit reports whether a daemon of a node waits for its store, and nothing is in its way any
+// more. The same report must then be written again.
+func (h *Hub) mayAdmit(node *v1.Node) bool {
+	return slices.ContainsFunc(node.GetDaemons(), func(d *v1.DaemonReport) bool {
+		return d.GetStoreUse() != nil && !d.GetStoreUse().GetAdmitted() && h.commonNow().storeUsers().Conflict(node.GetId(), d) == nil
+	})
+}
+
+// storeAnswers returns the decisions on the stores of a node's daemons.
+func storeAnswers(all *common, node *v1.Node) (answers []*v1.StoreAnswer) {
+	for _, d := range node.GetDaemons() {
+		use := d.GetStoreUse()
+		if use == nil {
+			continue
+		}
+		starting := &v1.DaemonReport{StoreUse: use}
+		if conflict := all.storeUsers().Conflict(node.GetId(), starting); conflict != nil || use.GetAdmitted() {
+			answers = append(answers, &v1.StoreAnswer{Ticket: use.GetTicket(), Refusal: readable.Line(reasons.Text(conflict), fsm.MaxText)})
+		}
+	}
+	return answers
+}
+
+// answersChanged reports whether a daemon waits for an answer that the last acknowledgement lacks.
+func answersChanged(all *common, node *v1.Node, acked *v1.HeartbeatAck) bool {
+	return !slices.EqualFunc(storeAnswers(all, node), acked.GetStoreAnswers(), func(a, b *v1.StoreAnswer) bool { return proto.Equal(a, b) })
+}
