@@ -228,7 +228,7 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 	was := s.ServiceReport
 	s.set(probed)
 	if was.GetState() != s.GetState() || was.GetPid() != s.GetPid() || was.GetDetail() != s.GetDetail() || was.GetCheckFailed() != s.GetCheckFailed() ||
-		len(was.GetNotices()) != len(s.GetNotices()) {
+		was.GetDaemonStopped() != s.GetDaemonStopped() || len(was.GetNotices()) != len(s.GetNotices()) {
 		r.notify()
 	}
 }

@@ -90,7 +90,7 @@ func (h *heldSet) replace(set *v1.AssignmentSet, r changeLimits) {
 func (h *heldSet) updateTasks() {
 	h.serial++
 	for _, t := range h.tasks {
-		next := task{known: h.set != nil, services: t.requests(h.set, h.limits), version: versionOf(h.set), serial: h.serial}
+		next := task{known: h.set != nil, stopsDaemon: h.set.GetStopDaemons(), services: t.requests(h.set, h.limits), version: versionOf(h.set), serial: h.serial}
 		if !next.equal(t.task) {
 			t.supersede()
 			t.task = next

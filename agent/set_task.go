@@ -14,6 +14,8 @@ type task struct {
 	// services.
 	known    bool
 	services map[string]request
+	// stopsDaemon means that a maintenance replaces the daemon, so it must not run without a service.
+	stopsDaemon bool
 	// version names the first set that had this task. It is only logged.
 	version version
 	// serial increases whenever the daemon's task changes.
@@ -40,7 +42,9 @@ type request struct {
 }
 
 // equal reports whether both tasks have the same requests. It ignores version and serial.
-func (t task) equal(u task) bool { return t.known == u.known && maps.Equal(t.services, u.services) }
+func (t task) equal(u task) bool {
+	return t.known == u.known && t.stopsDaemon == u.stopsDaemon && maps.Equal(t.services, u.services)
+}
 
 // heldTask is the current task of one daemon.
 type heldTask struct {

@@ -151,6 +151,9 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 	if !t.equal(w.task) {
 		w.retry.reset()
 	}
+	if t.stopsDaemon != w.task.stopsDaemon {
+		w.probeNow() // for a new report
+	}
 	w.task = t
 	for _, s := range w.services {
 		defer s.dropEarly()

@@ -22,7 +22,7 @@ const countIdleEvery = 2 * time.Second
 // keepRunning adds daemon.Idle to choices that would stop a daemon that must run.
 func (w *worker) keepRunning(t task, all choices, seen daemon.Observation) {
 	why, sure := w.a.needs.why(w.name)
-	if why == "" || all.set().Runs() || !seen.Running && !(sure && w.mayStartIdle(t, seen)) {
+	if why == "" || t.stopsDaemon || all.set().Runs() || !seen.Running && !(sure && w.mayStartIdle(t, seen)) {
 		return
 	}
 	if seen.Running {

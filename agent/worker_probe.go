@@ -95,6 +95,7 @@ func (w *worker) reportServices(ctx context.Context, t task, seen daemon.Observa
 				return
 			}
 			s.count(report, seen)
+			report.DaemonStopped = t.stopsDaemon && !seen.Running
 			report.Detail = joinDetails(seen.Detail, report.GetDetail())
 			if was := w.a.reports.state(s.name); was != report.GetState() {
 				w.a.log.Info("service", "service", s.name, "state", enum.Word(report.GetState()), "detail", report.GetDetail())

@@ -19,6 +19,9 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 	if err := checkText("reason", c.GetReason(), maxText); err != nil {
 		return invalid(err)
 	}
+	if refusal := d.againstDrain(before, c); refusal != nil {
+		return refusal
+	}
 	if !c.GetDrained() {
 		return d.undrainNode(before)
 	}
@@ -32,18 +35,23 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 	old := before.GetSettings().GetDrain()
 	drain := &v1.NodeDrain{CreateTime: d.env.GetTime(), DeadlineTime: deadline, Actor: d.env.GetCaller(), Reason: reasons.Quote(c.GetReason())}
 	if old != nil {
-		drain.CreateTime = old.GetCreateTime()
+		drain.CreateTime, drain.StopDaemons = old.GetCreateTime(), old.GetStopDaemons()
 		if proto.Equal(old, drain) {
 			return &storev1.Result{Generation: before.GetGeneration()}
 		}
 	}
+	return d.beginDrain(before, drain, reasons.Quote(c.GetReason()))
+}
+
+// beginDrain stores the drain of a node. why is the reason in its event.
+func (d *draft) beginDrain(before *v1.Node, drain *v1.NodeDrain, why *v1.Reason) *storev1.Result {
 	settings := copySettings(before.GetSettings())
 	settings.Drain = drain
 	message := reasons.OfEvent(EventNodeDrain)
-	if deadline != nil {
+	if deadline := drain.GetDeadlineTime(); deadline != nil {
 		message = reasons.OfEvent(EventNodeDrain, "until", reasons.Time(deadline.AsTime()))
 	}
-	result := d.setSettings(before, settings, &v1.Event{Kind: EventNodeDrain, Message: message, Reason: reasons.Quote(c.GetReason())})
+	result := d.setSettings(before, settings, &v1.Event{Kind: EventNodeDrain, Message: message, Reason: why})
 	d.openOrder()
 	return result
 }

@@ -91,6 +91,17 @@ const (
 	EventCertificateRevoked  = "certificate.revoked"
 )
 
+// Kinds of the events of a maintenance.
+const (
+	EventMaintenanceStarted  = "maintenance.started"
+	EventMaintenanceGranted  = "maintenance.granted"
+	EventMaintenanceNodeDone = "maintenance.node_done"
+	EventMaintenanceStopped  = "maintenance.stopped"
+	EventMaintenanceResumed  = "maintenance.resumed"
+	EventMaintenanceAborted  = "maintenance.aborted"
+	EventMaintenanceDone     = "maintenance.done"
+)
+
 // Kinds of the events that NoteAccess records.
 const (
 	EventSnapshotSaved = "snapshot.saved"
@@ -127,7 +138,7 @@ var operatorEvents = map[string]bool{
 	EventAuthorityCreated: true, EventAuthorityAdded: true, EventAuthorityIssues: true, EventAuthorityReplaced: true,
 	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true,
 	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true,
-	EventTokenRepeated: true, EventQueueMove: true, EventQueueMoveCancelled: true,
+	EventTokenRepeated: true, EventMaintenanceStarted: true, EventMaintenanceResumed: true, EventMaintenanceAborted: true, EventQueueMove: true, EventQueueMoveCancelled: true,
 }
 
 // byOperator reports whether an event is about an operator's action. Agents cause

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm/record"
+	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -89,7 +90,7 @@ func (s commandGenerator) addOptions(t *v1.Topology) {
 
 func (s commandGenerator) command() proto.Message {
 	id := s.node()
-	switch rapid.IntRange(0, 28).Draw(s.t, "command") {
+	switch rapid.IntRange(0, 31).Draw(s.t, "command") {
 	case 0:
 		m := member(rapid.SampledFrom([]string{"m1", "m2", "m3", "m4"}).Draw(s.t, "member"))
 		return &storev1.PutMember{Member: m}
@@ -158,6 +159,8 @@ func (s commandGenerator) command() proto.Message {
 		return &storev1.RemoveNode{Id: id, Force: rapid.Bool().Draw(s.t, "force")}
 	case 12, 13, 14:
 		return s.failover(id)
+	case 18, 19, 20:
+		return s.maintenanceCommand(id)
 	case 15, 16, 17:
 		return s.rolloutCommand()
 	default:
@@ -207,6 +210,36 @@ func (s commandGenerator) failover(id string) proto.Message {
 		}
 		return &storev1.RaiseEpoch{Epoch: s.m.State().Cluster().GetEpoch() + rapid.Uint64Range(0, 1).Draw(s.t, "epoch")}
 	}
+}
+
+// maintenanceCommand returns a random command about a maintenance.
+func (s commandGenerator) maintenanceCommand(id string) proto.Message {
+	m := s.m.State().Maintenance()
+	if !maintenance.Active(m) && s.often() {
+		if nodes := s.m.State().Nodes(); len(nodes) > 0 {
+			id = rapid.SampledFrom(nodes).Draw(s.t, "registered").GetId()
+		}
+		return &storev1.StartMaintenance{Nodes: []string{id}, Settings: &v1.MaintenanceSettings{Work: v1.MaintenanceWork(rapid.Int32Range(0, 3).Draw(s.t, "work"))}}
+	}
+	if m != nil && s.often() {
+		id = m.GetNodes()[0].GetNode()
+	}
+	switch rapid.IntRange(0, 8).Draw(s.t, "maintenance") {
+	case 0, 1:
+		return &storev1.AskMaintenance{Run: m.GetRun(), Leave: !s.often()}
+	case 2:
+		return &storev1.ReportMaintenance{Run: m.GetRun(), Node: id, Outcome: v1.MaintenanceOutcome(rapid.Int32Range(0, 3).Draw(s.t, "outcome"))}
+	case 3:
+		return &storev1.ResumeMaintenance{}
+	case 4:
+		return &storev1.AbortMaintenance{}
+	}
+	phase := maintenance.Find(m, id).GetPhase()
+	c := &storev1.AdvanceMaintenance{Run: m.GetRun(), Node: id, Phase: phase, NextPhase: phase + 1}
+	if !s.often() {
+		c.NextPhase, c.Failure = phase, reasons.Quote("late")
+	}
+	return c
 }
 
 // rolloutCommand returns a random command about a rollout.

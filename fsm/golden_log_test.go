@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/record"
+	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -27,6 +28,7 @@ func goldenLog(t *testing.T) []logEntry {
 	b.do(&storev1.RemoveMember{Id: "m9"})
 	b.mustDo(&storev1.CompareStates{Diverged: []string{"m2"}})
 	b.goldenNodes()
+	b.goldenMaintenance()
 	b.goldenTopologies()
 	b.goldenWaves()
 	b.goldenRestraints()
@@ -263,6 +265,24 @@ func (b *testMachine) goldenRollouts() {
 	// its fields.
 	b.topology(top)
 	b.mustDo(drainOf("node-12", time.Hour))
+}
+
+func (b *testMachine) goldenMaintenance() {
+	b.do(&storev1.AbortMaintenance{})
+	b.do(&storev1.StartMaintenance{Nodes: []string{"node-5"}})
+	settings := &v1.MaintenanceSettings{Work: maintenance.Command}
+	run := b.mustDo(&storev1.StartMaintenance{Nodes: []string{"node-5", "node-6"}, Settings: settings, Reason: "kernel"}).GetIndex()
+	b.do(&storev1.StartMaintenance{Nodes: []string{"node-5"}, Settings: settings})
+	for phase := maintenance.Pending; phase < maintenance.Baking; phase++ {
+		b.mustDo(&storev1.AskMaintenance{Run: run})
+		b.do(&storev1.AdvanceMaintenance{Run: run, Node: "node-5", Phase: phase, NextPhase: phase + 1})
+		b.do(&storev1.ReportMaintenance{Run: run, Node: "node-5", Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED})
+	}
+	b.do(&storev1.ResumeMaintenance{})
+	b.mustDo(&storev1.AskMaintenance{Run: run, Leave: true})
+	b.mustDo(&storev1.ResumeMaintenance{})
+	b.do(&storev1.AskMaintenance{Run: run})
+	b.mustDo(&storev1.AbortMaintenance{Reason: "enough"})
 }
 
 func (b *testMachine) goldenRequests() {

@@ -88,7 +88,7 @@ func (d *draft) rename(old, before *v1.Node, c *storev1.RegisterNode, claims *v1
 	after := record.Copy(old)
 	after.Id, after.Claims, after.RegisterTime = c.GetId(), claims, d.env.GetTime()
 	after.Process, after.AgentVersion, after.ReportedGeneration = c.GetProcess(), clip(c.GetVersion()), c.GetReportedGeneration()
-	after.AgentCapability = c.GetCapability()
+	after.AgentCapability, after.BootId = c.GetCapability(), clip(c.GetBootId())
 	if d.since(schema2) {
 		after.Trust = c.GetTrust()
 	}

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/record"
+	"roster/internal/maintenance"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -71,7 +72,9 @@ func (d *draft) markUp(n *v1.Node) {
 	}
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 		n.Reports = effect.MarkStarting(n.GetReports(), func(string) bool { return true }, d.now())
-		effect.Returned(n, d.now())
+		if !maintenance.Granted(maintenance.Find(d.maintenance, n.GetId())) { // a planned reboot does not make a node unstable
+			effect.Returned(n, d.now())
+		}
 	}
 	n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_UP, d.env.GetTime()
 }

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/internal/poolsize"
+	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -21,6 +22,8 @@ func (c *core) KeepsSizes() *v1.Reason {
 	switch {
 	case c.safeMode != nil:
 		return reasons.New(reasons.SizesKept)
+	case maintenance.Active(c.maintenance):
+		return reasons.New(reasons.SizesKept, "during", "maintenance")
 	case c.order.GetOpen():
 		return reasons.New(reasons.SizesKept, "during", "rollout")
 	}

@@ -51,7 +51,7 @@ func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 	}
 	after := record.Copy(before)
 	after.AgentVersion, after.ReportedGeneration, after.Trust = clip(c.GetVersion()), c.GetReportedGeneration(), c.GetTrust()
-	after.AgentCapability = c.GetCapability()
+	after.AgentCapability, after.BootId = c.GetCapability(), clip(c.GetBootId())
 	if otherAgent(before, c) {
 		after.Process, after.Address, after.SecondAgent = c.GetProcess(), clip(c.GetAddress()), nil
 	}
@@ -89,6 +89,7 @@ func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *sto
 		State: v1.NodeState_NODE_STATE_UP, StateChangeTime: d.env.GetTime(), RegisterTime: d.env.GetTime(),
 		Generation: firstGeneration, ReportedGeneration: c.GetReportedGeneration(), AgentVersion: clip(c.GetVersion()),
 		Process: c.GetProcess(), Address: clip(c.GetAddress()), Trust: c.GetTrust(), AgentCapability: c.GetCapability(),
+		BootId: clip(c.GetBootId()),
 	}
 	takeEffect(n)
 	// The agent holds a set that this state does not know, so the state was
@@ -118,7 +119,7 @@ func (d *draft) emitRegistered(before, after *v1.Node) {
 func (s *State) AlreadyRegistered(c *storev1.RegisterNode) bool {
 	n := s.Node(c.GetId())
 	if n == nil || otherAgent(n, c) || n.GetRenamedTo() != "" || n.GetAgentVersion() != clip(c.GetVersion()) ||
-		n.GetTrust() != c.GetTrust() || n.GetAgentCapability() != c.GetCapability() {
+		n.GetTrust() != c.GetTrust() || n.GetAgentCapability() != c.GetCapability() || n.GetBootId() != clip(c.GetBootId()) {
 		return false
 	}
 	normal, err := normalizeClaims(c.GetClaims())

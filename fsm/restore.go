@@ -164,6 +164,8 @@ func (l *loader) take(record *storev1.SnapshotRecord) error {
 		return l.takeOrder(r.RolloutOrder)
 	case *storev1.SnapshotRecord_PoolSize:
 		return appendSorted(&l.sizes, r.PoolSize, (*v1.PoolSize).GetPool, maxRecord)
+	case *storev1.SnapshotRecord_Maintenance:
+		return l.takeMaintenance(r.Maintenance)
 	case *storev1.SnapshotRecord_Authorities:
 		return l.takeAuthorities(r.Authorities)
 	case *storev1.SnapshotRecord_Token:

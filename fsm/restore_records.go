@@ -249,6 +249,17 @@ func (l *loader) takeOrder(o *storev1.RolloutOrder) error {
 	return nil
 }
 
+func (l *loader) takeMaintenance(m *v1.Maintenance) error {
+	if l.maintenance != nil {
+		return errMany
+	}
+	if m.GetRun() > l.index {
+		return errFuture
+	}
+	l.maintenance = m
+	return nil
+}
+
 func (l *loader) takeAuthorities(a *storev1.Authorities) error {
 	if l.authorities != nil {
 		return errMany

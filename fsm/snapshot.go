@@ -122,6 +122,9 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 	for _, size := range s.sizes {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_PoolSize{PoolSize: size}})
 	}
+	if s.maintenance != nil {
+		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Maintenance{Maintenance: s.maintenance}})
+	}
 	if s.authorities != nil {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Authorities{Authorities: s.authorities}})
 	}

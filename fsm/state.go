@@ -61,6 +61,8 @@ type core struct {
 	// sizes has one record for each pool with `scale`, sorted by pool.
 	sizes []*v1.PoolSize
 
+	maintenance *v1.Maintenance
+
 	authorities *storev1.Authorities
 
 	revocations map[string]*v1.Revocation // by party

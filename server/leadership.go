@@ -9,6 +9,7 @@ import (
 
 	"roster/proto/pause"
 	"roster/server/raftnode"
+	"roster/server/rpc"
 	"roster/server/session"
 )
 
@@ -24,6 +25,7 @@ func (m *Member) lead(ctx context.Context, term uint64) error {
 	group.Go(func() error { return m.hub.Feed(ctx, m.identity.ID, view, m.relayEvery()) })
 	group.Go(func() error { return m.loop.Run(ctx, view.Liveness) })
 	group.Go(func() error { return m.sampleLoad(ctx, view.Board()) })
+	group.Go(func() error { return m.loop.Maintain(ctx, view.Liveness, rpc.MaintenanceMembers(m.services)) })
 	group.Go(func() error { return m.compare(ctx) })
 	group.Go(func() error { return m.keepAuthorities(ctx) })
 	group.Go(func() error { return m.stayReachable(ctx) })

@@ -4,3 +4,6 @@ import v1 "roster/proto/roster/v1"
 
 // KnowsDrainIdle reports whether the agent of a node may be asked for drain_idle.
 func KnowsDrainIdle(n *v1.Node) bool { return n.GetAgentCapability() >= 3 }
+
+// KnowsMaintenance reports whether the agent of a node may be asked to stop all its daemons.
+func KnowsMaintenance(n *v1.Node) bool { return n.GetAgentCapability() >= 3 }

@@ -21,15 +21,15 @@ import (
 var alike = map[protoreflect.Name][]protoreflect.Name{
 	"Node": {
 		"id", "instance", "labels", "generation", "agent_version", "agent_capability", "host_members", "daemons", "queue_move", "register_time", "index", "assignment_index", "supersedes",
-		"process", "address", "second_agent", "renamed_to", "trust",
+		"process", "address", "second_agent", "renamed_to", "trust", "boot_id",
 	},
 	"NodeClaims":    {"region", "zone", "labels", "capacity", "mode", "balancer_address"},
 	"ServiceClaim":  {"local_queue", "endpoints", "driver"},
 	"NodeSettings":  {"region", "zone", "labels", "capacity", "cordon_reason", "activated"},
-	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason"},
+	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason", "maintenance", "stop_daemons"},
 	"SetVersion":    {"epoch", "generation"},
 	"Assignment":    {"node", "reason", "retry_time", "drain_idle"},
-	"ServiceReport": {"sessions", "detail", "pid", "retry_time", "notices", "refuses_clients"},
+	"ServiceReport": {"sessions", "detail", "pid", "retry_time", "notices", "refuses_clients", "daemon_stopped"},
 	"Backoff":       {"reason"},
 }
 
@@ -44,7 +44,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		}}},
 		Settings: &v1.NodeSettings{
 			Region: proto.String("a"), Zone: proto.String("a1"), Labels: labels, Capacity: proto.Uint32(100), Cordoned: true, CordonReason: why,
-			Drain: &v1.NodeDrain{CreateTime: at, DeadlineTime: at, Actor: "ann", Reason: why}, Activated: true,
+			Drain: &v1.NodeDrain{CreateTime: at, DeadlineTime: at, Actor: "ann", Reason: why, Maintenance: 1, StopDaemons: true}, Activated: true,
 		},
 		Assignments: []*v1.Assignment{{
 			Service: "imap", Node: "node-1", Wanted: v1.Wanted_WANTED_SERVING, Pool: "imap", Reason: why, ChangeTime: at, DrainTimeout: durationpb.New(1),
@@ -52,12 +52,12 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		}},
 		Reports: []*v1.ServiceReport{{
 			Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, ChangeTime: stamp(-24 * time.Hour), Sessions: proto.Uint32(1), Detail: "busy", Pid: 1,
-			QueuedMessages: proto.Uint32(1), RetryTime: at, CheckFailed: true, Notices: []*v1.Notice{{}}, RefusesClients: true, PortClosed: true,
+			QueuedMessages: proto.Uint32(1), RetryTime: at, CheckFailed: true, Notices: []*v1.Notice{{}}, RefusesClients: true, PortClosed: true, DaemonStopped: true,
 		}},
 		Backoffs:   []*v1.Backoff{{Service: "imap", Failures: 1, LastFailureTime: at, Reason: why}},
 		Generation: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,
 		Ahead: &v1.SetVersion{Epoch: 1, Generation: 1}, HostFreeze: "work", Supersedes: &v1.SetVersion{}, Unconfirmed: true, LocalData: []string{"imap"},
-		Process: "p", Address: "::1", SecondAgent: &v1.SecondAgent{}, RenamedTo: "node-2", Trust: 1, HostMembers: []string{"m"},
+		Process: "p", Address: "::1", SecondAgent: &v1.SecondAgent{}, RenamedTo: "node-2", Trust: 1, BootId: "b", HostMembers: []string{"m"},
 		Daemons: []*v1.DaemonReport{{}}, QueueMove: &v1.QueueMove{},
 	}
 	rules := (&Cluster{Topology: topology.Effective(&v1.Topology{Name: "x"}), Now: midday}).rules()

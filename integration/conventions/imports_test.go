@@ -45,13 +45,14 @@ var mayImport = []struct {
 	{"fsm/safemode", append(shared, "fsm/placement")},
 	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/traffic", "internal/zone")},
 	{"fsm/planner", []string{"proto", "fsm"}},
-	{"fsm", append(shared, "fsm/canonical")},
+	{"fsm", append(shared, "internal/maintenance", "fsm/canonical")},
 	{"client", []string{"proto", "client"}},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"agent", []string{"proto", "client", "agent", "internal/metric", "internal/samehost"}},
-	{"server", []string{"proto", "fsm", "client", "server", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
+	{"server", []string{"proto", "fsm", "client", "server", "internal/maintenance", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
+	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/maintenance", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
 	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
+	{"internal/maintenance", []string{"proto", "fsm/freeze"}},
 	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},
 	{"integration/checker", []string{"integration/checker"}},
@@ -62,7 +63,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic"}
+var pure = []string{"fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

@@ -16,6 +16,7 @@ var catalogs = []map[string]string{
 	rolloutTexts,
 	whatIfTexts,
 	guardTexts,
+	maintenanceTexts,
 	statusTexts,
 	noticeTexts,
 	dnsTexts,

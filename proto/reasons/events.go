@@ -107,6 +107,13 @@ var kindTexts = map[string]string{
 	"rollout.resumed":             `the rollout of revision {{.revision}} goes on`,
 	"rollout.aborted":             `the rollout of revision {{.revision}} is aborted and goes back to revision {{.to}}`,
 	"rollout.below_floor_allowed": `the rollout of revision {{.revision}} may break floors where there is no other way, one node at a time`,
+	"maintenance.started":         `a maintenance of {{plural .count "node"}} has started`,
+	"maintenance.granted":         `the work on {{.node}} may begin`,
+	"maintenance.node_done":       `the maintenance of {{.node}} is done`,
+	"maintenance.stopped":         `the maintenance has stopped at {{.node}}`,
+	"maintenance.resumed":         `the maintenance continues`,
+	"maintenance.aborted":         `the maintenance was aborted`,
+	"maintenance.done":            `the maintenance is done`,
 	"canary.passed":               `the canary of revision {{.revision}} passed on {{plural .count "node"}}`,
 	"canary.failed":               `the canary of revision {{.revision}} failed`,
 }

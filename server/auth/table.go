@@ -71,6 +71,14 @@ var table = map[string][]identity.Role{
 	v1.RolloutService_ResumeRollout_FullMethodName: operators,
 	v1.RolloutService_AbortRollout_FullMethodName:  operators,
 
+	v1.MaintenanceService_PlanMaintenance_FullMethodName:       readers,
+	v1.MaintenanceService_GetMaintenance_FullMethodName:        readers,
+	v1.MaintenanceService_StartMaintenance_FullMethodName:      operators,
+	v1.MaintenanceService_NextMaintenanceNodes_FullMethodName:  operators,
+	v1.MaintenanceService_ReportMaintenanceNode_FullMethodName: operators,
+	v1.MaintenanceService_ResumeMaintenance_FullMethodName:     operators,
+	v1.MaintenanceService_AbortMaintenance_FullMethodName:      operators,
+
 	v1.WhatIfService_Simulate_FullMethodName: readers,
 	v1.WhatIfService_Survive_FullMethodName:  readers,
 	v1.WhatIfService_Explain_FullMethodName:  readers,

@@ -49,6 +49,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterSafeModeServiceHandlerClient(ctx, mux, v1.NewSafeModeServiceClient(api)),
 		gateway.RegisterRolloutServiceHandlerClient(ctx, mux, v1.NewRolloutServiceClient(api)),
 		gateway.RegisterLoadServiceHandlerClient(ctx, mux, v1.NewLoadServiceClient(api)),
+		gateway.RegisterMaintenanceServiceHandlerClient(ctx, mux, v1.NewMaintenanceServiceClient(api)),
 		gateway.RegisterWhatIfServiceHandlerClient(ctx, mux, v1.NewWhatIfServiceClient(api)),
 	)
 }

@@ -9,10 +9,11 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
+	"roster/internal/maintenance"
 	v1 "roster/proto/roster/v1"
 )
 
-// laterDrains are the drains that the rollout in progress has not begun yet. They are never
+// laterDrains are the drains that the rollout or the maintenance in progress has not begun yet. They are never
 // changed.
 type laterDrains struct{ of map[nodeService]bool }
 
@@ -36,17 +37,27 @@ func drainsAfter(state *fsm.State) *laterDrains {
 			later[nodeService{m.GetNode(), m.GetService()}] = true
 		}
 	}
+	if m := state.Maintenance(); m.GetState() == maintenance.Running {
+		for _, id := range maintenance.In(m, maintenance.Pending) {
+			n := state.Node(id)
+			for _, a := range n.GetAssignments() {
+				if maintenance.Hold(state.SafeMode(), state.Freezes(), n, state.Time()) == nil {
+					later[nodeService{id, a.GetService()}] = true
+				}
+			}
+		}
+	}
 	if len(later) == 0 {
 		return nil
 	}
 	return &laterDrains{later}
 }
 
-// rollsOut reports whether an order is open or a service drains, and an agent can tell balancers
-// its weight. Otherwise a member does not spend time on a plan.
+// rollsOut reports whether an order is open, a maintenance runs or a service drains, and an agent can
+// tell balancers its weight. Otherwise a member does not spend time on a plan.
 func rollsOut(state *fsm.State, nodes []*v1.Node) bool {
 	tells := slices.ContainsFunc(nodes, func(n *v1.Node) bool { return n.GetClaims().GetBalancerAddress() != "" })
-	return tells && state.Effective() != nil && (state.RolloutOrder().GetOpen() || slices.ContainsFunc(nodes, func(n *v1.Node) bool {
+	return tells && state.Effective() != nil && (state.RolloutOrder().GetOpen() || state.Maintenance().GetState() == maintenance.Running || slices.ContainsFunc(nodes, func(n *v1.Node) bool {
 		return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_DRAINING })
 	}))
 }

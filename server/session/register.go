@@ -90,7 +90,7 @@ func registration(ctx context.Context, hello *v1.Hello) *storev1.RegisterNode {
 	return &storev1.RegisterNode{
 		Id: hello.GetNode(), Instance: hello.GetInstance(), Claims: proto.CloneOf(hello.GetClaims()), Version: hello.GetVersion(),
 		ReportedGeneration: hello.GetGeneration(), Process: hello.GetProcess(), Address: callerHost(ctx), Trust: hello.GetTrust(),
-		Capability: hello.GetCapability(),
+		Capability: hello.GetCapability(), BootId: hello.GetBootId(),
 	}
 }
 

@@ -51,6 +51,7 @@ func (w agentUpdate) message(node *v1.Node, state *fsm.State) *v1.SessionRespons
 	return &v1.SessionResponse{Message: &v1.SessionResponse_Set{Set: &v1.AssignmentSet{
 		Epoch: w.epoch, Generation: w.generation, Assignments: knownAssignments(node),
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, state), Supersedes: w.supersedes,
+		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
 	}}}
 }
 

@@ -190,6 +190,9 @@ func processes() []stat {
 	return found
 }
 
+// BootID returns the kernel's id of this boot, or "" if it is unknown.
+func BootID() string { return bootID() }
+
 // bootID returns the kernel's id of this boot.
 var bootID = sync.OnceValue(func() string {
 	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")

@@ -34,3 +34,4 @@ host_members: []
 trust: 0
 daemons: []
 queue_move: null
+boot_id: ""

@@ -25,3 +25,5 @@ schema: 0
 scaled_pools: []
 dns_serial: null
 expiring_certificates: []
+maintenance: null
+planned_work: false

@@ -45,6 +45,7 @@ nodes:
     agent_capability: 0
     queued_messages: 0
     queue_unknown: false
+    planned_outage: false
   - id: node-2
     region: ""
     zone: ""
@@ -62,6 +63,7 @@ nodes:
     agent_capability: 0
     queued_messages: 0
     queue_unknown: false
+    planned_outage: false
 endpoints:
   ready: 0
   not_ready: 1
@@ -78,6 +80,7 @@ members:
     unreached_by: []
     version: ""
     max_schema: 0
+    planned_outage: false
 sentences:
   - code: SERVICE_NOT_READY
     args:
@@ -103,3 +106,5 @@ schema: 0
 scaled_pools: []
 dns_serial: null
 expiring_certificates: []
+maintenance: null
+planned_work: false

@@ -127,7 +127,9 @@ type Hello struct {
 	// Describes the agent's certificate files; see HeartbeatAck.trust.
 	Trust uint32 `protobuf:"varint,9,opt,name=trust,proto3" json:"trust,omitempty"`
 	// Says which features the agent has; see Node.agent_capability.
-	Capability    uint32 `protobuf:"varint,10,opt,name=capability,proto3" json:"capability,omitempty"`
+	Capability uint32 `protobuf:"varint,10,opt,name=capability,proto3" json:"capability,omitempty"`
+	// See Node.boot_id.
+	BootId        string `protobuf:"bytes,60,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -230,6 +232,13 @@ func (x *Hello) GetCapability() uint32 {
 		return x.Capability
 	}
 	return 0
+}
+
+func (x *Hello) GetBootId() string {
+	if x != nil {
+		return x.BootId
+	}
+	return ""
 }
 
 // Heartbeat shows that the agent is alive, and reports the results of its
@@ -555,7 +564,10 @@ type AssignmentSet struct {
 	// Freezes in force that cover services of this node.
 	Freezes []*FrozenServices `protobuf:"bytes,6,rep,name=freezes,proto3" json:"freezes,omitempty"`
 	// This set also replaces newer sets, up to this version.
-	Supersedes    *SetVersion `protobuf:"bytes,7,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
+	Supersedes *SetVersion `protobuf:"bytes,7,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
+	// A maintenance replaces the daemons. So the agent also stops those that have
+	// `keep_running` or that others need. Only agents with capability 3 get it.
+	StopDaemons   bool `protobuf:"varint,60,opt,name=stop_daemons,json=stopDaemons,proto3" json:"stop_daemons,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -637,6 +649,13 @@ func (x *AssignmentSet) GetSupersedes() *SetVersion {
 		return x.Supersedes
 	}
 	return nil
+}
+
+func (x *AssignmentSet) GetStopDaemons() bool {
+	if x != nil {
+		return x.StopDaemons
+	}
+	return false
 }
 
 // FrozenServices are the services of a node that a freeze covers. The agent
@@ -937,7 +956,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0eSessionRequest\x12(\n" +
 	"\x05hello\x18\x01 \x01(\v2\x10.roster.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.roster.v1.HeartbeatH\x00R\theartbeatB\t\n" +
-	"\amessage\"\xa5\x02\n" +
+	"\amessage\"\xbe\x02\n" +
 	"\x05Hello\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x12\n" +
@@ -954,7 +973,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"capability\x18\n" +
 	" \x01(\rR\n" +
-	"capability\"\xcc\x02\n" +
+	"capability\x12\x17\n" +
+	"\aboot_id\x18< \x01(\tR\x06bootId\"\xcc\x02\n" +
 	"\tHeartbeat\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x1e\n" +
@@ -981,7 +1001,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12H\n" +
 	"\x12heartbeat_interval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x11heartbeatInterval\x12\x18\n" +
 	"\amembers\x18\x05 \x03(\tR\amembers\x12>\n" +
-	"\x0frevoked_members\x18\x06 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\"\x9a\x02\n" +
+	"\x0frevoked_members\x18\x06 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\"\xbd\x02\n" +
 	"\rAssignmentSet\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1e\n" +
 	"\n" +
@@ -993,7 +1013,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\afreezes\x18\x06 \x03(\v2\x19.roster.v1.FrozenServicesR\afreezes\x125\n" +
 	"\n" +
 	"supersedes\x18\a \x01(\v2\x15.roster.v1.SetVersionR\n" +
-	"supersedes\"\x80\x02\n" +
+	"supersedes\x12!\n" +
+	"\fstop_daemons\x18< \x01(\bR\vstopDaemons\"\x80\x02\n" +
 	"\x0eFrozenServices\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +

@@ -832,7 +832,9 @@ type NodeStatus struct {
 	QueuedMessages uint32 `protobuf:"varint,16,opt,name=queued_messages,json=queuedMessages,proto3" json:"queued_messages,omitempty"`
 	// The length of a queue on this node is unknown. queued_messages has only the
 	// messages of its other queues.
-	QueueUnknown  bool `protobuf:"varint,17,opt,name=queue_unknown,json=queueUnknown,proto3" json:"queue_unknown,omitempty"`
+	QueueUnknown bool `protobuf:"varint,17,opt,name=queue_unknown,json=queueUnknown,proto3" json:"queue_unknown,omitempty"`
+	// It is suspect or down for planned work, and not overdue.
+	PlannedOutage bool `protobuf:"varint,60,opt,name=planned_outage,json=plannedOutage,proto3" json:"planned_outage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -986,6 +988,13 @@ func (x *NodeStatus) GetQueueUnknown() bool {
 	return false
 }
 
+func (x *NodeStatus) GetPlannedOutage() bool {
+	if x != nil {
+		return x.PlannedOutage
+	}
+	return false
+}
+
 // EndpointCounts counts the endpoints by state. ListEndpoints returns each
 // endpoint.
 type EndpointCounts struct {
@@ -1070,8 +1079,10 @@ type StatusMember struct {
 	// The members that cannot reach its address.
 	UnreachedBy []*UnreachedBy `protobuf:"bytes,8,rep,name=unreached_by,json=unreachedBy,proto3" json:"unreached_by,omitempty"`
 	// As in Member.
-	Version       string `protobuf:"bytes,9,opt,name=version,proto3" json:"version,omitempty"`
-	MaxSchema     uint32 `protobuf:"varint,10,opt,name=max_schema,json=maxSchema,proto3" json:"max_schema,omitempty"`
+	Version   string `protobuf:"bytes,9,opt,name=version,proto3" json:"version,omitempty"`
+	MaxSchema uint32 `protobuf:"varint,10,opt,name=max_schema,json=maxSchema,proto3" json:"max_schema,omitempty"`
+	// It is silent or behind for planned work on its host, and not overdue.
+	PlannedOutage bool `protobuf:"varint,60,opt,name=planned_outage,json=plannedOutage,proto3" json:"planned_outage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1176,6 +1187,13 @@ func (x *StatusMember) GetMaxSchema() uint32 {
 	return 0
 }
 
+func (x *StatusMember) GetPlannedOutage() bool {
+	if x != nil {
+		return x.PlannedOutage
+	}
+	return false
+}
+
 // Status is a summary of the whole cluster.
 type Status struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1220,8 +1238,13 @@ type Status struct {
 	DnsSerial *uint32 `protobuf:"varint,30,opt,name=dns_serial,json=dnsSerial,proto3,oneof" json:"dns_serial,omitempty"`
 	// The certificates that end soon, and those that have ended, soonest first.
 	ExpiringCertificates []*ExpiringCertificate `protobuf:"bytes,40,rep,name=expiring_certificates,json=expiringCertificates,proto3" json:"expiring_certificates,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// The maintenance that runs or has stopped. Null if there is none.
+	Maintenance *Maintenance `protobuf:"bytes,60,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
+	// A node is drained or a maintenance runs, and nothing else is wrong. The
+	// state is ok or degraded.
+	PlannedWork   bool `protobuf:"varint,61,opt,name=planned_work,json=plannedWork,proto3" json:"planned_work,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
@@ -1441,6 +1464,20 @@ func (x *Status) GetExpiringCertificates() []*ExpiringCertificate {
 		return x.ExpiringCertificates
 	}
 	return nil
+}
+
+func (x *Status) GetMaintenance() *Maintenance {
+	if x != nil {
+		return x.Maintenance
+	}
+	return nil
+}
+
+func (x *Status) GetPlannedWork() bool {
+	if x != nil {
+		return x.PlannedWork
+	}
+	return false
 }
 
 // Requests the status of the cluster.
@@ -2317,7 +2354,7 @@ var File_roster_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\"\xf0\x01\n" +
+	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\"\xf0\x01\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2370,7 +2407,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\bsessions\x18\a \x01(\rH\x00R\bsessions\x88\x01\x01\x12,\n" +
 	"\x0fqueued_messages\x18\b \x01(\rH\x01R\x0equeuedMessages\x88\x01\x01B\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\x9a\x04\n" +
+	"\x10_queued_messages\"\xc1\x04\n" +
 	"\n" +
 	"NodeStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -2390,12 +2427,13 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\ragent_version\x18\x0e \x01(\tR\fagentVersion\x12)\n" +
 	"\x10agent_capability\x18\x0f \x01(\rR\x0fagentCapability\x12'\n" +
 	"\x0fqueued_messages\x18\x10 \x01(\rR\x0equeuedMessages\x12#\n" +
-	"\rqueue_unknown\x18\x11 \x01(\bR\fqueueUnknown\"y\n" +
+	"\rqueue_unknown\x18\x11 \x01(\bR\fqueueUnknown\x12%\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"y\n" +
 	"\x0eEndpointCounts\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\rR\x05ready\x12\x1b\n" +
 	"\tnot_ready\x18\x02 \x01(\rR\bnotReady\x12\x1a\n" +
 	"\bdraining\x18\x03 \x01(\rR\bdraining\x12\x18\n" +
-	"\aunknown\x18\x04 \x01(\rR\aunknown\"\xe0\x02\n" +
+	"\aunknown\x18\x04 \x01(\rR\aunknown\"\x87\x03\n" +
 	"\fStatusMember\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x16\n" +
@@ -2408,7 +2446,9 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\aversion\x18\t \x01(\tR\aversion\x12\x1d\n" +
 	"\n" +
 	"max_schema\x18\n" +
-	" \x01(\rR\tmaxSchema\"\xf1\t\n" +
+	" \x01(\rR\tmaxSchema\x12%\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xce\n" +
+	"\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2440,7 +2480,9 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\fscaled_pools\x18\x19 \x03(\v2\x13.roster.v1.PoolSizeR\vscaledPools\x12\"\n" +
 	"\n" +
 	"dns_serial\x18\x1e \x01(\rH\x00R\tdnsSerial\x88\x01\x01\x12S\n" +
-	"\x15expiring_certificates\x18( \x03(\v2\x1e.roster.v1.ExpiringCertificateR\x14expiringCertificates\x1aU\n" +
+	"\x15expiring_certificates\x18( \x03(\v2\x1e.roster.v1.ExpiringCertificateR\x14expiringCertificates\x128\n" +
+	"\vmaintenance\x18< \x01(\v2\x16.roster.v1.MaintenanceR\vmaintenance\x12!\n" +
+	"\fplanned_work\x18= \x01(\bR\vplannedWork\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
 	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +
@@ -2586,7 +2628,8 @@ var file_roster_v1_cluster_proto_goTypes = []any{
 	(*Rollout)(nil),                    // 39: roster.v1.Rollout
 	(*PoolSize)(nil),                   // 40: roster.v1.PoolSize
 	(*ExpiringCertificate)(nil),        // 41: roster.v1.ExpiringCertificate
-	(*Event)(nil),                      // 42: roster.v1.Event
+	(*Maintenance)(nil),                // 42: roster.v1.Maintenance
+	(*Event)(nil),                      // 43: roster.v1.Event
 }
 var file_roster_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Cluster.profile:type_name -> roster.v1.TimingProfile
@@ -2620,41 +2663,42 @@ var file_roster_v1_cluster_proto_depIdxs = []int32{
 	7,  // 28: roster.v1.Status.survival:type_name -> roster.v1.Survival
 	40, // 29: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
 	41, // 30: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
-	12, // 31: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	30, // 32: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	30, // 33: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 34: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	30, // 35: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	30, // 36: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	30, // 37: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	30, // 38: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	42, // 39: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 40: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 41: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 42: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 43: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 44: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	13, // 45: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	15, // 46: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	17, // 47: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	19, // 48: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	21, // 49: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	23, // 50: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	25, // 51: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	27, // 52: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	14, // 53: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	16, // 54: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	18, // 55: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	20, // 56: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	22, // 57: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	24, // 58: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	26, // 59: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	28, // 60: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	53, // [53:61] is the sub-list for method output_type
-	45, // [45:53] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	42, // 31: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
+	12, // 32: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	30, // 33: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	30, // 34: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	12, // 35: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	30, // 36: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	30, // 37: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	30, // 38: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	30, // 39: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	43, // 40: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 41: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 42: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 43: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 44: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	8,  // 45: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	13, // 46: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	15, // 47: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	17, // 48: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	19, // 49: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	21, // 50: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	23, // 51: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	25, // 52: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	27, // 53: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	14, // 54: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	16, // 55: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	18, // 56: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	20, // 57: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	22, // 58: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	24, // 59: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	26, // 60: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	28, // 61: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	54, // [54:62] is the sub-list for method output_type
+	46, // [46:54] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }
@@ -2665,6 +2709,7 @@ func file_roster_v1_cluster_proto_init() {
 	file_roster_v1_authority_proto_init()
 	file_roster_v1_event_proto_init()
 	file_roster_v1_guard_proto_init()
+	file_roster_v1_maintenance_proto_init()
 	file_roster_v1_node_proto_init()
 	file_roster_v1_plan_proto_init()
 	file_roster_v1_reason_proto_init()

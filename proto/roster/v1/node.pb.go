@@ -427,8 +427,12 @@ type NodeDrain struct {
 	// When the node should be empty. Floors are kept even if this takes longer.
 	DeadlineTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=deadline_time,json=deadlineTime,proto3" json:"deadline_time,omitempty"`
 	// Identity of the operator.
-	Actor         string  `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
-	Reason        *Reason `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor  string  `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
+	Reason *Reason `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The id of the maintenance that drained the node. 0: an operator did.
+	Maintenance uint64 `protobuf:"varint,60,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
+	// See AssignmentSet.stop_daemons.
+	StopDaemons   bool `protobuf:"varint,61,opt,name=stop_daemons,json=stopDaemons,proto3" json:"stop_daemons,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -489,6 +493,20 @@ func (x *NodeDrain) GetReason() *Reason {
 		return x.Reason
 	}
 	return nil
+}
+
+func (x *NodeDrain) GetMaintenance() uint64 {
+	if x != nil {
+		return x.Maintenance
+	}
+	return 0
+}
+
+func (x *NodeDrain) GetStopDaemons() bool {
+	if x != nil {
+		return x.StopDaemons
+	}
+	return false
 }
 
 // Backoff records that a service failed on a node. Nothing new is placed there
@@ -864,7 +882,10 @@ type Node struct {
 	// them from capability 3.
 	Daemons []*DaemonReport `protobuf:"bytes,70,rep,name=daemons,proto3" json:"daemons,omitempty"`
 	// The last move of a queue away from this node. Null if there was none.
-	QueueMove     *QueueMove `protobuf:"bytes,71,opt,name=queue_move,json=queueMove,proto3" json:"queue_move,omitempty"`
+	QueueMove *QueueMove `protobuf:"bytes,71,opt,name=queue_move,json=queueMove,proto3" json:"queue_move,omitempty"`
+	// The kernel's id of the host's current boot. Agents report it from
+	// capability 3.
+	BootId        string `protobuf:"bytes,60,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1149,6 +1170,13 @@ func (x *Node) GetQueueMove() *QueueMove {
 		return x.QueueMove
 	}
 	return nil
+}
+
+func (x *Node) GetBootId() string {
+	if x != nil {
+		return x.BootId
+	}
+	return ""
 }
 
 // Lists all nodes.
@@ -3248,13 +3276,15 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x10balancer_address\x18\a \x01(\tR\x0fbalancerAddress\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xca\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8f\x02\n" +
 	"\tNodeDrain\x12;\n" +
 	"\vcreate_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12?\n" +
 	"\rdeadline_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\fdeadlineTime\x12\x14\n" +
 	"\x05actor\x18\x03 \x01(\tR\x05actor\x12)\n" +
-	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xb2\x01\n" +
+	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\x12 \n" +
+	"\vmaintenance\x18< \x01(\x04R\vmaintenance\x12!\n" +
+	"\fstop_daemons\x18= \x01(\bR\vstopDaemons\"\xb2\x01\n" +
 	"\aBackoff\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\rR\bfailures\x12F\n" +
@@ -3284,7 +3314,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\xf4\v\n" +
+	"refuseTime\"\x8d\f\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3331,7 +3361,8 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x05trust\x18( \x01(\rR\x05trust\x121\n" +
 	"\adaemons\x18F \x03(\v2\x17.roster.v1.DaemonReportR\adaemons\x123\n" +
 	"\n" +
-	"queue_move\x18G \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x1a9\n" +
+	"queue_move\x18G \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x12\x17\n" +
+	"\aboot_id\x18< \x01(\tR\x06bootId\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"d\n" +

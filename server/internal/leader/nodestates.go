@@ -8,6 +8,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/record"
 	"roster/fsm/safemode"
+	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -96,7 +97,7 @@ func (l *Loop) safeModeChange(state *fsm.State, silent map[string]bool, changes 
 		states[c.GetId()] = c.GetState()
 	}
 	return safemode.Decide(safemode.View{
-		Nodes:  hosts(state.Nodes()),
+		Nodes:  hosts(state),
 		Silent: func(node string) bool { return silent[node] },
 		Down: func(node string) bool {
 			s, changes := states[node]
@@ -109,13 +110,18 @@ func (l *Loop) safeModeChange(state *fsm.State, silent map[string]bool, changes 
 	})
 }
 
-// hosts returns nodes without the old records of renamed nodes, which have no agent.
-func hosts(nodes []*v1.Node) []*v1.Node {
-	renamed := func(n *v1.Node) bool { return n.GetRenamedTo() != "" }
-	if !slices.ContainsFunc(nodes, renamed) {
-		return nodes
+// hosts returns the nodes whose silence may mean a fault. The old record of a renamed node has no
+// agent, and a maintenance may stop the hosts that it has granted.
+func hosts(state *fsm.State) []*v1.Node {
+	var granted []string
+	if m := state.Maintenance(); maintenance.Active(m) {
+		granted = maintenance.In(m, maintenance.Working, maintenance.Returning)
 	}
-	return slices.DeleteFunc(slices.Clone(nodes), renamed)
+	excused := func(n *v1.Node) bool { return n.GetRenamedTo() != "" || slices.Contains(granted, n.GetId()) }
+	if !slices.ContainsFunc(state.Nodes(), excused) {
+		return state.Nodes()
+	}
+	return slices.DeleteFunc(slices.Clone(state.Nodes()), excused)
 }
 
 func (l *Loop) logSafeMode(before *v1.SafeMode, change *storev1.SafeModeChange) {

@@ -315,6 +315,12 @@ type Command struct {
 	//	*Command_CompareStates
 	//	*Command_RetryNode
 	//	*Command_ResizePools
+	//	*Command_StartMaintenance
+	//	*Command_AskMaintenance
+	//	*Command_AdvanceMaintenance
+	//	*Command_ReportMaintenance
+	//	*Command_ResumeMaintenance
+	//	*Command_AbortMaintenance
 	//	*Command_PutAuthorities
 	//	*Command_CreateToken
 	//	*Command_DeleteToken
@@ -619,6 +625,60 @@ func (x *Command) GetResizePools() *ResizePools {
 	return nil
 }
 
+func (x *Command) GetStartMaintenance() *StartMaintenance {
+	if x != nil {
+		if x, ok := x.Command.(*Command_StartMaintenance); ok {
+			return x.StartMaintenance
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAskMaintenance() *AskMaintenance {
+	if x != nil {
+		if x, ok := x.Command.(*Command_AskMaintenance); ok {
+			return x.AskMaintenance
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAdvanceMaintenance() *AdvanceMaintenance {
+	if x != nil {
+		if x, ok := x.Command.(*Command_AdvanceMaintenance); ok {
+			return x.AdvanceMaintenance
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetReportMaintenance() *ReportMaintenance {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ReportMaintenance); ok {
+			return x.ReportMaintenance
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetResumeMaintenance() *ResumeMaintenance {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ResumeMaintenance); ok {
+			return x.ResumeMaintenance
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetAbortMaintenance() *AbortMaintenance {
+	if x != nil {
+		if x, ok := x.Command.(*Command_AbortMaintenance); ok {
+			return x.AbortMaintenance
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetPutAuthorities() *PutAuthorities {
 	if x != nil {
 		if x, ok := x.Command.(*Command_PutAuthorities); ok {
@@ -825,6 +885,30 @@ type Command_ResizePools struct {
 	ResizePools *ResizePools `protobuf:"bytes,28,opt,name=resize_pools,json=resizePools,proto3,oneof"`
 }
 
+type Command_StartMaintenance struct {
+	StartMaintenance *StartMaintenance `protobuf:"bytes,29,opt,name=start_maintenance,json=startMaintenance,proto3,oneof"`
+}
+
+type Command_AskMaintenance struct {
+	AskMaintenance *AskMaintenance `protobuf:"bytes,30,opt,name=ask_maintenance,json=askMaintenance,proto3,oneof"`
+}
+
+type Command_AdvanceMaintenance struct {
+	AdvanceMaintenance *AdvanceMaintenance `protobuf:"bytes,31,opt,name=advance_maintenance,json=advanceMaintenance,proto3,oneof"`
+}
+
+type Command_ReportMaintenance struct {
+	ReportMaintenance *ReportMaintenance `protobuf:"bytes,32,opt,name=report_maintenance,json=reportMaintenance,proto3,oneof"`
+}
+
+type Command_ResumeMaintenance struct {
+	ResumeMaintenance *ResumeMaintenance `protobuf:"bytes,33,opt,name=resume_maintenance,json=resumeMaintenance,proto3,oneof"`
+}
+
+type Command_AbortMaintenance struct {
+	AbortMaintenance *AbortMaintenance `protobuf:"bytes,34,opt,name=abort_maintenance,json=abortMaintenance,proto3,oneof"`
+}
+
 type Command_PutAuthorities struct {
 	PutAuthorities *PutAuthorities `protobuf:"bytes,40,opt,name=put_authorities,json=putAuthorities,proto3,oneof"`
 }
@@ -920,6 +1004,18 @@ func (*Command_CompareStates) isCommand_Command() {}
 func (*Command_RetryNode) isCommand_Command() {}
 
 func (*Command_ResizePools) isCommand_Command() {}
+
+func (*Command_StartMaintenance) isCommand_Command() {}
+
+func (*Command_AskMaintenance) isCommand_Command() {}
+
+func (*Command_AdvanceMaintenance) isCommand_Command() {}
+
+func (*Command_ReportMaintenance) isCommand_Command() {}
+
+func (*Command_ResumeMaintenance) isCommand_Command() {}
+
+func (*Command_AbortMaintenance) isCommand_Command() {}
 
 func (*Command_PutAuthorities) isCommand_Command() {}
 
@@ -1307,6 +1403,7 @@ type RegisterNode struct {
 	Address       string `protobuf:"bytes,7,opt,name=address,proto3" json:"address,omitempty"`
 	Trust         uint32 `protobuf:"varint,8,opt,name=trust,proto3" json:"trust,omitempty"`
 	Capability    uint32 `protobuf:"varint,9,opt,name=capability,proto3" json:"capability,omitempty"`
+	BootId        string `protobuf:"bytes,60,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1402,6 +1499,13 @@ func (x *RegisterNode) GetCapability() uint32 {
 		return x.Capability
 	}
 	return 0
+}
+
+func (x *RegisterNode) GetBootId() string {
+	if x != nil {
+		return x.BootId
+	}
+	return ""
 }
 
 // ReportNode records a change in the agent's reports.
@@ -4394,11 +4498,473 @@ func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
 	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
+// StartMaintenance stores a new maintenance.
+type StartMaintenance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Node ids, in order.
+	Nodes         []string                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Settings      *v1.MaintenanceSettings `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
+	Reason        string                  `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartMaintenance) Reset() {
+	*x = StartMaintenance{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StartMaintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StartMaintenance) ProtoMessage() {}
+
+func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StartMaintenance.ProtoReflect.Descriptor instead.
+func (*StartMaintenance) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *StartMaintenance) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *StartMaintenance) GetSettings() *v1.MaintenanceSettings {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *StartMaintenance) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+// AskMaintenance records that the caller of a maintenance is connected.
+type AskMaintenance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in roster.v1.NextMaintenanceNodesRequest.
+	Run           uint64 `protobuf:"varint,1,opt,name=run,proto3" json:"run,omitempty"`
+	Leave         bool   `protobuf:"varint,2,opt,name=leave,proto3" json:"leave,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AskMaintenance) Reset() {
+	*x = AskMaintenance{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AskMaintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AskMaintenance) ProtoMessage() {}
+
+func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AskMaintenance.ProtoReflect.Descriptor instead.
+func (*AskMaintenance) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *AskMaintenance) GetRun() uint64 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *AskMaintenance) GetLeave() bool {
+	if x != nil {
+		return x.Leave
+	}
+	return false
+}
+
+// AdvanceMaintenance is the leader's decision about one node. Apply refuses it
+// if the run or the node's phase has changed.
+type AdvanceMaintenance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Run   uint64                 `protobuf:"varint,1,opt,name=run,proto3" json:"run,omitempty"`
+	Node  string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Phase v1.MaintenancePhase    `protobuf:"varint,3,opt,name=phase,proto3,enum=roster.v1.MaintenancePhase" json:"phase,omitempty"`
+	// The next phase, or the same one.
+	NextPhase v1.MaintenancePhase `protobuf:"varint,4,opt,name=next_phase,json=nextPhase,proto3,enum=roster.v1.MaintenancePhase" json:"next_phase,omitempty"`
+	// As in roster.v1.MaintenanceNode. They replace the stored values.
+	DeadlineTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=deadline_time,json=deadlineTime,proto3" json:"deadline_time,omitempty"`
+	ReadyTime    *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=ready_time,json=readyTime,proto3" json:"ready_time,omitempty"`
+	Waiting      *v1.Reason             `protobuf:"bytes,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Failure      *v1.Reason             `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`
+	// Only for a drain and a grant.
+	Facts         *MemberFacts `protobuf:"bytes,9,opt,name=facts,proto3" json:"facts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AdvanceMaintenance) Reset() {
+	*x = AdvanceMaintenance{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AdvanceMaintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AdvanceMaintenance) ProtoMessage() {}
+
+func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AdvanceMaintenance.ProtoReflect.Descriptor instead.
+func (*AdvanceMaintenance) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *AdvanceMaintenance) GetRun() uint64 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *AdvanceMaintenance) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *AdvanceMaintenance) GetPhase() v1.MaintenancePhase {
+	if x != nil {
+		return x.Phase
+	}
+	return v1.MaintenancePhase(0)
+}
+
+func (x *AdvanceMaintenance) GetNextPhase() v1.MaintenancePhase {
+	if x != nil {
+		return x.NextPhase
+	}
+	return v1.MaintenancePhase(0)
+}
+
+func (x *AdvanceMaintenance) GetDeadlineTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.DeadlineTime
+	}
+	return nil
+}
+
+func (x *AdvanceMaintenance) GetReadyTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ReadyTime
+	}
+	return nil
+}
+
+func (x *AdvanceMaintenance) GetWaiting() *v1.Reason {
+	if x != nil {
+		return x.Waiting
+	}
+	return nil
+}
+
+func (x *AdvanceMaintenance) GetFailure() *v1.Reason {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+func (x *AdvanceMaintenance) GetFacts() *MemberFacts {
+	if x != nil {
+		return x.Facts
+	}
+	return nil
+}
+
+// MemberFacts is what the leader knows about the members and the state does not.
+// All lists have ids.
+type MemberFacts struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Voters []string               `protobuf:"bytes,1,rep,name=voters,proto3" json:"voters,omitempty"`
+	// They do not answer, or lack committed entries.
+	Unavailable []string `protobuf:"bytes,2,rep,name=unavailable,proto3" json:"unavailable,omitempty"`
+	// They run on the node's host.
+	OnHost []string `protobuf:"bytes,3,rep,name=on_host,json=onHost,proto3" json:"on_host,omitempty"`
+	// They run on the hosts of other drained nodes.
+	OnDrained     []string `protobuf:"bytes,4,rep,name=on_drained,json=onDrained,proto3" json:"on_drained,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberFacts) Reset() {
+	*x = MemberFacts{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberFacts) ProtoMessage() {}
+
+func (x *MemberFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberFacts.ProtoReflect.Descriptor instead.
+func (*MemberFacts) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *MemberFacts) GetVoters() []string {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
+}
+
+func (x *MemberFacts) GetUnavailable() []string {
+	if x != nil {
+		return x.Unavailable
+	}
+	return nil
+}
+
+func (x *MemberFacts) GetOnHost() []string {
+	if x != nil {
+		return x.OnHost
+	}
+	return nil
+}
+
+func (x *MemberFacts) GetOnDrained() []string {
+	if x != nil {
+		return x.OnDrained
+	}
+	return nil
+}
+
+// ReportMaintenance records the result of the caller's work on a node.
+type ReportMaintenance struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           uint64                 `protobuf:"varint,1,opt,name=run,proto3" json:"run,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Outcome       v1.MaintenanceOutcome  `protobuf:"varint,3,opt,name=outcome,proto3,enum=roster.v1.MaintenanceOutcome" json:"outcome,omitempty"`
+	Detail        string                 `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportMaintenance) Reset() {
+	*x = ReportMaintenance{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportMaintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportMaintenance) ProtoMessage() {}
+
+func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportMaintenance.ProtoReflect.Descriptor instead.
+func (*ReportMaintenance) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *ReportMaintenance) GetRun() uint64 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *ReportMaintenance) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ReportMaintenance) GetOutcome() v1.MaintenanceOutcome {
+	if x != nil {
+		return x.Outcome
+	}
+	return v1.MaintenanceOutcome(0)
+}
+
+func (x *ReportMaintenance) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+// ResumeMaintenance gives the maintenance to the envelope's caller.
+type ResumeMaintenance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 0: the current one.
+	Id            uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResumeMaintenance) Reset() {
+	*x = ResumeMaintenance{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResumeMaintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResumeMaintenance) ProtoMessage() {}
+
+func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResumeMaintenance.ProtoReflect.Descriptor instead.
+func (*ResumeMaintenance) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *ResumeMaintenance) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+// AbortMaintenance ends the maintenance.
+type AbortMaintenance struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AbortMaintenance) Reset() {
+	*x = AbortMaintenance{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AbortMaintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AbortMaintenance) ProtoMessage() {}
+
+func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AbortMaintenance.ProtoReflect.Descriptor instead.
+func (*AbortMaintenance) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *AbortMaintenance) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 var File_roster_store_v1_command_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"4\n" +
+	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"4\n" +
 	"\x05Entry\x12+\n" +
 	"\x05items\x18\x01 \x03(\v2\x15.roster.store.v1.ItemR\x05items\":\n" +
 	"\x04Item\x12\x1a\n" +
@@ -4419,7 +4985,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xe1\x14\n" +
+	"generation\"\xd3\x18\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -4460,7 +5026,13 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x0ecompare_states\x18\x1a \x01(\v2\x1e.roster.store.v1.CompareStatesH\x00R\rcompareStates\x12;\n" +
 	"\n" +
 	"retry_node\x18\x1b \x01(\v2\x1a.roster.store.v1.RetryNodeH\x00R\tretryNode\x12A\n" +
-	"\fresize_pools\x18\x1c \x01(\v2\x1c.roster.store.v1.ResizePoolsH\x00R\vresizePools\x12J\n" +
+	"\fresize_pools\x18\x1c \x01(\v2\x1c.roster.store.v1.ResizePoolsH\x00R\vresizePools\x12P\n" +
+	"\x11start_maintenance\x18\x1d \x01(\v2!.roster.store.v1.StartMaintenanceH\x00R\x10startMaintenance\x12J\n" +
+	"\x0fask_maintenance\x18\x1e \x01(\v2\x1f.roster.store.v1.AskMaintenanceH\x00R\x0easkMaintenance\x12V\n" +
+	"\x13advance_maintenance\x18\x1f \x01(\v2#.roster.store.v1.AdvanceMaintenanceH\x00R\x12advanceMaintenance\x12S\n" +
+	"\x12report_maintenance\x18  \x01(\v2\".roster.store.v1.ReportMaintenanceH\x00R\x11reportMaintenance\x12S\n" +
+	"\x12resume_maintenance\x18! \x01(\v2\".roster.store.v1.ResumeMaintenanceH\x00R\x11resumeMaintenance\x12P\n" +
+	"\x11abort_maintenance\x18\" \x01(\v2!.roster.store.v1.AbortMaintenanceH\x00R\x10abortMaintenance\x12J\n" +
 	"\x0fput_authorities\x18( \x01(\v2\x1f.roster.store.v1.PutAuthoritiesH\x00R\x0eputAuthorities\x12A\n" +
 	"\fcreate_token\x18) \x01(\v2\x1c.roster.store.v1.CreateTokenH\x00R\vcreateToken\x12A\n" +
 	"\fdelete_token\x18* \x01(\v2\x1c.roster.store.v1.DeleteTokenH\x00R\vdeleteToken\x128\n" +
@@ -4497,7 +5069,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"rollbackTo\x12*\n" +
 	"\x11allow_below_floor\x18\b \x01(\bR\x0fallowBelowFloor\x12\x1b\n" +
 	"\tfile_name\x18\t \x01(\tR\bfileNameB\x14\n" +
-	"\x12_expected_revision\"\x9e\x02\n" +
+	"\x12_expected_revision\"\xb7\x02\n" +
 	"\fRegisterNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -4509,7 +5081,8 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x05trust\x18\b \x01(\rR\x05trust\x12\x1e\n" +
 	"\n" +
 	"capability\x18\t \x01(\rR\n" +
-	"capability\"\xc1\x02\n" +
+	"capability\x12\x17\n" +
+	"\aboot_id\x18< \x01(\tR\x06bootId\"\xc1\x02\n" +
 	"\n" +
 	"ReportNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
@@ -4750,7 +5323,41 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\"S\n" +
 	"\x0fNoteCertificate\x12@\n" +
 	"\vcertificate\x18\x01 \x01(\v2\x1e.roster.v1.ExpiringCertificateR\vcertificate\"\x17\n" +
-	"\x15NoteAuthorityExportedB&Z$roster/proto/roster/store/v1;storev1b\x06proto3"
+	"\x15NoteAuthorityExported\"|\n" +
+	"\x10StartMaintenance\x12\x14\n" +
+	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
+	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"8\n" +
+	"\x0eAskMaintenance\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x14\n" +
+	"\x05leave\x18\x02 \x01(\bR\x05leave\"\xb3\x03\n" +
+	"\x12AdvanceMaintenance\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x121\n" +
+	"\x05phase\x18\x03 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\x05phase\x12:\n" +
+	"\n" +
+	"next_phase\x18\x04 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\tnextPhase\x12?\n" +
+	"\rdeadline_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\fdeadlineTime\x129\n" +
+	"\n" +
+	"ready_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\treadyTime\x12+\n" +
+	"\awaiting\x18\a \x01(\v2\x11.roster.v1.ReasonR\awaiting\x12+\n" +
+	"\afailure\x18\b \x01(\v2\x11.roster.v1.ReasonR\afailure\x122\n" +
+	"\x05facts\x18\t \x01(\v2\x1c.roster.store.v1.MemberFactsR\x05facts\"\x7f\n" +
+	"\vMemberFacts\x12\x16\n" +
+	"\x06voters\x18\x01 \x03(\tR\x06voters\x12 \n" +
+	"\vunavailable\x18\x02 \x03(\tR\vunavailable\x12\x17\n" +
+	"\aon_host\x18\x03 \x03(\tR\x06onHost\x12\x1d\n" +
+	"\n" +
+	"on_drained\x18\x04 \x03(\tR\tonDrained\"\x8a\x01\n" +
+	"\x11ReportMaintenance\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x127\n" +
+	"\aoutcome\x18\x03 \x01(\x0e2\x1d.roster.v1.MaintenanceOutcomeR\aoutcome\x12\x16\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\"#\n" +
+	"\x11ResumeMaintenance\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"*\n" +
+	"\x10AbortMaintenance\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reasonB&Z$roster/proto/roster/store/v1;storev1b\x06proto3"
 
 var (
 	file_roster_store_v1_command_proto_rawDescOnce sync.Once
@@ -4764,7 +5371,7 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
@@ -4823,133 +5430,158 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*NoteTokenRefused)(nil),       // 54: roster.store.v1.NoteTokenRefused
 	(*NoteCertificate)(nil),        // 55: roster.store.v1.NoteCertificate
 	(*NoteAuthorityExported)(nil),  // 56: roster.store.v1.NoteAuthorityExported
-	nil,                            // 57: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 58: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 59: google.protobuf.Timestamp
-	(*v1.PoolSize)(nil),            // 60: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 61: roster.v1.Cluster
-	(*v1.Member)(nil),              // 62: roster.v1.Member
-	(*v1.Topology)(nil),            // 63: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 64: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 65: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 66: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 67: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 68: roster.v1.SafeMode
-	(*v1.Reason)(nil),              // 69: roster.v1.Reason
-	(v1.NodeState)(0),              // 70: roster.v1.NodeState
-	(*durationpb.Duration)(nil),    // 71: google.protobuf.Duration
-	(*v1.Freeze)(nil),              // 72: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 73: roster.v1.Approval
-	(*v1.Pause)(nil),               // 74: roster.v1.Pause
-	(*v1.Slot)(nil),                // 75: roster.v1.Slot
-	(*v1.Canary)(nil),              // 76: roster.v1.Canary
-	(*v1.Move)(nil),                // 77: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 78: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 79: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 80: roster.v1.ExpiringCertificate
-	(*v1.LabelValues)(nil),         // 81: roster.v1.LabelValues
+	(*StartMaintenance)(nil),       // 57: roster.store.v1.StartMaintenance
+	(*AskMaintenance)(nil),         // 58: roster.store.v1.AskMaintenance
+	(*AdvanceMaintenance)(nil),     // 59: roster.store.v1.AdvanceMaintenance
+	(*MemberFacts)(nil),            // 60: roster.store.v1.MemberFacts
+	(*ReportMaintenance)(nil),      // 61: roster.store.v1.ReportMaintenance
+	(*ResumeMaintenance)(nil),      // 62: roster.store.v1.ResumeMaintenance
+	(*AbortMaintenance)(nil),       // 63: roster.store.v1.AbortMaintenance
+	nil,                            // 64: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 65: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 66: google.protobuf.Timestamp
+	(*v1.PoolSize)(nil),            // 67: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 68: roster.v1.Cluster
+	(*v1.Member)(nil),              // 69: roster.v1.Member
+	(*v1.Topology)(nil),            // 70: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 71: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 72: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 73: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 74: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 75: roster.v1.SafeMode
+	(*v1.Reason)(nil),              // 76: roster.v1.Reason
+	(v1.NodeState)(0),              // 77: roster.v1.NodeState
+	(*durationpb.Duration)(nil),    // 78: google.protobuf.Duration
+	(*v1.Freeze)(nil),              // 79: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 80: roster.v1.Approval
+	(*v1.Pause)(nil),               // 81: roster.v1.Pause
+	(*v1.Slot)(nil),                // 82: roster.v1.Slot
+	(*v1.Canary)(nil),              // 83: roster.v1.Canary
+	(*v1.Move)(nil),                // 84: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 85: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 86: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 87: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 88: roster.v1.MaintenanceSettings
+	(v1.MaintenancePhase)(0),       // 89: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 90: roster.v1.MaintenanceOutcome
+	(*v1.LabelValues)(nil),         // 91: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
-	1,  // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	59, // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
-	4,  // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
-	3,  // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
-	6,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
-	7,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
-	9,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
-	10, // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
-	11, // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
-	12, // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
-	13, // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
-	16, // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
-	17, // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	37, // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	38, // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
-	18, // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
-	19, // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
-	20, // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
-	23, // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
-	24, // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
-	25, // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
-	26, // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
-	27, // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
-	28, // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
-	29, // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
-	30, // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
-	32, // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
-	33, // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
-	34, // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
-	8,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
-	21, // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
-	5,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
-	49, // 32: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	51, // 33: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	52, // 34: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	53, // 35: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	54, // 36: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	55, // 37: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
-	35, // 38: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	56, // 39: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
-	36, // 40: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	22, // 41: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
-	60, // 42: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	61, // 43: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	62, // 44: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	63, // 45: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	64, // 46: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	65, // 47: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	66, // 48: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	67, // 49: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	15, // 50: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	14, // 51: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	68, // 52: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	69, // 53: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	70, // 54: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	69, // 55: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	57, // 56: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	59, // 57: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	71, // 58: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	72, // 59: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	71, // 60: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	59, // 61: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	71, // 62: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	73, // 63: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	69, // 64: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	69, // 65: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	74, // 66: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	75, // 67: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	76, // 68: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	59, // 69: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	69, // 70: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	39, // 71: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	40, // 72: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	44, // 73: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	40, // 74: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	77, // 75: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	70, // 76: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	69, // 77: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	41, // 78: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	43, // 79: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	69, // 80: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	58, // 81: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	42, // 82: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	59, // 83: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	48, // 84: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	71, // 85: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	59, // 86: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	47, // 87: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	78, // 88: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	50, // 89: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	71, // 90: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	79, // 91: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	69, // 92: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	80, // 93: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	81, // 94: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	95, // [95:95] is the sub-list for method output_type
-	95, // [95:95] is the sub-list for method input_type
-	95, // [95:95] is the sub-list for extension type_name
-	95, // [95:95] is the sub-list for extension extendee
-	0,  // [0:95] is the sub-list for field type_name
+	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
+	66,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	4,   // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
+	3,   // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
+	6,   // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
+	7,   // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
+	9,   // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
+	10,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
+	11,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
+	12,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
+	13,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
+	16,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
+	17,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
+	37,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	38,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	18,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
+	19,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
+	20,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
+	23,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
+	24,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
+	25,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
+	26,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
+	27,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
+	28,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
+	29,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
+	30,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
+	32,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
+	33,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
+	34,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
+	8,   // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
+	21,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
+	5,   // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
+	57,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
+	58,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
+	59,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
+	61,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
+	62,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
+	63,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
+	49,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	51,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	52,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	53,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	54,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	55,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	35,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
+	56,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	36,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
+	22,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
+	67,  // 48: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	68,  // 49: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	69,  // 50: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	70,  // 51: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	71,  // 52: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	72,  // 53: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	73,  // 54: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	74,  // 55: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	15,  // 56: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	14,  // 57: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	75,  // 58: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	76,  // 59: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	77,  // 60: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	76,  // 61: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	64,  // 62: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	66,  // 63: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	78,  // 64: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	79,  // 65: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	78,  // 66: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	66,  // 67: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	78,  // 68: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	80,  // 69: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	76,  // 70: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	76,  // 71: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	81,  // 72: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	82,  // 73: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	83,  // 74: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	66,  // 75: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	76,  // 76: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	39,  // 77: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	40,  // 78: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	44,  // 79: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	40,  // 80: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	84,  // 81: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	77,  // 82: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	76,  // 83: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	41,  // 84: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	43,  // 85: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	76,  // 86: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	65,  // 87: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	42,  // 88: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	66,  // 89: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	48,  // 90: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	78,  // 91: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	66,  // 92: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	47,  // 93: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	85,  // 94: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	50,  // 95: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	78,  // 96: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	86,  // 97: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	76,  // 98: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	87,  // 99: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	88,  // 100: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	89,  // 101: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	89,  // 102: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	66,  // 103: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	66,  // 104: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	76,  // 105: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	76,  // 106: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	60,  // 107: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	90,  // 108: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	91,  // 109: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	110, // [110:110] is the sub-list for method output_type
+	110, // [110:110] is the sub-list for method input_type
+	110, // [110:110] is the sub-list for extension type_name
+	110, // [110:110] is the sub-list for extension extendee
+	0,   // [0:110] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -4986,6 +5618,12 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_CompareStates)(nil),
 		(*Command_RetryNode)(nil),
 		(*Command_ResizePools)(nil),
+		(*Command_StartMaintenance)(nil),
+		(*Command_AskMaintenance)(nil),
+		(*Command_AdvanceMaintenance)(nil),
+		(*Command_ReportMaintenance)(nil),
+		(*Command_ResumeMaintenance)(nil),
+		(*Command_AbortMaintenance)(nil),
 		(*Command_PutAuthorities)(nil),
 		(*Command_CreateToken)(nil),
 		(*Command_DeleteToken)(nil),
@@ -5012,7 +5650,7 @@ func file_roster_store_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   59,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

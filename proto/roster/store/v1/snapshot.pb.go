@@ -151,6 +151,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Approval
 	//	*SnapshotRecord_RolloutOrder
 	//	*SnapshotRecord_PoolSize
+	//	*SnapshotRecord_Maintenance
 	//	*SnapshotRecord_Authorities
 	//	*SnapshotRecord_Token
 	//	*SnapshotRecord_ExpiringCertificate
@@ -341,6 +342,15 @@ func (x *SnapshotRecord) GetPoolSize() *v1.PoolSize {
 	return nil
 }
 
+func (x *SnapshotRecord) GetMaintenance() *v1.Maintenance {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_Maintenance); ok {
+			return x.Maintenance
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetAuthorities() *Authorities {
 	if x != nil {
 		if x, ok := x.Record.(*SnapshotRecord_Authorities); ok {
@@ -446,6 +456,10 @@ type SnapshotRecord_PoolSize struct {
 	PoolSize *v1.PoolSize `protobuf:"bytes,16,opt,name=pool_size,json=poolSize,proto3,oneof"`
 }
 
+type SnapshotRecord_Maintenance struct {
+	Maintenance *v1.Maintenance `protobuf:"bytes,17,opt,name=maintenance,proto3,oneof"`
+}
+
 type SnapshotRecord_Authorities struct {
 	Authorities *Authorities `protobuf:"bytes,40,opt,name=authorities,proto3,oneof"`
 }
@@ -493,6 +507,8 @@ func (*SnapshotRecord_Approval) isSnapshotRecord_Record() {}
 func (*SnapshotRecord_RolloutOrder) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_PoolSize) isSnapshotRecord_Record() {}
+
+func (*SnapshotRecord_Maintenance) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Authorities) isSnapshotRecord_Record() {}
 
@@ -705,7 +721,7 @@ var File_roster_store_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"\xf3\x02\n" +
+	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"\xf3\x02\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05magic\x18\x01 \x01(\tR\x05magic\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\rR\x06schema\x12\x14\n" +
@@ -718,7 +734,7 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\fzone_version\x18\b \x01(\x04R\vzoneVersion\x1a:\n" +
 	"\fEvictedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8d\t\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\t\n" +
 	"\x0eSnapshotRecord\x129\n" +
 	"\x06header\x18\x01 \x01(\v2\x1f.roster.store.v1.SnapshotHeaderH\x00R\x06header\x12.\n" +
 	"\acluster\x18\x02 \x01(\v2\x12.roster.v1.ClusterH\x00R\acluster\x12+\n" +
@@ -736,7 +752,8 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\x12safe_mode_override\x18\r \x01(\v2\x1b.roster.v1.SafeModeOverrideH\x00R\x10safeModeOverride\x121\n" +
 	"\bapproval\x18\x0e \x01(\v2\x13.roster.v1.ApprovalH\x00R\bapproval\x12D\n" +
 	"\rrollout_order\x18\x0f \x01(\v2\x1d.roster.store.v1.RolloutOrderH\x00R\frolloutOrder\x122\n" +
-	"\tpool_size\x18\x10 \x01(\v2\x13.roster.v1.PoolSizeH\x00R\bpoolSize\x12@\n" +
+	"\tpool_size\x18\x10 \x01(\v2\x13.roster.v1.PoolSizeH\x00R\bpoolSize\x12:\n" +
+	"\vmaintenance\x18\x11 \x01(\v2\x16.roster.v1.MaintenanceH\x00R\vmaintenance\x12@\n" +
 	"\vauthorities\x18( \x01(\v2\x1c.roster.store.v1.AuthoritiesH\x00R\vauthorities\x12.\n" +
 	"\x05token\x18) \x01(\v2\x16.roster.store.v1.TokenH\x00R\x05token\x12S\n" +
 	"\x14expiring_certificate\x18* \x01(\v2\x1e.roster.v1.ExpiringCertificateH\x00R\x13expiringCertificate\x127\n" +
@@ -798,12 +815,13 @@ var file_roster_store_v1_snapshot_proto_goTypes = []any{
 	(*v1.Approval)(nil),            // 16: roster.v1.Approval
 	(*RolloutOrder)(nil),           // 17: roster.store.v1.RolloutOrder
 	(*v1.PoolSize)(nil),            // 18: roster.v1.PoolSize
-	(*Authorities)(nil),            // 19: roster.store.v1.Authorities
-	(*Token)(nil),                  // 20: roster.store.v1.Token
-	(*v1.ExpiringCertificate)(nil), // 21: roster.v1.ExpiringCertificate
-	(*v1.Revocation)(nil),          // 22: roster.v1.Revocation
-	(*timestamppb.Timestamp)(nil),  // 23: google.protobuf.Timestamp
-	(*v1.StatusTopology)(nil),      // 24: roster.v1.StatusTopology
+	(*v1.Maintenance)(nil),         // 19: roster.v1.Maintenance
+	(*Authorities)(nil),            // 20: roster.store.v1.Authorities
+	(*Token)(nil),                  // 21: roster.store.v1.Token
+	(*v1.ExpiringCertificate)(nil), // 22: roster.v1.ExpiringCertificate
+	(*v1.Revocation)(nil),          // 23: roster.v1.Revocation
+	(*timestamppb.Timestamp)(nil),  // 24: google.protobuf.Timestamp
+	(*v1.StatusTopology)(nil),      // 25: roster.v1.StatusTopology
 }
 var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
 	4,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
@@ -823,19 +841,20 @@ var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
 	16, // 14: roster.store.v1.SnapshotRecord.approval:type_name -> roster.v1.Approval
 	17, // 15: roster.store.v1.SnapshotRecord.rollout_order:type_name -> roster.store.v1.RolloutOrder
 	18, // 16: roster.store.v1.SnapshotRecord.pool_size:type_name -> roster.v1.PoolSize
-	19, // 17: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
-	20, // 18: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
-	21, // 19: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
-	22, // 20: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
-	5,  // 21: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
-	23, // 22: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
-	6,  // 23: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
-	24, // 24: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	19, // 17: roster.store.v1.SnapshotRecord.maintenance:type_name -> roster.v1.Maintenance
+	20, // 18: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
+	21, // 19: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
+	22, // 20: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
+	23, // 21: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
+	5,  // 22: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
+	24, // 23: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
+	6,  // 24: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
+	25, // 25: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_snapshot_proto_init() }
@@ -861,6 +880,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 		(*SnapshotRecord_Approval)(nil),
 		(*SnapshotRecord_RolloutOrder)(nil),
 		(*SnapshotRecord_PoolSize)(nil),
+		(*SnapshotRecord_Maintenance)(nil),
 		(*SnapshotRecord_Authorities)(nil),
 		(*SnapshotRecord_Token)(nil),
 		(*SnapshotRecord_ExpiringCertificate)(nil),

@@ -1,0 +1,112 @@
+package fsm
+
+import (
+	"slices"
+
+	"roster/fsm/floor"
+	"roster/fsm/record"
+	"roster/internal/maintenance"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// advanceMaintenance stores the leader's decision about one node. For a drain and a grant, it
+// checks the rules again, because an operator's command may have come first.
+func (d *draft) advanceMaintenance(c *storev1.AdvanceMaintenance) *storev1.Result {
+	if refusal := d.otherRun(c.GetRun()); refusal != nil {
+		return refusal
+	}
+	e, n := maintenance.Find(d.maintenance, c.GetNode()), d.nodes.get(c.GetNode())
+	if e == nil || e.GetPhase() != c.GetPhase() || e.GetFailure() != nil || !d.mayFollow(c, n) {
+		return refused(codeAborted, reasons.ChangedWhilePlanning)
+	}
+	takes := c.GetNextPhase() != c.GetPhase() && (c.GetNextPhase() == maintenance.Draining || c.GetNextPhase() == maintenance.Working)
+	if takes {
+		if why := d.againstTaking(c, n); why != nil {
+			return &storev1.Result{Refusal: &storev1.Refusal{Code: codeFailedPrecondition, Reason: why}}
+		}
+	}
+	m := d.editMaintenance()
+	e = maintenance.Find(m, c.GetNode())
+	if takes {
+		e.Members, m.Voters = d.knownMembers(d.stopWith(c, n)), d.knownMembers(c.GetFacts().GetVoters())
+	}
+	switch {
+	case c.GetFailure() != nil:
+		d.failNode(e, boundReason(c.GetFailure()))
+	case c.GetNextPhase() != c.GetPhase():
+		d.enterPhase(e, c.GetNextPhase())
+	default:
+		e.DeadlineTime, e.ReadyTime, e.Waiting = c.GetDeadlineTime(), c.GetReadyTime(), boundReason(c.GetWaiting())
+	}
+	if len(maintenance.In(m, maintenance.Done)) == len(m.GetNodes()) {
+		m.State, m.EndTime, m.AskTime = v1.MaintenanceState_MAINTENANCE_STATE_DONE, d.env.GetTime(), nil
+		d.emit(&v1.Event{Kind: EventMaintenanceDone})
+	}
+	return &storev1.Result{Changed: true}
+}
+
+// mayFollow reports whether the leader may make this change of phase. It never ends the caller's work.
+func (d *draft) mayFollow(c *storev1.AdvanceMaintenance, n *v1.Node) bool {
+	switch {
+	case c.GetPhase() == maintenance.Done:
+		return false
+	case n == nil || n.GetRenamedTo() != "":
+		return c.GetNextPhase() == maintenance.Done && c.GetFailure() == nil
+	case c.GetPhase() == maintenance.Working && d.maintenance.GetSettings().GetWork() != maintenance.Restart:
+		return false
+	case c.GetFailure() != nil:
+		return c.GetNextPhase() == c.GetPhase() && c.GetPhase() != maintenance.Pending
+	}
+	return c.GetNextPhase() == c.GetPhase() || c.GetNextPhase() == c.GetPhase()+1
+}
+
+// againstTaking returns why a node may not be drained or granted now, or nil.
+func (d *draft) againstTaking(c *storev1.AdvanceMaintenance, n *v1.Node) *v1.Reason {
+	m, grant := d.maintenance, c.GetNextPhase() == maintenance.Working
+	if m.GetState() != maintenance.Running || !maintenance.Asked(m, d.now()) || record.Observes(n) || n.GetState() != v1.NodeState_NODE_STATE_UP ||
+		grant && !record.Drained(n) || !grant && maintenance.Full(m) {
+		return reasons.New(reasons.ChangedWhilePlanning)
+	}
+	if why := maintenance.Hold(d.safeMode, d.freezes.list(), n, d.now()); why != nil {
+		return why
+	}
+	for _, key := range sortedKeys(d.floors) {
+		if f := d.floors[key]; d.ready[key] < f.GetFloor() {
+			ready := reasons.Number(d.ready[key])
+			return reasons.New(reasons.StopUnderFloor, "service", f.GetService(), "part", floor.PartName(f.GetWhere()), "before", ready, "ready", ready, "floor", reasons.Number(f.GetFloor()))
+		}
+	}
+	facts := c.GetFacts()
+	return maintenance.Quorum{
+		Members: d.members.list(), Voters: facts.GetVoters(), Unavailable: facts.GetUnavailable(),
+		Spoken: append(maintenance.DrainedMembers(m, d.nodes.list(), n.GetId()), facts.GetOnDrained()...),
+	}.Without(d.stopWith(c, n))
+}
+
+// stopWith returns the members that the work on a node may stop.
+func (d *draft) stopWith(c *storev1.AdvanceMaintenance, n *v1.Node) []string {
+	if d.maintenance.GetSettings().GetWork() == maintenance.Restart {
+		return nil
+	}
+	return slices.Concat(maintenance.MembersOf(d.maintenance, n), c.GetFacts().GetOnHost())
+}
+
+// againstDrain refuses an operator's drain or undrain that conflicts with the maintenance. It
+// returns nil otherwise.
+func (d *draft) againstDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Result {
+	m := d.maintenance
+	if e := maintenance.Find(m, n.GetId()); !c.GetDrained() && e.GetFailure() == nil && (e.GetPhase() == maintenance.Draining || maintenance.Granted(e)) {
+		return refused(codeFailedPrecondition, reasons.MaintenanceHasNode, "node", n.GetId())
+	}
+	if !c.GetDrained() || c.GetAllowStop() || n.GetSettings().GetDrain() != nil || len(maintenance.GrantedMembers(m)) == 0 {
+		return nil
+	}
+	spoken := append(maintenance.GrantedMembers(m), maintenance.DrainedMembers(m, d.nodes.list(), n.GetId())...)
+	why := maintenance.Quorum{Members: d.members.list(), Voters: m.GetVoters(), Spoken: spoken}.Without(maintenance.MembersOf(m, n))
+	if why == nil {
+		return nil
+	}
+	return &storev1.Result{Refusal: &storev1.Refusal{Code: codeFailedPrecondition, Reason: reasons.With(reasons.New(reasons.DrainBesideGrant), why)}}
+}

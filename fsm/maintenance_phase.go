@@ -1,0 +1,74 @@
+package fsm
+
+import (
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/record"
+	"roster/internal/maintenance"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// The functions of this file change an entry of the copy that editMaintenance has made.
+
+// enterPhase begins a phase, and makes the node's drain fit it.
+func (d *draft) enterPhase(e *v1.MaintenanceNode, phase v1.MaintenancePhase) {
+	e.Phase, e.ChangeTime = phase, d.env.GetTime()
+	e.DeadlineTime, e.ReadyTime, e.Failure, e.Waiting = nil, nil, nil, nil
+	switch phase {
+	case maintenance.Draining, maintenance.Returning:
+		d.takeNode(e)
+	case maintenance.Working:
+		e.BootId, e.Outcome = d.nodes.get(e.GetNode()).GetBootId(), v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_UNSPECIFIED
+		d.emit(&v1.Event{Kind: EventMaintenanceGranted, Node: e.GetNode()})
+	case maintenance.Baking:
+		d.releaseNode(e)
+	case maintenance.Done:
+		d.emit(&v1.Event{Kind: EventMaintenanceNodeDone, Node: e.GetNode()})
+	}
+	d.stopDaemons(e, phase == maintenance.Working && d.maintenance.GetSettings().GetWork() == maintenance.Restart)
+}
+
+// failNode stops the maintenance, and leaves the node drained.
+func (d *draft) failNode(e *v1.MaintenanceNode, why *v1.Reason) {
+	e.Failure, e.DeadlineTime, e.ReadyTime, e.Waiting = why, nil, nil, nil
+	d.maintenance.State = maintenance.Stopped
+	d.emit(&v1.Event{Kind: EventMaintenanceStopped, Node: e.GetNode(), Reason: why})
+	d.takeNode(e)
+	d.stopDaemons(e, false)
+}
+
+// takeNode drains a node. It keeps an operator's drain, so that the node stays drained afterwards.
+func (d *draft) takeNode(e *v1.MaintenanceNode) {
+	m, n := d.maintenance, d.nodes.get(e.GetNode())
+	if n == nil || record.Observes(n) || n.GetSettings().GetDrain() != nil {
+		return
+	}
+	drain := &v1.NodeDrain{CreateTime: d.env.GetTime(), Actor: m.GetActor(), Reason: m.GetReason(), Maintenance: m.GetId()}
+	if timeout := m.GetSettings().GetDrainTimeout(); timeout != nil {
+		drain.DeadlineTime = timestamppb.New(d.now().Add(timeout.AsDuration()))
+	}
+	d.beginDrain(n, drain, reasons.New(reasons.ForMaintenance))
+}
+
+// releaseNode cancels the drain that this maintenance or an earlier one has made.
+func (d *draft) releaseNode(e *v1.MaintenanceNode) {
+	if n := d.nodes.get(e.GetNode()); n.GetSettings().GetDrain().GetMaintenance() != 0 {
+		d.undrainNode(n)
+	}
+}
+
+// stopDaemons tells the agent of a drained node whether it must stop all its daemons.
+func (d *draft) stopDaemons(e *v1.MaintenanceNode, stop bool) {
+	before := d.nodes.get(e.GetNode())
+	if drain := before.GetSettings().GetDrain(); drain == nil || drain.GetStopDaemons() == stop {
+		return
+	}
+	after := record.Copy(before)
+	after.Settings = copySettings(before.GetSettings())
+	after.Settings.Drain = proto.CloneOf(after.GetSettings().GetDrain())
+	after.Settings.Drain.StopDaemons = stop
+	after.Generation++
+	d.putNode(before, after)
+}

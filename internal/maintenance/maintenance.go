@@ -1,0 +1,155 @@
+// Package maintenance owns the rules of a maintenance that the state machine, the leader and
+// status share: its settings, what holds it, and which hosts the members' quorum can spare.
+//
+// The package must not know how records are stored or who decides. It is pure: it takes the time
+// as an argument and changes no message. Begin reading at [Quorum].
+package maintenance
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/fsm/freeze"
+	"roster/proto/duration"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// The phases of a node.
+const (
+	Pending   = v1.MaintenancePhase_MAINTENANCE_PHASE_PENDING
+	Draining  = v1.MaintenancePhase_MAINTENANCE_PHASE_DRAINING
+	Working   = v1.MaintenancePhase_MAINTENANCE_PHASE_WORKING
+	Returning = v1.MaintenancePhase_MAINTENANCE_PHASE_RETURNING
+	Baking    = v1.MaintenancePhase_MAINTENANCE_PHASE_BAKING
+	Done      = v1.MaintenancePhase_MAINTENANCE_PHASE_DONE
+)
+
+// The kinds of work.
+const (
+	Restart = v1.MaintenanceWork_MAINTENANCE_WORK_RESTART
+	Command = v1.MaintenanceWork_MAINTENANCE_WORK_COMMAND
+	Reboot  = v1.MaintenanceWork_MAINTENANCE_WORK_REBOOT
+)
+
+// The states of a maintenance that has not ended.
+const (
+	Running = v1.MaintenanceState_MAINTENANCE_STATE_RUNNING
+	Stopped = v1.MaintenanceState_MAINTENANCE_STATE_STOPPED
+)
+
+// Apply reads these values, so a change needs a new schema.
+const (
+	// MaxNodes is the most nodes of one maintenance.
+	MaxNodes = 2000
+	// ConnectedFor is how long a caller counts as connected after it has asked for nodes.
+	ConnectedFor = 15 * time.Second
+	// DefaultBake is the bake time if the operator names none.
+	DefaultBake = time.Minute
+	// DefaultReturn is how long a host may be away if the operator names no time.
+	DefaultReturn = 15 * time.Minute
+
+	longestSetting = 30 * 24 * time.Hour
+)
+
+// Settings checks the operator's settings, and returns them with all defaults.
+func Settings(s *v1.MaintenanceSettings) (*v1.MaintenanceSettings, error) {
+	check := func(name string, d *durationpb.Duration, least time.Duration) error {
+		if d == nil || d.CheckValid() == nil && d.AsDuration() >= least && d.AsDuration() <= longestSetting {
+			return nil
+		}
+		return fmt.Errorf("%s is %s; fix: give one from %s to %s", name, duration.Text(d.AsDuration()), duration.Text(least), duration.Text(longestSetting))
+	}
+	err := cmp.Or(check("bake_duration", s.GetBakeDuration(), 0), check("drain_timeout", s.GetDrainTimeout(), time.Second),
+		check("return_timeout", s.GetReturnTimeout(), time.Second))
+	if !slices.Contains([]v1.MaintenanceWork{Restart, Command, Reboot}, s.GetWork()) {
+		err = errors.New("settings.work is missing or unknown; fix: use restart, command or reboot")
+	}
+	return &v1.MaintenanceSettings{
+		Work: s.GetWork(), MaxNodes: max(1, s.GetMaxNodes()), DrainTimeout: s.GetDrainTimeout(),
+		BakeDuration:  cmp.Or(s.GetBakeDuration(), durationpb.New(DefaultBake)),
+		ReturnTimeout: cmp.Or(s.GetReturnTimeout(), durationpb.New(DefaultReturn)),
+	}, err
+}
+
+// Active reports whether a maintenance runs or has stopped. m may be nil.
+func Active(m *v1.Maintenance) bool { return m.GetState() == Running || m.GetState() == Stopped }
+
+// Find returns the entry of a node in an active maintenance, or nil.
+func Find(m *v1.Maintenance, node string) *v1.MaintenanceNode {
+	if i := slices.IndexFunc(m.GetNodes(), func(e *v1.MaintenanceNode) bool { return e.GetNode() == node }); i >= 0 && Active(m) {
+		return m.GetNodes()[i]
+	}
+	return nil
+}
+
+// In returns the ids of the nodes that are in one of the phases.
+func In(m *v1.Maintenance, phases ...v1.MaintenancePhase) (ids []string) {
+	for _, e := range m.GetNodes() {
+		if slices.Contains(phases, e.GetPhase()) {
+			ids = append(ids, e.GetNode())
+		}
+	}
+	return ids
+}
+
+// Full reports whether as many nodes are taken as the operator allows.
+func Full(m *v1.Maintenance) bool {
+	return len(In(m, Draining, Working, Returning, Baking)) >= int(m.GetSettings().GetMaxNodes())
+}
+
+// Granted reports whether the host of a node may stop at any moment, or is not back yet. e may be nil.
+func Granted(e *v1.MaintenanceNode) bool { return e.GetPhase() == Working || e.GetPhase() == Returning }
+
+// Connected reports whether the caller of a maintenance has asked for nodes lately.
+func Connected(m *v1.Maintenance, now time.Time) bool {
+	return Active(m) && m.GetAskTime() != nil && now.Before(m.GetAskTime().AsTime().Add(ConnectedFor))
+}
+
+// Asked reports whether the caller is connected, and has asked since the last change of a phase. Only
+// then may a drain or a grant follow. So a caller that was killed during one node begins no other.
+func Asked(m *v1.Maintenance, now time.Time) bool {
+	return Connected(m, now) && !slices.ContainsFunc(m.GetNodes(), func(e *v1.MaintenanceNode) bool {
+		return e.GetChangeTime().AsTime().After(m.GetAskTime().AsTime())
+	})
+}
+
+// Rebooted reports whether the agent of n has reported another boot id since the grant.
+func Rebooted(e *v1.MaintenanceNode, n *v1.Node) bool {
+	return e.GetBootId() != "" && n.GetBootId() != "" && n.GetBootId() != e.GetBootId()
+}
+
+// Hold returns the safe mode or the freeze that holds the maintenance of a node, or nil. A freeze
+// of a pool or a service holds every node, since a drained node has no pool.
+func Hold(mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Time) *v1.Reason {
+	if mode != nil {
+		return reasons.New(reasons.SafeModeHolds)
+	}
+	for _, f := range freezes {
+		kind, _, _ := strings.Cut(f.GetScope(), ":")
+		if freeze.InForce(f, now) && (kind == "pool" || kind == "service" || freeze.Covers(f.GetScope(), n, nil)) {
+			return freeze.Reason(f)
+		}
+	}
+	return nil
+}
+
+// Shown returns a copy of a maintenance with the fields that are computed for each answer. m may be nil.
+func Shown(m *v1.Maintenance, node func(id string) *v1.Node, now time.Time) *v1.Maintenance {
+	if m == nil {
+		return nil
+	}
+	m = proto.CloneOf(m)
+	m.Connected = Connected(m, now)
+	for _, e := range m.GetNodes() {
+		e.Rebooted = Rebooted(e, node(e.GetNode()))
+	}
+	return m
+}

@@ -1,0 +1,86 @@
+package reasons
+
+// Refusals of a maintenance's commands.
+const (
+	MaintenanceActive     = "MAINTENANCE_ACTIVE"
+	MaintenanceBlocked    = "MAINTENANCE_BLOCKED"
+	NoMaintenance         = "NO_MAINTENANCE"
+	MaintenanceResumed    = "MAINTENANCE_RESUMED"
+	MaintenanceConnected  = "MAINTENANCE_CONNECTED"
+	MaintenanceNotGranted = "MAINTENANCE_NOT_GRANTED"
+	MaintenanceHasNode    = "MAINTENANCE_HAS_NODE"
+	DrainBesideGrant      = "DRAIN_BESIDE_GRANT"
+)
+
+// Why a maintenance does not take a node, what a node waits for, and why it failed.
+const (
+	NodeNotTaken        = "NODE_NOT_TAKEN"
+	HostNeededForQuorum = "HOST_NEEDED_FOR_QUORUM"
+	NoBootID            = "NO_BOOT_ID"
+	DaemonIsExternal    = "DAEMON_IS_EXTERNAL"
+	CordonLosesServices = "CORDON_LOSES_SERVICES"
+	LeadershipMoves     = "LEADERSHIP_MOVES"
+	DaemonsStillRun     = "DAEMONS_STILL_RUN"
+	NotRebooted         = "NOT_REBOOTED"
+	MemberNotBack       = "MEMBER_NOT_BACK"
+	AgentLags           = "AGENT_LAGS"
+	DrainTookTooLong    = "DRAIN_TOOK_TOO_LONG"
+	WorkFailed          = "WORK_FAILED"
+	NodeNotBack         = "NODE_NOT_BACK"
+	BakeFailed          = "BAKE_FAILED"
+)
+
+// Sentences of status about planned work.
+const (
+	ForMaintenance      = "FOR_MAINTENANCE"
+	PlannedWork         = "PLANNED_WORK"
+	PlannedOutage       = "PLANNED_OUTAGE"
+	PlannedMemberOutage = "PLANNED_MEMBER_OUTAGE"
+	MaintenanceRuns     = "MAINTENANCE_RUNS"
+	MaintenanceStopped  = "MAINTENANCE_STOPPED"
+	MaintenanceNoCaller = "MAINTENANCE_NO_CALLER"
+	MaintenanceOverdue  = "MAINTENANCE_OVERDUE"
+)
+
+const (
+	afterColon     = `{{with .details}}: {{join . "; "}}{{end}}`
+	resumeOrAbort  = "`roster maintenance resume` or `roster maintenance abort`"
+	maintenanceFar = `{{.done}} of {{plural .total "node"}} done`
+)
+
+var maintenanceTexts = map[string]string{
+	MaintenanceActive:     "the maintenance of {{.actor}} has not ended; fix: see `roster maintenance status`, then wait, or use " + resumeOrAbort,
+	MaintenanceBlocked:    `the maintenance cannot start` + afterColon,
+	NoMaintenance:         "no maintenance is in progress; `roster maintenance status` shows the last one",
+	MaintenanceResumed:    "the maintenance belongs to another run now, which {{.actor}} began; `roster maintenance status` shows it",
+	MaintenanceConnected:  "the maintenance is still connected to the run of {{.actor}}; fix: end that command first, or use `roster maintenance abort`",
+	MaintenanceNotGranted: `{{.node}} has no grant that waits for this result`,
+	MaintenanceHasNode:    "a maintenance works on {{.node}}, and undrains it afterwards; fix: wait, or use `roster maintenance abort` first",
+	DrainBesideGrant:      `a maintenance may stop the host of another member now` + afterColon + `; fix: wait for that node, or use --allow-stop`,
+
+	NodeNotTaken: `{{.node}} cannot be taken` + afterColon,
+	HostNeededForQuorum: `its host runs member {{list .members}}; without it, {{.answering}} of {{plural .voters "voting member"}} would answer, and {{.needed}} must` +
+		`{{with .missing}}; {{list .}} does not answer or has not caught up{{end}}{{with .drained}}; {{list .}} is on a drained host, which may stop{{end}}`,
+	NoBootID:            `its agent reports no boot id; fix: upgrade Roster there, and restart the agent`,
+	DaemonIsExternal:    `its agent does not start or stop the daemon of {{.service}}; fix: name a command that restarts it`,
+	CordonLosesServices: "it is cordoned, so it would not get its services back; fix: `roster node uncordon {{.node}}`",
+	LeadershipMoves:     `its host runs the leader, which hands over first`,
+	DaemonsStillRun:     `the daemon of {{list .services}} has not stopped`,
+	NotRebooted:         `its host has not rebooted`,
+	MemberNotBack:       `member {{list .members}} does not answer or has not caught up`,
+	AgentLags:           `its agent has not confirmed the last change`,
+	DrainTookTooLong:    `{{.node}} was not empty at the deadline of its drain{{with .serving}}, and still serves {{list .}}{{end}}` + afterColon,
+	WorkFailed:          `the work on {{.node}} failed` + afterColon,
+	NodeNotBack:         `{{.node}} did not come back in time` + afterColon,
+	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
+
+	ForMaintenance:      `a maintenance takes it`,
+	PlannedWork:         `this is planned work; nothing has failed`,
+	PlannedOutage:       `{{nodes . "is" "are"}} away for planned work`,
+	PlannedMemberOutage: `member {{list .members}} is away for planned work`,
+	MaintenanceRuns: `a maintenance of {{.actor}} runs{{with .reason}} ({{.}}){{end}}: ` + maintenanceFar +
+		`{{with .nodes}}, now on {{list .}}{{end}}{{with .details}}; {{join . "; "}}{{end}}`,
+	MaintenanceStopped:  `the maintenance of {{.actor}} has stopped with ` + maintenanceFar + afterColon + `; fix: repair that, then use ` + resumeOrAbort,
+	MaintenanceNoCaller: "no `roster maintenance run` is connected, so no work begins; fix: use " + resumeOrAbort,
+	MaintenanceOverdue:  `{{nodes . "has" "have"}} not come back from the maintenance; fix: check the host, its agent and its member`,
+}

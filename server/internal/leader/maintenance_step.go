@@ -1,0 +1,267 @@
+package leader
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/placement"
+	"roster/fsm/record"
+	"roster/internal/maintenance"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// lookAhead is how many pending nodes may pass one that must wait. Each costs a plan.
+	lookAhead = 20
+	// stopsWithin is how long a grant waits for the daemons of an empty node to end.
+	stopsWithin = 10 * time.Second
+	// goesDownWithin is how long a host may stay up after the caller lost its connection to it.
+	goesDownWithin = 2 * time.Minute
+	// keptDaemonDown is the code of an agent's notice that a daemon with `keep_running` does not start.
+	keptDaemonDown = "KEPT_DAEMON_DOWN"
+)
+
+// step is the decision about one node. The zero value means that it waits, and that no time runs.
+type step struct {
+	advance bool
+	// timed means that the time limit of the phase runs. late is the failure at its end.
+	timed bool
+	late  *v1.Reason
+	// ready means that the node is empty, or ready, depending on its phase.
+	ready            bool
+	waiting, failure *v1.Reason
+}
+
+// next returns the next change of the maintenance, or nil. Nodes that are taken come first.
+func (v *maintenanceView) next() *storev1.AdvanceMaintenance {
+	var pending []*v1.MaintenanceNode
+	for _, e := range v.m.GetNodes() {
+		switch {
+		case e.GetPhase() == maintenance.Done, e.GetFailure() != nil:
+		case e.GetPhase() == maintenance.Pending:
+			pending = append(pending, e)
+		default:
+			if c := v.change(e); c != nil {
+				return c
+			}
+		}
+	}
+	for _, e := range pending[:min(len(pending), lookAhead)] {
+		if c := v.change(e); c != nil {
+			return c
+		}
+	}
+	return nil
+}
+
+// change returns the command for a node, or nil if its entry is up to date.
+func (v *maintenanceView) change(e *v1.MaintenanceNode) *storev1.AdvanceMaintenance {
+	c := &storev1.AdvanceMaintenance{Run: v.m.GetRun(), Node: e.GetNode(), Phase: e.GetPhase(), NextPhase: e.GetPhase()}
+	n := v.state.Node(e.GetNode())
+	if n == nil || n.GetRenamedTo() != "" {
+		c.NextPhase = maintenance.Done
+		return c
+	}
+	s := map[v1.MaintenancePhase]func(*v1.MaintenanceNode, *v1.Node) step{
+		maintenance.Pending: v.pending, maintenance.Draining: v.draining, maintenance.Working: v.working,
+		maintenance.Returning: v.returning, maintenance.Baking: v.baking,
+	}[e.GetPhase()](e, n)
+	switch {
+	case s.advance:
+		if c.NextPhase++; c.GetNextPhase() <= maintenance.Working {
+			c.Facts = v.facts(n)
+		}
+		return c
+	case s.failure != nil, s.timed && s.late != nil && e.GetDeadlineTime() != nil && !v.now.Before(e.GetDeadlineTime().AsTime()):
+		c.Failure = cmp.Or(s.failure, s.late)
+		return c
+	}
+	if c.Waiting = s.waiting; s.timed {
+		c.DeadlineTime = cmp.Or(e.GetDeadlineTime(), timestamppb.New(v.now.Add(v.limit(e.GetPhase(), n))))
+	}
+	if s.ready {
+		c.ReadyTime = cmp.Or(e.GetReadyTime(), timestamppb.New(v.now))
+	}
+	if proto.Equal(c.GetWaiting(), e.GetWaiting()) && c.GetDeadlineTime() == e.GetDeadlineTime() && c.GetReadyTime() == e.GetReadyTime() &&
+		c.GetWaiting().GetCode() != reasons.LeadershipMoves {
+		return nil
+	}
+	return c
+}
+
+// mayBegin reports whether a drain or a grant may follow now.
+func (v *maintenanceView) mayBegin() bool {
+	return v.m.GetState() == maintenance.Running && maintenance.Asked(v.m, v.now)
+}
+
+// against returns why a node is not taken now, or nil. A record must stay small.
+func (v *maintenanceView) against(n *v1.Node) *v1.Reason {
+	if why := v.hold(n); why != nil {
+		return why
+	}
+	if why := v.obstacles(n); len(why) > 0 {
+		return reasons.With(reasons.New(reasons.NodeNotTaken, "node", n.GetId()), why[:min(len(why), 3)]...)
+	}
+	return nil
+}
+
+func (v *maintenanceView) pending(e *v1.MaintenanceNode, n *v1.Node) step {
+	switch {
+	case maintenance.Full(v.m) || v.m.GetState() != maintenance.Running:
+		return step{}
+	case !v.mayBegin():
+		return step{waiting: e.GetWaiting()}
+	}
+	why := v.against(n)
+	return step{advance: why == nil, waiting: why}
+}
+
+func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) step {
+	if !record.Drained(n) {
+		if why := v.hold(n); why != nil {
+			return step{waiting: why}
+		}
+		var serving []string
+		for _, a := range n.GetAssignments() {
+			if a.GetWanted() == v1.Wanted_WANTED_SERVING {
+				serving = append(serving, a.GetService())
+			}
+		}
+		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
+		return step{timed: true, late: reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))}
+	}
+	stops := slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.Runs(n, r.GetService()) })
+	switch why := v.against(n); {
+	case why != nil:
+		return step{ready: true, waiting: why}
+	case !v.mayBegin(), v.lags(n) != nil, stops && (e.GetReadyTime() == nil || v.now.Before(e.GetReadyTime().AsTime().Add(stopsWithin))):
+		return step{ready: true}
+	case slices.Contains(v.facts(n).GetOnHost(), v.members.Leader()):
+		return step{ready: true, waiting: reasons.New(reasons.LeadershipMoves)}
+	}
+	return step{advance: true}
+}
+
+// lags returns why the record of a node may be out of date, or nil.
+func (v *maintenanceView) lags(n *v1.Node) *v1.Reason {
+	if why := unreachable(n); why != nil {
+		return why
+	}
+	if !v.heard(n) || n.GetReportedGeneration() < n.GetGeneration() {
+		return reasons.New(reasons.AgentLags)
+	}
+	return nil
+}
+
+// working waits for the caller's result, or until the agent has stopped all daemons.
+func (v *maintenanceView) working(e *v1.MaintenanceNode, n *v1.Node) step {
+	if v.m.GetSettings().GetWork() != maintenance.Restart {
+		return step{waiting: e.GetWaiting()}
+	}
+	var running []string
+	for _, c := range n.GetClaims().GetServices() {
+		if !record.Report(n, c.GetName()).GetDaemonStopped() {
+			running = append(running, c.GetName())
+		}
+	}
+	why := v.lags(n)
+	if why == nil && len(running) > 0 {
+		why = reasons.New(reasons.DaemonsStillRun, "services", reasons.List(running))
+	}
+	return step{advance: why == nil, timed: v.hold(n) == nil, waiting: why, late: reasons.With(reasons.New(reasons.WorkFailed, "node", n.GetId()), why)}
+}
+
+// returning waits for the agent and the members of a host. Its time runs even during a freeze, so
+// that a host that stays away is noticed.
+func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) step {
+	why := v.lags(n)
+	stayed := why == nil && v.m.GetSettings().GetWork() == maintenance.Reboot && !maintenance.Rebooted(e, n)
+	switch {
+	case stayed:
+		why = reasons.New(reasons.NotRebooted)
+	case why != nil:
+	case slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetDaemonStopped):
+		why = reasons.New(reasons.AgentLags)
+	case len(e.GetMembers()) > 0:
+		var names []string
+		for _, id := range v.unavailable() {
+			if slices.Contains(e.GetMembers(), id) {
+				names = append(names, cmp.Or(v.state.Member(id).GetName(), id))
+			}
+		}
+		if len(names) > 0 {
+			why = reasons.New(reasons.MemberNotBack, "members", reasons.List(names))
+		}
+	}
+	late := reasons.With(reasons.New(reasons.NodeNotBack, "node", n.GetId()), why)
+	switch {
+	case why == nil:
+		return step{advance: v.hold(n) == nil, waiting: v.hold(n)}
+	case stayed && e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED && v.now.After(e.GetChangeTime().AsTime().Add(goesDownWithin)):
+		return step{failure: late}
+	}
+	return step{timed: true, waiting: why, late: late}
+}
+
+// baking waits until everything that a node has or is about to get has been ready for the bake time.
+func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) step {
+	why, failed := v.unready(n)
+	late := reasons.With(reasons.New(reasons.BakeFailed, "node", n.GetId()), why)
+	switch {
+	case why == nil:
+		baked := e.GetReadyTime() != nil && !v.now.Before(e.GetReadyTime().AsTime().Add(v.m.GetSettings().GetBakeDuration().AsDuration()))
+		return step{advance: baked && v.lags(n) == nil, ready: true, timed: e.GetDeadlineTime() != nil}
+	case v.hold(n) != nil:
+		return step{waiting: v.hold(n)}
+	case failed:
+		return step{failure: late}
+	}
+	return step{timed: true, waiting: why, late: late}
+}
+
+// unready returns what is not ready on a node, or nil. failed means that waiting does not help.
+func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
+	if !record.Live(n) {
+		return unreachable(n), true
+	}
+	notReady := func(service string) *v1.Reason {
+		return reasons.New(reasons.ServiceNotReady, "service", service, "node", n.GetId())
+	}
+	for _, a := range n.GetAssignments() {
+		if r := record.Report(n, a.GetService()); record.LostLive(n, a, v.cluster.Topology.GetPolicy(), v.now) {
+			return reasons.With(notReady(a.GetService()), reasons.Quote(r.GetDetail())), true
+		} else if a.GetWanted() == v1.Wanted_WANTED_SERVING && !record.Serves(r) {
+			why = cmp.Or(why, notReady(a.GetService()))
+		}
+	}
+	for _, b := range n.GetBackoffs() {
+		if n.GetSettings().GetDrain() == nil && !n.GetSettings().GetCordoned() { // otherwise it may be an old one
+			return reasons.With(notReady(b.GetService()), b.GetReason()), true
+		}
+	}
+	for _, notice := range record.Notices(n) {
+		if notice.GetCode() == keptDaemonDown {
+			why = cmp.Or(why, notice.Reason())
+		}
+	}
+	if why != nil || v.cluster.Topology == nil {
+		return why, false
+	}
+	target, err := placement.Place(v.cluster.Placement(v.cluster.Topology))
+	if err != nil {
+		return reasons.Quote(err.Error()), false
+	}
+	wanted := target.Wanted(v.cluster.Topology)[n.GetId()]
+	for _, c := range n.GetClaims().GetServices() {
+		if wanted[c.GetName()] != "" && !record.Ready(n, c.GetName()) {
+			return notReady(c.GetName()), false
+		}
+	}
+	return nil, false
+}
