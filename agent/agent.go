@@ -5,13 +5,14 @@
 // imports server or fsm.
 //
 // Begin reading at Agent.Run. It starts all goroutines and waits for them. They share
-// heldSet, reports and membership, each with its own lock. The files form four groups:
+// heldSet, reports and membership, each with its own lock. The files form five groups:
 //
 //   - config*.go read and validate the config, and derive the node's claims from it.
 //   - session*.go connect to a member, receive sets and send heartbeats.
 //   - set*.go accept a set, store it and derive a task for each daemon. Only
 //     set_version.go knows how epochs and generations are ordered.
 //   - worker*.go bring one daemon to the state that its task asks for.
+//   - figures*.go measure the load of each daemon, for the heartbeats.
 package agent
 
 import (
@@ -64,6 +65,7 @@ type Agent struct {
 	held            *heldSet
 	needs           *needs
 	reports         *reports
+	meters          map[string]*meter // by service
 	inbox           inbox
 	freezing        sync.Mutex
 	membership      *membership
@@ -95,7 +97,7 @@ func New(cfg Config) (*Agent, error) {
 		observer: runsAsObserver(),
 
 		claimsChanged: make(chan struct{}, 1), servingInterval: servingInterval,
-		started: make(chan struct{}),
+		started: make(chan struct{}), meters: make(map[string]*meter),
 	}
 	if err := cfg.Tolerated(); err != nil {
 		a.log.Warn("correct the config: members refuse these values unless they have stored them already", "error", err)
@@ -166,6 +168,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		confirmations := make(chan confirmation, 1)
 		a.confirmations = append(a.confirmations, confirmations)
 		wait.Go(func() { w.run(ctx) })
+		wait.Go(func() { w.meter.run(ctx) })
 		wait.Go(func() { w.refuseClients(ctx, confirmations) })
 	}
 	wait.Go(func() { a.acceptSets(ctx) })
@@ -246,6 +249,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, e
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
+	w.meter = a.newMeter(d, spec, w.driver)
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {
 		w.driver = gate.New(w.driver, table, spec)
 	}

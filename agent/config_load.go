@@ -27,6 +27,7 @@ var configFile = &strictyaml.Schema{
 		{Message: &filev1.DaemonConfig{}, Name: "daemon", Where: "a daemon, under `daemons:`"},
 		{Message: &filev1.ServiceConfig{}, Name: "service", Where: "a service, under `services:` of a daemon"},
 		{Message: &filev1.EndpointConfig{}, Name: "endpoint", Where: "an endpoint, under `endpoints:` of a service"},
+		{Message: &filev1.MetricConfig{}, Name: "metric", Where: "a metric, under `metrics:` of a service"},
 		{Message: &filev1.CheckConfig{}, Name: "check", Where: "the check of a daemon, under `check:`"},
 		{Message: &filev1.ProcessConfig{}, Name: "process", Where: "the process driver, under `process:` of a daemon"},
 		{Message: &filev1.AdoptConfig{}, Name: "daemon to adopt", Where: "a daemon that runs already, under `adopt:` of a process"},

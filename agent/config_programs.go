@@ -39,6 +39,11 @@ func (c Config) missingPrograms(look func(string) (string, error)) (f strictyaml
 			check(command.GetArgv(), "process", "prepare", strconv.Itoa(j))
 		}
 		check(d.GetCheck().GetCommand(), "check", "command")
+		for j, s := range d.GetServices() {
+			for k, m := range s.GetMetrics() {
+				check(m.GetCommand(), "services", strconv.Itoa(j), "metrics", strconv.Itoa(k), "command")
+			}
+		}
 	}
 	return f
 }

@@ -131,6 +131,7 @@ func (c *checker) daemons() {
 			}
 			services[s.GetName()] = true
 			c.endpoints(d, s, at, taken)
+			c.metrics(s, at)
 		}
 	}
 	c.needs()

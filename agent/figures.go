@@ -3,7 +3,6 @@ package agent
 import (
 	"slices"
 
-	"roster/internal/metric"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -11,16 +10,11 @@ import (
 func (a *Agent) figures(reports []*v1.ServiceReport) *v1.Figures {
 	all := &v1.Figures{}
 	for _, r := range reports {
-		if r.GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
+		m := a.meters[r.GetService()]
+		if m == nil || r.GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
 			continue
 		}
-		var own []*v1.Figure
-		if r.Sessions != nil {
-			own = append(own, &v1.Figure{Metric: metric.Sessions, Value: float64(r.GetSessions())})
-		}
-		if r.QueuedMessages != nil {
-			own = append(own, &v1.Figure{Metric: metric.Queue, Value: float64(r.GetQueuedMessages())})
-		}
+		own := m.figures(r.GetService())
 		if a.cfg.Figures != nil {
 			own = slices.Concat(a.cfg.Figures(r.GetService()), own)
 		}

@@ -82,6 +82,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	for _, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
 		one.Endpoints = inspectEndpoints(ctx, c, s.GetEndpoints())
+		one.Metrics = inspectMetrics(ctx, c, spec, s.GetName())
 		c.Services = append(c.Services, one)
 	}
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))

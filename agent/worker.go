@@ -33,6 +33,7 @@ type worker struct {
 	services []*service
 	driver   daemon.Driver
 	drains   drains
+	meter    *meter
 	prober   probe.Prober
 	check    *check.Check // nil if there is none
 	// stopCheck ends the check and waits for it. It is nil while the check does not run.
@@ -164,6 +165,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		seen = w.assumeUnchanged(err)
 		return w.reportServices(ctx, t, seen, asIs(seen, ""))
 	}
+	w.meter.observed(seen)
 	w.trackProcess(seen)
 	w.watchProcess()
 	w.trackIdle(seen)

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"roster/agent/internal/own"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -51,6 +52,7 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+	own.Note(raw)
 	s := &Session{protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, maxLine)}
 	s.endWith(ctx)
 	if header := proxyHeader(e.GetProxyProtocol(), raw); header != "" {

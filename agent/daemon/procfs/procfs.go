@@ -45,14 +45,20 @@ func (id ID) Alive() bool {
 
 // Began returns the start time of the process.
 func (id ID) Began() time.Time {
-	const ticksPerSecond = 100                                                    // USER_HZ, the same on every architecture
-	return bootTime().Add(time.Duration(id.Start) * time.Second / ticksPerSecond) //nolint:gosec // below the uptime
+	return bootTime().Add(time.Duration(id.Start) * tick) //nolint:gosec // below the uptime
 }
 
 // Family returns the process itself, then its descendants and the other processes in its
 // Unix session. It omits processes that have ended. The rest of the family may outlive
 // the process.
-func (id ID) Family() []ID {
+func (id ID) Family() (family []ID) {
+	for _, s := range id.family() {
+		family = append(family, s.id())
+	}
+	return family
+}
+
+func (id ID) family() []stat {
 	if id.Boot != bootID() {
 		return nil
 	}
@@ -61,7 +67,7 @@ func (id ID) Family() []ID {
 	for _, s := range all {
 		children[s.parent] = append(children[s.parent], s)
 	}
-	var family []ID
+	var family []stat
 	known := make(map[int]bool)
 	var add func(s stat)
 	add = func(s stat) {
@@ -69,7 +75,7 @@ func (id ID) Family() []ID {
 			return
 		}
 		known[s.pid] = true
-		family = append(family, s.id())
+		family = append(family, s)
 		for _, child := range children[s.pid] {
 			add(child)
 		}
@@ -133,6 +139,7 @@ type stat struct {
 	session int
 	start   uint64
 	threads int
+	cpu     time.Duration
 }
 
 func (s stat) id() ID { return ID{PID: s.pid, Start: s.start, Boot: bootID()} }
@@ -154,12 +161,12 @@ func readStat(pid int) (stat, error) {
 // parseStat reads the fields after the program's name. The name may contain any
 // character, even a parenthesis.
 func parseStat(pid int, text string) (stat, error) {
-	const state, parent, session, threads, start = 3, 4, 6, 20, 22
+	const state, parent, session, times, threads, start = 3, 4, 6, 14, 20, 22
 	fields := strings.Fields(text[strings.LastIndex(text, ")")+1:])
 	if len(fields) <= start-state {
 		return stat{}, fmt.Errorf("stat of process %d has %d fields", pid, len(fields))
 	}
-	s := stat{pid: pid, state: fields[0][0]}
+	s := stat{pid: pid, state: fields[0][0], cpu: cpuOf(fields[times-state:][:4])}
 	var errs [4]error
 	s.parent, errs[0] = strconv.Atoi(fields[parent-state])
 	s.session, errs[1] = strconv.Atoi(fields[session-state])

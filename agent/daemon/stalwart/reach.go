@@ -14,6 +14,7 @@ import (
 
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/own"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,8 +30,8 @@ func (d *Driver) api(p serverProcess) api {
 	}
 	a := d.apis[p.ID]
 	// The environment is empty for a moment while a new process loads its program.
-	if own := p.Environment(loginVariable); a.login == nil || own != "" && own != a.user {
-		a.login = &login{user: cmp.Or(own, d.config.GetAdmin()), passwordFile: d.config.GetPasswordFile()}
+	if user := p.Environment(loginVariable); a.login == nil || user != "" && user != a.user {
+		a.login = &login{user: cmp.Or(user, d.config.GetAdmin()), passwordFile: d.config.GetPasswordFile()}
 	}
 	if !a.local.Load() {
 		base, local := d.locate(p)
@@ -118,7 +119,10 @@ func (a api) client(proxied bool) *http.Client {
 			}
 		}
 		conn, err := dialer.DialContext(ctx, network, address)
-		if err == nil && proxied {
+		if err != nil {
+			return nil, err
+		}
+		if own.Note(conn); proxied {
 			if _, err = io.WriteString(conn, "PROXY TCP4 127.0.0.1 127.0.0.1 1 1\r\n"); err != nil {
 				_ = conn.Close()
 			}

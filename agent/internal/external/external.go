@@ -20,6 +20,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/own"
 	"roster/agent/internal/pidwatch"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -97,6 +98,7 @@ func accepts(ctx context.Context, e *v1.Endpoint) bool {
 	dialer := net.Dialer{Timeout: time.Second}
 	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort()))))
 	if err == nil {
+		own.Note(conn)
 		_ = conn.Close()
 	}
 	return err == nil

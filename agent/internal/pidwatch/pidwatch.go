@@ -21,8 +21,7 @@ type Watch struct {
 	// stop ends the goroutine that waits for id, and waits for it.
 	stop   func()
 	closed bool
-	// searched is the listener whose process was last looked for.
-	searched string
+	search Search
 }
 
 // Follow watches the process of an observation. If the driver does not know it, Follow
@@ -37,7 +36,7 @@ func (w *Watch) Follow(spec daemon.Spec, o daemon.Observation) {
 	if o.PID != 0 {
 		id, _ = procfs.Find(int(o.PID)) // it may have ended
 	} else if !w.id.Alive() {
-		id = w.listener(spec)
+		id = w.search.Listener(spec)
 	}
 	if id.PID == 0 || id == w.id {
 		return
@@ -56,11 +55,21 @@ func (w *Watch) Follow(spec daemon.Spec, o daemon.Observation) {
 	})
 }
 
-// listener returns the oldest process that listens on the daemon's ports, or zero. The search
+// Search finds the process of a daemon by its ports. The zero value is ready to use.
+type Search struct {
+	// last is the listener whose process was last looked for. failed is true if that gave nothing.
+	last   string
+	failed bool
+}
+
+// Reject makes later searches return zero, until the daemon has a new listener.
+func (w *Search) Reject() { w.failed = true }
+
+// Listener returns the oldest process that listens on the daemon's ports, or zero. The search
 // reads the files of all processes, so it is not repeated for a listener that it did not find.
-func (w *Watch) listener(spec daemon.Spec) (oldest procfs.ID) {
+func (w *Search) Listener(spec daemon.Spec) (oldest procfs.ID) {
 	open, _ := sockets.At(sockets.Listening, spec.Endpoints(nil)) // without the list, probes notice the end
-	if slices.ContainsFunc(open, func(s sockets.Socket) bool { return s.Inode == w.searched }) || len(open) == 0 {
+	if w.failed && slices.ContainsFunc(open, func(s sockets.Socket) bool { return s.Inode == w.last }) || len(open) == 0 {
 		return oldest
 	}
 	for _, id := range procfs.All() {
@@ -69,9 +78,7 @@ func (w *Watch) listener(spec daemon.Spec) (oldest procfs.ID) {
 			oldest = id
 		}
 	}
-	if oldest.PID == 0 {
-		w.searched = open[0].Inode
-	}
+	w.last, w.failed = open[0].Inode, oldest.PID == 0
 	return oldest
 }
 

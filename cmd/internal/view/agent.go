@@ -82,6 +82,15 @@ func daemonSentences(d *filev1.DaemonCheck) []string {
 	if d.QueuedMessages != nil {
 		all = append(all, english.Count(d.GetQueuedMessages(), "message")+" in its queue on this host.")
 	}
+	for _, s := range d.GetServices() {
+		for _, m := range s.GetMetrics() {
+			if m.Value != nil {
+				all = append(all, fmt.Sprintf("The metric %s of %s is %s.", m.GetName(), s.GetName(), strconv.FormatFloat(m.GetValue(), 'f', -1, 64)))
+			} else if !slices.Contains(d.GetFaults(), m.GetError()) {
+				all = append(all, "The "+m.GetError())
+			}
+		}
+	}
 	if d.GetWorks() {
 		all = append(all, "Its check passes.")
 	}

@@ -21,7 +21,7 @@ func MaxAge(heartbeat time.Duration) time.Duration { return max(15*time.Second, 
 
 // Board has the figures of one leader's term. It is safe for concurrent use.
 type Board struct {
-	interval, maxAge time.Duration
+	maxAge time.Duration
 
 	// mu is never held for long, since relays wait for it.
 	mu     sync.Mutex
@@ -43,7 +43,7 @@ type received struct {
 
 // NewBoard returns an empty board for a cluster with this heartbeat.
 func NewBoard(heartbeat time.Duration) *Board {
-	return &Board{interval: Interval(heartbeat), maxAge: MaxAge(heartbeat), newest: make(map[string]received)}
+	return &Board{maxAge: MaxAge(heartbeat), newest: make(map[string]received)}
 }
 
 // Put stores the figures in a relay message, unless a node has newer ones.

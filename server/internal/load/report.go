@@ -26,7 +26,7 @@ func (b *Board) Sample(c Cluster, now time.Time) {
 	defer b.sampling.Unlock()
 	b.began = cmp.Or(b.began, now)
 	b.history.put(c, figures, load, now)
-	b.scaled.update(c, figures, load, now, b.interval)
+	b.scaled.update(c, figures, load, now, b.maxAge)
 }
 
 // Totals returns the present load of services and pools, with the history that r asks for.

@@ -9,10 +9,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// missingAfter is the number of intervals for which a ready node may lack its pool's metric before
-// status names it. A service that has just started has no figures yet.
-const missingAfter = 3
-
 type poolNode struct{ pool, node string }
 
 // scaled has what follows from the figures of the pools with `scale`.
@@ -23,7 +19,9 @@ type scaled struct {
 	answer *peerv1.GetScaledResponse
 }
 
-func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Load, now time.Time, interval time.Duration) {
+// update takes a step. A node is missing if it has lacked its metric for the time grace, since a
+// service that has just started has no figures yet.
+func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Load, now time.Time, grace time.Duration) {
 	s.answer = &peerv1.GetScaledResponse{}
 	s.balance = s.balance.Next(c.Nodes, c.Pools, func(node, service string) (float64, bool) {
 		for _, f := range figures[node] {
@@ -45,7 +43,7 @@ func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Loa
 			if !lacked {
 				since = now
 			}
-			if s.lacksSince[poolNode{p.GetPool(), node}] = since; now.Sub(since) > missingAfter*interval-interval/2 {
+			if s.lacksSince[poolNode{p.GetPool(), node}] = since; now.Sub(since) >= grace {
 				missing.Nodes = append(missing.Nodes, node)
 			}
 		}

@@ -265,6 +265,7 @@ type ServiceCheck struct {
 	// Not set if sessions are not counted.
 	Sessions      *uint32          `protobuf:"varint,2,opt,name=sessions,proto3,oneof" json:"sessions,omitempty"`
 	Endpoints     []*EndpointCheck `protobuf:"bytes,3,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	Metrics       []*MetricCheck   `protobuf:"bytes,50,rep,name=metrics,proto3" json:"metrics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,6 +321,76 @@ func (x *ServiceCheck) GetEndpoints() []*EndpointCheck {
 	return nil
 }
 
+func (x *ServiceCheck) GetMetrics() []*MetricCheck {
+	if x != nil {
+		return x.Metrics
+	}
+	return nil
+}
+
+// MetricCheck is the result of the command of an operator's own metric.
+type MetricCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Not set if the command failed.
+	Value *float64 `protobuf:"fixed64,2,opt,name=value,proto3,oneof" json:"value,omitempty"`
+	// Why it failed, with the fix.
+	Error         string `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MetricCheck) Reset() {
+	*x = MetricCheck{}
+	mi := &file_roster_file_v1_check_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MetricCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MetricCheck) ProtoMessage() {}
+
+func (x *MetricCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_file_v1_check_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MetricCheck.ProtoReflect.Descriptor instead.
+func (*MetricCheck) Descriptor() ([]byte, []int) {
+	return file_roster_file_v1_check_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MetricCheck) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MetricCheck) GetValue() float64 {
+	if x != nil && x.Value != nil {
+		return *x.Value
+	}
+	return 0
+}
+
+func (x *MetricCheck) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 // EndpointCheck is the result of one probe.
 type EndpointCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -334,7 +405,7 @@ type EndpointCheck struct {
 
 func (x *EndpointCheck) Reset() {
 	*x = EndpointCheck{}
-	mi := &file_roster_file_v1_check_proto_msgTypes[3]
+	mi := &file_roster_file_v1_check_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -346,7 +417,7 @@ func (x *EndpointCheck) String() string {
 func (*EndpointCheck) ProtoMessage() {}
 
 func (x *EndpointCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_check_proto_msgTypes[3]
+	mi := &file_roster_file_v1_check_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -359,7 +430,7 @@ func (x *EndpointCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointCheck.ProtoReflect.Descriptor instead.
 func (*EndpointCheck) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_check_proto_rawDescGZIP(), []int{3}
+	return file_roster_file_v1_check_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EndpointCheck) GetAddress() string {
@@ -412,12 +483,18 @@ const file_roster_file_v1_check_proto_rawDesc = "" +
 	"\x05works\x18\x0f \x01(\bH\x01R\x05works\x88\x01\x01\x12\x1a\n" +
 	"\bunlisted\x18\x10 \x03(\tR\bunlistedB\x12\n" +
 	"\x10_queued_messagesB\b\n" +
-	"\x06_works\"\x8d\x01\n" +
+	"\x06_works\"\xc4\x01\n" +
 	"\fServiceCheck\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1f\n" +
 	"\bsessions\x18\x02 \x01(\rH\x00R\bsessions\x88\x01\x01\x12;\n" +
-	"\tendpoints\x18\x03 \x03(\v2\x1d.roster.file.v1.EndpointCheckR\tendpointsB\v\n" +
-	"\t_sessions\"Y\n" +
+	"\tendpoints\x18\x03 \x03(\v2\x1d.roster.file.v1.EndpointCheckR\tendpoints\x125\n" +
+	"\ametrics\x182 \x03(\v2\x1b.roster.file.v1.MetricCheckR\ametricsB\v\n" +
+	"\t_sessions\"\\\n" +
+	"\vMetricCheck\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\x05value\x18\x02 \x01(\x01H\x00R\x05value\x88\x01\x01\x12\x14\n" +
+	"\x05error\x18\x03 \x01(\tR\x05errorB\b\n" +
+	"\x06_value\"Y\n" +
 	"\rEndpointCheck\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x18\n" +
 	"\aanswers\x18\x02 \x01(\bR\aanswers\x12\x14\n" +
@@ -435,28 +512,30 @@ func file_roster_file_v1_check_proto_rawDescGZIP() []byte {
 	return file_roster_file_v1_check_proto_rawDescData
 }
 
-var file_roster_file_v1_check_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_roster_file_v1_check_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_roster_file_v1_check_proto_goTypes = []any{
 	(*AgentCheck)(nil),    // 0: roster.file.v1.AgentCheck
 	(*DaemonCheck)(nil),   // 1: roster.file.v1.DaemonCheck
 	(*ServiceCheck)(nil),  // 2: roster.file.v1.ServiceCheck
-	(*EndpointCheck)(nil), // 3: roster.file.v1.EndpointCheck
-	(*DaemonConfig)(nil),  // 4: roster.file.v1.DaemonConfig
-	(v1.ChangeMode)(0),    // 5: roster.v1.ChangeMode
-	(*v1.Notice)(nil),     // 6: roster.v1.Notice
+	(*MetricCheck)(nil),   // 3: roster.file.v1.MetricCheck
+	(*EndpointCheck)(nil), // 4: roster.file.v1.EndpointCheck
+	(*DaemonConfig)(nil),  // 5: roster.file.v1.DaemonConfig
+	(v1.ChangeMode)(0),    // 6: roster.v1.ChangeMode
+	(*v1.Notice)(nil),     // 7: roster.v1.Notice
 }
 var file_roster_file_v1_check_proto_depIdxs = []int32{
 	1, // 0: roster.file.v1.AgentCheck.daemons:type_name -> roster.file.v1.DaemonCheck
-	4, // 1: roster.file.v1.DaemonCheck.config:type_name -> roster.file.v1.DaemonConfig
-	5, // 2: roster.file.v1.DaemonCheck.change_mode:type_name -> roster.v1.ChangeMode
+	5, // 1: roster.file.v1.DaemonCheck.config:type_name -> roster.file.v1.DaemonConfig
+	6, // 2: roster.file.v1.DaemonCheck.change_mode:type_name -> roster.v1.ChangeMode
 	2, // 3: roster.file.v1.DaemonCheck.services:type_name -> roster.file.v1.ServiceCheck
-	6, // 4: roster.file.v1.DaemonCheck.notices:type_name -> roster.v1.Notice
-	3, // 5: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	7, // 4: roster.file.v1.DaemonCheck.notices:type_name -> roster.v1.Notice
+	4, // 5: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
+	3, // 6: roster.file.v1.ServiceCheck.metrics:type_name -> roster.file.v1.MetricCheck
+	7, // [7:7] is the sub-list for method output_type
+	7, // [7:7] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_check_proto_init() }
@@ -467,13 +546,14 @@ func file_roster_file_v1_check_proto_init() {
 	file_roster_file_v1_agent_proto_init()
 	file_roster_file_v1_check_proto_msgTypes[1].OneofWrappers = []any{}
 	file_roster_file_v1_check_proto_msgTypes[2].OneofWrappers = []any{}
+	file_roster_file_v1_check_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_file_v1_check_proto_rawDesc), len(file_roster_file_v1_check_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

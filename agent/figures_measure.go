@@ -1,0 +1,123 @@
+package agent
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"roster/agent/daemon/sockets"
+	"roster/agent/internal/measure"
+	"roster/internal/metric"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+// run measures until ctx ends.
+func (m *meter) run(ctx context.Context) {
+	if m.a.cfg.Probe != nil {
+		return // the host is simulated
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { m.countClients(ctx) })
+	cpu := &measure.CPU{Spec: m.spec, Unit: m.config.GetDriver() == DriverSystemd}
+	running.Go(func() {
+		m.repeat(ctx, measure.Interval, m.spec.Names(), func(serving []string) { m.measureCPU(cpu, serving) })
+	})
+	if m.shared != nil { // less often, since all nodes ask the same database
+		running.Go(func() {
+			withQueue := slices.DeleteFunc(m.spec.Names(), func(name string) bool { return !queues(name) })
+			m.repeat(ctx, 2*measure.Interval, withQueue, func(serving []string) { m.countSharedQueue(ctx, serving) })
+		})
+	}
+	for _, s := range m.config.GetServices() {
+		for _, own := range s.GetMetrics() {
+			running.Go(func() {
+				m.repeat(ctx, measure.Interval, []string{s.GetName()}, func([]string) {
+					if value, err := measure.Command(ctx, m.spec, s.GetName(), own); ctx.Err() == nil {
+						m.put(s.GetName(), own.GetName(), measurement{value: value, store: own.GetStore(), err: err})
+					}
+				})
+			})
+		}
+	}
+}
+
+// repeat calls do at an interval with those of the services that serve, if there is one.
+func (m *meter) repeat(ctx context.Context, interval time.Duration, services []string, do func(serving []string)) {
+	for wait := time.Duration(0); pause.For(ctx, wait); {
+		serving := slices.DeleteFunc(slices.Clone(services), func(name string) bool {
+			return m.a.reports.state(name) != v1.ServiceState_SERVICE_STATE_SERVING
+		})
+		if wait = time.Second; len(serving) > 0 {
+			began := time.Now()
+			do(serving)
+			wait = max(time.Second, interval-time.Since(began))
+		}
+	}
+}
+
+func (m *meter) pid() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return int(m.seen.PID)
+}
+
+func (m *meter) measureCPU(cpu *measure.CPU, serving []string) {
+	var share *float64
+	if percent, known := cpu.Share(m.pid()); known {
+		share = &percent
+	}
+	for _, service := range serving {
+		m.putMean(service, metric.CPU, share)
+	}
+}
+
+func (m *meter) countSharedQueue(ctx context.Context, serving []string) {
+	within, cancel := context.WithTimeout(ctx, measure.CommandWithin)
+	defer cancel()
+	n, err := m.shared.CountQueue(within)
+	for _, service := range serving {
+		if ctx.Err() == nil {
+			m.put(service, metric.Queue, measurement{value: float64(n), store: m.store(), err: err})
+		}
+	}
+}
+
+// countClients counts the sessions and new connections of the services with ports, until ctx ends.
+func (m *meter) countClients(ctx context.Context) {
+	var ports []uint32
+	var services []string
+	for _, s := range m.spec.Services {
+		if len(s.GetEndpoints()) > 0 {
+			ports, services = append(ports, sockets.Ports(s, m.spec.Services)...), append(services, s.GetName())
+		}
+	}
+	if len(ports) == 0 {
+		return
+	}
+	clients, err := measure.WatchClients(ports)
+	if err != nil {
+		m.a.log.Warn("new connections cannot be counted", "daemon", m.spec.Name, "error", err)
+		return
+	}
+	defer clients.Close()
+	// The operator's command knows better what a session is.
+	countsSessions := len(commands(m.config)["sessions"]) == 0
+	m.repeat(ctx, measure.Interval/2, services, func(serving []string) {
+		all := m.spec.Services
+		if m.config.GetDriver() != DriverBuiltin { // that one listens only at its endpoints
+			all, _ = sockets.Complete(all, m.pid())
+		}
+		for _, s := range all {
+			if !slices.Contains(serving, s.GetName()) {
+				continue
+			}
+			count := clients.At(s.GetEndpoints())
+			if m.putMean(s.GetName(), metric.Connections, count.Connections); countsSessions {
+				m.putMean(s.GetName(), metric.Sessions, count.Sessions)
+			}
+		}
+	})
+}

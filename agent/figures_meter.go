@@ -1,0 +1,124 @@
+package agent
+
+import (
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/internal/measure"
+	"roster/internal/metric"
+	"roster/proto/readable"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// measuredFor is how long a measurement is used if the next one does not come.
+const measuredFor = 3 * measure.Interval
+
+// sharedQueue is a driver whose daemon may keep its queue in a store that other nodes reach too.
+type sharedQueue interface {
+	SharesQueue() bool
+	CountQueue(context.Context) (uint32, error)
+}
+
+// meter measures the load of one daemon. It runs beside the worker, so that a slow measurement
+// delays no probe and no change.
+type meter struct {
+	a      *Agent
+	config *filev1.DaemonConfig
+	spec   daemon.Spec
+	// shared is nil unless the driver counts a shared queue.
+	shared sharedQueue
+
+	mu sync.Mutex
+	// seen is the worker's last observation.
+	seen     daemon.Observation
+	seenTime time.Time
+	measured map[figureKey]measurement
+}
+
+type figureKey struct{ service, metric string }
+
+// measurement is a figure, or the error that explains why there is none.
+type measurement struct {
+	value float64
+	store string
+	at    time.Time
+	err   error
+}
+
+func (a *Agent) newMeter(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) *meter {
+	m := &meter{a: a, config: d, spec: spec, measured: make(map[figureKey]measurement)}
+	if q, can := driver.(sharedQueue); can && q.SharesQueue() {
+		m.shared = q
+	}
+	for _, name := range spec.Names() {
+		a.meters[name] = m
+	}
+	return m
+}
+
+// observed takes the counts from a driver's observation.
+func (m *meter) observed(seen daemon.Observation) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.seen, m.seenTime = daemon.Observation{PID: seen.PID, Queued: seen.Queued, Services: maps.Clone(seen.Services)}, time.Now()
+}
+
+// figures returns what is known about a service. If a metric has two figures, the first is better.
+func (m *meter) figures(service string) (all []*v1.Figure) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for key, one := range m.measured {
+		if key.service == service && one.err == nil && time.Since(one.at) <= measuredFor {
+			all = append(all, &v1.Figure{Metric: key.metric, Value: one.value, Store: one.store})
+		}
+	}
+	if time.Since(m.seenTime) <= m.a.cfg.ProbeInterval+measuredFor {
+		if n := m.seen.Services[service].Sessions; n != nil {
+			all = append(all, &v1.Figure{Metric: metric.Sessions, Value: float64(*n)})
+		}
+		if n := m.seen.Queued; n != nil && queues(service) && m.shared == nil {
+			all = append(all, &v1.Figure{Metric: metric.Queue, Value: float64(*n), Store: m.store()})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *v1.Figure) int { return metric.Compare(a.GetMetric(), b.GetMetric()) })
+	return all
+}
+
+// store returns the name of the shared store with the daemon's queue, or "".
+func (m *meter) store() string {
+	switch storage := m.config.GetStorage(); {
+	case isSharedStorage(storage):
+		return readable.Line(storage, metric.MaxStore)
+	case m.shared != nil:
+		return DriverStalwart
+	}
+	return ""
+}
+
+// put stores a measurement. It logs an error once, until the figure is known again.
+func (m *meter) put(service, name string, one measurement) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	key := figureKey{service, name}
+	if one.at = time.Now(); one.err != nil && m.measured[key].err == nil {
+		m.a.log.Warn("a figure cannot be measured", "service", service, "metric", name, "error", one.err)
+	}
+	m.measured[key] = one
+}
+
+// putMean stores a mean with two decimals. It forgets the last one if value is nil.
+func (m *meter) putMean(service, name string, value *float64) {
+	if value != nil {
+		m.put(service, name, measurement{value: math.Round(100**value) / 100})
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.measured, figureKey{service, name})
+}

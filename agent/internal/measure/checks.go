@@ -1,0 +1,76 @@
+package measure
+
+import (
+	"maps"
+	"net/netip"
+	"time"
+)
+
+// A balancer's health check comes from the same address as its clients, so it is known by its
+// pattern: a brief connection that sends the same few bytes again and again, at a slow pace.
+const (
+	// checkSegments is the number of messages in the longest check: a PROXY header, HELO and QUIT.
+	checkSegments = 3
+	// checkNeighbours is how many equal checks may come within a second before and after one. That
+	// allows two in a second. Clients that come faster all count.
+	checkNeighbours = 3
+	// checkRepeats is the longest time between two checks.
+	checkRepeats = time.Minute
+	// maxPatterns bounds the memory for a port that many hosts scan.
+	maxPatterns = 10_000
+)
+
+// pattern is what the checks of one balancer have in common.
+type pattern struct {
+	client netip.Addr
+	server netip.AddrPort
+	bytes  uint64
+}
+
+// checks remembers when patterns were seen first and last.
+type checks struct{ seen map[pattern]span }
+
+type span struct{ first, last time.Time }
+
+// among returns the health checks among visits, which are sorted by their first time.
+func (c *checks) among(visits []*visit, now time.Time) map[*visit]bool {
+	if c.seen == nil {
+		c.seen = make(map[pattern]span)
+	}
+	maps.DeleteFunc(c.seen, func(_ pattern, s span) bool { return now.Sub(s.last) > checkRepeats })
+	equal := make(map[pattern][]*visit)
+	for _, v := range visits {
+		if v.brief && v.Segments <= checkSegments {
+			key := pattern{v.Client.Addr(), v.Server, v.Bytes}
+			equal[key] = append(equal[key], v)
+		}
+	}
+	found := make(map[*visit]bool)
+	for key, all := range equal {
+		s, known := c.seen[key]
+		if !known {
+			s.first = all[0].first
+		}
+		if s.last = all[len(all)-1].first; known || len(c.seen) < maxPatterns {
+			c.seen[key] = s
+		}
+		if s.last.Equal(s.first) {
+			continue // it has not come again
+		}
+		from, to := 0, 0
+		for _, v := range all {
+			most := checkNeighbours
+			if v.Serial == 0 { // its time is that of a look
+				most = 2 * int(Interval/time.Second)
+			}
+			for all[from].first.Before(v.first.Add(-time.Second)) {
+				from++
+			}
+			for to < len(all) && all[to].first.Before(v.first.Add(time.Second)) {
+				to++
+			}
+			found[v] = to-from-1 <= most
+		}
+	}
+	return found
+}
