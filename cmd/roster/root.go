@@ -27,7 +27,7 @@ Exit codes:
     6  the cluster has removed this member: do not start roster server again
 
 "roster status --check" has the exit codes of monitoring plugins instead.`,
-		newStatus(sh), newTopology(sh), newNode(sh), newQueue(sh), newAssignment(sh), newEndpoint(sh), newEvent(sh), newMember(sh),
+		newStatus(sh), newTop(sh), newTopology(sh), newNode(sh), newQueue(sh), newAssignment(sh), newEndpoint(sh), newEvent(sh), newMember(sh),
 		newRollout(sh), newSimulate(sh), newSurvive(sh), newExplain(sh),
 		newPlan(sh), newFreeze(sh), newUnfreeze(sh), newSafeMode(sh),
 		newUI(sh), newDev(sh), newServer(sh),

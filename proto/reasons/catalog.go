@@ -20,6 +20,7 @@ var catalogs = []map[string]string{
 	statusTexts,
 	noticeTexts,
 	dnsTexts,
+	figureTexts,
 	daemonTexts,
 	scaleTexts,
 	refusalTexts,

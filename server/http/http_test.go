@@ -90,6 +90,7 @@ func open(t *testing.T) *port {
 	v1.RegisterEventServiceServer(inner, p.api)
 	v1.RegisterWhatIfServiceServer(inner, p.api)
 	v1.RegisterRolloutServiceServer(inner, p.api)
+	v1.RegisterLoadServiceServer(inner, loadAPI{})
 	served := make(chan error, 1)
 	go func() { served <- inner.Serve(memory) }()
 	conn, err := grpc.NewClient("passthrough:///memory", grpc.WithTransportCredentials(insecure.NewCredentials()),

@@ -47,14 +47,18 @@ func (c Config) metrics() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), answerWithin)
 		defer cancel()
-		answer, err := v1.NewClusterServiceClient(c.API).GetStatus(metadata.NewOutgoingContext(ctx, callerOf(ctx, r)), &v1.GetStatusRequest{})
+		ctx = metadata.NewOutgoingContext(ctx, callerOf(ctx, r))
+		answer, err := v1.NewClusterServiceClient(c.API).GetStatus(ctx, &v1.GetStatusRequest{})
 		if err != nil {
 			writeError(ctx, nil, nil, w, r, err)
 			return
 		}
 		cluster := prometheus.NewRegistry()
-		member := c.Collect()
-		cluster.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) { gauges(to).collect(member, answer.GetStatus()) }))
+		member, load := c.Collect(), c.loadOf(ctx, answer.GetStatus())
+		cluster.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) {
+			gauges(to).collect(member, answer.GetStatus())
+			gauges(to).collectLoad(load)
+		}))
 		promhttp.HandlerFor(prometheus.Gatherers{cluster, process, raftSeries()}, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	})
 }
@@ -73,12 +77,11 @@ func (g gauges) put(name, help string, value float64, labels ...string) {
 
 // collect adds the series of a member and its cluster.
 func (g gauges) collect(f MemberMetrics, s *v1.Status) {
-	leads := slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetLeader() && m.GetId() == s.GetAnsweredBy() })
 	g.put("info", "Always 1; its labels name the member.", 1, "cluster", cmp.Or(s.GetCluster(), f.Cluster), "member", f.Member, "version", f.Version)
 	for _, state := range enum.Words(s.GetState().Descriptor()) {
 		g.put("status", "1 for the first word of status, 0 for the others.", flag(enum.Word(s.GetState()) == state), "state", state)
 	}
-	g.put("leads", "1 where this member leads.", flag(leads))
+	g.put("leads", "1 where this member leads.", flag(leads(s)))
 	g.put("leader_known", "1 where this member knows a leader.", flag(s.GetState() != v1.StatusState_STATUS_STATE_NO_QUORUM))
 	g.put("applied_index", "Newest Raft index that this member's state holds.", float64(s.GetIndex()))
 	g.put("term", "Raft term.", float64(s.GetTerm()))

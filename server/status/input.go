@@ -43,6 +43,8 @@ type Input struct {
 	Survival *v1.Survival
 	// Pace is what the answering member measured recently.
 	Pace Pace
+	// MissingMetrics are the nodes that lack the metric of their pool, as the leader last said.
+	MissingMetrics []*peerv1.MissingMetric
 }
 
 // cluster returns the planner's input. Unlike the input in the leader's control loop, it

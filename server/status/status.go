@@ -77,6 +77,7 @@ func describe(s *v1.Status, in Input, f findings) {
 	t.addProblems()
 	t.addActionsTaken()
 	t.addWaits()
+	t.addMissingFigures()
 	t.addVersions()
 	t.addDaemonVersions()
 	t.addFixes()

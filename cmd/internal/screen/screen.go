@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"roster/cmd/internal/paint"
+	"roster/cmd/internal/table"
 	"roster/cmd/internal/terminal"
 	v1 "roster/proto/roster/v1"
 )
@@ -46,7 +47,20 @@ func (s *Screen) Draw(frame Frame) error {
 	if !s.terminal {
 		return s.write(s.log.lines(frame))
 	}
-	lines := Render(frame, s.size(), s.paint)
+	return s.replace(Render(frame, s.size(), s.paint))
+}
+
+// Show replaces the last frame with a text, cut to the size of the terminal.
+func (s *Screen) Show(text string) error {
+	lines, size := strings.Split(strings.TrimSuffix(text, "\n"), "\n"), s.size()
+	lines = lines[:min(len(lines), max(1, size.Lines-1))]
+	for i, line := range lines {
+		lines[i] = table.Cut(line, size.Columns)
+	}
+	return s.replace(lines)
+}
+
+func (s *Screen) replace(lines []string) error {
 	var out strings.Builder
 	if !s.hidden {
 		out.WriteString(hideCursor)

@@ -1,0 +1,207 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/cmd/internal/table"
+	"roster/cmd/internal/word"
+	"roster/internal/metric"
+	"roster/proto/duration"
+	"roster/proto/english"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// top draws one load.
+type top struct {
+	Look
+	load  *v1.Load
+	chart Chart
+	// metrics are the columns with figures.
+	metrics []string
+}
+
+// Top returns the tables of `roster top`. If the terminal is too low for all nodes, it lists the
+// busiest.
+func Top(look Look, load *v1.Load, chart Chart) string {
+	if len(load.GetServices()) == 0 {
+		return "No node serves anything, so there is no load.\n"
+	}
+	t := top{look, load, chart, metric.Builtin()}
+	for _, service := range load.GetServices() {
+		t.metrics = append(t.metrics, word.Each(service.GetSeries(), (*v1.Series).GetMetric)...)
+	}
+	slices.SortFunc(t.metrics, metric.Compare)
+	t.metrics = slices.Compact(t.metrics)
+	var out strings.Builder
+	fmt.Fprintf(&out, "Load at %s. The history begins at %s.\n", word.Clock(load.GetTime()), word.Time(load.GetHistoryStartTime()))
+	look.sentences(&out, "", t.unknown())
+	section(&out, t.services())
+	section(&out, t.pools())
+	rows := t.nodeRows()
+	// An empty line, the header, the line about the rest, and the cursor need four lines.
+	hidden := 0
+	if room := max(0, look.Lines-look.height(out.String())-4); look.Lines > 0 && len(rows) > room+1 {
+		slices.SortStableFunc(rows, func(a, b nodeRow) int { return cmp.Compare(b.drawn.GetValue(), a.drawn.GetValue()) })
+		rows, hidden = rows[:room], len(rows)-room
+	}
+	section(&out, t.nodes(rows))
+	if hidden > 0 {
+		out.WriteString(look.Paint.Dim(fmt.Sprintf("and %s with less load; `roster top | less` lists all", english.Count(hidden, "more row"))) + "\n")
+	}
+	return out.String()
+}
+
+// unknown returns sentences about the nodes whose load is not in the totals.
+func (t top) unknown() (all []string) {
+	silent := t.load.GetNodesWithoutFigures()
+	if len(silent) > 0 {
+		all = append(all, reasons.Text(reasons.New(reasons.NoFigures, "nodes", reasons.List(silent))))
+	}
+	for _, p := range t.load.GetPools() {
+		lack := slices.DeleteFunc(slices.Clone(p.GetNodesWithoutMetric()), func(node string) bool {
+			_, found := slices.BinarySearch(silent, node)
+			return found
+		})
+		if len(lack) > 0 {
+			all = append(all, reasons.Text(reasons.OfMissingMetric(p.GetPool(), p.GetScale().GetMetric(), lack)))
+		}
+	}
+	return all
+}
+
+func (t top) chartHead() string {
+	if t.chart.Length == time.Hour {
+		return "LAST HOUR"
+	}
+	return "LAST " + duration.Text(t.chart.Length.Round(time.Second))
+}
+
+func (t top) draw(s *v1.Series) table.Styled {
+	width := 20
+	if t.Width > 0 && t.Width < 100 {
+		width = 12
+	}
+	return table.Paint(t.Paint.Note, t.chart.draw(s, t.load.GetTime().AsTime(), width))
+}
+
+// figureTable returns a table with some columns, one for each metric, and the chart.
+func (t top) figureTable(first ...string) *table.Table {
+	for _, name := range t.metrics {
+		head := map[string]string{metric.Connections: "conn/s", metric.CPU: "cpu %"}[name]
+		first = append(first, ">"+strings.ToUpper(cmp.Or(head, name)))
+	}
+	return t.table(append(first, t.chartHead())...)
+}
+
+// cells returns a row of a figureTable.
+func (t top) cells(all []*v1.Series, drawn *v1.Series, first ...any) []any {
+	for _, name := range t.metrics {
+		first = append(first, valueText(seriesOf(all, name)))
+	}
+	return append(first, t.draw(drawn))
+}
+
+func seriesOf(all []*v1.Series, name string) *v1.Series {
+	if at := slices.IndexFunc(all, func(s *v1.Series) bool { return s.GetMetric() == name }); at >= 0 {
+		return all[at]
+	}
+	return nil
+}
+
+func valueText(s *v1.Series) string {
+	if s == nil || s.Value == nil {
+		return "-"
+	}
+	return english.Thousands(reasons.Decimal(s.GetValue()))
+}
+
+// drawn returns the series for the chart of a row, or nil. Unless the operator chose a metric, it is
+// that of the first pool with `scale` that fits the row, and else the first one that is known.
+func (t top) drawn(all []*v1.Series, fits func(*v1.PoolLoad) bool) *v1.Series {
+	if t.chart.Metric != "" || len(all) == 0 {
+		return seriesOf(all, t.chart.Metric)
+	}
+	for _, p := range t.load.GetPools() {
+		if s := seriesOf(all, p.GetScale().GetMetric()); s != nil && fits(p) {
+			return s
+		}
+	}
+	return all[0]
+}
+
+func (t top) services() *table.Table {
+	rows := t.figureTable("SERVICE", ">NODES")
+	for _, s := range t.load.GetServices() {
+		drawn := t.drawn(s.GetSeries(), func(p *v1.PoolLoad) bool { return slices.Contains(p.GetServices(), s.GetService()) })
+		rows.Row(t.cells(s.GetSeries(), drawn, s.GetService(), s.GetReadyNodes())...)
+	}
+	return rows
+}
+
+func (t top) pools() *table.Table {
+	rows := t.table("POOL", "NODES", ">LOAD", "METRIC", ">TARGET", ">USED", t.chartHead())
+	for _, p := range t.load.GetPools() {
+		nodes, drawn := fmt.Sprint(p.GetReadyNodes()), t.drawn(p.GetSeries(), func(other *v1.PoolLoad) bool { return other == p })
+		if p.GetReadyNodes() != p.GetSize() {
+			nodes += fmt.Sprintf(" of %d", p.GetSize())
+		}
+		scale := p.GetScale()
+		if scale == nil {
+			rows.Row(p.GetPool(), nodes, valueText(drawn), drawn.GetMetric(), "", "", t.draw(drawn))
+			continue
+		}
+		load, used := seriesOf(p.GetSeries(), scale.GetMetric()), table.Paint(nil, "-")
+		if load != nil && load.Value != nil && p.GetTotalTarget() > 0 {
+			used = t.used(load.GetValue() / p.GetTotalTarget())
+		}
+		target := english.Thousands(reasons.Decimal(p.GetTotalTarget()))
+		rows.Row(p.GetPool(), nodes, valueText(load), scale.GetMetric(), target, used, t.draw(drawn))
+	}
+	return rows
+}
+
+// used returns a load as a share of its target.
+func (t top) used(share float64) table.Styled {
+	style := t.Paint.Good
+	if share > 1.1 {
+		style = t.Paint.Bad
+	} else if share > 1 {
+		style = t.Paint.Warn
+	}
+	return table.Paint(style, fmt.Sprintf("%.0f %%", 100*share))
+}
+
+// nodeRow is one service of a node.
+type nodeRow struct {
+	node   string
+	series []*v1.Series
+	drawn  *v1.Series
+}
+
+func (t top) nodeRows() (rows []nodeRow) {
+	for _, n := range t.load.GetNodes() {
+		for rest := n.GetSeries(); len(rest) > 0; {
+			count := 1
+			for count < len(rest) && rest[count].GetService() == rest[0].GetService() {
+				count++
+			}
+			own := rest[:count]
+			rows = append(rows, nodeRow{n.GetNode(), own, t.drawn(own, func(p *v1.PoolLoad) bool { return p.GetPool() == own[0].GetPool() })})
+			rest = rest[count:]
+		}
+	}
+	return rows
+}
+
+func (t top) nodes(all []nodeRow) *table.Table {
+	rows := t.figureTable("NODE", "POOL", "SERVICE")
+	for _, r := range all {
+		rows.Row(t.cells(r.series, r.drawn, r.node, word.Or(r.series[0].GetPool()), r.series[0].GetService())...)
+	}
+	return rows
+}

@@ -1,0 +1,69 @@
+package view
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// Chart says what the charts of `roster top` show.
+type Chart struct {
+	// Metric is empty if each row chooses its own.
+	Metric string
+	// Length is the time that a chart covers.
+	Length time.Duration
+}
+
+// bars are the heights of a chart, from 0 to the largest value.
+var bars = []rune("▁▂▃▄▅▆▇█")
+
+// point is the value of one step of a history.
+type point struct {
+	start time.Time
+	step  time.Duration
+	value float64
+}
+
+func pointsOf(s *v1.Series) iter.Seq[point] {
+	return func(yield func(point) bool) {
+		for _, span := range s.GetHistory() {
+			step := span.GetStepDuration().AsDuration()
+			for i, value := range span.GetValues() {
+				if !yield(point{span.GetStartTime().AsTime().Add(time.Duration(i) * step), step, value}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// draw returns the history of a series as a line of bars. Each has the largest value of its time,
+// and the last one also the present value. A dot marks a time without a value.
+func (c Chart) draw(s *v1.Series, now time.Time, width int) string {
+	if s == nil {
+		return ""
+	}
+	column := func(at time.Time) int {
+		return width - 1 - int(min(float64(width), max(0, float64(now.Sub(at))/float64(c.Length)*float64(width))))
+	}
+	values := slices.Repeat([]float64{-1}, width)
+	for p := range pointsOf(s) {
+		for x := max(0, column(p.start)); x <= column(p.start.Add(p.step-1)); x++ {
+			values[x] = max(values[x], p.value)
+		}
+	}
+	if s.Value != nil {
+		values[width-1] = max(values[width-1], s.GetValue())
+	}
+	line, peak := slices.Repeat([]rune{'·'}, width), slices.Max(values)
+	for x, value := range values {
+		if value > 0 {
+			line[x] = bars[max(1, int(value/peak*float64(len(bars)-1)+0.5))]
+		} else if value == 0 {
+			line[x] = bars[0]
+		}
+	}
+	return string(line)
+}
