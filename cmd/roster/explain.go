@@ -15,14 +15,17 @@ func newExplain(sh *shell) *cobra.Command {
 	var input offlineFlags
 	request := &v1.ExplainRequest{}
 	cmd := &cobra.Command{
-		Use:   "explain SERVICE NODE",
-		Short: "Explain why a service is on a node, or why it is not",
+		Use:   "explain {SERVICE NODE | POOL}",
+		Short: "Explain why a service is on a node, or why a pool has its size",
 		Long: `Explain why a service is on a node, or why it is not. The answer names the pool that needs
 the service there, and says why Roster chose this node. For each other pool with the
-service, it says why the node is not in that pool.` + offlineHelp,
+service, it says why the node is not in that pool.
+
+With the name of a pool, explain why it has its size, and why it cannot grow.` + offlineHelp,
 		Example: `  roster explain imap node-3
+  roster explain mailbox
   roster explain webdav node-9 --nodes nodes.yaml -f mail.yaml`,
-		Args: arguments(2, 2),
+		Args: arguments(1, 2),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 			switch len(args) {
 			case 0:
@@ -46,15 +49,21 @@ service, it says why the node is not in that pool.` + offlineHelp,
 		if err != nil {
 			return nil, err
 		}
-		return c.Explain(request.GetService(), request.GetNode())
+		return c.Answer(request)
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		request.Service, request.Node = args[0], args[1]
+		if len(args) == 1 {
+			request.Pool = args[0]
+		} else {
+			request.Service, request.Node = args[0], args[1]
+		}
 		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
 		if err != nil {
 			return explainUnsupported(err)
 		}
-		return sh.print(response, func(look view.Look) string { return view.Explain(look, args[0], args[1], response) })
+		return sh.print(response, func(look view.Look) string {
+			return view.Explain(look, request.GetService(), request.GetNode(), response)
+		})
 	}
 	return cmd
 }

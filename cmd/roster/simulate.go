@@ -19,22 +19,30 @@ var failKinds = []string{"node:", "zone:", "region:", "member:"}
 func newSimulate(sh *shell) *cobra.Command {
 	var input offlineFlags
 	var wide bool
+	var load string
 	request := &v1.SimulateRequest{}
 	cmd := &cobra.Command{
-		Use:   "simulate --fail WHAT[,WHAT…] [-f FILE] [--nodes FILE]",
-		Short: "Show what Roster would do if nodes or members failed",
+		Use:   "simulate {--fail WHAT[,WHAT…] | --load FILE} [-f FILE] [--nodes FILE]",
+		Short: "Show what Roster would do after a failure, or under a recorded load",
 		Long: `Show what Roster would do if nodes, zones, regions or members failed at the same time. The
 answer has every step: which services are ready immediately after the failure, what Roster
-starts and stops then, and what is ready after that. The command changes nothing.` + offlineHelp,
+starts and stops then, and what is ready after that. The command changes nothing.
+
+With --load, replay recorded load against the pools with "scale", and show their sizes over
+time. This needs --nodes and -f. The file is CSV with the columns time, service, metric and
+value, as "roster top --since 24h -o csv" writes it.` + offlineHelp,
 		Example: `  roster simulate --fail node-3,zone:a1
   roster simulate --fail region:b --return
   roster simulate --fail member:m2 --fail node:node-3
-  roster simulate --fail node-3 --nodes nodes.yaml -f mail.yaml`,
+  roster simulate --fail node-3 --nodes nodes.yaml -f mail.yaml
+  roster simulate --load week.csv --nodes 10 -f mail.yaml`,
 	}
 	input.addTo(cmd, otherTopologyUsage)
 	cmd.Flags().StringSliceVar(&request.Fail, "fail", nil, "`what` fails: NODE, zone:NAME or zone:REGION/NAME, region:NAME or member:NAME; separate several with commas")
 	must(cmd.RegisterFlagCompletionFunc("fail", sh.completeFail))
 	cmd.Flags().BoolVar(&request.WithReturn, "return", false, "also show what Roster does when everything works again")
+	cmd.Flags().StringVar(&load, "load", "", "CSV `file` with recorded load to replay; - reads standard input")
+	must(cmd.MarkFlagFilename("load", "csv"))
 	addWideFlag(cmd, &wide)
 	addStaleFlag(cmd, &request.Stale)
 
@@ -50,6 +58,9 @@ starts and stops then, and what is ready after that. The command changes nothing
 		return c.Simulate(request.GetFail(), request.GetWithReturn())
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if cmd.Flags().Changed("load") {
+			return replayLoad(sh, cmd, &input, load, wide)
+		}
 		if err := checkFail(request.GetFail()); err != nil {
 			return err
 		}

@@ -23,6 +23,11 @@ const maxSourceSize = 2 << 20
 
 // readInput reads a file, or stdin if path is `-`. It returns the name for messages.
 func readInput(in io.Reader, path string) (name string, text []byte, err error) {
+	return readAtMost(in, path, maxSourceSize)
+}
+
+// readAtMost is like readInput. It reads one byte more than a limit, so that the caller can refuse the file.
+func readAtMost(in io.Reader, path string, limit int64) (name string, text []byte, err error) {
 	name = "stdin"
 	if path != "-" {
 		file, err := os.Open(path)
@@ -32,7 +37,7 @@ func readInput(in io.Reader, path string) (name string, text []byte, err error) 
 		defer file.Close()
 		in, name = file, path
 	}
-	text, err = io.ReadAll(io.LimitReader(in, maxSourceSize+1))
+	text, err = io.ReadAll(io.LimitReader(in, limit+1))
 	return name, text, err
 }
 

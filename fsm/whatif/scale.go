@@ -14,9 +14,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// sizesUnder returns the sizes in force under a topology. If it is only planned, these are the
+// SizesUnder returns the sizes in force under a topology. If it is only planned, these are the
 // sizes right after applying it.
-func (c *Cluster) sizesUnder(effective *v1.Topology) []*v1.PoolSize {
+func (c *Cluster) SizesUnder(effective *v1.Topology) []*v1.PoolSize {
 	if effective == c.Topology || len(c.Sizes) > 0 && proto.Equal(effective, c.Topology) {
 		return c.Sizes
 	}
@@ -149,7 +149,7 @@ func (c *Cluster) unkeptByNodes() []*v1.Reason {
 // scaleNotices says how far each pool with `scale` can grow, and what the other pools keep then.
 func (c *Cluster) scaleNotices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
 	then := *c
-	then.Topology, then.Sizes = effective, c.sizesUnder(effective)
+	then.Topology, then.Sizes = effective, c.SizesUnder(effective)
 	if len(then.Sizes) == 0 || len(c.Nodes) == 0 {
 		return nil
 	}

@@ -35,7 +35,7 @@ func (c *Cluster) Under(top *v1.Topology) (*Cluster, error) {
 func (c *Cluster) settled(effective *v1.Topology) (*Cluster, *placement.Target, error) {
 	s := *c
 	s.Topology, s.Prefer, s.Restraints = effective, nil, rollout.Restraints{}
-	s.Floors, s.Sizes = nil, c.sizesUnder(effective)
+	s.Floors, s.Sizes = nil, c.SizesUnder(effective)
 	before := &placement.Target{}
 	for round := range maxRounds {
 		target, err := s.place(effective)

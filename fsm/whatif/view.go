@@ -16,7 +16,7 @@ import (
 func (c *Cluster) Placement(effective *v1.Topology) placement.View {
 	v := placement.View{
 		Topology: effective, Nodes: c.Nodes, Now: c.Now, Floors: map[string]uint32{}, Frozen: freeze.FrozenPlaces(c.Restraints.Freezes, c.Now),
-		Sizes: c.sizesUnder(effective),
+		Sizes: c.SizesUnder(effective),
 	}
 	if effective == c.Topology {
 		v.Prefer, v.OrderHeld = c.Prefer, c.Restraints.HoldsOrder()
@@ -57,7 +57,7 @@ func (c *Cluster) Rollout(effective *v1.Topology, target *placement.Target) roll
 	}
 	v.Retarget = func(nodes []*v1.Node, floors map[string]*storev1.FloorInForce) *placement.Target {
 		then := *c
-		then.Topology, then.Nodes, then.Floors, then.Sizes = effective, nodes, floors, c.sizesUnder(effective)
+		then.Topology, then.Nodes, then.Floors, then.Sizes = effective, nodes, floors, c.SizesUnder(effective)
 		if effective != c.Topology {
 			then.Prefer = nil
 		}

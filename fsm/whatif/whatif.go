@@ -154,9 +154,3 @@ func (c *Cluster) Proposed(target *placement.Target) []*v1.ProposedPlan {
 	}
 	return plans
 }
-
-// Explain returns why a service is on a node, or why it is not; see
-// placement.Explain.
-func (c *Cluster) Explain(service, node string) (*v1.ExplainResponse, error) {
-	return placement.Explain(c.Placement(c.Topology), service, node)
-}

@@ -68,8 +68,11 @@ func Decimal(value float64) string {
 		return strconv.FormatFloat(math.Round(value), 'f', 0, 64)
 	}
 	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(value, 'g', 3, 64), 64) // it is a number
-	return strconv.FormatFloat(rounded, 'f', -1, 64)
+	return Exact(rounded)
 }
+
+// Exact returns a number from a file as an argument of a reason.
+func Exact(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) }
 
 // amount returns a number with commas between its thousands.
 func amount(number string) string { return english.Thousands(number) }

@@ -145,8 +145,8 @@ func (w *WhatIf) Survive(ctx context.Context, r *v1.SurviveRequest) (*v1.Survive
 
 // Explain implements WhatIfService.
 func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.ExplainResponse, error) {
-	if r.GetService() == "" || r.GetNode() == "" {
-		return nil, problem.Invalid("service and node are needed: `roster explain imap node-3`")
+	if ofPool := r.GetPool() != ""; ofPool != (r.GetService() == "") || ofPool != (r.GetNode() == "") {
+		return nil, problem.Invalid("service and node are needed, or only a pool: `roster explain imap node-3`")
 	}
 	c, top, err := w.cluster(ctx, r.GetSource(), r.GetFileName(), r.GetStale())
 	if err != nil {
@@ -156,11 +156,13 @@ func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.Explain
 		// The nodes stay as they are. Only the wanted topology comes from the file.
 		effective := topology.Effective(top)
 		c.Floors = floor.Advance(c.Floors, effective, floor.PartsOf(c.Floors), floor.CountServers(c.Nodes, c.Floors))
-		c.Topology, c.Prefer = effective, nil
+		c.Topology, c.Prefer, c.Sizes = effective, nil, c.SizesUnder(effective)
 	}
 	return runQueued(ctx, w.Leader.plans, func() (*v1.ExplainResponse, error) {
-		answer, err := c.Explain(r.GetService(), r.GetNode())
+		answer, err := c.Answer(r)
 		switch {
+		case errors.Is(err, whatif.ErrUnknownPool):
+			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster topology get` shows the pools", err)
 		case errors.Is(err, placement.ErrUnknownNode):
 			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
 		case errors.Is(err, placement.ErrUnknownService):

@@ -40,7 +40,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	}
 	nodes := slices.SortedFunc(slices.Values(in.State.Nodes()), byID)
 	in.Now = in.State.Later(in.Now)
-	s.SafeMode = in.State.SafeMode()
+	s.SafeMode, s.ScaledPools = in.State.SafeMode(), in.State.PoolSizes()
 	s.Freezes = freezesInForce(in.State.Freezes(), in.Now)
 	s.Nodes = nodeRows(nodes, s.GetFreezes(), in.Now)
 	s.Endpoints = countEndpoints(nodes)

@@ -9,9 +9,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Explain returns why a service is on a node, or why it is not.
+// Explain returns why a service is on a node, or why it is not. Without a node, it returns why
+// pools have their size.
 func Explain(look Look, service, node string, r *v1.ExplainResponse) string {
 	var out strings.Builder
+	if node == "" {
+		look.sentences(&out, "", reasons.Texts(r.GetSizes()))
+		return out.String()
+	}
 	head := look.Paint.Warn("not wanted there")
 	switch {
 	case r.GetStandIn():
@@ -25,6 +30,7 @@ func Explain(look Look, service, node string, r *v1.ExplainResponse) string {
 			look.flow(&out, "  "+look.Paint.Dim(line.lead), strings.Fields(line.text), " ")
 		}
 	}
+	look.sentences(&out, "  ", reasons.Texts(r.GetSizes()))
 	t := look.table("NOT FOR POOL", "BECAUSE")
 	t.Indent = "  "
 	for _, a := range r.GetAlternatives() {

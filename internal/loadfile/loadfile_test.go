@@ -1,0 +1,135 @@
+package loadfile
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/text/encoding/unicode"
+)
+
+const head = "time,service,metric,value\n"
+
+const exported = head + "2026-01-13T08:00:00Z,imap,sessions,9100.5\n2026-01-13T14:30:00Z,imap,sessions,12\n"
+
+func utf16(text string, order unicode.Endianness, mark unicode.BOMPolicy) string {
+	encoded, _ := unicode.UTF16(order, mark).NewEncoder().String(text)
+	return encoded
+}
+
+func withTimes(first, second string) string {
+	return "time;service;metric;value\n" + first + ";imap;sessions;9100.5\n" + second + ";imap;sessions;12\n"
+}
+
+func withValue(value string) string {
+	return "time;service;metric;value\n2026-01-13 08:00;imap;sessions;" + value + "\n2026-01-13 14:30;imap;sessions;12\n"
+}
+
+var saved = []string{
+	exported,
+	"\ufeff" + strings.ReplaceAll(exported, "\n", "\r\n"),
+	strings.ReplaceAll(exported, "\n", "\r"),
+	utf16(strings.ReplaceAll(exported, ",", "\t"), unicode.LittleEndian, unicode.UseBOM),
+	utf16(exported, unicode.BigEndian, unicode.IgnoreBOM),
+	"Last f\xfcr \"Januar, 2026;;;\n;;;\nsep=;\n Time ;SERVICE;Metric;Value;\n\n13.01.2026 08:00;IMAP;Sessions;9.100,5;\n;;;;\n13.1.26 14:30:00;imap;sessions;12,0;\n",
+	",Value,Note,Metric,Service,Time\n,\"9,100.5\",\"two\nlines\",sessions,imap,1/13/2026 8:00 AM\n,12,,sessions,imap,1/13/2026 2:30\u202fPM",
+	head + "2026-01-13 14:30, imap, sessions, 12\n" + head + "2026-01-13 08:00, imap, sessions, \"9100,5\"\n",
+	strings.ReplaceAll(exported, ",", "|"),
+	withTimes("13/01/2026 08:00", "13/01/2026 14:30"),
+	withTimes("01/13/26 08:00", "01-13-2026 14:30"),
+	withTimes("2026/01/13 8:00:00", "2026.01.13 14:30:00.000"),
+	withTimes("2026-01-13T09:00:00+01:00", "2026-01-13 09:30:00 -0500"),
+	withTimes("13-Jan-2026 08:00", "13-JAN-26 14:30"),
+	withTimes("Jan 13, 2026 8:00 am", "Tuesday, January 13, 2026 at 2:30 p.m."),
+	withTimes("13 January 2026, 08:00 UTC", "13. 1. 2026 14.30"),
+	withTimes("46035,3333333333", "46035.6041666667"),
+	withTimes("1768291200", "1768314600000"),
+	withValue("9 100,5"), withValue("9\u00a0100,50"), withValue("9'100.5"), withValue("9,1005E+03"), withValue("9100,500"),
+}
+
+func TestAFileIsReadAsPeopleSaveIt(t *testing.T) {
+	at := time.Date(2026, 1, 13, 8, 0, 0, 0, time.UTC)
+	want := []Row{{at, "imap", "sessions", 9100.5, 0}, {at.Add(390 * time.Minute), "imap", "sessions", 12, 0}}
+	for _, source := range saved {
+		rows, err := Parse([]byte(source))
+		if err != nil || !slices.EqualFunc(rows, want, func(a, b Row) bool { a.Line = 0; return a == b }) {
+			t.Errorf("%q: %v, %v", source, rows, err)
+		}
+	}
+}
+
+func TestTheOrderOfDayAndMonthFollowsFromAllRows(t *testing.T) {
+	for _, c := range []struct {
+		first, second string
+		span          time.Duration
+	}{
+		{"01/12/2026 08:00", "01/13/2026 08:00", 24 * time.Hour},
+		{"12/01/2026 08:00", "13/01/2026 08:00", 24 * time.Hour},
+		{"03/04/2026 08:00", "03/04/2026 11:00", 3 * time.Hour},
+		{"1/5/2026 23:59", "1/6/2026", time.Minute},
+		{"5/1/2026 23:59", "6/1/2026", time.Minute},
+		{"1/5/2026 11:59 PM", "1/6/2026 12:00 AM", time.Minute},
+	} {
+		rows, err := Parse([]byte(withTimes(c.first, c.second)))
+		if err != nil || rows[1].Time.Sub(rows[0].Time) != c.span {
+			t.Errorf("%s to %s: %v, %v", c.first, c.second, rows, err)
+		}
+	}
+}
+
+func TestAFaultHasItsLine(t *testing.T) {
+	for _, c := range []struct {
+		source    string
+		line      int
+		ambiguous bool
+	}{
+		{withTimes("01/02/2026 08:00", "02/02/2026 08:00"), 3, true},
+		{withTimes("13/01/2026 08:00", "01/14/2026 08:00"), 3, true},
+		{withValue("9,100"), 2, true},
+		{withValue("9.100"), 2, true},
+		{strings.Replace(exported, "9100.5", `"9,100"`, 1), 2, true},
+		{withValue("9100,5") + "2026-01-13 15:00;imap;sessions;0.5\n", 4, true},
+		{exported + "\n2026-01-13T08:00:00Z,imap,sessions,1\n", 5, true},
+		{"time,service,metric,value,Value\n", 1, true},
+		{strings.Replace(exported, "9100.5", "9100,5", 1), 2, false},
+		{withValue("-1"), 2, false}, {withValue("NaN"), 2, false}, {withValue("1e99"), 2, false}, {withValue("#N/A"), 2, false},
+		{withValue(""), 2, false}, {withValue("."), 2, false}, {withValue(`"12`), 2, false},
+		{withTimes("2026-02-30 08:00", "2026-03-01 08:00"), 2, false},
+		{withTimes("2026-01-13 08:00", "2026-01-13 25:00"), 3, false},
+		{withTimes("26-01-13 08:00", "26-01-14 08:00"), 2, false},
+		{withTimes("08:00", "09:00"), 2, false},
+		{withTimes("2026-01-13 08:00", "2062-01-13 08:00"), 3, false},
+		{head + "2026-01-13 08:00,imap,sessions,1\n", 2, false},
+		{"title\ntime,service,value\n", 2, false},
+		{head, 1, false}, {"", 1, false}, {"PK\x03\x04", 0, false},
+		{strings.Repeat("\n", MaxBytes+1), 0, false},
+	} {
+		_, err := Parse([]byte(c.source))
+		if e, ok := errors.AsType[*Error](err); !ok || e.Line != c.line || e.Ambiguous != c.ambiguous || e.Fix == "" {
+			t.Errorf("%.200q: %#v", c.source, err)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	for _, source := range saved {
+		f.Add([]byte(source))
+	}
+	f.Fuzz(func(t *testing.T, source []byte) {
+		rows, err := Parse(source)
+		if _, ok := errors.AsType[*Error](err); err != nil {
+			if !ok {
+				t.Fatalf("an error without a place: %v", err)
+			}
+			return
+		}
+		for i, row := range rows {
+			if row.Value < 0 || math.IsNaN(row.Value) || row.Value > maxValue || i > 0 && row.Time.Before(rows[i-1].Time) {
+				t.Fatalf("row %d: %v", i, row)
+			}
+		}
+	})
+}

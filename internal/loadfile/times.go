@@ -1,0 +1,178 @@
+package loadfile
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const timeFix = "write times as 2026-01-05 08:00 or 2026-01-05T08:00:00Z"
+
+var (
+	// spelled has a date, and perhaps a time of day, a half of the day and a zone.
+	spelled = regexp.MustCompile(`^(.+?)(?:(?:,? +|t| at )([0-9]{1,2})[:.]([0-9]{2})(?:[:.]([0-9]{2})([.,][0-9]+)?)? *(?:([ap])\.?m\.?)? *(z|utc|gmt|(?:utc|gmt)?[-+][0-9]{2}(?::?[0-9]{2})?)?(?: utc)?)?$`)
+	weekday = regexp.MustCompile(`^(mon|tue|wed|thu|fri|sat|sun)[a-z]*,? +`)
+	numeric = regexp.MustCompile(`^[0-9]+([.,][0-9]+)?$`)
+	// shortYear has the dates that may begin with a year of two digits.
+	shortYear = regexp.MustCompile(`^[0-9]{2}-[0-9]{2}-[0-9]{2}$`)
+)
+
+// reading is one way to read the dates of a file, as layouts of package time with spaces for all marks.
+type reading []string
+
+// plain has the dates that cannot be misread.
+var (
+	plain    = reading{"2006 1 2", "2 Jan 2006", "2 January 2006", "Jan 2 2006", "January 2 2006", "2 Jan 06", "20060102"}
+	dayFirst = reading{"2 1 2006", "2 1 06"}
+	readings = []reading{dayFirst, {"1 2 2006", "1 2 06"}}
+	marks    = strings.NewReplacer("-", " ", "/", " ", ".", " ", ",", " ")
+)
+
+func (r reading) date(text string) (time.Time, bool) {
+	text = strings.Join(strings.Fields(marks.Replace(text)), " ")
+	for _, layout := range r {
+		if day, err := time.Parse(layout, text); err == nil && day.Year() >= 1970 {
+			return day, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// datesOf returns a date with the day first and with the month first. Each is zero if it does not exist.
+func datesOf(text string) (days [2]time.Time) {
+	day, ok := plain.date(text)
+	if !ok && strings.Contains(text, ".") { // nobody writes the month first with points
+		day, ok = dayFirst.date(text)
+	}
+	if ok || strings.Contains(text, ".") || shortYear.MatchString(text) {
+		return [2]time.Time{day, day}
+	}
+	for n, r := range readings {
+		days[n], _ = r.date(text)
+	}
+	return days
+}
+
+// counted reads a time that is one number: days as spreadsheets count them, or Unix time.
+func counted(text string) (time.Time, bool) {
+	value, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+	const unixDay = 25569 // 1970-01-01 in a spreadsheet
+	switch {
+	case err != nil:
+	case value > 36526 && value < 73050: // 2000 to 2099
+		return time.Unix(int64(math.Round((value-unixDay)*24*60*60)), 0).UTC(), true
+	case value > 9e8 && value < 4.1e9:
+		return time.UnixMilli(int64(math.Round(value * 1000))).UTC(), true
+	case value > 9e11 && value < 4.1e12:
+		return time.UnixMilli(int64(value)).UTC(), true
+	}
+	return time.Time{}, false
+}
+
+// sinceMidnight returns how long after midnight in UTC the time in a match of spelled is.
+func sinceMidnight(match []string) (time.Duration, bool) {
+	number := func(text string) time.Duration {
+		n, _ := strconv.Atoi(text) // a part that is left out is 0
+		return time.Duration(n)
+	}
+	hour, minute, second := number(match[2]), number(match[3]), number(match[4])
+	if hour > 24 || minute > 59 || second > 60 || hour == 24 && minute+second > 0 || match[6] != "" && (hour < 1 || hour > 12) {
+		return 0, false
+	}
+	switch match[6] {
+	case "a":
+		hour %= 12
+	case "p":
+		hour = hour%12 + 12
+	}
+	fraction, _ := strconv.ParseFloat("0"+strings.Replace(match[5], ",", ".", 1), 64) // it matched digits
+	since := hour*time.Hour + minute*time.Minute + second*time.Second + time.Duration(fraction*1000)*time.Millisecond
+	if zone := strings.ReplaceAll(strings.TrimLeft(match[7], "zutcgm"), ":", "") + "00"; len(zone) > 2 {
+		offset := number(zone[1:3])*time.Hour + number(zone[3:5])*time.Minute
+		if zone[0] == '-' {
+			offset = -offset
+		}
+		since -= offset
+	}
+	return since, true
+}
+
+// timesOf returns the time of a cell with the day first and with the month first.
+func timesOf(text string, known map[string][2]time.Time) (times [2]time.Time) {
+	text = weekday.ReplaceAllString(strings.Join(strings.Fields(strings.ToLower(text)), " "), "")
+	if at, ok := counted(text); ok && numeric.MatchString(text) {
+		return [2]time.Time{at, at}
+	}
+	match := spelled.FindStringSubmatch(text)
+	if match == nil {
+		return times
+	}
+	days, there := known[match[1]]
+	if !there {
+		days = datesOf(match[1])
+		known[match[1]] = days
+	}
+	since, ok := sinceMidnight(match)
+	for n, day := range days {
+		if ok && !day.IsZero() {
+			times[n] = day.Add(since)
+		}
+	}
+	return times
+}
+
+// readTimes reads a column with the one order of day and month that fits all its cells.
+func readTimes(cells []cell) ([]time.Time, error) {
+	times := [2][]time.Time{make([]time.Time, len(cells)), make([]time.Time, len(cells))}
+	known := map[string][2]time.Time{}
+	var unfit [2]*cell // the first cell that an order does not fit
+	var twofold *cell  // the first cell whose distance from the first row depends on the order
+	var both [2]time.Time
+	for i := range cells {
+		c := &cells[i]
+		if i == 0 || c.text != cells[i-1].text {
+			both = timesOf(c.text, known)
+		}
+		if both[0].IsZero() && both[1].IsZero() {
+			return nil, fault(c.line, timeFix, "%s is not a date with a time", quote(c.text))
+		}
+		for n, at := range both {
+			if times[n][i] = at; at.IsZero() && unfit[n] == nil {
+				unfit[n] = c
+			}
+		}
+		if twofold == nil && both[0].Sub(times[0][0]) != both[1].Sub(times[1][0]) {
+			twofold = c
+		}
+	}
+	var e *Error
+	switch {
+	case unfit[0] != nil && unfit[1] != nil:
+		e = fault(max(unfit[0].line, unfit[1].line), timeFix, "%s has the month first, but %s has the day first", quote(unfit[0].text), quote(unfit[1].text))
+	case unfit[0] != nil:
+		return times[1], nil
+	case unfit[1] != nil, twofold == nil, continuous(times[0]):
+		return times[0], nil
+	case continuous(times[1]):
+		return times[1], nil
+	default:
+		e = fault(twofold.line, timeFix, "%s may have the day or the month first", quote(twofold.text))
+	}
+	e.Ambiguous = true
+	return nil, e
+}
+
+// continuous reports whether no row is more than an hour after the one before it. With day and
+// month exchanged, such a file would jump by weeks each midnight.
+func continuous(times []time.Time) bool {
+	sorted := slices.SortedFunc(slices.Values(times), time.Time.Compare)
+	for i := 1; i < len(sorted); i++ {
+		if sorted[i].Sub(sorted[i-1]) > time.Hour {
+			return false
+		}
+	}
+	return true
+}

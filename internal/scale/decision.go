@@ -1,0 +1,170 @@
+package scale
+
+import (
+	"math"
+	"slices"
+	"sort"
+	"time"
+
+	"roster/fsm/floor"
+	"roster/fsm/whatif"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// Shares of a pool's capacity.
+const (
+	// Overloaded is the load above which a pool grows at once.
+	Overloaded = 1.10
+	// A pool also grows if its load stays above high for highBuckets.
+	high, highBuckets = 1.05, 2
+	// A pool shrinks only if the expected load is at most low.
+	low = 0.90
+	// rounding absorbs the errors of sums, so that 3 × 2,000 sessions need three nodes.
+	rounding = 1 - 1e-9
+)
+
+// pool is one pool with `scale`, before a decision.
+type pool struct {
+	*v1.Pool
+	record  *v1.PoolSize
+	history *history
+	placed  whatif.ResizedPool
+}
+
+// perNode returns the load that one of its nodes should carry, on average.
+func (p *pool) perNode() float64 {
+	if p.placed.Capacity == 0 {
+		return p.GetScale().GetTarget()
+	}
+	return p.carries(p.placed) / float64(p.placed.Nodes)
+}
+
+// carries returns the load that the nodes of a placement should carry.
+func (p *pool) carries(placed whatif.ResizedPool) float64 {
+	return p.GetScale().GetTarget() * float64(placed.Capacity) / 100
+}
+
+// share returns the share of its target that the pool would carry with a size.
+func (p *pool) share(load float64, size uint32) float64 { return load / (p.perNode() * float64(size)) }
+
+func (p *pool) nodesFor(load float64) uint32 {
+	return uint32(min(math.Ceil(load*rounding/p.perNode()), math.MaxInt32))
+}
+
+func (p *pool) figures(code string, load float64, args ...string) *v1.Reason {
+	s := p.GetScale()
+	return reasons.New(code, append(args, "load", reasons.Decimal(load), "metric", s.GetMetric(), "target", reasons.Exact(s.GetTarget()))...)
+}
+
+// decision has the sizes while they are decided. k is the number of a pool.
+type decision struct {
+	pools []pool
+	keeps *v1.Reason
+	try   func(sizes []uint32) whatif.Resized
+	sizes []uint32
+	// why has the reason for each size that changed, and refusals the last reason against each growth.
+	why, refusals []*v1.Reason
+}
+
+// decide returns the records that change. keeps says why no pool may give up a node, or is nil.
+// try places the pools with other sizes.
+func decide(pools []pool, keeps *v1.Reason, try func([]uint32) whatif.Resized) (changed []*v1.PoolSize) {
+	d := &decision{pools: pools, keeps: keeps, try: try, sizes: make([]uint32, len(pools)), why: make([]*v1.Reason, len(pools)), refusals: make([]*v1.Reason, len(pools))}
+	for k := range pools {
+		// Placement gives a pool less than its size after nodes were removed.
+		if d.sizes[k] = pools[k].placed.Wanted; d.sizes[k] < pools[k].record.GetSize() {
+			d.why[k] = reasons.New(reasons.SizeDoesNotFit)
+		}
+	}
+	goals := make([]uint32, len(pools))
+	for k := range pools {
+		if goals[k] = d.goal(k); keeps == nil && goals[k] == 0 {
+			d.shrink(k)
+		}
+	}
+	d.grow(goals)
+	for k := range pools {
+		if next := d.record(k, goals[k]); next != nil {
+			changed = append(changed, next)
+		}
+	}
+	return changed
+}
+
+// with returns the sizes with another size for pool k.
+func (d *decision) with(k int, size uint32) []uint32 {
+	sizes := slices.Clone(d.sizes)
+	sizes[k] = size
+	return sizes
+}
+
+// shrink gives a pool the smallest size that carries its expected load, if its figures have been
+// complete and its size has been the same for the whole wait.
+func (d *decision) shrink(k int) {
+	p, size := &d.pools[k], d.sizes[k]
+	h := p.history
+	if size <= p.GetScale().GetMin() || p.share(h.last.Most, size) > low ||
+		!h.passed(h.complete, h.wait()) || !h.passed(h.grown, h.wait()) || !h.passed(h.shrunk, h.wait()) {
+		return
+	}
+	expected := h.expected()
+	least := max(p.nodesFor(expected), p.GetScale().GetMin())
+	if p.share(expected, size) > low || least >= size {
+		return
+	}
+	sizeAfter := func(steps int) uint32 { return size - uint32(steps) } //nolint:gosec // at most size
+	steps := sort.Search(int(size-least), func(steps int) bool {
+		after := d.try(d.with(k, sizeAfter(steps+1)))
+		return after.Refusal != nil || p.carries(after.Pools[p.GetName()]) < expected*rounding
+	})
+	if steps > 0 {
+		window := reasons.Duration(time.Duration(h.wait()) * h.width)
+		d.sizes[k], d.why[k] = sizeAfter(steps), p.figures(reasons.SizeFollowsLoad, h.over(h.wait()).highMost, "window", window)
+	}
+}
+
+// record returns the new record of a pool, or nil if the old one holds.
+func (d *decision) record(k int, goal uint32) *v1.PoolSize {
+	p, size := &d.pools[k], d.sizes[k]
+	old, most := p.record, p.GetScale().GetMax()
+	if d.keeps != nil {
+		size = max(size, old.GetSize())
+	}
+	needed, load := size, p.history.last.Likely
+	if goal > 0 {
+		needed = max(size, p.nodesFor(p.steadyLoad().Likely))
+	}
+	if old.GetLimit() != nil { // a noisy load must not write the record again and again
+		load = max(load, p.history.over(bucketsPerWait/2).highLikely)
+		needed = max(needed, min(old.GetNeeded(), p.nodesFor(load)))
+	}
+	if size == old.GetSize() && needed <= size && old.GetLimit() == nil {
+		return nil
+	}
+	next := &v1.PoolSize{Pool: p.GetName(), Size: size, Reason: d.why[k]}
+	if needed > size {
+		next.Needed = needed
+		args := []string{"pool", p.GetName(), "needed", reasons.Number(needed)}
+		switch refusal := d.refusals[k]; {
+		case size == most:
+			next.Limit = p.figures(reasons.PoolAtMax, load, append(args, "max", reasons.Number(most))...)
+		case goal == 0 && old.GetLimit().GetCode() != reasons.PoolAtMax:
+			next.Limit, next.Needed, next.Missing = old.GetLimit(), old.GetNeeded(), old.GetMissing()
+		case goal == 0:
+			next.Needed = 0 // its max was raised
+		case refusal == nil:
+			next.Limit = reasons.With(p.figures(reasons.PoolWaits, load, args...), reasons.New(reasons.LoadUnconfirmed))
+		case refusal == d.keeps:
+			next.Limit = reasons.With(p.figures(reasons.PoolWaits, load, args...), refusal)
+		default:
+			next.Missing = min(needed, most) - size
+			args = append(args, "missing", reasons.Number(next.Missing), "services", reasons.List(p.GetServices()), "part", floor.PartName(p.GetWhere()))
+			next.Limit = reasons.With(p.figures(reasons.PoolLacksNodes, load, args...), refusal)
+		}
+	}
+	if size == old.GetSize() && next.GetNeeded() == old.GetNeeded() && next.GetLimit().GetCode() == old.GetLimit().GetCode() {
+		return nil
+	}
+	return next
+}

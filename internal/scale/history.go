@@ -1,0 +1,123 @@
+package scale
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// Times are counted in buckets. A bucket is a tenth of shrink_after, one minute by default.
+const (
+	bucketsPerWait = 10
+	// longBuckets is how long a past peak can keep a pool large.
+	longBuckets = 6 * bucketsPerWait
+	// The wait before shrinking doubles at most this often.
+	mostDoublings = 3
+	// After this long without a reversal, the wait is shrink_after again.
+	calmBuckets = 36 * bucketsPerWait
+	keptBuckets = bucketsPerWait<<mostDoublings + 1
+)
+
+// bucket has the extremes of the load in one part of the time.
+type bucket struct {
+	number                int64
+	lowLikely, highLikely float64
+	lowMost, highMost     float64
+}
+
+// history is the recent load of one pool.
+type history struct {
+	rule    *v1.Pool
+	width   time.Duration
+	buckets []bucket // oldest first
+	// now is the time of last. before is the demand of the decision before it.
+	now          time.Time
+	last, before Demand
+	// began is the time of the first figures. complete is since when all of them were complete.
+	began, complete time.Time
+	size            uint32
+	// The times of the last growth, the last shrinking, and the last growth that undid a shrinking.
+	grown, shrunk, reversed time.Time
+	doublings               int
+}
+
+func newHistory(rule *v1.Pool) *history {
+	return &history{rule: rule, width: rule.GetScale().GetShrinkAfter().AsDuration() / bucketsPerWait}
+}
+
+// isFor reports whether the history has the load that a pool follows.
+func (h *history) isFor(rule *v1.Pool) bool {
+	was, is := h.rule.GetScale(), rule.GetScale()
+	return h.rule == rule || was.GetMetric() == is.GetMetric() && was.GetShrinkAfter().AsDuration() == is.GetShrinkAfter().AsDuration() &&
+		slices.Equal(h.rule.GetServices(), rule.GetServices())
+}
+
+// longestGap is the longest time between two decisions that loses no history.
+const longestGap = 6 * Every
+
+func (h *history) add(now time.Time, size uint32, d Demand) {
+	if gap := now.Sub(h.now); gap < 0 || gap > longestGap {
+		h.buckets, h.last, h.began, h.complete = nil, Demand{}, now, now
+	}
+	if !d.Complete || !h.last.Complete {
+		h.complete = now
+	}
+	h.now, h.before, h.last = now, h.last, d
+	h.noteSize(size)
+	number := int64(now.Sub(h.began) / h.width)
+	if n := len(h.buckets); n == 0 || h.buckets[n-1].number != number {
+		h.buckets = append(h.buckets[max(0, n-keptBuckets):], bucket{number: number, lowLikely: math.Inf(1), lowMost: math.Inf(1)})
+	}
+	b := &h.buckets[len(h.buckets)-1]
+	b.lowLikely, b.highLikely = min(b.lowLikely, d.Likely), max(b.highLikely, d.Likely)
+	b.lowMost, b.highMost = min(b.lowMost, d.Most), max(b.highMost, d.Most)
+}
+
+// noteSize doubles the wait before shrinking if a pool soon grows back by a little. Such a load
+// moves around a boundary. A large growth is a new wave, which no longer wait would have covered.
+func (h *history) noteSize(size uint32) {
+	switch {
+	case h.size == 0:
+	case size < h.size:
+		h.shrunk = h.now
+	case size > h.size:
+		if h.shrunk.After(h.grown) && !h.passed(h.shrunk, longBuckets) && size <= h.size+max(1, h.size/2) {
+			h.doublings, h.reversed = min(h.doublings+1, mostDoublings), h.now
+		}
+		h.grown = h.now
+	case h.doublings > 0 && h.passed(h.reversed, calmBuckets):
+		h.doublings = 0
+	}
+	h.size = size
+}
+
+// wait returns how many buckets the load must be low before the pool shrinks.
+func (h *history) wait() int64 { return bucketsPerWait << h.doublings }
+
+// passed reports whether the time of so many buckets has passed since a moment.
+func (h *history) passed(since time.Time, buckets int64) bool {
+	return !since.After(h.now.Add(-time.Duration(buckets) * h.width))
+}
+
+// over returns the extremes of the present bucket and so many before it.
+func (h *history) over(buckets int64) bucket {
+	all := h.buckets[len(h.buckets)-1]
+	for _, b := range slices.Backward(h.buckets) {
+		if b.number < all.number-buckets {
+			break
+		}
+		all.lowLikely, all.highLikely = min(all.lowLikely, b.lowLikely), max(all.highLikely, b.highLikely)
+		all.lowMost, all.highMost = min(all.lowMost, b.lowMost), max(all.highMost, b.highMost)
+	}
+	return all
+}
+
+// expected returns the load that the pool must be able to carry soon. That is its recent peak, plus
+// as much again as the load has varied lately, but no more than the peak of a longer time. So a
+// steady load gets no reserve, and a noisy one does.
+func (h *history) expected() float64 {
+	recent := h.over(h.wait())
+	return min(2*recent.highMost-recent.lowMost, h.over(max(longBuckets, h.wait())).highMost)
+}
