@@ -55,6 +55,7 @@ needs its own "dns" key.
 With -o json, the command prints one JSON object for each change.`,
 		Example: `  roster dev
   roster dev --model weighted
+  roster dev --model elastic
   roster dev -f topology.yaml --nodes 20 --members 5
   roster dev --once -o json`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runDev(cmd.Context(), sh, f) },
@@ -75,7 +76,7 @@ With -o json, the command prints one JSON object for each change.`,
 	addDNSFlags(cmd, &f.dns)
 	exclude(cmd, "model", "file")
 	cmd.AddCommand(newDevControl(sh, "kill", "Stop a node or a member of `roster dev` suddenly, as in a crash"),
-		newDevControl(sh, "revive", "Restart a node or a member that `roster dev kill` stopped"))
+		newDevControl(sh, "revive", "Restart a node or a member that `roster dev kill` stopped"), newDevLoad(sh))
 	return cmd
 }
 

@@ -91,7 +91,7 @@ func TestACanaryThatDiesPausesOrReverts(t *testing.T) {
 		s.KillAgents("the canary dies", tried...)
 		if onFail == "pause" {
 			s.untilRollout("it is paused", func(r rollout) bool {
-				return r.State == "paused" && strings.Contains(string(r.Pause.Reason), tried[0]+" is down")
+				return r.State == "paused" && strings.Contains(string(r.Pause.Reason), tried[0]) // its ports are closed, or it is down
 			})
 			s.untilReason("ROLLOUT_PAUSED")
 			if err := s.onlyOn(before, tried...); err != nil {

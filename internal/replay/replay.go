@@ -119,11 +119,7 @@ func newRun(c *cluster, start, end time.Time) *run {
 func (r *run) usable(all []loadfile.Row) (rows []loadfile.Row, err error) {
 	unknown, followed := map[string]bool{}, make([]bool, len(r.rules))
 	for _, row := range all {
-		if row.Service == "smtp" { // as in a topology
-			if row.Service = "smtp-inbound"; row.Metric == metric.Queue {
-				row.Service = "smtp-outbound"
-			}
-		}
+		row.Service = metric.Service(row.Service, row.Metric)
 		if !slices.ContainsFunc(r.Topology.GetServices(), func(s *v1.Service) bool { return s.GetName() == row.Service }) {
 			unknown[row.Service] = true
 		}
@@ -161,8 +157,8 @@ func (r *run) spread() {
 			if r.weights[service] == 0 {
 				continue
 			}
-			if value *= r.poolWeights[[2]string{rule.GetName(), service}] / r.weights[service]; name == metric.CPU {
-				load = max(load, value) // as on a real node, see scale.DemandOf
+			if value *= r.poolWeights[[2]string{rule.GetName(), service}] / r.weights[service]; name == metric.CPU || name == metric.Queue {
+				load = max(load, value) // they belong to a daemon, see metric.Sum
 			} else {
 				load += value
 			}

@@ -56,14 +56,15 @@ func DemandOf(pool *v1.Pool, nodes []*v1.Node, figures Figures) Demand {
 		if len(ready) == 0 {
 			continue
 		}
-		load, store, known := loadOf(n, figures(n.GetId()), name, ready)
+		load := loadOf(n, figures(n.GetId()), name, ready)
+		complete = complete && load.whole
 		switch limit := absurdTargets * pool.GetScale().GetTarget() * weightOf(n); {
-		case !known || !(load >= 0 && load <= limit):
+		case !load.known || !(load.value >= 0 && load.value <= limit):
 			complete = false
-		case store != "":
-			stores[store] = append(stores[store], load)
+		case load.store != "":
+			stores[load.store] = append(stores[load.store], load.value)
 		default:
-			shares = append(shares, Share{load, weightOf(n)})
+			shares = append(shares, Share{load.value, weightOf(n)})
 		}
 	}
 	d := Sum(shares, pool.GetScale().GetTarget())
@@ -119,25 +120,28 @@ func servicesIn(n *v1.Node, pool string) (ready []string, all int) {
 	return ready, all
 }
 
-// loadOf returns the load of some services on a node. store is set if it is that of a shared store.
-func loadOf(n *v1.Node, figures []*v1.Figure, name string, services []string) (load float64, store string, known bool) {
+// nodeLoad is the load of some services on a node.
+type nodeLoad struct {
+	value float64
+	// store is set if the value is that of a shared store.
+	store string
+	// known is true if a service has a figure, and whole if no service lacks one.
+	known, whole bool
+}
+
+func loadOf(n *v1.Node, figures []*v1.Figure, name string, services []string) nodeLoad {
+	var sum metric.Sum
+	known := sum.Add(n, figures, name, services...)
+	load := nodeLoad{value: sum.Total(), known: known, whole: known}
 	for _, service := range services {
 		at := slices.IndexFunc(figures, func(f *v1.Figure) bool { return f.GetService() == service && f.GetMetric() == name })
-		switch {
-		case at < 0 && (name == metric.Sessions || name == metric.Connections) && len(record.Claim(n, service).GetEndpoints()) > 0:
-			return 0, "", false
-		case at < 0:
-			continue
-		case name == metric.CPU:
-			load = max(load, figures[at].GetValue()*weightOf(n))
-		case figures[at].GetStore() != "":
-			load, store = max(load, figures[at].GetValue()), figures[at].GetStore()
-		default:
-			load += figures[at].GetValue()
+		if at >= 0 {
+			load.store = cmp.Or(load.store, figures[at].GetStore())
+		} else if (name == metric.Sessions || name == metric.Connections) && service != "smtp-outbound" && len(record.Claim(n, service).GetEndpoints()) > 0 {
+			load.whole = false
 		}
-		known = true
 	}
-	return load, store, known
+	return load
 }
 
 // Emptiest returns the nodes of a pool, those with the fewest sessions first. Nodes whose sessions
@@ -151,8 +155,8 @@ func Emptiest(pool string, nodes []*v1.Node, figures Figures) []string {
 	var all []ranked
 	for _, n := range nodes {
 		if ready, _ := servicesIn(n, pool); len(ready) > 0 {
-			sessions, _, known := loadOf(n, figures(n.GetId()), metric.Sessions, ready)
-			if all = append(all, ranked{id: n.GetId(), sessions: sessions}); !known {
+			sessions := loadOf(n, figures(n.GetId()), metric.Sessions, ready)
+			if all = append(all, ranked{id: n.GetId(), sessions: sessions.value}); !sessions.whole {
 				all[len(all)-1].unknown = 1
 			}
 		}

@@ -187,6 +187,9 @@ func TestSharedStoresAndDaemonsCountOnce(t *testing.T) {
 		total float64
 	}{"queue": {"db", 30}, "cpu": {"", 60}, "sessions": {"", 120}} {
 		w := newWorld(t, "pools: [{name: mx, services: [smtp], scale: {metric: "+metric+", target: 50, min: 2, max: 5}}]", topology.SampleNodes(5))
+		for _, n := range w.Nodes {
+			record.Claim(n, "smtp-inbound").Daemon, record.Claim(n, "smtp-outbound").Daemon = "postfix", "postfix"
+		}
 		d := DemandOf(w.Topology.GetPools()[0], w.Nodes, func(string) []*v1.Figure {
 			return []*v1.Figure{{Service: "smtp-inbound", Metric: metric, Value: 30, Store: c.store}, {Service: "smtp-outbound", Metric: metric, Value: 30, Store: c.store}}
 		})

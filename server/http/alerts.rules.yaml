@@ -108,6 +108,13 @@ groups:
         annotations:
           summary: a rollout has been paused for over four hours
           description: Somebody may have forgotten it. `roster status` names who paused it and why; `roster rollout resume` or `roster rollout abort`.
+      - alert: RosterNodesMissing
+        expr: max by (job, cluster, pool) (roster_pool_missing_nodes * on(job, instance) group_left(cluster) roster_info and on(job, instance) roster_leads == 1) > 0
+        for: 10m
+        labels: {severity: ticket, state: ok}
+        annotations:
+          summary: the cluster is too small for its load
+          description: Pool {{ $labels.pool }} lacks {{ $value }} nodes. `roster explain {{ $labels.pool }}` says which kind. Add them.
       - alert: RosterPromiseBroken
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_survives_unkept and on(job, instance) roster_leads == 1) > 0
         for: 30m

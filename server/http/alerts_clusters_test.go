@@ -37,6 +37,7 @@ var troubles = map[string]map[string]int{
 	"RosterPlanWaits":          {"roster_plans_pending{": 1},
 	"RosterCanaryFailed":       {"roster_canary_failed{": 1},
 	"RosterRolloutPaused":      {`roster_rollout{state="paused",`: 1},
+	"RosterNodesMissing":       {"roster_pool_missing_nodes{": 2},
 	"RosterPromiseBroken":      {"roster_survives_unkept{": 1},
 	"RosterMemberSilent":       {`roster_members{state="silent",`: 1},
 	"RosterMemberDiverged":     {`roster_members{state="diverged",`: 1},

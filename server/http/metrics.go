@@ -115,6 +115,10 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	g.put("nodes_drained", "Nodes that are drained, or on the way.", float64(drained))
 	g.put("stranded_messages", "Messages that are queued only on nodes that are down, as last reported.", stranded)
 	g.put("stranded_unknown_nodes", "Nodes that are down and have a queue of unknown length.", uncounted)
+	for _, pool := range s.GetScaledPools() {
+		g.put("pool_missing_nodes", "Nodes that the cluster lacks for the load of a pool with scale.", float64(pool.GetMissing()), "pool", pool.GetPool())
+		g.put("pool_needed_nodes", "Nodes that the load of a pool with scale asks for: its size, or more if it cannot grow.", float64(max(pool.GetSize(), pool.GetNeeded())), "pool", pool.GetPool())
+	}
 	g.put("shortages", "Pools and services that today's nodes cannot fill.", float64(len(s.GetShortages())))
 	members := map[v1.MemberState]int{}
 	for _, m := range s.GetMembers() {

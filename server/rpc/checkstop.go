@@ -15,6 +15,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/scale"
 	"roster/server/problem"
 )
 
@@ -49,6 +50,7 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 		return nil, err
 	}
 	answer := &v1.CheckStopResponse{Ready: check.Ready, Index: state.Index(), Members: memberNames(stopping)}
+	answer.Warnings = scale.StopWarnings(state.Effective(), state.Nodes(), n.figuresFor(ctx, state.PoolSizes()), r.GetNodes())
 	// against are objections to the stop. known are notes, shown only without objections.
 	var against, known []*v1.Reason
 	add := func(ok bool, why ...*v1.Reason) {

@@ -14,6 +14,7 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/scale"
 	v1 "roster/proto/roster/v1"
 	"roster/server/problem"
 )
@@ -139,6 +140,9 @@ func (w *WhatIf) Simulate(ctx context.Context, r *v1.SimulateRequest) (*v1.Simul
 func (w *WhatIf) Survive(ctx context.Context, r *v1.SurviveRequest) (*v1.SurviveResponse, error) {
 	return simulate(ctx, w, r, func(c *whatif.Cluster) (*v1.SurviveResponse, error) {
 		answer := c.Survive(whatif.SurviveOptions{Pairs: !r.GetWithoutPairs(), Stop: func() bool { return ctx.Err() != nil }})
+		if len(r.GetSource()) == 0 && len(r.GetNodes()) == 0 { // figures exist only for the cluster as it is
+			answer.Warnings = scale.LossWarnings(c.Topology, c.Nodes, w.figuresFor(ctx, c.Sizes))
+		}
 		return answer, toStatus(ctx.Err())
 	})
 }

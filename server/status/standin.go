@@ -30,6 +30,7 @@ func (t *sentenceWriter) addActionsTaken() {
 		t.add(r)
 	}
 	addEach(t, t.standIns(), t.standIn)
+	t.addSizes()
 }
 
 func (t *sentenceWriter) standIn(l standIn) *v1.Reason {

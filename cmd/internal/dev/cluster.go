@@ -20,6 +20,7 @@ type Cluster struct {
 	ports    *ports
 	members  []*member
 	nodes    []*node
+	demand   demand
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc

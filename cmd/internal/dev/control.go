@@ -15,10 +15,10 @@ import (
 	"roster/server/raftnode"
 )
 
-// A running `roster dev` has its own socket for the commands kill and revive.
+// A running `roster dev` has its own socket for the commands kill, revive and load.
 // They do not belong in the API of a cluster.
 
-// control serves kill and revive until ctx ends.
+// control serves these commands until ctx ends.
 func (c *Cluster) control(ctx context.Context) error {
 	first, err := raftnode.Load(c.members[0].dir)
 	if err != nil {
@@ -32,10 +32,10 @@ func (c *Cluster) control(ctx context.Context) error {
 	// This removes the folder only if it is empty, that is, if no other cluster
 	// runs.
 	defer func() { _ = os.Remove(socketDir()) }()
-	return serveControl(ctx, listener, own, c.Kill, c.Revive)
+	return serveControl(ctx, listener, own, c.Kill, c.Revive, c.setLoad)
 }
 
-func serveControl(ctx context.Context, listener net.Listener, own registration, kill, revive func(id string) error) error {
+func serveControl(ctx context.Context, listener net.Listener, own registration, kill, revive, load func(id string) error) error {
 	defer unregister(listener.Addr().String())
 	mux := http.NewServeMux()
 	// The command line of the first release chooses a cluster by this answer.
@@ -44,10 +44,11 @@ func serveControl(ctx context.Context, listener net.Listener, own registration, 
 	})
 	mux.HandleFunc("POST /kill/{id}", handle(kill))
 	mux.HandleFunc("POST /revive/{id}", handle(revive))
+	mux.HandleFunc("POST /load/{id}", handle(load))
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	context.AfterFunc(ctx, func() { _ = server.Close() }) // this ends Serve
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("serve kill and revive: %w", err)
+		return fmt.Errorf("serve the commands of `roster dev`: %w", err)
 	}
 	return nil
 }
@@ -60,7 +61,7 @@ func handle(do func(id string) error) http.HandlerFunc {
 	}
 }
 
-// Ask sends kill or revive to the running `roster dev` that has these members, and this
+// Ask sends a command to the running `roster dev` that has these members, and this
 // cluster id unless that is empty.
 func Ask(ctx context.Context, verb, id string, members []string, clusterID string) error {
 	socket, err := choose(registered(socketDir()), members, clusterID)

@@ -35,7 +35,7 @@ func runControl(t *testing.T, own registration) *controlled {
 		t.Fatal(err)
 	}
 	var served sync.WaitGroup
-	served.Go(func() { _ = serveControl(t.Context(), listener, own, c.kill, c.kill) })
+	served.Go(func() { _ = serveControl(t.Context(), listener, own, c.kill, c.kill, c.kill) })
 	t.Cleanup(served.Wait)
 	return c
 }

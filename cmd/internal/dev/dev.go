@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -50,7 +51,8 @@ type Session struct {
 	// Show prints a status in the format that the user chose.
 	Show func(*v1.Status) error
 
-	page string // the link to the web page
+	page   string // the link to the web page
+	scales bool   // a pool follows the load of imap
 }
 
 // ErrNotSettled means that the cluster did not settle within the timeout.
@@ -62,6 +64,7 @@ func (s Session) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.scales = slices.ContainsFunc(parsed.GetPools(), func(p *v1.Pool) bool { return p.GetScale() != nil && slices.Contains(p.GetServices(), "imap") })
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if !s.Once {
@@ -237,9 +240,13 @@ func (s Session) notes(cluster *Cluster) []string {
 	// Three members are enough to find the others. The line should be short,
 	// because users copy it.
 	some := addresses[:min(3, len(addresses))]
+	try := "kill node-3"
+	if s.scales {
+		try = "load imap 9000"
+	}
 	return []string{
 		"Web page: " + s.page,
-		"In a second shell, paste this line, and then try `roster dev kill node-3`:",
+		"In a second shell, paste this line, and then try `roster dev " + try + "`:",
 		"export ROSTER_MEMBERS=" + strings.Join(some, ","),
 	}
 }
@@ -253,6 +260,7 @@ func (s Session) watch(ctx context.Context, api *client.Client, cluster *Cluster
 		if ctx.Err() != nil {
 			return nil
 		}
+		cluster.demand.follow(frame.Status)
 		if err := show(frame); err != nil {
 			return err
 		}

@@ -129,7 +129,7 @@ func (c *Cluster) startNode(n *node) error {
 	}
 	a, err := agent.New(agent.Config{
 		Node: n.id, Dir: n.dir, Members: c.Addresses(), Claims: n.claims, Daemons: n.daemons, Version: c.options.Version,
-		Drivers: drivers, Balancer: n.balancer, Logger: c.options.Logger.With("node", n.id),
+		Drivers: drivers, Balancer: n.balancer, Figures: c.demand.figures, Logger: c.options.Logger.With("node", n.id),
 	})
 	if err != nil {
 		return err

@@ -25,10 +25,18 @@ func StopCheck(look Look, asked []string, response *v1.CheckStopResponse) string
 	if members := response.GetMembers(); len(members) > 0 {
 		look.sentences(&out, "", []string{"Members that would stop too: " + word.List(members) + "."})
 	}
+	look.warnings(&out, response.GetWarnings())
 	t := look.table("SERVICE", ">READY NODES LEFT")
 	for _, service := range slices.Sorted(maps.Keys(response.GetReady())) {
 		t.Row(service, response.GetReady()[service])
 	}
 	section(&out, t)
 	return out.String()
+}
+
+// warnings writes each reason as a warning.
+func (l Look) warnings(out *strings.Builder, all []*v1.Reason) {
+	for _, text := range reasons.Texts(all) {
+		l.flow(out, l.Paint.Warn("Warning:")+" ", strings.Fields(text), " ")
+	}
 }

@@ -28,6 +28,7 @@ func Survive(look Look, r *v1.SurviveResponse) string {
 	}
 	out.WriteString(look.Paint.Bold(verdict) + "\n")
 	look.sentences(&out, "", reasons.Texts(r.GetUnkept()))
+	look.warnings(&out, r.GetWarnings())
 	out.WriteByte('\n')
 	out.WriteString(lossCounts(look, r).String())
 	if n, known := toleratedMembers(r.GetLosses()); known {

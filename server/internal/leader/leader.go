@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"sync"
 	"time"
 
 	"roster/fsm"
@@ -105,6 +106,9 @@ func New(cfg Config) *Loop {
 
 // Run works until ctx ends, which happens when the member loses leadership.
 func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
+	var scaling sync.WaitGroup
+	defer scaling.Wait()
+	scaling.Go(func() { l.runScaling(ctx, liveness) })
 	tick := time.NewTicker(l.cfg.Tick)
 	defer tick.Stop()
 	last := time.Now()

@@ -17,7 +17,7 @@ import (
 
 // runScaling decides the sizes of the pools with `scale` until ctx ends. It runs beside the passes,
 // because its trial placements must not delay a repair.
-func (l *Loop) runScaling(ctx context.Context, figures func(node string, now time.Time) []*v1.Figure) {
+func (l *Loop) runScaling(ctx context.Context, liveness *Liveness) {
 	var scaler scale.Scaler
 	for pause.For(ctx, scale.Every) {
 		state := l.cfg.Machine.State()
@@ -26,7 +26,8 @@ func (l *Loop) runScaling(ctx context.Context, figures func(node string, now tim
 			continue
 		}
 		clock := time.Now()
-		changed, err := scaler.Decide(l.scalingInput(state, clock, func(node string) []*v1.Figure { return figures(node, clock) }))
+		figures := liveness.Board().All(clock)
+		changed, err := scaler.Decide(l.scalingInput(state, clock, func(node string) []*v1.Figure { return figures[node] }))
 		if err != nil || len(changed) == 0 { // the passes log a topology that cannot be placed
 			continue
 		}
@@ -41,7 +42,9 @@ func (l *Loop) runScaling(ctx context.Context, figures func(node string, now tim
 func (l *Loop) scalingInput(state *fsm.State, clock time.Time, figures scale.Figures) scale.Input {
 	in := scale.Input{
 		Now: clock, Topology: state.Effective(), Sizes: state.PoolSizes(), Keeps: state.KeepsSizes(),
-		Cluster:  func() *whatif.Cluster { return planner.Cluster(state, l.cfg.Timings.Over(state.Effective()), l.cfg.Now()) },
+		Cluster: func() *whatif.Cluster {
+			return planner.Cluster(state, l.cfg.Timings.Over(state.Effective()), l.cfg.Now())
+		},
 		Emptiest: func(pool string) []string { return scale.Emptiest(pool, state.Nodes(), figures) },
 		// Placements also depend on the time, and the emptiest nodes on the figures.
 		Version: [2]int64{int64(state.LoopIndex()), clock.Unix() / 60}, //nolint:gosec // it is only compared

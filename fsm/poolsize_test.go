@@ -1,0 +1,91 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+func scaled(least, most uint32) *v1.Topology {
+	top := unified("imap")
+	top.Pools[0].Size = &v1.Pool_Scale{Scale: &v1.Scale{Metric: "sessions", Target: 2000, Min: &least, Max: most}}
+	return top
+}
+
+func (b *testMachine) resize(size uint32) *storev1.ResizePools {
+	s := b.State()
+	return &storev1.ResizePools{Basis: s.PlanningIndex(), Sizes: []*v1.PoolSize{{Pool: s.PoolSizes()[0].GetPool(), Size: size, Reason: reasons.New(reasons.SizeFollowsLoad)}}}
+}
+
+func (b *testMachine) settleOrder() {
+	b.mustDo(&storev1.SettleRollout{Revision: b.State().Topology().GetRevision(), Order: b.State().RolloutOrder().GetOrder()})
+}
+
+func (b *testMachine) wantSize(t *testing.T, size uint32) {
+	t.Helper()
+	if sizes := b.State().PoolSizes(); len(sizes) != 1 || sizes[0].GetSize() != size {
+		t.Fatalf("want size %d: %v", size, sizes)
+	}
+}
+
+func TestTheSizeInForceIsARecordOfItsOwn(t *testing.T) {
+	b := initialised(t)
+	b.mustDo(&storev1.PutMember{Member: member("m1")})
+	b.topology(scaled(2, 6))
+	b.wantSize(t, 2)
+	stale := b.resize(4)
+	b.mustDo(b.resize(5))
+	for name, c := range map[string]*storev1.ResizePools{"for an older state": stale, "above max": b.resize(7), "below min": b.resize(1), "shrinking during an order": b.resize(3)} {
+		if b.do(c).GetRefusal() == nil {
+			t.Errorf("accepted: %s", name)
+		}
+	}
+	b.settleOrder()
+	b.mustDo(b.resize(4))
+	if s := b.State(); s.Topology().GetRevision() != 1 || s.RolloutOrder().GetOpen() {
+		t.Errorf("a new size made revision %d and the order %v", s.Topology().GetRevision(), s.RolloutOrder())
+	}
+	b.topology(scaled(1, 6))
+	b.wantSize(t, 4)
+
+	var snapshot bytes.Buffer
+	if _, err := b.Snapshot().WriteTo(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	restored := New()
+	if err := restored.Restore(&snapshot); err != nil || !bytes.Equal(restored.State().Hash(), b.State().Hash()) || len(restored.State().PoolSizes()) != 1 {
+		t.Fatalf("restore: %v", err)
+	}
+
+	b.topology(scaled(1, 3))
+	b.wantSize(t, 3)
+	var kinds []string
+	for i := range b.State().events.len() {
+		if e := b.State().events.at(i); e.GetPool() != "" {
+			kinds = append(kinds, e.GetKind())
+		}
+	}
+	if !slices.Equal(kinds, []string{EventPoolGrows, EventPoolShrinks, EventPoolShrinks}) {
+		t.Errorf("events %v", kinds)
+	}
+	if b.topology(unified("imap")); len(b.State().PoolSizes()) != 0 {
+		t.Errorf("without scale: %v", b.State().PoolSizes())
+	}
+}
+
+func TestAnOrderDoesNotCarryOutASizeThatWaitsForApproval(t *testing.T) {
+	b := initialised(t)
+	b.mustDo(&storev1.PutMember{Member: member("m1")})
+	b.register("node-1", claims("imap"))
+	top := scaled(1, 6)
+	top.Policy = &v1.Policy{Rebalance: v1.Automation_AUTOMATION_APPROVE}
+	b.topology(top)
+	b.settleOrder()
+	b.mustDo(b.resize(5))
+	b.mustDo(&storev1.DrainNode{Id: "node-1", Drain: true, Reason: "new disk"})
+	b.wantSize(t, 1)
+}
