@@ -79,7 +79,9 @@ func (s commandGenerator) addOptions(t *v1.Topology) {
 		if rapid.Bool().Draw(s.t, "by label") {
 			of.Floors = append(of.Floors, &v1.Floor{Min: 1, Per: "a", Where: labels("zone", "a1")})
 		}
-		t.Pools[i].Shared = !s.often()
+		if t.Pools[i].Shared = !s.often(); !t.Pools[i].Shared && rapid.Bool().Draw(s.t, "scales") {
+			t.Pools[i].Size = &v1.Pool_Scale{Scale: &v1.Scale{Metric: "sessions", Target: 0.5, Max: 3}}
+		}
 	}
 	if rapid.Bool().Draw(s.t, "has canary") {
 		t.Policy = &v1.Policy{Rollout: &v1.RolloutPolicy{
@@ -245,7 +247,10 @@ func (s commandGenerator) maintenanceCommand(id string) proto.Message {
 // rolloutCommand returns a random command about a rollout.
 func (s commandGenerator) rolloutCommand() proto.Message {
 	state := s.m.State()
-	switch rapid.IntRange(0, 4).Draw(s.t, "steer") {
+	switch rapid.IntRange(0, 5).Draw(s.t, "steer") {
+	case 5:
+		size := &v1.PoolSize{Pool: "p0", Size: rapid.Uint32Range(0, 4).Draw(s.t, "size"), Reason: reasons.Quote("r"), Emptiest: []string{s.node()}}
+		return &storev1.ResizePools{Basis: state.PlanningIndex(), Sizes: []*v1.PoolSize{size}}
 	case 0, 1:
 		return &storev1.PauseRollout{Paused: rapid.Bool().Draw(s.t, "paused"), Reason: "r"}
 	case 2:

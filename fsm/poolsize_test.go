@@ -17,17 +17,17 @@ func scaled(least, most uint32) *v1.Topology {
 }
 
 func (b *testMachine) resize(size uint32) *storev1.ResizePools {
-	s := b.State()
+	s := b.m.State()
 	return &storev1.ResizePools{Basis: s.PlanningIndex(), Sizes: []*v1.PoolSize{{Pool: s.PoolSizes()[0].GetPool(), Size: size, Reason: reasons.New(reasons.SizeFollowsLoad)}}}
 }
 
 func (b *testMachine) settleOrder() {
-	b.mustDo(&storev1.SettleRollout{Revision: b.State().Topology().GetRevision(), Order: b.State().RolloutOrder().GetOrder()})
+	b.mustDo(&storev1.SettleRollout{Revision: b.m.State().Topology().GetRevision(), Order: b.m.State().RolloutOrder().GetOrder()})
 }
 
 func (b *testMachine) wantSize(t *testing.T, size uint32) {
 	t.Helper()
-	if sizes := b.State().PoolSizes(); len(sizes) != 1 || sizes[0].GetSize() != size {
+	if sizes := b.m.State().PoolSizes(); len(sizes) != 1 || sizes[0].GetSize() != size {
 		t.Fatalf("want size %d: %v", size, sizes)
 	}
 }
@@ -46,34 +46,30 @@ func TestTheSizeInForceIsARecordOfItsOwn(t *testing.T) {
 	}
 	b.settleOrder()
 	b.mustDo(b.resize(4))
-	if s := b.State(); s.Topology().GetRevision() != 1 || s.RolloutOrder().GetOpen() {
+	if s := b.m.State(); s.Topology().GetRevision() != 1 || s.RolloutOrder().GetOpen() {
 		t.Errorf("a new size made revision %d and the order %v", s.Topology().GetRevision(), s.RolloutOrder())
 	}
 	b.topology(scaled(1, 6))
 	b.wantSize(t, 4)
 
-	var snapshot bytes.Buffer
-	if _, err := b.Snapshot().WriteTo(&snapshot); err != nil {
-		t.Fatal(err)
-	}
 	restored := New()
-	if err := restored.Restore(&snapshot); err != nil || !bytes.Equal(restored.State().Hash(), b.State().Hash()) || len(restored.State().PoolSizes()) != 1 {
+	if err := restored.Restore(bytes.NewReader(snapshotOf(t, b.m))); err != nil || !bytes.Equal(restored.State().Hash(), b.m.State().Hash()) || len(restored.State().PoolSizes()) != 1 {
 		t.Fatalf("restore: %v", err)
 	}
 
 	b.topology(scaled(1, 3))
 	b.wantSize(t, 3)
 	var kinds []string
-	for i := range b.State().events.len() {
-		if e := b.State().events.at(i); e.GetPool() != "" {
+	for i := range b.m.State().events.len() {
+		if e := b.m.State().events.at(i); e.GetPool() != "" {
 			kinds = append(kinds, e.GetKind())
 		}
 	}
 	if !slices.Equal(kinds, []string{EventPoolGrows, EventPoolShrinks, EventPoolShrinks}) {
 		t.Errorf("events %v", kinds)
 	}
-	if b.topology(unified("imap")); len(b.State().PoolSizes()) != 0 {
-		t.Errorf("without scale: %v", b.State().PoolSizes())
+	if b.topology(unified("imap")); len(b.m.State().PoolSizes()) != 0 {
+		t.Errorf("without scale: %v", b.m.State().PoolSizes())
 	}
 }
 
@@ -86,6 +82,6 @@ func TestAnOrderDoesNotCarryOutASizeThatWaitsForApproval(t *testing.T) {
 	b.topology(top)
 	b.settleOrder()
 	b.mustDo(b.resize(5))
-	b.mustDo(&storev1.DrainNode{Id: "node-1", Drain: true, Reason: "new disk"})
+	b.mustDo(&storev1.DrainNode{Id: "node-1", Drained: true, Reason: "new disk"})
 	b.wantSize(t, 1)
 }

@@ -26,6 +26,8 @@ import (
 // devZone is the DNS zone of a model.
 const devZone = "cluster.example.org"
 
+func devModels() string { return strings.Join(topology.Examples(), ", ") + ", elastic" }
+
 type devFlags struct {
 	model, file, nodes, dir      string
 	daemon, changeMode           string
@@ -61,7 +63,7 @@ With -o json, the command prints one JSON object for each change.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runDev(cmd.Context(), sh, f) },
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.model, "model", "", "`model` of the topology: "+strings.Join(topology.Examples(), ", ")+" (default service-specific)")
+	flags.StringVar(&f.model, "model", "", "`model` of the topology: "+devModels()+" (default service-specific)")
 	flags.StringVarP(&f.file, "file", "f", "", "topology `file`, instead of a model; - reads standard input")
 	flags.StringVar(&f.nodes, "nodes", "", "`number` of nodes, or a file that lists them (default: 10 nodes in three regions)")
 	flags.BoolVar(&f.allowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
@@ -136,8 +138,10 @@ func (f devFlags) topology(in io.Reader, nodes []*v1.Node) (source []byte, name 
 	}
 	model := cmp.Or(f.model, "service-specific")
 	source, ok := topology.Example(model)
-	if !ok {
-		return nil, "", fmt.Errorf("--model %s is not known: %s", model, strings.Join(topology.Examples(), ", "))
+	if model == "elastic" {
+		source = dev.Elastic
+	} else if !ok {
+		return nil, "", fmt.Errorf("--model %s is not known: %s", model, devModels())
 	}
 	if f.nodes != "" && slices.Contains(topology.Models(), model) {
 		source, err = topology.PresetSource(model, nodes, false)

@@ -13,7 +13,7 @@ var examples embed.FS
 
 // Examples lists the names of the embedded topologies.
 func Examples() []string {
-	return []string{"unified", "service-specific", "weighted", "paired", "geographic", "mixed", "elastic"}
+	return []string{"unified", "service-specific", "weighted", "paired", "geographic", "mixed"}
 }
 
 // Example returns an embedded topology file by name.

@@ -32,6 +32,7 @@ var topologyFile = &strictyaml.Schema{
 	Parts: []strictyaml.Part{
 		{Message: &v1.Topology{}, Name: "topology", Where: "the topology itself, at the left margin"},
 		{Message: &v1.Pool{}, Name: "pool", Where: "a pool, under `pools:`"},
+		{Message: &v1.Scale{}, Name: "scale", Where: "the scaling, under `scale:` of a pool"},
 		{Message: &v1.Service{}, Name: "service", Where: "a service, under `services:`"},
 		{Message: &v1.Policy{}, Name: "policy", Where: "the policy, under `policy:`"},
 		{Message: &v1.RolloutPolicy{}, Name: "rollout", Where: "the rollout, under `rollout:` of the policy"},

@@ -1,6 +1,6 @@
-// Package idle drains nodes whose services have drain_idle, and looks at what their clients see.
-// Members, agents, Dovecot and HAProxy are real processes, and each node has its own network
-// namespace.
+// Package idle looks at what IMAP sessions in IDLE see when their nodes drain, and when their pool
+// scales. Members, agents, Dovecot and HAProxy are real processes, and each node has its own
+// network namespace.
 package idle
 
 import (

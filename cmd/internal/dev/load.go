@@ -2,6 +2,7 @@ package dev
 
 import (
 	"context"
+	_ "embed" // for Elastic
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,6 +12,11 @@ import (
 	"roster/internal/metric"
 	v1 "roster/proto/roster/v1"
 )
+
+// Elastic is the topology of `roster dev --model elastic`.
+//
+//go:embed elastic.yaml
+var Elastic []byte
 
 // demand is simulated load. It spreads evenly over the nodes on which its service is ready.
 type demand struct {

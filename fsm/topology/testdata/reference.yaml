@@ -6,7 +6,7 @@ name: every-key                   # for people
 
 pools:
   # A pool is a named group of nodes that serve the same services. It has exactly
-  # one size: count, weight or all.
+  # one size: count, weight, all or scale.
   - name: mailbox
     services: [imap, jmap]
     count: 4                      # this many nodes
@@ -28,6 +28,14 @@ pools:
     services: [smtp]              # smtp-inbound and smtp-outbound
     all: true                     # every node that no other pool took
     where: {egress: "yes", region: africa}
+  - name: phones
+    services: [jmap]
+    scale:                        # as many nodes as its load needs
+      metric: sessions
+      target: 2000                # the load of one node of capacity 100
+      min: 2                      # default 1
+      max: 6
+      shrink_after: 20m           # how long the load must be low; default 10m
   - name: workers
     services: [reports]           # a service of our own, declared below
     count: 2

@@ -1,8 +1,4 @@
 # Elastic: two pools follow their load. They take nodes from the third, and give them back.
-#
-# On the ten nodes of nodes.yaml, without load, this must give:
-#   imap 2, jmap 6, webdav 6, smtp-inbound 2, smtp-outbound 2
-#   18 assignments
 name: elastic
 pools:
   - name: mailbox
