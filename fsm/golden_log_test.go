@@ -35,6 +35,7 @@ func goldenLog(t *testing.T) []logEntry {
 	b.goldenDecisions()
 	b.goldenFailover()
 	b.goldenRollouts()
+	b.goldenSizes()
 	b.goldenTrust()
 	b.goldenRequests()
 	return b.log

@@ -85,3 +85,13 @@ func TestAnOrderDoesNotCarryOutASizeThatWaitsForApproval(t *testing.T) {
 	b.mustDo(&storev1.DrainNode{Id: "node-1", Drained: true, Reason: "new disk"})
 	b.wantSize(t, 1)
 }
+
+// goldenSizes adds a pool with `scale` to the golden log.
+func (b *testMachine) goldenSizes() {
+	b.topology(scaled(1, 3))
+	b.do(b.resize(9))
+	size := b.m.State().PoolSizes()[0].GetSize()
+	grown := b.resize(max(size, 3))
+	grown.Sizes[0].Limit, grown.Sizes[0].Needed = reasons.New(reasons.PoolAtMax), 5
+	b.mustDo(grown)
+}
