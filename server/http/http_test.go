@@ -261,6 +261,8 @@ func metricsOf(t *testing.T) string {
 		Rollout:  &v1.Rollout{State: v1.RolloutState_ROLLOUT_STATE_PAUSED, Pause: &v1.Pause{Actor: "roster://example/admin/ann"}},
 		Survival: &v1.Survival{AnyNode: true, Members: 1, Unkept: []*v1.Reason{reasons.New(reasons.PromiseBroken, "promise", "zones", "count", "1")}},
 		Plans:    []*v1.ProposedPlan{{State: v1.PlanState_PLAN_STATE_PENDING}, {State: v1.PlanState_PLAN_STATE_REJECTED}},
+
+		ScaledPools: []*v1.PoolSize{{Pool: "mx", Size: 3, Needed: 7, Missing: 2}},
 	}
 	code, body := p.call(t, "GET", "/metrics", "", "")
 	if code != 200 {
@@ -278,6 +280,7 @@ func TestMetricsHaveTheWordsOfStatusAndTheSeriesOfRaft(t *testing.T) {
 		`roster_safe_mode 1`, `roster_plans_pending 1`, `roster_sessions 3`, `roster_applied_index 42`, `roster_leads 1`,
 		`roster_members{state="silent"} 1`, `roster_members{state="up"} 1`, `roster_stranded_messages 3`, `roster_stranded_unknown_nodes 1`,
 		`roster_rollout{state="paused"} 1`, `roster_rollout{state="running"} 0`, `roster_canary_failed 0`,
+		`roster_pool_missing_nodes{pool="mx"} 2`, `roster_pool_needed_nodes{pool="mx"} 7`,
 		`roster_survives{loss="node"} 1`, `roster_survives{loss="zone"} 0`, `roster_survives{loss="region"} 0`, `roster_survives_members 1`, `roster_survives_unkept 1`,
 	} {
 		if !strings.Contains(body, line+"\n") {
