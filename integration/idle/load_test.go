@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -47,7 +46,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	}
 	c.StartAgents(bound, nodes...)
 	c.CLI("topology", "apply", "-f", c.File("elastic.yaml", elastic), "--yes").OK(t)
-	before := c.Settled(bound, "elastic").Ready()
+	before := readyNodes(c.Settled(bound, "elastic"))
 	proxy := haproxy.Follow(t, c.Background, haproxy.AsRendered, "--bind", netns.Hub)
 	proxy.Await("imap", before["imap"]...)
 	proxy.Await("jmap", before["jmap"]...)
@@ -76,12 +75,12 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 		return on
 	}
 	serving := func(count int) []string {
-		return c.Until(bound, fmt.Sprint("imap on ", count, " nodes"), func(s *cluster.Status) error {
-			if len(s.Ready()["imap"]) != count {
+		return readyNodes(c.Until(bound, fmt.Sprint("imap on ", count, " nodes"), func(s *cluster.Status) error {
+			if s.Ready()["imap"] != count {
 				return fmt.Errorf("%v: %s", s.Ready(), s.Sentences)
 			}
 			return nil
-		}).Ready()["imap"]
+		}))["imap"]
 	}
 	connect(880) // 110 % of the target
 	began := time.Now()
@@ -105,7 +104,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	began = time.Now()
 	serving(2)
 	t.Logf("the pool shrank %.0f s after the sessions ended", time.Since(began).Seconds())
-	if after := c.Settled(bound, "elastic").Ready(); len(after["jmap"]) != 3 {
+	if after := c.Settled(bound, "elastic").Ready(); after["jmap"] != 3 {
 		t.Errorf("at the end: %v", after)
 	}
 	stopOperations()
@@ -123,6 +122,10 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	}
 }
 
+func readyNodes(s *cluster.Status) map[string][]string {
+	return map[string][]string{"imap": s.Services["imap"].Nodes, "jmap": s.Services["jmap"].Nodes}
+}
+
 // operate logs in to IMAP and asks JMAP through HAProxy, five times a second, until stop is called.
 func operate(t *testing.T) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
@@ -130,13 +133,13 @@ func operate(t *testing.T) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		operations := 0
-		for ; pause.For(ctx, 200*time.Millisecond); operations += 2 {
+		for ; !t.Failed() && pause.For(ctx, 200*time.Millisecond); operations += 2 {
 			if s, err := login(public, "visitor"); err != nil {
 				t.Errorf("imap: %v", err)
 			} else {
 				_ = s.Close()
 			}
-			if answer, err := web.Get("http://" + net.JoinHostPort(netns.Hub, "8080") + "/jmap"); err != nil { //nolint:noctx // it has a timeout
+			if answer, err := web.Get("http://" + netns.Hub + "/jmap"); err != nil { //nolint:noctx // it has a timeout
 				t.Errorf("jmap: %v", err)
 			} else if _ = answer.Body.Close(); answer.StatusCode >= 500 {
 				t.Errorf("jmap: %s", answer.Status)
