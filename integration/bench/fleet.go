@@ -5,9 +5,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -37,6 +40,8 @@ type Fleet struct {
 	agents []*agent
 	group  sync.WaitGroup
 	cancel context.CancelFunc
+	// Measures makes the agents send figures, as often as real agents do.
+	Measures atomic.Bool
 }
 
 type agent struct {
@@ -49,6 +54,7 @@ type agent struct {
 	dialer net.Dialer
 	// connects has room for the agents of a fleet that connect at the same time.
 	connects chan struct{}
+	measures *atomic.Bool
 
 	mu sync.Mutex
 	// held has the time when the agent first got a set with this many assignments.
@@ -71,7 +77,7 @@ func NewFleet(members []string, nodes int, network Network) *Fleet {
 	connects := make(chan struct{}, connecting)
 	for i := range nodes {
 		first := i % len(members)
-		a := &agent{id: fmt.Sprintf("node-%d", i+1), members: slices.Concat(members[first:], members[:first]), set: &v1.AssignmentSet{}, trust: insecure.NewCredentials(), connects: connects}
+		a := &agent{id: fmt.Sprintf("node-%d", i+1), members: slices.Concat(members[first:], members[:first]), set: &v1.AssignmentSet{}, trust: insecure.NewCredentials(), connects: connects, measures: &f.Measures}
 		if network.TLS != nil {
 			a.trust = credentials.NewTLS(network.TLS(a.id))
 		}
@@ -237,7 +243,11 @@ func (a *agent) beat(stream grpc.BidiStreamingClient[v1.SessionRequest, v1.Sessi
 		case err := <-received:
 			return err
 		}
-		if err := stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Heartbeat{Heartbeat: heartbeat(sequence, serves)}}); err != nil {
+		beat := heartbeat(sequence, serves)
+		if a.measures.Load() && sequence%2 == 0 {
+			beat.Figures = figuresOf(serves)
+		}
+		if err := stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Heartbeat{Heartbeat: beat}}); err != nil {
 			return errors.Join(err, <-received)
 		}
 		sequence++
@@ -260,4 +270,17 @@ func heartbeat(sequence uint64, set *v1.AssignmentSet) *v1.Heartbeat {
 		beat.Reports = append(beat.Reports, &v1.ServiceReport{Service: s, State: state})
 	}
 	return beat
+}
+
+// figuresOf returns new random values for all built-in metrics of each service in a set.
+func figuresOf(set *v1.AssignmentSet) *v1.Figures {
+	all := &v1.Figures{}
+	for _, a := range set.GetAssignments() {
+		for _, metric := range []string{"sessions", "connections", "cpu", "queue"} {
+			if metric != "queue" || strings.HasPrefix(a.GetService(), "smtp") {
+				all.Figures = append(all.Figures, &v1.Figure{Service: a.GetService(), Metric: metric, Value: 100 * rand.Float64()}) //nolint:gosec // no secret
+			}
+		}
+	}
+	return all
 }

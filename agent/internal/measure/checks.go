@@ -14,6 +14,11 @@ const (
 	// checkNeighbours is how many equal checks may come within a second before and after one. That
 	// allows two in a second. Clients that come faster all count.
 	checkNeighbours = 3
+	// silentNeighbours replaces it for connections that hardly any client makes. That allows ten in
+	// a second.
+	silentNeighbours = 20
+	// localHeader is the size of the PROXY header of version 2 that only checks send.
+	localHeader = 16
 	// checkRepeats is the longest time between two checks.
 	checkRepeats = time.Minute
 	// maxPatterns bounds the memory for a port that many hosts scan.
@@ -59,18 +64,25 @@ func (c *checks) among(visits []*visit, now time.Time) map[*visit]bool {
 		}
 		from, to := 0, 0
 		for _, v := range all {
-			most := checkNeighbours
-			if v.Serial == 0 { // its time is that of a look
-				most = 2 * int(Interval/time.Second)
-			}
 			for all[from].first.Before(v.first.Add(-time.Second)) {
 				from++
 			}
 			for to < len(all) && all[to].first.Before(v.first.Add(time.Second)) {
 				to++
 			}
-			found[v] = to-from-1 <= most
+			found[v] = to-from-1 <= v.mostNeighbours()
 		}
 	}
 	return found
+}
+
+// mostNeighbours returns how many equal visits may be near one that is a health check.
+func (v *visit) mostNeighbours() int {
+	switch {
+	case v.Serial == 0: // it was forwarded, so it has the time of a look, like all since the last one
+		return 2 * int(Interval/time.Second)
+	case v.Bytes == 0, v.Bytes == localHeader && v.Segments == 1: // an orderly end would count as a byte
+		return silentNeighbours
+	}
+	return checkNeighbours
 }
