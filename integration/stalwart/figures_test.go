@@ -1,7 +1,11 @@
 package stalwart
 
 import (
+	"bufio"
+	"context"
 	"errors"
+	"net"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,7 +19,7 @@ func TestStalwartHasFiguresWithEveryDriver(t *testing.T) {
 	for name, drivers := range map[string][]string{"own": nil, "foreign": {"exec", "external"}} {
 		t.Run(name, func(t *testing.T) {
 			users := []string{"idler1@example.test", "idler2@example.test", "idler3@example.test"}
-			s, _ := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", users: users, proxied: drivers == nil, drivers: drivers}.start(t)
+			s, _ := scenario{nodes: 2, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16", users: users, drivers: drivers}.start(t)
 			if s == nil {
 				return
 			}
@@ -31,11 +35,27 @@ func TestStalwartHasFiguresWithEveryDriver(t *testing.T) {
 			})
 			newIdlers(t, s.proxy).join(users...)
 			s.UntilLoad(bound, "sessions count", func(l *cluster.Load) error { return l.Within("imap", "sessions", 3, 3) })
-			defer logInOften(t)()
+			defer greetOften(t)()
 			s.UntilLoad(bound, "connections count", func(l *cluster.Load) error {
-				return errors.Join(l.Within("imap", "connections", 1, 22), l.Within("imap", "cpu", 0.01, 200))
+				return errors.Join(l.Within("imap", "connections", 8, 21), l.Within("imap", "cpu", 0.01, 200))
 			})
 			t.Log(s.CLI("top").OK(t).Stdout)
 		})
 	}
+}
+
+// greetOften reads the greeting of IMAP 20 times a second. A login would be much slower.
+func greetOften(t *testing.T) (stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for every := time.Tick(time.Second / 20); ctx.Err() == nil; <-every {
+			if conn, err := net.DialTimeout("tcp", front("imap"), patience); err == nil {
+				_ = conn.SetDeadline(time.Now().Add(patience))
+				_, _ = bufio.NewReader(conn).ReadString('\n')
+				_ = conn.Close()
+			}
+		}
+	})
+	return func() { cancel(); running.Wait() }
 }

@@ -3,6 +3,7 @@ package measure
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"roster/agent/daemon/sockets"
@@ -17,6 +18,8 @@ var host struct {
 	starting sync.Mutex
 	users    int
 	stop     func()
+	// blind is true if connections that end are no longer seen.
+	blind atomic.Bool
 
 	sync.Mutex
 	ports map[uint16]*port
@@ -39,6 +42,7 @@ func WatchClients(ports []uint32) (*Clients, error) {
 			return nil, err
 		}
 		host.ports = make(map[uint16]*port)
+		host.blind.Store(false)
 	}
 	c := &Clients{}
 	host.Lock()
@@ -81,7 +85,8 @@ func receiveEnds(ends *sockets.Ends) {
 	for {
 		visits, err := ends.Next()
 		if err != nil {
-			return // it was closed
+			host.blind.Store(true) // usually, it was closed
+			return
 		}
 		host.Lock()
 		for _, v := range visits {
@@ -149,7 +154,7 @@ func (c *Clients) At(endpoints []*v1.Endpoint) Count {
 		if delete(counts, n); count == nil {
 			continue // an earlier endpoint has the same port
 		}
-		if count.period == 0 {
+		if count.period == 0 || host.blind.Load() {
 			sum.Connections = nil
 		}
 		for address, at := range count.byAddress {

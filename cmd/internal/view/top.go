@@ -156,6 +156,9 @@ func (t top) pools() *table.Table {
 			continue
 		}
 		load, used := seriesOf(p.GetSeries(), scale.GetMetric()), table.Paint(nil, "-")
+		if t.chart.Metric == "" {
+			drawn = load
+		}
 		if load != nil && load.Value != nil && p.GetTotalTarget() > 0 {
 			used = t.used(load.GetValue() / p.GetTotalTarget())
 		}

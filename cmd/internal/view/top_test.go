@@ -1,0 +1,28 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/cmd/internal/table"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestTopFitsTheTerminalAndKeepsTheBusiestNodes(t *testing.T) {
+	load := &v1.Load{Services: []*v1.ServiceLoad{{Service: "smtp-outbound"}}, Pools: []*v1.PoolLoad{{Pool: "mailbox"}}}
+	for i := range 200 {
+		series := []*v1.Series{{Service: "smtp-outbound", Pool: "mailbox", Metric: "sessions", Value: new(float64(i))}}
+		load.Nodes = append(load.Nodes, &v1.NodeLoad{Node: fmt.Sprint("node-", i), Series: series})
+	}
+	text := Top(Look{Width: 80, Lines: 24}, load, Chart{Length: time.Hour})
+	for line := range strings.Lines(text) {
+		if table.Width(strings.TrimSuffix(line, "\n")) > 80 {
+			t.Errorf("too wide: %s", line)
+		}
+	}
+	if strings.Count(text, "\n") != 23 || !strings.Contains(text, "node-199") {
+		t.Errorf("got\n%s", text)
+	}
+}
