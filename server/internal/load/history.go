@@ -17,7 +17,7 @@ var (
 	nodeTier = tier{3 * time.Minute, 20}
 )
 
-// These limits keep the history below 15 MB for totals, and 15 MB for nodes.
+// These limits keep the history at about 50 MB, even if no two series have the same name.
 const (
 	maxTotals     = 2000
 	maxNodeSeries = 100_000

@@ -71,9 +71,9 @@ func (r *ring) spans(t tier, w window, peak bool) (all []*v1.Span) {
 	oldest := max(r.newest-length+1, t.stepAt(w.from))
 	var span *v1.Span
 	for first := oldest - oldest%merged; first <= r.newest; first += merged {
-		var sum, most, count float32
+		var sum, most, count float64
 		for s := max(first, oldest); s < first+merged && s <= r.newest; s++ {
-			if value := r.values[s%length]; !math.IsNaN(float64(value)) {
+			if value := float64(r.values[s%length]); !math.IsNaN(value) {
 				sum, most, count = sum+value, max(most, value), count+1
 			}
 		}
@@ -88,7 +88,7 @@ func (r *ring) spans(t tier, w window, peak bool) (all []*v1.Span) {
 		if !peak {
 			most = sum / count
 		}
-		span.Values = append(span.Values, decimal(most))
+		span.Values = append(span.Values, decimal(float32(most)))
 	}
 	return all
 }
