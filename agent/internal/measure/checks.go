@@ -17,6 +17,9 @@ const (
 	// silentNeighbours replaces it for connections that hardly any client makes. That allows ten in
 	// a second.
 	silentNeighbours = 20
+	// rareSilent is how many single connections without data are left out of a mean. Members make
+	// one when a service starts, and then each hour. More of them come from clients.
+	rareSilent = 2
 	// localHeader is the size of the PROXY header of version 2 that only checks send.
 	localHeader = 16
 	// checkRepeats is the longest time between two checks.
@@ -51,6 +54,7 @@ func (c *checks) among(visits []*visit, now time.Time) map[*visit]bool {
 		}
 	}
 	found := make(map[*visit]bool)
+	var silent []*visit
 	for key, all := range equal {
 		s, known := c.seen[key]
 		if !known {
@@ -59,8 +63,11 @@ func (c *checks) among(visits []*visit, now time.Time) map[*visit]bool {
 		if s.last = all[len(all)-1].first; known || len(c.seen) < maxPatterns {
 			c.seen[key] = s
 		}
-		if s.last.Equal(s.first) {
-			continue // it has not come again
+		if s.last.Equal(s.first) { // it has not come again
+			if v := all[0]; v.Segments == 0 && v.Serial != 0 { // the data of a forwarded one is unknown
+				silent = append(silent, v)
+			}
+			continue
 		}
 		from, to := 0, 0
 		for _, v := range all {
@@ -72,6 +79,9 @@ func (c *checks) among(visits []*visit, now time.Time) map[*visit]bool {
 			}
 			found[v] = to-from-1 <= v.mostNeighbours()
 		}
+	}
+	for _, v := range silent {
+		found[v] = len(silent) <= rareSilent
 	}
 	return found
 }
