@@ -9,6 +9,7 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
+	"roster/fsm/placement"
 	"roster/internal/metric"
 	"roster/proto/duration"
 	"roster/proto/english"
@@ -187,7 +188,8 @@ type nodeRow struct {
 }
 
 func (t top) nodeRows() (rows []nodeRow) {
-	for _, n := range t.load.GetNodes() {
+	byID := func(a, b *v1.NodeLoad) int { return placement.Compare(a.GetNode(), b.GetNode()) }
+	for _, n := range slices.SortedFunc(slices.Values(t.load.GetNodes()), byID) {
 		for rest := n.GetSeries(); len(rest) > 0; {
 			count := 1
 			for count < len(rest) && rest[count].GetService() == rest[0].GetService() {

@@ -10,6 +10,17 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+func TestTopListsNodesInTheOrderOfStatus(t *testing.T) {
+	series := []*v1.Series{{Service: "imap", Metric: "sessions", Value: new(1.0)}}
+	load := &v1.Load{
+		Services: []*v1.ServiceLoad{{Service: "imap"}},
+		Nodes:    []*v1.NodeLoad{{Node: "node-10", Series: series}, {Node: "node-2", Series: series}},
+	}
+	if text := Top(Look{}, load, Chart{Length: time.Hour}); strings.Index(text, "node-10") < strings.Index(text, "node-2") {
+		t.Errorf("got\n%s", text)
+	}
+}
+
 func TestTopFitsTheTerminalAndKeepsTheBusiestNodes(t *testing.T) {
 	load := &v1.Load{Services: []*v1.ServiceLoad{{Service: "smtp-outbound"}}, Pools: []*v1.PoolLoad{{Pool: "mailbox"}}}
 	for i := range 200 {
