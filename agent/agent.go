@@ -72,7 +72,9 @@ type Agent struct {
 	started         chan struct{}
 	// confirmations has a channel for each worker; see confirm.
 	confirmations []chan confirmation
-	confirmed     atomic.Pointer[confirmation]
+	// hearers get each acknowledgement.
+	hearers   []func(*v1.HeartbeatAck)
+	confirmed atomic.Pointer[confirmation]
 
 	// renewal renews the certificate. It is nil unless the certificate files are those in
 	// the data folder. renewals counts the renewals.
@@ -167,8 +169,12 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	for _, w := range workers {
 		confirmations := make(chan confirmation, 1)
 		a.confirmations = append(a.confirmations, confirmations)
+		a.hearers = append(a.hearers, w.hear)
 		wait.Go(func() { w.run(ctx) })
 		wait.Go(func() { w.meter.run(ctx) })
+		if w.queue != nil {
+			wait.Go(func() { w.queue.Run(ctx) })
+		}
 		wait.Go(func() { w.refuseClients(ctx, confirmations) })
 	}
 	wait.Go(func() { a.acceptSets(ctx) })
@@ -240,7 +246,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, e
 	if w.drains, err = readDrains(filepath.Join(spec.Dir, "drains")); err != nil {
 		a.log.Error("cannot read the saved drains; their timers start again", "daemon", w.name, "error", err)
 	}
-	if w.driver == nil {
+	if spec = w.watchDaemon(d, spec); w.driver == nil {
 		if w.driver, err = openDriver(d, spec, w.mode); err != nil {
 			return nil, err
 		}

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"roster/agent/internal/versions"
+	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
 
@@ -38,6 +40,15 @@ func (c Config) missingPrograms(look func(string) (string, error)) (f strictyaml
 		for j, command := range d.GetProcess().GetPrepare() {
 			check(command.GetArgv(), "process", "prepare", strconv.Itoa(j))
 		}
+		for _, c := range []struct {
+			key  string
+			argv []string
+		}{{"version", d.GetVersion()}, {"flush_queue", d.GetFlushQueue()}, {"list_queue", d.GetListQueue()}, {"move_queue", d.GetMoveQueue()}} {
+			// A preset's own tools may be missing. The daemon's report says so then.
+			if (d.GetPreset() == "" || c.key == "move_queue") && !slices.Equal(c.argv[:min(len(c.argv), 1)], []string{versions.Placeholder}) {
+				check(c.argv, c.key)
+			}
+		}
 		check(d.GetCheck().GetCommand(), "check", "command")
 		for j, s := range d.GetServices() {
 			for k, m := range s.GetMetrics() {
@@ -62,4 +73,13 @@ func whyNot(err error) string {
 		return e.Err.Error()
 	}
 	return err.Error()
+}
+
+// configFiles checks the patterns of a daemon's config files.
+func (c *checker) configFiles(d *filev1.DaemonConfig, at strictyaml.Path) {
+	for i, pattern := range d.GetConfigFiles() {
+		if _, err := filepath.Match(pattern, ""); err != nil || !filepath.IsAbs(pattern) && d.GetPreset() == "" {
+			c.add(at.To("config_files").Item(i), "write a whole path or a pattern, such as /etc/exim4/*.conf", "%q names no file", pattern)
+		}
+	}
 }

@@ -119,6 +119,7 @@ func (c *checker) daemons() {
 		}
 		c.preset(d, at)
 		c.driver(d, at)
+		c.configFiles(d, at)
 		for j, s := range d.GetServices() {
 			at := at.To("services").Item(j)
 			switch {

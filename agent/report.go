@@ -37,6 +37,8 @@ type reports struct {
 	ahead      bool
 	// hostMembers are the API addresses of the members on this host.
 	hostMembers []string
+	// daemons has the newest report on each daemon. A report is never changed, only replaced.
+	daemons map[string]*v1.DaemonReport
 	// changed has one element if a report changed since the last heartbeat.
 	changed chan struct{}
 	// unseen counts configured services without a first report. seen is closed
@@ -65,6 +67,7 @@ type serviceReport struct {
 func newReports(claims []*v1.ServiceClaim) *reports {
 	r := &reports{
 		services: make(map[string]*serviceReport),
+		daemons:  make(map[string]*v1.DaemonReport),
 		changed:  make(chan struct{}, 1),
 		seen:     make(chan struct{}),
 		unseen:   len(claims),
@@ -129,6 +132,17 @@ func (r *reports) setHostMembers(addresses []string) {
 	defer r.mu.Unlock()
 	if !slices.Equal(r.hostMembers, addresses) {
 		r.hostMembers = addresses
+		r.notify()
+	}
+}
+
+// putDaemon changes the report on a daemon.
+func (r *reports) putDaemon(name string, change func(*v1.DaemonReport)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	next := proto.CloneOf(cmp.Or(r.daemons[name], &v1.DaemonReport{Name: name}))
+	if change(next); !proto.Equal(next, r.daemons[name]) {
+		r.daemons[name] = proto.CloneOf(next)
 		r.notify()
 	}
 }
@@ -294,6 +308,9 @@ func (r *reports) peek() *v1.Heartbeat {
 	h := &v1.Heartbeat{Epoch: r.version.epoch, Generation: r.version.generation, HostFreeze: r.hostFreeze, Ahead: r.ahead, HostMembers: r.hostMembers, Reports: make([]*v1.ServiceReport, 0, len(r.services))}
 	for _, name := range slices.Sorted(maps.Keys(r.services)) {
 		h.Reports = append(h.Reports, r.services[name].ServiceReport)
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.daemons)) {
+		h.Daemons = append(h.Daemons, r.daemons[name])
 	}
 	return h
 }

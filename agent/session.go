@@ -171,6 +171,9 @@ func (s *session) watch(ctx, outer context.Context) (*session, error) {
 		case ack := <-s.acked:
 			silence.Reset(s.ackTimeout())
 			s.a.confirm(ack)
+			for _, hear := range s.a.hearers {
+				hear(ack)
+			}
 			if err := s.a.membership.update(ack); err != nil {
 				s.a.log.Error("cannot save the list of members", "error", err)
 			}

@@ -42,6 +42,7 @@ type worker struct {
 	unmanaged mark
 	// stopsStalwart is true if the daemon is a Stalwart that the agent can stop.
 	stopsStalwart bool
+	daemonWatch
 
 	// task is the task of the last step.
 	task task
@@ -81,7 +82,7 @@ func (w *worker) run(ctx context.Context) {
 		if t.wantsNothing() && w.hasLocalQueue() {
 			pause = min(pause, countIdleEvery)
 		}
-		pause = min(pause, w.pauseAfterEnd())
+		pause = min(pause, w.pauseAfterEnd(), w.pauseForPermit())
 		stop()
 		cancel(nil)
 		w.runCheck(ctx, slices.ContainsFunc(w.services, w.isServing))
@@ -169,6 +170,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 	w.trackProcess(seen)
 	w.watchProcess()
 	w.trackIdle(seen)
+	w.reportVersions(ctx, seen)
 	if seen.Running || seen.Adoptable {
 		w.a.claimMode(w.name, w.nextChangeMode(seen))
 	}
@@ -184,6 +186,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 	w.watchQuiet(ctx, t, seen)
 	all := w.choose(t, seen, time.Now())
 	want := all.set()
+	w.tellQueue(t, seen, all)
 	w.a.needs.put(w.name, seen.Running || seen.Adoptable, want.Runs())
 	switch {
 	case w.settled(t, seen, want) && !w.unfinished(seen, all) && !startsOrStopsIdle(seen, all):
@@ -290,7 +293,7 @@ func (w *worker) change(ctx context.Context, t task, seen daemon.Observation, wa
 	}
 	w.retry.tried(want)
 	w.wanted = want
-	err := w.driver.Set(ctx, want)
+	err := w.set(ctx, want)
 	if ctx.Err() != nil {
 		return
 	}

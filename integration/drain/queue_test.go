@@ -33,15 +33,22 @@ type senders struct {
 	inbox    *inbox
 	postfix  map[string]*daemons.Instance
 	agents   map[string]*cluster.Agent
+	hosts    map[string]*netns.Host
 	accepted int // counts the calls of fill
 }
 
 func newSenders(t *testing.T, network *netns.Network, nodes int) *senders {
 	t.Helper()
+	return newSendersWith(t, network, nodes, func(string, *daemons.Instance, *filev1.DaemonConfig) {})
+}
+
+// newSendersWith lets adjust change each Postfix and its config before the agents start.
+func newSendersWith(t *testing.T, network *netns.Network, nodes int, adjust func(id string, _ *daemons.Instance, _ *filev1.DaemonConfig)) *senders {
+	t.Helper()
 	s := &senders{
 		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Heartbeat: time.Second / 2}), t: t,
 		inbox:   listen(t, net.JoinHostPort(netns.Hub, "25")),
-		postfix: make(map[string]*daemons.Instance), agents: make(map[string]*cluster.Agent),
+		postfix: make(map[string]*daemons.Instance), agents: make(map[string]*cluster.Agent), hosts: make(map[string]*netns.Host),
 	}
 	all := []cluster.Node{cluster.Builtin(t, "box", "", "", "imap")}
 	for i := range nodes {
@@ -51,8 +58,10 @@ func newSenders(t *testing.T, network *netns.Network, nodes int) *senders {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.postfix[id] = postfix
-		all = append(all, cluster.Node{ID: id, Zone: id, Host: host.Address, Within: host.Argv, Daemons: []*filev1.DaemonConfig{postfix.Config()}})
+		config := postfix.Config()
+		adjust(id, postfix, config)
+		s.postfix[id], s.hosts[id] = postfix, host
+		all = append(all, cluster.Node{ID: id, Zone: id, Host: host.Address, Within: host.Argv, Daemons: []*filev1.DaemonConfig{config}})
 	}
 	for i, a := range s.StartAgents(bound, all...) {
 		s.agents[all[i].ID] = a

@@ -47,13 +47,34 @@ type Runner struct {
 // Output runs a command that changes nothing, and returns its output. The
 // command is killed when ctx ends.
 func (r Runner) Output(ctx context.Context, argv []string, env ...string) (string, error) {
+	return r.OutputOf(ctx, argv, func(cmd *exec.Cmd) { cmd.Env = append(cmd.Env, env...) })
+}
+
+// OutputOf is like Output. adjust may change the command before it starts.
+func (r Runner) OutputOf(ctx context.Context, argv []string, adjust func(*exec.Cmd)) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.Within, DefaultWithin))
 	defer cancel()
 	var output limitedBuffer
-	cmd := r.command(ctx, argv, env)
+	cmd := r.command(ctx, argv, nil)
 	cmd.Stdout, cmd.Stderr = &output, &output
+	adjust(cmd)
 	err := cmd.Run()
 	return string(output), r.outcome(ctx, argv, err, output)
+}
+
+// Stream is like Output, for long output. read gets the standard output. If it returns before the
+// end, the command fails.
+func (r Runner) Stream(ctx context.Context, argv []string, read func(io.Reader)) error {
+	from, to := io.Pipe()
+	done := make(chan error, 1)
+	go func() {
+		_, err := r.OutputOf(ctx, argv, func(cmd *exec.Cmd) { cmd.Stdout = to })
+		_ = to.Close()
+		done <- err
+	}()
+	read(from)
+	_ = from.Close()
+	return <-done
 }
 
 // Run runs a command that changes something. Its output goes to the log.

@@ -61,3 +61,11 @@ func properties(unit string, names ...string) map[string]string {
 	}
 	return values
 }
+
+// executables has, by preset, how the name of the daemon's executable begins.
+var executables = map[string][]string{
+	"postfix": {"master"}, "dovecot": {"dovecot"}, "cyrus": {"cyrmaster", "master"}, "apache": {"apache2", "httpd"}, "radicale": {"python"},
+}
+
+// Executables returns how the name of a daemon's executable may begin. It is empty without a preset.
+func Executables(d *filev1.DaemonConfig) []string { return executables[d.GetPreset()] }

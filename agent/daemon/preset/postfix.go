@@ -30,10 +30,27 @@ func completePostfix(d, own *filev1.DaemonConfig) {
 			p.Queue = slices.Concat(in, p.GetQueue())
 		}
 	}
+	if len(own.GetFlushQueue()) == 0 {
+		d.FlushQueue = []string{"postqueue", "-c", folder, "-f"}
+	}
+	if len(own.GetListQueue()) == 0 {
+		d.ListQueue = []string{"postqueue", "-c", folder, "-j"}
+	}
+	if len(own.GetConfigFiles()) == 0 {
+		d.ConfigFiles = []string{filepath.Join(folder, "main.cf"), filepath.Join(folder, "master.cf")}
+	}
 	closesPorts := d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_GATE || len(d.GetProcess().GetApply())+len(d.GetSystemd().GetApply()) > 0
 	if d.KeepRunning == nil && closesPorts && folder == mainInstance {
 		d.KeepRunning = new(true)
 	}
+}
+
+// PostfixFolder returns the config folder of a daemon with the preset postfix, and "" for others.
+func PostfixFolder(d *filev1.DaemonConfig) string {
+	if d.GetPreset() != "postfix" {
+		return ""
+	}
+	return postfixFolder(d)
 }
 
 // postfixFolder returns the config folder of a Postfix instance.

@@ -65,6 +65,7 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 		argv := d.GetProcess().GetArgv()
 		if i := slices.Index(argv, "-c"); i >= 0 && i+1 < len(argv) && path.Base(argv[0]) == "dovecot" {
 			usual.Check.Command = append(usual.Check.Command, "sh", argv[i+1])
+			usual.ConfigFiles = []string{argv[i+1]}
 		}
 	}
 	switch {

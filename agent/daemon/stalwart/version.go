@@ -27,6 +27,14 @@ type Facts struct {
 	ownPaths bool
 }
 
+// Series returns the series of Stalwart that can read the config.
+func (f Facts) Series() string {
+	if f.is016 {
+		return "0.16"
+	}
+	return "0.15"
+}
+
 // ReadFacts reads the operator's config. A config in JSON format means Stalwart 0.16.
 func ReadFacts(path string) (Facts, error) {
 	text, err := os.ReadFile(path) //nolint:gosec // from this host's own config

@@ -25,6 +25,9 @@ const (
 
 // startAgain starts an instance if none runs.
 func (d *Driver) startAgain(ctx context.Context, services []string) error {
+	if err := d.mayStart(ctx, false); err != nil {
+		return err
+	}
 	name := "a"
 	if last := d.current().Serving; last != nil {
 		name = last.Name
@@ -34,6 +37,13 @@ func (d *Driver) startAgain(ctx context.Context, services []string) error {
 		return err
 	}
 	return d.start(ctx, name, services, func(r *record, i *Instance) { r.Serving = i })
+}
+
+func (d *Driver) mayStart(ctx context.Context, replaces bool) error {
+	if may := d.control.Spec.MayStart; may != nil {
+		return may(ctx, replaces)
+	}
+	return nil
 }
 
 // awaitFreePorts waits a moment for the ports of the services to close. A process counts as
@@ -63,6 +73,9 @@ func (d *Driver) replaceInstance(ctx context.Context, old Instance, services []s
 	// Check the ports before the old instance is stopped. If the new one cannot
 	// listen, the old one continues.
 	if err := d.portsTaken(services, &old); err != nil {
+		return err
+	}
+	if err := d.mayStart(ctx, true); err != nil {
 		return err
 	}
 	if !d.config.Overlap {

@@ -12,3 +12,5 @@ process:
     APACHE_RUN_DIR: /run/apache2
     APACHE_LOCK_DIR: /run/lock/apache2
     APACHE_LOG_DIR: /var/log/apache2
+version: ['{program}', -v]
+config_files: [/etc/apache2/*.conf, /etc/apache2/*-enabled/*, /etc/httpd/conf*/*.conf]

@@ -5,3 +5,5 @@ storage: local
 check: {command: [sh, -c, 'd=$(sed -n "s/^partition-default:[[:space:]]*//p" /etc/imapd.conf 2>/dev/null | tail -n 1); test -w "${d:-/var/spool/cyrus/mail}"']}
 systemd: {unit: cyrus-imapd.service}
 process: {argv: [/usr/sbin/cyrmaster, -C, /etc/imapd.conf, -M, /etc/cyrus.conf]}
+version: ['{program}', -V]
+config_files: [/etc/imapd.conf, /etc/cyrus.conf]

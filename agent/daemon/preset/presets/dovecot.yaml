@@ -4,3 +4,5 @@ change_mode: gate
 # Its check is ../dovecot-check.sh.
 systemd: {unit: dovecot.service}
 process: {argv: [/usr/sbin/dovecot, -F]}
+version: ['{program}', --version]
+config_files: [/etc/dovecot/*.conf, /etc/dovecot/conf.d/*.conf, /etc/dovecot/conf.d/*.conf.ext]

@@ -16,3 +16,5 @@ process:
   prepare: [[sh, -c, 's=/usr/lib/postfix/configure-instance.sh; test ! -x $s || grep -q "internal script" $s || $s -'], [/usr/sbin/postfix, check]]
   argv: [/usr/lib/postfix/sbin/master, -s]
   queue: [sh, -c, 'd=$(postconf -xh queue_directory) && cd "$d" && q=$(find maildrop deferred incoming active $(ls -d hold 2>/dev/null) deferred -ignore_readdir_race -type f -perm -100 -printf "%f\n") && printf %s "$q" | awk "!ids[\$0]++ {n++} END {print n+0}"']
+# The program master has no option for its version, but has the text in it.
+version: [grep, -aom1, 'mail_version=[0-9][0-9.]*', '{program}']

@@ -7,9 +7,13 @@
 //
 // FAKE_ADDRESS, if set, replaces [::] and 0.0.0.0 in listeners, so that several
 // nodes can run on one host.
+//
+// --version prints 0.16.18, unless FAKE_VERSION is set, or a line FAKE_VERSION=0.15.5 was
+// appended to a copy of the program. The config's format decides how the fake behaves.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -17,6 +21,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -29,7 +34,7 @@ func main() {
 	version := flag.Bool("version", false, "print the version")
 	flag.Parse()
 	if *version {
-		fmt.Println("0.16.18")
+		fmt.Println(ownVersion())
 		return
 	}
 	if err := run(*config); err != nil {
@@ -39,6 +44,13 @@ func main() {
 		}
 		os.Exit(1)
 	}
+}
+
+func ownVersion() string {
+	const tail = 64
+	text, _ := os.ReadFile("/proc/self/exe") // without it, the default applies
+	_, appended, _ := strings.Cut(string(text[max(0, len(text)-tail):]), "FAKE_VERSION=")
+	return cmp.Or(strings.TrimSpace(appended), os.Getenv("FAKE_VERSION"), "0.16.18")
 }
 
 func run(config string) error {

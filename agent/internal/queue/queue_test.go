@@ -1,0 +1,106 @@
+package queue
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/command"
+	v1 "roster/proto/roster/v1"
+)
+
+func line(id int, queue, address, reason string) string {
+	return fmt.Sprintf(`{"queue_name":%q,"queue_id":"%d","arrival_time":%d,"recipients":[{"address":%q,"delay_reason":"%s"}]}`+"\n", queue, id, 1000+id, address, reason)
+}
+
+func TestASummaryHasTheMainDestinations(t *testing.T) {
+	l, err := readListing(strings.NewReader(line(2, "deferred", "a@Dead.test", `new\u001b[2J\n`+strings.Repeat("x", 999)) + line(1, "deferred", "b@dead.test", "old") +
+		line(3, "hold", "c@c.test", "") + line(4, "active", "d@d.test", "") + line(4, "deferred", "d@d.test", "") + line(5, "incoming", "e@e.test", "")))
+	s := l.summary()
+	if err != nil || s.GetMessages() != 5 || s.GetDeferred() != 2 || s.GetHeld() != 1 || s.GetOldestTime().GetSeconds() != 1001 || len(s.GetDestinations()) != mostDestinations {
+		t.Fatal(s, err)
+	}
+	to := s.GetDestinations()[0]
+	if why := to.GetLastError(); to.GetDomain() != "dead.test" || to.GetMessages() != 2 || !strings.HasPrefix(why, "new") || len(why) > mostText || strings.ContainsAny(why, "\x1b\n") {
+		t.Fatal(to)
+	}
+	if _, err := readListing(strings.NewReader("Mail queue is empty")); err == nil {
+		t.Error("text is no listing")
+	}
+}
+
+func TestOnlyTheTargetsOwnRefusalEndsAMove(t *testing.T) {
+	for reason, want := range map[string]bool{
+		"host 10.0.0.1[10.0.0.1] said: 454 4.7.1 <a@b>: Relay access denied (in reply to RCPT TO command)": true,
+		"host 10.0.0.1[10.0.0.1] said: 550 5.1.2 Relay not allowed.":                                       true,
+		"host mx.remote.test[192.0.2.1] said: 454 4.7.1 <a@b>: Relay access denied":                        false,
+		"connect to 10.0.0.1[10.0.0.1]:25: Connection refused":                                             false,
+	} {
+		l, _ := readListing(strings.NewReader(line(1, "deferred", "a@b", reason)))
+		if refusesAll(l, &v1.QueueMove{Host: "10.0.0.1"}) != want {
+			t.Errorf("%s: not %v", reason, want)
+		}
+	}
+}
+
+func TestABlockLeavesTheRestOfAFileAsItIs(t *testing.T) {
+	for _, c := range []struct{ before, added, after string }{{"a = 1\n", "", "a = 1\n"}, {"a = 1", "", "a = 1"}, {"a = 1", "b = 2\n", "a = 1\nb = 2\n"}} {
+		if got := withoutBlock(c.before + blockBegin + "x = 1\n" + blockEnd + c.added); got != c.after {
+			t.Errorf("%q, want %q", got, c.after)
+		}
+	}
+	for _, host := range []string{"", "a\nmynetworks = static:all", "$myhostname", "a]:25 b"} {
+		if _, err := settingsFor(&v1.QueueMove{Host: host, Port: 25}, "t", []string{"h", "d", ""}, ""); err == nil {
+			t.Errorf("%q is used as a host", host)
+		}
+	}
+}
+
+func TestCommandsFlushAndMoveAQueue(t *testing.T) {
+	dir := t.TempDir()
+	k := New(Config{
+		Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}, Logger: slog.New(slog.DiscardHandler),
+		Flush: []string{"sh", "-c", "echo flush >>ran"}, Move: []string{"sh", "-c", `echo $ROSTER_TO_HOST:$ROSTER_TO_PORT >>ran; test $ROSTER_TO_NODE = good`},
+	})
+	ran := func(want string) {
+		t.Helper()
+		text, _ := os.ReadFile(filepath.Join(dir, "ran"))
+		if _ = os.Remove(filepath.Join(dir, "ran")); string(text) != want {
+			t.Fatalf("%q ran, want %q", text, want)
+		}
+	}
+	full := State{Running: true, Queued: new(uint32(7))}
+	k.flush(t.Context(), full)
+	ran("")
+	full.Drains = true
+	k.flush(t.Context(), full)
+	k.flush(t.Context(), full)
+	ran("flush\n")
+	k.flushedAt = time.Now().Add(-time.Minute)
+	k.flush(t.Context(), full)
+	ran("flush\n")
+
+	rounds := func(s State, order *v1.QueueMove, want v1.QueueMoveState) {
+		t.Helper()
+		for range sureAfter {
+			k.followOrder(t.Context(), s, order)
+		}
+		if p := k.move.reported(); p.GetState() != want {
+			t.Fatal(p)
+		}
+	}
+	rounds(State{Running: true, Open: true, Serves: true}, &v1.QueueMove{Id: 1, To: "good"}, v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED)
+	rounds(State{Running: true, Frozen: "work"}, &v1.QueueMove{Id: 2, To: "good"}, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING)
+	ran("")
+	rounds(full, &v1.QueueMove{Id: 3, To: "bad", Host: "h", Port: 25}, v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED)
+	ran("h:25\n")
+	order := &v1.QueueMove{Id: 4, To: "good"}
+	rounds(full, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING)
+	rounds(State{Running: true}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING) // unknown is not empty
+	rounds(State{Running: true, Queued: new(uint32)}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_DONE)
+}

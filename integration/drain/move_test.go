@@ -1,0 +1,244 @@
+package drain
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/cluster"
+	"roster/integration/daemons"
+	"roster/integration/netns"
+	"roster/integration/require"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// nodeQueue is what `node get` says about the only daemon of a node, and about its queue.
+type nodeQueue struct {
+	Daemons []struct {
+		Version       string
+		ChangedConfig string `json:"changed_config"`
+		Queue         struct {
+			Messages, Deferred, Held int
+			Destinations             []struct {
+				LastError string `json:"last_error"`
+			}
+		}
+	}
+	Move queueMove `json:"queue_move"`
+}
+
+type queueMove struct {
+	Progress struct {
+		State                 string
+		Total, Left, Released int
+		RelayRefused          bool `json:"relay_refused"`
+	}
+}
+
+func (s *senders) until(node, what string, holds func(nodeQueue) bool) {
+	s.t.Helper()
+	cluster.Until(s.t, bound, what, func() error {
+		var answer struct{ Node nodeQueue }
+		if err := s.JSON(&answer, "node", "get", node); err != nil || len(answer.Node.Daemons) == 0 || !holds(answer.Node) {
+			return fmt.Errorf("%+v: %w", answer.Node, err)
+		}
+		return nil
+	})
+}
+
+// tool runs a program of Postfix for a node.
+func (s *senders) tool(node, name string, args ...string) string {
+	s.t.Helper()
+	var warnings strings.Builder
+	argv := s.hosts[node].Argv(append([]string{name, "-c", s.postfix[node].Dir}, args...)...)
+	cmd := exec.Command(argv[0], argv[1:]...)
+	cmd.Stderr = &warnings
+	out, err := cmd.Output()
+	if err != nil {
+		s.t.Fatalf("%s %v: %v: %s%s", name, args, err, out, &warnings)
+	}
+	return string(out)
+}
+
+// send sends a message to each of count recipients, whose addresses begin with word.
+func (s *senders) send(word, domain string, count int) (recipients []string) {
+	s.t.Helper()
+	session, err := daemons.Greet(s.t.Context(), net.JoinHostPort(s.postfix["out-1"].Host, "587"))
+	for i := 0; i < count && err == nil; i++ {
+		recipients = append(recipients, fmt.Sprintf("%s%d@%s", word, i, domain))
+		err = session.Send(recipients[i], "queued")
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	_ = session.Quit()
+	return recipients
+}
+
+// settings returns the names and the contents of the config files of out-1.
+func (s *senders) settings() (all string) {
+	names, _ := filepath.Glob(filepath.Join(s.postfix["out-1"].Dir, "*.*"))
+	for _, name := range names {
+		text, _ := os.ReadFile(name)
+		all += name + "\n" + string(text)
+	}
+	return all
+}
+
+// newMovers returns two nodes with the preset postfix. out-1 never tries a message again by itself,
+// and the server of slow.test never answers it. out-2 takes a second for each message.
+func newMovers(t *testing.T, network *netns.Network) *senders {
+	tarpit, err := net.Listen("tcp", net.JoinHostPort(netns.Hub, "26"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = tarpit.Close() })
+	return newSendersWith(t, network, 2, func(id string, postfix *daemons.Instance, d *filev1.DaemonConfig) {
+		more := "smtpd_data_restrictions = sleep 1\n"
+		if id == "out-1" {
+			more = "queue_run_delay = 1h\nminimal_backoff_time = 1h\nmaximal_backoff_time = 1h\nsmtp_helo_timeout = 20s\n" +
+				"transport_maps = inline:{slow.test=smtp:[" + netns.Hub + "]:26}" // no end of line
+		}
+		path := filepath.Join(postfix.Dir, "main.cf")
+		text, err := os.ReadFile(path)
+		if err == nil {
+			kept := slices.DeleteFunc(strings.SplitAfter(string(text), "\n"), func(line string) bool {
+				key, _, has := strings.Cut(line, " = ")
+				return has && strings.Contains(more, key+" = ")
+			})
+			err = os.WriteFile(path, []byte(strings.Join(kept, "")+more), 0o644)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.Preset = "postfix"
+	})
+}
+
+func TestAQueueMovesAndADrainDeliversIt(t *testing.T) {
+	require.Long(t)
+	moveQueue(t, 8, 3, 0)
+}
+
+func TestAQueueMovesWhileTargetAndAgentAreKilled(t *testing.T) {
+	require.Slow(t)
+	moveQueue(t, 250, 50, 200)
+}
+
+// moveQueue moves messages that are deferred, held, and waiting for a slow server. With the last
+// kind, it kills the target and the agent.
+func moveQueue(t *testing.T, deferred, held, slow int) {
+	require.Daemons(t)
+	t.Parallel()
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	s, total := newMovers(t, network), deferred+held+slow
+	s.topology("first", "out-1")
+	s.serves("out-1")
+	s.topology("both", "out-1", "out-2")
+	before := s.settings()
+	recipients := s.send("held", "remote.test", held)
+	cluster.Until(t, bound, "messages are held", func() error {
+		s.tool("out-1", "postsuper", "-h", "ALL", "deferred")
+		if n := strings.Count(s.tool("out-1", "postqueue", "-j"), `"hold"`); n != held {
+			return fmt.Errorf("%d are held", n)
+		}
+		return nil
+	})
+	recovered := s.send("soon", "remote.test", 2)
+	recipients = slices.Concat(recipients, s.send("later", "remote.test", deferred), s.send("slow", "slow.test", slow))
+	if r := s.CLI("queue", "move", "out-1", "--to", "out-2"); r.Code != 1 {
+		t.Errorf("a node that takes mail moved its queue: %s", r)
+	}
+
+	s.inbox.accept("soon")
+	s.CLI("node", "drain", "out-1", "--deadline", "1s").OK(t)
+	cluster.Until(t, bound, "the drain delivers what it can", func() error { return s.inbox.missing(recovered) })
+	s.until("out-1", "the drain says what is left", func(n nodeQueue) bool {
+		q := n.Daemons[0].Queue
+		return n.Daemons[0].Version != "" && q.Messages >= total && q.Held == held && strings.Contains(q.Destinations[0].LastError, "come back later")
+	})
+	s.Until(bound, "status names the queue as the cause", func(status *cluster.Status) error {
+		if !status.Sentences.Include("NODE_DRAINING", "out-1", "queue") || !status.Sentences.Include("QUEUE_LEFT", "out-1") {
+			return fmt.Errorf("%v", status.Sentences)
+		}
+		return nil
+	})
+	t.Log(s.CLI("queue", "list").OK(t), s.CLI("status"), s.CLI("node", "get", "out-1"))
+
+	s.serves("out-2")
+	s.relayFor("127.0.0.0/8")
+	var move queueMove
+	r := s.CLI("queue", "move", "out-1", "--to", "out-2", "-o", "json")
+	if err := json.Unmarshal([]byte(r.Stdout), &move); err != nil || r.Code != 1 || !move.Progress.RelayRefused {
+		t.Fatalf("a target that does not relay: %s", r)
+	}
+	t.Log(r)
+	if list := s.tool("out-1", "postqueue", "-j"); strings.Count(list, "\n") != total || strings.Count(list, `"hold"`) != held || s.settings() != before {
+		t.Fatalf("after a failed move:\n%s\n%s", list, s.settings())
+	}
+
+	s.relayFor("static:all")
+	began, waited := time.Now(), make(chan cluster.Result, 1)
+	go func() { waited <- s.CLI("queue", "move", "out-1", "--to", "out-2") }()
+	mayDouble := 0
+	if slow > 0 {
+		s.killTargetAndAgent(total)
+		mayDouble = 20 // the deliveries that Postfix makes at the same time
+	}
+	t.Log((<-waited).OK(t), time.Since(began))
+	if list := s.tool("out-1", "postqueue", "-j"); list != "" || s.settings() != before {
+		t.Fatalf("after the move:\n%s\n%s", list, s.settings())
+	}
+	s.CLI("node", "drain", "out-1", "--wait").OK(t)
+	s.inbox.accept("")
+	cluster.Until(t, bound, "the target delivers everything", func() error {
+		if list := s.tool("out-2", "postqueue", "-j"); list != "" {
+			return fmt.Errorf("%d messages are queued", strings.Count(list, "\n"))
+		}
+		return s.inbox.missing(recipients)
+	})
+	twice := s.inbox.twice()
+	if t.Logf("%d messages, 0 lost, 0 left behind, %d twice", total, len(twice)); len(twice) > mayDouble {
+		t.Errorf("arrived twice: %q", twice)
+	}
+}
+
+// relayFor sets mynetworks of out-2. Its agent must see the new file, and then the reload.
+func (s *senders) relayFor(networks string) {
+	s.t.Helper()
+	s.tool("out-2", "postconf", "-e", "mynetworks="+networks)
+	s.until("out-2", "the config is newer", func(n nodeQueue) bool { return n.Daemons[0].ChangedConfig != "" })
+	s.tool("out-2", "postfix", "reload")
+	s.until("out-2", "the reload took it up", func(n nodeQueue) bool { return n.Daemons[0].ChangedConfig == "" })
+}
+
+// killTargetAndAgent kills all processes of out-2, and later the agent of out-1, while messages move.
+func (s *senders) killTargetAndAgent(total int) {
+	s.t.Helper()
+	moved := func(part int) {
+		s.until("out-1", "messages move", func(n nodeQueue) bool {
+			p := n.Move.Progress
+			if p.State == "done" {
+				s.t.Fatal("the move ended too early for the test")
+			}
+			return p.State == "running" && p.Left > 0 && p.Left < total-total*part/4
+		})
+	}
+	moved(1)
+	s.agents["out-2"].Kill()
+	s.hosts["out-2"].Crash()
+	s.agents["out-2"].Start()
+	moved(2)
+	s.agents["out-1"].Kill()
+	s.agents["out-1"].Start()
+}
