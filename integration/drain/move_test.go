@@ -56,15 +56,16 @@ func (s *senders) until(node, what string, holds func(nodeQueue) bool) {
 // tool runs a program of Postfix for a node.
 func (s *senders) tool(node, name string, args ...string) string {
 	s.t.Helper()
-	var warnings strings.Builder
+	var out, warnings strings.Builder
 	argv := s.hosts[node].Argv(append([]string{name, "-c", s.postfix[node].Dir}, args...)...)
 	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.Stderr = &warnings
-	out, err := cmd.Output()
-	if err != nil {
-		s.t.Fatalf("%s %v: %v: %s%s", name, args, err, out, &warnings)
+	if cmd.Stderr = &warnings; name != "postsuper" { // it cannot write its log to a pipe
+		cmd.Stdout = &out
 	}
-	return string(out)
+	if err := cmd.Run(); err != nil {
+		s.t.Fatalf("%s %v: %v: %s%s", name, args, err, &out, &warnings)
+	}
+	return out.String()
 }
 
 // send sends a message to each of count recipients, whose addresses begin with word.

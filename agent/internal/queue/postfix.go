@@ -72,6 +72,9 @@ func (p *postfix) tool(ctx context.Context, input, name string, args ...string) 
 	var output strings.Builder
 	_, err := p.runner.OutputOf(ctx, slices.Concat([]string{name, "-c", p.folder}, args), func(cmd *exec.Cmd) {
 		cmd.Stdin, cmd.Stdout = strings.NewReader(input), &output
+		if name == "postsuper" {
+			cmd.Stdout = nil // it gives up root, and then cannot open a pipe as maillog_file = /dev/stdout
+		}
 	})
 	return output.String(), err
 }
