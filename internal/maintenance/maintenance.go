@@ -153,3 +153,22 @@ func Shown(m *v1.Maintenance, node func(id string) *v1.Node, now time.Time) *v1.
 	}
 	return m
 }
+
+// Summary returns how far an active maintenance is, and what it waits for or why it has stopped.
+func Summary(m *v1.Maintenance) *v1.Reason {
+	r := reasons.New(reasons.MaintenanceRuns, "actor", m.GetActor(), "done", reasons.Number(len(In(m, Done))), "total", reasons.Number(len(m.GetNodes())),
+		"nodes", reasons.List(In(m, Draining, Working, Returning, Baking)), "reason", m.GetReason().GetArgs()["text"])
+	if m.GetState() == Stopped {
+		r.Code = reasons.MaintenanceStopped
+	}
+	for _, e := range m.GetNodes() {
+		why := e.GetWaiting()
+		if m.GetState() == Stopped {
+			why = e.GetFailure()
+		}
+		if why != nil && len(r.GetDetails()) < 3 && !slices.Contains(reasons.Keys(r.GetDetails()), reasons.Key(why)) {
+			r.Details = append(r.Details, why)
+		}
+	}
+	return r
+}

@@ -74,7 +74,7 @@ groups:
           summary: a node that is down has a queue of unknown length
           description: It may have mail that no other node can deliver. `roster status` names the node. Start its host and its agent.
       - alert: RosterDegraded
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="degraded"} and on(job, instance) roster_leads == 1) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="degraded"} and on(job, instance) roster_leads == 1 unless on(job, instance) roster_planned_work == 1) == 1
         for: 10m
         labels: {severity: ticket, state: degraded}
         annotations:
@@ -115,15 +115,43 @@ groups:
         annotations:
           summary: the cluster is too small for its load
           description: Pool {{ $labels.pool }} lacks {{ $value }} nodes. `roster explain {{ $labels.pool }}` says which kind. Add them.
+      - alert: RosterHostNotBack
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_overdue_nodes and on(job, instance) roster_leads == 1) > 0
+        for: 30s
+        labels: {severity: page, state: degraded}
+        annotations:
+          summary: a host did not come back from a maintenance
+          description: Its agent or its member has been away for longer than allowed. `roster maintenance status` names it.
+      - alert: RosterMaintenanceStopped
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_stopped and on(job, instance) roster_leads == 1) == 1
+        for: 5m
+        labels: {severity: ticket, state: ok}
+        annotations:
+          summary: a maintenance has stopped
+          description: A node failed and stays drained. `roster maintenance status` says why.
+      - alert: RosterMaintenanceUnattended
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_unattended and on(job, instance) roster_leads == 1) == 1
+        for: 1h
+        labels: {severity: ticket, state: ok}
+        annotations:
+          summary: a maintenance has had no caller for an hour
+          description: No work begins until `roster maintenance resume` or `roster maintenance abort`.
+      - alert: RosterPlannedWorkLasts
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_planned_work and on(job, instance) roster_leads == 1) == 1 unless on(job, cluster) max by (job, cluster) (roster_info * on(job, instance) group_left() (roster_status{state="degraded"} + on(job, instance) roster_survives_unkept)) == 0
+        for: 24h
+        labels: {severity: ticket, state: ok}
+        annotations:
+          summary: planned work has left the cluster short for a day
+          description: Somebody may have forgotten a drained node. `roster status` names it, and who drained it.
       - alert: RosterPromiseBroken
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_survives_unkept and on(job, instance) roster_leads == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_survives_unkept and on(job, instance) roster_leads == 1 unless on(job, instance) roster_planned_work == 1) > 0
         for: 30m
         labels: {severity: ticket, state: ok}
         annotations:
           summary: the cluster would not survive what its topology promises
           description: What `survives` promises is not true as the nodes are. `roster survive` shows which loss would cost what, and the fix.
       - alert: RosterMemberSilent
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_members{state="silent"} and on(job, instance) roster_leads == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_members{state="silent"} and on(job, instance) roster_leads == 1 unless on(job, instance) roster_members{state="silent"} <= on(job, instance) roster_planned_outage_members) > 0
         for: 1m
         labels: {severity: ticket, state: degraded}
         annotations:

@@ -24,23 +24,31 @@ var healthy = map[string]int{
 
 // troubles has, for each alert, the values that must cause it.
 var troubles = map[string]map[string]int{
-	"RosterNoQuorum":           {"roster_leader_known{": 0, "roster_leads{": 0},
-	"RosterFloorBroken":        {`roster_status{state="floor_broken",`: 1},
-	"RosterServiceUnserved":    {`roster_service_ready_nodes{service="imap",`: 0},
-	"RosterLeaderChanges":      {"roster_leader_changes{": 5},
-	"RosterFrozen":             {"roster_freezes{": 1},
-	"RosterMailStranded":       {"roster_stranded_messages{": 1},
-	"RosterMailMayBeStranded":  {"roster_stranded_unknown_nodes{": 1},
-	"RosterSafeMode":           {"roster_safe_mode{": 1},
-	"RosterDegraded":           {`roster_status{state="degraded",`: 1},
-	"RosterCertificateExpires": {"roster_certificates_expiring{": 1},
-	"RosterPlanWaits":          {"roster_plans_pending{": 1},
-	"RosterCanaryFailed":       {"roster_canary_failed{": 1},
-	"RosterRolloutPaused":      {`roster_rollout{state="paused",`: 1},
-	"RosterNodesMissing":       {"roster_pool_missing_nodes{": 2},
-	"RosterPromiseBroken":      {"roster_survives_unkept{": 1},
-	"RosterMemberSilent":       {`roster_members{state="silent",`: 1},
-	"RosterMemberDiverged":     {`roster_members{state="diverged",`: 1},
+	"RosterNoQuorum":              {"roster_leader_known{": 0, "roster_leads{": 0},
+	"RosterFloorBroken":           {`roster_status{state="floor_broken",`: 1},
+	"RosterServiceUnserved":       {`roster_service_ready_nodes{service="imap",`: 0},
+	"RosterLeaderChanges":         {"roster_leader_changes{": 5},
+	"RosterFrozen":                {"roster_freezes{": 1},
+	"RosterMailStranded":          {"roster_stranded_messages{": 1},
+	"RosterMailMayBeStranded":     {"roster_stranded_unknown_nodes{": 1},
+	"RosterSafeMode":              {"roster_safe_mode{": 1},
+	"RosterDegraded":              {`roster_status{state="degraded",`: 1},
+	"RosterCertificateExpires":    {"roster_certificates_expiring{": 1},
+	"RosterPlanWaits":             {"roster_plans_pending{": 1},
+	"RosterCanaryFailed":          {"roster_canary_failed{": 1},
+	"RosterRolloutPaused":         {`roster_rollout{state="paused",`: 1},
+	"RosterHostNotBack":           {"roster_maintenance_overdue_nodes{": 1},
+	"RosterMaintenanceStopped":    {"roster_maintenance_stopped{": 1},
+	"RosterMaintenanceUnattended": {"roster_maintenance_unattended{": 1},
+	// A host with a member is down for planned work, which causes no other alert.
+	"RosterPlannedWorkLasts": {
+		"roster_planned_work{": 1, `roster_status{state="degraded",`: 1, "roster_survives_unkept{": 1,
+		`roster_members{state="silent",`: 1, "roster_planned_outage_members{": 1,
+	},
+	"RosterPromiseBroken":  {"roster_survives_unkept{": 1},
+	"RosterMemberSilent":   {`roster_members{state="silent",`: 1},
+	"RosterMemberDiverged": {`roster_members{state="diverged",`: 1},
+	"RosterNodesMissing":   {"roster_pool_missing_nodes{": 2},
 }
 
 // scraped is a cluster of two members, as Prometheus sees it for 30 minutes.
@@ -105,6 +113,9 @@ func TestEachAlertNamesTheOneOfTwoClustersThatHasTheTrouble(t *testing.T) {
 			}
 			expect(rule.Alert, "2m", rule.Alert, labels, well, scraped{job: "roster", name: "sick", values: troubles[rule.Alert]})
 		}
+		expect("a drain that costs nothing", "2m", "", "", well, scraped{job: "roster", name: "sick", values: map[string]int{"roster_planned_work{": 1}})
+		expect("a member fails beside a planned one", "2m", "RosterMemberSilent", labels, well,
+			scraped{job: "roster", name: "sick", values: map[string]int{`roster_members{state="silent",`: 2, "roster_planned_outage_members{": 1}})
 		expect("no member answers", "25m", "RosterNoQuorum", labels, well, scraped{job: "roster", name: "sick", lost: true, up: "0+0x30"})
 		removed := scraped{job: "roster", name: "sick", lost: true, up: "stale"}
 		expect("the targets have just vanished", "5m", "RosterNoQuorum", labels, well, removed)

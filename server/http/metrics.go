@@ -101,7 +101,7 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	nodes, drained, stranded, uncounted := map[string]int{}, 0, 0.0, 0.0
 	for _, n := range s.GetNodes() {
 		nodes[enum.Word(n.GetState())]++
-		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
+		if n.GetState() == v1.NodeState_NODE_STATE_DOWN && !n.GetPlannedOutage() {
 			stranded += float64(n.GetQueuedMessages())
 			uncounted += flag(n.GetQueueUnknown())
 		}
@@ -128,6 +128,7 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 		state := strings.Replace(enum.Word(v1.MemberState(number)), "unspecified", "unknown", 1)
 		g.put("members", "Members by state.", float64(members[v1.MemberState(number)]), "state", state)
 	}
+	g.plannedWork(s)
 	g.put("safe_mode", "1 in safe mode: many nodes went silent at once.", flag(s.GetSafeMode() != nil))
 	g.put("freezes", "Freezes in force.", float64(len(s.GetFreezes())))
 	pending := 0

@@ -27,8 +27,10 @@ type cachedPlacement struct {
 	target *placement.Target
 	// refilled is the result of the function refilled.
 	refilled map[string]int
-	plans    []*v1.ProposedPlan
-	err      error
+	// shortUndrained is the result of the function shortUndrained.
+	shortUndrained bool
+	plans          []*v1.ProposedPlan
+	err            error
 }
 
 // place returns the placement of the current topology, and the plans that Roster may not
@@ -42,7 +44,7 @@ func (c *Cache) place(in Input) cachedPlacement {
 		cluster := in.cluster()
 		view := cluster.Placement(cluster.Topology)
 		if c.last.target, c.last.err = placement.Place(view); c.last.err == nil {
-			c.last.refilled = refilled(view, c.last.target)
+			c.last.refilled, c.last.shortUndrained = refilled(view, c.last.target), shortUndrained(view, c.last.target)
 		}
 		if c.last.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {
 			c.last.plans = cluster.Proposed(c.last.target)

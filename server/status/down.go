@@ -17,20 +17,20 @@ import (
 // addDownNodes reports all nodes that are down in one sentence: what the operator can do, and what
 // happens to their mailboxes and slots.
 func (t *sentenceWriter) addDownNodes() {
-	lost := filter(t.f.nodes, isDown)
+	lost := filter(t.f.nodes, t.f.isLost)
 	if len(lost) == 0 {
 		return
 	}
-	ids := reasons.List(t.nodeIDs(isDown))
+	ids := reasons.List(t.nodeIDs(t.f.isLost))
 	place := ""
 	if len(lost) > 1 {
-		place = location.Exactly(t.f.nodes, isDown)
+		place = location.Exactly(t.f.nodes, t.f.isLost)
 	}
 	r := reasons.New(reasons.NodeDown, "nodes", ids, "place", place)
 	if t.s.GetSafeMode() == nil { // in safe mode, the cause may be the network
 		reasons.With(r, reasons.New(reasons.FixStartAgents, "nodes", ids))
 	}
-	reasons.With(r, limitedReasons(t.mailboxes(isDown), itself)...)
+	reasons.With(r, limitedReasons(t.mailboxes(t.f.isLost), itself)...)
 	atStake := t.atStake(lost)
 	reasons.With(r, atStake...)
 	gone := slots{}

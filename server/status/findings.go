@@ -47,6 +47,8 @@ type findings struct {
 	// left to the operator. impossible explains why the placement failed.
 	waiting    []*v1.Reason
 	impossible *v1.Reason
+	// away has the nodes that are suspect or down for planned work.
+	away map[string]bool
 	// paused means that the rollout waits for the operator.
 	paused bool
 }

@@ -65,7 +65,7 @@ func (t *sentenceWriter) addUnreachable() {
 
 // addMembers reports which members are missing, and what that means for the cluster.
 func (t *sentenceWriter) addMembers() {
-	silent := membersIn(t.s, v1.MemberState_MEMBER_STATE_SILENT)
+	silent := slices.DeleteFunc(membersIn(t.s, v1.MemberState_MEMBER_STATE_SILENT), (*v1.StatusMember).GetPlannedOutage)
 	if t.in.Leader == "" {
 		t.addNew(reasons.NoLeader)
 	}

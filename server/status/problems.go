@@ -16,8 +16,8 @@ func (t *sentenceWriter) addProblems() {
 	addEach(t, t.f.seriesConflicts, itself)
 	t.addMembers()
 	t.addDownNodes()
-	addEach(t, filter(t.f.nodes, hasStrandedMail), record.Stranded)
-	t.addNodes(reasons.NodeSuspect, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT })
+	addEach(t, filter(filter(t.f.nodes, t.f.isLost), hasStrandedMail), record.Stranded)
+	t.addNodes(reasons.NodeSuspect, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT && !t.f.away[n.GetId()] })
 	t.addNodes(reasons.NodeAhead, isAhead)
 	addEach(t, filter(t.f.nodes, isFrozen), func(n *v1.Node) *v1.Reason {
 		return reasons.With(reasons.New(reasons.NodeFrozenByHost, "node", n.GetId()), reasons.Quote(n.GetHostFreeze()))

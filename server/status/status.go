@@ -53,27 +53,36 @@ func (c *Cache) Compute(in Input) *v1.Status {
 			s.Services[name].FloorInForce = floor.GetFloor()
 		}
 	}
+	markOutages(s, in)
 	found := findings{
-		now: in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
+		away: map[string]bool{},
+		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		claimedTwice: claimedTwice(nodes),
 		notices:      notices(nodes),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
 	found.seriesConflicts, found.mixesSeries = seriesConflicts(nodes)
 	found.dnsFaults, found.dnsWarnings = c.dnsProblems(in.State)
+	for _, row := range filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {
+		found.away[row.GetId()] = true
+	}
+	var at cachedPlacement
 	if in.effective() != nil {
-		found.addNextStep(s, in, c.place(in))
+		at = c.place(in)
+		found.addNextStep(s, in, at)
 	}
 	s.State = worstState(s, in, found)
+	s.PlannedWork = onlyPlanned(s, in, found, at)
 	describe(s, in, found)
 	return s
 }
 
-// describe fills in s.Sentences, in this order: what prevents Roster from acting, what is
+// describe fills in s.Sentences, in this order: what prevents Roster from acting, planned work, what is
 // wrong, what Roster did, what Roster waits for, how far an upgrade is, and what the operator can do.
 func describe(s *v1.Status, in Input, f findings) {
 	t := &sentenceWriter{s: s, in: in, f: f}
 	t.addRestraints()
+	t.addPlannedWork()
 	t.addProblems()
 	t.addActionsTaken()
 	t.addWaits()
@@ -96,17 +105,22 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 	case s.GetSafeMode() != nil:
 		return v1.StatusState_STATUS_STATE_SAFE_MODE
 	// A starting service does not degrade the cluster, unless it is below its floor.
-	case anyBelow(s, (*v1.ServiceStatus).GetFloor), len(s.GetShortages()) > 0, f.impossible != nil, len(f.failing) > 0,
-		voteMissing(s), len(unreached(s)) > 0, runsUnheard(s, in), len(in.Conflicts) > 0, len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0,
-		CanaryFailed(s.GetRollout()), len(f.claimedTwice) > 0, len(f.dnsFaults) > 0, f.mixesSeries, len(s.GetExpiringCertificates()) > 0,
-		slices.ContainsFunc(f.nodes, f.degrades):
+	case anyBelow(s, (*v1.ServiceStatus).GetFloor), len(s.GetShortages()) > 0, voteMissing(s), faulty(s, in, f),
+		slices.ContainsFunc(f.nodes, f.unwell), slices.ContainsFunc(f.nodes, f.standsIn):
 		return v1.StatusState_STATUS_STATE_DEGRADED
 	}
 	return v1.StatusState_STATUS_STATE_OK
 }
 
-// degrades reports whether a node makes the cluster degraded.
-func (f *findings) degrades(n *v1.Node) bool {
-	return n.GetState() != v1.NodeState_NODE_STATE_UP && !isRenamed(n) || f.hasSecondAgent(n) || ignoresSet(n) || f.standsIn(n) ||
+// faulty reports whether the cluster is degraded by something that planned work does not cause.
+func faulty(s *v1.Status, in Input, f findings) bool {
+	return f.impossible != nil || len(f.failing) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
+		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 ||
+		len(f.dnsFaults) > 0 || f.mixesSeries || len(s.GetExpiringCertificates()) > 0
+}
+
+// unwell reports whether a node or its agent makes the cluster degraded.
+func (f *findings) unwell(n *v1.Node) bool {
+	return n.GetState() != v1.NodeState_NODE_STATE_UP && !isRenamed(n) || f.hasSecondAgent(n) || ignoresSet(n) ||
 		!record.Observes(n) && slices.ContainsFunc(record.Notices(n), record.Notice.MayHideFailure)
 }

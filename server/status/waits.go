@@ -18,7 +18,8 @@ import (
 func (t *sentenceWriter) addWaits() {
 	t.addRolloutWaits()
 	t.add(t.f.waiting...)
-	addEach(t, filter(t.f.nodes, isDrained), t.drain)
+	// The sentence about an empty node says that it can be stopped, which only a grant may say in a maintenance.
+	addEach(t, filter(t.f.nodes, func(n *v1.Node) bool { return isDrained(n) && !(record.Drained(n) && t.inMaintenance(n)) }), t.drain)
 	t.addQueues()
 	addEach(t, t.mailboxes(record.Drained), itself)
 	for _, r := range limitedReasons(t.backoffs(), t.inBackoff) {

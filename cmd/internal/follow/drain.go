@@ -48,7 +48,7 @@ func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (
 			if empty(node) || unassigned(node) && unassignedReads >= maxUnassignedReads {
 				return node, nil
 			}
-			if unassigned(node) {
+			if unassigned(node) && !slices.ContainsFunc(node.GetReports(), drains) {
 				unassignedReads++
 			} else {
 				unassignedReads = 0
@@ -57,7 +57,7 @@ func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (
 				}
 			}
 		case ctx.Err() != nil:
-		case temporary(err):
+		case Temporary(err):
 			progress(shown, left, err)
 		default:
 			return nil, fmt.Errorf("read %s: %w", id, err)
@@ -67,6 +67,9 @@ func Drained(ctx context.Context, id string, read ReadNode, progress Progress) (
 		}
 	}
 }
+
+// drains reports whether the agent is still ending a service.
+func drains(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING }
 
 // unassigned reports whether nothing is assigned to a node, its agent has
 // received that, and no session or message is left.

@@ -58,7 +58,7 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 				return s, blockedError(fmt.Sprintf("revision %d is in force, and will not settle by itself", revision), why, otherSentences(s, why))
 			}
 		case ctx.Err() != nil:
-		case temporary(err):
+		case Temporary(err):
 			progress(last, nil, err)
 		default:
 			return last, fmt.Errorf("read status: %w", err)
@@ -69,8 +69,8 @@ func Settled(ctx context.Context, revision uint64, read Read, progress Progress)
 	}
 }
 
-// temporary reports whether the error is temporary.
-func temporary(err error) bool {
+// Temporary reports whether the error is temporary.
+func Temporary(err error) bool {
 	switch status.Code(err) {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Aborted, codes.ResourceExhausted:
 		return true

@@ -25,7 +25,7 @@ func QueueMoved(ctx context.Context, id string, read ReadNode, progress Progress
 			left = []string{view.QueueMove(node)}
 			progress(s, left, nil)
 		case ctx.Err() != nil:
-		case temporary(err):
+		case Temporary(err):
 			progress(nil, left, err)
 		default:
 			return nil, fmt.Errorf("read %s: %w", id, err)

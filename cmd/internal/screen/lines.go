@@ -11,10 +11,10 @@ import (
 )
 
 // changeLog writes frames as lines of text: a summary if it has changed, and
-// each new event.
+// each new note and event.
 type changeLog struct {
 	summary   string
-	notes     string
+	notes     []string
 	lastError string
 	index     uint64
 	ordinal   uint32
@@ -23,10 +23,12 @@ type changeLog struct {
 
 func (c *changeLog) lines(frame Frame) string {
 	var out strings.Builder
-	if notes := strings.Join(frame.Notes, "\n"); notes != c.notes {
-		c.notes = notes
-		out.WriteString(notes + "\n")
+	for _, note := range frame.Notes {
+		if !slices.Contains(c.notes, note) {
+			out.WriteString(note + "\n")
+		}
 	}
+	c.notes = frame.Notes
 	for _, event := range slices.Backward(frame.Events) {
 		if c.hasEvent && (event.GetIndex() < c.index || event.GetIndex() == c.index && event.GetOrdinal() <= c.ordinal) {
 			continue

@@ -13,6 +13,9 @@ import (
 // Restraints returns the freezes and the safe mode, which limit what Roster
 // changes. Each text fits on the first line of status.
 func Restraints(s *v1.Status) (parts []string) {
+	if s.GetPlannedWork() && s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED {
+		parts = append(parts, "planned work")
+	}
 	if freezes := s.GetFreezes(); len(freezes) > 0 {
 		first := freezes[0]
 		text := fmt.Sprintf("%s frozen until %s by %s", first.GetScope(), word.Time(first.GetExpireTime()), word.By(first.GetActor(), reasons.Text(first.GetReason())))

@@ -159,6 +159,9 @@ func nodeState(look Look, state v1.NodeState, notes []string) table.Styled {
 // statusNotes returns the special conditions of a node, one word each.
 func statusNotes(node *v1.NodeStatus) (notes []string) {
 	notes = conditions(node.GetDrained(), node.GetBeingDrained(), node.GetCordoned(), node.GetMode())
+	if node.GetPlannedOutage() {
+		notes = append(notes, "planned")
+	}
 	if node.GetFrozen() {
 		notes = append(notes, "frozen")
 	}

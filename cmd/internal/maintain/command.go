@@ -1,0 +1,113 @@
+package maintain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"roster/internal/maintenance"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+// Placeholder is replaced by the node's id in each argument of the command.
+const Placeholder = "{node}"
+
+const (
+	// sshBroke is the exit code of ssh after its connection failed or ended.
+	sshBroke = 255
+	// endsWithin is how long a command may take to end after a signal, or ssh after the reboot.
+	endsWithin = 10 * time.Second
+)
+
+// job is the work on one node.
+type job struct {
+	node string
+	// rebooted is closed, through reboot, when the host has a new boot id.
+	rebooted chan struct{}
+	reboot   sync.Once
+	// ended is closed when the job is over. err then says why its result was not stored.
+	ended chan struct{}
+	err   error
+}
+
+// Check returns an error if the program of a command does not exist.
+func Check(command []string) error {
+	if len(command) == 0 || strings.Contains(command[0], Placeholder) {
+		return nil
+	}
+	if _, err := exec.LookPath(command[0]); err != nil {
+		return fmt.Errorf("the command cannot run: %w\n  fix: give the program and each argument separately; for a shell, write -- sh -c '…'", err)
+	}
+	return nil
+}
+
+// work runs the command for a node, and reports its result. An interrupted command has no result,
+// so its grant stays.
+func (r Run) work(ctx context.Context, j *job, work v1.MaintenanceWork) {
+	defer close(j.ended)
+	result := &v1.ReportMaintenanceNodeRequest{Node: j.node, Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED}
+	err := r.execute(ctx, j, work == maintenance.Reboot)
+	// Ctrl-C reaches the command too, and may end it before this process has seen the signal.
+	if err != nil && !pause.For(ctx, 200*time.Millisecond) {
+		return
+	}
+	if ended, _ := errors.AsType[*exec.ExitError](err); errors.Is(err, errHung) || work == maintenance.Reboot && ended != nil && ended.ExitCode() == sshBroke {
+		result.Outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
+	} else if err != nil {
+		result.Outcome, result.Detail = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED, "the command ended with "+err.Error()
+	}
+	j.err = r.report(ctx, result)
+}
+
+// errHung means that ssh still waited for a host that had rebooted, and was ended.
+var errHung = errors.New("ssh did not notice the reboot")
+
+func (r Run) execute(ctx context.Context, j *job, reboots bool) error {
+	if len(r.Command) == 0 {
+		return errors.New("no command")
+	}
+	argv := make([]string, len(r.Command))
+	for i, argument := range r.Command {
+		argv[i] = strings.ReplaceAll(argument, Placeholder, j.node)
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	defer cancel(nil)
+	// Other programs may have work left after the reboot.
+	if reboots && filepath.Base(argv[0]) == "ssh" {
+		watch.Go(func() {
+			select {
+			case <-j.rebooted:
+				if pause.For(ctx, endsWithin) {
+					cancel(errHung)
+				}
+			case <-ctx.Done():
+			}
+		})
+	}
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // the operator's own command
+	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = r.In, r.Out, r.Err, endsWithin
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	// If this process is killed, a resume must not find the command still at work. The signal
+	// comes when the thread ends that started the command.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
+	switch err := cmd.Run(); {
+	case errors.Is(context.Cause(ctx), errHung):
+		return errHung
+	case errors.Is(err, exec.ErrWaitDelay): // it has succeeded, and left a process behind
+		return nil
+	default:
+		return err
+	}
+}

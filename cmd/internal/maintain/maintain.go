@@ -1,0 +1,128 @@
+// Package maintain owns the caller's side of a maintenance: it asks for nodes, runs the operator's
+// command for each, and reports the results. It must not know flags, or how the cluster chooses
+// nodes. Begin reading at Run.Follow, which blocks and waits for all that it starts.
+package maintain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"roster/cmd/internal/exit"
+	"roster/cmd/internal/follow"
+	"roster/internal/maintenance"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+// ErrInterrupted means that the operator ended the command. The maintenance waits.
+var ErrInterrupted = errors.New("interrupted: no further work begins; fix: use `roster maintenance resume` with the same command, or `roster maintenance abort`")
+
+// Run is one run of a maintenance.
+type Run struct {
+	API v1.MaintenanceServiceClient
+	// Number is the result of the start or the resume.
+	Number uint64
+	// Command has the program and its arguments. It is empty if agents do the work.
+	Command []string
+	// RequestID returns a new request id. Limit bounds the time of one call.
+	RequestID func() string
+	Limit     func(context.Context) (context.Context, context.CancelFunc)
+	// In is the command's input, or nil. Out and Err get its output.
+	In       io.Reader
+	Out, Err io.Writer
+	// Show is called with each answer, or with the error of a call that is repeated.
+	Show func(*v1.Maintenance, error)
+}
+
+// Follow works until the maintenance has ended or stopped, and no command runs any more. It returns
+// the last state. It continues while no member answers or there is no leader.
+func (r Run) Follow(ctx context.Context) (last *v1.Maintenance, err error) {
+	var commands sync.WaitGroup
+	jobs := map[string]*job{}
+	defer func() {
+		commands.Wait()
+		r.leave(ctx)
+		for _, j := range jobs {
+			if err == nil && last.GetState() != v1.MaintenanceState_MAINTENANCE_STATE_ABORTED {
+				err = j.err
+			}
+		}
+	}()
+	for {
+		busy, refused := false, false
+		for _, j := range jobs {
+			select {
+			case <-j.ended:
+				refused = refused || j.err != nil
+			default:
+				busy = true
+			}
+		}
+		answer, err := r.next(ctx, false)
+		switch {
+		case ctx.Err() != nil:
+			return last, ErrInterrupted
+		case err != nil && !follow.Temporary(err):
+			return last, err
+		case err != nil:
+			r.Show(last, err)
+		default:
+			last = answer.GetMaintenance()
+			r.Show(last, nil)
+			for _, node := range answer.GetNodes() {
+				if jobs[node] == nil && !refused { // a run gets each node once
+					j := &job{node: node, ended: make(chan struct{}), rebooted: make(chan struct{})}
+					jobs[node], busy = j, true
+					commands.Go(func() { r.work(ctx, j, answer.GetMaintenance().GetSettings().GetWork()) })
+				}
+			}
+			for node, j := range jobs {
+				if maintenance.Find(last, node).GetRebooted() {
+					j.reboot.Do(func() { close(j.rebooted) })
+				}
+			}
+			if !busy && (refused || last.GetState() != maintenance.Running) {
+				return last, nil
+			}
+		}
+		if !pause.For(ctx, follow.Interval) {
+			return last, ErrInterrupted
+		}
+	}
+}
+
+func (r Run) next(ctx context.Context, leave bool) (*v1.NextMaintenanceNodesResponse, error) {
+	ctx, cancel := r.Limit(ctx)
+	defer cancel()
+	// A member that has just died must not use up the time for which the run counts as connected.
+	ctx, cancel = context.WithTimeout(ctx, maintenance.ConnectedFor/3)
+	defer cancel()
+	return r.API.NextMaintenanceNodes(ctx, &v1.NextMaintenanceNodesRequest{Run: r.Number, Leave: leave})
+}
+
+// leave lets the next run begin at once. If that fails, the next run only waits longer.
+func (r Run) leave(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	_, _ = r.next(ctx, true)
+}
+
+// report sends the result of a job until a member has answered. After an interrupt it tries once.
+func (r Run) report(ctx context.Context, request *v1.ReportMaintenanceNodeRequest) error {
+	request.RequestId, request.Run = r.RequestID(), r.Number
+	for {
+		limited, cancel := r.Limit(context.WithoutCancel(ctx))
+		_, err := r.API.ReportMaintenanceNode(limited, request)
+		cancel()
+		if err == nil {
+			return nil
+		}
+		if !follow.Temporary(err) || !pause.For(ctx, follow.Interval) {
+			return exit.With(exit.Code(err), fmt.Errorf("the result of %s was not stored: %s", request.GetNode(), exit.Sentence(err)))
+		}
+	}
+}

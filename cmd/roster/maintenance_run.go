@@ -1,0 +1,263 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
+	"roster/cmd/internal/follow"
+	"roster/cmd/internal/maintain"
+	"roster/cmd/internal/terminal"
+	"roster/cmd/internal/view"
+	"roster/internal/maintenance"
+	"roster/proto/english"
+	"roster/proto/pause"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+func newMaintenanceRun(sh *shell) *cobra.Command {
+	var write writeFlags
+	var nodes []string
+	var reason string
+	var most uint32
+	var bake, deadline, back time.Duration
+	var reboot bool
+	cmd := &cobra.Command{
+		Use:   "run [-- COMMAND...]",
+		Short: "Drain each node in turn, and run a command for it",
+		Long: `Work on nodes in turn. For each node: drain it, run the command, wait until the node is back,
+undrain it, and wait until it has been ready for --bake. Without a command, the agent replaces
+the node's daemons, for a new program or config.
+
+The command runs on this machine, without a shell. {node} in its arguments is replaced by the
+node's id. With --reboot, a node is back when its agent reports a new boot id, and the exit
+code 255 of a broken ssh connection is no failure.
+
+No node is taken if that would break a floor or the members' quorum. Nodes that cannot be
+drained are named before anything begins. Freezes and safe mode hold the maintenance.
+
+The first failure stops the maintenance and leaves that node drained; the exit code is then 5.
+If this command ends early, no further work begins until "roster maintenance resume".`,
+		Example: `  roster maintenance run --reboot -- ssh {node} 'apt-get -y upgrade && systemctl reboot'
+  roster maintenance run --nodes pool:mailbox --bake 5m`,
+		Args: commandAfterDash,
+	}
+	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "the `selector` of the nodes: ids, ranges such as mail-[1-5], pool:NAME, service:NAME, region:NAME or zone:REGION/NAME, separated by commas (default all)")
+	cmd.Flags().Uint32Var(&most, "max", 1, "the largest `number` of nodes that are taken at once")
+	cmd.Flags().DurationVar(&bake, "bake", maintenance.DefaultBake, "the `duration` for which a node must be ready before it is finished")
+	cmd.Flags().BoolVar(&reboot, "reboot", false, "the command reboots the host")
+	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if mail is still queued then (default the topology's drain_timeout)")
+	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "stop if a node is not back this `duration` after the command")
+	addReasonFlag(cmd, &reason)
+	write.addTo(cmd)
+	write.addYesTo(cmd)
+	validate := func() error {
+		switch {
+		case most == 0:
+			return errors.New("--max must be at least 1")
+		case bake < 0, back < time.Second, deadline < time.Second && cmd.Flags().Changed("deadline"):
+			return errors.New("--bake, --deadline and --return-timeout must be durations such as 5m")
+		case cmd.Flags().Changed("nodes") && (len(nodes) == 0 || slices.Contains(nodes, "")):
+			return errors.New("--nodes has an empty name; fix: name nodes, or leave the flag out for all nodes")
+		case reboot && cmd.Flags().NArg() == 0:
+			return errors.New("--reboot needs a command, since agents do not reboot hosts; fix: add -- ssh {node} systemctl reboot")
+		}
+		return maintain.Check(cmd.Flags().Args())
+	}
+	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, command []string) error {
+		settings := &v1.MaintenanceSettings{Work: workOf(command, reboot), MaxNodes: most, BakeDuration: durationpb.New(bake), ReturnTimeout: durationpb.New(back)}
+		if deadline > 0 {
+			settings.DrainTimeout = durationpb.New(deadline)
+		}
+		api := v1.NewMaintenanceServiceClient(link)
+		if write.requestID == "" { // a repeated request would find its own maintenance in the way
+			plan, err := callLong(ctx, sh, api.PlanMaintenance, &v1.PlanMaintenanceRequest{Nodes: nodes, Settings: settings})
+			if err != nil {
+				return explainUnsupported(err)
+			}
+			if err := sh.confirmMaintenance(ctx, &write, plan, command); err != nil {
+				return err
+			}
+			nodes = plan.GetNodes()
+		}
+		started, err := callLong(ctx, sh, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: write.id(link), Nodes: nodes, Settings: settings, Reason: reason})
+		if err != nil {
+			return write.outcome(err)
+		}
+		return sh.followMaintenance(ctx, link, started.GetRun(), command, most)
+	})
+	return cmd
+}
+
+// commandAfterDash refuses arguments before `--`, so that no flag of the command is taken for one of Roster.
+func commandAfterDash(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
+		return fmt.Errorf("%q is no flag; fix: write -- before the command, and choose nodes with --nodes\n  usage: %s", args[0], cmd.UseLine())
+	}
+	return nil
+}
+
+func workOf(command []string, reboot bool) v1.MaintenanceWork {
+	switch {
+	case reboot:
+		return maintenance.Reboot
+	case len(command) > 0:
+		return maintenance.Command
+	}
+	return maintenance.Restart
+}
+
+func (sh *shell) confirmMaintenance(ctx context.Context, write *writeFlags, plan *v1.PlanMaintenanceResponse, command []string) error {
+	if against := plan.GetObstacles(); len(against) > 0 {
+		text := "the maintenance cannot start, and nothing was changed:\n  " + strings.Join(reasons.Texts(against), "\n  ")
+		if against[0].GetCode() == reasons.NodeNotTaken {
+			text += "\n  fix: remove the causes, or leave these nodes out with --nodes"
+		}
+		return errors.New(text)
+	}
+	if err := sh.printPreview(func(look view.Look) string { return view.MaintenancePlan(look, plan) }); err != nil {
+		return err
+	}
+	if len(command) > 0 && !strings.Contains(strings.Join(command, " "), maintain.Placeholder) {
+		sh.printLine("The command has no %s, so it is the same for every node.", maintain.Placeholder)
+	}
+	return write.confirm(ctx, sh, "Start the maintenance of "+english.Count(len(plan.GetNodes()), "node")+"?", "fix: add --yes to start without a question")
+}
+
+func newMaintenanceResume(sh *shell) *cobra.Command {
+	var write writeFlags
+	var reboot bool
+	cmd := &cobra.Command{
+		Use:   "resume [-- COMMAND...]",
+		Short: "Continue a maintenance that stopped or lost its terminal",
+		Long: `Continue a maintenance that stopped or lost its terminal. Give the command again: the cluster
+does not store it. The other settings stay as they were.
+
+Finished nodes are not repeated. The command runs again for a node on which it failed or was
+interrupted. A node that only came back late continues without it.`,
+		Example: `  roster maintenance resume -- ssh {node} 'apt-get -y upgrade && systemctl reboot'`,
+		Args:    commandAfterDash,
+	}
+	cmd.Flags().BoolVar(&reboot, "reboot", false, "fail unless the maintenance was started with --reboot")
+	write.addTo(cmd)
+	write.acceptYes(cmd)
+	cmd.RunE = sh.withValidatedLink(func() error { return maintain.Check(cmd.Flags().Args()) }, func(ctx context.Context, link *connect.Link, command []string) error {
+		api := v1.NewMaintenanceServiceClient(link)
+		m, err := sh.awaitCallerGone(ctx, api)
+		switch work := m.GetSettings().GetWork(); {
+		case err != nil:
+			return err
+		case !maintenance.Active(m):
+			return errors.New(reasons.Text(reasons.New(reasons.NoMaintenance)))
+		case work != maintenance.Restart && len(command) == 0:
+			return errors.New("this maintenance runs a command, which the cluster does not store; fix: give it again after --")
+		case work == maintenance.Restart && len(command) > 0, reboot && work != maintenance.Reboot:
+			return errors.New("this maintenance was started without a command or without --reboot; fix: resume it the same way, or abort it and start another")
+		}
+		resumed, err := call(ctx, sh, api.ResumeMaintenance, &v1.ResumeMaintenanceRequest{RequestId: write.id(link), Id: m.GetId()})
+		if err != nil {
+			return write.outcome(err)
+		}
+		return sh.followMaintenance(ctx, link, resumed.GetRun(), command, m.GetSettings().GetMaxNodes())
+	})
+	return cmd
+}
+
+// awaitCallerGone reads the maintenance. A caller that was killed counts as connected for some
+// seconds, so it waits until the caller is gone, or has asked again.
+func (sh *shell) awaitCallerGone(ctx context.Context, api v1.MaintenanceServiceClient) (*v1.Maintenance, error) {
+	var first *v1.Maintenance
+	for {
+		response, err := call(ctx, sh, api.GetMaintenance, &v1.GetMaintenanceRequest{})
+		m := response.GetMaintenance()
+		if err != nil || !m.GetConnected() || first != nil && !proto.Equal(first.GetAskTime(), m.GetAskTime()) {
+			return m, explainUnsupported(err)
+		}
+		if first == nil {
+			first = m
+			sh.printLine("Waiting up to %s to be sure that the last run has ended.", maintenance.ConnectedFor)
+		}
+		if !pause.For(ctx, follow.Interval) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// followMaintenance does the work of a run, and prints a line for each change.
+func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, number uint64, command []string, most uint32) error {
+	var mu sync.Mutex
+	out, shown := serial(&mu, sh.messageStream()), map[string]string{}
+	say := func(key, line string) {
+		if line != shown[key] && line != "" {
+			fmt.Fprintf(out, "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), line)
+		}
+		shown[key] = line
+	}
+	run := maintain.Run{
+		API: v1.NewMaintenanceServiceClient(link), Number: number, Command: command, RequestID: link.RequestID, Limit: sh.connect.Call,
+		Out: out, Err: serial(&mu, sh.err),
+		Show: func(m *v1.Maintenance, err error) {
+			say("", exit.Sentence(err))
+			for _, e := range m.GetNodes() {
+				line := view.MaintenanceLine(m, e)
+				if e.GetPhase() == maintenance.Done && !strings.HasPrefix(shown[e.GetNode()], line) {
+					say(e.GetNode(), fmt.Sprintf("%s (%d of %d)", line, len(maintenance.In(m, maintenance.Done)), len(m.GetNodes())))
+				} else if e.GetPhase() != maintenance.Done {
+					say(e.GetNode(), line)
+				}
+			}
+		},
+	}
+	if most == 1 && terminal.Is(sh.in) {
+		run.In = sh.in
+	}
+	m, err := run.Follow(ctx)
+	if err != nil {
+		return err
+	}
+	if err := sh.printData(&v1.GetMaintenanceResponse{Maintenance: m}); err != nil {
+		return err
+	}
+	switch m.GetState() {
+	case v1.MaintenanceState_MAINTENANCE_STATE_DONE:
+		sh.printLine("The maintenance of %s is done.", english.Count(len(m.GetNodes()), "node"))
+		return nil
+	case maintenance.Stopped:
+		return exit.With(exit.Blocked, errors.New(reasons.Text(maintenance.Summary(m))))
+	}
+	sh.printRest(m)
+	return exit.With(exit.Blocked, errors.New("the maintenance was aborted"))
+}
+
+// serial returns a writer that commands and this program may use at the same time. A file stays
+// itself, so that a command sees a terminal.
+func serial(mu *sync.Mutex, w io.Writer) io.Writer {
+	if _, file := w.(*os.File); file {
+		return w
+	}
+	return lockedWriter{mu, w}
+}
+
+type lockedWriter struct {
+	mu *sync.Mutex
+	w  io.Writer
+}
+
+func (l lockedWriter) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.w.Write(p)
+}

@@ -1,0 +1,120 @@
+package status
+
+import (
+	"slices"
+	"time"
+
+	"roster/fsm/placement"
+	"roster/fsm/record"
+	"roster/fsm/whatif"
+	"roster/internal/maintenance"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// Planned work keeps the state that it causes, so that scripts see what is missing. The fields
+// planned_work and planned_outage tell it from a failure.
+
+// markOutages fills in the maintenance, and marks the nodes and members that are away for planned
+// work. That excuse ends after a time, so that a host that stays away is noticed.
+func markOutages(s *v1.Status, in Input) {
+	if m := in.State.Maintenance(); maintenance.Active(m) {
+		s.Maintenance = maintenance.Shown(m, in.State.Node, in.Now)
+	}
+	for _, row := range s.GetNodes() {
+		n := in.State.Node(row.GetId())
+		if !isDrained(n) || len(n.GetAssignments()) > 0 || isRenamed(n) {
+			continue
+		}
+		e, limit := maintenance.Find(s.GetMaintenance(), n.GetId()), maintenance.DefaultReturn
+		if e != nil {
+			limit = s.GetMaintenance().GetSettings().GetReturnTimeout().AsDuration()
+		}
+		// Mail that is left on a host is a fault, unless the host was empty when its work was granted.
+		excused := func(away time.Duration) bool {
+			return away < limit && e.GetFailure() == nil && (maintenance.Granted(e) || record.Drained(n))
+		}
+		overdue := false
+		if n.GetState() != v1.NodeState_NODE_STATE_UP {
+			row.PlannedOutage = excused(in.Now.Sub(n.GetStateChangeTime().AsTime()))
+			overdue = !row.GetPlannedOutage() && isDown(n)
+		}
+		for _, m := range s.GetMembers() {
+			if !whatif.Available(m.GetState()) && slices.Contains(maintenance.MembersOf(s.GetMaintenance(), n), m.GetId()) {
+				m.PlannedOutage = excused(m.GetSilentDuration().AsDuration())
+				overdue = overdue || !m.GetPlannedOutage()
+			}
+		}
+		if e != nil && e.GetPhase() != maintenance.Pending && e.GetPhase() != maintenance.Done {
+			e.Overdue = overdue
+		}
+	}
+}
+
+// onlyPlanned reports whether planned work is in progress, and explains all that is missing.
+func onlyPlanned(s *v1.Status, in Input, f findings, at cachedPlacement) bool {
+	m := s.GetMaintenance()
+	if m.GetState() == maintenance.Stopped || m == nil && !slices.ContainsFunc(f.nodes, isDrained) {
+		return false
+	}
+	if s.GetState() != v1.StatusState_STATUS_STATE_DEGRADED {
+		return s.GetState() == v1.StatusState_STATUS_STATE_OK
+	}
+	if faulty(s, in, f) || at.shortUndrained || anyBelow(s, (*v1.ServiceStatus).GetFloor) {
+		return false
+	}
+	// Without another fault, the remaining shortages and stand-ins come from the drains.
+	return !slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool {
+		return !whatif.Available(m.GetState()) && m.GetVoter() && !m.GetPlannedOutage()
+	}) && !slices.ContainsFunc(f.nodes, func(n *v1.Node) bool {
+		return !f.away[n.GetId()] && (f.unwell(n) || len(n.GetBackoffs()) > 0 && !isDrained(n))
+	})
+}
+
+// shortUndrained reports whether the placement would have a shortage even if no node were drained.
+func shortUndrained(view placement.View, target *placement.Target) bool {
+	if len(target.Shortages) == 0 || !slices.ContainsFunc(view.Nodes, isDrained) {
+		return len(target.Shortages) > 0
+	}
+	view.Nodes = slices.Clone(view.Nodes)
+	for i, n := range view.Nodes {
+		if isDrained(n) {
+			back := record.Copy(n)
+			back.Settings, back.State, back.Backoffs = &v1.NodeSettings{Cordoned: n.GetSettings().GetCordoned()}, v1.NodeState_NODE_STATE_UP, nil
+			view.Nodes[i] = back
+		}
+	}
+	undrained, err := placement.Place(view)
+	return err != nil || len(undrained.Shortages) > 0
+}
+
+// addPlannedWork reports the maintenance, and the hosts that are away for planned work.
+func (t *sentenceWriter) addPlannedWork() {
+	if t.s.GetPlannedWork() && t.s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED {
+		t.addNew(reasons.PlannedWork)
+	}
+	if m := t.s.GetMaintenance(); m != nil {
+		t.addNodes(reasons.MaintenanceOverdue, func(n *v1.Node) bool { return maintenance.Find(m, n.GetId()).GetOverdue() })
+		t.add(maintenance.Summary(m))
+		if m.GetState() == maintenance.Running && !m.GetConnected() {
+			t.addNew(reasons.MaintenanceNoCaller)
+		}
+	}
+	t.addNodes(reasons.PlannedOutage, func(n *v1.Node) bool { return t.f.away[n.GetId()] })
+	var names []string
+	for _, m := range filter(t.s.GetMembers(), (*v1.StatusMember).GetPlannedOutage) {
+		names = append(names, nameOf(t.s, m.GetId()))
+	}
+	if len(names) > 0 {
+		t.addNew(reasons.PlannedMemberOutage, "members", reasons.List(names))
+	}
+}
+
+// isLost reports whether a node is down, and not for planned work.
+func (f *findings) isLost(n *v1.Node) bool { return isDown(n) && !f.away[n.GetId()] }
+
+// inMaintenance reports whether the maintenance will undrain a node.
+func (t *sentenceWriter) inMaintenance(n *v1.Node) bool {
+	e := maintenance.Find(t.s.GetMaintenance(), n.GetId())
+	return e.GetPhase() == maintenance.Draining || maintenance.Granted(e) || e.GetFailure() != nil
+}
