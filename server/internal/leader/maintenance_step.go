@@ -27,8 +27,8 @@ const (
 	keptDaemonDown = "KEPT_DAEMON_DOWN"
 )
 
-// step is the decision about one node. The zero value means that it waits, and that no time runs.
-type step struct {
+// verdict is the decision about one node. The zero value means that it waits, and that no time runs.
+type verdict struct {
 	advance bool
 	// timed means that the time limit of the phase runs. late is the failure at its end.
 	timed bool
@@ -68,7 +68,7 @@ func (v *maintenanceView) change(e *v1.MaintenanceNode) *storev1.AdvanceMaintena
 		c.NextPhase = maintenance.Done
 		return c
 	}
-	s := map[v1.MaintenancePhase]func(*v1.MaintenanceNode, *v1.Node) step{
+	s := map[v1.MaintenancePhase]func(*v1.MaintenanceNode, *v1.Node) verdict{
 		maintenance.Pending: v.pending, maintenance.Draining: v.draining, maintenance.Working: v.working,
 		maintenance.Returning: v.returning, maintenance.Baking: v.baking,
 	}[e.GetPhase()](e, n)
@@ -111,21 +111,21 @@ func (v *maintenanceView) against(n *v1.Node) *v1.Reason {
 	return nil
 }
 
-func (v *maintenanceView) pending(e *v1.MaintenanceNode, n *v1.Node) step {
+func (v *maintenanceView) pending(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	switch {
 	case maintenance.Full(v.m) || v.m.GetState() != maintenance.Running:
-		return step{}
+		return verdict{}
 	case !v.mayBegin():
-		return step{waiting: e.GetWaiting()}
+		return verdict{waiting: e.GetWaiting()}
 	}
 	why := v.against(n)
-	return step{advance: why == nil, waiting: why}
+	return verdict{advance: why == nil, waiting: why}
 }
 
-func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) step {
+func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	if !record.Drained(n) {
 		if why := v.hold(n); why != nil {
-			return step{waiting: why}
+			return verdict{waiting: why}
 		}
 		var serving []string
 		for _, a := range n.GetAssignments() {
@@ -134,18 +134,18 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) step {
 			}
 		}
 		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
-		return step{timed: true, late: reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))}
+		return verdict{timed: true, late: reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))}
 	}
 	stops := slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.Runs(n, r.GetService()) })
 	switch why := v.against(n); {
 	case why != nil:
-		return step{ready: true, waiting: why}
+		return verdict{ready: true, waiting: why}
 	case !v.mayBegin(), v.lags(n) != nil, stops && (e.GetReadyTime() == nil || v.now.Before(e.GetReadyTime().AsTime().Add(stopsWithin))):
-		return step{ready: true}
+		return verdict{ready: true}
 	case slices.Contains(v.facts(n).GetOnHost(), v.members.Leader()):
-		return step{ready: true, waiting: reasons.New(reasons.LeadershipMoves)}
+		return verdict{ready: true, waiting: reasons.New(reasons.LeadershipMoves)}
 	}
-	return step{advance: true}
+	return verdict{advance: true}
 }
 
 // lags returns why the record of a node may be out of date, or nil.
@@ -160,9 +160,9 @@ func (v *maintenanceView) lags(n *v1.Node) *v1.Reason {
 }
 
 // working waits for the caller's result, or until the agent has stopped all daemons.
-func (v *maintenanceView) working(e *v1.MaintenanceNode, n *v1.Node) step {
+func (v *maintenanceView) working(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	if v.m.GetSettings().GetWork() != maintenance.Restart {
-		return step{waiting: e.GetWaiting()}
+		return verdict{waiting: e.GetWaiting()}
 	}
 	var running []string
 	for _, c := range n.GetClaims().GetServices() {
@@ -174,12 +174,12 @@ func (v *maintenanceView) working(e *v1.MaintenanceNode, n *v1.Node) step {
 	if why == nil && len(running) > 0 {
 		why = reasons.New(reasons.DaemonsStillRun, "services", reasons.List(running))
 	}
-	return step{advance: why == nil, timed: v.hold(n) == nil, waiting: why, late: reasons.With(reasons.New(reasons.WorkFailed, "node", n.GetId()), why)}
+	return verdict{advance: why == nil, timed: v.hold(n) == nil, waiting: why, late: reasons.With(reasons.New(reasons.WorkFailed, "node", n.GetId()), why)}
 }
 
 // returning waits for the agent and the members of a host. Its time runs even during a freeze, so
 // that a host that stays away is noticed.
-func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) step {
+func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	why := v.lags(n)
 	stayed := why == nil && v.m.GetSettings().GetWork() == maintenance.Reboot && !maintenance.Rebooted(e, n)
 	switch {
@@ -202,27 +202,27 @@ func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) step {
 	late := reasons.With(reasons.New(reasons.NodeNotBack, "node", n.GetId()), why)
 	switch {
 	case why == nil:
-		return step{advance: v.hold(n) == nil, waiting: v.hold(n)}
+		return verdict{advance: v.hold(n) == nil, waiting: v.hold(n)}
 	case stayed && e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED && v.now.After(e.GetChangeTime().AsTime().Add(goesDownWithin)):
-		return step{failure: late}
+		return verdict{failure: late}
 	}
-	return step{timed: true, waiting: why, late: late}
+	return verdict{timed: true, waiting: why, late: late}
 }
 
 // baking waits until everything that a node has or is about to get has been ready for the bake time.
-func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) step {
+func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	why, failed := v.unready(n)
 	late := reasons.With(reasons.New(reasons.BakeFailed, "node", n.GetId()), why)
 	switch {
 	case why == nil:
 		baked := e.GetReadyTime() != nil && !v.now.Before(e.GetReadyTime().AsTime().Add(v.m.GetSettings().GetBakeDuration().AsDuration()))
-		return step{advance: baked && v.lags(n) == nil, ready: true, timed: e.GetDeadlineTime() != nil}
+		return verdict{advance: baked && v.lags(n) == nil, ready: true, timed: e.GetDeadlineTime() != nil}
 	case v.hold(n) != nil:
-		return step{waiting: v.hold(n)}
+		return verdict{waiting: v.hold(n)}
 	case failed:
-		return step{failure: late}
+		return verdict{failure: late}
 	}
-	return step{timed: true, waiting: why, late: late}
+	return verdict{timed: true, waiting: why, late: late}
 }
 
 // unready returns what is not ready on a node, or nil. failed means that waiting does not help.
