@@ -56,6 +56,7 @@ virtual_gid_maps = static:65534
 `
 
 const agentConfig = `node: %[1]s
+dir: /var/lib/roster/agent
 zone: %[1]s
 balancer: {listen: "%[2]s:7403", allow: [` + netns.Hub + `]}
 daemons:

@@ -66,6 +66,10 @@ type host struct {
 	services   map[string]*service
 	// Services that never become ready here.
 	broken map[string]bool
+	// members run on the host. stopsDaemons is the flag of the set. queued messages wait on it.
+	members      []string
+	stopsDaemons bool
+	queued       uint32
 }
 
 type service struct {
@@ -206,7 +210,7 @@ func (w *world) live() {
 		if !h.cut {
 			w.view.Heard("m1", Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: id == w.unconfirmed})
 			if h.generation < n.GetGeneration() {
-				h.generation, h.held = n.GetGeneration(), n.GetAssignments()
+				h.generation, h.held, h.stopsDaemons = n.GetGeneration(), n.GetAssignments(), n.GetSettings().GetDrain().GetStopDaemons()
 			}
 		}
 		h.act()
@@ -215,7 +219,7 @@ func (w *world) live() {
 				w.view.Heard("m1", Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: true})
 			}
 			w.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{
-				Id: id, Instance: n.GetInstance(), ReportedGeneration: h.generation, Reports: reports,
+				Id: id, Instance: n.GetInstance(), ReportedGeneration: h.generation, Reports: reports, HostMembers: h.members,
 			}}})
 		}
 	}
@@ -281,6 +285,11 @@ func (h *host) act() {
 func (h *host) reports() (reports []*v1.ServiceReport) {
 	for name, s := range h.services {
 		reports = append(reports, &v1.ServiceReport{Service: name, State: s.state, ChangeTime: timestamppb.New(s.since)})
+	}
+	if len(reports) == 0 && h.queued > 0 {
+		reports = append(reports, &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_DRAINING, QueuedMessages: &h.queued})
+	} else if len(reports) == 0 && h.stopsDaemons {
+		reports = append(reports, &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, DaemonStopped: true})
 	}
 	slices.SortFunc(reports, func(a, b *v1.ServiceReport) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	return reports
