@@ -128,3 +128,26 @@ daemons:
 		}
 	}
 }
+
+func TestAMaintenanceReplacesDaemonsThatRunWithoutServing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, running := idleFixture(t)
+		r.cfg.Daemons[0].KeepRunning, r.cfg.Daemons[0].Needs = new(true), []string{"b"}
+		stopped := func(want bool) bool {
+			return r.report("a").GetDaemonStopped() == want && r.report("b").GetDaemonStopped() == want && r.report("c").GetDaemonStopped() == want
+		}
+		m := r.net.member(t, "127.0.0.1:1")
+		m.sendSet(set(1))
+		r.start()
+		r.waitFor("both are kept", func() bool { return running() == "ab" && stopped(false) })
+		stop := set(2)
+		stop.StopDaemons = true
+		m.sendSet(stop)
+		r.waitFor("all report their stop", func() bool { return stopped(true) })
+		if advance(time.Minute); running() != "" {
+			t.Fatalf("%s runs", running())
+		}
+		m.sendSet(set(3))
+		r.waitFor("both run again", func() bool { return running() == "ab" && stopped(false) })
+	})
+}

@@ -51,7 +51,10 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	run := []string{"maintenance", "run", "--yes", "--reboot", "--bake", "30s", "--", s.ssh(), "{node}", "dpkg -i /shared/2.deb && systemctl reboot"}
 
 	s.sh("mail-3", "systemctl stop roster-server")
-	s.until("a member is silent", func(now status) bool { return now.State == "degraded" })
+	// The agents of that member are suspect until they have reached another one.
+	s.until("only a member is silent", func(now status) bool {
+		return strings.Contains(fmt.Sprint(now.Members), "silent") && strings.Count(fmt.Sprint(now.Nodes), "{up}") == 5
+	})
 	out, err := s.roster(run...).CombinedOutput()
 	if named := regexp.MustCompile(`(mail-\d) cannot be taken`).FindAllString(string(out), -1); err == nil || len(named) != 2 || strings.Contains(string(out), "mail-3") {
 		t.Fatalf("with a member down, the hosts of the other two must be refused: %v\n%s", err, out)

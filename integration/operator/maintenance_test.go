@@ -10,6 +10,7 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/require"
+	"roster/integration/site"
 )
 
 func TestAMaintenanceContinuesAfterAFailureALostTerminalAndALostLeader(t *testing.T) {
@@ -20,10 +21,10 @@ func TestAMaintenanceContinuesAfterAFailureALostTerminalAndALostLeader(t *testin
 	for i := range 4 {
 		nodes = append(nodes, cluster.Builtin(t, fmt.Sprintf("n-%d", i+1), "a", "a1", "imap"))
 	}
-	c.StartAgents(bound, nodes...)
+	c.StartAgents(site.Bound, nodes...)
 	c.CLI("topology", "apply", "--yes", "-f", c.File("t.yaml",
 		"name: four\npolicy: {drain_delay: 0s}\npools: [{name: mail, services: [imap], all: true}]\nservices: [{name: imap, floor: 3}]\n")).OK(t)
-	c.Settled(bound, "four")
+	c.Settled(site.Bound, "four")
 	log := filepath.Join(c.Dir, "worked")
 	// The node is an argument, so that the test sees that no shell has read it.
 	work := func(then string) []string {
@@ -44,7 +45,7 @@ func TestAMaintenanceContinuesAfterAFailureALostTerminalAndALostLeader(t *testin
 				Nodes []struct{ Phase string }
 			}
 		}
-		cluster.Until(t, bound, "the maintenance is read", func() error { return c.JSON(&answer, "maintenance", "status") })
+		cluster.Until(t, site.Bound, "the maintenance is read", func() error { return c.JSON(&answer, "maintenance", "status") })
 		if got := fmt.Sprint(answer.Maintenance); got != fmt.Sprintf("{%s [{%s}]}", state, strings.Join(phases, "} {")) {
 			t.Fatalf("the maintenance is %s", got)
 		}
@@ -60,11 +61,11 @@ func TestAMaintenanceContinuesAfterAFailureALostTerminalAndALostLeader(t *testin
 	}
 
 	terminal := c.Background("resume", append([]string{"maintenance", "resume"}, work("exec sleep 600")...)...)
-	cluster.Until(t, bound, "the third node is repeated", func() error { return worked("n-1", "n-2", "n-3", "n-3") })
+	cluster.Until(t, site.Bound, "the third node is repeated", func() error { return worked("n-1", "n-2", "n-3", "n-3") })
 	terminal.Kill()
 	expect("running", "done", "done", "working", "pending")
 
-	leader := c.Leader(bound)
+	leader := c.Leader(site.Bound)
 	c.CLI(append([]string{"maintenance", "resume"}, work(fmt.Sprintf(`[ "$1" != "n-3;x" ] || kill -9 %d`, leader.PID()))...)...).OK(t)
 	if err := worked("n-1", "n-2", "n-3", "n-3", "n-3", "n-4"); err != nil {
 		t.Error(err)

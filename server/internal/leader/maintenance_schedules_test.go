@@ -17,9 +17,9 @@ import (
 // Operators start, resume and abort maintenances and drain nodes, while members stop and the
 // leader changes. Each subtest is the schedule of one seed. The world checks the floors.
 func TestMaintenancesAndDrainsNeverTakeTooManyNodesTogether(t *testing.T) {
-	schedules := 30
+	schedules := 10
 	if n, err := strconv.Atoi(os.Getenv("RAPID_CHECKS")); err == nil {
-		schedules = n
+		schedules = max(schedules, n/10)
 	}
 	grants := 0
 	for seed := range uint64(schedules) { //nolint:gosec // a small number

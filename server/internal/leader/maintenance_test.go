@@ -98,14 +98,14 @@ func TestNodesThatCannotBeTakenAreNamedBeforeAnythingBegins(t *testing.T) {
 		"an old agent is upgraded":   {maintenance.Command, old, "", ""},
 		"an external daemon":         {maintenance.Restart, claim(func(c *v1.ServiceClaim) { c.Driver = "external" }), reasons.DaemonIsExternal, "n4"},
 		"never_stop":                 {maintenance.Command, claim(func(c *v1.ServiceClaim) { c.NeverStop = true }), reasons.ServiceNeverStopped, "n4"},
-		"local mailboxes":            {maintenance.Command, claim(func(c *v1.ServiceClaim) { c.Storage = "local" }), "MAILBOXES_", "n4"},
+		"local mailboxes":            {maintenance.Command, claim(func(c *v1.ServiceClaim) { c.Storage = "local" }), reasons.DataOnNodes, "n4"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inSite(t, 5, 3, loose, func(s *site) {
 				c.do(s)
 				var named []string
 				for _, r := range s.plan(settingsOf(c.work, 1)).GetObstacles() {
-					if named = append(named, r.GetArgs()["node"]); !strings.HasPrefix(r.GetDetails()[0].GetCode(), c.code) {
+					if named = append(named, r.GetArgs()["node"]); r.GetDetails()[0].GetCode() != c.code {
 						t.Error(reasons.Key(r))
 					}
 				}

@@ -1,0 +1,71 @@
+package maintain
+
+import (
+	"context"
+	"io"
+	"sync"
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"roster/internal/maintenance"
+	v1 "roster/proto/roster/v1"
+)
+
+// oneNode grants one node. Its first answer to a result is lost.
+type oneNode struct {
+	v1.MaintenanceServiceClient
+	work v1.MaintenanceWork
+
+	mu      sync.Mutex
+	results []*v1.ReportMaintenanceNodeRequest
+	left    bool
+}
+
+func (c *oneNode) NextMaintenanceNodes(_ context.Context, r *v1.NextMaintenanceNodesRequest, _ ...grpc.CallOption) (*v1.NextMaintenanceNodesResponse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.left = r.GetLeave(); len(c.results) > 1 {
+		return &v1.NextMaintenanceNodesResponse{Maintenance: &v1.Maintenance{State: v1.MaintenanceState_MAINTENANCE_STATE_DONE}}, nil
+	}
+	return &v1.NextMaintenanceNodesResponse{
+		Nodes: []string{"n-1"}, Maintenance: &v1.Maintenance{State: maintenance.Running, Settings: &v1.MaintenanceSettings{Work: c.work}},
+	}, nil
+}
+
+func (c *oneNode) ReportMaintenanceNode(_ context.Context, r *v1.ReportMaintenanceNodeRequest, _ ...grpc.CallOption) (*v1.ReportMaintenanceNodeResponse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.results = append(c.results, r); len(c.results) == 1 {
+		return nil, status.Error(codes.Unavailable, "no leader")
+	}
+	return &v1.ReportMaintenanceNodeResponse{}, nil
+}
+
+func TestTheEndOfTheCommandBecomesTheOutcome(t *testing.T) {
+	for name, c := range map[string]struct {
+		work    v1.MaintenanceWork
+		command []string
+		want    v1.MaintenanceOutcome
+	}{
+		"no shell reads it":         {maintenance.Command, []string{"test", "{node} $HOME {node}", "=", "n-1 $HOME n-1"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED},
+		"255 with a reboot":         {maintenance.Reboot, []string{"sh", "-c", "exit 255"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED},
+		"255 without a reboot":      {maintenance.Command, []string{"sh", "-c", "exit 255"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED},
+		"another code and a reboot": {maintenance.Reboot, []string{"sh", "-c", "exit 100"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED},
+		"a missing program":         {maintenance.Reboot, []string{"./{node}"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			api := &oneNode{work: c.work}
+			_, err := Run{
+				API: api, Number: 1, Command: c.command, RequestID: func() string { return "id" }, Limit: context.WithCancel,
+				Out: io.Discard, Err: io.Discard, Show: func(*v1.Maintenance, error) {},
+			}.Follow(t.Context())
+			if err != nil || len(api.results) != 2 || api.results[1].GetOutcome() != c.want || !api.left {
+				t.Errorf("%v; results %v; left %v", err, api.results, api.left)
+			}
+		})
+	}
+}

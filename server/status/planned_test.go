@@ -1,0 +1,81 @@
+package status
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"roster/fsm"
+	"roster/internal/maintenance"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/fixture"
+)
+
+// rebooting returns a cluster whose pool wants three nodes. The host of n-3 and member m3 is down
+// under a grant, and the caller is gone.
+func rebooting(t *testing.T) *fixture.Log {
+	log := serving(t)
+	log.PutMember("m2", "", fsm.Schema)
+	log.PutMember("m3", "", fsm.Schema)
+	log.Register("n-3", "imap")
+	log.Apply(strings.Replace(written, "count: 2", "count: 3", 1))
+	run := log.Must(fsm.Command(&storev1.StartMaintenance{Nodes: []string{"n-3"}, Settings: &v1.MaintenanceSettings{Work: maintenance.Reboot}})).GetIndex()
+	for phase := maintenance.Pending; phase < maintenance.Working; phase++ {
+		log.Must(fsm.Command(&storev1.AskMaintenance{Run: run}))
+		log.Must(fsm.Command(&storev1.AdvanceMaintenance{
+			Run: run, Node: "n-3", Phase: phase, NextPhase: phase + 1, Facts: &storev1.MemberFacts{Voters: []string{"m1", "m2", "m3"}, OnHost: []string{"m3"}},
+		}))
+	}
+	log.SetState("n-3", v1.NodeState_NODE_STATE_DOWN)
+	return log
+}
+
+func TestAHostUnderAGrantIsPlannedWorkUntilSomethingElseIsWrong(t *testing.T) {
+	for name, c := range map[string]struct {
+		after            time.Duration
+		do               func(*fixture.Log)
+		planned, overdue bool
+	}{
+		"it reboots":    {time.Minute, func(*fixture.Log) {}, true, false},
+		"it stays away": {maintenance.DefaultReturn, func(*fixture.Log) {}, false, true},
+		"the command has failed": {time.Minute, func(l *fixture.Log) {
+			l.Must(fsm.Command(&storev1.ReportMaintenance{Run: l.Machine.State().Maintenance().GetRun(), Node: "n-3", Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED}))
+		}, false, true},
+		"another node is suspect":   {time.Minute, func(l *fixture.Log) { l.SetState("n-1", v1.NodeState_NODE_STATE_SUSPECT) }, false, false},
+		"the pool is short, anyway": {time.Minute, func(l *fixture.Log) { l.Apply(strings.Replace(written, "count: 2", "count: 4", 1)) }, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				log := rebooting(t)
+				c.do(log)
+				s := new(Cache).Compute(Input{
+					State: log.Machine.State(), Now: time.Now().Add(c.after), Leader: "m1", AnsweredBy: "m1", Voters: []string{"m1", "m2", "m3"},
+					Contacts: map[string]Contact{"m1": {}, "m2": {}, "m3": {Silent: true, For: c.after}},
+				})
+				says := func(code string) bool {
+					return slices.ContainsFunc(s.GetSentences(), func(r *v1.Reason) bool { return r.GetCode() == code })
+				}
+				if s.GetState() != degraded || s.GetPlannedWork() != c.planned || says(reasons.PlannedWork) != c.planned ||
+					s.GetMaintenance().GetNodes()[0].GetOverdue() != c.overdue || says(reasons.MaintenanceOverdue) != c.overdue ||
+					says(reasons.NodeDown) != c.overdue || says(reasons.MemberSilent) != c.overdue || says(reasons.FixUndrainNode) ||
+					s.GetNodes()[2].GetPlannedOutage() == c.overdue || s.GetMembers()[2].GetPlannedOutage() == c.overdue {
+					t.Error(s)
+				}
+			})
+		})
+	}
+}
+
+func TestADrainThatLeavesAPoolShortIsPlannedWork(t *testing.T) {
+	log := serving(t)
+	log.Register("n-3", "imap")
+	log.Apply(strings.Replace(written, "count: 2", "count: 3", 1))
+	log.Must(fsm.Command(&storev1.DrainNode{Id: "n-3", Drained: true}))
+	if s := of(log.Machine.State()); s.GetState() != degraded || !s.GetPlannedWork() {
+		t.Error(s)
+	}
+}
