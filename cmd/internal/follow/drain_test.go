@@ -138,3 +138,14 @@ func TestADrainThatSomebodyCalledOffIsNoSuccess(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeIsNotDrainedWhileAServiceIsStillDraining(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		stopping := drained(func(n *v1.Node) { n.Reports[0].State = v1.ServiceState_SERVICE_STATE_DRAINING })
+		if _, err := follow.Drained(ctx, "node-3", nodes(new(int), stopping), ignoreProgress); exit.Code(err) != exit.Deadline {
+			t.Errorf("the wait ended with %v", err)
+		}
+	})
+}
