@@ -3,15 +3,16 @@ package bench
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"roster/integration/await"
 	"roster/integration/cluster"
 	"roster/integration/require"
 	"roster/proto/pause"
-	v1 "roster/proto/roster/v1"
 )
 
 // usage is what a leader used in some time.
@@ -20,6 +21,8 @@ type usage struct {
 	// memory is the sum of the samples of its resident size, in KiB.
 	memory, samples float64
 }
+
+func (u *usage) mebibytes() float64 { return u.memory / u.samples / 1024 }
 
 // observe adds the usage of a process in the next seconds.
 func (u *usage) observe(t *testing.T, pid, seconds int) {
@@ -44,80 +47,71 @@ func (u *usage) observe(t *testing.T, pid, seconds int) {
 	u.cpu += cpu() - before
 }
 
-// Two equal clusters run at the same time, so that other work on the machine disturbs both alike.
-// Only the agents of the second one send figures.
+// Times with and without figures take turns, so that other work on the machine disturbs both alike.
+// Memory is compared with that before the first figure.
 func TestFiguresOf5000AgentsNeedNoEntry(t *testing.T) {
 	require.Slow(t)
-	const nodes, seconds = 5000, 60
-	var clusters [2]*cluster.Cluster
-	var fleets [2]*Fleet
-	var addresses [2][]string
-	for i := range clusters {
-		c := cluster.New(t, cluster.Options{Plain: true, Profile: "relaxed"})
-		for _, m := range c.Members {
-			addresses[i] = append(addresses[i], m.Address)
-		}
-		clusters[i], fleets[i] = c, NewFleet(addresses[i], nodes, Network{})
-		defer fleets[i].Close()
-		awaitSets(t, fleets[i], 0, nodes)
-		c.CLI("topology", "apply", "--yes", "--timeout", "2m", "-f", c.File("two.yaml", `name: two
+	const nodes, seconds = 5000, 20
+	c := cluster.New(t, cluster.Options{Plain: true, Profile: "relaxed"})
+	var addresses []string
+	for _, m := range c.Members {
+		addresses = append(addresses, m.Address)
+	}
+	fleet := NewFleet(addresses, nodes, Network{})
+	defer fleet.Close()
+	awaitSets(t, fleet, 0, nodes)
+	t.Log("all agents are connected")
+	c.CLI("topology", "apply", "--yes", "--timeout", "2m", "-f", c.File("two.yaml", `name: two
 pools:
   - {name: mailbox, services: [imap, pop3], weight: 1}
   - {name: mx, services: [smtp-inbound, smtp-outbound], weight: 1}
 policy: {max_moving: 100%, down_after: 2m}
 `)).OK(t)
-		awaitSets(t, fleets[i], 2, nodes)
-	}
-	status := func(i int) (s *v1.Status) {
-		cluster.Until(t, 5*time.Minute, "the cluster is settled", func() (err error) {
-			if s, err = getStatus(t, addresses[i], false); err == nil && (!s.GetSettled() || s.GetState() != v1.StatusState_STATUS_STATE_OK) {
+	awaitSets(t, fleet, 2, nodes)
+	t.Log("all agents have their services")
+	settledIndex := func() (index uint64) {
+		await.Within(t, 3*time.Minute, 2*time.Second, "the cluster is settled", func() error {
+			s, err := getStatus(t, addresses, false)
+			if index = s.GetIndex(); err == nil && !s.GetSettled() {
 				err = fmt.Errorf("it is %s", s.GetState())
 			}
 			return err
 		})
-		return s
+		return index
 	}
-	status(0)
-	status(1)
-	pids := [2]int{clusters[0].Leader(time.Minute).PID(), clusters[1].Leader(time.Minute).PID()}
-	measure := func(seconds int) (used [2]usage) {
-		done := make(chan struct{})
-		go func() { defer close(done); used[0].observe(t, pids[0], seconds) }()
-		used[1].observe(t, pids[1], seconds)
-		<-done
-		return used
+	pid, index := c.Leader(time.Minute).PID(), settledIndex()
+	var first, without, with usage
+	new(usage).observe(t, pid, seconds) // the leader finishes the work of the rollout
+	first.observe(t, pid, seconds)
+	for round := range 2 {
+		if round > 0 {
+			fleet.Measures.Store(false)
+			new(usage).observe(t, pid, 15) // the figures expire
+			without.observe(t, pid, seconds)
+		}
+		fleet.Measures.Store(true)
+		new(usage).observe(t, pid, 5)
+		with.observe(t, pid, seconds)
 	}
-	index := status(1).GetIndex()
-	status(0)
-	before := measure(seconds)
-	fleets[1].Measures.Store(true)
-	measure(15)
-	after := measure(seconds)
+	without.cpu += first.cpu
+	t.Logf("%s\nin %d s, the leader used %v and %.0f MiB without figures, and %v and %.0f MiB with them: %+.0f %% processor time, %+.0f %% memory",
+		Machine(), 2*seconds, without.cpu, first.mebibytes(), with.cpu, with.mebibytes(),
+		100*(with.cpu.Seconds()/without.cpu.Seconds()-1), 100*(with.mebibytes()/first.mebibytes()-1))
 
 	var load struct {
 		Services []struct{ Series []struct{ Nodes int } }
 	}
-	if err := clusters[1].JSON(&load, "top"); err != nil || len(load.Services) != 4 || len(load.Services[0].Series) != 3 || load.Services[0].Series[0].Nodes != nodes/2 {
+	if err := c.JSON(&load, "top"); err != nil || len(load.Services) != 4 || len(load.Services[0].Series) != 3 || load.Services[0].Series[0].Nodes != nodes/2 {
 		t.Errorf("the load is %+v: %v", load, err)
 	}
 	var events struct{ Events []struct{ Index uint64 } }
-	if err := clusters[1].JSON(&events, "event", "list"); err != nil {
+	if err := c.JSON(&events, "event", "list"); err != nil {
 		t.Fatal(err)
 	}
 	// A busy machine may make nodes suspect, which has events. Comparing the members' states has none.
-	if entries := status(1).GetIndex() - index; entries > 3 && events.Events[0].Index <= index {
-		t.Errorf("the log got %d entries", entries)
-	} else {
-		t.Logf("the log got %d entries for other reasons", entries)
+	entries := settledIndex() - index
+	disturbed := slices.ContainsFunc(events.Events, func(e struct{ Index uint64 }) bool { return e.Index > index })
+	if t.Logf("the log got %d entries; with events: %v", entries, disturbed); entries > 3 && !disturbed {
+		t.Error("figures cause entries")
 	}
-	t.Log(Machine())
-	for i, name := range []string{"never figures", "figures in the second part"} {
-		t.Logf("%s: the leader used %v and %.0f MiB, then %v and %.0f MiB, in %d s each", name,
-			before[i].cpu, before[i].memory/before[i].samples/1024, after[i].cpu, after[i].memory/after[i].samples/1024, seconds)
-	}
-	growth := func(of func(usage) float64) float64 {
-		return 100 * (of(after[1])/of(before[1])/(of(after[0])/of(before[0])) - 1)
-	}
-	t.Logf("figures add %.0f %% processor time and %.0f %% memory",
-		growth(func(u usage) float64 { return u.cpu.Seconds() }), growth(func(u usage) float64 { return u.memory }))
 }

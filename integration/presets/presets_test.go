@@ -54,6 +54,10 @@ func TestDebiansDaemonsAreAdoptedAndChangedWithoutARestart(t *testing.T) {
 	untouched(t, h, imap, before, "adopted")
 
 	check(t, h)
+	c.UntilLoad(bound, "the daemons have figures", func(l *cluster.Load) error {
+		return errors.Join(l.Within("imap", "sessions", 1, 1), l.Within("smtp-inbound", "queue", 1, 2), l.Within("webdav", "connections", 0, 0),
+			l.Within("imap", "cpu", 0, 100), l.Within("smtp-outbound", "cpu", 0, 100), l.Within("webdav", "cpu", 0, 100))
+	})
 
 	// Postfix sends mail whenever it runs, even if the set of the node does not ask for
 	// smtp-outbound.
