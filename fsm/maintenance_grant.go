@@ -72,17 +72,28 @@ func (d *draft) againstTaking(c *storev1.AdvanceMaintenance, n *v1.Node) *v1.Rea
 	if why := maintenance.Hold(d.safeMode, d.freezes.list(), n, d.now()); why != nil {
 		return why
 	}
-	for _, key := range sortedKeys(d.floors) {
-		if f := d.floors[key]; d.ready[key] < f.GetFloor() {
-			ready := reasons.Number(d.ready[key])
-			return reasons.New(reasons.StopUnderFloor, "service", f.GetService(), "part", floor.PartName(f.GetWhere()), "before", ready, "ready", ready, "floor", reasons.Number(f.GetFloor()))
-		}
+	if why := d.brokenFloor(); why != nil {
+		return why
 	}
 	facts := c.GetFacts()
 	return maintenance.Quorum{
 		Members: d.members.list(), Voters: facts.GetVoters(), Unavailable: facts.GetUnavailable(),
 		Spoken: append(maintenance.DrainedMembers(m, d.nodes.list(), n.GetId()), facts.GetOnDrained()...),
 	}.Without(d.stopWith(c, n))
+}
+
+// BrokenFloor returns the first floor that has too few ready nodes, or nil. A maintenance takes
+// no node until all floors hold.
+func (s *State) BrokenFloor() *v1.Reason { return s.brokenFloor() }
+
+func (c *core) brokenFloor() *v1.Reason {
+	for _, key := range sortedKeys(c.floors) {
+		if f := c.floors[key]; c.ready[key] < f.GetFloor() {
+			ready := reasons.Number(c.ready[key])
+			return reasons.New(reasons.StopUnderFloor, "service", f.GetService(), "part", floor.PartName(f.GetWhere()), "before", ready, "ready", ready, "floor", reasons.Number(f.GetFloor()))
+		}
+	}
+	return nil
 }
 
 // stopWith returns the members that the work on a node may stop.

@@ -108,6 +108,10 @@ func (v *maintenanceView) against(n *v1.Node) *v1.Reason {
 	if why := v.obstacles(n); len(why) > 0 {
 		return reasons.With(reasons.New(reasons.NodeNotTaken, "node", n.GetId()), why[:min(len(why), 3)]...)
 	}
+	// obstacles counts on the repairs that are under way, but Apply does not.
+	if why := v.state.BrokenFloor(); why != nil {
+		return reasons.With(reasons.New(reasons.NodeNotTaken, "node", n.GetId()), why)
+	}
 	return nil
 }
 

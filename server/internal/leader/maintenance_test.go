@@ -236,6 +236,28 @@ func TestAFreezeHoldsAMaintenanceAndItsTimeLimit(t *testing.T) {
 	})
 }
 
+// Apply refuses to take a node while a floor is broken, even if a repair is under way.
+func TestAMaintenanceSaysThatItWaitsForABrokenFloor(t *testing.T) {
+	inSite(t, 5, 0, "name: t\npools: [{name: mail, services: [imap], count: 2}]\nservices: [{name: imap, floor: 2}]\n", func(s *site) {
+		s.leader = ""
+		for _, id := range []string{"n3", "n4", "n5"} {
+			s.hosts[id].broken["imap"] = true
+		}
+		s.kill("n1")
+		s.await("n1 is down", func() bool { return s.state("n1") == v1.NodeState_NODE_STATE_DOWN })
+		s.run = s.Must(fsm.Command(&storev1.StartMaintenance{Nodes: []string{"n5"}, Settings: settingsOf(maintenance.Reboot, 1)})).GetIndex()
+		s.pass(time.Second)
+		if why := s.entry("n5").GetWaiting().GetDetails(); len(why) == 0 || why[0].GetCode() != reasons.StopUnderFloor {
+			t.Fatal(s.m(), s.story())
+		}
+		for _, h := range s.hosts {
+			clear(h.broken)
+		}
+		s.boot("n1")
+		s.awaitState(finished)
+	})
+}
+
 func TestHostsThatRebootTogetherBeginNoSafeMode(t *testing.T) {
 	inSite(t, 5, 0, strings.Replace(fiveOfWhichFour, "floor: 4", "floor: 1", 1), func(s *site) {
 		s.leader = ""
