@@ -101,11 +101,14 @@ func Node(look Look, node *v1.Node) string {
 func nodeSentences(node *v1.Node, settings *v1.NodeSettings) (all []string) {
 	say := func(format string, a ...any) { all = append(all, fmt.Sprintf(format, a...)) }
 	if drain := settings.GetDrain(); drain != nil {
-		until := ""
+		state, until := "draining", ""
+		if record.Drained(node) {
+			state = "drained"
+		}
 		if drain.GetDeadlineTime() != nil {
 			until = ", to be empty by " + word.Time(drain.GetDeadlineTime())
 		}
-		say("drained since %s%s (%s)", word.Time(drain.GetCreateTime()), until, word.By(drain.GetActor(), reasons.Text(drain.GetReason())))
+		say("%s since %s%s (%s)", state, word.Time(drain.GetCreateTime()), until, word.By(drain.GetActor(), reasons.Text(drain.GetReason())))
 	}
 	if settings.GetCordoned() {
 		if why := reasons.Text(settings.GetCordonReason()); why != "" {
