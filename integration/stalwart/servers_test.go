@@ -82,7 +82,10 @@ func (s *mailServers) prepare(proxied bool) error {
 		_, err2 := now.Create("x:Tracer", program.Object{"@type": "Stdout", "enable": true, "ansi": false})
 		if proxied {
 			domain, err := now.Create("x:Domain", program.Object{"name": "host.test"})
-			err2 = errors.Join(err2, err, now.Update("x:SystemSettings", "singleton", program.Object{
+			// In a cluster with a domain, Roster's own login works only from the host.
+			_, err3 := now.Create("x:Account", program.Object{"@type": "User", "name": "admin", "domainId": domain, "roles": program.Object{"@type": "Admin"},
+				"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": password}}})
+			err2 = errors.Join(err2, err, err3, now.Update("x:SystemSettings", "singleton", program.Object{
 				"defaultHostname": "mail.host.test", "defaultDomainId": domain, "proxyTrustedNetworks": program.Object{netns.Hub: true},
 			}))
 		}

@@ -2,7 +2,9 @@ package web
 
 import (
 	"context"
+	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -57,7 +59,7 @@ func (b *browser) untilValue(script, text string) {
 		last = have
 		return err
 	})
-	b.t.Logf("%s: %s", script, last)
+	b.t.Logf("%s: %.200s", script, last)
 }
 
 // value returns the value of a script in the page.
@@ -90,3 +92,42 @@ func (b *browser) run(script string) {
 type errOther string
 
 func (e errOther) Error() string { return "it shows " + string(e) }
+
+// resize sets the width of the page, in pixels.
+func (b *browser) resize(width int64) {
+	b.t.Helper()
+	if err := chromedp.Do(b.ctx, chromedp.EmulateViewport(width, 800)); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+// click waits until an element is enabled and not covered, and clicks it with the mouse.
+func (b *browser) click(selector string) {
+	b.t.Helper()
+	middle := chromedp.Evaluate[[]float64]("{ const e = document.querySelector(`" + selector + "`); e?.scrollIntoView({block: 'center'}); " +
+		"const r = e?.getBoundingClientRect(), at = r ? [r.x + r.width / 2, r.y + r.height / 2] : [0, 0]; " +
+		"e && !e.disabled && e.contains(document.elementFromPoint(...at)) ? at : [] }")
+	await.Within(b.t, time.Minute, 50*time.Millisecond, "click "+selector, func() error {
+		// The page may move while the click is on its way. So it counts only if the element got it.
+		b.run("window.hit = ''; addEventListener('click', (event) => { if (event.target.closest(`" + selector + "`)) window.hit = 'hit'; else { event.preventDefault(); event.stopPropagation(); } }, {capture: true, once: true, signal: (window.aim?.abort(), window.aim = new AbortController()).signal})")
+		at, err := chromedp.Run(b.ctx, middle)
+		if err == nil && len(at) == 2 {
+			err = chromedp.Do(b.ctx, chromedp.MouseClickXY(at[0], at[1]))
+		}
+		if err == nil && b.value("window.hit") == "" {
+			err = errOther("no such element to click")
+		}
+		return err
+	})
+}
+
+// photograph saves the page as NAME.png, if ROSTER_TEST_PICTURES names a folder.
+func (b *browser) photograph(name string) {
+	b.t.Helper()
+	if dir := os.Getenv("ROSTER_TEST_PICTURES"); dir != "" {
+		picture, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
+		if err = errors.Join(err, os.WriteFile(filepath.Join(dir, name+".png"), picture, 0o600)); err != nil {
+			b.t.Fatal(err)
+		}
+	}
+}

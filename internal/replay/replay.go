@@ -59,6 +59,7 @@ func Run(c *whatif.Cluster, rows []loadfile.Row, progress func(done float64) err
 		return nil, err
 	}
 	decision, version := start, int64(-1)
+	partOf := func(at time.Time) int { return min(int(float64(at.Sub(start))/float64(end.Sub(start))*parts), parts-1) }
 	for now := start; now.Before(end); {
 		changed := false
 		for ; len(rows) > 0 && !rows[0].Time.After(now); rows = rows[1:] {
@@ -83,7 +84,7 @@ func Run(c *whatif.Cluster, rows []loadfile.Row, progress func(done float64) err
 		if len(rows) > 0 {
 			next = earlier(next, rows[0].Time)
 		}
-		r.count(next.Sub(now), int(float64(now.Sub(start))/float64(end.Sub(start))*parts))
+		r.count(next.Sub(now), partOf(now), partOf(next.Add(-time.Millisecond)))
 		now = next
 	}
 	r.finish()
@@ -203,12 +204,14 @@ func (r *run) note(pool *filev1.ReplayPool, size uint32, reason *v1.Reason) {
 	}
 }
 
-// count adds a time in which nothing changes to the result.
-func (r *run) count(length time.Duration, part int) {
+// count adds a time in which nothing changes to the result. It lasts from one part of the peaks to another.
+func (r *run) count(length time.Duration, first, last int) {
 	overloaded := false
 	for k, pool := range r.pools {
 		pool.NodeMinutes += float64(r.Sizes[k].GetSize()) * length.Minutes()
-		pool.Peaks[part] = max(pool.Peaks[part], r.loads[k])
+		for part := first; part <= last; part++ {
+			pool.Peaks[part] = max(pool.Peaks[part], r.loads[k])
+		}
 		if r.loads[k] > scale.Overloaded*r.carried[k]*(1+1e-9) {
 			pool.MinutesOverloaded, overloaded = pool.MinutesOverloaded+length.Minutes(), true
 		}

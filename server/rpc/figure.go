@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"iter"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -107,6 +108,8 @@ func (f *figures) ReadLoad(ctx context.Context, read *peerv1.ReadLoadRequest) (*
 		answer.Load.Nodes, answer.NextPageToken, err = pageFrom(func(last string) iter.Seq[*v1.NodeLoad] {
 			return board.Nodes(itemsFrom(cluster.Nodes, (*v1.Node).GetId, last), r, now)
 		}, (*v1.NodeLoad).GetNode, r)
+	} else if n := f.Machine.State().Node(r.GetNode()); n != nil {
+		answer.Load.Nodes = slices.Collect(board.Nodes([]*v1.Node{n}, r, now))
 	}
 	return &peerv1.ReadLoadResponse{Response: answer}, err
 }

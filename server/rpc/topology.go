@@ -36,7 +36,11 @@ func (t *Topology) PlanTopology(ctx context.Context, r *v1.PlanTopologyRequest) 
 		return nil, err
 	}
 	plan, err := runQueued(ctx, t.Leader.plans, func() (*v1.Plan, error) {
-		plan, err := planner.Cluster(state, state.Effective(), timeOf(state)).Plan(wanted.GetTopology())
+		c, err := planner.Cluster(state, state.Effective(), timeOf(state)).WithDrains(r.GetDrain(), r.GetUndrain())
+		if err != nil {
+			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
+		}
+		plan, err := c.Plan(wanted.GetTopology())
 		return plan, planError(err)
 	})
 	if err != nil {

@@ -160,7 +160,9 @@ type ListLoadRequest struct {
 	// docs/reference/api.md.
 	PageSize int32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// The next_page_token of the previous answer. Empty: the first page.
-	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Also list this node. It has no effect together with nodes.
+	Node          string `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -226,6 +228,13 @@ func (x *ListLoadRequest) GetPageSize() int32 {
 func (x *ListLoadRequest) GetPageToken() string {
 	if x != nil {
 		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListLoadRequest) GetNode() string {
+	if x != nil {
+		return x.Node
 	}
 	return ""
 }
@@ -899,14 +908,15 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\x05value\x18\x03 \x01(\x01R\x05value\x12\x14\n" +
 	"\x05store\x18\x04 \x01(\tR\x05store\"6\n" +
 	"\aFigures\x12+\n" +
-	"\afigures\x18\x01 \x03(\v2\x11.roster.v1.FigureR\afigures\"\xe9\x01\n" +
+	"\afigures\x18\x01 \x03(\v2\x11.roster.v1.FigureR\afigures\"\xfd\x01\n" +
 	"\x0fListLoadRequest\x12D\n" +
 	"\x10history_duration\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x0fhistoryDuration\x12>\n" +
 	"\rstep_duration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\fstepDuration\x12\x14\n" +
 	"\x05nodes\x18\x03 \x01(\bR\x05nodes\x12\x1b\n" +
 	"\tpage_size\x18\x04 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x05 \x01(\tR\tpageToken\"_\n" +
+	"page_token\x18\x05 \x01(\tR\tpageToken\x12\x12\n" +
+	"\x04node\x18\x06 \x01(\tR\x04node\"_\n" +
 	"\x10ListLoadResponse\x12#\n" +
 	"\x04load\x18\x01 \x01(\v2\x0f.roster.v1.LoadR\x04load\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xae\x01\n" +

@@ -1169,7 +1169,10 @@ type PlanTopologyRequest struct {
 	// Read the state of the member that answers. It may be out of date.
 	Stale bool `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
 	// If not 0, plan this stored revision instead of source.
-	Revision      uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
+	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
+	// Plan as if these nodes were drained now, and those undrained.
+	Drain         []string `protobuf:"bytes,5,rep,name=drain,proto3" json:"drain,omitempty"`
+	Undrain       []string `protobuf:"bytes,6,rep,name=undrain,proto3" json:"undrain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1230,6 +1233,20 @@ func (x *PlanTopologyRequest) GetRevision() uint64 {
 		return x.Revision
 	}
 	return 0
+}
+
+func (x *PlanTopologyRequest) GetDrain() []string {
+	if x != nil {
+		return x.Drain
+	}
+	return nil
+}
+
+func (x *PlanTopologyRequest) GetUndrain() []string {
+	if x != nil {
+		return x.Undrain
+	}
+	return nil
 }
 
 // The plan, and the changes to the topology.
@@ -2136,12 +2153,14 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"createTime\x12\x14\n" +
 	"\x05index\x18\x06 \x01(\x04R\x05index\x12\x1f\n" +
 	"\vrollback_of\x18\a \x01(\x04R\n" +
-	"rollbackOf\"|\n" +
+	"rollbackOf\"\xac\x01\n" +
 	"\x13PlanTopologyRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\fR\x06source\x12\x1b\n" +
 	"\tfile_name\x18\x02 \x01(\tR\bfileName\x12\x14\n" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\x12\x1a\n" +
-	"\brevision\x18\x04 \x01(\x04R\brevision\"p\n" +
+	"\brevision\x18\x04 \x01(\x04R\brevision\x12\x14\n" +
+	"\x05drain\x18\x05 \x03(\tR\x05drain\x12\x18\n" +
+	"\aundrain\x18\x06 \x03(\tR\aundrain\"p\n" +
 	"\x14PlanTopologyResponse\x12#\n" +
 	"\x04plan\x18\x01 \x01(\v2\x0f.roster.v1.PlanR\x04plan\x123\n" +
 	"\achanges\x18\x02 \x03(\v2\x19.roster.v1.TopologyChangeR\achanges\"\xba\x02\n" +

@@ -1,10 +1,11 @@
 // Builds and updates the document. Text is only ever inserted as text, never as markup.
 
 const svgTags = new Set(["svg", "g", "path", "line", "rect", "circle", "text", "title"]);
+const proseTags = new Set(["p", "li", "span", "td", "th", "dd", "dt", "summary", "h1", "h2", "h3", "a", "b", "small", "button", "label", "code"]);
 const handlers = ["onclick", "onchange", "oninput", "onsubmit", "onkeydown", "ondragover", "ondragleave", "ondrop"];
 
-// h returns a new element. Children are elements, texts or lists of them; null and false
-// are left out.
+// h returns a new element. Children are elements, texts or lists of them; null, false and
+// empty texts are left out.
 export function h(tag, attributes, ...children) {
   const element = svgTags.has(tag) ? document.createElementNS("http://www.w3.org/2000/svg", tag) : document.createElement(tag);
   for (const [name, value] of Object.entries(attributes ?? {})) {
@@ -12,8 +13,21 @@ export function h(tag, attributes, ...children) {
     if (handlers.includes(name)) element[name] = value;
     else element.setAttribute(name, value === true ? "" : value);
   }
-  element.append(...children.flat(Infinity).filter((child) => child !== null && child !== undefined && child !== false));
+  const present = children.flat(Infinity).filter((child) => child !== null && child !== undefined && child !== false && child !== "");
+  element.append(...(proseTags.has(tag) ? present.flatMap(wholeNames) : present));
   return element;
+}
+
+// wholeNames keeps names such as node-10 on one line. A very long one may still break.
+function wholeNames(child) {
+  if (typeof child !== "string" || !child.includes("-")) return child;
+  return child.split(/(\s+)/).map((word) => {
+    if (!/\w-\w/.test(word)) return word;
+    const name = document.createElement("span");
+    name.className = word.length <= 32 ? "whole" : "whole long";
+    name.textContent = word;
+    return name;
+  });
 }
 
 // show makes the content of an element equal to children. It changes only what differs, so
@@ -45,6 +59,7 @@ function update(old, node) {
     if (old.data !== node.data) old.data = node.data;
     return;
   }
+  if (old.nodeName === "DETAILS") node.open = old.open; // the user decides that
   for (const { name } of [...old.attributes]) if (!node.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of node.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   for (const name of handlers) if (old[name] !== node[name]) old[name] = node[name];

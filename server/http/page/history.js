@@ -3,11 +3,11 @@
 import { call, retryAfter } from "./api.js";
 import { h } from "./dom.js";
 import { past } from "./past.js";
-import { clock, compare, day, who } from "./words.js";
+import { clock, compare, day, moment, who } from "./words.js";
 
 const subjects = {
   "": "everything", "node.": "nodes", "service.": "services that became ready or not", "assignment.": "starts and stops", "floor.": "floors",
-  "topology.": "topologies", "rollout.": "rollouts", "freeze.": "freezes", "safe_mode.": "safe mode", "member.": "members",
+  "pool.": "sizes of pools", "maintenance.": "maintenance", "topology.": "topologies", "rollout.": "rollouts", "freeze.": "freezes", "safe_mode.": "safe mode", "member.": "members",
 };
 const periods = { "": "all that is kept", 1: "the last hour", 8: "the last 8 hours", 24: "the last day", 168: "the last week" };
 
@@ -79,9 +79,14 @@ function days(events) {
   const groups = Map.groupBy(events, (event) => day(event.time));
   return [...groups].map(([date, all]) => h("section", { "data-key": date },
     h("h2", null, `${date}, UTC`),
-    h("ol", { class: "log" }, all.map((event) => h("li", { "data-key": `${event.index}.${event.ordinal}` },
-      h("time", { datetime: event.time }, clock(event.time)),
-      h("span", { class: /\.down$|fail|broken/.test(event.kind) ? "bad" : "" }, event.message?.text ?? event.kind,
-        event.reason && h("span", { class: "dim" }, `: ${event.reason.text}`)),
-      h("span", { class: "dim" }, who(event.actor)))))));
+    log(all)));
+}
+
+// log lists events with their time, their reason and who caused them.
+export function log(events) {
+  return h("ol", { class: "log" }, events.map((event) => h("li", { "data-key": `${event.index}.${event.ordinal}` },
+    h("time", { datetime: event.time, title: moment(event.time) }, clock(event.time)),
+    h("span", { class: /\.down$|fail|broken/.test(event.kind) ? "bad" : "" }, event.message?.text ?? event.kind,
+      event.reason && h("span", { class: "dim" }, `: ${event.reason.text}`)),
+    h("span", { class: "dim" }, who(event.actor)))));
 }

@@ -3,14 +3,14 @@
 
 import { h } from "./dom.js";
 import { places } from "./places.js";
-import { count, compare } from "./words.js";
+import { count, compare, nodeLink } from "./words.js";
 
 // mostNodes is the largest number of nodes that are all shown at first.
 const mostNodes = 60;
 
 // marks are the states of a service on a node.
 const marks = {
-  ready: "ready", standin: "ready, as a stand-in", starting: "starting", draining: "draining", unknown: "unknown, the node is down", none: "",
+  ready: "ready", standin: "ready, as a stand-in", starting: "starting", draining: "draining", down: "down", none: "",
 };
 
 // toggled has the zones whose nodes the user has shown or hidden.
@@ -26,10 +26,11 @@ export function matrix(status, draw) {
   const width = services.length + 1;
 
   const nodeRow = (node) => h("tr", { "data-key": node.id },
-    h("th", { scope: "row" }, node.id, note(node)),
+    h("th", { scope: "row" }, nodeLink(node.id), note(node)),
     services.map((service) => cell(node.id, service, markOf(node, service))));
 
   return [
+    serviceList(status, services),
     h("div", { class: "scroll" }, h("table", { class: "matrix" },
       h("thead", null,
         h("tr", null, h("td"), services.map((name) => h("th", { scope: "col" }, name))),
@@ -49,7 +50,7 @@ export function matrix(status, draw) {
           h("tr", { class: "place" },
             h("th", { scope: "rowgroup" },
               h("button", { type: "button", "aria-expanded": String(open), onclick: toggle }, placeName(region, zone), " ", h("small", null, count(nodes.length, "node")))),
-            services.map((service) => open ? h("td") : share(nodes.map((node) => markOf(node, service))))),
+            services.map((service) => open ? h("td") : share(service, nodes.map((node) => markOf(node, service))))),
           open && nodes.map(nodeRow));
       }))),
     legend(),
@@ -60,12 +61,12 @@ function mark(node, service, ready) {
   const leaving = node.draining.includes(service);
   if (!leaving && !node.services.includes(service)) return "none";
   if (ready) return node.stand_ins.includes(service) ? "standin" : "ready";
-  if (node.state === "down") return "unknown";
+  if (node.state === "down") return "down";
   return leaving ? "draining" : "starting";
 }
 
 function cell(node, service, state) {
-  return h("td", { title: marks[state] && `${service} on ${node}: ${marks[state]}` },
+  return h("td", { "data-service": state !== "none" && service, title: marks[state] && `${service} on ${node}: ${marks[state]}` },
     h("i", { class: `mark ${state}` }), marks[state] && h("span", { class: "unseen" }, marks[state]));
 }
 
@@ -81,27 +82,39 @@ function figures(status, services) {
   ];
 }
 
+// serviceList has the same numbers with one row for each service. Phones show it instead.
+function serviceList(status, services) {
+  return h("table", { class: "plain numbers services" },
+    h("thead", null, h("tr", null, ["service", "ready", "floor", "sessions", "queue"].map((title) => h("th", { scope: "col" }, title)))),
+    h("tbody", null, services.map((name) => {
+      const s = status.services[name];
+      return h("tr", null, h("th", { scope: "row" }, name),
+        h("td", { class: colourOf(s) }, s.wanted === s.ready ? String(s.ready) : `${s.ready} of ${s.wanted}`),
+        [s.floor, s.sessions, s.queued_messages].map((value) => h("td", { class: "dim" }, value?.toLocaleString("en") ?? "–")));
+    })));
+}
+
 function colourOf(service) {
   if (service.ready < service.floor_in_force) return "bad";
   return service.ready < Math.max(service.floor, service.wanted) ? "warn" : "";
 }
 
 // share says how many of the nodes of a closed zone serve a service.
-function share(states) {
+function share(service, states) {
   const wanted = states.filter((state) => state !== "none" && state !== "draining").length;
   const ready = states.filter((state) => state === "ready" || state === "standin").length;
   if (wanted === 0) return h("td", null, h("i", { class: "mark none" }));
-  return h("td", { class: ready < wanted ? "warn" : "" }, ready < wanted ? `${ready}/${wanted}` : String(ready));
+  return h("td", { "data-service": service, class: ready < wanted ? "warn" : "" }, ready < wanted ? `${ready}/${wanted}` : String(ready));
 }
 
 function hasProblem(node, services, markOf) {
-  return node.state !== "up" || notes(node).length > 0 || services.some((service) => ["starting", "unknown", "standin", "draining"].includes(markOf(node, service)));
+  return node.state !== "up" || notes(node).length > 0 || services.some((service) => ["starting", "down", "standin", "draining"].includes(markOf(node, service)));
 }
 
 // notes returns the special conditions of a node.
-function notes(node) {
+export function notes(node) {
   return [
-    node.state !== "up" && node.state,
+    node.state !== "up" && (node.planned_outage ? `${node.state} as planned` : node.state),
     (node.drained && "drained") || (node.being_drained && "draining") || (node.cordoned && "cordoned"),
     node.mode === "observe" && "observes", node.frozen && "frozen",
   ].filter(Boolean);
@@ -109,7 +122,7 @@ function notes(node) {
 
 function note(node) {
   const all = notes(node);
-  return all.length > 0 && h("small", { class: node.state === "down" ? "bad" : "warn" }, all.join(", "));
+  return all.length > 0 && h("small", { class: node.state === "down" && !node.planned_outage ? "bad" : "warn" }, all.join(", "));
 }
 
 function placeName(region, zone) {
@@ -118,6 +131,6 @@ function placeName(region, zone) {
 }
 
 function legend() {
-  return h("p", { class: "legend", "aria-hidden": "true" }, [["ready", "ready"], ["standin", "stand-in"], ["starting", "starting"], ["draining", "draining"], ["unknown", "unknown"]]
+  return h("p", { class: "legend", "aria-hidden": "true" }, [["ready", "ready"], ["standin", "stand-in"], ["starting", "starting"], ["draining", "draining"], ["down", "down"]]
     .map(([state, word]) => h("span", null, h("i", { class: `mark ${state}` }), word)));
 }

@@ -1,6 +1,8 @@
 // The cluster at a glance, as `roster status` shows it.
 
 import { h } from "./dom.js";
+import { scaledPools } from "./load.js";
+import { maintenance } from "./maintenance.js";
 import { matrix } from "./matrix.js";
 import { rollout } from "./rollout.js";
 import { sentences } from "./sentences.js";
@@ -9,7 +11,9 @@ import { clock } from "./words.js";
 export function overview({ headline, status, events, may }, draw) {
   return [
     headlineOf(headline, status),
+    maintenance(status.maintenance),
     rollout(status, may, draw),
+    h("div", null, status.scaled_pools.length > 0 && scaledPools(status, draw)),
     h("div", { class: "columns" },
       h("section", { class: "wide" }, h("h2", null, "Services and nodes"), matrix(status, draw)),
       h("div", null,

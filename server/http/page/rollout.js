@@ -2,8 +2,13 @@
 
 import { call, requestID } from "./api.js";
 import { h } from "./dom.js";
+import { polled } from "./poll.js";
 import { sentences } from "./sentences.js";
+import { waves } from "./waves.js";
 import { count, who } from "./words.js";
+
+// mostWaves is how many of the next waves are shown.
+const mostWaves = 4;
 
 let busy = false;
 let problem = "";
@@ -30,7 +35,7 @@ export function rollout(status, may, draw, explained) {
   const before = now.from_revision;
   return h("div", null, h("section", { class: "rollout", "aria-live": "polite" },
     h("h2", null, `Rollout of revision ${now.revision}: ${now.state}`),
-    h("p", null, `${count(now.starts, "start")} and ${count(now.stops, "stop")} are left.`),
+    progress(now, draw),
     explained && now.pause && h("p", { class: "warn" }, `Paused${now.pause.actor ? ` by ${who(now.pause.actor)}` : ""}. ${now.pause.reason?.text ?? ""}`),
     explained && sentences(now.waiting, 3),
     h("p", { class: "actions" },
@@ -38,4 +43,32 @@ export function rollout(status, may, draw, explained) {
       now.state !== "aborting" && before > 0 && before !== now.revision
         && button(`Abort and return to revision ${before}`, "Abort", `Abort the rollout of revision ${now.revision}? The cluster returns to revision ${before}.`)),
     problem && h("p", { class: "problem", role: "alert" }, problem)));
+}
+
+// made counts the starts and stops of an order, up to the event with the index seen.
+let made = { order: 0, seen: 0, moves: 0 };
+
+async function countMoves(order) {
+  if (made.order !== order) made = { order, seen: order, moves: 0 };
+  const request = { stale: true, after_index: made.seen, kind: "assignment.", page_token: "" };
+  let { seen, moves } = made;
+  do {
+    const page = await call("EventService/ListEvents", request);
+    moves += page.events.filter((event) => /^assignment\.(start|stand_in|stop|returned)$/.test(event.kind)).length;
+    seen = Math.max(seen, page.events[0]?.index ?? 0);
+    request.page_token = page.next_page_token;
+  } while (request.page_token);
+  if (made.order === order) made = { order, seen, moves };
+  return moves;
+}
+
+// progress shows how many moves are made, and the waves that are left.
+function progress(now, draw) {
+  const done = polled("moves", now.order, () => countMoves(now.order), draw).value ?? 0;
+  const left = polled("waves", now.order, () => call("TopologyService/PlanTopology", { stale: true }), draw).value?.plan.waves ?? [];
+  return [
+    h("progress", { value: done, max: Math.max(1, done + now.starts + now.stops), "aria-label": "moves that are made" }),
+    h("p", null, `${count(now.starts, "start")} and ${count(now.stops, "stop")} are left`, left.length > 0 && `, in ${count(left.length, "more wave")}`, "."),
+    waves(left.slice(0, mostWaves)),
+  ];
 }

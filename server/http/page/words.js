@@ -1,5 +1,7 @@
 // Words and numbers that several views write.
 
+import { h } from "./dom.js";
+
 // clock returns the time of day of a timestamp. Every time on the page is UTC.
 export function clock(time) {
   return time ? new Date(time).toISOString().slice(11, 19) : "";
@@ -29,3 +31,20 @@ export function who(actor) {
 
 // compare sorts node-2 before node-10.
 export const compare = new Intl.Collator("en", { numeric: true }).compare;
+
+// figure returns a measured value with three significant digits, or as a whole number.
+export function figure(value) {
+  return value.toLocaleString("en", value >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 });
+}
+
+const units = { connections: "connections a second", queue: "queued messages", cpu: "% cpu" };
+
+// unit returns what the values of a metric count.
+export function unit(metric) {
+  return Object.hasOwn(units, metric) ? units[metric] : metric;
+}
+
+// nodeLink returns the name of a node as a link to its view. Ids need no escaping in an address.
+export function nodeLink(id) {
+  return h("a", { class: "node", href: `#/node/${id}` }, id);
+}

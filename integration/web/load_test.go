@@ -1,0 +1,31 @@
+package web
+
+import (
+	"testing"
+	"time"
+
+	"roster/integration/cluster"
+	"roster/integration/require"
+)
+
+// This is the demo of the tour.
+func TestThePageShowsAPoolThatFollowsItsLoad(t *testing.T) {
+	require.Long(t)
+	require.Browser(t)
+	t.Parallel()
+	c := cluster.Dev(t, "--model", "elastic", "--members", "1")
+	b := openBrowser(t)
+	b.resize(1200)
+	b.open(c.PageLink())
+	b.shows(".chart[data-key=mailbox]", "0 sessions on 2 nodes, target 4,000")
+	began := time.Now()
+	c.CLI("dev", "load", "imap", "9000").OK(t)
+	b.shows(".chart[data-key=mailbox]", "9,000 sessions on 5 nodes, target 10,000")
+	t.Logf("the page showed five nodes after %.0f s", time.Since(began).Seconds())
+	b.click("nav a[href='#/load']")
+	b.shows(".chart[data-key=mailbox] .log", "pool mailbox grows from 2 to 5 nodes")
+	b.shows(".chart[data-key=mailbox] .change title", "pool mailbox grows")
+	b.untilValue("String(document.querySelector('.chart[data-key=mailbox] .value').getBBox().height > 50)", "true")
+	b.shows(".chart[data-key=web]", "on 3 nodes")
+	b.photograph("load")
+}

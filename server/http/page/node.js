@@ -1,0 +1,105 @@
+// Everything about one node.
+
+import { actions } from "./actions.js";
+import { call } from "./api.js";
+import { h } from "./dom.js";
+import { log } from "./history.js";
+import { notes } from "./matrix.js";
+import { polled } from "./poll.js";
+import { count, figure, moment, unit } from "./words.js";
+
+const mostEvents = 20;
+
+export function node(state, draw, id) {
+  const row = state.status.nodes.find((one) => one.id === id);
+  if (!row) return h("p", { class: "problem", role: "alert" }, "No node has this id. ", h("a", { href: "#/" }, "The overview lists all nodes."));
+  const record = polled("node", id, () => call("NodeService/GetNode", { id, stale: true }), draw);
+  const events = polled("node events", id, () => call("EventService/ListEvents", { node: id, stale: true, page_size: mostEvents }), draw);
+  const load = polled("node load", id, () => call("LoadService/ListLoad", { node: id }), draw);
+  const n = record.value?.node;
+  const place = [row.region && `region ${row.region}`, row.zone && `zone ${row.zone}`, row.pools.length > 0 && `pool ${row.pools.join(", ")}`, n && `capacity ${n.capacity}`];
+  return [
+    h("section", { class: "headline" },
+      h("h1", null, id, " ", h("small", { class: row.state === "down" ? "bad" : notes(row).length > 0 ? "warn" : "good" }, notes(row).join(", ") || "up")),
+      h("p", { class: "dim" }, place.filter(Boolean).join(" · ")),
+      record.problem && h("p", { class: "problem", role: "alert" }, record.problem)),
+    n && [
+      actions(state, n, draw),
+      h("div", { class: "columns even" },
+        h("div", null,
+          part("errors", "Last errors", errors(n), "None."),
+          part("endpoints", "Services and endpoints", n.claims.services.map((claim) => service(n, claim)), "Its agent names no service."),
+          part("load", "Load", figures(load.value?.load.nodes[0]), load.problem || "No figures. Only ready services have them.")),
+        h("div", null,
+          part("queue", "Queue", queues(n, row), "Nothing waits only on this node."),
+          part("versions", "Versions", [["agent", n.agent_version || "unknown"], ...n.daemons.map(version)], ""),
+          part("labels", "Labels", Object.entries(n.labels), "None."))),
+      h("section", { id: "events" }, h("h2", null, "Events"), log(events.value?.events ?? [])),
+    ],
+  ];
+}
+
+// part lists pairs of a name and its content, or says that there are none.
+function part(id, title, pairs, none) {
+  return h("section", { id }, h("h2", null, title), pairs.length === 0
+    ? h("p", { class: "dim" }, none)
+    : h("dl", { class: "pairs" }, pairs.map(([name, ...content]) => [h("dt", null, name), h("dd", null, content)])));
+}
+
+const line = (text, colour) => text && h("div", null, h("span", { class: colour }, text));
+
+function service(n, claim) {
+  const assignment = n.assignments.find((one) => one.service === claim.name);
+  const report = n.reports.find((one) => one.service === claim.name);
+  const [word, colour] = stateOf(n, assignment, report);
+  const address = ({ host, port, path, tls }) => `${host.includes(":") ? `[${host}]` : host}:${port}${path}${["starttls", "implicit"].includes(tls) ? `, TLS ${tls}` : ""}`;
+  return [claim.name, h("span", { class: colour }, word), assignment?.pool && h("span", { class: "dim" }, assignment.stand_in ? `, stands in for pool ${assignment.pool}` : `, pool ${assignment.pool}`),
+    claim.endpoints.map((endpoint) => line(address(endpoint), "dim"))];
+}
+
+function stateOf(n, assignment, report) {
+  if (!assignment) return ["not assigned", "dim"];
+  if (n.state === "down") return ["down", "bad"];
+  if (assignment.wanted === "draining") return ["draining", "warn"];
+  if (report?.check_failed || report?.state === "failing") return ["failing", "bad"];
+  return report?.state === "serving" ? ["ready", "good"] : ["starting", "warn"];
+}
+
+function errors(n) {
+  const all = [
+    ...n.reports.flatMap((report) => [
+      [report.service, (report.check_failed || report.state === "failing") && (report.detail || "it fails"), "bad"],
+      ...report.notices.map((notice) => [report.service, notice.text, "warn"]),
+    ]),
+    ...n.backoffs.map((backoff) => [backoff.service, `failed ${count(backoff.failures, "time")}, last at ${moment(backoff.last_failure_time)}: ${backoff.reason?.text ?? ""}`, "warn"]),
+    ["freeze file", n.host_freeze, "warn"],
+    ["second agent", n.second_agent && `an agent at ${n.second_agent.address} uses this id too`, "bad"],
+  ];
+  return all.filter(([, text]) => text).map(([name, text, colour]) => [name, line(text, colour)]);
+}
+
+function figures(load) {
+  return [...Map.groupBy(load?.series ?? [], (series) => series.service)].map(([name, all]) =>
+    [name, all.filter((series) => series.value !== null).map((series) => line(`${figure(series.value)} ${unit(series.metric)}${series.store ? ", in a shared store" : ""}`))]);
+}
+
+function queues(n, row) {
+  const listed = n.daemons.filter((daemon) => daemon.queue).map(({ name, queue }) => [name,
+    line(queue.list_error, "warn") || line(`${queue.partial ? "at least " : ""}${count(queue.messages, "message")}: ${queue.deferred} deferred, ${queue.held} held`),
+    queue.oldest_time && line(`the oldest arrived at ${moment(queue.oldest_time)}`, "dim"),
+    queue.destinations.map((to) => line(`${to.domain}: ${count(to.messages, "message")}${to.last_error ? `, ${to.last_error}` : ""}`, "dim")),
+    line(queue.flush_error, "warn")]);
+  const move = n.queue_move;
+  return [
+    ...listed,
+    listed.length === 0 && row.queued_messages > 0 && ["on its disk", count(row.queued_messages, "message")],
+    row.queue_unknown && ["on its disk", line("The length of a queue is unknown.", "warn")],
+    move && [`move to ${move.to}`, line(move.progress ? `${move.progress.state}, ${move.progress.left} of ${move.progress.total} left` : "ordered"), line(move.progress?.last_error, "warn")],
+  ].filter(Boolean);
+}
+
+function version(daemon) {
+  return [daemon.name, line(daemon.running ? daemon.version || "unknown" : "does not run"), line(daemon.version_error, "dim"),
+    daemon.program_changed && line(`needs a restart: the program on disk is ${daemon.disk_version || "newer"}`, "warn"),
+    daemon.changed_config && line(`needs a restart: ${daemon.changed_config} has changed`, "warn")];
+}
