@@ -20,7 +20,7 @@ func Reloads(runner command.Runner, preset, unit string) func(context.Context, p
 		case "postfix":
 			at = childStart(p, "qmgr")
 		case "dovecot":
-			at = childStart(p, "config")
+			at = childStart(p, "log") // its process config starts only with the next client
 		case "apache":
 			at = apacheRestart(p)
 		default:
