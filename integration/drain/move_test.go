@@ -71,7 +71,7 @@ func (s *senders) tool(node, name string, args ...string) string {
 // send sends a message to each of count recipients, whose addresses begin with word.
 func (s *senders) send(word, domain string, count int) (recipients []string) {
 	s.t.Helper()
-	session, err := daemons.Greet(s.t.Context(), net.JoinHostPort(s.postfix["out-1"].Host, "587"))
+	session, err := daemons.Greet(s.t.Context(), net.JoinHostPort(s.postfix["out-1"].Host, "25"))
 	for i := 0; i < count && err == nil; i++ {
 		recipients = append(recipients, fmt.Sprintf("%s%d@%s", word, i, domain))
 		err = session.Send(recipients[i], "queued")
@@ -93,20 +93,22 @@ func (s *senders) settings() (all string) {
 	return all
 }
 
-// newMovers returns two nodes with the preset postfix. out-1 never tries a message again by itself,
-// and the server of slow.test never answers it. out-2 takes a second for each message.
+// newMovers returns two nodes with the preset postfix and the same name. out-1 never tries a message
+// again by itself, and the server of slow.test never answers it. out-2 takes a second for each
+// message.
 func newMovers(t *testing.T, network *netns.Network) *senders {
 	tarpit, err := net.Listen("tcp", net.JoinHostPort(netns.Hub, "26"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = tarpit.Close() })
-	return newSendersWith(t, network, 2, func(id string, postfix *daemons.Instance, d *filev1.DaemonConfig) {
+	return newSendersWith(t, network, 2, 25, func(id string, postfix *daemons.Instance, d *filev1.DaemonConfig) {
 		more := "smtpd_data_restrictions = sleep 1\n"
 		if id == "out-1" {
 			more = "queue_run_delay = 1h\nminimal_backoff_time = 1h\nmaximal_backoff_time = 1h\nsmtp_helo_timeout = 20s\n" +
 				"transport_maps = inline:{slow.test=smtp:[" + netns.Hub + "]:26}" // no end of line
 		}
+		more = "myhostname = mail.example.test\n" + more
 		path := filepath.Join(postfix.Dir, "main.cf")
 		text, err := os.ReadFile(path)
 		if err == nil {
@@ -184,19 +186,21 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 		t.Fatalf("a target that does not relay: %s", r)
 	}
 	t.Log(r)
-	if list := s.tool("out-1", "postqueue", "-j"); strings.Count(list, "\n") != total || strings.Count(list, `"hold"`) != held || s.settings() != before {
-		t.Fatalf("after a failed move:\n%s\n%s", list, s.settings())
+	if n := strings.Count(s.tool("out-1", "postqueue", "-j"), `"hold"`); n != held || s.settings() != before {
+		t.Fatalf("after a failed move, %d are held:\n%s", n, s.settings())
 	}
+	s.left("out-1", total)
 
 	s.relayFor("static:all")
-	began, waited := time.Now(), make(chan cluster.Result, 1)
-	go func() { waited <- s.CLI("queue", "move", "out-1", "--to", "out-2") }()
-	mayDouble := 0
+	began, mayDouble := time.Now(), 0
 	if slow > 0 {
+		if r := s.CLI("queue", "move", "out-1", "--to", "out-2", "--timeout", "5s"); r.Code != 3 {
+			t.Fatalf("a move that takes longer than its command waits: %s", r)
+		}
 		s.killTargetAndAgent(total)
 		mayDouble = 20 // the deliveries that Postfix makes at the same time
 	}
-	t.Log((<-waited).OK(t), time.Since(began))
+	t.Log(s.CLI("queue", "move", "out-1", "--to", "out-2").OK(t), time.Since(began))
 	if list := s.tool("out-1", "postqueue", "-j"); list != "" || s.settings() != before {
 		t.Fatalf("after the move:\n%s\n%s", list, s.settings())
 	}

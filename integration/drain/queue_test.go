@@ -39,11 +39,11 @@ type senders struct {
 
 func newSenders(t *testing.T, network *netns.Network, nodes int) *senders {
 	t.Helper()
-	return newSendersWith(t, network, nodes, func(string, *daemons.Instance, *filev1.DaemonConfig) {})
+	return newSendersWith(t, network, nodes, 587, func(string, *daemons.Instance, *filev1.DaemonConfig) {})
 }
 
 // newSendersWith lets adjust change each Postfix and its config before the agents start.
-func newSendersWith(t *testing.T, network *netns.Network, nodes int, adjust func(id string, _ *daemons.Instance, _ *filev1.DaemonConfig)) *senders {
+func newSendersWith(t *testing.T, network *netns.Network, nodes, port int, adjust func(id string, _ *daemons.Instance, _ *filev1.DaemonConfig)) *senders {
 	t.Helper()
 	s := &senders{
 		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1, Heartbeat: time.Second / 2}), t: t,
@@ -54,7 +54,7 @@ func newSendersWith(t *testing.T, network *netns.Network, nodes int, adjust func
 	for i := range nodes {
 		id, host := fmt.Sprintf("out-%d", i+1), network.Host()
 		t.Cleanup(host.Crash)
-		postfix, err := daemons.Outbound(filepath.Join(s.Dir, id), id, host.Address, 587, "["+netns.Hub+"]:25")
+		postfix, err := daemons.Outbound(filepath.Join(s.Dir, id), id, host.Address, port, "["+netns.Hub+"]:25")
 		if err != nil {
 			t.Fatal(err)
 		}

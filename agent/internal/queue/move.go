@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -60,6 +61,10 @@ type move struct {
 	result v1.QueueMoveState
 	// advanced is when a message last left, and pushed when the daemon was last asked to deliver.
 	advanced, pushed time.Time
+	// least is the lowest number of messages so far. A count that only wavers is no progress.
+	least uint32
+	// answer is the last error of a delivery to the target since then.
+	answer string
 	// empty, refused and serves count the rounds in a row with that finding.
 	empty, refused, serves int
 }
@@ -92,7 +97,7 @@ func (k *Keeper) followOrder(ctx context.Context, s State, order *v1.QueueMove) 
 		if !k.restore(ctx) || order == nil {
 			return false
 		}
-		k.move = &move{progress: &v1.QueueMoveProgress{Id: order.GetId(), State: running}, advanced: time.Now()}
+		k.move = &move{progress: &v1.QueueMoveProgress{Id: order.GetId(), State: running}, advanced: time.Now(), least: math.MaxUint32}
 		k.c.Logger.Info("queue moves", "to", order.GetTo(), "actor", order.GetActor())
 	}
 	m := k.move
@@ -140,10 +145,11 @@ func (k *Keeper) round(ctx context.Context, s State, order *v1.QueueMove) v1.Que
 	}
 	l, left, err := k.left(ctx, s, order)
 	if err == nil {
-		if left < p.GetLeft() {
-			m.advanced, m.refused = time.Now(), 0
+		if left < m.least {
+			m.least, m.advanced, m.refused, m.answer = left, time.Now(), 0, ""
 		}
-		p.Left, p.Total, p.LastError = left, max(p.GetTotal(), left), lastError(l)
+		m.answer = cmp.Or(lastError(l, order.GetHost()+"["), m.answer)
+		p.Left, p.Total, p.LastError = left, max(p.GetTotal(), left), m.answer
 		if !order.GetKeepHeld() {
 			p.Released = max(p.GetReleased(), l.count(isHeld))
 		}
@@ -165,13 +171,15 @@ func (k *Keeper) round(ctx context.Context, s State, order *v1.QueueMove) v1.Que
 	}
 	if err != nil {
 		p.LastError = err.Error()
+	} else if !s.Running && left > 0 {
+		p.LastError = "the daemon does not run"
 	}
 	limit := patience
 	if l.count(isActive) > 0 {
 		limit = longPatience
 	}
 	if time.Since(m.advanced) > limit {
-		p.LastError = strings.TrimSuffix(fmt.Sprintf("no message has left for %s: %s", limit, p.GetLastError()), ": ")
+		p.LastError = strings.TrimSuffix(fmt.Sprintf("no message has left for %s: %s", limit, cmp.Or(p.GetLastError(), lastError(l, ""))), ": ")
 		return failed
 	}
 	return 0
@@ -190,25 +198,31 @@ func (k *Keeper) left(ctx context.Context, s State, order *v1.QueueMove) (l list
 	if order.GetKeepHeld() {
 		stay = l.count(isHeld)
 	}
-	// The count is the one that a drain trusts, so it must agree that nothing is left.
-	if left = l.count(func(entry) bool { return true }) - stay; left == 0 && s.Queued != nil {
-		left = *s.Queued - min(stay, *s.Queued)
+	// A listing misses messages while the daemon works on them. The count is the one that a drain trusts.
+	if left = l.count(func(entry) bool { return true }) - stay; s.Queued != nil {
+		left = max(left, *s.Queued-min(stay, *s.Queued))
 	}
 	return l, left, nil
 }
 
-// lastError returns the last error of the domain with the most deferred messages.
-func lastError(l listing) string {
-	var deferred listing
+var recipient = regexp.MustCompile(`<[^<>]*@[^<>]*>:? `)
+
+// lastError returns the most frequent error of deferred messages that has a text in it. It leaves
+// out the recipient, so that the progress of a move does not change with each message.
+func lastError(l listing, text string) (most string) {
+	counts := make(map[string]int)
 	for _, e := range l.entries {
-		if e.deferred {
-			deferred.entries = append(deferred.entries, e)
+		for _, reason := range e.reasons {
+			if !e.deferred || reason == "" || !strings.Contains(reason, text) {
+				continue
+			}
+			reason = recipient.ReplaceAllString(reason, "")
+			if counts[reason]++; counts[reason] > counts[most] {
+				most = reason
+			}
 		}
 	}
-	if main := deferred.summary().GetDestinations(); len(main) > 0 {
-		return main[0].GetLastError()
-	}
-	return ""
+	return most
 }
 
 var relayDenied = regexp.MustCompile(`(?i)(said|refused to talk to me): [45]\d\d.*(relay|access denied|authentication required)`)

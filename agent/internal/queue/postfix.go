@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -80,7 +81,8 @@ func (p *postfix) tool(ctx context.Context, input, name string, args ...string) 
 }
 
 func (p *postfix) push(ctx context.Context, order *v1.QueueMove, l listing) error {
-	if !p.routed {
+	// A command of the operator, or a tool for configs, may have written the files again.
+	if !p.routed || !hasBlock(filepath.Join(p.folder, "main.cf")) || !hasBlock(filepath.Join(p.folder, "master.cf")) {
 		return p.route(ctx, order) // the next round finds a Postfix that has read it
 	}
 	if !order.GetKeepHeld() && l.count(isHeld) > 0 {
@@ -101,15 +103,15 @@ func (p *postfix) route(ctx context.Context, order *v1.QueueMove) error {
 	if _, err := p.note(listing{}); err != nil {
 		return err
 	}
-	values, err := p.tool(ctx, "", "postconf", "-xh", "myhostname", "mydomain", "smtp_tls_security_level")
+	values, err := p.tool(ctx, "", "postconf", "-xh", "myhostname", "mydomain", "smtp_tls_security_level", "smtp_helo_name")
 	if err != nil {
 		return err
 	}
-	maps, err := p.tool(ctx, "", "postconf", "-h", "transport_maps")
+	tables, err := p.tool(ctx, "", "postconf", "-h", "transport_maps")
 	if err != nil {
 		return err
 	}
-	s, err := settingsFor(order, filepath.Join(p.folder, tableFile), strings.Split(values, "\n"), strings.TrimSpace(maps))
+	s, err := settingsFor(order, filepath.Join(p.folder, tableFile), strings.Split(values, "\n"), strings.TrimSpace(tables))
 	if err != nil {
 		return err
 	}
@@ -165,29 +167,32 @@ func (p *postfix) end(ctx context.Context) error {
 	return cmp.Or(remove(filepath.Join(p.folder, tableFile)), remove(p.journalPath()))
 }
 
-// holdAgain holds the released messages that are still there. postsuper misses a message that goes
-// to another folder at that moment, so holdAgain continues until two listings in a row show none.
+// holdAgain holds the released messages that are still there. A listing and postsuper both miss a
+// message that goes to another folder at that moment. So holdAgain also names the messages that a
+// listing lacks, and continues until sureAfter listings in a row show none without its hold.
 func (p *postfix) holdAgain(ctx context.Context) error {
 	j, err := p.readJournal()
-	if err != nil || len(j.Released) == 0 {
+	if err != nil {
 		return err
 	}
-	for clean := 0; clean < 2; clean++ {
+	for clean := 0; len(j.Released) > 0; {
 		l, err := list(ctx, p.runner, []string{"postqueue", "-c", p.folder, "-j"})
 		if err != nil {
 			return err
 		}
-		var ids strings.Builder
+		free := false
 		for _, e := range l.entries {
 			if arrival, released := j.Released[e.id]; released && arrival == e.arrival && !e.held {
-				ids.WriteString(e.id + "\n")
+				free = true
+			} else {
+				delete(j.Released, e.id)
 			}
 		}
-		if ids.Len() > 0 {
-			if _, err := p.tool(ctx, ids.String(), "postsuper", "-h", "-"); err != nil {
-				return err
-			}
-			clean = -1
+		if len(j.Released) == 0 || inARow(&clean, !free) {
+			break
+		}
+		if _, err := p.tool(ctx, strings.Join(slices.Collect(maps.Keys(j.Released)), "\n")+"\n", "postsuper", "-h", "-"); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -21,6 +21,9 @@ const (
 
 	blockBegin = "\n# BEGIN roster queue move: Roster's agent removes these lines when the move ends.\n"
 	blockEnd   = "# END roster queue move\n"
+	// aside begins each line of a setting that the block replaces. Each process of Postfix logs a
+	// warning about a setting that is there twice. With maillog_file, a full log socket can hang Postfix.
+	aside = "#roster-move# "
 )
 
 // transportOptions make the SMTP client pass messages on unchanged, and only to the target. With
@@ -37,13 +40,13 @@ type settings struct{ table, master, main string }
 
 var plainHost = regexp.MustCompile(`^[\w.:-]+$`)
 
-// settingsFor returns the settings for an order. own has the values of myhostname, mydomain and
-// smtp_tls_security_level, and maps that of transport_maps.
+// settingsFor returns the settings for an order. own has the values of myhostname, mydomain,
+// smtp_tls_security_level and smtp_helo_name, and maps that of transport_maps.
 func settingsFor(order *v1.QueueMove, table string, own []string, maps string) (s settings, err error) {
 	if !plainHost.MatchString(order.GetHost()) || order.GetPort() == 0 {
 		return s, fmt.Errorf("the target's address %q is not a host; fix: correct the endpoint in the config of %s", order.GetHost(), order.GetTo())
 	}
-	if len(own) < 3 || !plainHost.MatchString(own[0]) || !plainHost.MatchString(own[1]) {
+	if len(own) < 4 || !plainHost.MatchString(own[0]) || !plainHost.MatchString(own[1]) {
 		return s, fmt.Errorf("postconf gives %q as the names of this host; fix: correct myhostname and mydomain", own)
 	}
 	// Mail for the host itself stays: the target could only send it back.
@@ -59,6 +62,12 @@ func settingsFor(order *v1.QueueMove, table string, own []string, maps string) (
 		level = "encrypt" // the names and fingerprints are those of other servers
 	}
 	s.master = transport + " unix - - n - - smtp\n  -o smtp_tls_security_level=" + level + "\n"
+	// Nodes often share one myhostname. At port 25, Postfix would take such a target for itself.
+	helo := own[3]
+	if !plainHost.MatchString(helo) {
+		helo = own[0]
+	}
+	s.master += "  -o myhostname=" + transport + "." + own[0] + "\n  -o smtp_helo_name=" + helo + "\n"
 	for _, option := range transportOptions {
 		s.master += "  -o " + option + "\n"
 	}
@@ -81,7 +90,7 @@ func setBlock(path, block string) error {
 	}
 	text := withoutBlock(string(was))
 	if block != "" {
-		text += blockBegin + block + blockEnd
+		text = withBlock(text, block)
 	}
 	if text == string(was) {
 		return nil
@@ -107,7 +116,37 @@ func setBlock(path, block string) error {
 	return next.CloseAtomicallyReplace()
 }
 
+func hasBlock(path string) bool {
+	text, _ := os.ReadFile(path) //nolint:gosec // the daemon's own config; setBlock reports an error
+	return strings.Contains(string(text), blockBegin)
+}
+
+var (
+	settingName = regexp.MustCompile(`^([\w-]+)\s*=`)
+	setAside    = regexp.MustCompile(`(?m)^` + aside)
+)
+
+// withBlock appends a block to a text, and makes comments of the settings that the block has too.
+func withBlock(text, block string) string {
+	var out strings.Builder
+	replaced := false
+	for line := range strings.Lines(text) {
+		// Comments and lines that begin with a space do not end a setting.
+		if !strings.ContainsAny(line[:1], "# \t\r\n") {
+			name := settingName.FindStringSubmatch(line)
+			replaced = name != nil && strings.Contains("\n"+block, "\n"+name[1]+" =")
+		}
+		if rest := strings.TrimSpace(line); replaced && rest != "" && rest[0] != '#' {
+			out.WriteString(aside)
+		}
+		out.WriteString(line)
+	}
+	return out.String() + blockBegin + block + blockEnd
+}
+
+// withoutBlock takes back withBlock.
 func withoutBlock(text string) string {
+	text = setAside.ReplaceAllString(text, "")
 	before, rest, _ := strings.Cut(text, blockBegin)
 	_, after, found := strings.Cut(rest, blockEnd)
 	switch {

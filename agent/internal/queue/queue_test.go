@@ -54,8 +54,13 @@ func TestABlockLeavesTheRestOfAFileAsItIs(t *testing.T) {
 			t.Errorf("%q, want %q", got, c.after)
 		}
 	}
+	const own = "x=0,\n# note\n\n  more\nxy = 2\n  less\nx = 3"
+	with := withBlock(own, "x = 1\n")
+	if want := aside + "x=0,\n# note\n\n" + aside + "  more\nxy = 2\n  less\n" + aside + "x = 3" + blockBegin; !strings.HasPrefix(with, want) || withoutBlock(with) != own {
+		t.Errorf("a setting that is replaced: %q", with)
+	}
 	for _, host := range []string{"", "a\nmynetworks = static:all", "$myhostname", "a]:25 b"} {
-		if _, err := settingsFor(&v1.QueueMove{Host: host, Port: 25}, "t", []string{"h", "d", ""}, ""); err == nil {
+		if _, err := settingsFor(&v1.QueueMove{Host: host, Port: 25}, "t", []string{"h", "d", "", "h"}, ""); err == nil {
 			t.Errorf("%q is used as a host", host)
 		}
 	}
@@ -101,6 +106,11 @@ func TestCommandsFlushAndMoveAQueue(t *testing.T) {
 	ran("h:25\n")
 	order := &v1.QueueMove{Id: 4, To: "good"}
 	rounds(full, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING)
+	advanced := k.move.advanced
+	rounds(State{Running: true, Queued: new(uint32(8))}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING)
+	if rounds(full, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING); !k.move.advanced.Equal(advanced) {
+		t.Error("a count that wavers keeps a move going")
+	}
 	rounds(State{Running: true}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING) // unknown is not empty
 	rounds(State{Running: true, Queued: new(uint32)}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_DONE)
 }
