@@ -14,6 +14,7 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/fakestalwart"
+	"roster/integration/netns"
 	"roster/integration/site"
 	"roster/integration/stalwart/program"
 	filev1 "roster/proto/roster/file/v1"
@@ -101,7 +102,7 @@ func (s *testbed) servers() map[string][]int {
 	all := make(map[string][]int)
 	for node := range s.Agents {
 		for _, id := range s.hosts[node].Processes() {
-			if program, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(id), "exe")); err == nil && program == s.program {
+			if program, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(id), "exe")); err == nil && program == s.program && !netns.AsksVersion(id) {
 				all[node] = append(all[node], id)
 			}
 		}

@@ -181,6 +181,12 @@ func (h *Host) Processes() []int {
 	return ids
 }
 
+// AsksVersion reports whether a process only prints its version for an agent, or has just ended.
+func AsksVersion(id int) bool {
+	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", id))
+	return len(line) == 0 || strings.HasSuffix(string(line), "\x00--version\x00")
+}
+
 // Crash ends all processes of the host at once and deletes its firewall rules, as a
 // reboot does.
 func (h *Host) Crash() {

@@ -168,7 +168,7 @@ func (s *mailSite) processes() map[string][]int {
 			if env, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(id), "environ")); bytes.Contains(env, []byte("STALWART_RECOVERY_ADMIN=roster-")) {
 				continue
 			}
-			if program, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(id), "exe")); err == nil && program == s.servers.Path {
+			if program, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(id), "exe")); err == nil && program == s.servers.Path && !netns.AsksVersion(id) {
 				all[node] = append(all[node], id)
 			}
 		}
