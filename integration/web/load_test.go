@@ -22,6 +22,8 @@ func TestThePageShowsAPoolThatFollowsItsLoad(t *testing.T) {
 	c.CLI("dev", "load", "imap", "9000").OK(t)
 	b.shows(".chart[data-key=mailbox]", "9,000 sessions on 5 nodes, target 10,000")
 	t.Logf("the page showed five nodes after %.0f s", time.Since(began).Seconds())
+	b.shows(".headline", "· settled")
+	b.photograph("elastic") // for README
 	b.click("nav a[href='#/load']")
 	b.shows(".chart[data-key=mailbox] .log", "pool mailbox grows from 2 to 5 nodes")
 	b.shows(".chart[data-key=mailbox] .change title", "pool mailbox grows")

@@ -189,9 +189,11 @@ func TestRolloutsAndMaintenanceShowWavesAndProgress(t *testing.T) {
 	b.isSound("maintenance-360")
 	c.CLI("maintenance", "abort", "--yes").OK(t)
 
-	// The drains outlast the test. The start on node-2 is the one move that ends.
+	// The drains outlast the test. The start on node-2 comes before them, and is the one move that ends.
+	c.CLI("freeze", "--for", "1h", "--reason", "two orders become one").OK(t)
 	c.CLI("topology", "apply", "--yes", "--allow-stop", "-f", c.File("t.yaml", "name: t\npolicy: {drain_delay: 5m}\npools: [{name: mail, services: [imap], all: true}]")).OK(t)
 	c.CLI("node", "undrain", "node-2").OK(t)
+	c.CLI("unfreeze", "--all").OK(t)
 	b.resize(1200)
 	b.shows(".rollout .waves", "stop")
 	b.untilValue("{ const bar = document.querySelector('.rollout progress'); String(bar.value > 0 && bar.value < bar.max) }", "true")

@@ -44,6 +44,17 @@ export function scaledPools(status, draw) {
   return value && h("div", { class: "charts" }, value.pools.filter((pool) => pool.scale).map((pool) => chart(value, pool)));
 }
 
+// withSessions returns the status with the sessions that scaledPools draws, which are newer than its own.
+export function withSessions(status, draw) {
+  if (status.scaled_pools.length === 0) return status;
+  const services = { ...status.services };
+  for (const { service, series } of polled("load", "", () => read(status), draw).value?.services ?? []) {
+    const value = series.find((one) => one.metric === "sessions")?.value ?? null;
+    if (value !== null && services[service]) services[service] = { ...services[service], sessions: Math.round(value) };
+  }
+  return { ...status, services };
+}
+
 // chart draws one pool. With status, it also has a choice of metrics, the limit and the events.
 function chart(all, pool, status, draw) {
   const metric = (status && chosen.get(pool.pool)) ?? pool.scale?.metric ?? pool.series[0]?.metric ?? "sessions";

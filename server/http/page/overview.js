@@ -1,7 +1,7 @@
 // The cluster at a glance, as `roster status` shows it.
 
 import { h } from "./dom.js";
-import { scaledPools } from "./load.js";
+import { scaledPools, withSessions } from "./load.js";
 import { maintenance } from "./maintenance.js";
 import { matrix } from "./matrix.js";
 import { rollout } from "./rollout.js";
@@ -15,7 +15,7 @@ export function overview({ headline, status, events, may }, draw) {
     rollout(status, may, draw),
     h("div", null, status.scaled_pools.length > 0 && scaledPools(status, draw)),
     h("div", { class: "columns" },
-      h("section", { class: "wide" }, h("h2", null, "Services and nodes"), matrix(status, draw)),
+      h("section", { class: "wide" }, h("h2", null, "Services and nodes"), matrix(withSessions(status, draw), draw)),
       h("div", null,
         survival(status.survival),
         h("section", null, h("h2", null, "Members"), members(status.members)),
