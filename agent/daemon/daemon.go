@@ -165,7 +165,7 @@ type Spec struct {
 	Services []*v1.ServiceClaim
 	// MayStart returns an error if no new process may start. replaces is true while the old
 	// one still runs. A driver calls it before it changes anything. It may be nil.
-	MayStart func(ctx context.Context, replaces bool) error
+	MayStart func(ctx context.Context, replaces bool) error `json:"-"`
 }
 
 // Names returns the names of the services, in the order of the config.

@@ -13,6 +13,12 @@ import (
 
 const recordFile = "daemon.json"
 
+// HasRecord reports whether a daemon's folder has a record.
+func HasRecord(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, recordFile))
+	return err == nil
+}
+
 // ReadRecord decodes the daemon's record into v. It leaves v unchanged if there is no
 // record.
 func (r Runner) ReadRecord(v any) error {

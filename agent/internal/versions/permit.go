@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,6 +17,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"roster/agent/daemon/command"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -50,13 +52,17 @@ type Permit struct {
 	// guarded is true once a member has said that it decides. unguarded is true while the
 	// cluster's schema is too old for that.
 	guarded, unguarded bool
+	// inherited is true if an agent without permits ran this Stalwart. Such a node must still
+	// serve its stored set after a reboot without members.
+	inherited bool
 }
 
 // NewPermit reads the permit from a daemon's folder. report gets it now, and after each change.
 func NewPermit(dir, store string, report func(*v1.StoreUse)) *Permit {
 	p := &Permit{path: filepath.Join(dir, "store-use.json"), store: store, report: report}
-	use := &v1.StoreUse{}
-	if text, err := os.ReadFile(p.path); err == nil && (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(text, use) == nil {
+	text, err := os.ReadFile(p.path)
+	p.inherited = errors.Is(err, fs.ErrNotExist) && command.HasRecord(dir)
+	if use := (&v1.StoreUse{}); err == nil && (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(text, use) == nil {
 		if use.GetStore() != store {
 			use = p.newUse(use.GetSeries())
 		}
@@ -141,13 +147,17 @@ func (p *Permit) MayStart(ctx context.Context, series string, replaces bool) err
 	within, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	for {
-		if err := p.decide(series, replaces); !errors.Is(err, ErrNotAdmitted) || !pause.For(within, 20*time.Millisecond) {
+		if err := p.decide(series, replaces, false); !errors.Is(err, ErrNotAdmitted) {
 			return err
+		}
+		if !pause.For(within, 20*time.Millisecond) {
+			return p.decide(series, replaces, ctx.Err() == nil)
 		}
 	}
 }
 
-func (p *Permit) decide(series string, replaces bool) error {
+// decide answers MayStart. waited is true if the members had their time to answer.
+func (p *Permit) decide(series string, replaces, waited bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch was := p.use.GetSeries(); {
@@ -165,7 +175,7 @@ func (p *Permit) decide(series string, replaces bool) error {
 	switch {
 	case p.refusal != "":
 		return fmt.Errorf("%w: %s", ErrOtherSeries, p.refusal)
-	case p.use.GetAdmitted() || p.unguarded:
+	case p.use.GetAdmitted() || p.unguarded || waited && p.inherited && !p.guarded:
 		return nil
 	}
 	return fmt.Errorf("Stalwart %s is not started: %w", p.use.GetSeries(), ErrNotAdmitted) //nolint:staticcheck // it begins with a name

@@ -166,3 +166,25 @@ func TestAPermitIsNeededOnceAndThenKept(t *testing.T) {
 		want("0.16", false, nil)
 	})
 }
+
+func TestAStalwartOfAnAgentWithoutPermitsStartsWithoutMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		if err := (command.Runner{Spec: daemon.Spec{Dir: dir}}).WriteRecord("it ran"); err != nil {
+			t.Fatal(err)
+		}
+		var use *v1.StoreUse
+		p := NewPermit(dir, "pg", func(u *v1.StoreUse) { use = u })
+		if err := p.MayStart(t.Context(), "0.16", false); err != nil {
+			t.Fatal(err)
+		}
+		p.Hear(&v1.HeartbeatAck{GuardsStores: true, StoreAnswers: []*v1.StoreAnswer{{Ticket: use.GetTicket(), Refusal: "no"}}})
+		if err := p.MayStart(t.Context(), "0.16", false); !errors.Is(err, ErrOtherSeries) {
+			t.Errorf("after a member's refusal: %v", err)
+		}
+		p = NewPermit(dir, "pg", func(*v1.StoreUse) {})
+		if err := p.MayStart(t.Context(), "0.16", false); !errors.Is(err, ErrNotAdmitted) {
+			t.Errorf("after the agent's restart: %v", err)
+		}
+	})
+}
