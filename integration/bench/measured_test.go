@@ -47,11 +47,11 @@ func (u *usage) observe(t *testing.T, pid, seconds int) {
 	u.cpu += cpu() - before
 }
 
-// Times with and without figures take turns, so that other work on the machine disturbs both alike.
-// Memory is compared with that before the first figure.
+// Times without figures take turns with times in which both pools scale by them, so that other work
+// on the machine disturbs both alike. Memory is compared with that before the first figure.
 func TestFiguresOf5000AgentsNeedNoEntry(t *testing.T) {
 	require.Slow(t)
-	const nodes, seconds = 5000, 20
+	const nodes, seconds = 5000, 30
 	c := cluster.New(t, cluster.Options{Plain: true, Profile: "relaxed"})
 	var addresses []string
 	for _, m := range c.Members {
@@ -61,14 +61,6 @@ func TestFiguresOf5000AgentsNeedNoEntry(t *testing.T) {
 	defer fleet.Close()
 	awaitSets(t, fleet, 0, nodes)
 	t.Log("all agents are connected")
-	c.CLI("topology", "apply", "--yes", "--timeout", "2m", "-f", c.File("two.yaml", `name: two
-pools:
-  - {name: mailbox, services: [imap, pop3], weight: 1}
-  - {name: mx, services: [smtp-inbound, smtp-outbound], weight: 1}
-policy: {max_moving: 100%, down_after: 2m}
-`)).OK(t)
-	awaitSets(t, fleet, 2, nodes)
-	t.Log("all agents have their services")
 	settledIndex := func() (index uint64) {
 		await.Within(t, 3*time.Minute, 2*time.Second, "the cluster is settled", func() error {
 			s, err := getStatus(t, addresses, false)
@@ -79,18 +71,34 @@ policy: {max_moving: 100%, down_after: 2m}
 		})
 		return index
 	}
-	pid, index := c.Leader(time.Minute).PID(), settledIndex()
+	// Two services with 0 to 100 sessions each are at the target of 100.
+	const fixed, scaled = "weight: 1", "scale: {metric: sessions, target: 100, min: 2000, max: 3000}"
+	apply := func(size string) (index uint64) {
+		c.CLI("topology", "apply", "--yes", "--timeout", "2m", "-f", c.File("two.yaml", fmt.Sprintf(`name: two
+pools:
+  - {name: mailbox, services: [imap, pop3], %[1]s}
+  - {name: mx, services: [smtp-inbound, smtp-outbound], %[1]s}
+policy: {max_moving: 100%%, down_after: 2m}
+`, size))).OK(t)
+		awaitSets(t, fleet, 2, nodes)
+		fleet.Measures.Store(size == scaled)
+		return settledIndex()
+	}
+	apply(fixed)
+	pid := c.Leader(time.Minute).PID()
 	var first, without, with usage
-	new(usage).observe(t, pid, seconds) // the leader finishes the work of the rollout
-	first.observe(t, pid, seconds)
+	var index uint64
 	for round := range 2 {
-		if round > 0 {
-			fleet.Measures.Store(false)
+		if round == 0 {
+			new(usage).observe(t, pid, seconds) // the leader finishes the work of the rollout
+			first.observe(t, pid, seconds)
+		} else {
+			apply(fixed)
 			new(usage).observe(t, pid, 15) // the figures expire
 			without.observe(t, pid, seconds)
 		}
-		fleet.Measures.Store(true)
-		new(usage).observe(t, pid, 5)
+		index = apply(scaled)
+		new(usage).observe(t, pid, 15)
 		with.observe(t, pid, seconds)
 	}
 	without.cpu += first.cpu
