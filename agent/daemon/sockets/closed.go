@@ -4,10 +4,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"slices"
 
 	"github.com/mdlayher/netlink"
+	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
 	v1 "roster/proto/roster/v1"
@@ -73,6 +75,21 @@ func WatchEnds() (*Ends, error) {
 	}
 	_ = conn.SetReadBuffer(8 << 20) // a smaller buffer only loses more in a storm
 	return &Ends{conn}, nil
+}
+
+// Only makes the kernel leave out the connections of other local ports. Otherwise each connection
+// of the host, such as one to a database, wakes the caller. If the kernel refuses a filter that
+// long, all connections arrive.
+func (e *Ends) Only(ports []uint16) {
+	const localPortAt = unix.NLMSG_HDRLEN + 4 // in inet_diag_msg
+	program := []bpf.Instruction{bpf.LoadAbsolute{Off: localPortAt, Size: 2}}
+	for _, port := range ports {
+		program = append(program, bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(port), SkipFalse: 1}, bpf.RetConstant{Val: math.MaxUint32})
+	}
+	filter, err := bpf.Assemble(append(program, bpf.RetConstant{}))
+	if err != nil || len(filter) > unix.BPF_MAXINSNS || e.conn.SetBPF(filter) != nil {
+		_ = e.conn.RemoveBPF() // it fails if there was none
+	}
 }
 
 // Next waits for connections that have ended. If they end faster than the caller reads them, some

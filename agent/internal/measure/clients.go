@@ -2,6 +2,8 @@ package measure
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,9 +16,10 @@ import (
 // host watches the connections of this host for all Clients of the process. `roster dev` runs many
 // agents in one process, and each would otherwise receive the connections of all.
 var host struct {
-	// starting protects users and stop.
+	// starting protects users, ends and stop. It is also held while ports is changed.
 	starting sync.Mutex
 	users    int
+	ends     *sockets.Ends
 	stop     func()
 	// blind is true if connections that end are no longer seen.
 	blind atomic.Bool
@@ -35,10 +38,9 @@ type Clients struct{ ports []uint16 }
 func WatchClients(ports []uint32) (*Clients, error) {
 	host.starting.Lock()
 	defer host.starting.Unlock()
-	var ends *sockets.Ends
 	if host.users == 0 {
 		var err error
-		if ends, err = sockets.WatchEnds(); err != nil {
+		if host.ends, err = sockets.WatchEnds(); err != nil {
 			return nil, err
 		}
 		host.ports = make(map[uint16]*port)
@@ -55,7 +57,9 @@ func WatchClients(ports []uint32) (*Clients, error) {
 		c.ports = append(c.ports, n)
 	}
 	host.Unlock()
-	if host.users++; ends != nil {
+	host.ends.Only(slices.Collect(maps.Keys(host.ports)))
+	if host.users++; host.users == 1 {
+		ends := host.ends
 		ctx, cancel := context.WithCancel(context.Background())
 		var running sync.WaitGroup
 		running.Go(func() { receiveEnds(ends) })
