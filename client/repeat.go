@@ -6,16 +6,18 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	v1 "roster/proto/roster/v1"
 )
 
 // readVerbs are the first words in the names of methods that change nothing.
 var readVerbs = []string{"Get", "List", "Plan", "Diff", "Read", "Check", "Watch", "Simulate", "Survive", "Explain"}
 
 // repeatable reports whether a call may be repeated after it may have reached a member.
-// That is safe for reads, and if every write in the call has a request id. All other
-// calls count as unsafe.
+// That is safe for reads, for asking a maintenance for nodes, and if every write in the call
+// has a request id. All other calls count as unsafe.
 func repeatable(method string, args any) bool {
-	if reads(method) {
+	if reads(method) || method == v1.MaintenanceService_NextMaintenanceNodes_FullMethodName {
 		return true
 	}
 	m, ok := args.(proto.Message)

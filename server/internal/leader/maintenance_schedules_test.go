@@ -19,6 +19,9 @@ import (
 func TestMaintenancesAndDrainsNeverTakeTooManyNodesTogether(t *testing.T) {
 	schedules := 10
 	if n, err := strconv.Atoi(os.Getenv("RAPID_CHECKS")); err == nil {
+		if testing.Short() { // like rapid
+			n /= 5
+		}
 		schedules = max(schedules, n/10)
 	}
 	grants := 0
