@@ -36,6 +36,7 @@ type renderer struct {
 	options            render.Options
 	target             render.Target
 	format             render.Format
+	reloads            render.Reloads
 }
 
 func newEndpointRender(sh *shell) *cobra.Command {

@@ -83,7 +83,7 @@ func (r *renderer) installWatched(ctx context.Context, file render.File) (bool, 
 	if i := slices.IndexFunc(file.Notes, func(n render.Note) bool { return n.Kind == render.GuessedPort }); i >= 0 {
 		return false, fmt.Errorf("--watch guesses no port: %s", file.Notes[i].Text)
 	}
-	return r.target.Install(ctx, file.Text)
+	return r.reloads.Install(ctx, r.target, file.Text)
 }
 
 // renderLog logs each note and each failure once.

@@ -48,7 +48,7 @@ type Service struct {
 type Proxy struct {
 	t      testing.TB
 	socket string
-	// reloads has a line for each new config that Follow has installed.
+	// reloads has the checksum of the config at each reload.
 	reloads string
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,7 +39,7 @@ func Follow[Process any](t testing.TB, start func(name string, args ...string) P
 	if !retries {
 		edit = "s/retries 3/retries 0/; /redispatch/d"
 	}
-	reload := fmt.Sprintf("sed '%s' %s >%s && if [ -e %[4]s ]; then kill -USR2 $(cat %[4]s); fi && echo >>%s", edit, rendered, used, pid, p.reloads)
+	reload := fmt.Sprintf("sed '%s' %s >%s && if [ -e %[4]s ]; then kill -USR2 $(cat %[4]s); fi && cksum <%[2]s >>%[5]s", edit, rendered, used, pid, p.reloads)
 	start("render-"+filepath.Base(dir), append([]string{
 		"endpoint", "render", "--format", "haproxy", "--out", rendered, "--watch", "--check", "haproxy -c -f {file}", "--reload", reload,
 	}, flags...)...)
@@ -57,5 +58,5 @@ func (p *Proxy) Reloads() int {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	return strings.Count(string(text), "\n") - 1
+	return len(slices.Compact(slices.Collect(strings.Lines(string(text))))) - 1
 }
