@@ -49,11 +49,11 @@ race() {
     -race -p $((cpus + 1)) $computing "then" \
     -race -vet=off -count=1 -timeout 30m -p "$cpus" -parallel 2 $clusters
 }
-# The clusters come first, since they wait most of the time.
+# Drivers and clusters come first, since they wait most of the time.
 long() {
   local all
   all=$(packages 'require.Long(')
-  scripts/test.sh -run "^($(names 'require.Long('))\$" $(grep '^\./integration/' <<<"$all") $(grep -v '^\./integration/' <<<"$all")
+  scripts/test.sh -run "^($(names 'require.Long('))\$" $(grep -E '^\./(agent|integration)' <<<"$all") $(grep -vE '^\./(agent|integration)' <<<"$all")
 }
 # One package at a time, since these tests watch how quickly a cluster reacts.
 slow() { ROSTER_TEST_SLOW=1 tests -p 1 -timeout 60m $(packages 'require.Slow('); }

@@ -22,7 +22,7 @@ done | sort | cut -d' ' -f2- >"$work/list"
 
 # check_mutant TREE PATCH prints one line about a patch: caught, MISSED or BROKEN.
 check_mutant() {
-  local tree=$1 patch=$2 name claim args package start=$SECONDS
+  local tree=$1 patch=$2 name claim args package file start=$SECONDS
   name=$(basename "$patch" .patch)
   claim=$(sed -n 's/^# claim: //p' "$patch" | head -1)
   args=$(sed -n 's/^# test: //p' "$patch" | head -1)
@@ -35,7 +35,7 @@ check_mutant() {
     echo "BROKEN  $name: it no longer applies"
     return
   fi
-  patch -s -p1 --no-backup-if-mismatch -d "$tree" <"$patch" >/dev/null
+  patch -s -p1 --backup -d "$tree" <"$patch" >/dev/null
   rm -f "$tree.test"
   # Linking takes most of the time, so the program has no debug information.
   if ! (cd "$tree" && go test -c -trimpath -vet=off -ldflags='-s -w' -o "$tree.test" "$package") >"$tree.log" 2>&1 || [ ! -x "$tree.test" ]; then
@@ -49,7 +49,8 @@ check_mutant() {
   else
     echo "caught  $name: $claim ($((SECONDS - start)) s)"
   fi
-  patch -s -R -p1 --no-backup-if-mismatch -d "$tree" <"$patch" >/dev/null
+  # `patch -R` could undo the change at a similar place, and so break the next mutants.
+  sed -n 's,^+++ b/,,p' "$patch" | while read -r file _; do mv "$tree/$file.orig" "$tree/$file"; done
 }
 
 # worker NUMBER makes a copy of the tree and takes patches until none is left.

@@ -110,7 +110,7 @@ func byApproval(t *testing.T, model string) {
 }
 
 func TestWithRepairByApprovalNothingMovesUntilTheShownPlanIsApproved(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	t.Parallel() // it waits most of the time
 	byApproval(t, "service-specific")
 }

@@ -71,7 +71,7 @@ func TestExemptAddressesAreNeverBanned(t *testing.T) {
 }
 
 func TestADayOfPoliteProbesBansNobody(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	runVirtual(t, func(t *testing.T, s *fixture) {
 		s.start(1)
 		for range 24 * 60 * 6 {

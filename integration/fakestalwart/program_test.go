@@ -103,7 +103,7 @@ func exitCode(t *testing.T, command *exec.Cmd) int {
 }
 
 func TestProgram(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	if _, inside := netns.Enter(t); !inside {
 		return
 	}

@@ -126,7 +126,7 @@ func TestADayOfProbesAndChecksBansNobody(t *testing.T) {
 	require.Long(t)
 	// Probes retry wrong settings after fixed times, so a slow pace tests them equally
 	// well.
-	aDay(t, 10, 15*time.Minute)
+	aDay(t, 3, 15*time.Minute)
 }
 
 func TestADayOfProbesAtTheNormalPaceBansNobody(t *testing.T) {

@@ -66,7 +66,7 @@ func (s *mailSite) watchProcesses() (stop func() map[string][]int) {
 // With change mode restart, the checker verifies that no command takes a service below
 // its floor.
 func TestRestartKeepsTheFloors(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	t.Parallel() // it waits most of the time
 	s, status := scenario{nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_RESTART, model: "unified"}.start(t)
 	if s == nil {

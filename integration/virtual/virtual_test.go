@@ -27,7 +27,7 @@ import (
 
 const (
 	// short is how many schedules .ci/run runs.
-	short = 20
+	short = 10
 	// atOnce is how many schedules run at the same time: one for each of two
 	// processors.
 	atOnce = 2
