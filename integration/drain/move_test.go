@@ -194,11 +194,24 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 	s.relayFor("static:all")
 	began, mayDouble := time.Now(), 0
 	if slow > 0 {
-		if r := s.CLI("queue", "move", "out-1", "--to", "out-2", "--timeout", "5s"); r.Code != 3 {
-			t.Fatalf("a move that takes longer than its command waits: %s", r)
+		begin := func() {
+			if r := s.CLI("queue", "move", "out-1", "--to", "out-2", "--timeout", "5s"); r.Code != 3 {
+				t.Fatalf("a move that takes longer than its command waits: %s", r)
+			}
 		}
+		begin()
+		s.CLI("queue", "move", "out-1", "--cancel").OK(t)
+		s.until("out-1", "a cancelled move puts the settings back", func(n nodeQueue) bool {
+			return n.Move.Progress.State == "cancelled" && s.settings() == before
+		})
+		begin()
 		s.killTargetAndAgent(total)
 		mayDouble = 20 // the deliveries that Postfix makes at the same time
+	} else {
+		s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held").OK(t)
+		if list := s.tool("out-1", "postqueue", "-j"); strings.Count(list, `"hold"`) != held || strings.Count(list, "\n") != held {
+			t.Fatalf("after a move with --keep-held:\n%s", list)
+		}
 	}
 	t.Log(s.CLI("queue", "move", "out-1", "--to", "out-2").OK(t), time.Since(began))
 	if list := s.tool("out-1", "postqueue", "-j"); list != "" || s.settings() != before {
