@@ -175,12 +175,12 @@ func (s *hosts) until(what string, holds func(status) bool) {
 	})
 }
 
-// ssh returns a program that runs a command on a host. Like ssh, it exits with 255 if the host
-// goes down meanwhile.
+// ssh returns a program that runs a command on a host, and then exits with 255, like ssh when the
+// host goes down. It must not wait inside the host: a shutdown would suspend it, and never end.
 func (s *hosts) ssh() string {
 	script := "#!/bin/sh\ncase $1 in\n"
 	for id, h := range s.booted {
-		script += id + ") " + strings.Join(h.Command().Args, " ") + ` sh -c "$2; [ \$? != 0 ] && exit 1; sleep 60";;` + "\n"
+		script += id + ") " + strings.Join(h.Command().Args, " ") + ` sh -c "$2";;` + "\n"
 	}
 	path := filepath.Join(s.shared, "ssh")
 	if err := os.WriteFile(path, []byte(script+"esac\n[ $? = 1 ] && exit 1\nexit 255\n"), 0o700); err != nil {

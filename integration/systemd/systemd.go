@@ -5,6 +5,7 @@
 package systemd
 
 import (
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -137,7 +138,8 @@ func (h *Host) printed() []byte {
 
 // Command returns a command that runs on the host.
 func (h *Host) Command(argv ...string) *exec.Cmd {
-	return exec.Command("nsenter", append([]string{"--all", "--target", strconv.Itoa(h.init), "--"}, argv...)...) //nolint:gosec // the test's own arguments
+	first := cmp.Or(firstProcess(h.boot.Process.Pid), h.init)                                                    // a command may have rebooted the host
+	return exec.Command("nsenter", append([]string{"--all", "--target", strconv.Itoa(first), "--"}, argv...)...) //nolint:gosec // the test's own arguments
 }
 
 // Run runs a command on the host, and returns its output without the last line break.
