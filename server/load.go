@@ -22,7 +22,7 @@ func (m *Member) sampleLoad(ctx context.Context, board *load.Board) error {
 // followScaled asks the leader for the weights and the missing figures of the pools with `scale`,
 // while there is such a pool.
 func (m *Member) followScaled(ctx context.Context) error {
-	for pause.For(ctx, m.hub.Heartbeat()) {
+	for pause.For(ctx, m.hub.Heartbeat()*time.Duration(load.Stride(m.machine.State().NodeCount()))) {
 		if !slices.ContainsFunc(m.machine.State().Effective().GetPools(), func(p *v1.Pool) bool { return p.GetScale() != nil }) {
 			m.hub.SetScaled(nil)
 		} else if scaled, err := m.services.Scaled(ctx); err != nil {

@@ -112,14 +112,18 @@ policy: {max_moving: 100%%, down_after: 2m}
 	if err := c.JSON(&load, "top"); err != nil || len(load.Services) != 4 || len(load.Services[0].Series) != 3 || load.Services[0].Series[0].Nodes != nodes/2 {
 		t.Errorf("the load is %+v: %v", load, err)
 	}
-	var events struct{ Events []struct{ Index uint64 } }
+	type event struct {
+		Index uint64
+		Kind  string
+	}
+	var events struct{ Events []event }
 	if err := c.JSON(&events, "event", "list"); err != nil {
 		t.Fatal(err)
 	}
 	// A busy machine may make nodes suspect, which has events. Comparing the members' states has none.
 	entries := settledIndex() - index
-	disturbed := slices.ContainsFunc(events.Events, func(e struct{ Index uint64 }) bool { return e.Index > index })
-	if t.Logf("the log got %d entries; with events: %v", entries, disturbed); entries > 3 && !disturbed {
+	since := slices.DeleteFunc(events.Events, func(e event) bool { return e.Index <= index })
+	if t.Logf("the log got %d entries, with these events: %v", entries, since); entries > 3 && len(since) == 0 {
 		t.Error("figures cause entries")
 	}
 }

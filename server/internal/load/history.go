@@ -48,8 +48,8 @@ type history struct {
 	swept int64
 }
 
-// put adds a sample.
-func (h *history) put(c Cluster, figures map[string][]*v1.Figure, load *v1.Load, now time.Time) {
+// put adds a sample of the totals.
+func (h *history) put(load *v1.Load, now time.Time) {
 	if h.totals == nil {
 		h.totals, h.nodes = make(map[name]*total), make(map[string][]nodeSeries)
 	}
@@ -64,9 +64,6 @@ func (h *history) put(c Cluster, figures map[string][]*v1.Figure, load *v1.Load,
 		for _, s := range service.GetSeries() {
 			h.putTotal(name{service: service.GetService(), metric: s.GetMetric()}, s.GetValue(), now)
 		}
-	}
-	for _, n := range c.Nodes {
-		h.putNode(n, figures[n.GetId()], now)
 	}
 }
 

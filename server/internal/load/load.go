@@ -16,6 +16,15 @@ import (
 // Interval returns the time between two samples, in a cluster with this heartbeat.
 func Interval(heartbeat time.Duration) time.Duration { return heartbeat * 5 / 2 }
 
+// Stride returns how many times as seldom the weights and the history of single nodes are renewed.
+// Their cost grows with the number of nodes, and one node matters less among many.
+func Stride(nodes int) int {
+	if nodes > 1000 {
+		return 3
+	}
+	return 1
+}
+
 // MaxAge returns the age at which figures are no longer used.
 func MaxAge(heartbeat time.Duration) time.Duration { return max(15*time.Second, 3*Interval(heartbeat)) }
 
@@ -31,6 +40,7 @@ type Board struct {
 	sampling sync.RWMutex
 	// began is the time of the first sample.
 	began   time.Time
+	samples int
 	history history
 	scaled  scaled
 }

@@ -25,8 +25,14 @@ func (b *Board) Sample(c Cluster, now time.Time) {
 	b.sampling.Lock()
 	defer b.sampling.Unlock()
 	b.began = cmp.Or(b.began, now)
-	b.history.put(c, figures, load, now)
-	b.scaled.update(c, figures, load, now, b.maxAge)
+	b.history.put(load, now)
+	if b.samples%Stride(len(c.Nodes)) == 0 {
+		for _, n := range c.Nodes {
+			b.history.putNode(n, figures[n.GetId()], now)
+		}
+		b.scaled.update(c, figures, load, now, b.maxAge)
+	}
+	b.samples++
 }
 
 // Totals returns the present load of services and pools, with the history that r asks for.

@@ -30,7 +30,8 @@ func ClusterOf(state *fsm.State) Cluster {
 
 // tally has the totals of a service or a pool.
 type tally struct {
-	sums     map[string]*metric.Sum // by metric
+	metrics  []string
+	sums     []metric.Sum // one for each metric
 	assigned uint32
 	ready    uint32
 	capacity uint64
@@ -40,15 +41,15 @@ type tally struct {
 func (t *tally) add(n *v1.Node, figures []*v1.Figure, services ...string) {
 	t.ready++
 	t.capacity += uint64(n.GetCapacity())
-	for name, sum := range t.sums {
-		sum.Add(n, figures, name, services...)
+	for i, name := range t.metrics {
+		t.sums[i].Add(n, figures, name, services...)
 	}
 }
 
-// series returns the totals that are known, in the order of names.
-func (t *tally) series(names []string) (all []*v1.Series) {
-	for _, name := range names {
-		if sum := t.sums[name]; sum.Nodes() > 0 {
+// series returns the totals that are known.
+func (t *tally) series() (all []*v1.Series) {
+	for i, name := range t.metrics {
+		if sum := &t.sums[i]; sum.Nodes() > 0 {
 			all = append(all, &v1.Series{Metric: name, Value: new(sum.Total()), Nodes: sum.Nodes()})
 		}
 	}
@@ -64,10 +65,7 @@ type tallies struct {
 func (all tallies) of(name string) *tally {
 	t := all.byName[name]
 	if t == nil {
-		t = &tally{sums: make(map[string]*metric.Sum)}
-		for _, m := range all.metrics {
-			t.sums[m] = new(metric.Sum)
-		}
+		t = &tally{metrics: all.metrics, sums: make([]metric.Sum, len(all.metrics))}
 		all.byName[name] = t
 	}
 	return t
@@ -106,11 +104,11 @@ func totals(c Cluster, figures map[string][]*v1.Figure) *v1.Load {
 	}
 	for _, name := range slices.Sorted(maps.Keys(services.byName)) {
 		t := services.byName[name]
-		load.Services = append(load.Services, &v1.ServiceLoad{Service: name, ReadyNodes: t.ready, Series: t.series(names)})
+		load.Services = append(load.Services, &v1.ServiceLoad{Service: name, ReadyNodes: t.ready, Series: t.series()})
 	}
 	for _, p := range load.GetPools() {
 		t := pools.of(p.GetPool())
-		p.Size, p.ReadyNodes, p.Series = t.assigned, t.ready, t.series(names)
+		p.Size, p.ReadyNodes, p.Series = t.assigned, t.ready, t.series()
 		p.TotalTarget = p.GetScale().GetTarget() * float64(t.capacity) / 100
 	}
 	for _, size := range c.Sizes {
