@@ -94,7 +94,7 @@ func (p *Permit) put(use *v1.StoreUse) error {
 	return nil
 }
 
-// Runs records the series of a process that runs, whoever has started it. If series is unknown, it
+// Runs records the series of a running process, also of an adopted one. If series is unknown, it
 // is the last one, or else guess.
 func (p *Permit) Runs(series, guess string) {
 	p.mu.Lock()
