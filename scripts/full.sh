@@ -49,11 +49,12 @@ race() {
     -race -p $((cpus + 1)) $computing "then" \
     -race -vet=off -count=1 -timeout 30m -p "$cpus" -parallel 2 $clusters
 }
-# Drivers and clusters come first, since they wait most of the time.
+# Drivers and clusters come first, since they wait most of the time. Fewer tests run at once
+# than in `make test`, because the time limits of probes pass on an overloaded machine.
 long() {
   local all
   all=$(packages 'require.Long(')
-  scripts/test.sh -run "^($(names 'require.Long('))\$" $(grep -E '^\./(agent|integration)' <<<"$all") $(grep -vE '^\./(agent|integration)' <<<"$all")
+  scripts/test.sh -parallel "$(getconf _NPROCESSORS_ONLN)" -run "^($(names 'require.Long('))\$" $(grep -E '^\./(agent|integration)' <<<"$all") $(grep -vE '^\./(agent|integration)' <<<"$all")
 }
 # One package at a time, since these tests watch how quickly a cluster reacts.
 slow() { ROSTER_TEST_SLOW=1 tests -p 1 -timeout 60m $(packages 'require.Slow('); }

@@ -257,15 +257,19 @@ func openLineSession(address, ok string, commands ...string) (do func(command st
 	return do, nil
 }
 
-// addAnn creates a user in a Stalwart.
-func (h *host) addAnn(t *testing.T) {
+// setUpStalwarts creates a user, and ends the limit of five SMTP connections a second from one
+// address. The checker has the members' address, and members connect to the ports too.
+func (h *host) setUpStalwarts(t *testing.T) {
 	t.Helper()
-	for _, principal := range []string{
-		`{"type":"domain","name":"example.test"}`,
-		fmt.Sprintf(`{"type":"individual","name":"ann","secrets":[%q],"emails":["ann@example.test"],"roles":["user"]}`, daemons.Password),
+	for _, call := range []struct{ method, path, body string }{
+		// Stalwart creates the default limits at each start until the first key exists.
+		{http.MethodPost, "settings", `[{"type":"insert","values":[["version.spam-filter","1"],["queue.limiter.inbound.ip.enable","false"]]}]`},
+		{http.MethodGet, "reload", ""},
+		{http.MethodPost, "principal", `{"type":"domain","name":"example.test"}`},
+		{http.MethodPost, "principal", fmt.Sprintf(`{"type":"individual","name":"ann","secrets":[%q],"emails":["ann@example.test"],"roles":["user"]}`, daemons.Password)},
 	} {
-		cluster.Until(t, bound, "create a user", func() error {
-			request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+h.address("jmap")+"/api/principal", strings.NewReader(principal))
+		cluster.Until(t, bound, call.method+" "+call.path, func() error {
+			request, err := http.NewRequestWithContext(t.Context(), call.method, "http://"+h.address("jmap")+"/api/"+call.path, strings.NewReader(call.body))
 			if err != nil {
 				return err
 			}

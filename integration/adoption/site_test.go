@@ -17,8 +17,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// dialEvery is how often the checker dials each port. A Stalwart cluster accepts five
-// SMTP connections a second from one address.
+// dialEvery is how often the checker dials each port.
 const dialEvery = time.Second
 
 // hostSite is a cluster whose hosts already served before Roster was installed.
@@ -47,7 +46,7 @@ func newHostSite(t *testing.T, network *netns.Network, mode v1.ChangeMode) *host
 		s.hosts = append(s.hosts, h)
 	}
 	s.hosts = append(s.hosts, dovecot(t, dir, network.Host(), 4), postfix(t, dir, network.Host(), 5))
-	s.hosts[0].addAnn(t)
+	s.hosts[0].setUpStalwarts(t)
 	var nodes []cluster.Node
 	for _, h := range s.hosts {
 		h.connect(t)

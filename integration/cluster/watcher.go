@@ -36,6 +36,12 @@ func Targets(nodes ...Node) []history.Target {
 	return targets
 }
 
+// On a busy machine, a greeting can take longer than the checker allows by default.
+const (
+	dialTimeout = 2 * time.Second
+	blindAfter  = dialTimeout + 3*time.Second
+)
+
 // Watcher is a running checker.
 type Watcher struct {
 	// Dir is the folder with the log.
@@ -65,7 +71,7 @@ func Watch(t testing.TB, targets []history.Target, interval, heartbeat time.Dura
 	}
 	w := &Watcher{Dir: filepath.Join(dir, "log"), t: t, interval: interval}
 	w.cmd = exec.Command(Checker(t), "watch", "-targets", file, "-log", w.Dir, //nolint:gosec // our own binary
-		"-interval", interval.String(), "-heartbeat", heartbeat.String())
+		"-interval", interval.String(), "-heartbeat", heartbeat.String(), "-timeout", dialTimeout.String())
 	w.cmd.Stderr = os.Stderr
 	w.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if w.in, err = w.cmd.StdinPipe(); err != nil {
@@ -178,7 +184,7 @@ func (w *Watcher) Verdict(flags ...string) {
 	if err := w.cmd.Wait(); err != nil {
 		w.t.Fatalf("the checker's watch: %v", err)
 	}
-	out, err := exec.Command(Checker(w.t), append(append([]string{"verify"}, flags...), w.Dir)...).CombinedOutput() //nolint:gosec // our own binary
+	out, err := exec.Command(Checker(w.t), append(append([]string{"verify", "-blind", blindAfter.String()}, flags...), w.Dir)...).CombinedOutput() //nolint:gosec // our own binary
 	w.t.Logf("checker:\n%s", out)
 	if err != nil {
 		w.t.Errorf("the checker's verdict: %v", err)

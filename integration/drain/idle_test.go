@@ -119,7 +119,7 @@ services: [{name: imap, floor: 1, drain_timeout: %s}]
 		opening.Go(func() {
 			for i := range part {
 				var err error
-				if part[i], err = open("box-1", addresses["box-1"], fmt.Sprintf("user-%p", &part[i])); err != nil {
+				if part[i], err = openAgain("box-1", addresses["box-1"], fmt.Sprintf("user-%p", &part[i])); err != nil {
 					t.Error(err)
 					return
 				}

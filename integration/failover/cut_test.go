@@ -81,7 +81,7 @@ func (w *networkSite) inSafeMode() (bool, string) {
 // The test only cuts off the network. Every host continues to serve, and the checker
 // verifies that.
 func TestNodesCutOffFromTheMembersKeepServing(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	t.Parallel() // it waits most of the time
 	network, inside := netns.Enter(t)
 	if !inside {

@@ -145,7 +145,7 @@ func TestFloorsAreFixedWhenNodesDieInEveryModel(t *testing.T) {
 // A node without a slot stands in at once. It stops when the lost node returns, or
 // keeps the slot if that node stays away.
 func TestAFreeNodeStandsInAndGivesBackOrKeepsTheSlot(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	t.Parallel() // it waits most of the time
 	nodes := append(site.Hosts(t), cluster.Builtin(t, "node-11", "a", "a1", site.Services...))
 	s := newSite(t, nodes)

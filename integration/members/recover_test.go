@@ -12,7 +12,7 @@ import (
 )
 
 func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	s := newSite(t, 3)
 	s.apply("first", "node-[1-2]", "node-[3-4]")
 	before := s.untilHealthy("all is well", "first", 3)

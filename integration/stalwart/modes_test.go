@@ -18,7 +18,7 @@ import (
 // With change mode overlap, a new process takes over from the old one. Sessions end and
 // clients connect again, but no connection is refused.
 func TestOverlapRestartsEachNodeOnceForAChange(t *testing.T) {
-	require.Long(t)
+	require.Slow(t)
 	t.Parallel() // it waits most of the time
 	s, _ := scenario{nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_OVERLAP, model: "unified"}.start(t)
 	if s == nil {

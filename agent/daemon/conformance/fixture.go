@@ -109,11 +109,17 @@ func (t *fixture) answers(services ...*v1.ServiceClaim) {
 				return err
 			}
 			defer func() { _ = conn.Close() }()
-			_ = conn.SetDeadline(time.Now().Add(waitTimeout))
-			_, err = bufio.NewReader(conn).ReadString('\n')
-			return err
+			return awaitGreeting(conn)
 		})
 	}
+}
+
+// awaitGreeting reads one line. It leaves time for another try, since the kernel tells a client
+// nothing if a listener closes during the handshake.
+func awaitGreeting(conn net.Conn) error {
+	_ = conn.SetDeadline(time.Now().Add(waitTimeout / 6))
+	_, err := bufio.NewReader(conn).ReadString('\n')
+	return err
 }
 
 // refuses waits until each service refuses connections on all of its endpoints.

@@ -47,6 +47,7 @@ func (t *fixture) clients(s *v1.ServiceClaim) (stop func()) {
 		for again := true; again; again = pause.For(ctx, time.Millisecond) {
 			conn, err := t.connect(s.GetEndpoints()[0])
 			if err == nil {
+				_ = awaitGreeting(conn) // without this wait, a slow daemon's queue of connections overflows
 				_ = conn.Close()
 			} else if errors.Is(err, syscall.ECONNREFUSED) {
 				refused++

@@ -37,8 +37,14 @@ func TestClientsCountAndChecksDoNotAndOldAgentsAreNamed(t *testing.T) {
 	dovecot, number := mail.Services[0].Daemon.Config(), c.File("number", "a warning\n12.5\n")
 	dovecot.Services[0].Metrics = []*filev1.MetricConfig{{Name: "logins", Command: []string{"cat", number}}}
 	mail.Services, mail.Daemons = mail.Services[1:], []*filev1.DaemonConfig{dovecot}
-	agents := c.StartAgents(bound, mail, cluster.Builtin(t, "old-1", "a", "a1", "pop3"), cluster.Builtin(t, "plain-1", "a", "a1", "pop3"))
-	agents[1].Replace(released)
+	c.AddAgent(cluster.Builtin(t, "old-1", "a", "a1", "pop3")).Replace(released)
+	c.Until(bound, "the old agent has registered", func(s *cluster.Status) error {
+		if len(s.Nodes) == 0 {
+			return errors.New("there is no node")
+		}
+		return nil
+	})
+	agents := c.StartAgents(bound, mail, cluster.Builtin(t, "plain-1", "a", "a1", "pop3"))
 	c.CLI("topology", "apply", "--yes", "-f", c.File("t.yaml", `name: t
 pools:
   - {name: mail, services: [imap, smtp-inbound], count: 1}
@@ -47,7 +53,7 @@ pools:
 	c.Settled(bound, "t")
 
 	front := []string{loopback.FreeAddress(t), loopback.FreeAddress(t), loopback.FreeAddress(t), loopback.FreeAddress(t)}
-	pop := loopback.Host + ":" + strconv.Itoa(agents[2].Node.Services[0].Port)
+	pop := loopback.Host + ":" + strconv.Itoa(agents[1].Node.Services[0].Port)
 	proxy := haproxy.Start(t,
 		haproxy.Service{Name: "imap", Address: front[0], Servers: map[string]string{"mail-1": imap}, Check: []string{"option tcp-check", "tcp-check expect string OK"}},
 		haproxy.Service{Name: "smtp", Address: front[1], Servers: map[string]string{"mail-1": smtp}},
