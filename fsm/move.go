@@ -16,7 +16,7 @@ import (
 // to all moves, even to repairs.
 func (d *draft) forbidden(n *v1.Node, m *v1.Move) *v1.Reason {
 	if d.frozen == nil {
-		d.frozen = d.freezes.list()
+		d.frozen = append([]*v1.Freeze{}, d.freezes.list()...) // not nil, also without freezes
 	}
 	return freeze.Forbidden(d.frozen, n, m, d.now())
 }

@@ -23,7 +23,7 @@ func (d *draft) trackReady(before, after *v1.Node) bool {
 		return false
 	}
 	changed := false
-	for _, service := range assignedServices(before, after) {
+	for _, service := range changedServices(before, after, moved) {
 		was, is := record.Ready(before, service), record.Ready(after, service)
 		if was && (!is || moved) {
 			d.countParts(before, service, false)
@@ -60,11 +60,17 @@ func sameSlice[T any](a, b []T) bool {
 	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
 }
 
-func assignedServices(nodes ...*v1.Node) []string {
-	var services []string
-	for _, n := range nodes {
-		for _, a := range n.GetAssignments() {
-			services = append(services, a.GetService())
+// changedServices returns the services that are ready in only one of two records, sorted. If the
+// node has moved to another place, it also returns those that are ready in both.
+func changedServices(before, after *v1.Node, moved bool) (services []string) {
+	for _, a := range before.GetAssignments() {
+		if s := a.GetService(); record.Ready(before, s) && (moved || !record.Ready(after, s)) {
+			services = append(services, s)
+		}
+	}
+	for _, a := range after.GetAssignments() {
+		if s := a.GetService(); record.Ready(after, s) && !record.Ready(before, s) {
+			services = append(services, s)
 		}
 	}
 	slices.Sort(services)

@@ -17,6 +17,8 @@ type wave struct {
 	draft *draft
 	parts []*storev1.PartRefusal
 	moves []*v1.Move
+	// nodes has the records of the named nodes before the wave, or nil for an unknown id.
+	nodes map[string]*v1.Node
 	// belowFloor says that the wave may break floors.
 	belowFloor bool
 	// uncertainCounts has the services whose number of ready nodes is uncertain. Each maps to
@@ -45,14 +47,13 @@ func (d *draft) moveAssignments(c *storev1.MoveAssignments) *storev1.Result {
 		d.settleFloors()
 	}
 	w := &wave{draft: d, belowFloor: c.GetAllowBelowFloor(), uncertainCounts: d.uncertainCounts(c.GetCounted())}
-	named := map[string]bool{}
+	w.nodes = make(map[string]*v1.Node, len(c.GetNodes()))
 	for _, part := range c.GetNodes() {
 		id := part.GetBasis().GetNode()
-		if named[id] {
+		if _, named := w.nodes[id]; named {
 			w.refuse(id, "", reasons.New(reasons.NamedTwice, "node", clip(id)))
 			continue
 		}
-		named[id] = true
 		w.admit(part)
 	}
 	w.keepFloors()
@@ -64,7 +65,7 @@ func (d *draft) moveAssignments(c *storev1.MoveAssignments) *storev1.Result {
 		if end < 0 {
 			end = len(w.moves)
 		}
-		if d.moveNode(d.nodes.get(id), w.moves[:end]) {
+		if d.moveNode(w.nodes[id], w.moves[:end]) {
 			result.Changed = true
 			if slices.ContainsFunc(w.moves[:end], func(m *v1.Move) bool { return m.GetCause() == v1.Cause_CAUSE_REBALANCE }) {
 				rebalanced = append(rebalanced, id)
@@ -104,9 +105,9 @@ func (d *draft) uncertainCounts(counted []*storev1.NodeBasis) map[string]string 
 }
 
 func addUncertainCounts(n *v1.Node, uncertain map[string]string) {
-	for _, service := range assignedServices(n) {
-		if record.Ready(n, service) {
-			uncertain[service] = n.GetId()
+	for _, a := range n.GetAssignments() {
+		if record.Ready(n, a.GetService()) {
+			uncertain[a.GetService()] = n.GetId()
 		}
 	}
 }
@@ -119,7 +120,7 @@ func matchesBasis(n *v1.Node, b *storev1.NodeBasis) bool {
 func (w *wave) admit(part *storev1.NodeMoves) {
 	id := part.GetBasis().GetNode()
 	n := w.draft.nodes.get(id)
-	if n == nil {
+	if w.nodes[id] = n; n == nil {
 		w.refuse(id, "", reasons.New(reasons.NoNode, "node", clip(id)))
 		return
 	}
@@ -193,7 +194,7 @@ func (d *draft) admitWave(c *storev1.MoveAssignments) *storev1.Result {
 // one node.
 func (w *wave) keepFloors() {
 	loses := func(m *v1.Move) bool {
-		return len(effect.Losses(w.draft.nodes.get(m.GetNode()), m.GetService(), m.GetAction())) > 0
+		return len(effect.Losses(w.nodes[m.GetNode()], m.GetService(), m.GetAction())) > 0
 	}
 	if w.belowFloor || !slices.ContainsFunc(w.moves, loses) {
 		return

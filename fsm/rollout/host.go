@@ -51,18 +51,21 @@ func newHost(v View, n *v1.Node, slots, standIns map[string]string) *host {
 		Node: n, heard: v.Heard == nil || v.Heard(n.GetId()), startsBlocked: eligible.OperatorOrStateBlocks(n),
 		live: record.Live(n), operatorDrains: n.GetSettings().GetDrain() != nil,
 	}
-	h.tasks = make([]*task, 0, max(len(n.GetAssignments()), len(slots)+len(standIns)))
+	tasks := make([]task, 0, max(len(n.GetAssignments()), len(slots)+len(standIns)))
 	for _, a := range n.GetAssignments() {
-		h.tasks = append(h.tasks, &task{service: a.GetService(), assignment: a})
+		tasks = append(tasks, task{service: a.GetService(), assignment: a})
 	}
 	for _, services := range []map[string]string{slots, standIns} {
 		for service := range services {
-			if !slices.ContainsFunc(h.tasks, func(t *task) bool { return t.service == service }) {
-				h.tasks = append(h.tasks, &task{service: service})
+			if !slices.ContainsFunc(tasks, func(t task) bool { return t.service == service }) {
+				tasks = append(tasks, task{service: service})
 			}
 		}
 	}
-	for _, t := range h.tasks {
+	h.tasks = make([]*task, len(tasks))
+	for i := range tasks {
+		t := &tasks[i]
+		h.tasks[i] = t
 		t.host, t.pool, t.report = h, slots[t.service], record.Report(n, t.service)
 		if t.pool == "" && standIns[t.service] != "" {
 			t.pool, t.standIn = standIns[t.service], true

@@ -168,7 +168,21 @@ func eventTexts() map[string]string {
 }
 
 // OfEvent returns the reason that describes an event of the given kind.
-func OfEvent(kind string, args ...string) *v1.Reason { return New(EventCode(kind), args...) }
+func OfEvent(kind string, args ...string) *v1.Reason {
+	if code, known := eventCodes[kind]; known {
+		return New(code, args...)
+	}
+	return New(EventCode(kind), args...)
+}
+
+// eventCodes has the result of EventCode for each kind, so that all events of a kind share it.
+var eventCodes = func() map[string]string {
+	codes := make(map[string]string, len(kindTexts))
+	for kind := range kindTexts {
+		codes[kind] = EventCode(kind)
+	}
+	return codes
+}()
 
 // EventCode returns the code for a kind of event: EVENT_NODE_DOWN for
 // node.down.

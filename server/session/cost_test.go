@@ -24,7 +24,7 @@ func TestAnIdleSessionHasTwoGoroutines(t *testing.T) {
 				own++
 			}
 		}
-		if own != 2*sessions+1 { // one follows the state for all
+		if own != 2*sessions+1+spareSenders { // one follows the state for all
 			t.Errorf("%d sessions have %d goroutines", sessions, own)
 		}
 	})

@@ -19,8 +19,14 @@ import (
 // runnable goroutines would delay Raft's heartbeats, and cause an election.
 const wakeAtOnce = 32
 
+// spareSenders is how many goroutines wait to send the sets of the sessions that follow wakes.
+const spareSenders = 2 * wakeAtOnce
+
 // follow wakes the sessions whose set may have changed since last, until ctx ends.
 func (h *Hub) follow(ctx context.Context, last *fsm.State) {
+	for range spareSenders {
+		go h.spare.serve(ctx)
+	}
 	for state := range h.cfg.Machine.States(ctx) {
 		for i, l := range h.concerned(last, state) {
 			if l.wake(); i%wakeAtOnce == wakeAtOnce-1 {

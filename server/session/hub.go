@@ -69,6 +69,7 @@ type Hub struct {
 	refused    refusedAgents
 	traffic    trafficCounts
 	sets       setRate
+	spare      spareGoroutines
 	common     atomic.Pointer[common]
 	scaled     atomic.Pointer[scaled]
 
@@ -112,6 +113,7 @@ func New(cfg Config) (*Hub, error) {
 		handshakes:  newRateLimiter(time.Second/handshakesPerSecond, handshakeBurst),
 		writes:      newRateLimiter(cfg.Heartbeat/4, writeBurst),
 		registering: make(chan struct{}, 16),
+		spare:       make(spareGoroutines),
 		sessions:    map[string]*sessionEntry{},
 		history:     newSessionHistory(time.Now()),
 		changes:     changeList{byNode: map[string]*list.Element{}},

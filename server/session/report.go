@@ -127,9 +127,11 @@ func (c *agentSession) writeReport(ctx context.Context, beat *v1.Heartbeat) time
 	}
 	c.failures, c.writtenAt, c.lastBeside = 0, time.Now(), beside
 	// Remember the report only if the node record has not changed since the write. For
-	// example, the node may have been marked down and up again.
-	if c.lastReport = nil; c.hub.cfg.Machine.State().Node(c.node).GetIndex() <= result.GetIndex() {
-		c.lastReport, c.lastIndex = beat, c.hub.cfg.Machine.State().Node(c.node).GetIndex()
+	// example, the node may have been marked down and up again. A report that the record has
+	// is not written again anyway, and would only use memory.
+	record, c.lastReport = c.hub.cfg.Machine.State().Node(c.node), nil
+	if record.GetIndex() <= result.GetIndex() && (differenceOf(record, beat) != diffNone || !slices.Equal(beside, record.GetHostMembers())) {
+		c.lastReport, c.lastIndex = beat, record.GetIndex()
 	}
 	if refusal := result.GetRefusal(); refusal != nil {
 		c.log().Warn("report refused", "reason", reasons.Text(refusal.GetReason()))

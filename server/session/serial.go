@@ -1,12 +1,17 @@
 package session
 
-import "sync"
+import (
+	"context"
+	"sync"
+)
 
 // serial runs a function after each request, never twice at the same time. Requests that arrive
 // meanwhile share the next run. It has no goroutine while there is nothing to do, since a member
 // has thousands of sessions.
 type serial struct {
 	run func()
+	// spare runs the function for soon. It may be nil.
+	spare spareGoroutines
 
 	mu sync.Mutex
 	// Requests wait until started is true, and are ignored once stopped is true.
@@ -45,7 +50,7 @@ func (s *serial) next() bool {
 // soon runs the function in another goroutine.
 func (s *serial) soon() {
 	if s.request() {
-		go s.work()
+		s.spare.run(s.work)
 	}
 }
 
@@ -76,4 +81,29 @@ func (s *serial) stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stopped = true
+}
+
+// spareGoroutines gives work to goroutines that wait for it. Their stacks have grown already. A
+// new goroutine copies its stack several times while it encodes one message.
+type spareGoroutines chan func()
+
+// run calls work in a spare goroutine, or in a new one if none waits.
+func (s spareGoroutines) run(work func()) {
+	select {
+	case s <- work:
+	default:
+		go work()
+	}
+}
+
+// serve is one spare goroutine. It returns when ctx ends.
+func (s spareGoroutines) serve(ctx context.Context) {
+	for {
+		select {
+		case work := <-s:
+			work()
+		case <-ctx.Done():
+			return
+		}
+	}
 }

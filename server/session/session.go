@@ -101,6 +101,7 @@ type agentSession struct {
 func newAgentSession(ctx context.Context, h *Hub, stream v1.AgentService_SessionServer, end context.CancelCauseFunc) *agentSession {
 	c := &agentSession{hub: h, stream: stream, end: end, hellos: make(chan *v1.Hello, 1)}
 	c.entry = &sessionEntry{end: end, wake: c.sending.soon}
+	c.sending.spare = h.spare
 	c.sending.run = func() {
 		if err := c.send(ctx); err != nil {
 			c.sending.stop()

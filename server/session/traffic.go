@@ -13,7 +13,7 @@ import (
 
 // countsPause is how many times as long as a count took the next count waits. It bounds the
 // processor time for counts in a large cluster whose state changes all the time.
-const countsPause = 20
+const countsPause = 50
 
 // trafficCounts has the newest counts for all sessions of a hub.
 type trafficCounts struct {

@@ -59,7 +59,7 @@ func (w agentUpdate) message(node *v1.Node, state *fsm.State) *v1.SessionRespons
 // released agent would discard a stored set that has an unknown field.
 func knownAssignments(node *v1.Node) []*v1.Assignment {
 	all := node.GetAssignments()
-	if record.KnowsDrainIdle(node) {
+	if record.KnowsDrainIdle(node) || !slices.ContainsFunc(all, func(a *v1.Assignment) bool { return a.GetDrainIdle() != nil }) {
 		return all
 	}
 	all = slices.Clone(all)
