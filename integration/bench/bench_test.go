@@ -14,8 +14,10 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"roster/client"
+	"roster/integration/await"
 	"roster/integration/cluster"
 	"roster/integration/require"
+	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -23,7 +25,7 @@ import (
 func TestMain(m *testing.M) { cluster.Main(m) }
 
 // size is how much the benchmark does. Every run of the tests uses "tiny", which only
-// shows that the benchmark works. ROSTER_BENCH selects "short" or "full".
+// shows that the benchmark works. ROSTER_BENCH selects "short", "full" or "large".
 type size struct {
 	name            string
 	nodes           int
@@ -34,22 +36,31 @@ type size struct {
 	changesPerBatch int
 	// runs is how often the comparison with etcd measures each system.
 	runs int
+	// idle is how long the members are watched while nothing changes.
+	idle time.Duration
 }
 
 func sizeOf(name string) size {
 	switch name {
+	case "large": // with so many agents, the processors have no time left for writers
+		return size{name: name, nodes: 5000, rounds: 3, changesPerBatch: 128, runs: 3, idle: 10 * time.Second}
 	case "full":
-		return size{name, 1000, []int{1, 256, 1024}, 10 * time.Second, 20, 5, 16, 128, 3}
+		return size{name, 1000, []int{1, 256, 1024}, 10 * time.Second, 20, 5, 16, 128, 3, 5 * time.Second}
 	case "short":
-		return size{name, 1000, []int{1, 256}, 3 * time.Second, 3, 2, 16, 128, 1}
+		return size{name, 1000, []int{1, 256}, 3 * time.Second, 3, 2, 16, 128, 1, 2 * time.Second}
 	default:
-		return size{"tiny", 20, []int{1, 8}, 300 * time.Millisecond, 1, 1, 2, 16, 0}
+		return size{"tiny", 20, []int{1, 8}, 300 * time.Millisecond, 1, 1, 2, 16, 0, 300 * time.Millisecond}
 	}
 }
+
+// rest is the pause before each change and each request for the status. It grows with the
+// cluster, so that the work of one step does not delay the next one.
+func (s size) rest() time.Duration { return time.Duration(100+s.nodes/2) * time.Millisecond }
 
 func TestBenchMembersAsProcesses(t *testing.T) {
 	require.Long(t)
 	size := sizeOf(os.Getenv("ROSTER_BENCH"))
+	size.nodes = setting(t, "ROSTER_BENCH_AGENTS", size.nodes)
 	profile := "lan"
 	if size.name == "tiny" {
 		profile = "relaxed" // other tests use the processors too
@@ -67,11 +78,12 @@ func measure(t *testing.T, size size, profile string) []Figure {
 	for _, m := range c.Members {
 		addresses = append(addresses, m.Address)
 	}
+	firstTerm := term(t, addresses)
 	began := time.Now()
 	fleet := NewFleet(addresses, size.nodes, Network{})
 	defer fleet.Close()
 	_, connected := awaitSets(t, fleet, 0, size.nodes)
-	cluster.Until(t, 2*time.Minute, "every node is registered", func() error {
+	await.Within(t, 2*time.Minute, size.rest(), "every node is registered", func() error {
 		status, err := getStatus(t, addresses, false)
 		if err != nil {
 			return err
@@ -90,8 +102,44 @@ func measure(t *testing.T, size size, profile string) []Figure {
 
 	figures := []Figure{timeFigure("connect", fmt.Sprintf("%d agents connect and register", size.nodes), connected.Sub(began), "")}
 	figures = append(figures, fanOut(t, addresses, fleet, size)...)
-	figures = append(figures, writes(t, c, addresses, size)...)
-	return append(figures, kills(t, c, addresses, size)...)
+	figures = append(figures, idle(t, c, size.idle)...)
+	figures = append(figures, newFigure("elections", "elections until then", "%.0f", float64(term(t, addresses)-firstTerm), ""))
+	if len(size.clients) > 0 {
+		figures = append(figures, writes(t, c, addresses, size)...)
+	}
+	if size.kills > 0 {
+		figures = append(figures, kills(t, c, addresses, size)...)
+	}
+	return figures
+}
+
+// term returns the leader's Raft term.
+func term(t *testing.T, addresses []string) (term uint64) {
+	t.Helper()
+	cluster.Until(t, time.Minute, "there is a leader", func() error {
+		status, err := getStatus(t, addresses, false)
+		term = status.GetTerm()
+		return err
+	})
+	return term
+}
+
+// idle measures what all members use while nothing changes.
+func idle(t *testing.T, c *cluster.Cluster, length time.Duration) []Figure {
+	t.Helper()
+	var cpu time.Duration
+	var kib float64
+	for _, m := range c.Members {
+		cpu -= processorTime(t, m.PID())
+	}
+	pause.For(t.Context(), length)
+	for _, m := range c.Members {
+		cpu, kib = cpu+processorTime(t, m.PID()), kib+kibibytes(m.PID(), "RssAnon")
+	}
+	return []Figure{
+		newFigure("idle", "nothing changes: all members' share of one processor", "%.0f %%", 100*cpu.Seconds()/length.Seconds(), ""),
+		newFigure("memory", "anonymous memory of all members", "%.0f MiB", kib/1024, ""),
+	}
 }
 
 // awaitSets waits until every agent has a set with this many assignments. It returns when
@@ -136,6 +184,7 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 		name := fmt.Sprintf("round-%d", round)
 		source := fmt.Sprintf("name: %s\npools:\n  - {name: all, services: [%s], all: true}\npolicy: {max_moving: 100%%}\n",
 			name, strings.Join(services[:round], ", "))
+		pause.For(t.Context(), size.rest())
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		began := time.Now()
 		_, err := v1.NewTopologyServiceClient(conn).ApplyTopology(ctx, &v1.ApplyTopologyRequest{
@@ -149,7 +198,8 @@ func fanOut(t *testing.T, addresses []string, fleet *Fleet, size size) []Figure 
 		if round > 1 { // the first placement waits for nodes that may still register
 			toFirst, whole, spread = append(toFirst, first.Sub(began)), append(whole, last.Sub(began)), append(spread, last.Sub(first))
 		}
-		cluster.Until(t, 2*time.Minute, name+" settles", func() error {
+		pause.For(t.Context(), size.rest())
+		await.Within(t, 2*time.Minute, size.rest(), name+" settles", func() error {
 			status, err := getStatus(t, addresses, false)
 			if err == nil && (!status.GetSettled() || status.GetTopology().GetName() != name) {
 				err = fmt.Errorf("not settled: %v", reasons.Texts(status.GetSentences()))
@@ -195,7 +245,7 @@ func writes(t *testing.T, c *cluster.Cluster, addresses []string, size size) []F
 // kills measures how long no write is acknowledged after the leader was killed.
 func kills(t *testing.T, c *cluster.Cluster, addresses []string, size size) []Figure {
 	t.Helper()
-	var belowFloors []time.Duration
+	var gaps []time.Duration
 	for range size.kills {
 		leader := c.Leader(time.Minute)
 		p := startFastWriters(t, addresses)
@@ -204,7 +254,7 @@ func kills(t *testing.T, c *cluster.Cluster, addresses []string, size size) []Fi
 		leader.Kill()
 		var at time.Time
 		cluster.Until(t, time.Minute, "a write is acknowledged without the leader", func() error { return p.ackedSince(killed, &at) })
-		belowFloors = append(belowFloors, at.Sub(killed))
+		gaps = append(gaps, at.Sub(killed))
 		p.stop()
 		leader.Start()
 		cluster.Until(t, time.Minute, "the killed member caught up", func() error {
@@ -220,8 +270,8 @@ func kills(t *testing.T, c *cluster.Cluster, addresses []string, size size) []Fi
 		})
 	}
 	return []Figure{
-		timeFigure("kill", "leader killed → next acknowledged write, p50", percentile(belowFloors, 50), fmt.Sprintf("of %d", len(belowFloors))),
-		timeFigure("kill-worst", "leader killed → next acknowledged write, p99", percentile(belowFloors, 99), "the worst, where there are fewer than 100"),
+		timeFigure("kill", "leader killed → next acknowledged write, p50", percentile(gaps, 50), fmt.Sprintf("of %d", len(gaps))),
+		timeFigure("kill-worst", "leader killed → next acknowledged write, p99", percentile(gaps, 99), "the worst, where there are fewer than 100"),
 	}
 }
 

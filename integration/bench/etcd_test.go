@@ -96,7 +96,7 @@ type work struct {
 	Agents, Rounds, Kills int
 	Clients               []int
 	BatchClients, Batch   int
-	Length                time.Duration
+	Length, Rest, Idle    time.Duration
 }
 
 // measureEtcd returns the numbers of etcd, by the keys of the figures.
@@ -104,7 +104,7 @@ func measureEtcd(t *testing.T, size size, program, driver string) (numbers map[s
 	t.Helper()
 	w := work{
 		Program: program, Dir: loopback.Dir(t), Agents: size.nodes, Rounds: size.rounds, Kills: size.kills,
-		Clients: size.clients, BatchClients: size.batchClients, Batch: size.changesPerBatch, Length: size.length,
+		Clients: size.clients, BatchClients: size.batchClients, Batch: size.changesPerBatch, Length: size.length, Rest: size.rest(), Idle: size.idle,
 	}
 	for _, port := range loopback.Ports(t, 6) {
 		w.Addresses = append(w.Addresses, loopback.Address(port))
@@ -138,7 +138,11 @@ func comparison(rows []Figure, ours, theirs map[string][]float64) string {
 			continue
 		}
 		a, b := median(ours[f.key]), median(theirs[f.key])
-		fmt.Fprintf(&out, line, f.What, fmt.Sprintf(f.format, a), fmt.Sprintf(f.format, b), fmt.Sprintf("%.2f", a/b))
+		ratio := "-"
+		if b > 0 {
+			ratio = fmt.Sprintf("%.2f", a/b)
+		}
+		fmt.Fprintf(&out, line, f.What, fmt.Sprintf(f.format, a), fmt.Sprintf(f.format, b), ratio)
 	}
 	return out.String() + "\nRoster is faster if the ratio of times is below 1, or the ratio of rates is above 1.\n"
 }

@@ -27,24 +27,32 @@ func (u *usage) mebibytes() float64 { return u.memory / u.samples / 1024 }
 // observe adds the usage of a process in the next seconds.
 func (u *usage) observe(t *testing.T, pid, seconds int) {
 	t.Helper()
-	cpu := func() (sum time.Duration) {
-		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, field := range strings.Fields(string(text))[13:15] {
-			ticks, _ := strconv.Atoi(field)
-			sum += time.Duration(ticks) * 10 * time.Millisecond
-		}
-		return sum
-	}
-	before := cpu()
+	before := processorTime(t, pid)
 	for range seconds {
 		pause.For(t.Context(), time.Second)
-		size, _ := strconv.Atoi(strings.TrimSuffix(field(fmt.Sprintf("/proc/%d/status", pid), "VmRSS"), " kB"))
-		u.memory, u.samples = u.memory+float64(size), u.samples+1
+		u.memory, u.samples = u.memory+kibibytes(pid, "VmRSS"), u.samples+1
 	}
-	u.cpu += cpu() - before
+	u.cpu += processorTime(t, pid) - before
+}
+
+// processorTime returns what a process has used so far.
+func processorTime(t *testing.T, pid int) (sum time.Duration) {
+	t.Helper()
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, field := range strings.Fields(string(text))[13:15] {
+		ticks, _ := strconv.Atoi(field)
+		sum += time.Duration(ticks) * 10 * time.Millisecond
+	}
+	return sum
+}
+
+// kibibytes returns a size from the status of a process.
+func kibibytes(pid int, key string) float64 {
+	size, _ := strconv.Atoi(strings.TrimSuffix(field(fmt.Sprintf("/proc/%d/status", pid), key), " kB"))
+	return float64(size)
 }
 
 // Times without figures take turns with times in which both pools scale by them, so that other work

@@ -7,8 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
@@ -22,6 +25,8 @@ type cluster struct {
 	work      work
 	addresses []string // for clients
 	processes [members]*exec.Cmd
+	// term is the Raft term at the last call of leader.
+	term uint64
 }
 
 // startCluster starts the members and waits for a leader. The caller must call stop, also
@@ -49,10 +54,11 @@ func (c *cluster) start(i int) error {
 		return err
 	}
 	defer log.Close()
+	timeout := 250 + max(0, c.work.Agents-1000)/4 // in ms, as in Roster's profile lan
 	cmd := exec.Command(c.work.Program, "--name", name(i), "--data-dir", filepath.Join(c.work.Dir, name(i)),
 		"--listen-client-urls", "http://"+c.addresses[i], "--advertise-client-urls", "http://"+c.addresses[i],
 		"--listen-peer-urls", peer(i), "--initial-advertise-peer-urls", peer(i), "--initial-cluster", strings.Join(all, ","),
-		"--heartbeat-interval", "25", "--election-timeout", "250", // as in Roster's profile lan
+		"--heartbeat-interval", fmt.Sprint(timeout/10), "--election-timeout", fmt.Sprint(timeout),
 		"--log-level", "error")
 	cmd.Stdout, cmd.Stderr = log, log
 	// Roster's members have sessions of their own too, so the kernel treats both alike.
@@ -83,7 +89,7 @@ func (c *cluster) leader() (leader int, err error) {
 	err = until(func(ctx context.Context) error {
 		leader = -1
 		for i, address := range c.addresses {
-			leads, err := leads(ctx, address)
+			leads, err := c.leads(ctx, address)
 			if err != nil {
 				return fmt.Errorf("member %d of etcd does not answer: %w", i+1, err)
 			}
@@ -99,14 +105,33 @@ func (c *cluster) leader() (leader int, err error) {
 	return leader, err
 }
 
-func leads(ctx context.Context, address string) (bool, error) {
+func (c *cluster) leads(ctx context.Context, address string) (bool, error) {
 	conn := dial(address)
 	defer conn.Close()
 	if _, err := pb.NewKVClient(conn).Range(ctx, &pb.RangeRequest{Key: []byte("/")}); err != nil {
 		return false, err
 	}
 	status, err := pb.NewMaintenanceClient(conn).Status(ctx, &pb.StatusRequest{})
+	c.term = max(c.term, status.GetRaftTerm())
 	return status.GetLeader() == status.GetHeader().GetMemberId(), err
+}
+
+// usage returns the processor time of all members so far, and their anonymous memory in KiB.
+func (c *cluster) usage() (cpu time.Duration, kib int) {
+	for _, p := range c.processes {
+		read := func(file string) []string {
+			text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", p.Process.Pid, file)) // it exists until kill
+			return strings.Fields(string(text))
+		}
+		for _, field := range read("stat")[13:15] {
+			ticks, _ := strconv.Atoi(field)
+			cpu += time.Duration(ticks) * 10 * time.Millisecond
+		}
+		status := read("status")
+		size, _ := strconv.Atoi(status[slices.Index(status, "RssAnon:")+1])
+		kib += size
+	}
+	return cpu, kib
 }
 
 // dial returns a connection, which opens at its first call.

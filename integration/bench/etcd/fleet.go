@@ -88,7 +88,11 @@ func (f *fleet) session(ctx context.Context, address string, node int) error {
 		case round = <-rounds:
 			started.Reset(startTime)
 		case <-started.C:
-			if _, err = kv.Put(ctx, &pb.PutRequest{Key: key("reports", node), Value: value(round)}); err == nil {
+			// A busy member lets writes time out. Roster's members repeat such a report too.
+			if err = until(func(ctx context.Context) error {
+				_, err := kv.Put(ctx, &pb.PutRequest{Key: key("reports", node), Value: value(round)})
+				return err
+			}); err == nil {
 				note(f, f.reported, round, node, true)
 			}
 		case <-beat.C:

@@ -23,7 +23,7 @@ type work struct {
 	Agents, Rounds, Kills int
 	Clients               []int
 	BatchClients, Batch   int
-	Length                time.Duration
+	Length, Rest, Idle    time.Duration
 }
 
 // patience is how long any one step may take.
@@ -55,6 +55,7 @@ func measure(w work) (map[string]float64, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
+	firstTerm := c.term
 	began := time.Now()
 	f := startFleet(ctx, c.addresses, w.Agents)
 	_, last, err := f.await(0)
@@ -65,6 +66,7 @@ func measure(w work) (map[string]float64, error) {
 
 	var toFirst, toLast, spread []time.Duration
 	for round := 1; round <= 1+w.Rounds; round++ {
+		time.Sleep(w.Rest)
 		began, first, last, err := f.change(c, round, w.Batch)
 		if err != nil {
 			return nil, fmt.Errorf("change all sets: %w", err)
@@ -75,9 +77,17 @@ func measure(w work) (map[string]float64, error) {
 	}
 	results["first"], results["last"], results["spread"] = median(toFirst...), median(toLast...), median(spread...)
 
+	time.Sleep(w.Rest)
+	before, _ := c.usage()
+	time.Sleep(w.Idle)
+	after, kib := c.usage()
+	results["idle"], results["memory"] = 100*(after-before).Seconds()/w.Idle.Seconds(), float64(kib)/1024
 	leader, err := c.leader()
 	if err != nil {
 		return nil, err
+	}
+	if results["elections"] = float64(c.term - firstTerm); len(w.Clients) == 0 {
+		return results, nil
 	}
 	for _, clients := range w.Clients {
 		if results[fmt.Sprint("writes-", clients)], err = load(c.addresses[leader], clients, 1, w); err != nil {
