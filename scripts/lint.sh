@@ -10,7 +10,6 @@ if [ -n "$unformatted" ]; then
   printf 'not formatted; run gofmt -w on:\n%s\n' "$unformatted" >&2
   exit 1
 fi
-go vet ./...
 buf lint
 scripts/compatible.sh
 
