@@ -4,7 +4,7 @@
 #
 #   scripts/full.sh                 all parts
 #   scripts/full.sh mutants fuzz    these parts
-#   scripts/full.sh --slice faults  a short slice of mutants, fuzz or faults
+#   scripts/full.sh --slice faults  a short slice of mutants or faults; .ci/run does this
 #
 # Parts, in their order:
 #   race        the tests of `make test` and the long ones, under the race detector
@@ -65,7 +65,7 @@ fuzz() {
   local file target failed=0
   for file in $(git grep -lE '^func Fuzz' -- '*_test.go'); do
     for target in $(grep -oE '^func Fuzz[A-Za-z0-9_]+' "$file" | cut -c6-); do
-      go test "./$(dirname "$file")" -run '^$' -fuzz "^$target\$" -fuzztime "${FUZZTIME:-$($slice && echo 3s || echo 60s)}" || failed=1
+      go test "./$(dirname "$file")" -run '^$' -fuzz "^$target\$" -fuzztime "${FUZZTIME:-60s}" || failed=1
     done
   done
   return $failed

@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,8 +9,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -52,29 +49,6 @@ type world struct {
 type timedMove struct {
 	at   time.Time
 	move *v1.Move
-}
-
-// host is a mail host and its agent.
-type host struct {
-	id string
-	// dead means that the host is off. cut means that it still serves, but no member
-	// hears it.
-	dead, cut bool
-	// generation and held are the set that the agent has on disk.
-	generation uint64
-	held       []*v1.Assignment
-	services   map[string]*service
-	// Services that never become ready here.
-	broken map[string]bool
-	// members run on the host. stopsDaemons is the flag of the set. queued messages wait on it.
-	members      []string
-	stopsDaemons bool
-	queued       uint32
-}
-
-type service struct {
-	state v1.ServiceState
-	since time.Time
 }
 
 const (
@@ -235,64 +209,6 @@ func (w *world) record() {
 			}
 		}
 	}
-}
-
-// act starts and stops services as the stored set says.
-func (h *host) act() {
-	now := time.Now()
-	wanted := map[string]v1.Wanted{}
-	for _, a := range h.held {
-		wanted[a.GetService()] = a.GetWanted()
-	}
-	for name := range h.services {
-		if wanted[name] == v1.Wanted_WANTED_UNSPECIFIED {
-			delete(h.services, name)
-		}
-	}
-	for name, want := range wanted {
-		s := h.services[name]
-		if s == nil {
-			s = &service{state: v1.ServiceState_SERVICE_STATE_STOPPED}
-			h.services[name] = s
-		}
-		become := func(state v1.ServiceState) {
-			if s.state != state {
-				s.state, s.since = state, now
-			}
-		}
-		switch {
-		case want == v1.Wanted_WANTED_DRAINING && s.state == v1.ServiceState_SERVICE_STATE_DRAINING:
-			if now.Sub(s.since) >= drainsIn {
-				become(v1.ServiceState_SERVICE_STATE_DRAINED)
-			}
-		case want == v1.Wanted_WANTED_DRAINING && s.state != v1.ServiceState_SERVICE_STATE_DRAINED:
-			become(v1.ServiceState_SERVICE_STATE_DRAINING)
-		case want == v1.Wanted_WANTED_DRAINING:
-		case s.state == v1.ServiceState_SERVICE_STATE_STARTING:
-			if now.Sub(s.since) >= startsIn && !h.broken[name] {
-				become(v1.ServiceState_SERVICE_STATE_SERVING)
-			}
-		case h.broken[name]:
-			become(v1.ServiceState_SERVICE_STATE_FAILING)
-		case s.state == v1.ServiceState_SERVICE_STATE_DRAINING, s.state == v1.ServiceState_SERVICE_STATE_DRAINED:
-			become(v1.ServiceState_SERVICE_STATE_SERVING)
-		case s.state != v1.ServiceState_SERVICE_STATE_SERVING:
-			become(v1.ServiceState_SERVICE_STATE_STARTING)
-		}
-	}
-}
-
-func (h *host) reports() (reports []*v1.ServiceReport) {
-	for name, s := range h.services {
-		reports = append(reports, &v1.ServiceReport{Service: name, State: s.state, ChangeTime: timestamppb.New(s.since)})
-	}
-	if len(reports) == 0 && h.queued > 0 {
-		reports = append(reports, &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_DRAINING, QueuedMessages: &h.queued})
-	} else if len(reports) == 0 && h.stopsDaemons {
-		reports = append(reports, &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED, DaemonStopped: true})
-	}
-	slices.SortFunc(reports, func(a, b *v1.ServiceReport) int { return cmp.Compare(a.GetService(), b.GetService()) })
-	return reports
 }
 
 // kill turns hosts off, with everything on them.
