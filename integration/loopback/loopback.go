@@ -35,28 +35,44 @@ var (
 // Ports returns n ports on which no process listens.
 func Ports(t testing.TB, n int) []int {
 	t.Helper()
-	mu.Lock()
-	defer mu.Unlock()
-	var ports []int
-	for tries := 0; len(ports) < n; tries++ {
-		if tries > 100*n+1000 {
-			t.Fatalf("found only %d of %d free ports", len(ports), n)
-		}
-		port := firstPort + rand.IntN(lastPort-firstPort+1)
-		claim, err := net.ListenPacket("udp", Address(port))
-		if err != nil {
-			continue
-		}
-		listener, err := net.Listen("tcp", Address(port))
-		if err != nil {
-			_ = claim.Close() // another program listens on this port
-			continue
-		}
-		_ = listener.Close() // no connection was accepted
-		held = append(held, claim)
-		ports = append(ports, port)
+	ports := make([]int, n)
+	for i := range ports {
+		ports[i] = Range(t, 1)
 	}
 	return ports
+}
+
+// Range returns the first of n consecutive ports on which no process listens.
+func Range(t testing.TB, n int) int {
+	t.Helper()
+	for range 1000 {
+		first, free := firstPort+rand.IntN(lastPort-firstPort+2-n), 0
+		for free < n && reserve(first+free) {
+			free++
+		}
+		if free == n {
+			return first
+		}
+	}
+	t.Fatalf("found no %d free ports in a row", n)
+	return 0
+}
+
+func reserve(port int) bool {
+	mu.Lock()
+	defer mu.Unlock()
+	claim, err := net.ListenPacket("udp", Address(port))
+	if err != nil {
+		return false
+	}
+	listener, err := net.Listen("tcp", Address(port))
+	if err != nil {
+		_ = claim.Close() // another program listens on this port
+		return false
+	}
+	_ = listener.Close() // no connection was accepted
+	held = append(held, claim)
+	return true
 }
 
 // FreeAddress returns host:port with a port on which no process listens.

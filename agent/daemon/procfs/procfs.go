@@ -115,21 +115,6 @@ func (id ID) Parent() (ID, error) {
 	return Find(s.parent)
 }
 
-// Environment returns a variable from the process's initial environment. It returns ""
-// if the variable was not set, or if the caller may not read it.
-func (id ID) Environment(key string) string {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", id.PID))
-	if err != nil {
-		return ""
-	}
-	for pair := range strings.SplitSeq(string(text), "\x00") {
-		if value, ok := strings.CutPrefix(pair, key+"="); ok {
-			return value
-		}
-	}
-	return ""
-}
-
 // stat has the fields of /proc/PID/stat that this package needs; see
 // proc_pid_stat(5).
 type stat struct {
@@ -140,6 +125,8 @@ type stat struct {
 	start   uint64
 	threads int
 	cpu     time.Duration
+	// noEnvironment is false while the process loads a program.
+	noEnvironment bool
 }
 
 func (s stat) id() ID { return ID{PID: s.pid, Start: s.start, Boot: bootID()} }
@@ -166,7 +153,7 @@ func parseStat(pid int, text string) (stat, error) {
 	if len(fields) <= start-state {
 		return stat{}, fmt.Errorf("stat of process %d has %d fields", pid, len(fields))
 	}
-	s := stat{pid: pid, state: fields[0][0], cpu: cpuOf(fields[times-state:][:4])}
+	s := stat{pid: pid, state: fields[0][0], cpu: cpuOf(fields[times-state:][:4]), noEnvironment: hasNoEnvironment(fields)}
 	var errs [4]error
 	s.parent, errs[0] = strconv.Atoi(fields[parent-state])
 	s.session, errs[1] = strconv.Atoi(fields[session-state])

@@ -158,14 +158,7 @@ func write(t testing.TB, path, text string) {
 
 // twoPorts returns a free port whose next port is free too.
 func twoPorts(t testing.TB) uint32 {
-	for {
-		for _, port := range loopback.Ports(t, 20) {
-			if l, err := listen(port + 1); err == nil {
-				_ = l.Close()
-				return uint32(port) //nolint:gosec // a port
-			}
-		}
-	}
+	return uint32(loopback.Range(t, 2)) //nolint:gosec // a port
 }
 
 func (n *node) open() *stalwart.Driver {

@@ -29,9 +29,8 @@ func (d *Driver) api(p serverProcess) api {
 		}
 	}
 	a := d.apis[p.ID]
-	// The environment is empty for a moment while a new process loads its program.
-	if user := p.Environment(loginVariable); a.login == nil || user != "" && user != a.user {
-		a.login = &login{user: cmp.Or(user, d.config.GetAdmin()), passwordFile: d.config.GetPasswordFile()}
+	if a.login == nil {
+		a.login = &login{user: cmp.Or(p.Environment(loginVariable), d.config.GetAdmin()), passwordFile: d.config.GetPasswordFile()}
 	}
 	if !a.local.Load() {
 		base, local := d.locate(p)

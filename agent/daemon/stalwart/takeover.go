@@ -87,17 +87,18 @@ func (d *Driver) takeOver(ctx context.Context) error {
 }
 
 func (d *Driver) inherit(p serverProcess) error {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.PID))
+	pairs, err := p.Variables()
 	if err != nil {
 		return err
 	}
 	kept := make(map[string]string)
-	for pair := range strings.SplitSeq(string(text), "\x00") {
+	for _, pair := range pairs {
 		if key, value, _ := strings.Cut(pair, "="); variableName.MatchString(key) && !notInherited.MatchString(key) {
 			kept[key] = value
 		}
 	}
-	if text, err = json.MarshalIndent(kept, "", "  "); err != nil {
+	text, err := json.MarshalIndent(kept, "", "  ")
+	if err != nil {
 		return err
 	}
 	return renameio.WriteFile(d.inheritedFile(), text, 0o600)
