@@ -65,7 +65,7 @@ func (c *Client) Invoke(ctx context.Context, method string, args, reply any, opt
 			switch {
 			case ended(err) && contextEnd(ctx) != nil:
 				c.avoid(m)
-				unanswered.add(m.address, errSilent, write && sent)
+				unanswered.interrupted(m.address, write && sent)
 				unanswered.Cause = contextEnd(ctx)
 				return unanswered
 			case !unavailable(err):

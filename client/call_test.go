@@ -221,6 +221,22 @@ func TestACallEndsWithWhatIsKnownRatherThanInTheMiddleOfASearchForALeader(t *tes
 	}
 }
 
+func TestADeadlineDuringASlowerSearchKeepsTheReason(t *testing.T) {
+	a := start(t)
+	a.does(func(ctx context.Context, m *fake) error {
+		if len(m.called()) == 1 {
+			return noLeader(ctx, m)
+		}
+		<-ctx.Done()
+		return ctx.Err()
+	})
+	c := newClient(t, client.Config{Members: []string{a.address}})
+	err := cordon(within(t, 3*time.Second), c, c.RequestID())
+	if client.ExitCode(err) != client.ExitNoLeader || !errors.Is(err, client.ErrUnknownOutcome) {
+		t.Errorf("exit %d after %d calls: %v", client.ExitCode(err), len(a.called()), err)
+	}
+}
+
 func TestACallSucceedsOnceThereIsALeader(t *testing.T) {
 	a := start(t)
 	a.does(func(ctx context.Context, m *fake) error {

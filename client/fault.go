@@ -129,6 +129,15 @@ func (e *UnansweredError) add(address string, err error, mayHaveWritten bool) {
 	e.Faults = append(e.Faults, Fault{Address: address, Err: err})
 }
 
+// interrupted notes that the context ended during an attempt. A member that knew no leader
+// before was looking for one again, so its answer is kept.
+func (e *UnansweredError) interrupted(address string, mayHaveWritten bool) {
+	if !slices.ContainsFunc(e.Faults, func(f Fault) bool { return f.Address == address && Reason(f.Err) == NoLeader }) {
+		e.add(address, errSilent, mayHaveWritten)
+	}
+	e.Unknown = e.Unknown || mayHaveWritten
+}
+
 // permanent reports whether every member failed because trust was missing, or because it
 // was dialled in the wrong way. Further attempts do not fix that.
 func (e *UnansweredError) permanent() bool {
