@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/grpc"
 
 	"roster/client/identity"
 	"roster/fsm"
@@ -229,7 +230,7 @@ func (m *Member) serve(ctx context.Context) error {
 		}
 		return nil
 	case err := <-failed:
-		if err == nil { // stopped by Abandon
+		if err == nil || errors.Is(err, grpc.ErrServerStopped) { // stopped by Abandon
 			return context.Canceled
 		}
 		return fmt.Errorf("serve on %s: %w", m.listener.Addr(), err)

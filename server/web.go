@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 
@@ -70,7 +71,7 @@ func (m *Member) serveWeb(ctx context.Context) error {
 	err := w.port.Run(ctx)
 	_ = w.conn.Close() // the HTTP port, its only user, has stopped
 	w.inner.Stop()
-	if failed := <-served; failed != nil && err == nil {
+	if failed := <-served; failed != nil && err == nil && !errors.Is(failed, grpc.ErrServerStopped) {
 		err = fmt.Errorf("serve the API in memory: %w", failed)
 	}
 	return err

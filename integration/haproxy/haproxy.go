@@ -62,6 +62,7 @@ defaults
   option redispatch 1
   retries 3
   timeout connect 5s
+  timeout check 5s
   timeout client 1h
   timeout server 1h
   default-server check inter 200ms fall 1 rise 1

@@ -25,7 +25,9 @@ func TestThePageShowsAPoolThatFollowsItsLoad(t *testing.T) {
 	b.shows(".headline", "· settled")
 	b.photograph("elastic") // for README
 	b.click("nav a[href='#/load']")
-	b.shows(".chart[data-key=mailbox] .log", "pool mailbox grows from 2 to 5 nodes")
+	// The pool may grow in steps, because the nodes send their figures at different times.
+	b.shows(".chart[data-key=mailbox] .log", "pool mailbox grows from 2 to ")
+	b.shows(".chart[data-key=mailbox] .log", " to 5 nodes")
 	b.shows(".chart[data-key=mailbox] .change title", "pool mailbox grows")
 	b.untilValue("String(document.querySelector('.chart[data-key=mailbox] .value').getBBox().height > 50)", "true")
 	b.shows(".chart[data-key=web]", "on 3 nodes")

@@ -2,12 +2,14 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -113,7 +115,7 @@ func serve(t *testing.T) *testAPI {
 	t.Cleanup(func() {
 		_ = l.Close()
 		server.Stop()
-		if err := <-done; err != nil {
+		if err := <-done; err != nil && !errors.Is(err, grpc.ErrServerStopped) { // a short test ends before Serve begins
 			t.Errorf("serving ended with %v", err)
 		}
 	})

@@ -85,13 +85,13 @@ func newSite(t *testing.T, versions map[string]string) *site {
 	for i, node := range []string{"a", "b"} {
 		s.must(os.Mkdir(filepath.Join(s.dir, node), 0o755))
 		s.install(node, versions[node])
-		config, ports := filepath.Join(s.dir, node, "config.toml"), loopback.Ports(t, 3)
+		config, port := filepath.Join(s.dir, node, "config.toml"), loopback.Range(t, 3)
 		s.must(os.WriteFile(config, []byte(program.Stores{}.Config(i+1, password)), 0o600))
 		a := s.AddAgent(cluster.Node{ID: node})
 		s.must(os.WriteFile(a.Config, fmt.Appendf(nil, "node: %s\ndir: %s\nmembers: [%s]\nprobe_interval: 500ms\ndaemons:\n"+
 			"  - {driver: stalwart, storage: pg, change_mode: restart, services: [{name: imap, endpoints: [{host: 127.0.0.1, port: %d}]}],\n"+
 			"     stalwart: {program: %s, config: %s, admin: admin, password_file: %s/password, management_port: %d, env: {FAKE_STORE: %[7]s/store}}}\n",
-			node, a.Data, s.Members[0].Address, ports[0], s.program(node), config, s.dir, ports[1]), 0o600))
+			node, a.Data, s.Members[0].Address, port, s.program(node), config, s.dir, port+1), 0o600))
 		a.Start()
 		s.agents[node] = a
 	}

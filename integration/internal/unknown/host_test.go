@@ -108,8 +108,8 @@ func newMailHost(t *testing.T, d subject) *mailHost {
 		t.Fatal(err)
 	}
 	h := &mailHost{Cluster: cluster.New(t, cluster.Options{Members: 1, Plain: true, Heartbeat: time.Second / 2}), t: t, dir: loopback.Dir(t)}
-	ports := loopback.Ports(t, 3)
-	words := []string{"@dir", h.dir, "@self", self, "@service", d.service, "@port", fmt.Sprint(ports[0]), "@manage", fmt.Sprint(ports[1])}
+	port := loopback.Range(t, 3)
+	words := []string{"@dir", h.dir, "@self", self, "@service", d.service, "@port", fmt.Sprint(port), "@manage", fmt.Sprint(port + 1)}
 	if strings.Contains(d.config, "stalwart: ") {
 		stalwart, err := fakeStalwart()
 		if err != nil {
