@@ -139,6 +139,7 @@ func (d *testCluster) agent(node string, services ...string) *agent {
 	d.t.Helper()
 	a := d.open(d.hub, hello(node, services...))
 	a.welcomed()
+	synctest.Wait() // the hub notes the session once more after the welcome
 	return a
 }
 
@@ -186,8 +187,9 @@ func (a *agent) heard() (got []*v1.SessionResponse) {
 	}
 }
 
-// beat sends a heartbeat.
+// beat sends a heartbeat, after the hub has seen the latest state.
 func (a *agent) beat(generation uint64, reports ...*v1.ServiceReport) {
+	synctest.Wait()
 	a.seq++
 	a.stream.in <- &v1.SessionRequest{Message: &v1.SessionRequest_Heartbeat{Heartbeat: &v1.Heartbeat{
 		Sequence: a.seq, Generation: generation, Epoch: 1, Reports: reports,

@@ -70,7 +70,6 @@ func (e *relayServer) state(n *v1.Node) v1.NodeState {
 func TestARelayTellsEverythingFirstAndThenWhatChanged(t *testing.T) {
 	withCluster(t, func(d *testCluster) {
 		a, b := d.agent("a", "imap"), d.agent("b", "imap")
-		synctest.Wait() // a session is noted once more after its welcome
 		e := &relayServer{view: NewLiveness(beat, time.Now())}
 		leader, cut := listen(d.t, e)
 		ctx, stop := context.WithCancel(d.t.Context())
