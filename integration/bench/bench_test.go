@@ -134,7 +134,7 @@ func idle(t *testing.T, c *cluster.Cluster, length time.Duration) []Figure {
 	}
 	pause.For(t.Context(), length)
 	for _, m := range c.Members {
-		cpu, kib = cpu+processorTime(t, m.PID()), kib+kibibytes(m.PID(), "RssAnon")
+		cpu, kib = cpu+processorTime(t, m.PID()), kib+kibibytes(t, m.PID(), "RssAnon")
 	}
 	return []Figure{
 		newFigure("idle", "nothing changes: all members' share of one processor", "%.0f %%", 100*cpu.Seconds()/length.Seconds(), ""),

@@ -30,7 +30,7 @@ func (u *usage) observe(t *testing.T, pid, seconds int) {
 	before := processorTime(t, pid)
 	for range seconds {
 		pause.For(t.Context(), time.Second)
-		u.memory, u.samples = u.memory+kibibytes(pid, "VmRSS"), u.samples+1
+		u.memory, u.samples = u.memory+kibibytes(t, pid, "VmRSS"), u.samples+1
 	}
 	u.cpu += processorTime(t, pid) - before
 }
@@ -50,8 +50,12 @@ func processorTime(t *testing.T, pid int) (sum time.Duration) {
 }
 
 // kibibytes returns a size from the status of a process.
-func kibibytes(pid int, key string) float64 {
-	size, _ := strconv.Atoi(strings.TrimSuffix(field(fmt.Sprintf("/proc/%d/status", pid), key), " kB"))
+func kibibytes(t *testing.T, pid int, key string) float64 {
+	t.Helper()
+	size, err := strconv.Atoi(strings.TrimSuffix(field(fmt.Sprintf("/proc/%d/status", pid), key), " kB"))
+	if err != nil {
+		t.Fatalf("%s of process %d: %v", key, pid, err)
+	}
 	return float64(size)
 }
 
