@@ -10,7 +10,7 @@ const mostNodes = 60;
 
 // marks are the states of a service on a node.
 const marks = {
-  ready: "ready", standin: "ready, as a stand-in", starting: "starting", draining: "draining", down: "down", none: "",
+  ready: "ready", standin: "ready, as a stand-in", unready: "not ready", draining: "draining", down: "down", none: "",
 };
 
 // toggled has the zones whose nodes the user has shown or hidden.
@@ -62,7 +62,7 @@ function mark(node, service, ready) {
   if (!leaving && !node.services.includes(service)) return "none";
   if (ready) return node.stand_ins.includes(service) ? "standin" : "ready";
   if (node.state === "down") return "down";
-  return leaving ? "draining" : "starting";
+  return leaving ? "draining" : "unready";
 }
 
 function cell(node, service, state) {
@@ -108,7 +108,7 @@ function share(service, states) {
 }
 
 function hasProblem(node, services, markOf) {
-  return node.state !== "up" || notes(node).length > 0 || services.some((service) => ["starting", "down", "standin", "draining"].includes(markOf(node, service)));
+  return node.state !== "up" || notes(node).length > 0 || services.some((service) => ["unready", "down", "standin", "draining"].includes(markOf(node, service)));
 }
 
 // notes returns the special conditions of a node.
@@ -131,6 +131,6 @@ function placeName(region, zone) {
 }
 
 function legend() {
-  return h("p", { class: "legend", "aria-hidden": "true" }, [["ready", "ready"], ["standin", "stand-in"], ["starting", "starting"], ["draining", "draining"], ["down", "down"]]
+  return h("p", { class: "legend", "aria-hidden": "true" }, [["ready", "ready"], ["standin", "stand-in"], ["unready", "not ready"], ["draining", "draining"], ["down", "down"]]
     .map(([state, word]) => h("span", null, h("i", { class: `mark ${state}` }), word)));
 }
