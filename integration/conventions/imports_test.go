@@ -48,9 +48,9 @@ var mayImport = []struct {
 	{"fsm", append(shared, "internal/maintenance", "fsm/canonical")},
 	{"client", []string{"proto", "client"}},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
-	{"agent", []string{"proto", "client", "agent", "internal/metric", "internal/samehost"}},
+	{"agent", []string{"proto", "client", "agent", "internal/freeport", "internal/metric", "internal/samehost"}},
 	{"server", []string{"proto", "fsm", "client", "server", "internal/maintenance", "internal/metric", "internal/samehost", "internal/scale", "internal/traffic", "internal/zone"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/loadfile", "internal/replay", "internal/maintenance", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
+	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/replay", "internal/maintenance", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
 	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
 	{"internal/maintenance", []string{"proto", "fsm/freeze"}},
 	{"internal/scale", []string{"proto", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
@@ -58,7 +58,7 @@ var mayImport = []struct {
 	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},
 	{"integration/checker", []string{"integration/checker"}},
-	{"integration", []string{"proto", "fsm", "client", "agent", "server", "integration"}},
+	{"integration", []string{"proto", "fsm", "client", "agent", "server", "integration", "internal/freeport"}},
 }
 
 var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", "integration", "cmd", "internal", "docs", "testdata"}

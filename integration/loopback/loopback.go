@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+
+	"roster/internal/freeport"
 )
 
 // Host is the address on which servers of tests listen.
@@ -65,12 +67,10 @@ func reserve(port int) bool {
 	if err != nil {
 		return false
 	}
-	listener, err := net.Listen("tcp", Address(port))
-	if err != nil {
+	if _, err := freeport.Check(Address(port)); err != nil {
 		_ = claim.Close() // another program listens on this port
 		return false
 	}
-	_ = listener.Close() // no connection was accepted
 	held = append(held, claim)
 	return true
 }

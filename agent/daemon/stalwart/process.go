@@ -16,6 +16,7 @@ import (
 
 	"roster/agent/daemon/process"
 	"roster/agent/daemon/procfs"
+	"roster/internal/freeport"
 	"roster/proto/pause"
 )
 
@@ -93,11 +94,9 @@ func (d *Driver) arguments(ctx context.Context, i process.Instance) (argv, env [
 	// Check that the port is free. If another program had it, Stalwart would
 	// only log that, and the driver would send the password to that program.
 	port := strconv.Itoa(d.port(i.Name))
-	l, err := net.Listen("tcp", "127.0.0.1:"+port)
-	if err != nil {
+	if _, err := freeport.Check("127.0.0.1:" + port); err != nil {
 		return nil, nil, fmt.Errorf("port %s is for Stalwart's management: %w; set `stalwart.management_port` in this agent's config to a free port whose next one is free too", port, err)
 	}
-	_ = l.Close()
 	argv, env, err = d.version.arguments(ctx, i)
 	d.started.Store(err == nil)
 	return argv, slices.Concat(d.environment(), env, []string{portVariable + "=" + port}), err

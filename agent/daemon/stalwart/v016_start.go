@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"roster/agent/daemon/gate"
 	"roster/agent/daemon/process"
+	"roster/internal/freeport"
 	"roster/proto/loopback"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -141,19 +141,17 @@ func (v v016) writeDefaults(ctx context.Context, a api, host string, i process.I
 // inRecovery runs Stalwart in its recovery mode until do returns. That mode opens one port
 // at all addresses, so the firewall refuses other hosts there.
 func (v v016) inRecovery(ctx context.Context, host string, do func(api) error) error {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := freeport.Check("127.0.0.1:0")
 	if err != nil {
 		return err
 	}
-	port := l.Addr().(*net.TCPAddr).AddrPort().Port() //nolint:forcetypeassert // always so for TCP
-	_ = l.Close()
 	if slices.ContainsFunc(v.spec.Endpoints(nil), func(e *v1.Endpoint) bool { return !loopback.Host(e.GetHost()) }) {
 		// Without nftables, only the random port and password protect the helper.
-		if lift, err := gate.Shield(ctx, v.spec.Dir, port); err == nil {
+		if lift, err := gate.Shield(ctx, v.spec.Dir, uint16(port)); err == nil { //nolint:gosec // a port
 			defer lift()
 		}
 	}
-	return v.withHelper(ctx, int(port), []string{hostVariable + "=" + host, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
+	return v.withHelper(ctx, port, []string{hostVariable + "=" + host, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
 }
 
 // helperScript runs a program, and ends it when file descriptor 3 is closed, also by the death

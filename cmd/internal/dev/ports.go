@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"strconv"
+
+	"roster/internal/freeport"
 )
 
 // These ports are below the range that the kernel uses for outgoing
@@ -54,12 +56,8 @@ func (p *ports) take() (int, error) {
 }
 
 func free(port int) bool {
-	l, err := net.Listen("tcp", loopback(port))
-	if err != nil {
-		return false
-	}
-	_ = l.Close() // the listener was only a test
-	return true
+	_, err := freeport.Check(loopback(port))
+	return err == nil
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

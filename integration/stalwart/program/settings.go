@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"roster/internal/freeport"
 )
 
 // Settings gives access to the settings of a 0.16 cluster, which all nodes read from
@@ -28,7 +30,7 @@ type Object = map[string]any
 // to the settings. The environment has the variables that the program needs, as
 // NAME=value.
 func (p Program) Prepare(file, password string, environment []string, do func(Settings) error) error {
-	port, err := freePort("127.0.0.1")
+	port, err := freeport.Check("127.0.0.1:0")
 	if err != nil {
 		return err
 	}

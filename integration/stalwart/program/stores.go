@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"roster/internal/freeport"
 )
 
 // Stores are where nodes keep their data.
@@ -54,8 +56,8 @@ func StartStores(host string) (s Stores, stop func(), err error) {
 		return s, nil, err
 	}
 	s = Stores{Host: host, Database: "postgres"}
-	if s.PostgreSQL, err = freePort(host); err == nil {
-		s.Redis, err = freePort(host)
+	if s.PostgreSQL, err = freeport.Check(net.JoinHostPort(host, "0")); err == nil {
+		s.Redis, err = freeport.Check(net.JoinHostPort(host, "0"))
 	}
 	running := []*exec.Cmd{
 		as(filepath.Join(binaries[0], "postgres"), "-D", data, "-k", "", "-h", host, "-p", strconv.Itoa(s.PostgreSQL), "-c", "fsync=off", "-c", "max_connections=1000"),
@@ -112,13 +114,4 @@ func dial(host string, port int) error {
 		_ = conn.Close()
 	}
 	return err
-}
-
-func freePort(host string) (int, error) {
-	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().(*net.TCPAddr).Port, nil
 }

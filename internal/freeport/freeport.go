@@ -1,0 +1,22 @@
+// Package freeport checks whether a server could listen at a TCP address. It holds no state,
+// and is safe for concurrent use.
+package freeport
+
+import (
+	"net"
+	"syscall"
+)
+
+// Check listens at an address for a moment, and returns its port. With port 0, the kernel
+// chooses one.
+func Check(address string) (int, error) {
+	// A process that starts now would inherit the listener, and keep the port until it has
+	// loaded its program.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return 0, err
+	}
+	return l.Addr().(*net.TCPAddr).Port, l.Close() //nolint:forcetypeassert // always so for TCP
+}
