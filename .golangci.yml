@@ -1,5 +1,6 @@
 version: "2"
 run:
+  timeout: 10m
   build-tags: [freeze]
 linters:
   default: none

@@ -4,7 +4,7 @@
 #
 #   scripts/full.sh                 all parts
 #   scripts/full.sh mutants fuzz    these parts
-#   scripts/full.sh --slice faults  a short slice of mutants or faults; .ci/run does this
+#   scripts/full.sh --slice faults  a short slice of faults, as in .ci/run, or of mutants
 #
 # Parts, in their order:
 #   race        the tests of `make test` and the long ones, under the race detector
