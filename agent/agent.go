@@ -231,7 +231,7 @@ func (a *Agent) specOf(d *filev1.DaemonConfig, dir, owner string) daemon.Spec {
 // newWorker opens the driver of a daemon and gives the daemon its own folder.
 func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, error) {
 	spec := a.specOf(d, filepath.Join(a.cfg.Dir, "daemons"), a.instance)
-	if err := os.MkdirAll(spec.Dir, 0o755); err != nil { //nolint:gosec // daemons under other users work below it
+	if err := os.MkdirAll(spec.Dir, 0o755); err != nil {
 		return nil, err
 	}
 	w := &worker{a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode}

@@ -80,7 +80,7 @@ func (a *Agent) answer(service string) balancer.Answer {
 	case fails, state == v1.ServiceState_SERVICE_STATE_SERVING, t.known && asked.wanted == v1.Wanted_WANTED_SERVING && state == v1.ServiceState_SERVICE_STATE_UNSPECIFIED:
 		full := time.Duration(cmp.Or(last.weightOf(service), 100))
 		ready := min(time.Since(a.reports.readySince(service)), fullWeightAfter)
-		return balancer.Answer{State: balancer.Ready, Weight: uint32(max(1, full/10, full*ready/fullWeightAfter))} //nolint:gosec // at most 100
+		return balancer.Answer{State: balancer.Ready, Weight: uint32(max(1, full/10, full*ready/fullWeightAfter))}
 	}
 	return balancer.Answer{State: balancer.Down}
 }

@@ -36,7 +36,7 @@ func WriteFirstConfig(path string) (bool, error) {
 		return false, fmt.Errorf("the host's name cannot be the node's: %w\n  fix: write %s with `node: mail-1` and `dir: %s`", err, path, DefaultDir)
 	}
 	config := strictyaml.Format(&filev1.AgentConfig{Mode: v1.AgentMode_AGENT_MODE_OBSERVE, Node: host, Dir: DefaultDir})
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // the config has no secrets
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return false, fmt.Errorf("write the agent's config: %w", err)
 	}
 	if err := renameio.WriteFile(path, append([]byte(firstConfigHeading), config...), 0o644); err != nil {

@@ -34,7 +34,7 @@ func checkOwner(path string) error {
 	if err != nil {
 		return err
 	}
-	owner := info.Sys().(*syscall.Stat_t).Uid //nolint:forcetypeassert // always so on Linux
+	owner := info.Sys().(*syscall.Stat_t).Uid // always so on Linux
 	if owner != 0 && int(owner) != os.Geteuid() {
 		return fmt.Errorf("%w: %s belongs to user %d\n  fix: chown root %s", ErrWritable, path, owner, path)
 	}

@@ -72,7 +72,7 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 
 // WriteNewConfig writes a config file. It fails if the file exists.
 func WriteNewConfig(path string, text []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // the config has no secrets
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return fmt.Errorf("write the agent's config: %w", err)
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), ".agent-*")

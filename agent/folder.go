@@ -20,7 +20,7 @@ var ErrFolderInUse = errors.New("data folder is in use by another agent")
 // openFolder creates the agent's data folder if necessary, and returns its instance id.
 // The folder is locked until the caller closes lock.
 func openFolder(path string) (lock *os.File, instance string, err error) {
-	if err := os.MkdirAll(path, 0o755); err != nil { //nolint:gosec // daemons under other users work below it
+	if err := os.MkdirAll(path, 0o755); err != nil {
 		return nil, "", fmt.Errorf("open data folder: %w", err)
 	}
 	lock, err = os.OpenFile(filepath.Join(path, "lock"), os.O_CREATE|os.O_RDWR, 0o600)

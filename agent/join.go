@@ -49,7 +49,7 @@ func (p Place) Check() (clusterID string, err error) {
 // Store writes the certificate and the members' addresses to the data folder. If the
 // agent has joined before, Store keeps its cached set.
 func (p Place) Store(joined *client.Joined) error {
-	if err := os.MkdirAll(p.Dir, 0o755); err != nil { //nolint:gosec // daemons under other users work below it
+	if err := os.MkdirAll(p.Dir, 0o755); err != nil {
 		return fmt.Errorf("make data folder: %w", err)
 	}
 	path := filepath.Join(p.Dir, cacheFile)

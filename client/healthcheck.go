@@ -59,7 +59,7 @@ func EndSilentStream(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.Clie
 
 type healthCheckedStream struct {
 	grpc.ClientStream
-	ctx context.Context //nolint:containedctx // its cause says why the stream ended
+	ctx context.Context // its cause says why the stream ended
 	end func()
 }
 

@@ -98,10 +98,10 @@ func probeTLS(ctx context.Context, address string, dial func(context.Context, st
 	}
 	raw, err := dial(ctx, address)
 	if err != nil {
-		return nil //nolint:nilerr // nothing was found out
+		return nil // nothing was found out
 	}
 	defer func() { _ = raw.Close() }()
-	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}) //nolint:gosec // nothing is sent and nothing believed
+	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}) // nothing is sent and nothing believed
 	switch err := conn.HandshakeContext(ctx); {
 	case err == nil && conn.ConnectionState().NegotiatedProtocol == "h2":
 		return ErrAsksForCertificate

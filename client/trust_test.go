@@ -113,8 +113,8 @@ func TestACallWithoutTrustEndsAtOnceAndSaysWhy(t *testing.T) {
 		"another cluster":              {secure(t, files(t, other, other, identity.Member, "m1", now)), clientTLS(t, files(t, a, a, identity.Admin, "x", now)), "not issued by the cluster's authority: roster://d/member/m1"},
 		"not issued by its authority":  {member(), clientTLS(t, files(t, twin, a, identity.Admin, "x", now)), "the member refused this certificate: it was not issued by the cluster's authority"},
 		"role not accepted":            {secure(t, files(t, a, a, identity.Member, "m1", now), identity.Member), clientTLS(t, files(t, a, a, identity.Agent, "n1", now)), "its role is not accepted there"},
-		"no certificate":               {member(), &tls.Config{InsecureSkipVerify: true}, "the member asks for a certificate"},                            //nolint:gosec // the member has to notice
-		"TLS 1.2":                      {member(), &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12}, "the member speaks TLS 1.3 only"}, //nolint:gosec // as above
+		"no certificate":               {member(), &tls.Config{InsecureSkipVerify: true}, "the member asks for a certificate"},
+		"TLS 1.2":                      {member(), &tls.Config{InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12}, "the member speaks TLS 1.3 only"},
 		"a member without TLS":         {start(t), clientTLS(t, files(t, a, a, identity.Admin, "x", now)), "the member runs without certificates: leave out --ca, --cert and --key"},
 	} {
 		c := newClient(t, client.Config{Members: []string{tt.server.address}, TLS: tt.tls})

@@ -70,7 +70,7 @@ func (m method) try(ctx context.Context, conn *grpc.ClientConn) error {
 // nothing.
 func dialAs(t *testing.T, r *testMember, certificates ...tls.Certificate) (*grpc.ClientConn, *http.Client) {
 	t.Helper()
-	settings := &tls.Config{InsecureSkipVerify: true, Certificates: certificates} //nolint:gosec // the server has to notice
+	settings := &tls.Config{InsecureSkipVerify: true, Certificates: certificates}
 	conn, err := grpc.NewClient("passthrough:///"+r.address, grpc.WithTransportCredentials(credentials.NewTLS(settings)))
 	if err != nil {
 		t.Fatal(err)
@@ -223,7 +223,7 @@ func TestEachPortRefusesEachKindOfWrongCertificate(t *testing.T) {
 			if code := post(t, g, browser, r, "/roster.v1.NodeService/ListNodes"); code != 0 && code != http.StatusUnauthorized {
 				t.Errorf("%s certificate %s at the HTTP port: %d", role, kind, code)
 			}
-			settings := &tls.Config{InsecureSkipVerify: true, Certificates: certificates} //nolint:gosec // the server has to notice
+			settings := &tls.Config{InsecureSkipVerify: true, Certificates: certificates}
 			if answer, err := greetWith(settings, r.raft, r.member.machine.State().Cluster(), "x"); err == nil && !strings.HasPrefix(answer, "refused ") {
 				t.Errorf("%s certificate %s at the Raft port: %q", role, kind, answer)
 			}

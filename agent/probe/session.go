@@ -77,7 +77,7 @@ func (s *Session) endWith(ctx context.Context) {
 func (s *Session) handshake() error {
 	t := tls.Client(s.raw, &tls.Config{
 		ServerName:         s.endpoint.GetHost(), // crypto/tls sends no SNI for an address
-		InsecureSkipVerify: true,                 //nolint:gosec // see above
+		InsecureSkipVerify: true,
 	})
 	if err := t.Handshake(); err != nil {
 		if isTimeout(err) || isClosed(err) {

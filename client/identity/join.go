@@ -25,7 +25,7 @@ func JoinTLS(cluster string, fingerprints [][]byte) *tls.Config {
 		MinVersion: tls.VersionTLS13,
 		ServerName: JoinServerName,
 		// There are no files with an authority yet. VerifyConnection checks the chain.
-		InsecureSkipVerify: true, //nolint:gosec // replaced by VerifyConnection
+		InsecureSkipVerify: true, // replaced by VerifyConnection
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			roots := x509.NewCertPool()
 			known := false

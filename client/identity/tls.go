@@ -111,7 +111,7 @@ func ClientTLS(files Files, cluster string) (*tls.Config, error) {
 		// crypto/tls would compare host names. VerifyConnection checks the chain
 		// against the authority and the identity instead; it runs on every
 		// handshake and cannot be skipped.
-		InsecureSkipVerify: true, //nolint:gosec // replaced by VerifyConnection
+		InsecureSkipVerify: true, // replaced by VerifyConnection
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			if _, err := want.check(cs.PeerCertificates, s.now().roots); err != nil {
 				return fmt.Errorf("server is not trusted: %w", err)

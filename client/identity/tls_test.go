@@ -201,7 +201,7 @@ func TestAServerRefusesClientsFromOutsideTheCluster(t *testing.T) {
 		"TLS 1.2":           {present(a, Issue{}), tls.VersionTLS12, "unsupported versions"},
 	} {
 		// This caller checks nothing itself, so the server must refuse it.
-		err := call(t, address, &tls.Config{InsecureSkipVerify: true, Certificates: tt.certs, MaxVersion: tt.version}) //nolint:gosec // see above
+		err := call(t, address, &tls.Config{InsecureSkipVerify: true, Certificates: tt.certs, MaxVersion: tt.version})
 		if err == nil {
 			t.Errorf("%s: came through", name)
 		}

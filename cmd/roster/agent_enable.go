@@ -30,7 +30,7 @@ func writeGateOrder(config agent.Config) error {
 			text += "Before=" + unit + "\n"
 		}
 	}
-	return errors.Join(os.MkdirAll(filepath.Dir(gateOrder), 0o755), os.WriteFile(gateOrder, []byte(text), 0o644)) //nolint:gosec // systemd's files
+	return errors.Join(os.MkdirAll(filepath.Dir(gateOrder), 0o755), os.WriteFile(gateOrder, []byte(text), 0o644))
 }
 
 func newAgentEnable(sh *shell) *cobra.Command {
@@ -55,7 +55,7 @@ mode, it still changes nothing until you run "roster node activate". No mail dae
 		steps, written := [][]string{{"enable", "--now", "roster-agent"}}, &filev1.WrittenFiles{}
 		if act {
 			if target, _ := os.Readlink(observeOverride); target != os.DevNull {
-				if err := errors.Join(os.MkdirAll(filepath.Dir(observeOverride), 0o755), os.Symlink(os.DevNull, observeOverride)); err != nil { //nolint:gosec // systemd's folder
+				if err := errors.Join(os.MkdirAll(filepath.Dir(observeOverride), 0o755), os.Symlink(os.DevNull, observeOverride)); err != nil {
 					return fmt.Errorf("%w\n  fix: move %s away if it exists", err, observeOverride)
 				}
 				written.Files = []string{observeOverride}
@@ -67,7 +67,7 @@ mode, it still changes nothing until you run "roster node activate". No mail dae
 			steps = [][]string{{"daemon-reload"}, {"enable", "--now", "roster-gate"}, {"enable", "roster-agent"}, {"restart", "roster-agent"}}
 		}
 		for _, args := range steps {
-			if out, err := exec.CommandContext(cmd.Context(), "systemctl", args...).CombinedOutput(); err != nil { //nolint:gosec // fixed arguments
+			if out, err := exec.CommandContext(cmd.Context(), "systemctl", args...).CombinedOutput(); err != nil {
 				return fmt.Errorf("systemctl %s: %w: %s\n  fix: read `journalctl -u roster-agent`", args[0], err, out)
 			}
 		}

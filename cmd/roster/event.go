@@ -54,7 +54,7 @@ func newEventList(sh *shell) *cobra.Command {
 // pastTime reads the value of a flag for a time in the past. It returns nil for an empty one.
 func pastTime(flag, value string, now time.Time) (*timestamppb.Timestamp, error) {
 	if value == "" {
-		return nil, nil //nolint:nilnil // without the flag there is no time
+		return nil, nil // without the flag there is no time
 	}
 	if ago, err := time.ParseDuration(value); err == nil && ago >= 0 {
 		return timestamppb.New(now.Add(-ago)), nil

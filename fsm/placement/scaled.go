@@ -39,7 +39,7 @@ func (c *cluster) sizeScaled(sizes []*v1.PoolSize) {
 			continue
 		}
 		m.Grow(k, int(min(record.GetSize(), p.scale.GetMax())))
-		counts[k].Count = max(counts[k].Count, uint32(m.Got[k])) //nolint:gosec // at most the size
+		counts[k].Count = max(counts[k].Count, uint32(m.Got[k]))
 		for at, id := range record.GetEmptiest() {
 			if p.leaves == nil {
 				p.leaves = map[string]int{}

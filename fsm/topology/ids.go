@@ -52,7 +52,7 @@ func (p idPart) with(number uint64) string {
 func (p idPattern) count() int {
 	count := min(len(p), 1)
 	for _, part := range p {
-		count *= int(part.to - part.from + 1) //nolint:gosec // at most maxExpanded
+		count *= int(part.to - part.from + 1)
 	}
 	return count
 }

@@ -195,7 +195,7 @@ func (r *Resizer) furthest(sizes []*v1.PoolSize, at int, goal uint32) []*v1.Pool
 	}
 	after := func(steps int) []*v1.PoolSize {
 		next := slices.Clone(sizes)
-		next[at] = &v1.PoolSize{Pool: sizes[at].GetPool(), Size: uint32(from + direction*steps)} //nolint:gosec // between two sizes
+		next[at] = &v1.PoolSize{Pool: sizes[at].GetPool(), Size: uint32(from + direction*steps)}
 		return next
 	}
 	return after(sort.Search(min(direction*(int(goal)-from), len(r.nodes)), func(steps int) bool { return r.Try(after(steps+1)).Refusal != nil }))

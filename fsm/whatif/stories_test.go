@@ -47,7 +47,7 @@ func TestStoriesGiveTheirRecordedResults(t *testing.T) {
 				return
 			}
 			if *update {
-				if err := os.WriteFile(file, []byte(got), 0o644); err != nil { //nolint:gosec // people read these files
+				if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
 				}
 				return

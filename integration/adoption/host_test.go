@@ -52,7 +52,7 @@ func (h *host) start(t *testing.T, env []string, argv ...string) {
 		t.Fatal(err)
 	}
 	argv = h.Argv(argv...)
-	cmd := exec.Command(argv[0], argv[1:]...) //nolint:gosec // the test's own arguments
+	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Env = append(os.Environ(), env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
@@ -75,7 +75,7 @@ func (h *host) serves() []*filev1.ServiceConfig {
 	for _, name := range slices.Sorted(maps.Keys(h.ports)) {
 		s := &filev1.ServiceConfig{Name: name}
 		if port := h.ports[name]; port != 0 {
-			s.Endpoints = []*filev1.EndpointConfig{{Host: h.Address, Port: uint32(port)}} //nolint:gosec // a port
+			s.Endpoints = []*filev1.EndpointConfig{{Host: h.Address, Port: uint32(port)}}
 		}
 		all = append(all, s)
 	}
@@ -185,7 +185,7 @@ func postfix(t *testing.T, dir string, on *netns.Host, number int) *host {
 		t.Fatal(err)
 	}
 	check := on.Argv("postfix", "-c", i.Dir, "check")
-	if out, err := exec.Command(check[0], check[1:]...).CombinedOutput(); err != nil { //nolint:gosec // the test's own arguments
+	if out, err := exec.Command(check[0], check[1:]...).CombinedOutput(); err != nil {
 		t.Fatalf("postfix check: %v\n%s", err, out)
 	}
 	h.start(t, []string{"MAIL_CONFIG=" + i.Dir}, i.Command.Argv...)
@@ -195,7 +195,7 @@ func postfix(t *testing.T, dir string, on *netns.Host, number int) *host {
 
 func write(t *testing.T, path, text string) {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil { //nolint:gosec // daemons read it as other users
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }

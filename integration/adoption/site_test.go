@@ -36,7 +36,7 @@ func newHostSite(t *testing.T, network *netns.Network, mode v1.ChangeMode) *host
 	t.Helper()
 	dir := loopback.Dir(t)
 	program := filepath.Join(dir, "stalwart")
-	if out, err := exec.Command("go", "build", "-o", program, "roster/integration/fakestalwart/cmd/stalwart").CombinedOutput(); err != nil { //nolint:gosec // the test's own arguments
+	if out, err := exec.Command("go", "build", "-o", program, "roster/integration/fakestalwart/cmd/stalwart").CombinedOutput(); err != nil {
 		t.Fatalf("build the fake Stalwart: %v\n%s", err, out)
 	}
 	s := &hostSite{t: t, dir: dir, program: program, agents: make(map[string]*cluster.Agent)}

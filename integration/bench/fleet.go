@@ -167,7 +167,7 @@ func (a *agent) claims() *v1.NodeClaims {
 	for i, s := range services {
 		claims.Services = append(claims.Services, &v1.ServiceClaim{
 			Name: s, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Driver: "none",
-			Endpoints: []*v1.Endpoint{{Service: s, Node: a.id, Host: "127.0.0.1", Port: uint32(1000 + i), Tls: v1.Tls_TLS_NONE}}, //nolint:gosec // a small number
+			Endpoints: []*v1.Endpoint{{Service: s, Node: a.id, Host: "127.0.0.1", Port: uint32(1000 + i), Tls: v1.Tls_TLS_NONE}},
 		})
 	}
 	return claims
@@ -278,7 +278,7 @@ func figuresOf(set *v1.AssignmentSet) *v1.Figures {
 	for _, a := range set.GetAssignments() {
 		for _, metric := range []string{"sessions", "connections", "cpu", "queue"} {
 			if metric != "queue" || strings.HasPrefix(a.GetService(), "smtp") {
-				all.Figures = append(all.Figures, &v1.Figure{Service: a.GetService(), Metric: metric, Value: 100 * rand.Float64()}) //nolint:gosec // no secret
+				all.Figures = append(all.Figures, &v1.Figure{Service: a.GetService(), Metric: metric, Value: 100 * rand.Float64()})
 			}
 		}
 	}

@@ -168,7 +168,7 @@ func (a *Agent) config(c *Cluster) *filev1.AgentConfig {
 			continue
 		}
 		builtin.Services = append(builtin.Services, &filev1.ServiceConfig{Name: s.Name, Endpoints: []*filev1.EndpointConfig{
-			{Host: a.Node.host(), Port: uint32(s.Port), Tls: v1.Tls_TLS_NONE, Path: s.Path}, //nolint:gosec // a port
+			{Host: a.Node.host(), Port: uint32(s.Port), Tls: v1.Tls_TLS_NONE, Path: s.Path},
 		}})
 	}
 	if len(builtin.Services) > 0 {

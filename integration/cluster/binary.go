@@ -80,7 +80,7 @@ func build(pkg, to string) error {
 	if require.UnderRace() {
 		args = append(args, "-race")
 	}
-	cmd := exec.Command("go", append(args, pkg)...) //nolint:gosec // our own packages
+	cmd := exec.Command("go", append(args, pkg)...)
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", pkg, err, out)

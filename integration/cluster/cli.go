@@ -55,7 +55,7 @@ func run(t testing.TB, program string, env, args []string) Result {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), cliBound)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, program, args...) //nolint:gosec // our own binary
+	cmd := exec.CommandContext(ctx, program, args...)
 	config, err := os.MkdirTemp("", "roster-config")
 	if err != nil {
 		t.Fatal(err)

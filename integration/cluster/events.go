@@ -39,7 +39,7 @@ func (c *Cluster) FollowEvents(tell *Watcher) *Events {
 	c.t.Helper()
 	e := &Events{t: c.t}
 	newest := c.newestIndex()
-	e.cmd = exec.Command(Binary(c.t), "event", "watch", "--after", fmt.Sprint(newest), "-o", "json") //nolint:gosec // our own binary
+	e.cmd = exec.Command(Binary(c.t), "event", "watch", "--after", fmt.Sprint(newest), "-o", "json")
 	e.cmd.Env = append(plainEnvironment(c.t.TempDir()), c.environment()...)
 	e.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	out, err := e.cmd.StdoutPipe()

@@ -59,13 +59,13 @@ func (p *Process) Start() {
 	if p.running() {
 		p.t.Fatalf("%s runs already", p.Name)
 	}
-	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644) //nolint:gosec // our own folder
+	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		p.t.Fatal(err)
 	}
 	defer func() { _ = log.Close() }() // the child has its own
 	argv := slices.Concat(p.under, p.argv, p.flags)
-	cmd := exec.Command(argv[0], argv[1:]...) //nolint:gosec // our own binary
+	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Stdout, cmd.Stderr = log, log
 	// The kernel shares the processors between sessions (see sched(7), autogroup), as
 	// systemd does between units.

@@ -70,7 +70,7 @@ func Watch(t testing.TB, targets []history.Target, interval, heartbeat time.Dura
 		t.Fatal(err)
 	}
 	w := &Watcher{Dir: filepath.Join(dir, "log"), t: t, interval: interval}
-	w.cmd = exec.Command(Checker(t), "watch", "-targets", file, "-log", w.Dir, //nolint:gosec // our own binary
+	w.cmd = exec.Command(Checker(t), "watch", "-targets", file, "-log", w.Dir,
 		"-interval", interval.String(), "-heartbeat", heartbeat.String(), "-timeout", dialTimeout.String())
 	w.cmd.Stderr = os.Stderr
 	w.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
@@ -184,7 +184,7 @@ func (w *Watcher) Verdict(flags ...string) {
 	if err := w.cmd.Wait(); err != nil {
 		w.t.Fatalf("the checker's watch: %v", err)
 	}
-	out, err := exec.Command(Checker(w.t), append(append([]string{"verify", "-blind", blindAfter.String()}, flags...), w.Dir)...).CombinedOutput() //nolint:gosec // our own binary
+	out, err := exec.Command(Checker(w.t), append(append([]string{"verify", "-blind", blindAfter.String()}, flags...), w.Dir)...).CombinedOutput()
 	w.t.Logf("checker:\n%s", out)
 	if err != nil {
 		w.t.Errorf("the checker's verdict: %v", err)

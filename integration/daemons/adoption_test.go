@@ -228,7 +228,7 @@ func adoptDovecot(t *testing.T, driver string) {
 	// The agent only observes the service, whatever its set asks for.
 	m.reads(0, v1.ServiceState_SERVICE_STATE_SERVING)
 	for g, wanted := range []v1.Wanted{v1.Wanted_WANTED_SERVING, v1.Wanted_WANTED_DRAINING, v1.Wanted_WANTED_UNSPECIFIED, v1.Wanted_WANTED_SERVING} {
-		m.sendSet(uint64(g)+1, true, wanted) //nolint:gosec // counts to four
+		m.sendSet(uint64(g)+1, true, wanted)
 		m.reads(uint64(g)+1, v1.ServiceState_SERVICE_STATE_SERVING)
 	}
 	sameProcess("while it was observed")

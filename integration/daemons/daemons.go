@@ -49,7 +49,7 @@ func (i *Instance) Config() *filev1.DaemonConfig {
 	return &filev1.DaemonConfig{
 		Name: i.Service, Driver: "process", Process: i.Command,
 		Services: []*filev1.ServiceConfig{{
-			Name: i.Service, Endpoints: []*filev1.EndpointConfig{{Host: i.Host, Port: uint32(i.Port), Tls: v1.Tls_TLS_NONE}}, //nolint:gosec // a port
+			Name: i.Service, Endpoints: []*filev1.EndpointConfig{{Host: i.Host, Port: uint32(i.Port), Tls: v1.Tls_TLS_NONE}},
 		}},
 	}
 }
@@ -222,12 +222,12 @@ func lookUp(name string) (*owner, error) {
 // folders creates the instance's folder and the folders in it. A nil owner means the
 // current user.
 func (i *Instance) folders(owners map[string]*owner) error {
-	if err := os.MkdirAll(i.Dir, 0o755); err != nil { //nolint:gosec // daemons enter as other users
+	if err := os.MkdirAll(i.Dir, 0o755); err != nil {
 		return fmt.Errorf("make the folder of %s: %w", i.Name, err)
 	}
 	for name, o := range owners {
 		path := filepath.Join(i.Dir, name)
-		if err := os.MkdirAll(path, 0o755); err != nil { //nolint:gosec // daemons enter as other users
+		if err := os.MkdirAll(path, 0o755); err != nil {
 			return fmt.Errorf("make a folder of %s: %w", i.Name, err)
 		}
 		if o == nil {

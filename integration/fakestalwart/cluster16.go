@@ -1,7 +1,7 @@
 package fakestalwart
 
 import (
-	"crypto/sha1" //nolint:gosec // a format of Stalwart's
+	"crypto/sha1"
 	"crypto/sha512"
 	"encoding/base64"
 	"fmt"
@@ -100,7 +100,7 @@ func matches(stored, password string) bool {
 	case scheme == "{PLAIN":
 		return text == password
 	case scheme == "{SHA" && len(raw) == sha1.Size:
-		return sha1.Sum([]byte(password)) == [sha1.Size]byte(raw) //nolint:gosec // see above
+		return sha1.Sum([]byte(password)) == [sha1.Size]byte(raw)
 	case scheme == "{SSHA512" && len(raw) >= sha512.Size:
 		return sha512.Sum512(append([]byte(password), raw[sha512.Size:]...)) == [sha512.Size]byte(raw)
 	}

@@ -89,7 +89,7 @@ func metricPrefix(protocol string) string {
 func (p *Process) writeMetrics(w io.Writer) {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	gauges := map[string]uint64{"server_memory": memory.Sys, "delivery_active_connections": uint64(p.sending.Load())} //nolint:gosec // a count
+	gauges := map[string]uint64{"server_memory": memory.Sys, "delivery_active_connections": uint64(p.sending.Load())}
 	for _, protocol := range []string{"imap", "smtp", "http", "pop3", "sieve"} {
 		gauges[protocol+"_active_connections"] = 0
 	}

@@ -206,7 +206,7 @@ func (c *conversation) say(t *testing.T, script string) {
 		text := strings.TrimPrefix(line[1:], " ")
 		switch {
 		case line == "TLS":
-			c.conn = tls.Client(c.conn, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // its own certificate
+			c.conn = tls.Client(c.conn, &tls.Config{InsecureSkipVerify: true})
 			c.in = bufio.NewReader(c.conn)
 		case line[0] == '>':
 			if _, err := fmt.Fprintf(c.conn, "%s\r\n", text); err != nil {

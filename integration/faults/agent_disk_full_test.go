@@ -20,7 +20,7 @@ func TestAnAgentsDiskIsFull(t *testing.T) {
 		id := s.serving()[0]
 		agent, host := s.Agents[id], s.hosts[id]
 		set := filepath.Join(agent.Data, "set")
-		before, err := os.ReadFile(set) //nolint:gosec // our own folder
+		before, err := os.ReadFile(set)
 		if err != nil {
 			s.t.Fatal(err)
 		}
@@ -35,7 +35,7 @@ func TestAnAgentsDiskIsFull(t *testing.T) {
 		})
 		free()
 		cluster.Until(s.t, site.Bound, "the new set is stored", func() error {
-			if now, err := os.ReadFile(set); err != nil || bytes.Equal(now, before) { //nolint:gosec // our own folder
+			if now, err := os.ReadFile(set); err != nil || bytes.Equal(now, before) {
 				return errors.Join(errors.New("it is not"), err)
 			}
 			return nil

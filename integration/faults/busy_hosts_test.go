@@ -82,7 +82,7 @@ func busy(t *testing.T, programs int) {
 	// Each program ends soon after its parent, which ends with this goroutine's thread.
 	runtime.LockOSThread()
 	command := fmt.Sprintf(`for i in $(seq %d); do while kill -0 $$; do :; done & done; wait`, programs)
-	parent := exec.CommandContext(t.Context(), "sh", "-c", command) //nolint:gosec // a constant with a number
+	parent := exec.CommandContext(t.Context(), "sh", "-c", command)
 	parent.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 	if err := parent.Start(); err != nil {
 		t.Fatal(err)

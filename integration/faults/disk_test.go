@@ -29,7 +29,7 @@ func freezable(t *testing.T) string {
 	command(t, "mkfs.ext4", "-q", "-F", image)
 	mount(t, dir, "-o", "loop", image, dir)
 	// A frozen disk cannot be unmounted, and processes that write to it cannot end.
-	t.Cleanup(func() { _ = exec.Command("fsfreeze", "-u", dir).Run() }) //nolint:gosec // our own folder
+	t.Cleanup(func() { _ = exec.Command("fsfreeze", "-u", dir).Run() })
 	return dir
 }
 
@@ -41,7 +41,7 @@ func mount(t *testing.T, dir string, arguments ...string) {
 
 func command(t *testing.T, argv ...string) {
 	t.Helper()
-	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil { //nolint:gosec // the test's own arguments
+	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v\n%s", argv, err, out)
 	}
 }
@@ -50,7 +50,7 @@ func command(t *testing.T, argv ...string) {
 func fill(t *testing.T, dir string) (free func()) {
 	t.Helper()
 	name := filepath.Join(dir, "filler")
-	file, err := os.Create(name) //nolint:gosec // our own folder
+	file, err := os.Create(name)
 	if err != nil {
 		t.Fatal(err)
 	}

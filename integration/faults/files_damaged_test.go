@@ -49,7 +49,7 @@ func (s *testbed) damage(m *cluster.Member) string {
 		s.t.Fatal(err)
 	}
 	file := files[s.random.IntN(len(files))]
-	text, err := os.ReadFile(file) //nolint:gosec // our own folder
+	text, err := os.ReadFile(file)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func startFleet(t *testing.T, config fleetConfig) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(os.Args[0]) //nolint:gosec // this program
+	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), fleetVariable+"="+string(text))
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 	if err := cmd.Start(); err != nil {
@@ -70,6 +70,6 @@ func agentTLS(ca *identity.Authority) func(node string) *tls.Config {
 			panic(err) // this process has no test that could fail
 		}
 		// Only the members check certificates here.
-		return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair}, ServerName: identity.AgentServerName, InsecureSkipVerify: true} //nolint:gosec // see above
+		return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair}, ServerName: identity.AgentServerName, InsecureSkipVerify: true}
 	}
 }

@@ -61,7 +61,7 @@ func (s *testbed) runStalwart(dir string, nodes []cluster.Node, mode v1.ChangeMo
 		s.t.Cleanup(s.hosts[n.ID].Crash) // mail servers outlive their agents
 		var services []*filev1.ServiceConfig
 		for _, service := range n.Services {
-			services = append(services, &filev1.ServiceConfig{Name: service.Name, Endpoints: []*filev1.EndpointConfig{{Host: n.Host, Port: uint32(service.Port)}}}) //nolint:gosec // a port
+			services = append(services, &filev1.ServiceConfig{Name: service.Name, Endpoints: []*filev1.EndpointConfig{{Host: n.Host, Port: uint32(service.Port)}}})
 		}
 		watched[i].Services = n.Services[:1]
 		run[i].Services = nil

@@ -36,7 +36,7 @@ func (w *proxies) between(address string, hosts ...*netns.Host) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	to := net.JoinHostPort(netns.Hub, strconv.Itoa(listener.Addr().(*net.TCPAddr).Port)) //nolint:forcetypeassert // it listens on TCP
+	to := net.JoinHostPort(netns.Hub, strconv.Itoa(listener.Addr().(*net.TCPAddr).Port)) // it listens on TCP
 	for _, host := range hosts {
 		host.Run("iptables", "-w", "-t", "nat", "-A", "OUTPUT", "-p", "tcp", "-d", target, "--dport", port, "-j", "DNAT", "--to-destination", to)
 	}

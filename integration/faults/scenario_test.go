@@ -97,7 +97,7 @@ func runScenario(t *testing.T, sc scenario) {
 		s.load.Reaches(5)
 		verdict := s.load.End()
 		r.add(verdict, equal)
-		r.Elections += int(s.now().GetTerm() - term) //nolint:gosec // a few
+		r.Elections += int(s.now().GetTerm() - term)
 		t.Logf("run %d of %d: longest gap %s, equal after %s, %d writes, %d reads",
 			run+1, runs, seconds(verdict.Gap), seconds(equal), verdict.Writes, verdict.Reads)
 		if err := verdict.Err(); err != nil {

@@ -102,11 +102,11 @@ func Start(t testing.TB, services ...Service) *Proxy {
 func (p *Proxy) run(dir string, arguments ...string) {
 	t := p.t
 	t.Helper()
-	log, err := os.Create(filepath.Join(dir, "log")) //nolint:gosec // the test's own folder
+	log, err := os.Create(filepath.Join(dir, "log"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command("haproxy", append([]string{"-db"}, arguments...)...) //nolint:gosec // the test's own arguments
+	cmd := exec.Command("haproxy", append([]string{"-db"}, arguments...)...)
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func (p *Proxy) run(dir string, arguments ...string) {
 
 func tail(file string) string {
 	const most = 4096
-	text, err := os.ReadFile(file) //nolint:gosec // the test's own file
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return err.Error()
 	}

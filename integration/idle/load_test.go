@@ -139,7 +139,7 @@ func operate(t *testing.T) (stop func()) {
 			} else {
 				_ = s.Close()
 			}
-			if answer, err := web.Get("http://" + netns.Hub + "/jmap"); err != nil { //nolint:noctx // it has a timeout
+			if answer, err := web.Get("http://" + netns.Hub + "/jmap"); err != nil {
 				t.Errorf("jmap: %v", err)
 			} else if _ = answer.Body.Close(); answer.StatusCode >= 500 {
 				t.Errorf("jmap: %s", answer.Status)

@@ -78,7 +78,7 @@ func again(t *testing.T) {
 		"--net", "--pid", "--fork", "--kill-child", "--mount-proc", "--",
 		"sh", "-c", `"$0" "$@"; exit $?`, self, "-test.run", "^" + t.Name() + "$", "-test.v", "-test.count", "1",
 	}
-	cmd := exec.Command("unshare", arguments...) //nolint:gosec // the test's own program
+	cmd := exec.Command("unshare", arguments...)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=roster-%d-%d", inside, os.Getpid(), lives.Add(1)))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	var out bytes.Buffer
@@ -122,7 +122,7 @@ func (n *Network) Addresses(number int) (all []string) {
 
 func (n *Network) run(argv ...string) {
 	n.t.Helper()
-	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil { //nolint:gosec // the test's own arguments
+	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
 		n.t.Fatalf("%s: %v\n%s", strings.Join(argv, " "), err, out)
 	}
 }
@@ -166,7 +166,7 @@ func (h *Host) Namespace() string { return "/run/netns/" + h.name }
 // Processes returns the ids of all processes that run on the host.
 func (h *Host) Processes() []int {
 	h.network.t.Helper()
-	out, err := exec.Command("ip", "netns", "pids", h.name).Output() //nolint:gosec // the test's own arguments
+	out, err := exec.Command("ip", "netns", "pids", h.name).Output()
 	if err != nil {
 		h.network.t.Fatalf("list the processes of %s: %v", h.name, err)
 	}

@@ -58,7 +58,7 @@ func debian(t *testing.T) string {
 	t.Helper()
 	return once(t, "ROSTER_TEST_DEBIAN", func() string {
 		root := filepath.Join(t.TempDir(), "debian")
-		cmd := exec.Command("mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io", "--include=systemd,systemd-sysv,nftables", "stable", root) //nolint:gosec // our own arguments
+		cmd := exec.Command("mmdebstrap", "--variant=minbase", "--dpkgopt=force-unsafe-io", "--include=systemd,systemd-sysv,nftables", "stable", root)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Skipf("Debian cannot be installed here: %v\n%s", err, out[max(0, len(out)-1000):])
 		}

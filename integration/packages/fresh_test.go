@@ -106,7 +106,7 @@ func TestFiveFreshHostsBecomeACluster(t *testing.T) {
 
 // withoutCertificate connects to a member without a certificate, and returns its refusal.
 func withoutCertificate(address string) error {
-	conn, err := tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}}) //nolint:gosec // the member must refuse it
+	conn, err := tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
 	if err != nil {
 		return err
 	}

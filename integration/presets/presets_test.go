@@ -122,7 +122,7 @@ func idleSession(t *testing.T, h *systemd.Host, on *netns.Host) io.Reader {
 		return in
 	}
 	ask(conn, "a STARTTLS", "a OK")
-	secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // the package's own certificate
+	secure := tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
 	ask(secure, "a LOGIN idler secret", "a OK")
 	return ask(secure, "a IDLE", "+ ")
 }

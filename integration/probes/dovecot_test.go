@@ -120,9 +120,9 @@ func startDovecot(t *testing.T) server {
 	d, values := newServer(t, "IMAP", "SECURE", "PROXIED", "POP3", "SIEVE")
 	d.write(t, "dovecot.conf", values.Replace(dovecotConfig))
 	d.write(t, "verify", values.Replace(dovecotVerify))
-	must(t, os.Chmod(filepath.Join(d.dir, "verify"), 0o755)) //nolint:gosec // a program
+	must(t, os.Chmod(filepath.Join(d.dir, "verify"), 0o755))
 	must(t, os.Mkdir(filepath.Join(d.dir, "mail"), 0o777))
-	must(t, os.Chmod(filepath.Join(d.dir, "mail"), 0o777)) //nolint:gosec // the user "nobody" writes the mail
+	must(t, os.Chmod(filepath.Join(d.dir, "mail"), 0o777))
 	run(t, d.dir, "dovecot", "-F", "-c", filepath.Join(d.dir, "dovecot.conf"))
 	await.Within(t, time.Minute, 20*time.Millisecond, "Dovecot answers", func() error {
 		return probe.Check(t.Context(), d.endpoint("imap", "IMAP", v1.Tls_TLS_NONE))
@@ -151,13 +151,13 @@ func newServer(t *testing.T, ports ...string) (server, *strings.Replacer) {
 
 func (s server) write(t *testing.T, name, text string) {
 	t.Helper()
-	must(t, os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o644)) //nolint:gosec // read by daemons as other users
+	must(t, os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o644))
 }
 
 // run starts a daemon that ends with the test.
 func run(t *testing.T, dir, program string, args ...string) {
 	t.Helper()
-	cmd := exec.Command(program, args...) //nolint:noctx // ends below
+	cmd := exec.Command(program, args...)
 	output, err := os.Create(filepath.Join(dir, "output"))
 	must(t, err)
 	cmd.Stdout, cmd.Stderr = output, output

@@ -34,7 +34,7 @@ func startPostfix(t *testing.T, name, config string) int {
 	main, err := os.ReadFile(filepath.Join(dir, "main.cf"))
 	must(t, err)
 	main = fmt.Appendf(main, "\nsmtpd_tls_chain_files = %s\nsmtpd_tls_security_level = may\n%s\n", filepath.Join(dir, "pair"), config)
-	must(t, os.WriteFile(filepath.Join(dir, "main.cf"), main, 0o644)) //nolint:gosec // read by daemons as other users
+	must(t, os.WriteFile(filepath.Join(dir, "main.cf"), main, 0o644))
 	if out, err := exec.CommandContext(t.Context(), "postfix", "-c", dir, "check").CombinedOutput(); err != nil {
 		t.Fatalf("postfix check: %v\n%s", err, out)
 	}

@@ -44,7 +44,7 @@ func run(t testing.TB, env []string, script string, args ...string) result {
 	if strings.HasSuffix(script, ".py") {
 		program = systemPython
 	}
-	cmd := exec.CommandContext(ctx, program, append([]string{path}, args...)...) //nolint:gosec // our own script
+	cmd := exec.CommandContext(ctx, program, append([]string{path}, args...)...)
 	for _, e := range os.Environ() {
 		if !strings.HasPrefix(e, "ROSTER_") {
 			cmd.Env = append(cmd.Env, e)

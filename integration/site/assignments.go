@@ -58,7 +58,7 @@ func (s *Site) MustAssignments() []Assignment {
 func (s *Site) Same(before []Assignment, allowed func(Assignment) bool) error {
 	now, err := s.Assignments()
 	if err != nil {
-		return nil //nolint:nilerr // the caller asks again; only the assignments matter
+		return nil // the caller asks again; only the assignments matter
 	}
 	var differs []string
 	for _, d := range now {

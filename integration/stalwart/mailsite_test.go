@@ -109,7 +109,7 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		for _, name := range slices.Sorted(maps.Keys(ports)) {
 			port := ports[name]
 			services = append(services, &filev1.ServiceConfig{Name: name, Endpoints: []*filev1.EndpointConfig{
-				{Host: host.Address, Port: uint32(port), Path: paths[name], ProxyProtocol: header}, //nolint:gosec // a port
+				{Host: host.Address, Port: uint32(port), Path: paths[name], ProxyProtocol: header},
 			}})
 		}
 		all = append(all, cluster.Node{

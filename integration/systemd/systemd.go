@@ -60,7 +60,7 @@ func BootSharing(t testing.TB, root, shared string, on *netns.Host, files map[st
 	dir := t.TempDir()
 	for path, text := range files {
 		file := filepath.Join(dir, "files", path)
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil { //nolint:gosec // a system's own folders
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			t.Fatal(err)
 		}
 		mode := fs.FileMode(0o644)
@@ -80,7 +80,7 @@ func BootSharing(t testing.TB, root, shared string, on *netns.Host, files map[st
 	defer func() { _ = log.Close() }()
 	// When the first process of a process namespace ends, the kernel ends all others in
 	// it.
-	h.boot = exec.Command("unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child", "--mount-proc", //nolint:gosec // our own script
+	h.boot = exec.Command("unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child", "--mount-proc",
 		"sh", "-c", script, "boot", dir, on.Namespace(), name, strings.Join(units, " "), root, shared)
 	h.boot.Stdout, h.boot.Stderr = log, log
 	// The signal comes when the starting thread ends. So netns.Host.Do, which ends its
@@ -138,8 +138,8 @@ func (h *Host) printed() []byte {
 
 // Command returns a command that runs on the host.
 func (h *Host) Command(argv ...string) *exec.Cmd {
-	first := cmp.Or(firstProcess(h.boot.Process.Pid), h.init)                                                    // a command may have rebooted the host
-	return exec.Command("nsenter", append([]string{"--all", "--target", strconv.Itoa(first), "--"}, argv...)...) //nolint:gosec // the test's own arguments
+	first := cmp.Or(firstProcess(h.boot.Process.Pid), h.init) // a command may have rebooted the host
+	return exec.Command("nsenter", append([]string{"--all", "--target", strconv.Itoa(first), "--"}, argv...)...)
 }
 
 // Run runs a command on the host, and returns its output without the last line break.

@@ -27,7 +27,7 @@ func (s *site) httpsCert() string {
 }
 
 var browser = &http.Client{Timeout: bound, Transport: &http.Transport{
-	DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the certificate names no web server
+	DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 }}
 
 // useAll uses each service once. JMAP and WebDAV share the balancer's port, and each server

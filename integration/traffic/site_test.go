@@ -98,7 +98,7 @@ func (s *site) add(region string) *node {
 	imap.Check = &filev1.CheckConfig{User: "check", PasswordFile: s.File("password", daemons.Password), Interval: durationpb.New(checkEvery)}
 	must(t, os.Chmod(imap.GetCheck().GetPasswordFile(), 0o600))
 	dir := filepath.Join(s.Dir, id+"-dav")
-	must(t, os.MkdirAll(filepath.Join(dir, "dav"), 0o755)) //nolint:gosec // read by another user
+	must(t, os.MkdirAll(filepath.Join(dir, "dav"), 0o755))
 	apache := &filev1.DaemonConfig{
 		Name: "apache", Driver: "process",
 		Process:  &filev1.ProcessConfig{Argv: []string{"apache2", "-D", "FOREGROUND", "-f", s.File(id+"-apache.conf", strings.ReplaceAll(apacheConfig, "DIR", dir))}},
@@ -127,7 +127,7 @@ func (n *node) loseStore(t *testing.T) (fix func()) {
 	t.Helper()
 	mail := filepath.Join(n.dovecot.Dir, "mail")
 	must(t, os.Chmod(mail, 0))
-	return func() { must(t, os.Chmod(mail, 0o700)) } //nolint:gosec // a folder
+	return func() { must(t, os.Chmod(mail, 0o700)) }
 }
 
 func useIMAP(ctx context.Context) error {

@@ -23,7 +23,7 @@ func TestThePackagedUnitKeepsHAProxyCurrentAsAViewer(t *testing.T) {
 		return
 	}
 	read := func(path string) string {
-		text, err := os.ReadFile(path) //nolint:gosec // the test's own files
+		text, err := os.ReadFile(path)
 		must(t, err)
 		return string(text)
 	}

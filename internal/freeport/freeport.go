@@ -18,5 +18,5 @@ func Check(address string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return l.Addr().(*net.TCPAddr).Port, l.Close() //nolint:forcetypeassert // always so for TCP
+	return l.Addr().(*net.TCPAddr).Port, l.Close() // always so for TCP
 }

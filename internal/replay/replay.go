@@ -183,7 +183,7 @@ func (r *run) decide() error {
 		Cluster: func() *whatif.Cluster { return new(*r.Cluster) },
 	})
 	if err != nil || len(changed) == 0 {
-		return err //nolint:wrapcheck // it says what was done
+		return err
 	}
 	r.Sizes = slices.Clone(r.Sizes)
 	for _, next := range changed {
@@ -229,7 +229,7 @@ func (r *run) count(length time.Duration, first, last int) {
 func (r *run) finish() {
 	round := func(minutes *float64) { *minutes = float64(int64(*minutes*100+0.5)) / 100 }
 	for _, pool := range r.pools {
-		pool.SizeChanges = uint32(len(pool.GetSizes()) - 1) //nolint:gosec // at most one for each decision
+		pool.SizeChanges = uint32(len(pool.GetSizes()) - 1)
 		r.result.SizeChanges += pool.GetSizeChanges()
 		r.result.NodeMinutes += pool.GetNodeMinutes()
 		round(&pool.NodeMinutes)

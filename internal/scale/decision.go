@@ -113,7 +113,7 @@ func (d *decision) shrink(k int) {
 	if p.share(expected, size) > low || least >= size {
 		return
 	}
-	sizeAfter := func(steps int) uint32 { return size - uint32(steps) } //nolint:gosec // at most size
+	sizeAfter := func(steps int) uint32 { return size - uint32(steps) }
 	steps := sort.Search(int(size-least), func(steps int) bool {
 		after := d.try(d.with(k, sizeAfter(steps+1)))
 		return after.Refusal != nil || p.carries(after.Pools[p.GetName()]) < expected*rounding

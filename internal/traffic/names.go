@@ -30,7 +30,7 @@ type namedGroup struct {
 // names returns the backends of a service.
 func (p poolStores) names(service string, t *v1.Topology, servers map[group][]Server) (all []namedGroup) {
 	place := func(pool string) uint { // a pool that the topology does not have comes last
-		return uint(slices.IndexFunc(t.GetPools(), func(p *v1.Pool) bool { return p.GetName() == pool })) //nolint:gosec // -1 becomes the largest
+		return uint(slices.IndexFunc(t.GetPools(), func(p *v1.Pool) bool { return p.GetName() == pool }))
 	}
 	pools := slices.SortedFunc(maps.Keys(p), func(a, b string) int { return cmp.Or(cmp.Compare(place(a), place(b)), cmp.Compare(a, b)) })
 	named, taken := make(map[group]bool), make(map[string]bool)

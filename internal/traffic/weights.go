@@ -60,7 +60,7 @@ func (l *leaving) lowered(weight uint32) uint32 {
 	if l.leave <= l.stay {
 		return 1
 	}
-	return uint32((uint64(weight)*(l.leave-l.stay) + 2*l.leave - 1) / (2 * l.leave)) //nolint:gosec // at most weight
+	return uint32((uint64(weight)*(l.leave-l.stay) + 2*l.leave - 1) / (2 * l.leave))
 }
 
 // WithLeaving returns counts whose weights keep new clients away from nodes that would send them

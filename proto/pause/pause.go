@@ -28,5 +28,5 @@ func Doubled(first, longest time.Duration, times int) time.Duration {
 // Jitter returns a random duration from 0 to d. It prevents many clients that
 // lost the same member from reconnecting at the same moment.
 func Jitter(d time.Duration) time.Duration {
-	return rand.N(d + 1) //nolint:gosec // jitter needs no secret
+	return rand.N(d + 1)
 }

@@ -265,8 +265,8 @@ func TestAMissingOrForeignCertificateIsRefused(t *testing.T) {
 		t.Errorf("plain: %v", err)
 	}
 	for name, config := range map[string]*tls.Config{
-		"none": {InsecureSkipVerify: true},                               //nolint:gosec // the server has to notice
-		"1.2":  {InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12}, //nolint:gosec // as above
+		"none": {InsecureSkipVerify: true},
+		"1.2":  {InsecureSkipVerify: true, MaxVersion: tls.VersionTLS12},
 	} {
 		conn, err := grpc.NewClient("passthrough:///"+w.address, grpc.WithTransportCredentials(credentials.NewTLS(config)))
 		if err != nil {

@@ -60,7 +60,7 @@ func (w *leaderPeriods) times() []period {
 // duration after it. The epoch's number is its start time in Unix milliseconds.
 func (w *leaderPeriods) covers(epoch uint64, while time.Duration) bool {
 	return slices.ContainsFunc(w.times(), func(p period) bool {
-		return p.since < epoch && epoch+uint64(while.Milliseconds()) <= p.last //nolint:gosec // it is positive
+		return p.since < epoch && epoch+uint64(while.Milliseconds()) <= p.last
 	})
 }
 

@@ -35,7 +35,7 @@ func TestPeriodsWithALeaderOutlastRestarts(t *testing.T) {
 		probe := newDiskWatch(dir, 0)
 		probe.periods = w.times
 		must(t, probe.writeProbe(begun))
-		epoch := uint64(begun.Add(time.Second).UnixMilli()) //nolint:gosec // a time of this century
+		epoch := uint64(begun.Add(time.Second).UnixMilli())
 		if !w.covers(epoch, time.Second) || w.covers(epoch, time.Minute) {
 			t.Errorf("after %d restarts it remembers %v", restart, w.times())
 		}

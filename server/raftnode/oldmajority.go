@@ -73,7 +73,7 @@ func askWithTLS(address, cluster string) (a oldAnswer) {
 	defer cancel()
 	dialer := tls.Dialer{Config: &tls.Config{
 		NextProtos: allVotes(),
-		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, //nolint:gosec // see above
+		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true,
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if who, err := identity.FromCertificate(s.PeerCertificates[0]); err == nil {
 				a = oldAnswer{runs: who.Role == identity.Member && who.Cluster == cluster, votes: s.NegotiatedProtocol}

@@ -68,7 +68,7 @@ func (a *authority) secure(cfg *Config, cert tls.Certificate) {
 	}
 	cfg.ClientTLS = &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}, RootCAs: a.pool,
-		InsecureSkipVerify: true, //nolint:gosec // names of hosts do not matter; the chain is verified below
+		InsecureSkipVerify: true,
 		VerifyConnection: func(s tls.ConnectionState) error {
 			_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: a.pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 			return err
@@ -101,13 +101,13 @@ func TestTheRaftPortAcceptsMembersOnly(t *testing.T) {
 	for name, dial := range map[string]func() (net.Conn, error){
 		"plain": func() (net.Conn, error) { return net.Dial("tcp", address) },
 		"an agent": func() (net.Conn, error) {
-			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{ca.issue("agent", "x")}}) //nolint:gosec // a test's client
+			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{ca.issue("agent", "x")}})
 		},
 		"another authority's member": func() (net.Conn, error) {
-			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{otherCA.issue("member", "m1")}}) //nolint:gosec // a test's client
+			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{otherCA.issue("member", "m1")}})
 		},
 		"no certificate": func() (net.Conn, error) {
-			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // a test's client
+			return tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -89,7 +89,7 @@ func movesLeft(top *v1.Topology, nodes []*v1.Node, target *placement.Target) (st
 				missing--
 			}
 		}
-		starts += uint32(missing) //nolint:gosec // a node has few services
+		starts += uint32(missing)
 	}
 	return starts, stops
 }

@@ -129,7 +129,7 @@ func (d *Driver) Observe(context.Context) (daemon.Observation, error) {
 		o.PID, o.Started = int64(os.Getpid()), d.started
 	}
 	for name, s := range d.services {
-		sessions := uint32(len(s.sessions)) //nolint:gosec // bounded by open files
+		sessions := uint32(len(s.sessions))
 		o.Services[name] = daemon.Service{Mode: s.mode, Sessions: &sessions}
 	}
 	return o, nil

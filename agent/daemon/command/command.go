@@ -103,7 +103,7 @@ func (r Runner) Run(ctx context.Context, argv []string, env ...string) error {
 }
 
 func (r Runner) command(ctx context.Context, argv, env []string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // from this host's own config
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Dir, cmd.Env = r.Spec.Dir, r.Environment(env...)
 	// The command gets its own Unix session. Processes that it leaves behind survive the
 	// agent, and signals to the agent's process group do not reach them. At the timeout

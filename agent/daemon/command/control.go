@@ -41,7 +41,7 @@ func (c Control) Count(ctx context.Context, o *daemon.Observation, env ...string
 			continue
 		case err == nil:
 			if err = c.hidden(open, claim, service.Mode, listens); err == nil {
-				service.Sessions = new(uint32(open.Count(complete[i].GetEndpoints()))) //nolint:gosec // bounded by open files
+				service.Sessions = new(uint32(open.Count(complete[i].GetEndpoints())))
 			}
 		}
 		o.AddUnknown(v1.Observed_OBSERVED_SESSIONS, claim.GetName(), err)

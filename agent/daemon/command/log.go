@@ -22,7 +22,7 @@ func (r Runner) LogPath() string { return filepath.Join(r.Spec.Dir, "output.log"
 // OpenLog opens the log for appending. It does not follow a symbolic link, which could
 // lead to any file of the host.
 func (r Runner) OpenLog() (*os.File, error) {
-	return os.OpenFile(r.LogPath(), os.O_CREATE|os.O_RDWR|os.O_APPEND|unix.O_NOFOLLOW, 0o640) //nolint:gosec // a group may read logs
+	return os.OpenFile(r.LogPath(), os.O_CREATE|os.O_RDWR|os.O_APPEND|unix.O_NOFOLLOW, 0o640)
 }
 
 // RotateLog renames a large log to output.log.1, replacing any file of that name.

@@ -112,7 +112,7 @@ func Spec(t *testing.T, services ...string) daemon.Spec {
 		}
 		s := &v1.ServiceClaim{Name: name}
 		for _, port := range loopback.Ports(t, n) {
-			s.Endpoints = append(s.Endpoints, &v1.Endpoint{Service: name, Host: loopback.Host, Port: uint32(port)}) //nolint:gosec // a port
+			s.Endpoints = append(s.Endpoints, &v1.Endpoint{Service: name, Host: loopback.Host, Port: uint32(port)})
 		}
 		spec.Services = append(spec.Services, s)
 	}

@@ -59,7 +59,7 @@ func scripts(spec daemon.Spec, variant string) exec.Scripts {
 		panic(err)
 	}
 	script := filepath.Join(spec.Dir, "control.sh")
-	if err := os.WriteFile(script, []byte(control), 0o700); err != nil { //nolint:gosec // it is to be run
+	if err := os.WriteFile(script, []byte(control), 0o700); err != nil {
 		panic(err)
 	}
 	s := exec.Scripts{

@@ -34,10 +34,10 @@ func resolve(services []*v1.ServiceClaim) addresses {
 				ips[e.GetHost()] = sockets.Addresses(e.GetHost())
 			}
 			for _, ip := range ips[e.GetHost()] {
-				p.at[e] = append(p.at[e], netip.AddrPortFrom(ip, uint16(e.GetPort()))) //nolint:gosec // a port
+				p.at[e] = append(p.at[e], netip.AddrPortFrom(ip, uint16(e.GetPort())))
 			}
 			if p.at[e] == nil {
-				p.at[e] = []address{netip.AddrPortFrom(netip.Addr{}, uint16(e.GetPort()))} //nolint:gosec // a port
+				p.at[e] = []address{netip.AddrPortFrom(netip.Addr{}, uint16(e.GetPort()))}
 			}
 		}
 	}

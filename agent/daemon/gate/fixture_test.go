@@ -210,7 +210,7 @@ func (s session) echo() error {
 
 func (h host) run(argv ...string) {
 	h.Helper()
-	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil { //nolint:gosec // the test's own words
+	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
 		h.Fatalf("%v: %v\n%s", argv, err, out)
 	}
 }

@@ -95,7 +95,7 @@ func TestForwardedSessionsAreCountedAndEnded(t *testing.T) {
 	}
 	h := newHost(t, network)
 	container := network.Host()
-	keeper := exec.CommandContext(t.Context(), "nsenter", "--net="+container.Namespace(), "sleep", "600") //nolint:gosec // the test's own words
+	keeper := exec.CommandContext(t.Context(), "nsenter", "--net="+container.Namespace(), "sleep", "600")
 	if err := keeper.Start(); err != nil {
 		t.Fatal(err)
 	}

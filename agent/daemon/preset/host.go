@@ -45,7 +45,7 @@ const askWithin = 20 * time.Second
 var ask = func(argv ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askWithin)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // the daemon's own tools
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.WaitDelay = time.Second
 	output, err := cmd.Output()
 	return string(output), err

@@ -45,7 +45,7 @@ func (id ID) Alive() bool {
 
 // Began returns the start time of the process.
 func (id ID) Began() time.Time {
-	return bootTime().Add(time.Duration(id.Start) * tick) //nolint:gosec // below the uptime
+	return bootTime().Add(time.Duration(id.Start) * tick)
 }
 
 // Family returns the process itself, then its descendants and the other processes in its

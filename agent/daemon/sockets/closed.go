@@ -48,7 +48,7 @@ func (s Sessions) Visits() []Visit {
 		local = localAddresses()
 	}
 	for _, f := range s.forwards {
-		dialed := netip.AddrPortFrom(f.dialed.IP, uint16(f.dialed.Port)) //nolint:gosec // it is a port
+		dialed := netip.AddrPortFrom(f.dialed.IP, uint16(f.dialed.Port))
 		if dialed.Port() != f.server.Port() || !slices.Contains(local, f.server.Addr()) {
 			all = append(all, Visit{Client: f.client, Server: dialed, Ended: !f.open})
 		}

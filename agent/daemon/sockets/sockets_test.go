@@ -32,7 +32,7 @@ func TestRowsOfTheKernelsSocketTableAreRead(t *testing.T) {
 }
 
 func endpoint(host string, port int) []*v1.Endpoint {
-	return []*v1.Endpoint{{Host: host, Port: uint32(port)}} //nolint:gosec // a port
+	return []*v1.Endpoint{{Host: host, Port: uint32(port)}}
 }
 
 func listen(t *testing.T, address string) (l net.Listener, port int) {

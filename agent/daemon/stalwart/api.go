@@ -154,7 +154,7 @@ type statusError int
 func (s statusError) Error() string { return fmt.Sprintf("%d %s", int(s), http.StatusText(int(s))) }
 
 func readPassword(path string) (string, error) {
-	text, err := os.ReadFile(path) //nolint:gosec // from this host's own config
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return "", fmt.Errorf("read `stalwart.password_file`: %w", err)
 	}

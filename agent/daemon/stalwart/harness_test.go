@@ -158,7 +158,7 @@ func write(t testing.TB, path, text string) {
 
 // twoPorts returns a free port whose next port is free too.
 func twoPorts(t testing.TB) uint32 {
-	return uint32(loopback.Range(t, 2)) //nolint:gosec // a port
+	return uint32(loopback.Range(t, 2))
 }
 
 func (n *node) open() *stalwart.Driver {
@@ -231,7 +231,7 @@ func (n *node) modes(d *stalwart.Driver, want daemon.Set) daemon.Observation {
 func claim(name string, ports ...int) *v1.ServiceClaim {
 	c := &v1.ServiceClaim{Name: name}
 	for _, port := range ports {
-		c.Endpoints = append(c.Endpoints, &v1.Endpoint{Service: name, Host: loopback.Host, Port: uint32(port)}) //nolint:gosec // a port
+		c.Endpoints = append(c.Endpoints, &v1.Endpoint{Service: name, Host: loopback.Host, Port: uint32(port)})
 	}
 	return c
 }

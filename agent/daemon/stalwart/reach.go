@@ -132,8 +132,8 @@ func (a api) client(proxied bool) *http.Client {
 		Timeout: answerWithin,
 		Transport: &http.Transport{
 			DialContext:       dial,
-			TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // see above
-			DisableKeepAlives: true,                                  // idle connections would count as sessions
+			TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
+			DisableKeepAlives: true, // idle connections would count as sessions
 		},
 		// A redirect could send the password to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -193,7 +193,7 @@ func refresh(path string, source, now settings, uid, gid int) error {
 }
 
 func readSettings(path string) (settings, error) {
-	text, err := os.ReadFile(path) //nolint:gosec // from this host's own config
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read Stalwart's config: %w", err)
 	}

@@ -29,7 +29,7 @@ func (v v016) headerMismatch(ctx context.Context, a api) error {
 		system, err := a.singleton(ctx, "x:SystemSettings")
 		listeners, err2 := a.list(ctx, "x:NetworkListener")
 		if err != nil || err2 != nil {
-			return nil //nolint:nilerr // the check reports a lost database
+			return nil // the check reports a lost database
 		}
 		trusts = new(len(system.inner("proxyTrustedNetworks")) > 0 || slices.ContainsFunc(listeners, func(l object) bool {
 			own := l.inner("overrideProxyTrustedNetworks")

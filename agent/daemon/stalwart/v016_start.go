@@ -147,7 +147,7 @@ func (v v016) inRecovery(ctx context.Context, host string, do func(api) error) e
 	}
 	if slices.ContainsFunc(v.spec.Endpoints(nil), func(e *v1.Endpoint) bool { return !loopback.Host(e.GetHost()) }) {
 		// Without nftables, only the random port and password protect the helper.
-		if lift, err := gate.Shield(ctx, v.spec.Dir, uint16(port)); err == nil { //nolint:gosec // a port
+		if lift, err := gate.Shield(ctx, v.spec.Dir, uint16(port)); err == nil {
 			defer lift()
 		}
 	}
@@ -169,7 +169,7 @@ func (v v016) withHelper(ctx context.Context, port int, env []string, do func(ap
 		return err
 	}
 	defer func() { _ = watched.Close(); _ = alive.Close() }()
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", helperScript, "sh", v.config.GetProgram(), "--config", v.config.GetConfig()) //nolint:gosec // from this host's own config
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", helperScript, "sh", v.config.GetProgram(), "--config", v.config.GetConfig())
 	cmd.Dir, cmd.ExtraFiles, cmd.SysProcAttr = v.spec.Dir, []*os.File{watched}, &syscall.SysProcAttr{Setpgid: true}
 	cmd.Env = slices.Concat(v.environment(), env, []string{"PATH=" + os.Getenv("PATH"), recoveryAdmin(a.user, a.secret)})
 	if !v.facts.SharedStore { // SIGTERM takes a second, which only a store in files needs

@@ -74,7 +74,7 @@ func TestAProcessOfTheLastReleaseReadsTheRolesAgain(t *testing.T) {
 		s.create("x:Role", program.Object{"description": "User", "enabledPermissions": program.Object{"authenticate": true}})
 	})
 	n.spec.Services[0] = claim("jmap", web)
-	n.config.ManagementPort = uint32(web) //nolint:gosec // a port
+	n.config.ManagementPort = uint32(web)
 	pid := n.byHand("STALWART_HOSTNAME="+n.config.Hostname, "STALWART_RECOVERY_ADMIN=admin:"+password, fmt.Sprint("ROSTER_MANAGEMENT_PORT=", web))
 	d := n.driver()
 	n.works(d)

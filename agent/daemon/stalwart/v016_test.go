@@ -186,7 +186,7 @@ func (n *node) submitTo(port, messages int, to string) {
 	c, err := smtp.Dial(loopback.Address(port))
 	if err == nil {
 		defer func() { _ = c.Close() }()
-		err = errors.Join(c.Hello("client.example.test"), c.StartTLS(&tls.Config{InsecureSkipVerify: true}), //nolint:gosec // the fake's own certificate
+		err = errors.Join(c.Hello("client.example.test"), c.StartTLS(&tls.Config{InsecureSkipVerify: true}),
 			c.Auth(smtp.PlainAuth("", "ann@example.test", password, loopback.Host)))
 	}
 	for range messages {

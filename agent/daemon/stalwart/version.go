@@ -37,7 +37,7 @@ func (f Facts) Series() string {
 
 // ReadFacts reads the operator's config. A config in JSON format means Stalwart 0.16.
 func ReadFacts(path string) (Facts, error) {
-	text, err := os.ReadFile(path) //nolint:gosec // from this host's own config
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return Facts{}, fmt.Errorf("read Stalwart's config: %w: correct `stalwart.config` in this agent's config", err)
 	}

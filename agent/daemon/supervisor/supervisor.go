@@ -91,7 +91,7 @@ var (
 // with the same folder. Only one driver at a time may use a folder.
 func New(c Config, r Runner) (*Driver, error) {
 	// Daemons that run as other users need access to the folder.
-	if err := os.MkdirAll(c.Control.Spec.Dir, 0o755); err != nil { //nolint:gosec // see above
+	if err := os.MkdirAll(c.Control.Spec.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", c.Control.Spec.Name, err)
 	}
 	d := &Driver{runner: r, config: c, control: c.Control, turn: make(chan struct{}, 1)}

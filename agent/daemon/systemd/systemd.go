@@ -137,7 +137,7 @@ func (r *runner) unit(i supervisor.Instance) string {
 // Start starts the unit of an instance.
 func (r *runner) Start(ctx context.Context, i supervisor.Instance, save func(supervisor.Instance) error) error {
 	env := fmt.Sprintf("ROSTER_INSTANCE=%s\nROSTER_SERVICES=%q\n", i.Name, strings.Join(i.Services, " "))
-	if err := renameio.WriteFile(Environment(r.commands.Spec.Dir, i.Name), []byte(env), 0o644); err != nil { //nolint:gosec // daemons under other users may read it
+	if err := renameio.WriteFile(Environment(r.commands.Spec.Dir, i.Name), []byte(env), 0o644); err != nil {
 		return fmt.Errorf("write the unit's environment: %w", err)
 	}
 	i.Started = time.Now().UTC()

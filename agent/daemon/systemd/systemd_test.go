@@ -129,7 +129,7 @@ func install(t *testing.T, spec daemon.Spec, more string) string {
 	}
 	unit.WriteString(more)
 	file := "/run/systemd/system/" + name + "@.service"
-	must(t, os.WriteFile(file, []byte(unit.String()), 0o644)) //nolint:gosec // as units are
+	must(t, os.WriteFile(file, []byte(unit.String()), 0o644))
 	systemctl(t, "daemon-reload")
 	return name
 }
@@ -154,7 +154,7 @@ func open(t *testing.T, spec daemon.Spec, u systemd.Units) daemon.Driver {
 
 func systemctl(t *testing.T, words ...string) {
 	t.Helper()
-	if out, err := exec.Command("systemctl", words...).CombinedOutput(); err != nil { //nolint:gosec // our own words
+	if out, err := exec.Command("systemctl", words...).CombinedOutput(); err != nil {
 		t.Fatalf("systemctl %v: %v\n%s", words, err, out)
 	}
 }

@@ -70,7 +70,7 @@ func TestHAProxyFollowsTheAnswers(t *testing.T) {
 	var state atomic.Uint32
 	state.Store(uint32(Ready))
 	address := serve(t, "127.0.0.0/8", func(service string) Answer {
-		return map[string]Answer{"imap": {State(state.Load()), 100}}[service] //nolint:gosec // a State
+		return map[string]Answer{"imap": {State(state.Load()), 100}}[service]
 	})
 	_, port, _ := net.SplitHostPort(address)
 	proxy := haproxy.Start(t, haproxy.Service{

@@ -184,7 +184,7 @@ func readApache(context.Context, process, *Daemon) (offers, error) {
 	for _, pattern := range []string{"/etc/apache2/*.conf", "/etc/apache2/*-enabled/*", "/etc/httpd/conf*/*.conf"} {
 		files, _ := filepath.Glob(pattern) // the patterns are valid
 		for _, file := range files {
-			if text, _ := os.ReadFile(file); davOn.Match(text) { //nolint:gosec // Apache's own files
+			if text, _ := os.ReadFile(file); davOn.Match(text) {
 				for _, m := range apachePath.FindAllSubmatch(text, -1) {
 					paths = append(paths, string(m[1]))
 				}

@@ -74,7 +74,7 @@ func (l listener) dial() (net.Conn, error) {
 		fmt.Fprintf(conn, "PROXY %s %s %[2]s %d %d\r\n", map[bool]string{true: "TCP4", false: "TCP6"}[from.Addr().Is4()], from.Addr(), from.Port(), l.port)
 	}
 	if l.secure {
-		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // nothing secret is sent
+		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) // nothing secret is sent
 	}
 	return conn, nil
 }

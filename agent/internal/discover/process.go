@@ -127,7 +127,7 @@ func (p process) unit() string {
 func (p process) listens(all []sockets.Socket) (addresses []netip.AddrPort) {
 	for _, s := range all {
 		if sockets.Held(p.PID, []sockets.Socket{s}) {
-			addresses = append(addresses, netip.AddrPortFrom(s.IP, uint16(s.Port))) //nolint:gosec // a port
+			addresses = append(addresses, netip.AddrPortFrom(s.IP, uint16(s.Port)))
 		}
 	}
 	return addresses
@@ -141,7 +141,7 @@ func output(ctx context.Context, tool string, args ...string) (string, error) {
 	if _, err := exec.LookPath(tool); err != nil {
 		tool = filepath.Join("/usr/sbin", tool)
 	}
-	cmd := exec.CommandContext(ctx, tool, args...) //nolint:gosec // fixed tools
+	cmd := exec.CommandContext(ctx, tool, args...)
 	var errs strings.Builder
 	cmd.Stderr = &errs
 	out, err := cmd.Output()

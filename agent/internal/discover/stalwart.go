@@ -92,7 +92,7 @@ func (d *Daemon) tryEndpoints() {
 	for _, s := range d.Config.GetServices() {
 		for _, e := range s.GetEndpoints() {
 			asking.Go(func() {
-				l := listener{host: e.GetHost(), port: uint16(e.GetPort()), secure: e.GetTls() == v1.Tls_TLS_IMPLICIT} //nolint:gosec // a port
+				l := listener{host: e.GetHost(), port: uint16(e.GetPort()), secure: e.GetTls() == v1.Tls_TLS_IMPLICIT}
 				found, _ := l.askOnce([]string{stalwartDAV})
 				if l.proxied = true; len(found) == 0 {
 					if found, _ = l.askOnce([]string{stalwartDAV}); len(found) > 0 {

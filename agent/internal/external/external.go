@@ -43,7 +43,7 @@ var _ daemon.SelfStarter = (*Driver)(nil)
 func New(spec daemon.Spec) (*Driver, error) {
 	d := &Driver{control: command.Control{Runner: command.Runner{Spec: spec}, Commands: &filev1.ExecConfig{}}}
 	var record *struct{}
-	if err := errors.Join(os.MkdirAll(spec.Dir, 0o755), d.control.ReadRecord(&record)); err != nil { //nolint:gosec // as for other drivers
+	if err := errors.Join(os.MkdirAll(spec.Dir, 0o755), d.control.ReadRecord(&record)); err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
 	d.managed.Store(record != nil)

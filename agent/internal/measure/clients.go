@@ -49,7 +49,7 @@ func WatchClients(ports []uint32) (*Clients, error) {
 	c := &Clients{}
 	host.Lock()
 	for _, number := range ports {
-		n := uint16(number) //nolint:gosec // it is a port
+		n := uint16(number)
 		if host.ports[n] == nil {
 			host.ports[n] = newPort()
 		}
@@ -148,12 +148,12 @@ func (c *Clients) At(endpoints []*v1.Endpoint) Count {
 	host.Unlock()
 	sum, dialed := Count{new(float64), new(float64)}, sockets.Dialed(endpoints)
 	for _, e := range endpoints {
-		if counts[uint16(e.GetPort())] == nil || !shown.Shows(e) { //nolint:gosec // it is a port
+		if counts[uint16(e.GetPort())] == nil || !shown.Shows(e) {
 			return Count{}
 		}
 	}
 	for _, e := range endpoints {
-		n := uint16(e.GetPort()) //nolint:gosec // it is a port
+		n := uint16(e.GetPort())
 		count := counts[n]
 		if delete(counts, n); count == nil {
 			continue // an earlier endpoint has the same port

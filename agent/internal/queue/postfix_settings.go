@@ -84,7 +84,7 @@ func setBlock(path, block string) error {
 	if err != nil {
 		return err
 	}
-	was, err := os.ReadFile(path) //nolint:gosec // the daemon's own config
+	was, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func setBlock(path, block string) error {
 }
 
 func hasBlock(path string) bool {
-	text, _ := os.ReadFile(path) //nolint:gosec // the daemon's own config; setBlock reports an error
+	text, _ := os.ReadFile(path)
 	return strings.Contains(string(text), blockBegin)
 }
 

@@ -104,7 +104,7 @@ func who(ctx context.Context, master procfs.ID) (map[int]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
 	// The master runs in its base_dir, so doveadm needs no config file.
-	cmd := exec.CommandContext(ctx, "doveadm", "-O", "-f", "tab", "who", "-1", "-a", fmt.Sprintf("/proc/%d/cwd/anvil", master.PID)) //nolint:gosec // a number
+	cmd := exec.CommandContext(ctx, "doveadm", "-O", "-f", "tab", "who", "-1", "-a", fmt.Sprintf("/proc/%d/cwd/anvil", master.PID))
 	cmd.WaitDelay = time.Second
 	output, err := cmd.Output()
 	users, seen := make(map[int]string), make(map[int]bool)

@@ -54,7 +54,7 @@ func (w *Watch) run(ctx context.Context, program string, link bool) (string, err
 	if !w.takesProgram() {
 		return runner.Output(ctx, argv)
 	}
-	file, err := os.Open(program) //nolint:gosec // the daemon's own program
+	file, err := os.Open(program)
 	if err != nil {
 		return "", err
 	}

@@ -28,7 +28,7 @@ func startOf(p procfs.ID) time.Time {
 	if unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) != nil {
 		return p.Began()
 	}
-	return time.Now().Round(0).Add(time.Duration(p.Start)*tick - time.Duration(up.Nano())) //nolint:gosec // below the uptime
+	return time.Now().Round(0).Add(time.Duration(p.Start)*tick - time.Duration(up.Nano()))
 }
 
 // contained reports whether a path means another file for a process than for the agent.
@@ -89,7 +89,7 @@ func (s sums) of(patterns []string) map[string]string {
 
 // hashOf returns the hash of a file's content, or stamp if the agent may not read it.
 func hashOf(path, stamp string) string {
-	f, err := os.Open(path) //nolint:gosec // from this host's own config
+	f, err := os.Open(path)
 	if err != nil {
 		return stamp
 	}
@@ -102,7 +102,7 @@ func hashOf(path, stamp string) string {
 }
 
 func isScript(path string) bool {
-	f, err := os.Open(path) //nolint:gosec // from this host's own config
+	f, err := os.Open(path)
 	if err != nil {
 		return false
 	}

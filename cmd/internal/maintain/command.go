@@ -94,7 +94,7 @@ func (r Run) execute(ctx context.Context, j *job, reboots bool) error {
 			}
 		})
 	}
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // the operator's own command
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = r.In, r.Out, r.Err, endsWithin
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	// If this process is killed, a resume must not find the command still at work. The signal

@@ -48,7 +48,7 @@ func (t Target) Install(ctx context.Context, text []byte) (changed bool, err err
 		path = behindLink
 	}
 	owed := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".reload")
-	if old, err := os.ReadFile(path); err != nil || !bytes.Equal(old, text) { //nolint:gosec // the operator names it
+	if old, err := os.ReadFile(path); err != nil || !bytes.Equal(old, text) {
 		if err := t.replace(ctx, path, owed, text); err != nil {
 			return false, err
 		}
@@ -108,7 +108,7 @@ func run(ctx context.Context, command string) error {
 		return fmt.Errorf("run %q: %w", command, err)
 	}
 	defer func() { _, _ = output.Close(), os.Remove(output.Name()) }()
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", command) //nolint:gosec // the operator's own command
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", command)
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

@@ -210,7 +210,7 @@ func TestTheBalancersAcceptEveryConfig(t *testing.T) {
 			if err := errors.Join(err, os.WriteFile(file, rendered.Text, 0o600)); err != nil {
 				t.Fatal(err)
 			}
-			if out, err := exec.Command(check[0], check[1:]...).CombinedOutput(); err != nil { //nolint:gosec // the test's own arguments
+			if out, err := exec.Command(check[0], check[1:]...).CombinedOutput(); err != nil {
 				t.Errorf("%s, %s: %v\n%s%.3000s", name, format, err, out, rendered.Text)
 			}
 		}

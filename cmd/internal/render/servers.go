@@ -68,7 +68,7 @@ func (c *Config) addServers(b *Backend, from []traffic.Server, kind endpointKind
 			continue
 		}
 		server := Server{
-			Node: s.Node, Address: hostport.Join(e.GetHost(), e.GetPort()), Host: e.GetHost(), Port: uint16(e.GetPort()), //nolint:gosec // members check ports
+			Node: s.Node, Address: hostport.Join(e.GetHost(), e.GetPort()), Host: e.GetHost(), Port: uint16(e.GetPort()),
 			TLS: e.GetTls() == v1.Tls_TLS_IMPLICIT, Proxy: int(e.GetProxyProtocol()), AgentPort: agentPort,
 			Assigned: s.Assigned, Clients: s.Clients || s.Silent, Backup: region != "" && s.Region != region, Weight: s.Weight,
 		}

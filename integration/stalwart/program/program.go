@@ -25,14 +25,14 @@ type Program struct {
 // fake in a folder.
 func Find(dir string) (Program, error) {
 	if path := os.Getenv("ROSTER_TEST_STALWART"); path != "" {
-		version, err := exec.Command(path, "--version").Output() //nolint:gosec // the caller's own path
+		version, err := exec.Command(path, "--version").Output()
 		if err != nil {
 			return Program{}, fmt.Errorf("%s --version: %w", path, err)
 		}
 		return Program{path, strings.TrimSpace(string(version))}, nil
 	}
 	path := filepath.Join(dir, "stalwart")
-	if out, err := exec.Command("go", "build", "-o", path, "roster/integration/fakestalwart/cmd/stalwart").CombinedOutput(); err != nil { //nolint:gosec // the test's own arguments
+	if out, err := exec.Command("go", "build", "-o", path, "roster/integration/fakestalwart/cmd/stalwart").CombinedOutput(); err != nil {
 		return Program{}, fmt.Errorf("build the fake Stalwart: %w\n%s", err, out)
 	}
 	return Program{Path: path}, nil

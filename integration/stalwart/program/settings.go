@@ -34,7 +34,7 @@ func (p Program) Prepare(file, password string, environment []string, do func(Se
 	if err != nil {
 		return err
 	}
-	cmd := exec.Command(p.Path, "--config", file) //nolint:gosec // the caller's own arguments
+	cmd := exec.Command(p.Path, "--config", file)
 	cmd.Env = append(append(append(os.Environ(), "STALWART_HOSTNAME=prepare.example.test"), environment...), "STALWART_RECOVERY_ADMIN=admin:"+password,
 		"STALWART_RECOVERY_MODE=1", "STALWART_RECOVERY_MODE_PORT="+strconv.Itoa(port))
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr

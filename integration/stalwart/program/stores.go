@@ -35,14 +35,14 @@ func StartStores(host string) (s Stores, stop func(), err error) {
 	if err != nil {
 		return s, nil, err
 	}
-	if err := os.Chmod(dir, 0o777); err != nil { //nolint:gosec // PostgreSQL refuses to run as root
+	if err := os.Chmod(dir, 0o777); err != nil {
 		return s, nil, err
 	}
 	as := func(argv ...string) *exec.Cmd {
 		if os.Getuid() == 0 {
 			argv = append([]string{"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--"}, argv...)
 		}
-		cmd := exec.Command(argv[0], argv[1:]...) //nolint:gosec // the test's own arguments
+		cmd := exec.Command(argv[0], argv[1:]...)
 		cmd.Dir = dir
 		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 		return cmd
@@ -52,7 +52,7 @@ func StartStores(host string) (s Stores, stop func(), err error) {
 		return s, nil, fmt.Errorf("initdb: %w\n%s", err, out)
 	}
 	access := fmt.Sprintf("host all all %s/24 trust\n", host)
-	if err := os.WriteFile(filepath.Join(data, "pg_hba.conf"), []byte(access), 0o644); err != nil { //nolint:gosec // PostgreSQL reads it
+	if err := os.WriteFile(filepath.Join(data, "pg_hba.conf"), []byte(access), 0o644); err != nil {
 		return s, nil, err
 	}
 	s = Stores{Host: host, Database: "postgres"}
@@ -101,7 +101,7 @@ func (s Stores) SetLeaseTimes(to time.Time) error {
 }
 
 func (s Stores) sql(statement string) error {
-	out, err := exec.Command("psql", "-h", s.Host, "-p", strconv.Itoa(s.PostgreSQL), "-U", "postgres", "-d", s.Database, "-c", statement).CombinedOutput() //nolint:gosec // the test's own arguments
+	out, err := exec.Command("psql", "-h", s.Host, "-p", strconv.Itoa(s.PostgreSQL), "-U", "postgres", "-d", s.Database, "-c", statement).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("psql: %w: %s", err, out)
 	}

@@ -25,9 +25,9 @@ func TestMaintenancesAndDrainsNeverTakeTooManyNodesTogether(t *testing.T) {
 		schedules = max(schedules, n/10)
 	}
 	grants := 0
-	for seed := range uint64(schedules) { //nolint:gosec // a small number
+	for seed := range uint64(schedules) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a schedule must be repeatable
+			random := rand.New(rand.NewPCG(seed, 0))
 			size := []string{"all: true", "count: 5"}[random.IntN(2)]
 			file := fmt.Sprintf("name: t\npools: [{name: mail, services: [imap], %s}]\nservices: [{name: imap, floor: %d}]\n", size, 2+random.IntN(4))
 			inSite(t, 6, 3+2*random.IntN(2), file, func(s *site) { grants += s.followSchedule(random) })

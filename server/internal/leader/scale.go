@@ -47,7 +47,7 @@ func (l *Loop) scalingInput(state *fsm.State, clock time.Time, figures scale.Fig
 		},
 		Emptiest: func(pool string) []string { return scale.Emptiest(pool, state.Nodes(), figures) },
 		// Placements also depend on the time, and the emptiest nodes on the figures.
-		Version: [2]int64{int64(state.LoopIndex()), clock.Unix() / 60}, //nolint:gosec // it is only compared
+		Version: [2]int64{int64(state.LoopIndex()), clock.Unix() / 60},
 	}
 	pools := in.Topology.GetPools()
 	for _, s := range in.Sizes {
