@@ -15,10 +15,11 @@ import (
 const (
 	schema1 = 1
 	schema2 = 2
+	schema3 = 3
 
 	// Schema is the newest schema of commands and snapshots that this build reads.
 	// It reads all schemas from 1.
-	Schema = schema2
+	Schema = schema3
 )
 
 // since reports whether the rules of a schema apply to the current command.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestANameThatLosesItsAddressesDegrades(t *testing.T) {
-	log := fixture.New(t)
+	log := fixture.NewWithSchema(t, 2)
 	log.PutMember("m1", "1", 2)
 	log.Apply("name: t\npools: [{name: all, services: [imap], all: true}]\ndns: {zone: z.test}\n")
 	log.Register("n-1", "imap")

@@ -32,7 +32,7 @@ func TestStatusShowsHowFarAnUpgradeIs(t *testing.T) {
 		}
 	}
 	log.PutMember("m1", "0.1.0", 1)
-	log.PutMember("m2", "0.2.0", 2)
+	log.PutMember("m2", "0.2.0", fsm.Schema)
 	agent("n-1", "0.1.0")
 	agent("n-2", "0.1.0")
 	expect("MEMBER_VERSIONS 0.1.0 m1", "MEMBER_VERSIONS 0.2.0 m2", "SCHEMA_HELD m1")

@@ -9,6 +9,7 @@ type Number uint32
 const (
 	First  Number = 1
 	Second Number = 2
+	Third  Number = 3
 )
 
 // Since reports whether the rules of another schema apply under n. 0 stands for the newest

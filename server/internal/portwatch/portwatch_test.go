@@ -40,7 +40,7 @@ func watch(t *testing.T, schema uint32) *watched {
 }
 
 func TestAPortGetsFewConnectionsHoweverOftenItsAgentRestarts(t *testing.T) {
-	for schema, want := range map[uint32]int64{1: 0, fsm.Schema: 2 * (1 + mostTests)} {
+	for schema, want := range map[uint32]int64{1: 0, 2: 2 * (1 + mostTests)} {
 		synctest.Test(t, func(t *testing.T) {
 			w := watch(t, schema)
 			for end := time.Now().Add(2 * period); time.Now().Before(end); time.Sleep(5 * time.Second) {
