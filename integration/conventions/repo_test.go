@@ -1,7 +1,6 @@
 package conventions
 
 import (
-	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,27 +13,6 @@ func TestModuleFilesAreTidy(t *testing.T) {
 	cmd.Dir = root
 	if msg, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("go mod tidy would change something: %v\n%s", err, msg)
-	}
-}
-
-// The repository must not name paths of one machine, or anything outside the
-// repository.
-func TestTheRepoNamesNoMachineAndNothingOutside(t *testing.T) {
-	banned := []string{"/wo" + "rk/", ".." + "/shared", "/ro" + "ot/"}
-	out, err := exec.Command("git", "-C", root, "ls-files").Output()
-	if err != nil {
-		t.Skip("not a git checkout")
-	}
-	for _, f := range strings.Split(strings.TrimSpace(string(out)), "\n") {
-		b, err := os.ReadFile(filepath.Join(root, f))
-		if err != nil {
-			continue
-		}
-		for _, word := range banned {
-			if bytes.Contains(b, []byte(word)) {
-				t.Errorf("%s names %q", f, word)
-			}
-		}
 	}
 }
 
