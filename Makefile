@@ -1,10 +1,11 @@
 # Run `make` to list the targets.
 SHELL := /bin/bash
 GO ?= go
+TIME ?= 10m
 TOOL := $(GO) tool -modfile=tools.mod
 export GOFLAGS ?= -trimpath
 
-.PHONY: help build packages release vulncheck setup test full faults lint generate check dev bench
+.PHONY: help build packages release vulncheck setup test full simulation faults lint generate check dev bench
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  make %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -29,6 +30,9 @@ test: setup ## run all but the long tests, with real daemons if they are install
 
 full: setup ## run the checks that take too long for every commit; PARTS="mutants fuzz" selects some
 	@scripts/full.sh $(PARTS)
+
+simulation: ## run random schedules of a whole cluster in virtual time; TIME=10m says how long
+	ROSTER_SIMULATION_TIME=$(TIME) $(GO) test -count=1 -timeout 0 -v -run '^TestRandomSchedules' ./integration/virtual
 
 faults: setup ## break clusters of real processes and check what users saw; SCENARIOS=Leader selects some
 	@SCENARIOS="$(SCENARIOS)" scripts/full.sh faults

@@ -161,12 +161,13 @@ func Slow(t testing.TB) {
 }
 
 // Long skips a test that takes more than about ten seconds, if the tests run with -short.
-// `make test` sets that flag; .ci/run and `make full` run the test. Call Long in the test
-// function itself, because scripts/full.sh finds these tests by this call.
+// `make test` sets that flag. `make full` runs the test, and .ci/run does if .ci/promises.txt
+// names it. Call Long in the test function itself, because scripts/parts.sh finds these
+// tests by this call.
 func Long(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("takes long; `make full PARTS=long` and .ci/run run it")
+		t.Skip("takes long; `make full PARTS=long` runs it")
 	}
 }
 
