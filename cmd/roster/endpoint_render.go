@@ -11,21 +11,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/output"
-	"roster/cmd/internal/render"
-	"roster/internal/traffic"
-	v1 "roster/proto/roster/v1"
+	"roster/internal/render"
 )
-
-// planWithin limits how long a file waits for the plan of a rollout.
-const planWithin = time.Second
 
 // renderer has the flags of `endpoint render`.
 type renderer struct {
@@ -145,7 +137,7 @@ func (r *renderer) validate() error {
 
 // once prints or installs the file.
 func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) error {
-	file, err := r.render(ctx, link)
+	file, err := r.chosen().Render(ctx, link)
 	if err != nil {
 		return err
 	}
@@ -167,73 +159,7 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 	return err
 }
 
-// render reads the cluster, and returns the file for it.
-func (r *renderer) render(ctx context.Context, link *connect.Link) (render.File, error) {
-	read := r.read
-	if r.name == render.Zone {
-		read = r.readWithSerial
-	}
-	in, err := read(ctx, link)
-	if err != nil {
-		return render.File{}, err
-	}
-	return r.format(in, r.options)
-}
-
-// read returns the state of the cluster.
-func (r *renderer) read(ctx context.Context, link *connect.Link) (render.Input, error) {
-	nodes, err := list(ctx, r.sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{Stale: r.stale})
-	if err != nil {
-		return render.Input{}, err
-	}
-	topology, err := call(ctx, r.sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: r.stale})
-	if err != nil && status.Code(err) != codes.NotFound {
-		return render.Input{}, err
-	}
-	safe, err := call(ctx, r.sh, v1.NewSafeModeServiceClient(link).GetSafeMode, &v1.GetSafeModeRequest{Stale: r.stale})
-	if err != nil {
-		return render.Input{}, err
-	}
-	frozen, err := list(ctx, r.sh, v1.NewFreezeServiceClient(link).ListFreezes, &v1.ListFreezesRequest{Stale: r.stale})
-	if err != nil {
-		return render.Input{}, err
-	}
-	cluster := traffic.Cluster{Nodes: nodes.GetNodes(), Topology: topology.GetEffective(), SafeMode: safe.GetSafeMode() != nil, Freezes: frozen.GetFreezes()}
-	if r.needsWeights(cluster.Nodes) {
-		cluster.Leaves = r.laterDrains(ctx, link)
-	}
-	return render.Input{Cluster: cluster}, nil
-}
-
-// needsWeights reports whether the file has weights. DNS has none, and HAProxy asks the agents if it can.
-func (r *renderer) needsWeights(nodes []*v1.Node) bool {
-	if r.name == "haproxy" {
-		return slices.ContainsFunc(nodes, func(n *v1.Node) bool { return n.GetClaims().GetBalancerAddress() == "" })
-	}
-	return r.name != render.Zone && r.name != render.Records
-}
-
-// laterDrains returns whether the rollout in progress drains a service on a node later. Without an
-// answer it returns nil: the file must still follow the nodes, and only some clients move twice.
-func (r *renderer) laterDrains(ctx context.Context, link *connect.Link) func(node, service string) bool {
-	ctx, cancel := context.WithTimeout(ctx, planWithin)
-	defer cancel()
-	rollout, err := v1.NewRolloutServiceClient(link).GetRollout(ctx, &v1.GetRolloutRequest{Stale: r.stale})
-	if state := rollout.GetRollout().GetState(); err != nil || state == v1.RolloutState_ROLLOUT_STATE_UNSPECIFIED ||
-		state == v1.RolloutState_ROLLOUT_STATE_DONE || state == v1.RolloutState_ROLLOUT_STATE_PAUSED {
-		return nil
-	}
-	planned, err := v1.NewTopologyServiceClient(link).PlanTopology(ctx, &v1.PlanTopologyRequest{Stale: r.stale})
-	if err != nil {
-		return nil
-	}
-	drains := make(map[[2]string]bool)
-	for _, wave := range planned.GetPlan().GetWaves() {
-		for _, m := range wave.GetMoves() {
-			if m.GetAction() == v1.Action_ACTION_DRAIN {
-				drains[[2]string{m.GetNode(), m.GetService()}] = true
-			}
-		}
-	}
-	return func(node, service string) bool { return drains[[2]string{node, service}] }
+// chosen returns the renderer that the flags ask for.
+func (r *renderer) chosen() render.Renderer {
+	return render.Renderer{Name: r.name, Format: r.format, Options: r.options, Stale: r.stale, Limit: r.sh.connect.Call}
 }

@@ -3,28 +3,18 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
 
 	"roster/client"
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/render"
-	"roster/proto/pause"
-	v1 "roster/proto/roster/v1"
+	"roster/internal/render"
 )
 
-const (
-	// renderEvery is the longest time between two renderings. A change of a node starts one at once.
-	renderEvery = 5 * time.Second
-	// reconnectEvery is how long a link is used. A new link renews the certificate if that is due.
-	reconnectEvery = 10 * time.Minute
-	// renderPause is the shortest time between two renderings.
-	renderPause = 200 * time.Millisecond
-)
+// reconnectEvery is how long a link is used. A new link renews the certificate if that is due.
+const reconnectEvery = 10 * time.Minute
 
 // keepCurrent installs the file after each change, until ctx ends.
 func (r *renderer) keepCurrent(ctx context.Context) error {
@@ -42,48 +32,17 @@ func (r *renderer) keepCurrent(ctx context.Context) error {
 
 // follow keeps the file current for reconnectEvery.
 func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLog) {
-	var watching sync.WaitGroup
-	defer watching.Wait()
 	limited, cancel := context.WithTimeout(ctx, reconnectEvery)
 	defer cancel()
-	changed := make(chan struct{}, 1)
-	watching.Go(func() {
-		// If the watch is refused, so is the next read, which reports it.
-		_ = client.Watch(limited, "endpoints", v1.NewEndpointServiceClient(link).WatchEndpoints, &v1.WatchEndpointsRequest{}, func(*v1.WatchEndpointsResponse) error {
-			select {
-			case changed <- struct{}{}:
-			default:
-			}
-			return nil
-		})
-	})
-	for limited.Err() == nil {
-		began := time.Now()
-		file, err := r.render(ctx, link)
-		took, wrote := time.Since(began), false
+	r.chosen().Watch(limited, link, func(file render.File, err error) {
+		wrote := false
 		if err == nil {
-			wrote, err = r.installWatched(ctx, file)
-		} else {
-			took = 0
+			wrote, err = r.reloads.Install(ctx, r.target, file.Text)
 		}
 		if ctx.Err() == nil {
 			log.result(file.Notes, wrote, err)
 		}
-		pause.For(limited, max(renderPause, took)) // a large cluster that changes gets time for other work
-		select {
-		case <-changed:
-		case <-time.After(renderEvery):
-		case <-limited.Done():
-		}
-	}
-}
-
-// installWatched refuses a file with a guessed port. That port could later lead to another store.
-func (r *renderer) installWatched(ctx context.Context, file render.File) (bool, error) {
-	if i := slices.IndexFunc(file.Notes, func(n render.Note) bool { return n.Kind == render.GuessedPort }); i >= 0 {
-		return false, fmt.Errorf("--watch guesses no port: %s", file.Notes[i].Text)
-	}
-	return r.reloads.Install(ctx, r.target, file.Text)
+	})
 }
 
 // renderLog logs each note and each failure once.

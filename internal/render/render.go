@@ -1,6 +1,6 @@
 // Package render writes the configs of load balancers and other files that follow the
-// cluster's endpoints. It owns the formats, the data that templates get, and how a file is
-// replaced. It must not know members or flags. Begin reading at Format.
+// cluster's endpoints. It owns the formats, the data that templates get, when a file is rendered,
+// and how it is replaced. It must not know flags. Begin reading at Renderer.
 package render
 
 import (
