@@ -50,7 +50,7 @@ func (a *Agent) openBalancerPort() (serve func(context.Context), err error) {
 	if a.cfg.Balancer == nil {
 		return func(context.Context) {}, nil
 	}
-	l, err := net.Listen("tcp", a.cfg.Balancer.GetListen())
+	l, err := a.cfg.listen(a.cfg.Balancer.GetListen())
 	if err != nil {
 		return nil, fmt.Errorf("%w; fix: correct `balancer.listen` in the agent's config", err)
 	}

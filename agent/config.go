@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/daemon/procfs"
 	"roster/client/identity"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -76,6 +77,42 @@ type Config struct {
 	Figures func(service string) []*v1.Figure
 	// Dial connects to a member. Default: TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Host is nil in production.
+	Host *SimulatedHost
+}
+
+// SimulatedHost replaces the kernel in tests where agents run in virtual time. With it, only
+// drivers end sessions.
+type SimulatedHost struct {
+	BootID string
+	// Members are the API addresses of the members on the host, sorted.
+	Members []string
+	// Listen opens the port for load balancers.
+	Listen func(address string) (net.Listener, error)
+	// Checks replaces the checks that drivers provide, by daemon name. See check.Config.Func.
+	Checks map[string]func(context.Context) error
+}
+
+func (c Config) bootID() string {
+	if c.Host != nil {
+		return c.Host.BootID
+	}
+	return procfs.BootID()
+}
+
+func (c Config) listen(address string) (net.Listener, error) {
+	if c.Host != nil {
+		return c.Host.Listen(address)
+	}
+	return net.Listen("tcp", address)
+}
+
+// ownCheck returns the check that a daemon has without a command or a login, or nil.
+func (c Config) ownCheck(name string, driver daemon.Driver) func(context.Context) error {
+	if c.Host != nil {
+		return c.Host.Checks[name]
+	}
+	return checkOf(driver)
 }
 
 // nameOf returns the daemon's name: the configured one, or else its preset, its

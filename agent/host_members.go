@@ -32,6 +32,9 @@ type hostMembers struct {
 
 // watch updates the agent's report until ctx ends. It closes first after the first update.
 func (h *hostMembers) watch(ctx context.Context, first chan<- struct{}) {
+	if host := h.a.cfg.Host; host != nil {
+		h.a.reports.setHostMembers(host.Members)
+	}
 	if h.a.cfg.Dial != nil { // the members are not in this host's network
 		close(first)
 		return

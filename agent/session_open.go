@@ -15,7 +15,6 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/daemon/procfs"
 	"roster/client"
 	v1 "roster/proto/roster/v1"
 )
@@ -72,7 +71,7 @@ func (s *session) handshake(ctx context.Context) (err error) {
 		Generation: held.generation,
 		Version:    a.cfg.Version,
 		Process:    a.process,
-		BootId:     procfs.BootID(),
+		BootId:     a.cfg.bootID(),
 		Trust:      a.trust(),
 		Capability: Capability,
 	}

@@ -156,22 +156,30 @@ func (r *refusal) endSessions(ctx context.Context) {
 		if len(endpoints) == 0 {
 			continue
 		}
-		open, _ := sockets.ReadSessions() // without the list, one session ends in a second
-		r.rate[s.name] = max(r.rate[s.name], open.Count(endpoints)/int(endWithin/countEvery)+1)
-		err := errors.ErrUnsupported
-		if ender, ok := r.w.driver.(daemon.SessionEnder); ok && r.w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_SERVING {
-			err = ender.EndSessions(ctx, s.name, r.rate[s.name])
-		}
-		if err != nil && s.name == "imap" {
-			err = r.dismiss(ctx, endpoints, r.rate[s.name])
-		}
-		if err != nil { // a sick daemon may be unable to say goodbye
-			_, err = sockets.DestroyRemote(endpoints, r.rate[s.name])
-		}
-		if err != nil && ctx.Err() == nil {
+		if err := r.endShare(ctx, s, endpoints); err != nil && ctx.Err() == nil {
 			r.w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
 		}
 	}
+}
+
+// endShare ends sessions of one service, with a goodbye if that is possible.
+func (r *refusal) endShare(ctx context.Context, s *service, endpoints []*v1.Endpoint) error {
+	if r.w.a.cfg.Host != nil { // the kernel's sockets are not those of a simulated host
+		return r.w.askToEndSessions(ctx, s, 1)
+	}
+	open, _ := sockets.ReadSessions() // without the list, one session ends in a second
+	r.rate[s.name] = max(r.rate[s.name], open.Count(endpoints)/int(endWithin/countEvery)+1)
+	err := errors.ErrUnsupported
+	if r.w.isServing(s) {
+		err = r.w.askToEndSessions(ctx, s, r.rate[s.name])
+	}
+	if err != nil && s.name == "imap" {
+		err = r.dismiss(ctx, endpoints, r.rate[s.name])
+	}
+	if err != nil { // a sick daemon may be unable to say goodbye
+		_, err = sockets.DestroyRemote(endpoints, r.rate[s.name])
+	}
+	return err
 }
 
 // dismiss lets Dovecot say goodbye. The gate's refusal must be renewed soon, so it waits only briefly.

@@ -54,6 +54,8 @@ type Config struct {
 	MaxSchema uint32
 	Logger    *slog.Logger
 
+	// Clock is the wall clock. Tests replace it to let it jump. Nil: time.Now.
+	Clock func() time.Time
 	// Network is zero in production.
 	Network Network
 }
@@ -63,9 +65,12 @@ type Config struct {
 type Network struct {
 	// Raft connects the members.
 	Raft *raftnode.Memory
-	// Listen and Dial connect members, agents and clients.
+	// Listen and Dial connect members, agents and clients. They also open the DNS port, which
+	// then has no UDP, and test the ports of nodes.
 	Listen func(address string) (net.Listener, error)
 	Dial   func(ctx context.Context, address string) (net.Conn, error)
+	// Users names the callers by their IP addresses, since they have no certificates.
+	Users map[string]string
 }
 
 // Validate reports every fault at once.

@@ -12,7 +12,7 @@ type DNSConfig = dns.Config
 // openDNS opens the DNS port if the configuration names an address for it.
 func (m *Member) openDNS() (err error) {
 	if m.cfg.DNS.Listen != "" {
-		m.dns, err = dns.New(m.cfg.DNS, m.machine, m.cfg.Dir, m.log)
+		m.dns, err = dns.New(m.cfg.DNS, m.machine, m.cfg.Dir, m.log, m.cfg.Network.Listen)
 	}
 	return err
 }

@@ -122,7 +122,7 @@ func (m *Member) newAPIServer(config *tls.Config, inner bool) *grpc.Server {
 	server := rpc.NewServer(rpc.ServerConfig{
 		TLS: config, Secure: m.cfg.secure(), Inner: inner, ClusterName: m.identity.ClusterName,
 		Machine: m.machine, Leaderless: m.raft.Leaderless, Refused: m.refusals.note, Logger: m.log,
-		CheckMemberCall: m.services.CheckMemberCall,
+		CheckMemberCall: m.services.CheckMemberCall, LocalUsers: m.cfg.Network.Users,
 	})
 	rpc.Register(server, m.services)
 	return server

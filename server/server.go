@@ -37,6 +37,9 @@ import (
 // process uses one of them. The member answers no requests before Run.
 func New(cfg Config) (*Member, error) {
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	if cfg.Clock == nil {
+		cfg.Clock = time.Now
+	}
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -111,7 +114,7 @@ func (m *Member) openRaft(certs certificates) (err error) {
 		ServerTLS: certs.raft, ClientTLS: certs.client, VerifyPeer: m.onlyMembers,
 		ResolvePeer: m.raftAddress, Logger: m.log, Version: m.cfg.Version, Memory: m.cfg.Network.Raft,
 		MaxSchema: m.cfg.MaxSchema, Profile: m.cfg.Profile, RoundTripMS: m.cfg.RoundTripMS,
-		Unreached: m.unreached,
+		Unreached: m.unreached, Now: m.cfg.Clock,
 	})
 	if err != nil {
 		return err
@@ -129,10 +132,11 @@ func (m *Member) openRaft(certs certificates) (err error) {
 // other members.
 func (m *Member) createServices(certs certificates) (err error) {
 	m.leader = rpc.NewLeaderClient(m.identity.ID, m.raft, m.machine, m.peers)
-	m.ports = portwatch.New(m.machine.State)
+	m.leader.Clock = m.cfg.Clock
+	m.ports = portwatch.New(m.machine.State, m.cfg.Network.Dial)
 	m.hub, err = session.New(session.Config{
 		Machine: m.machine, Proposer: m.leader, HasLeader: m.leader.HasLeader, Fresh: m.leader.Fresh,
-		Heartbeat: m.cfg.Heartbeat, Logger: m.log, Ports: m.ports,
+		Heartbeat: m.cfg.Heartbeat, Logger: m.log, Ports: m.ports, Clock: m.cfg.Clock,
 	})
 	if err != nil {
 		return err
@@ -155,7 +159,7 @@ func (m *Member) createServices(certs certificates) (err error) {
 
 // survivability computes which losses of nodes a state would survive.
 func (m *Member) survivability(state *fsm.State) *v1.Survival {
-	return planner.Cluster(state, m.cfg.Timings.Over(state.Effective()), time.Now()).Survivability()
+	return planner.Cluster(state, m.cfg.Timings.Over(state.Effective()), m.cfg.Clock()).Survivability()
 }
 
 // closeOpened closes what New opened before it failed.

@@ -57,6 +57,9 @@ type Config struct {
 	// Secure means that callers need certificates. Otherwise they must call from
 	// loopback.
 	Secure bool
+	// LocalUsers has other names than LocalUser for callers without certificates, by IP address.
+	// It is for tests.
+	LocalUsers map[string]string
 	// Inner is true for the in-memory gRPC server behind the member's HTTP port. The HTTP
 	// port authenticates the caller, and sends the identity under CallerKey.
 	Inner bool
@@ -194,7 +197,7 @@ func (g *Guard) identify(ctx context.Context) (identity.Identity, error) {
 		if !g.config.Inner && !fromLoopback(p.Addr) {
 			return identity.Identity{}, unauthenticated(fmt.Sprintf("this member has no certificates and answers on loopback only, not to %s", p.Addr))
 		}
-		return identity.Identity{Cluster: g.config.ClusterName, Role: identity.Admin, Name: LocalUser}, nil
+		return identity.Identity{Cluster: g.config.ClusterName, Role: identity.Admin, Name: g.localUser(p.Addr)}, nil
 	}
 	state, ok := tlsState(ctx)
 	if !ok {
@@ -263,4 +266,12 @@ func (g *Guard) checkClusterID(ctx context.Context) error {
 func fromLoopback(a net.Addr) bool {
 	tcp, ok := a.(*net.TCPAddr)
 	return ok && tcp.IP.IsLoopback()
+}
+
+// localUser returns the name of a caller without a certificate.
+func (g *Guard) localUser(from net.Addr) string {
+	if tcp, is := from.(*net.TCPAddr); is && g.config.LocalUsers != nil {
+		return cmp.Or(g.config.LocalUsers[tcp.IP.String()], LocalUser)
+	}
+	return LocalUser
 }

@@ -93,7 +93,7 @@ func (a *Authorities) ListTokens(ctx context.Context, r *v1.ListTokensRequest) (
 	}
 	var usable []*v1.JoinToken
 	for _, t := range state.Tokens() {
-		if state.RefuseToken(t.GetSecretHash(), t.GetToken().GetKind(), timeOf(state)) == nil {
+		if state.RefuseToken(t.GetSecretHash(), t.GetToken().GetKind(), a.Leader.timeOf(state)) == nil {
 			usable = append(usable, t.GetToken())
 		}
 	}
@@ -125,7 +125,7 @@ func (a *Authorities) GetAuthority(ctx context.Context, r *v1.GetAuthorityReques
 		})
 	}
 	response.WaitingMembers, response.WaitingNodes = authority.Waiting(state)
-	response.WaitingUsers = party.WaitingUsers(state, a.Expiry.Seen(), timeOf(state))
+	response.WaitingUsers = party.WaitingUsers(state, a.Expiry.Seen(), a.Leader.timeOf(state))
 	if end := authority.EndTime(now); !end.IsZero() {
 		response.EndTime = timestamppb.New(end)
 	}
@@ -140,7 +140,7 @@ func (a *Authorities) RotateAuthority(ctx context.Context, r *v1.RotateAuthority
 	}
 	var next *storev1.Authorities
 	if r.GetSkipWaiting() {
-		if next = authority.NextStep(state.Authorities(), timeOf(state)); next == nil {
+		if next = authority.NextStep(state.Authorities(), a.Leader.timeOf(state)); next == nil {
 			err = authority.ErrNotReplacing
 		} else if leaf := auth.Certificate(ctx); leaf != nil && !authority.Trusts(next, leaf) {
 			err = errLocksOut

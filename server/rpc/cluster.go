@@ -3,7 +3,6 @@ package rpc
 import (
 	"context"
 	"slices"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -61,7 +60,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	}
 	state := c.Machine.State()
 	return &v1.GetStatusResponse{AllowedCalls: auth.AllowedCalls(ctx), Status: c.status.Compute(status.Input{
-		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: time.Now(), Leader: leader, AnsweredBy: c.Self,
+		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: c.Leader.now(), Leader: leader, AnsweredBy: c.Self,
 		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(),
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
 		MissingMetrics: c.Hub.MissingMetrics(),
@@ -74,7 +73,7 @@ func (c *Cluster) GetPastStatus(ctx context.Context, r *v1.GetPastStatusRequest)
 	if err != nil {
 		return nil, err
 	}
-	return runQueued(ctx, c.Leader.plans, func() (*v1.GetPastStatusResponse, error) { return status.Past(state, r, timeOf(state)), nil })
+	return runQueued(ctx, c.Leader.plans, func() (*v1.GetPastStatusResponse, error) { return status.Past(state, r, c.Leader.timeOf(state)), nil })
 }
 
 func (c *Cluster) voters() []string { return c.Raft.Voters() }

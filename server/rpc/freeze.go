@@ -82,7 +82,7 @@ func (g *Freezes) ListFreezes(ctx context.Context, r *v1.ListFreezesRequest) (*v
 	if err != nil {
 		return nil, err
 	}
-	now := timeOf(state)
+	now := g.Leader.timeOf(state)
 	inForce := slices.DeleteFunc(slices.Clone(state.Freezes()), func(f *v1.Freeze) bool { return !freeze.InForce(f, now) })
 	oldestFirst := func(f *v1.Freeze) string {
 		return f.GetCreateTime().AsTime().UTC().Format(time.RFC3339Nano) + " " + f.GetId()

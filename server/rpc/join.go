@@ -83,7 +83,7 @@ func joinRequest(cluster string, r *v1.JoinRequest) (authority.Request, error) {
 // refuseToken returns why the token of r cannot be used now, or nil.
 func (c *Certificates) refuseToken(r *v1.JoinRequest) *storev1.Refusal {
 	state := c.Machine.State()
-	return state.RefuseToken(identity.HashSecret(r.GetSecret()), r.GetKind(), timeOf(state))
+	return state.RefuseToken(identity.HashSecret(r.GetSecret()), r.GetKind(), c.Leader.timeOf(state))
 }
 
 // checkToken returns an error if r must fail. It proposes no command that would use the
@@ -168,7 +168,7 @@ func (c *Certificates) useToken(ctx context.Context, r *v1.JoinRequest) (time.Ti
 	if !result.GetRepeated() && !used.IsZero() {
 		return used, nil
 	}
-	if !mayRepeat(state, r, result.GetIndex(), used, timeOf(state)) {
+	if !mayRepeat(state, r, result.GetIndex(), used, c.Leader.timeOf(state)) {
 		return used, c.refuse(ctx, r, cmp.Or(c.refuseToken(r), &storev1.Refusal{
 			Code: uint32(codes.OutOfRange), Reason: reasons.New(reasons.RequestIDTooOld, "id", r.GetRequestId()),
 		}))

@@ -24,6 +24,8 @@ import (
 type LeaderClient struct {
 	// Planner checks commands while this member leads. The leader's loop should use it too.
 	Planner leader.Planner
+	// Clock is the member's wall clock. Nil: time.Now.
+	Clock func() time.Time
 
 	self    string
 	raft    group
@@ -159,7 +161,7 @@ func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope
 		state := l.machine.State()
 		var refusal *storev1.Refusal
 		basis, err := runQueued(ctx, l.plans, func() (basis *storev1.PlanBasis, _ error) {
-			basis, refusal = l.Planner.Check(state, env, timeOf(state))
+			basis, refusal = l.Planner.Check(state, env, l.timeOf(state))
 			return basis, nil
 		})
 		if err != nil {
@@ -227,4 +229,12 @@ func single(results []*storev1.Result, err error) (*storev1.Result, error) {
 }
 
 // timeOf returns the current time, or the time of the state if that is later.
-func timeOf(state *fsm.State) time.Time { return state.Later(time.Now()) }
+func (l *LeaderClient) timeOf(state *fsm.State) time.Time { return state.Later(l.now()) }
+
+// now reads the member's wall clock.
+func (l *LeaderClient) now() time.Time {
+	if l.Clock == nil {
+		return time.Now()
+	}
+	return l.Clock()
+}

@@ -46,7 +46,7 @@ func (s *maintenances) plan(ctx context.Context, state *fsm.State, selectors []s
 		return nil, err
 	}
 	plan, err := runQueued(ctx, s.Queries, func() (*v1.PlanMaintenanceResponse, error) {
-		return leader.PlanMaintenance(ctx, state, s.effective(state), s.members, nodes, settings, timeOf(state)), nil
+		return leader.PlanMaintenance(ctx, state, s.effective(state), s.members, nodes, settings, s.Leader.timeOf(state)), nil
 	})
 	return plan, toStatus(err)
 }
@@ -82,7 +82,7 @@ func (s *maintenances) GetMaintenance(ctx context.Context, r *v1.GetMaintenanceR
 	if err != nil {
 		return nil, err
 	}
-	return &v1.GetMaintenanceResponse{Maintenance: maintenance.Shown(state.Maintenance(), state.Node, timeOf(state)), Index: state.Index()}, nil
+	return &v1.GetMaintenanceResponse{Maintenance: maintenance.Shown(state.Maintenance(), state.Node, s.Leader.timeOf(state)), Index: state.Index()}, nil
 }
 
 // askEvery is how often a caller's questions are written to the log while no phase changes.
@@ -97,7 +97,7 @@ func (s *maintenances) NextMaintenanceNodes(ctx context.Context, r *v1.NextMaint
 	if err != nil {
 		return nil, err
 	}
-	m, now := state.Maintenance(), timeOf(state)
+	m, now := state.Maintenance(), s.Leader.timeOf(state)
 	switch {
 	case m == nil:
 		return nil, precondition(reasons.New(reasons.NoMaintenance))

@@ -180,7 +180,7 @@ func (c *Cluster) Retire(ctx context.Context, caller, requestID, id string) (*st
 		// Check this before the vote is removed, since a refused request must change
 		// nothing.
 		state := c.Machine.State()
-		if err := problem.FromRefusal(state.CheckRequestID(caller, requestID, command, timeOf(state))); err != nil {
+		if err := problem.FromRefusal(state.CheckRequestID(caller, requestID, command, c.Leader.timeOf(state))); err != nil {
 			return nil, err
 		}
 	}

@@ -47,7 +47,7 @@ func (p *Plans) ListPlans(ctx context.Context, r *v1.ListPlansRequest) (*v1.List
 // proposed returns the plans that follow from a state.
 func (p *Plans) proposed(ctx context.Context, state *fsm.State) ([]*v1.ProposedPlan, error) {
 	return runQueued(ctx, p.Leader.plans, func() ([]*v1.ProposedPlan, error) {
-		return planner.Proposed(state, timeOf(state)), nil
+		return planner.Proposed(state, p.Leader.timeOf(state)), nil
 	})
 }
 

@@ -22,7 +22,7 @@ func (r *Rollouts) GetRollout(ctx context.Context, request *v1.GetRolloutRequest
 	if err != nil {
 		return nil, err
 	}
-	in := status.Input{State: state, Effective: r.effective(state), Now: timeOf(state)}
+	in := status.Input{State: state, Effective: r.effective(state), Now: r.Leader.timeOf(state)}
 	return &v1.GetRolloutResponse{Rollout: status.Rollout(in), Index: state.Index()}, nil
 }
 

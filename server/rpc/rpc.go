@@ -47,6 +47,8 @@ type ServerConfig struct {
 	Machine *fsm.Machine
 	// CheckMemberCall is Member.CheckMemberCall. It may be nil.
 	CheckMemberCall func(ctx context.Context, who identity.Identity, method string) error
+	// LocalUsers is auth.Config.LocalUsers.
+	LocalUsers map[string]string
 	// Leaderless returns for how long this member has known no leader. It may be nil.
 	Leaderless func() time.Duration
 	// Refused is called for each refused call or connection. It may be nil.
@@ -62,8 +64,8 @@ func NewServer(cfg ServerConfig) *grpc.Server {
 		ClusterName: cfg.ClusterName, Secure: cfg.TLS != nil || cfg.Secure, Inner: cfg.Inner, Logger: cfg.Logger,
 		ClusterID:  func() string { return cfg.Machine.State().Cluster().GetId() },
 		RevokedAt:  func(party string) time.Time { return cfg.Machine.State().RevokedAt(party) },
-		Leaderless: cfg.Leaderless,
-		Refused:    cfg.Refused, CheckMemberCall: cfg.CheckMemberCall,
+		Leaderless: cfg.Leaderless, LocalUsers: cfg.LocalUsers,
+		Refused: cfg.Refused, CheckMemberCall: cfg.CheckMemberCall,
 	})
 	calls := interceptor{cfg.Machine, cfg.Logger}
 	options := []grpc.ServerOption{

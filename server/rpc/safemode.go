@@ -24,7 +24,7 @@ func (s *SafeMode) GetSafeMode(ctx context.Context, r *v1.GetSafeModeRequest) (*
 		return nil, err
 	}
 	answer := &v1.GetSafeModeResponse{SafeMode: state.SafeMode(), Index: state.Index()}
-	if o := state.SafeModeOverride(); o.GetExpireTime().AsTime().After(timeOf(state)) {
+	if o := state.SafeModeOverride(); o.GetExpireTime().AsTime().After(s.Leader.timeOf(state)) {
 		answer.Override = o
 	}
 	return answer, nil

@@ -36,7 +36,7 @@ func (t *Topology) PlanTopology(ctx context.Context, r *v1.PlanTopologyRequest) 
 		return nil, err
 	}
 	plan, err := runQueued(ctx, t.Leader.plans, func() (*v1.Plan, error) {
-		c, err := planner.Cluster(state, state.Effective(), timeOf(state)).WithDrains(r.GetDrain(), r.GetUndrain())
+		c, err := planner.Cluster(state, state.Effective(), t.Leader.timeOf(state)).WithDrains(r.GetDrain(), r.GetUndrain())
 		if err != nil {
 			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
 		}

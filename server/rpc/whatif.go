@@ -36,7 +36,7 @@ func (w *WhatIf) cluster(ctx context.Context, source []byte, fileName string, st
 		return nil, nil, err
 	}
 	effective := w.effective(state)
-	c := planner.Cluster(state, effective, timeOf(state))
+	c := planner.Cluster(state, effective, w.Leader.timeOf(state))
 	c.Members = withVotes(ctx, state.Members(), w.Members)
 	if len(source) > 0 {
 		parsed, err := parse(state, fileName, source)

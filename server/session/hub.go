@@ -39,6 +39,8 @@ type Config struct {
 	Logger       *slog.Logger
 	// Ports may be nil.
 	Ports PortWatcher
+	// Clock is the member's wall clock, for comparisons with stored times. Nil: time.Now.
+	Clock func() time.Time
 }
 
 // Validate reports every fault at once.
@@ -101,6 +103,9 @@ type sessionEntry struct {
 func New(cfg Config) (*Hub, error) {
 	cfg.Heartbeat = cmp.Or(cfg.Heartbeat, DefaultHeartbeat)
 	cfg.WriteTimeout = cmp.Or(cfg.WriteTimeout, 10*time.Second)
+	if cfg.Clock == nil {
+		cfg.Clock = time.Now
+	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	if cfg.Ports == nil {
 		cfg.Ports = noPorts{}

@@ -67,7 +67,7 @@ func (c *agentSession) send(ctx context.Context) error {
 			go c.catchUp(ctx)
 		}
 	case c.sent == nil || now.newerThan(*c.sent):
-		if err := c.write(now.message(node, state)); err != nil {
+		if err := c.write(now.message(node, state.Later(c.hub.cfg.Clock()))); err != nil {
 			return err
 		}
 		if c.sent != nil {

@@ -46,5 +46,5 @@ func (h *Hub) refusedServices(state *fsm.State, n *v1.Node) []*v1.RefusedService
 	if !slices.ContainsFunc(n.GetReports(), record.Fails) || state.SafeMode() != nil || !h.cfg.HasLeader() {
 		return nil
 	}
-	return h.traffic.of(state).Refused(n, state.Freezes(), state.Effective().GetPolicy().GetDownAfter().AsDuration(), state.Later(time.Now()))
+	return h.traffic.of(state).Refused(n, state.Freezes(), state.Effective().GetPolicy().GetDownAfter().AsDuration(), state.Later(h.cfg.Clock()))
 }

@@ -47,10 +47,11 @@ func (w agentUpdate) newerThan(sent agentUpdate) bool {
 	return w.observe != sent.observe || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes)
 }
 
-func (w agentUpdate) message(node *v1.Node, state *fsm.State) *v1.SessionResponse {
+// message returns the set of a node. now is the cluster's time.
+func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 	return &v1.SessionResponse{Message: &v1.SessionResponse_Set{Set: &v1.AssignmentSet{
 		Epoch: w.epoch, Generation: w.generation, Assignments: knownAssignments(node),
-		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, state), Supersedes: w.supersedes,
+		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
 		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
 	}}}
 }
@@ -95,8 +96,7 @@ func sameFreezes(a, b []nodeFreeze) bool {
 }
 
 // freezeMessages tells an agent how long each freeze still lasts.
-func freezeMessages(on []nodeFreeze, state *fsm.State) []*v1.FrozenServices {
-	now := state.Later(time.Now())
+func freezeMessages(on []nodeFreeze, now time.Time) []*v1.FrozenServices {
 	var sent []*v1.FrozenServices
 	for _, f := range on {
 		if freeze.InForce(f.Freeze, now) {

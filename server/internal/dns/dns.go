@@ -41,13 +41,19 @@ type Server struct {
 }
 
 // New opens the port for UDP and TCP. The server keeps its last zone in the folder dir.
-func New(cfg Config, machine *fsm.Machine, dir string, log *slog.Logger) (*Server, error) {
+// simulated replaces TCP, unless it is nil. The port then has no UDP.
+func New(cfg Config, machine *fsm.Machine, dir string, log *slog.Logger, simulated func(string) (net.Listener, error)) (*Server, error) {
 	parsed, err := cfg.parse()
 	if err != nil {
 		return nil, err
 	}
 	s := &Server{settings: parsed, machine: machine, file: storedFile(dir), log: log}
-	if err := s.listen(cfg.Listen); err != nil {
+	if simulated != nil {
+		s.tcp, err = simulated(cfg.Listen)
+	} else {
+		err = s.listen(cfg.Listen)
+	}
+	if err != nil {
 		fix := "is the port taken?"
 		if errors.Is(err, syscall.EACCES) {
 			fix = "use a port above 1023, or give the member CAP_NET_BIND_SERVICE"
@@ -77,13 +83,21 @@ func (s *Server) listen(address string) (err error) {
 func (s *Server) Address() string { return s.tcp.Addr().String() }
 
 // Close closes the port of a server that never ran.
-func (s *Server) Close() error { return errors.Join(s.udp.Close(), s.tcp.Close()) }
+func (s *Server) Close() error {
+	if s.udp == nil {
+		return s.tcp.Close()
+	}
+	return errors.Join(s.udp.Close(), s.tcp.Close())
+}
 
 // Run answers until ctx ends.
 func (s *Server) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
-	for _, port := range []*miekg.Server{{PacketConn: s.udp}, {Listener: timedListener{accept.New(s.tcp, s.log), ctx}}} {
-		group.Go(func() error { return s.serve(ctx, port) })
+	group.Go(func() error {
+		return s.serve(ctx, &miekg.Server{Listener: timedListener{accept.New(s.tcp, s.log), ctx}})
+	})
+	if s.udp != nil {
+		group.Go(func() error { return s.serve(ctx, &miekg.Server{PacketConn: s.udp}) })
 	}
 	for _, secondary := range s.notify {
 		group.Go(func() error { s.keepNotified(ctx, secondary); return nil })

@@ -56,7 +56,7 @@ type running struct {
 func start(t testing.TB, cfg Config, machine *fsm.Machine, dir string) running {
 	t.Helper()
 	cfg.Listen = "127.0.0.1:0"
-	s, err := New(cfg, machine, dir, slog.New(slog.DiscardHandler))
+	s, err := New(cfg, machine, dir, slog.New(slog.DiscardHandler), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// Listen returns a listener whose TCP connections remember whether the other side closed them.
+// Listen returns a listener whose connections remember whether the other side closed them.
 // The kernel does that for a process that ends. A firewall resets connections, or drops packets.
 func Listen(l net.Listener) net.Listener { return listener{l} }
 
@@ -20,16 +20,24 @@ type listener struct{ net.Listener }
 
 func (l listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
-	if tcp, is := c.(*net.TCPConn); is {
-		return &conn{Conn: c, tcp: tcp, local: &localAddr{Addr: c.LocalAddr()}}, nil
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	watched := &conn{Conn: c, local: &localAddr{Addr: c.LocalAddr()}}
+	if tcp, is := c.(*net.TCPConn); is {
+		return tcpConn{watched, tcp}, nil
+	}
+	return watched, nil
 }
 
 type conn struct {
 	net.Conn
-	tcp   *net.TCPConn
 	local *localAddr
+}
+
+type tcpConn struct {
+	*conn
+	tcp *net.TCPConn
 }
 
 // localAddr carries the state of a connection to gRPC handlers, which see only its addresses.
@@ -50,7 +58,7 @@ func (c *conn) Read(b []byte) (int, error) {
 
 // ReadOnReady lets gRPC wait for data without a buffer, as it does with a *net.TCPConn. That
 // saves 32 KiB for each session without TLS.
-func (c *conn) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, error) {
+func (c tcpConn) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, error) {
 	raw, err := c.tcp.SyscallConn()
 	if err != nil {
 		return nil, 0, err

@@ -63,6 +63,22 @@ func knock(ctx context.Context, to netip.AddrPort) answer {
 	return unclear
 }
 
+// knockWith returns a knock for a simulated network, which has no ICMP.
+func knockWith(dial func(context.Context, string) (net.Conn, error)) func(context.Context, netip.AddrPort) answer {
+	return func(ctx context.Context, to netip.AddrPort) answer {
+		ctx, cancel := context.WithTimeout(ctx, answerWithin)
+		defer cancel()
+		switch c, err := dial(ctx, to.String()); {
+		case err == nil:
+			_ = c.Close()
+			return accepts
+		case errors.Is(err, syscall.ECONNREFUSED):
+			return refuses
+		}
+		return unclear
+	}
+}
+
 // ownPort returns the first endpoint at the address from which the agent connects. So an agent
 // cannot make members connect to another host. Only an agent on loopback may name any loopback address.
 func ownPort(ctx context.Context, endpoints []*v1.Endpoint, agent netip.Addr) (netip.AddrPort, bool) {

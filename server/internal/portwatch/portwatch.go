@@ -10,6 +10,7 @@ package portwatch
 import (
 	"context"
 	"maps"
+	"net"
 	"net/netip"
 	"slices"
 	"sync"
@@ -72,12 +73,17 @@ type port struct {
 	tests int
 }
 
-// New returns a watcher that reads the nodes from state. It starts nothing.
-func New(state func() *fsm.State) *Watcher {
-	return &Watcher{
+// New returns a watcher that reads the nodes from state. It starts nothing. dial replaces TCP,
+// unless it is nil.
+func New(state func() *fsm.State, dial func(context.Context, string) (net.Conn, error)) *Watcher {
+	w := &Watcher{
 		state: state, knock: knock, nodes: map[string]*node{}, closed: make(chan *peerv1.ClosedPorts, backlog),
 		tries: make(chan func(context.Context), backlog), tests: make(chan func(context.Context), backlog),
 	}
+	if dial != nil {
+		w.knock = knockWith(dial)
+	}
+	return w
 }
 
 // Run makes the connections until ctx ends.
@@ -139,7 +145,7 @@ func (w *Watcher) Heard(session context.Context, id string) {
 
 func agentOf(session context.Context) netip.Addr {
 	p, _ := peer.FromContext(session)
-	at, _ := netip.ParseAddrPort(p.Addr.String()) // Listen accepted it, so it is TCP
+	at, _ := netip.ParseAddrPort(p.Addr.String()) // an invalid address has no port of its own
 	return at.Addr().Unmap()
 }
 

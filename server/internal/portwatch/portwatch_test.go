@@ -30,7 +30,7 @@ func watch(t *testing.T, schema uint32) *watched {
 	log.Apply("name: mail\npools: [{name: all, services: [imap], all: true}]\n")
 	log.Move("n", v1.Action_ACTION_START, "all", "test", "imap")
 	log.Obey("n")
-	w := &watched{Watcher: New(log.Machine.State)}
+	w := &watched{Watcher: New(log.Machine.State, nil)}
 	w.session = peer.NewContext(t.Context(), &peer.Peer{Addr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 4000}, LocalAddr: &localAddr{}})
 	connOf(w.session).hungUp.Store(true)
 	w.answer.Store(int64(accepts))
