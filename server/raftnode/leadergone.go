@@ -3,13 +3,9 @@ package raftnode
 import (
 	"context"
 	"errors"
-	"reflect"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"roster/proto/pause"
 )
@@ -78,26 +74,4 @@ func (w *ackTrackingTransport) askAgain() bool {
 	case <-w.closed:
 		return false
 	}
-}
-
-// expireHeartbeat makes a follower act as if its heartbeat timeout had passed, unless it has
-// heard a leader after heard. Raft has no call for this.
-func expireHeartbeat(r *raft.Raft, heard time.Time, timeout time.Duration) {
-	lock, last := raftField[sync.RWMutex](r, "lastContactLock"), raftField[time.Time](r, "lastContact")
-	lock.Lock()
-	if last.Equal(heard) {
-		*last = heard.Add(-timeout)
-	}
-	lock.Unlock()
-	select {
-	case *raftField[chan struct{}](r, "followerNotifyCh") <- struct{}{}:
-	default:
-	}
-}
-
-// raftField returns an unexported field of raft. Tests panic here if a new version of raft
-// lacks it.
-func raftField[T any](r *raft.Raft, name string) *T {
-	field := reflect.ValueOf(r).Elem().FieldByName(name)
-	return reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Interface().(*T)
 }

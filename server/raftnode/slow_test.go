@@ -148,7 +148,7 @@ func TestASlowClusterMakesProgress(t *testing.T) {
 // usualTimeouts reports whether raft has the timeouts of the profile on every live member.
 func (c *slowCluster) usualTimeouts() bool {
 	for _, m := range c.live() {
-		conf := storedConfig(m.node.raft()).Load().(raft.Config)
+		conf := m.raftConfig()
 		if max(conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout) != lanHeartbeat {
 			return false
 		}

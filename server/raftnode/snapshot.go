@@ -30,14 +30,11 @@ func (n *Node) compact(ctx context.Context) error {
 
 // shorten takes a snapshot and keeps only as many entries as fit into LogBytes.
 func (n *Node) shorten() error {
-	usual := n.raft().ReloadableConfig()
-	short := usual
-	short.TrailingLogs = max(1, min(usual.TrailingLogs, n.entriesWithin(n.cfg.LogBytes)))
-	if err := n.raft().ReloadConfig(short); err != nil {
-		return err
-	}
-	err := n.raft().Snapshot().Error()
-	return errors.Join(err, n.raft().ReloadConfig(usual))
+	usual := n.cfg.SnapshotThreshold
+	short := max(1, min(usual, n.entriesWithin(n.cfg.LogBytes)))
+	n.configure(func(conf *raft.Config) { conf.TrailingLogs = short })
+	defer n.configure(func(conf *raft.Config) { conf.TrailingLogs = usual })
+	return n.raft().Snapshot().Error()
 }
 
 // entriesWithin returns how many of the newest entries fit into a number of bytes.

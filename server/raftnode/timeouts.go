@@ -3,7 +3,6 @@ package raftnode
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -146,19 +145,13 @@ func (n *Node) shrinkTimeout(ctx context.Context) error {
 // applyTimeout gives raft the timeouts in force. It must be called when they change, and
 // when the leader changes.
 func (n *Node) applyTimeout() {
-	n.configuring.Lock()
-	defer n.configuring.Unlock()
-	stored, timeout := storedConfig(n.raft()), n.timeout.current()
-	conf := stored.Load().(raft.Config)
-	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = timeout, timeout, timeout
-	if n.raft().State() == raft.Leader {
-		// A leader derives the interval of its heartbeats from this value, and its followers
-		// may still have the timeouts of the profile.
-		conf.HeartbeatTimeout = n.timing.heartbeat
-	}
-	stored.Store(conf)
+	n.configure(func(conf *raft.Config) {
+		timeout := n.timeout.current()
+		conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = timeout, timeout, timeout
+		if n.raft().State() == raft.Leader {
+			// A leader derives the interval of its heartbeats from this value, and its followers
+			// may still have the timeouts of the profile.
+			conf.HeartbeatTimeout = n.timing.heartbeat
+		}
+	})
 }
-
-// storedConfig returns the field in which raft keeps its raft.Config. Raft loads it at
-// each use. ReloadConfig replaces it in the same way, but cannot change the lease.
-func storedConfig(r *raft.Raft) *atomic.Value { return raftField[atomic.Value](r, "conf") }
