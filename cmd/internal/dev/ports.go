@@ -12,11 +12,10 @@ import (
 // These ports are below the range that the kernel uses for outgoing
 // connections, so that no such connection can take one of them.
 const (
-	portLow   = 20000
-	portHigh  = 32000
-	apiPort   = 7401
-	lockPort  = 7400 // members use it by default, but `roster dev` does not
-	portTries = 200
+	portLow  = 20000
+	portHigh = 32000
+	apiPort  = 7401
+	lockPort = 7400 // members use it by default, but `roster dev` does not
 )
 
 // ports finds free loopback ports.
@@ -25,6 +24,9 @@ type ports struct {
 	// lock listens on lockPort while this cluster may use the default ports. It is nil in
 	// all other clusters of this machine, which may start at the same time.
 	lock net.Listener
+	// claims has a UDP socket on the number of each taken port. Most ports have no listener
+	// until their service starts, so another cluster would find them free.
+	claims []net.PacketConn
 }
 
 func newPorts() *ports {
@@ -39,20 +41,31 @@ func (p *ports) close() {
 	if p.lock != nil {
 		_ = p.lock.Close() // it was only a lock
 	}
+	for _, claim := range p.claims {
+		_ = claim.Close() // it carried no data
+	}
 }
 
-// take returns a free port.
+// take returns a free port, which no other cluster gets until close.
 func (p *ports) take() (int, error) {
-	for range portTries {
+	for range portHigh - portLow {
 		port := p.next
 		if p.next++; p.next >= portHigh {
 			p.next = portLow
 		}
-		if free(port) {
+		if free(port) && p.claim(port) {
 			return port, nil
 		}
 	}
-	return 0, fmt.Errorf("no free port on loopback among %d from %d: is something holding them?", portTries, p.next)
+	return 0, fmt.Errorf("no free port on loopback from %d to %d: is something holding them?", portLow, portHigh-1)
+}
+
+func (p *ports) claim(port int) bool {
+	claim, err := net.ListenPacket("udp", loopback(port))
+	if err == nil {
+		p.claims = append(p.claims, claim)
+	}
+	return err == nil
 }
 
 func free(port int) bool {
