@@ -166,6 +166,23 @@ func TestOneAgentNeitherTakesAPoolToItsMaxNorShrinksAnother(t *testing.T) {
 	}
 }
 
+// In the test above, each of the two rules is enough. Here each one must work alone.
+func TestAFigureThatNoOtherNodeConfirmsGetsOnlyFreeNodesBelowTheMax(t *testing.T) {
+	for name, c := range map[string]struct {
+		most  string
+		nodes int
+		want  uint32
+	}{"free nodes": {"max: 4", 12, 3}, "no free node": {"max: 6", 6, 2}} {
+		w := newWorld(t, "pools:\n"+strings.Replace(mailbox, "max: 6", c.most, 1)+mx, topology.SampleNodes(c.nodes))
+		w.load["imap"], w.load["smtp-inbound"] = 3000, 80
+		w.run(time.Hour)
+		w.wrong[w.with("imap")[0]] = sessions("imap", 7000)
+		if w.run(time.Hour); w.size("mailbox").GetSize() != c.want || w.size("mx").GetSize() != 4 {
+			t.Errorf("%s: %v", name, w.changes)
+		}
+	}
+}
+
 func TestLocalMailboxesStayWhereTheyAre(t *testing.T) {
 	nodes := topology.SampleNodes(6)
 	for _, n := range nodes {

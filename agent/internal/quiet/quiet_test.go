@@ -169,3 +169,26 @@ func TestSessionsEndAtAnEvenPace(t *testing.T) {
 		}
 	}
 }
+
+func TestASessionIsQuietOnlyAfterItsIdleTime(t *testing.T) {
+	const idle = 30 * time.Second
+	for silent, want := range map[time.Duration]bool{0: false, idle - time.Millisecond: false, idle: true} {
+		d := &Drain{Idle: idle}
+		d.update(connection("1", 100, 100, silent, true), time.Now())
+		if d.AllQuiet(1) != want {
+			t.Errorf("after %s without data, quiet is not %v", silent, want)
+		}
+	}
+}
+
+// Unlike the test with real sockets, this one needs no root.
+func TestASessionThatWaitsForTheServerIsNeverQuiet(t *testing.T) {
+	for _, c := range []struct{ answered, pending, quiet bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
+		d, all := &Drain{Idle: time.Second}, connection("1", 100, 100, time.Hour, c.answered)
+		all[0].Pending = c.pending
+		d.update(all, time.Now())
+		if d.AllQuiet(1) != c.quiet {
+			t.Errorf("not %+v", c)
+		}
+	}
+}
