@@ -59,5 +59,3 @@ linters:
       - path: _test\.go
         linters: [errcheck]
         source: "^\\s*<-|; <-|\\.ended\\(\\)$"
-    paths:
-      - proto

@@ -15,10 +15,12 @@ import (
 
 	"roster/client"
 	"roster/client/identity"
+	"roster/integration/await"
 	"roster/integration/loopback"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
+	"roster/server/problem"
 	"roster/server/raftnode"
 )
 
@@ -70,23 +72,26 @@ func TestARevokedAgentDoesNotComeBackByItsOldRequest(t *testing.T) {
 	}
 	outsider := g.anonymous(token.GetFingerprints())
 	request := &v1.JoinRequest{RequestId: admin.RequestID(), Secret: secret, Kind: v1.TokenKind_TOKEN_KIND_AGENT, Name: "node-1", PublicKey: public}
+	join := func() (err error) {
+		// The member limits the requests with a token that is used up.
+		await.True(t, time.Minute, "the member is not busy", func() bool {
+			_, err = outsider.Join(g.within(), request)
+			return client.Reason(err) != string(problem.Busy)
+		})
+		return err
+	}
 	for _, attempt := range []string{"the token", "the same request again, as after a lost answer"} {
-		time.Sleep(refusedPause) // this member knows that the token is used up, and limits such requests
-		if _, err := outsider.Join(g.within(), request); err != nil {
+		if err := join(); err != nil {
 			t.Fatalf("%s: %v", attempt, err)
 		}
 	}
 	if _, err := v1.NewRevocationServiceClient(admin).RevokeCertificates(g.within(), &v1.RevokeCertificatesRequest{RequestId: admin.RequestID(), Party: "agent/node-1"}); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(refusedPause)
-	if _, err := outsider.Join(g.within(), request); client.Reason(err) != "REVOKED" {
+	if err := join(); client.Reason(err) != "REVOKED" {
 		t.Errorf("the same request after the revocation: %v", err)
 	}
 }
-
-// refusedPause is longer than a source must wait after a refused token.
-const refusedPause = 1100 * time.Millisecond
 
 func TestACallerWithoutACertificateCannotSendMuch(t *testing.T) {
 	t.Parallel()

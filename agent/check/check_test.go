@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"roster/agent/check"
+	"roster/integration/await"
 	"roster/integration/leak"
 	v1 "roster/proto/roster/v1"
 )
@@ -217,11 +218,12 @@ func TestACommandsExitStatusIsTheResult(t *testing.T) {
 				want check.Status
 			}{{"exit 0", check.Works}, {script, want}} {
 				write(step.text)
-				for deadline := time.Now().Add(time.Minute); c.State().Status != step.want; time.Sleep(time.Millisecond) {
-					if time.Now().After(deadline) {
-						t.Fatalf("after %q the check says %s: %v", step.text, c.State().Status, c.State().Err)
+				await.Within(t, time.Minute, time.Millisecond, step.text, func() error {
+					if state := c.State(); state.Status != step.want {
+						return fmt.Errorf("the check says %s: %w", state.Status, state.Err)
 					}
-				}
+					return nil
+				})
 			}
 		})
 	}

@@ -17,6 +17,7 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/fsm/topology"
+	"roster/integration/await"
 )
 
 // verb runs a command in this process and returns its output.
@@ -152,12 +153,10 @@ func TestACanaryIsControlledAndOfflineAnswersMatchTheCluster(t *testing.T) {
 // tell and fails the test.
 func waitFor(t *testing.T, so func() bool, tell func()) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !so(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			if tell != nil {
-				tell()
-			}
-			t.Fatal("it did not come true")
+	defer func() {
+		if t.Failed() && tell != nil {
+			tell()
 		}
-	}
+	}()
+	await.True(t, time.Minute, "the condition", so)
 }

@@ -18,6 +18,7 @@ import (
 	"roster/client/jsonform"
 	"roster/cmd/internal/fakemember"
 	"roster/cmd/internal/golden"
+	"roster/integration/await"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -137,11 +138,12 @@ func calls(ts *testscript.TestScript, _ bool, args []string) {
 func arrived(ts *testscript.TestScript, _ bool, args []string) {
 	want, err := strconv.Atoi(args[1])
 	ts.Check(err)
-	for deadline := time.Now().Add(20 * time.Second); len(member(ts).Calls(args[0])) < want; time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			ts.Fatalf("%d calls of %s came, not %d", len(member(ts).Calls(args[0])), args[0], want)
+	ts.Check(await.Holds(20*time.Second, 5*time.Millisecond, func() error {
+		if calls := len(member(ts).Calls(args[0])); calls < want {
+			return fmt.Errorf("%d calls of %s came, not %d", calls, args[0], want)
 		}
-	}
+		return nil
+	}))
 }
 
 // sameID METHOD ID FILE checks that all JoinMember requests had the id in the

@@ -2,7 +2,7 @@
 // a condition again and again, until it holds or the time is over.
 //
 // The package owns the only loop of this kind. It must not know the conditions. Tests
-// in virtual time do not need it. Only the test's own goroutine may call its functions.
+// in virtual time do not need it. Only the test's own goroutine may call Within and True.
 package await
 
 import (
@@ -11,20 +11,21 @@ import (
 	"time"
 )
 
-// Within checks a condition at this pace until it holds. If it does not hold within the
-// bound, the test fails with the condition's last error.
+// Holds checks a condition at this pace until it holds, and then returns nil. After the
+// bound, it returns the condition's last error.
+func Holds(bound, pace time.Duration, condition func() error) error {
+	for deadline := time.Now().Add(bound); ; <-time.After(pace) {
+		if err := condition(); err == nil || time.Now().After(deadline) {
+			return err
+		}
+	}
+}
+
+// Within is like Holds, but fails the test with the error.
 func Within(t testing.TB, bound, pace time.Duration, what string, condition func() error) {
 	t.Helper()
-	deadline := time.Now().Add(bound)
-	for {
-		err := condition()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: still not after %v: %v", what, bound, err)
-		}
-		<-time.After(pace)
+	if err := Holds(bound, pace, condition); err != nil {
+		t.Fatalf("%s: still not after %v: %v", what, bound, err)
 	}
 }
 

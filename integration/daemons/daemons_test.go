@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/await"
 	"roster/integration/daemons"
 	"roster/integration/loopback"
 	"roster/integration/require"
@@ -20,17 +21,7 @@ import (
 // last error.
 func within(t *testing.T, bound time.Duration, what string, condition func() error) {
 	t.Helper()
-	deadline := time.Now().Add(bound)
-	for {
-		err := condition()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: still after %v: %v", what, bound, err)
-		}
-		<-time.After(20 * time.Millisecond)
-	}
+	await.Within(t, bound, 20*time.Millisecond, what, condition)
 }
 
 // start runs an instance as the driver would, until the test ends.

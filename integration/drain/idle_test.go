@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/await"
 	"roster/integration/cluster"
 	"roster/integration/daemons"
 	"roster/integration/netns"
@@ -59,14 +60,12 @@ func open(node, address, user string) (*idler, error) {
 
 // openAgain retries as mail programs do. If more clients connect at once than Dovecot
 // has login processes, Dovecot closes connections that have not logged in.
-func openAgain(node, address, user string) (*idler, error) {
-	for deadline := time.Now().Add(bound); ; {
-		i, err := open(node, address, user)
-		if err == nil || time.Now().After(deadline) {
-			return i, err
-		}
-		time.Sleep(time.Second/2 + pause.Jitter(time.Second/2))
-	}
+func openAgain(node, address, user string) (i *idler, err error) {
+	err = await.Holds(bound, time.Second/2+pause.Jitter(time.Second/2), func() (err error) {
+		i, err = open(node, address, user)
+		return err
+	})
+	return i, err
 }
 
 // wait returns when the server has ended the session.

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/await"
 	"roster/integration/netns"
 )
 
@@ -259,19 +260,19 @@ func (c *clients) stop() {
 
 // arrives waits until a mailbox has this many messages.
 func arrives(user string, want int) error {
-	for end := time.Now().Add(patience); ; time.Sleep(pace) {
+	var refused error
+	late := await.Holds(patience, pace, func() error {
 		c, err := openMailbox(user)
-		if err != nil {
-			return err
+		if refused = err; refused != nil {
+			return nil // a client has failed, so no later try counts
 		}
 		_ = c.Close()
-		if c.messages >= want {
-			return nil
-		}
-		if time.Now().After(end) {
+		if c.messages < want {
 			return fmt.Errorf("accepted, but not in the mailbox after %v", patience)
 		}
-	}
+		return nil
+	})
+	return errors.Join(refused, late)
 }
 
 // subjects counts the messages in a mailbox by subject.

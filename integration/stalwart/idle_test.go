@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/integration/await"
 	"roster/integration/haproxy"
 )
 
@@ -93,15 +94,14 @@ func (i *idlers) keep(c *imapClient, user string) {
 		if over {
 			return
 		}
-		next, err := i.start(user)
-		for end := time.Now().Add(patience); err != nil && time.Now().Before(end); time.Sleep(pace) {
-			next, err = i.start(user)
-		}
+		err := await.Holds(patience, pace, func() (err error) {
+			c, err = i.start(user)
+			return err
+		})
 		if err != nil {
 			i.t.Errorf("%s could not open another session: %v", user, err)
 			return
 		}
-		c = next
 	}
 }
 

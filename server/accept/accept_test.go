@@ -152,6 +152,18 @@ func TestASilentConnectionIsClosedAndGivesItsPlaceBack(t *testing.T) {
 	}
 }
 
+// outlastTimeout waits until another port has closed two silent connections, one after the
+// other. Every earlier timer for a first byte has then run.
+func outlastTimeout(t *testing.T) {
+	t.Helper()
+	other := open(t, func(*Listener) {})
+	for range 2 {
+		silent, reads := other.dial()
+		go func() { _, _ = reads.Read(make([]byte, 1)) }()
+		wantClosed(t, []net.Conn{silent}, true)
+	}
+}
+
 func TestAKnownHostMayBeginItsHandshakeLate(t *testing.T) {
 	t.Parallel()
 	p := open(t, func(*Listener) {})
@@ -160,7 +172,7 @@ func TestAKnownHostMayBeginItsHandshakeLate(t *testing.T) {
 	Proven(server, "one", nil)
 	late, reads := p.dial()
 	go func() { _, _ = reads.Read(make([]byte, 1)) }()
-	time.Sleep(firstByteTimeout + 2*recheckDelay)
+	outlastTimeout(t)
 	wantClosed(t, []net.Conn{late}, false)
 }
 
@@ -169,7 +181,7 @@ func TestAConnectionThatNobodyReadsYetIsNotSilent(t *testing.T) {
 	t.Parallel()
 	p := open(t, func(*Listener) {})
 	client, server := p.dial()
-	time.Sleep(firstByteTimeout + 2*recheckDelay)
+	outlastTimeout(t)
 	speaks(t, client, server)
 }
 

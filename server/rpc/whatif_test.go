@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"roster/integration/await"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 
@@ -239,9 +240,5 @@ func TestAQuestionThatPanicsIsItsHandlersToCatch(t *testing.T) {
 
 func until(t *testing.T, done func() bool) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("not within a minute")
-		}
-	}
+	await.True(t, time.Minute, "the condition", done)
 }

@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client"
+	"roster/integration/await"
 	v1 "roster/proto/roster/v1"
 
 	"roster/server/auth"
@@ -65,14 +67,14 @@ func TestOnTheWireAnAgentThatDoesNotReadLosesItsSession(t *testing.T) {
 	log.Apply("name: many\npools:\n  - {name: p, services: [" + strings.Join(services, ", ") + "], count: 1}\nservices:\n" + strings.Join(declared, ""))
 	reason := strings.Repeat("x", 500)
 	log.Move("n", v1.Action_ACTION_START, "p", reason, services...)
-	for len(hub.Sessions()) > 0 {
-		if ctx.Err() != nil {
-			t.Fatal("the session of an agent that does not read goes on and on")
+	await.Within(t, time.Minute, time.Millisecond, "the session of an agent that does not read ends", func() error {
+		if len(hub.Sessions()) == 0 {
+			return nil
 		}
 		log.Move("n", v1.Action_ACTION_DRAIN, "p", reason, services[0])
 		log.Move("n", v1.Action_ACTION_UNDRAIN, "p", reason, services[0])
-		time.Sleep(time.Millisecond) // this only slows the writer down
-	}
+		return errors.New("it goes on")
+	})
 	for err == nil {
 		_, err = stream.Recv()
 	}

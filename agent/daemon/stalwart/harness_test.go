@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"roster/integration/await"
 	filev1 "roster/proto/roster/file/v1"
 
 	"roster/agent/daemon"
@@ -185,14 +186,10 @@ func (n *node) driver() *stalwart.Driver {
 
 func (n *node) eventually(what string, holds func() error) {
 	n.Helper()
-	var err error
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		if err = holds(); err == nil {
-			return
-		}
+	if err := await.Holds(patience, 20*time.Millisecond, holds); err != nil {
+		log, _ := os.ReadFile(filepath.Join(n.spec.Dir, "output.log"))
+		n.Fatalf("%s: %v\n%s", what, err, log)
 	}
-	log, _ := os.ReadFile(filepath.Join(n.spec.Dir, "output.log"))
-	n.Fatalf("%s: %v\n%s", what, err, log)
 }
 
 func (n *node) set(d *stalwart.Driver, want daemon.Set) {
