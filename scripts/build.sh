@@ -6,10 +6,9 @@ set -eu -o pipefail
 output=$(realpath -m "$1")
 cd "$(dirname "$0")/.."
 
-version=${VERSION:-$(scripts/version.sh)} commit='' time=''
-if commit=$(git rev-parse HEAD 2>/dev/null); then
-  time=$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)
-fi
+version=${VERSION:-$(scripts/version.sh)} time=''
+read -r commit seconds < <(scripts/commit.sh)
+[ -z "$commit" ] || time=$(TZ=UTC printf '%(%Y-%m-%dT%H:%M:%SZ)T' "$seconds")
 # Without cgo, the program needs no library of the host.
 CGO_ENABLED=0 go build -trimpath -buildvcs=false -o "$output" \
   -ldflags "-s -w -X main.version=$version -X main.commit=$commit -X main.commitTime=$time" ./cmd/roster

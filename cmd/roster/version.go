@@ -1,8 +1,8 @@
 package main
 
 import (
+	"cmp"
 	"runtime"
-	"runtime/debug"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,11 +10,11 @@ import (
 
 	"roster/agent"
 	"roster/fsm"
+	"roster/internal/release"
 	filev1 "roster/proto/roster/file/v1"
 )
 
-// The linker sets these in releases. Other builds take the commit from Go's
-// build information.
+// scripts/build.sh has the linker set these. Other builds ask the package release.
 var (
 	version    = ""
 	commit     = ""
@@ -23,40 +23,21 @@ var (
 
 // build describes this program.
 func build() *filev1.Build {
+	source := release.ThisSource()
+	if at, err := time.Parse(time.RFC3339, commitTime); err == nil {
+		source = release.Source{Commit: commit, Time: at}
+	}
 	b := &filev1.Build{
-		Version: version, Commit: commit,
+		Version: cmp.Or(version, source.Version()), Commit: source.Commit,
 		GoVersion: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Schema: fsm.Schema,
 		AgentCapability: agent.Capability,
 	}
-	made, modified := commitTime, false
-	if info, ok := debug.ReadBuildInfo(); ok && commit == "" {
-		for _, setting := range info.Settings {
-			switch setting.Key {
-			case "vcs.revision":
-				b.Commit = setting.Value
-			case "vcs.time":
-				made = setting.Value
-			case "vcs.modified":
-				modified = setting.Value == "true"
-			}
-		}
-	}
-	if at, err := time.Parse(time.RFC3339, made); err == nil {
-		b.CommitTime = timestamppb.New(at)
-	}
-	if b.GetVersion() == "" {
-		b.Version = "devel"
-		if b.GetCommit() != "" {
-			b.Version += "-" + b.GetCommit()[:min(12, len(b.GetCommit()))]
-		}
-		if modified {
-			b.Version += "-modified"
-		}
+	if !source.Time.IsZero() {
+		b.CommitTime = timestamppb.New(source.Time)
 	}
 	return b
 }
 
-// buildVersion returns the release version, or the commit of the build.
 func buildVersion() string { return build().GetVersion() }
 
 func newVersion(sh *shell) *cobra.Command {

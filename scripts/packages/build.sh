@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.."
 archs=${ARCHS:-amd64 arm64} formats=${FORMATS:-deb rpm} dist=${DIST:-dist}
 export VERSION=${VERSION:-$(scripts/version.sh)}
 # Times in the packages, so that two builds of a commit are the same.
-export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
+export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(scripts/commit.sh | cut -d' ' -f2)}
 export BUILD=$dist/build
 mkdir -p "$BUILD"/{man,completion}
 

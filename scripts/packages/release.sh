@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a release of this commit in dist/: packages, programs, a list of all modules in
 # them (SBOM, CycloneDX), and checksums. `make release` calls it. It tags and uploads
-# nothing.
+# nothing. VERSION names the release; the default is scripts/version.sh.
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
 
@@ -19,8 +19,7 @@ if [ "$used" != "$wanted" ] && [ "$(printf '%s\n' "$used" "$wanted" | sort -V | 
 fi
 
 rm -rf dist
-VERSION=$(scripts/version.sh)
-export VERSION
+export VERSION=${VERSION:-$(scripts/version.sh)}
 scripts/packages/build.sh
 for arch in amd64 arm64; do
   cp "dist/build/roster-$arch" "dist/roster-$VERSION-linux-$arch"

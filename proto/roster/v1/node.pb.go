@@ -825,7 +825,7 @@ type Node struct {
 	Reports []*ServiceReport `protobuf:"bytes,13,rep,name=reports,proto3" json:"reports,omitempty"`
 	// The generation of the set that the agent last reported.
 	ReportedGeneration uint64 `protobuf:"varint,14,opt,name=reported_generation,json=reportedGeneration,proto3" json:"reported_generation,omitempty"`
-	// Version of the agent's program, such as `1.2.3` or `devel-COMMIT`.
+	// Version of the agent's program, such as `1.2.3` or `1.2.3+TIME.gCOMMIT`.
 	AgentVersion string `protobuf:"bytes,15,opt,name=agent_version,json=agentVersion,proto3" json:"agent_version,omitempty"`
 	// When an agent with this data folder first registered. It may have connected
 	// again later.
