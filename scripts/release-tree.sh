@@ -1,14 +1,18 @@
 #!/usr/bin/env bash
-# Unpacks the source of the newest release into a folder. The exit code is 3 if this clone
-# lacks that commit.
+# Unpacks the source of a release into a folder. The exit code is 3 if this clone lacks that
+# commit. internal/release/releases.txt lists the releases.
 #
-#   scripts/release-tree.sh FOLDER
+#   scripts/release-tree.sh VERSION FOLDER
 set -eu -o pipefail
-folder=$(realpath "$1")
+version=$1 folder=$(realpath "$2")
 cd "$(dirname "$0")/.."
-release=d48a386a6d3aee04e0c0b4362063e9a984c65d6e
-if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
-  echo "this clone lacks the released commit $release; fix: git fetch --unshallow" >&2
+commit=$(awk -v version="$version" '$1 == version {print $3}' internal/release/releases.txt)
+if [ -z "$commit" ]; then
+  echo "$version is not a release; fix: give a version of internal/release/releases.txt" >&2
+  exit 1
+fi
+if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
+  echo "this clone lacks commit $commit of release $version; fix: git fetch --unshallow" >&2
   exit 3
 fi
-git archive "$release" | tar -x -C "$folder"
+git archive "$commit" | tar -x -C "$folder"

@@ -7,23 +7,24 @@ import (
 	"testing"
 )
 
-// Release builds the newest release, and returns the program and its source folder. root is
-// the path of the repository. Release skips the test in a clone that lacks that commit.
-func Release(t testing.TB, root string) (program, source string) {
+// Release builds the release with a version, and returns the program and its source folder.
+// root is the path of the repository. Release skips the test in a clone that lacks that commit.
+func Release(t testing.TB, root, version string) (program, source string) {
 	t.Helper()
 	source = t.TempDir()
-	out, err := exec.Command(root+"/scripts/release-tree.sh", source).CombinedOutput()
+	out, err := exec.Command(root+"/scripts/release-tree.sh", version, source).CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 3 {
 		t.Skipf("%s", out)
 	}
 	program = filepath.Join(source, "roster")
 	if err == nil {
-		build := exec.Command("go", "build", "-buildvcs=false", "-ldflags", "-X main.version=released", "-o", program, "./cmd/roster")
+		// With -trimpath, a build in another folder finds its packages in the build cache.
+		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w -X main.version="+version, "-o", program, "./cmd/roster")
 		build.Dir = source
 		out, err = build.CombinedOutput()
 	}
 	if err != nil {
-		t.Fatalf("build the release: %v\n%s", err, out)
+		t.Fatalf("build release %s: %v\n%s", version, err, out)
 	}
 	return program, source
 }

@@ -19,7 +19,7 @@ func TestAnUpgradeOfTheReleasedAgentRestartsNoDaemon(t *testing.T) {
 	if !inside {
 		return
 	}
-	released, source := cluster.Release(t, "../..")
+	released, source := cluster.Release(t, "../..", "0.1.0")
 	for _, driver := range []string{"systemd", "process"} {
 		upgrade(t, network.Host(), released, source, driver)
 	}

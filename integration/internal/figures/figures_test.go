@@ -30,7 +30,7 @@ func TestClientsCountAndChecksDoNotAndOldAgentsAreNamed(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
 	require.HAProxy(t)
-	released, _ := cluster.Release(t, "../../..")
+	released, _ := cluster.Release(t, "../../..", "0.1.0")
 	c := cluster.New(t, cluster.Options{Members: 1})
 	mail := cluster.Mailhost(t, loopback.Dir(t), "mail-1", "a", "a1")
 	imap, smtp := loopback.Host+":"+strconv.Itoa(mail.Services[0].Port), loopback.Host+":"+strconv.Itoa(mail.Services[1].Port)

@@ -12,6 +12,7 @@ import (
 	"roster/integration/netns"
 	"roster/integration/stalwart/program"
 	"roster/internal/frozen"
+	"roster/internal/release"
 )
 
 const agentConfig = `node: mail-1
@@ -21,6 +22,7 @@ region: eu
 zone: eu-1
 labels: {disk: ssd}
 probe_interval: 1s
+balancer: {listen: "127.0.0.1:7510", allow: [127.0.0.1]}
 daemons:
   - preset: dovecot
     storage: files-1
@@ -56,14 +58,19 @@ daemons:
       status: [sh, -c, 'systemctl is-active --quiet notes || exit 3; systemctl show --value -p MainPID notes']
 `
 
+// The floors are 0, so that a maintenance may drain the only node.
 const hostTopology = `# Comments are stored too.
 name: %s
 pools:
-  - {name: all, services: [imap, jmap, lmtp, files, notes%s], count: 1}
+  - {name: all, services: [imap, jmap, lmtp, files, notes%s], scale: {metric: sessions, target: 100, min: 1, max: 2}}
 services:
-  - {name: files, drain_timeout: 1m}
-  - {name: notes, drain_timeout: 1m}
-policy: {drain_delay: 1h}
+  - {name: imap, floor: 0, drain_idle: 10s}
+  - {name: jmap, floor: 0}
+  - {name: lmtp, floor: 0}
+  - {name: files, floor: 0, drain_timeout: 1m}
+  - {name: notes, floor: 0, drain_timeout: 1m}
+%spolicy: {drain_delay: %s}
+dns: {zone: cluster.example.org, ttl: 5s, name_servers: [ns1.example.org], balancers: {eu: [192.0.2.1]}}
 `
 
 // scripts/freeze.sh runs this.
@@ -72,13 +79,13 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	if !inside {
 		return
 	}
-	roster, source := cluster.Release(t, root)
+	roster, source := cluster.Release(t, root, release.Newest().Version)
 	h := boot(t, network, roster, source, map[string]string{
 		"/etc/roster/agent.yaml":        agentConfig,
 		"/etc/roster/stalwart.toml":     program.Stores{}.Config(1, "test-word"),
 		"/etc/roster/stalwart-password": "test-word",
-		"/first.yaml":                   fmt.Sprintf(hostTopology, "first", ", managesieve"),
-		"/second.yaml":                  fmt.Sprintf(hostTopology, "second", ""),
+		"/first.yaml":                   fmt.Sprintf(hostTopology, "first", ", managesieve", "  - {name: managesieve, floor: 0}\n", "5s"),
+		"/second.yaml":                  fmt.Sprintf(hostTopology, "second", "", "", "1h"),
 	})
 	h.Run("chmod", "600", "/etc/roster/stalwart-password")
 	run := func(command string) { h.Run("sh", "-c", "roster "+command) }
@@ -96,6 +103,7 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	untilStatus(t, h, "the agent is up", func(s *cluster.Status) bool { return len(s.Nodes) == 1 })
 	run("topology apply --yes -f /first.yaml")
 	untilStatus(t, h, "every service is ready", func(s *cluster.Status) bool { return servesAll(s) && s.Ready()["managesieve"] == 1 })
+	run("maintenance run --yes --bake 1s --reason 'a new config'")
 	// One member has a snapshot and later entries, the others only a log.
 	run("member snapshot m1")
 	run("node update mail-1 --capacity 200 --label rack=7")

@@ -12,12 +12,13 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"roster/agent"
 	"roster/fsm"
 	"roster/integration/cluster"
 	"roster/integration/loopback"
 	"roster/integration/require"
 	"roster/integration/session"
-	"roster/internal/frozen"
+	"roster/internal/release"
 )
 
 const topology = `name: %s
@@ -26,19 +27,36 @@ pools:
   - {name: mx, services: [smtp-inbound], count: %d, shared: true}
 `
 
-// The command line in this test is always the released one.
-func TestTheReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
+// topologyOfSchema2 has the same slots as the first topology.
+const topologyOfSchema2 = `name: scaled
+pools:
+  - {name: mailbox, services: [imap], scale: {metric: sessions, target: 100, min: 2, max: 2}}
+  - {name: mx, services: [smtp-inbound], count: 1, shared: true}
+services:
+  - {name: imap, drain_idle: 10s}
+dns: {zone: cluster.example.org, name_servers: [ns1.example.org]}
+`
+
+func TestEachReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
-	old, _ := cluster.Release(t, root)
-	current, oldSchema := cluster.Binary(t), len(frozen.Schemas(t, root))
+	for _, r := range release.All() {
+		t.Run(r.Version, func(t *testing.T) { upgradeFrom(t, r) })
+	}
+}
+
+// The command line and the agent of mail-1 are always those of the release.
+func upgradeFrom(t *testing.T, from release.Release) {
+	old, _ := cluster.Release(t, root, from.Version)
+	current, oldSchema := cluster.Binary(t), from.Schema
 	t.Setenv("ROSTER_BINARY", old)
 	c := cluster.New(t, cluster.Options{Validity: 24 * bound})
 	dir := loopback.Dir(t)
-	agents := c.StartAgents(bound, cluster.Mailhost(t, dir, "mail-1", "a", "a1"), cluster.Mailhost(t, dir, "mail-2", "a", "a2"))
+	agents := c.StartAgents(bound, cluster.Mailhost(t, dir, "mail-1", "a", "a1"), cluster.Mailhost(t, dir, "mail-2", "a", "a2"),
+		cluster.Builtin(t, "spare-1", "a", "a1", "pop3"))
 	c.CLI("topology", "apply", "--yes", "-f", c.File("first.yaml", fmt.Sprintf(topology, "first", 1))).OK(t)
 	c.Settled(bound, "first")
-	u := &upgrade{t: t, c: c, current: current}
+	u := &upgrade{t: t, c: c, current: current, released: from.Version}
 	daemons, imap := u.daemons(), session.Open(t, loopback.Host+":"+strconv.Itoa(agents[0].Node.Services[0].Port))
 	defer imap.End()
 	check := func(when string, schema int) {
@@ -60,6 +78,9 @@ func TestTheReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
 	})
 	check("with one new member", oldSchema)
 	u.whileWriting(func() { u.replaceAll(c.Members[1:], current, held) })
+	if oldSchema >= 2 {
+		u.useSchema2()
+	}
 	check("with all members held back", oldSchema)
 	u.whileWriting(func() {
 		u.replaceAll(c.Members, old)
@@ -77,7 +98,7 @@ func TestTheReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
 	u.whileWriting(func() { u.replace(c.Members[2], current) })
 	check("upgraded", fsm.Schema)
 	cluster.Until(t, bound, "the new agent's capability is recorded", func() error {
-		if nodes := u.nodes(); nodes[0].Capability != 0 || nodes[1].Capability == 0 {
+		if nodes := u.nodes(); nodes[0].Version != from.Version || nodes[1].Capability != agent.Capability {
 			return fmt.Errorf("the nodes are %+v", nodes)
 		}
 		return nil
@@ -104,9 +125,26 @@ type upgrade struct {
 	t       *testing.T
 	c       *cluster.Cluster
 	current string
+	// released is the version of the old program.
+	released string
 	// Write number n sets a label to n, and is repeated until it is acknowledged.
 	written  atomic.Int64
 	repeated int
+}
+
+// useSchema2 uses features that need schema 2. So the release later reads what this build
+// has stored for them.
+func (u *upgrade) useSchema2() {
+	u.t.Helper()
+	u.c.CLI("topology", "apply", "--yes", "-f", u.c.File("scaled.yaml", topologyOfSchema2)).OK(u.t)
+	u.c.Settled(bound, "scaled")
+	u.c.CLI("maintenance", "run", "--yes", "--nodes", "spare-1", "--bake", "1s", "--", "true").OK(u.t)
+	var status struct {
+		Serial uint32 `json:"dns_serial"`
+	}
+	if err := u.c.JSON(&status, "status"); err != nil || status.Serial == 0 {
+		u.t.Fatalf("the zone has the serial %d: %v", status.Serial, err)
+	}
 }
 
 func (u *upgrade) whileWriting(do func()) {
@@ -151,7 +189,7 @@ func (u *upgrade) replace(m *cluster.Member, program string, flags ...string) {
 			return err
 		}
 		for _, one := range list.Members {
-			if one.State != "up" || one.Name == m.Name && (one.Version == "released") == (program == u.current) {
+			if one.State != "up" || one.Name == m.Name && (one.Version == u.released) == (program == u.current) {
 				return fmt.Errorf("%+v", one)
 			}
 		}
@@ -183,7 +221,8 @@ func (u *upgrade) lead(m *cluster.Member) {
 type node struct {
 	ID         string
 	Labels     map[string]string
-	Capability int `json:"agent_capability"`
+	Version    string `json:"agent_version"`
+	Capability uint32 `json:"agent_capability"`
 	Reports    []struct {
 		Service string
 		PID     int
@@ -194,7 +233,7 @@ type node struct {
 func (u *upgrade) nodes() []node {
 	u.t.Helper()
 	var list struct{ Nodes []node }
-	if err := u.c.JSONOf(u.current, &list, "node", "list"); err != nil || len(list.Nodes) != 2 {
+	if err := u.c.JSONOf(u.current, &list, "node", "list"); err != nil || len(list.Nodes) != 3 {
 		u.t.Fatalf("%+v, %v", list, err)
 	}
 	return list.Nodes

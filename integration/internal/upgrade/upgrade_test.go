@@ -1,5 +1,5 @@
-// Package upgrade runs the newest release beside this build, and runs this build on what
-// each release stored.
+// Package upgrade runs each release beside this build, and runs this build on what each
+// release stored.
 package upgrade
 
 import (
