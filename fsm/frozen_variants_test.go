@@ -199,6 +199,11 @@ func (v *variator) varyValue(f protoreflect.FieldDescriptor, set func(protorefle
 		scale(1<<31-1, func(n int64) any { return int32(-n) })
 	case kind == protoreflect.Uint64Kind:
 		scale(1<<61, func(n int64) any { return uint64(n) })
+	case kind == protoreflect.Int64Kind:
+		scale(1<<61, func(n int64) any { return n })
+	case kind == protoreflect.DoubleKind:
+		scale(1<<61, func(n int64) any { return float64(n) / 1000 })
+		scale(1, func(n int64) any { return float64(-n) })
 	case kind == protoreflect.EnumKind:
 		// 99 is unknown to later versions too.
 		for _, n := range append(enumNumbers(f.Enum()), 99) {

@@ -10,11 +10,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protopath"
+	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -69,6 +72,7 @@ func recordEntry(m *Machine, index uint64, entry []byte) {
 func TestWriteTheFrozenFixtures(t *testing.T) {
 	applyTopologyFiles(t)
 	applyRareCases(t)
+	applyRareCasesOfSchema2(t)
 	recorded.Lock()
 	recorded.done, recorded.logs = true, nil
 	recorded.Unlock()
@@ -78,7 +82,7 @@ func TestWriteTheFrozenFixtures(t *testing.T) {
 	for name, value := range standardLimits.byName() {
 		constants["limits."+name] = fmt.Sprint(*value)
 	}
-	logs, varied := withoutPrefixes(recorded.order), map[string]bool{}
+	logs, varied := withoutPrefixes(append(recorded.order, logsOfMembers(t)...)), map[string]bool{}
 	for _, log := range logs {
 		r := newReplayer(t, Schema, fields, log)
 		m := newMachine(r.limits)
@@ -99,6 +103,53 @@ func TestWriteTheFrozenFixtures(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// logsOfMembers returns logs that the tests of the leader, the sessions and the API applied.
+// Only these take maintenances and scaled pools through all their states. There are thousands,
+// so a log ends with its last situation that no shorter log has.
+func logsOfMembers(t *testing.T) (logs []*frozen.Log) {
+	all, err := frozen.Recorded()
+	if err != nil {
+		t.Fatal(err)
+	}
+	slices.SortStableFunc(all, func(a, b *frozen.Log) int { return cmp.Compare(len(a.Steps), len(b.Steps)) })
+	seen := map[string]bool{}
+	for _, log := range all {
+		m, end := New(), 0
+		for i, step := range log.Steps {
+			results, err := m.Apply(step.Index, step.Entry)
+			if err != nil || m.State().NodeCount() > 20 {
+				break
+			}
+			envelopes, _ := decodeEntry(step.Entry) // Apply has decoded it
+			situation := fmt.Sprint(shapeOf(envelopes[0].GetCommand()), results[0].GetChanged(), results[0].GetRefusal().GetReason().GetCode())
+			if strings.Contains(commandName(envelopes[0]), "maintenance") {
+				situation += shapeOf(m.State().Maintenance())
+			}
+			if !seen[situation] {
+				seen[situation], end = true, i+1
+			}
+		}
+		if end > 0 {
+			logs = append(logs, &frozen.Log{Steps: log.Steps[:end]})
+		}
+	}
+	return logs
+}
+
+// shapeOf names the fields and the enum values that are set in a message.
+func shapeOf(m proto.Message) string {
+	names := map[string]bool{}
+	_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error { // this function returns no error
+		last := path.Index(-1)
+		if f := last.Step.FieldDescriptor(); f != nil && f.ParentFile().Package() != "google.protobuf" {
+			number, _ := last.Value.Interface().(protoreflect.EnumNumber)
+			names[fmt.Sprint(f.Name(), number)] = true
+		}
+		return nil
+	})
+	return fmt.Sprint(names)
 }
 
 // applyTopologyFiles applies every example of a good or a bad topology, without the checks
@@ -193,6 +244,38 @@ func applyRareCases(t *testing.T) {
 		b.send(offline)
 	}
 	b.do(use(v1.TokenKind_TOKEN_KIND_AGENT, 1, "node-4"))
+}
+
+// applyRareCasesOfSchema2 reaches the rules of schema 2 that the tests of its release left out.
+func applyRareCasesOfSchema2(t *testing.T) {
+	const service = "smtp-outbound"
+	c := &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: service, Daemon: "postfix", LocalQueue: true, Endpoints: []*v1.Endpoint{{Host: "127.0.0.1", Port: 25}}}}}
+	b := served(t, c, service)
+	b.register("node-3", c)
+	report := func(progress *v1.QueueMoveProgress, freeze string) {
+		r := b.reports("node-3", v1.ServiceState_SERVICE_STATE_DRAINING, service)
+		r.Reports[0].QueuedMessages, r.HostFreeze = proto.Uint32(3), freeze
+		r.Daemons = []*v1.DaemonReport{{Name: "postfix", MovesQueue: true, Move: progress}}
+		b.mustDo(r)
+	}
+	move := &storev1.MoveQueue{Id: "node-3", To: "node-1"}
+	report(nil, "a freeze file")
+	b.do(move)
+	report(nil, "")
+	report(&v1.QueueMoveProgress{Id: b.mustDo(move).GetIndex(), State: v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED}, "")
+	b.mustDo(drainOf("node-1", time.Minute))
+	b.do(move)
+	b.mustDo(b.state("node-3", v1.NodeState_NODE_STATE_DOWN)) // its mail is stranded
+	b.do(move)
+
+	b = served(t, claims("imap"), "imap")
+	b.uses("node-1", "pg", "0.15")
+	b.uses("node-1", "pg", "0.15") // the agent has not got its permit yet
+	b.topology(scaled(1, 6))
+	b.settleOrder()
+	b.mustDo(b.resize(4))
+	b.do(enterSafeMode(3, false, "node-2"))
+	b.do(b.resize(3))
 }
 
 // withoutPrefixes returns the logs that are not the beginning of another one, shortest first.

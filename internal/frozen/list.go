@@ -98,7 +98,10 @@ func typeOf(f protoreflect.FieldDescriptor) string {
 }
 
 // applyPackages are the packages whose rules Apply uses.
-var applyPackages = []string{"fsm", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/location", "fsm/record", "fsm/topology", "proto/naming"}
+var applyPackages = []string{
+	"fsm", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/internal/poolsize", "fsm/location", "fsm/record", "fsm/topology",
+	"internal/maintenance", "proto/naming",
+}
 
 // Constants returns the numbers and durations that the packages of Apply declare. Many are
 // limits that no log of a reasonable size reaches. root is the path of the repository.

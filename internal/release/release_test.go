@@ -88,3 +88,18 @@ func TestPackageManagersSortBuildsBetweenReleases(t *testing.T) {
 		})
 	}
 }
+
+func TestEachReleaseHasItsFixturesAndItsChangelog(t *testing.T) {
+	changelog, err := os.ReadFile("../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range All() {
+		if _, err := os.Stat(fmt.Sprint("../../testdata/schema", r.Schema)); err != nil {
+			t.Errorf("%v; fix: run scripts/freeze.sh", err)
+		}
+		if !strings.Contains(string(changelog), "\n## "+r.Version+"\n") {
+			t.Errorf("CHANGELOG.md has no section for %s", r.Version)
+		}
+	}
+}

@@ -20,7 +20,8 @@ import (
 )
 
 // The frozen host runs three members without certificates, and an agent with every driver.
-// Its gate keeps pop3 closed, and managesieve drains.
+// Its gate keeps pop3 closed, and managesieve drains. Since schema 2, the cluster has a scaled
+// pool, a DNS zone and a finished maintenance, and the agent has a permit for Stalwart's store.
 
 const agentDir = "/var/lib/roster/agent"
 
@@ -28,8 +29,10 @@ var (
 	members = []string{"roster-server@m1", "roster-server@m2", "roster-server@m3"}
 	// served has the services of the host's set, with their ports.
 	served = map[string]string{"imap": "143", "jmap": "8080", "lmtp": "2024", "files": "8001", "notes": "8002"}
-	// queries are the commands whose answers the fixture has, by the names of their files.
-	queries = map[string]string{"events.json": "event list", "topology.json": "topology get", "history.json": "topology history"}
+	// queries are the commands whose answers a fixture has, by the names of their files.
+	queries = map[string]string{
+		"events.json": "event list", "topology.json": "topology get", "history.json": "topology history", "maintenance.json": "maintenance status",
+	}
 )
 
 func read(t *testing.T, path string) string {
@@ -94,19 +97,22 @@ func untilStatus(t *testing.T, h *systemd.Host, what string, ok func(*cluster.St
 	})
 }
 
-// oldestFirst reverses the events of an answer, so that new ones are at the end.
-func oldestFirst(t *testing.T, answer string) string {
+// lasting returns what later writes must not change in an answer. It drops the index of the
+// state, and reverses the events, so that new ones are at the end.
+func lasting(t *testing.T, answer string) string {
 	t.Helper()
+	// A maintenance compares the stored boot id with that of the host, which has booted again.
+	answer = strings.ReplaceAll(answer, `"rebooted": true`, `"rebooted": false`)
 	var keys map[string]any
 	if err := json.Unmarshal([]byte(answer), &keys); err != nil {
 		t.Fatal(err)
 	}
-	events, ok := keys["events"].([]any)
-	if !ok {
-		return answer
+	delete(keys, "index")
+	if events, ok := keys["events"].([]any); ok {
+		slices.Reverse(events)
+		keys = map[string]any{"events": events}
 	}
-	slices.Reverse(events)
-	text, _ := json.Marshal(events) // it was JSON before
+	text, _ := json.Marshal(keys) // it was JSON before
 	return string(text)
 }
 
@@ -127,39 +133,58 @@ func TestThisBuildRunsOnWhatEachReleaseStored(t *testing.T) {
 		return
 	}
 	for i, dir := range frozen.Schemas(t, root) {
-		files := frozen.Host(t, dir, "")
-		files["/etc/roster/server.env"] = fmt.Sprintf("ROSTER_SERVER_FLAGS=--max-schema=%d\n", i+1)
-		h := boot(t, network, cluster.Binary(t), root, files)
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			files := frozen.Host(t, dir, "")
+			files["/etc/roster/server.env"] = fmt.Sprintf("ROSTER_SERVER_FLAGS=--max-schema=%d\n", i+1)
+			h := boot(t, network, cluster.Binary(t), root, files)
 
-		// Both units become ready alone: the agent without a member, a member without a leader.
-		systemctl(h, "start", "roster-agent")
-		for service, port := range served {
-			cluster.Until(t, bound, service+" serves from the stored set", func() error {
-				return h.Command("bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/"+port).Run()
-			})
-		}
-		for _, name := range []string{"instance", "set"} {
-			if got := h.Run("cat", agentDir+"/"+name); got != strings.TrimSpace(files[agentDir+"/"+name]) {
+			// Both units become ready alone: the agent without a member, a member without a leader.
+			systemctl(h, "start", "roster-agent")
+			checkStoredSet(t, h, files)
+			for _, member := range members {
+				systemctl(h, "start", member)
+			}
+			checkStoredAnswers(t, h, dir)
+			untilStatus(t, h, "every service is ready", func(s *cluster.Status) bool { return s.Schema == i+1 && servesAll(s) })
+
+			h.Run("rm", "/etc/roster/server.env")
+			for _, member := range members {
+				systemctl(h, "restart", member)
+			}
+			untilStatus(t, h, "the cluster has the newest schema", func(s *cluster.Status) bool { return s.Schema == fsm.Schema && servesAll(s) })
+		})
+	}
+}
+
+// checkStoredSet checks that the agent serves what its files say, and keeps these files.
+func checkStoredSet(t *testing.T, h *systemd.Host, files map[string]string) {
+	t.Helper()
+	for service, port := range served {
+		cluster.Until(t, bound, service+" serves from the stored set", func() error {
+			return h.Command("bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/"+port).Run()
+		})
+	}
+	for _, name := range []string{"instance", "set", "daemons/stalwart/store-use.json"} {
+		if was, stored := files[agentDir+"/"+name]; stored {
+			if got := h.Run("cat", agentDir+"/"+name); got != strings.TrimSpace(was) {
 				t.Errorf("the agent changed its file %s to %q", name, got)
 			}
 		}
-		if rules := h.Run("nft", "list", "table", "inet", "roster_gate"); !strings.Contains(rules, "110") {
-			t.Errorf("the gate does not close pop3:\n%s", rules)
-		}
-		for _, member := range members {
-			systemctl(h, "start", member)
-		}
-		for name, command := range queries {
-			if err := frozen.Keeps(oldestFirst(t, read(t, filepath.Join(dir, name))), oldestFirst(t, ask(t, h, command))); err != nil {
+	}
+	if rules := h.Run("nft", "list", "table", "inet", "roster_gate"); !strings.Contains(rules, "110") {
+		t.Errorf("the gate does not close pop3:\n%s", rules)
+	}
+}
+
+// checkStoredAnswers checks that each query still prints what the release printed.
+func checkStoredAnswers(t *testing.T, h *systemd.Host, dir string) {
+	t.Helper()
+	answers, _ := filepath.Glob(filepath.Join(dir, "*.json")) // the pattern is valid
+	for _, path := range answers {
+		if command := queries[filepath.Base(path)]; command != "" {
+			if err := frozen.Keeps(lasting(t, read(t, path)), lasting(t, ask(t, h, command))); err != nil {
 				t.Errorf("roster %s: %v", command, err)
 			}
 		}
-		untilStatus(t, h, "every service is ready", servesAll)
-
-		h.Run("rm", "/etc/roster/server.env")
-		for _, member := range members {
-			systemctl(h, "restart", member)
-		}
-		untilStatus(t, h, "the cluster has the newest schema", func(s *cluster.Status) bool { return s.Schema == fsm.Schema && servesAll(s) })
 	}
 }
