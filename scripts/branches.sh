@@ -15,26 +15,30 @@ trap 'rm -rf "$old"' EXIT
 git archive "$release" -- '*.go' | tar -x -C "$old"
 gocyclo=$(go tool -modfile=tools.mod -n gocyclo)
 
-large() { # large TREE: prints FOLDER:NAME, branches, file and line of each function over the limit
+large() { # large TREE: prints PACKAGE.NAME, branches, file and line of each function over the limit
   (cd "$1" && "$gocyclo" -ignore '\.pb(\.gw)?\.go$' .) |
-    awk -v limit=$limit '$1 > limit {split($4, at, ":"); folder = at[1]; sub(/[^\/]*$/, "", folder); print folder ":" $3, $1, at[1], at[2]}'
+    awk -v limit=$limit '$1 > limit {split($4, at, ":"); print $2 "." $3, $1, at[1], at[2]}'
 }
 body() { sed -n "$2,/^}/p" "$1"; } # body FILE LINE
 large "$old" >"$old/before"
 large . >"$old/now"
 
+# The folder does not count, since a package may move. So several functions can have the name.
+released() { # released NAME BRANCHES FILE LINE: reports whether a function is still that of the release
+  local name branches file line new
+  while read -r name branches file line; do
+    if [ "$name" != "$1" ] || [ "$branches" -lt "$2" ]; then continue; fi
+    new=$(diff -w <(body "$old/$file" "$line") <(body "$3" "$4") | grep -c '^>')
+    if [ $((4 * new)) -le "$(body "$3" "$4" | wc -l)" ]; then return 0; fi
+  done <"$old/before"
+  return 1
+}
+
 code=0
 while read -r name branches file line; do
-  if ! read -r _ before old_file old_line < <(awk -v name="$name" '$1 == name' "$old/before"); then
-    problem="is over the limit of $limit"
-  elif [ "$branches" -gt "$before" ]; then
-    problem="had $before in the release"
-  else
-    new=$(diff -w <(body "$old/$old_file" "$old_line") <(body "$file" "$line") | grep -c '^>' || true)
-    if [ $((4 * new)) -le "$(body "$file" "$line" | wc -l)" ]; then continue; fi
-    problem="was rewritten"
+  if ! released "$name" "$branches" "$file" "$line"; then
+    echo "$file:$line: $name has $branches branches, and is new, rewritten or has grown; fix: split it into functions of at most $limit" >&2
+    code=1
   fi
-  echo "$file:$line: ${name#*:} has $branches branches, and $problem; fix: split it into functions of at most $limit" >&2
-  code=1
 done <"$old/now"
 exit $code
