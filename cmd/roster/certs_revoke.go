@@ -29,10 +29,10 @@ func newCertsRevoke(sh *shell) *cobra.Command {
 these certificates, and close the connections that use them. Certificates that are created
 later are valid.
 
-If the cluster does not know the name, it is probably mistyped, and the command fails. Give
---force if such a certificate exists all the same, for example after a restore. With an
-external authority, the cluster cannot know all names. The command then revokes the
-certificates, and prints a warning.
+The command always stores the revocation. If the cluster has never issued a certificate to
+the name, it is probably mistyped, and the command then fails, unless you give --force. After a
+restore or a recovery, and with an external authority, the cluster cannot know all names. An
+unknown name then only causes a warning.
 
 The command waits until all members have confirmed, for at most 30 s. To change this limit,
 give --timeout. If some members have not confirmed by then, the command prints their names
@@ -41,7 +41,7 @@ and exits with 3.`,
 		Args:              arguments(1, 1),
 		ValidArgsFunction: cobra.FixedCompletions([]string{"user/", "agent/", "member/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "revoke the certificates even if the cluster does not know the name")
+	cmd.Flags().BoolVar(&force, "force", false, "do not fail if the cluster does not know the name")
 	write.addYesTo(cmd)
 	write.addTo(cmd)
 	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {

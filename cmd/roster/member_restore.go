@@ -113,7 +113,7 @@ func (sh *shell) printOldRights(own bool, last string) {
 		sh.printLine("  members     certificates of the forgotten members can join again; for a host that is lost, run `roster certs revoke member/NAME`")
 	}
 	sh.printLine("  not known   certificates that were created or revoked after %s: all of them are accepted", last)
-	sh.printLine("              fix: compare `roster certs revocations` with your records, and repeat `roster certs revoke --force`")
+	sh.printLine("              fix: compare `roster certs revocations` with your records, and repeat `roster certs revoke`")
 }
 
 // restoredAuthority returns the authority of a restored cluster: the old one if there is a

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"roster/client"
@@ -91,12 +92,33 @@ func TestARestoreCountsOnlyMembersWithAVote(t *testing.T) {
 	}
 }
 
-func TestAMistypedNameIsNotRevoked(t *testing.T) {
+func TestAfterARestoreCertificatesNewerThanTheSnapshotCanBeRevoked(t *testing.T) {
+	t.Parallel()
+	c := startOwnCluster(t)
+	restore := c.backup()
+	config := writeFile(t, filepath.Join(c.dir, "agent.yaml"), "node: mail-1\ndir: agent\n")
+	c.ok("agent", "join", c.token("agent"), "--config", config, "--timeout", "1m")
+	folders := map[string]string{"user/anna": c.user("anna", "admin"), "agent/mail-1": filepath.Join(c.dir, "agent"), "member/m2": c.join("m2").dir}
+	c.first.stop()
+	c.first = c.newMember("m1")
+	c.ok(c.first.with(restore...)...)
+	c.start(c.first)
+	for party, dir := range folders {
+		if answer := decode[struct{ Unknown bool }](t, c.admin("certs", "revoke", party, "--yes", "-o", "json")); !answer.Unknown {
+			t.Errorf("%s is not reported as unknown", party)
+		}
+		if _, err := c.as(dir, "member", "list"); client.Reason(err) != "REVOKED" || c.first.member.State().RevokedAt(party).IsZero() {
+			t.Errorf("%s after its revocation: %v", party, err)
+		}
+	}
+}
+
+func TestAMistypedNameIsReported(t *testing.T) {
 	t.Parallel()
 	c := startOwnCluster(t)
 	c.user("anna", "operator")
 	c.user("ben", "viewer")
-	for _, party := range []string{"user/ana", "user/Anna", "agent/anna", "member/m2"} {
+	for _, party := range []string{"user/ana", "user/ana", "user/Anna", "agent/anna", "member/m2"} {
 		if _, err := c.as(c.adminDir(), "certs", "revoke", party, "--yes"); client.Reason(err) != "NOT_FOUND" {
 			t.Errorf("%s: %v", party, err)
 		}
@@ -105,7 +127,7 @@ func TestAMistypedNameIsNotRevoked(t *testing.T) {
 	c.admin("certs", "revoke", "user/carl", "--yes", "--force")
 	type revocation struct{ Party string }
 	got := decode[struct{ Revocations []revocation }](t, c.admin("certs", "revocations", "-o", "json")).Revocations
-	if len(got) != 2 || got[0].Party != "user/anna" || got[1].Party != "user/carl" {
+	if !slices.Equal(got, []revocation{{"agent/anna"}, {"member/m2"}, {"user/Anna"}, {"user/ana"}, {"user/anna"}, {"user/carl"}}) {
 		t.Errorf("revocations: %v", got)
 	}
 	users := func() (text string) {

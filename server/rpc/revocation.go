@@ -27,12 +27,13 @@ type Revocations struct {
 // deadline is near, it waits for half of the time that is left, so that the answer arrives.
 const confirmsWithin = 5 * time.Second
 
-// RevokeCertificates implements RevocationService.
+// RevokeCertificates implements RevocationService. It stores the revocation even if it then
+// reports a mistyped name.
 func (s *Revocations) RevokeCertificates(ctx context.Context, r *v1.RevokeCertificatesRequest) (*v1.RevokeCertificatesResponse, error) {
 	if err := checkParty(r.GetParty()); err != nil {
 		return nil, err
 	}
-	unknown, err := s.checkKnown(ctx, r)
+	before, err := s.read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -40,29 +41,28 @@ func (s *Revocations) RevokeCertificates(ctx context.Context, r *v1.RevokeCertif
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.RevokeCertificatesResponse{Index: result.GetIndex(), Unknown: unknown, Unconfirmed: s.waitForMembers(ctx, result.GetIndex())}
+	answer := &v1.RevokeCertificatesResponse{Index: result.GetIndex(), Unconfirmed: s.waitForMembers(ctx, result.GetIndex())}
 	answer.Revocation = findBy(s.Machine.State().Revocations(), (*v1.Revocation).GetParty, r.GetParty())
+	known := party.Known(before, s.Expiry.Seen())
+	if slices.Contains(known, r.GetParty()) {
+		return answer, nil
+	}
+	// An external authority issues certificates without telling the cluster.
+	if !r.GetForce() && s.Signer != nil && party.KnowsAll(before) {
+		return nil, neverIssued(r.GetParty(), known)
+	}
+	answer.Unknown = before.RevokedAt(r.GetParty()).IsZero()
 	return answer, nil
 }
 
-// checkKnown reports whether the party is unknown, and returns an error if it is probably
-// mistyped. An external authority issues certificates without telling the cluster, so an
-// unknown party is no error then.
-func (s *Revocations) checkKnown(ctx context.Context, r *v1.RevokeCertificatesRequest) (unknown bool, err error) {
-	state, err := s.read(ctx, false)
-	if err != nil {
-		return false, err
-	}
-	known := party.Known(state, s.Expiry.Seen())
-	if unknown = !slices.Contains(known, r.GetParty()); !unknown || r.GetForce() || s.Signer == nil {
-		return unknown, nil
-	}
+// neverIssued returns the error for a name that is probably mistyped.
+func neverIssued(name string, known []string) error {
 	hint := ""
-	if near, ok := spelling.Nearest(r.GetParty(), known); ok {
+	if near, ok := spelling.Nearest(name, known); ok {
 		hint = " (did you mean " + near + "?)"
 	}
-	return true, problem.New(codes.NotFound, problem.NotFound,
-		"no certificate of %s is known%s, so nothing was revoked; fix: look up the name with `roster user list`, `roster node list` or `roster member list`, or add --force", r.GetParty(), hint)
+	return problem.New(codes.NotFound, problem.NotFound,
+		"the revocation is stored, but the cluster has issued no certificate to %s%s; fix: look up the name with `roster user list`, `roster node list` or `roster member list`, or add --force", name, hint)
 }
 
 // waitForMembers returns the names of the members that have not confirmed a revocation.

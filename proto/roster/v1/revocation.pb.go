@@ -96,8 +96,8 @@ type RevokeCertificatesRequest struct {
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// See Revocation.party.
 	Party string `protobuf:"bytes,2,opt,name=party,proto3" json:"party,omitempty"`
-	// Revoke the party even if the cluster does not know it. Without this, a cluster
-	// with its own authority answers NOT_FOUND.
+	// The revocation is always stored. Without this, a cluster that has certainly issued no
+	// certificate to the party then answers NOT_FOUND.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -30,9 +30,6 @@ func Known(state *fsm.State, seen []*x509.Certificate) []string {
 	for _, n := range state.Nodes() {
 		add(identity.Agent, n.GetId())
 	}
-	for _, r := range state.Revocations() {
-		known[r.GetParty()] = true
-	}
 	for _, c := range seen {
 		if who, err := identity.FromCertificate(c); err == nil {
 			add(who.Role, who.Name)
@@ -47,6 +44,16 @@ func Known(state *fsm.State, seen []*x509.Certificate) []string {
 		}
 	})
 	return slices.Sorted(maps.Keys(known))
+}
+
+// KnowsAll reports whether Known has every party that got a certificate from the cluster's own
+// authority. It has not after a restore or a recovery, or once the events of operators no longer
+// reach back to the start of the cluster.
+func KnowsAll(state *fsm.State) bool {
+	start := lastEvent(state, func(e *v1.Event) bool {
+		return e.GetKind() == fsm.EventEpochRaised || e.GetKind() == fsm.EventClusterInitialised
+	})
+	return start.GetKind() == fsm.EventClusterInitialised
 }
 
 // IsMember reports whether the cluster has a member with this name.
