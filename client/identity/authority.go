@@ -125,7 +125,9 @@ func (a *Authority) Encode() (certificate, key []byte, err error) {
 func (a *Authority) CertifyAuthority(successor *Authority) (certificate []byte, err error) {
 	template := *successor.cert
 	template.MaxPathLen, template.MaxPathLenZero = 0, true
-	template.AuthorityKeyId = nil
+	// Both have the same subject. crypto/x509 then omits this id, and OpenSSL takes the
+	// certificate for a self-signed one.
+	template.AuthorityKeyId = a.cert.SubjectKeyId
 	if template.NotAfter.After(a.cert.NotAfter) {
 		template.NotAfter = a.cert.NotAfter
 	}

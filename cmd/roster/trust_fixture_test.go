@@ -37,8 +37,11 @@ type ownCluster struct {
 
 type ownMember struct {
 	name, dir, address, raft string
-	member                   *server.Member
-	stop                     func()
+	// http is the address of the HTTP port, or empty.
+	http      string
+	maxSchema uint32
+	member    *server.Member
+	stop      func()
 }
 
 func startOwnCluster(t *testing.T, initFlags ...string) *ownCluster {
@@ -64,7 +67,7 @@ func (m *ownMember) with(args ...string) []string {
 func (c *ownCluster) start(m *ownMember) {
 	c.t.Helper()
 	var err error
-	if m.member, err = server.New(server.Config{Dir: m.dir}); err != nil {
+	if m.member, err = server.New(server.Config{Dir: m.dir, HTTPListen: m.http, MaxSchema: m.maxSchema}); err != nil {
 		c.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -144,6 +144,16 @@ func Promtool(t testing.TB) {
 	}
 }
 
+// TLSClients skips the test unless curl and Python are installed.
+func TLSClients(t testing.TB) {
+	t.Helper()
+	for _, program := range []string{"curl", "python3"} {
+		if _, err := exec.LookPath(program); err != nil {
+			skipOrFail(t, WordDaemons, program+" is not installed (scripts/install-test-daemons.sh installs it)")
+		}
+	}
+}
+
 // Browser skips the test unless Chromium is installed.
 func Browser(t testing.TB) {
 	t.Helper()

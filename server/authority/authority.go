@@ -177,10 +177,28 @@ func certify(a *storev1.Authorities, unsealKey []byte, r Request, begin, earlies
 	if err != nil {
 		return nil, err
 	}
-	if cross := a.GetAuthorities()[a.GetIssuer()].GetCrossCertificate(); len(cross) > 0 {
+	cross, err := crossCertificate(a, issuer, unsealKey)
+	if err != nil {
+		return nil, err
+	}
+	if len(cross) > 0 {
 		certificate = append(certificate, identity.EncodeCertificates(cross)...)
 	}
 	return &v1.Certificate{Certificate: certificate, Authorities: identity.EncodeCertificates(Trusted(a)...)}, nil
+}
+
+// crossCertificate returns the certificate that the issuer has from its predecessor, or nil. It
+// is signed again while the predecessor is there, because OpenSSL refuses those that members of
+// 0.1.0 and 0.2.0 store.
+func crossCertificate(a *storev1.Authorities, issuer *identity.Authority, unsealKey []byte) ([]byte, error) {
+	if a.GetIssuer() == 0 {
+		return a.GetAuthorities()[0].GetCrossCertificate(), nil
+	}
+	old, err := unseal(a.GetAuthorities()[0], unsealKey)
+	if err != nil {
+		return nil, err
+	}
+	return old.CertifyAuthority(issuer)
 }
 
 // Trusted returns the certificates of the authorities that are trusted, in DER form.
