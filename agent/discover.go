@@ -62,12 +62,17 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 	for _, note := range notes {
 		text += "# " + note + "\n"
 	}
-	text += string(strictyaml.Format(config))
+	text += formatDiscovered(config)
 	raw := &filev1.AgentConfig{}
 	file := configFile.Read("the discovered config", []byte(text), raw)
 	checked := configOf(raw, "/")
 	checked.Members, checked.Dir = []string{"127.0.0.1:7401"}, os.DevNull // the host may not have joined yet
 	return config, []byte(text), file.Check(checked.findings())
+}
+
+// formatDiscovered returns the text of a config. Scripts for 0.1.0 append their own daemons to it.
+func formatDiscovered(config *filev1.AgentConfig) string {
+	return strictyaml.MarkGenerated(string(strictyaml.Format(config)), "daemons")
 }
 
 // WriteNewConfig writes a config file. It fails if the file exists.

@@ -145,7 +145,7 @@ func queryOrSimulate[Response any](sh *shell, cmd *cobra.Command, input *offline
 		return response, err
 	}
 	defer link.Close()
-	name, source, err := readSource(sh.in, input.file)
+	name, source, err := sh.readSourceFor(cmd.Context(), link, input.file)
 	if err != nil {
 		return response, err
 	}

@@ -39,7 +39,7 @@ in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
 		if path == "" {
 			return errors.New("the file is missing: name it with -f")
 		}
-		name, source, err := readSource(sh.in, path)
+		name, source, err := sh.readSourceFor(ctx, link, path)
 		if err != nil {
 			return err
 		}

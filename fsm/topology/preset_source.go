@@ -59,9 +59,25 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 	for _, line := range poolLines(t.GetPools()) {
 		out.WriteString("  - " + line + "\n")
 	}
-	comment("A drain ends quiet IMAP sessions early. Remove these lines while a member runs Roster 0.1.")
-	fmt.Fprintf(&out, "services:\n  - {name: imap, drain_idle: %ds}\n", presetIdle)
-	return []byte(out.String()), nil
+	comment("A drain ends quiet IMAP sessions early.")
+	return []byte(out.String() + presetServices()), nil
+}
+
+// presetServices returns the last lines of a preset.
+func presetServices() string {
+	return strictyaml.MarkGenerated(fmt.Sprintf("services:\n  - {name: imap, drain_idle: %ds}\n", presetIdle), "services")
+}
+
+// WithoutPresetIdle returns a file without the drain_idle that PresetSource wrote, for a cluster
+// with schema 1. found is false if the file lacks these lines, or is not valid without them.
+func WithoutPresetIdle(source []byte) (without []byte, found bool) {
+	before, after, found := strings.Cut(string(source), presetServices())
+	if !found {
+		return nil, false
+	}
+	without = []byte(before + strings.Repeat("\n", strings.Count(presetServices(), "\n")) + after)
+	_, err := Parse("topology", without)
+	return without, err == nil
 }
 
 func writeRegions(comment func(string, ...any), nodes []*v1.Node, assumed bool) {

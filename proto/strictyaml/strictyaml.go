@@ -43,9 +43,22 @@ type Part struct {
 }
 
 // Read reads a file into a message. The message is complete only if Err of the
-// returned File is nil.
+// returned File is nil. For a key that may be repeated, see MarkGenerated.
 func (s *Schema) Read(fileName string, src []byte, into proto.Message) *File {
-	f := &File{source: newSource(fileName, src), Root: &Place{Key: Position{1, 1}, Value: Position{1, 1}}}
+	whole := s.read(newSource(fileName, src), into)
+	if len(whole.faults) == 0 {
+		return whole
+	}
+	g, found := findGenerated(whole.source)
+	if !found || !g.isOverridden(whole, s.read(g.rest, into.ProtoReflect().New().Interface())) {
+		return whole
+	}
+	proto.Reset(into)
+	return s.read(g.rest, into)
+}
+
+func (s *Schema) read(text source, into proto.Message) *File {
+	f := &File{source: text, Root: &Place{Key: Position{1, 1}, Value: Position{1, 1}}}
 	tree, fault := s.parseTree(f.source)
 	if fault != nil {
 		if better := f.copiedAt(fault.Line); better != nil && (fault.Rule == RuleSyntax || fault.Rule == RuleOneLine) {

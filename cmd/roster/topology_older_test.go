@@ -1,0 +1,61 @@
+package main
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"roster/fsm/topology"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestScriptsMayAppendToAPreset(t *testing.T) {
+	t.Parallel()
+	preset, err := verb(t, "topology", "preset", "paired", "--nodes", "10")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for appended, want := range map[string]struct {
+		extraPool bool
+		services  []string
+	}{
+		"":                                      {false, []string{"imap"}},
+		"survives: {nodes: 1}\n":                {false, []string{"imap"}},
+		"  - {name: jmap, floor: 1}\n":          {false, []string{"imap", "jmap"}},
+		"services:\n  - {name: jmap, floor: 1}": {false, []string{"jmap"}},
+		"  - {name: extra, services: [pop3], count: 1}\n":                                   {true, nil},
+		"  - {name: extra, services: [pop3], count: 1}\nservices: [{name: pop3, floor: 1}]": {true, []string{"pop3"}},
+	} {
+		parsed, err := topology.Parse("preset.yaml", []byte(preset+appended))
+		var services []string
+		for _, s := range parsed.GetServices() {
+			services = append(services, s.GetName())
+		}
+		extraPool := slices.ContainsFunc(parsed.GetPools(), func(p *v1.Pool) bool { return p.GetName() == "extra" })
+		if err != nil || extraPool != want.extraPool || !slices.Equal(services, want.services) {
+			t.Errorf("with %q: %v, %v", appended, parsed, err)
+		}
+	}
+	if _, err := topology.Parse("preset.yaml", []byte(preset+"  - {name: jmap, flor: 1}\n")); err == nil {
+		t.Error("a mistaken entry is accepted")
+	}
+}
+
+func TestAPresetIsAppliedUnderEverySchema(t *testing.T) {
+	t.Parallel()
+	for _, schema := range []uint32{1, 2} {
+		c := &ownCluster{t: t, dir: t.TempDir()}
+		c.first = c.newMember("m1")
+		c.first.maxSchema = schema
+		c.ok(c.first.with("init", "--cluster", "c", "--own-authority")...)
+		c.start(c.first)
+		c.until("the cluster has its schema", func() bool { return c.first.member.State().Cluster().GetSchema() == schema })
+		file := writeFile(t, filepath.Join(c.dir, "mail.yaml"), c.ok("topology", "preset", "unified", "--nodes", "1"))
+		c.admin("topology", "apply", "-f", file, "--yes", "--allow-shortage")
+		c.admin("topology", "diff", "-f", file, "--detailed-exitcode")
+		idle := slices.ContainsFunc(c.first.member.State().Effective().GetServices(), func(s *v1.Service) bool { return s.GetDrainIdle() != nil })
+		if idle != (schema == 2) {
+			t.Errorf("schema %d: drain_idle is set: %v", schema, idle)
+		}
+	}
+}
