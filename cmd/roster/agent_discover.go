@@ -35,10 +35,11 @@ func (f *discoverFlags) given() bool {
 	return len(f.Hosts) > 0 || f.Node+*f.answers["storage"]+*f.answers["admin"]+*f.answers["password-file"] != ""
 }
 
-func (f *discoverFlags) discover(ctx context.Context, sh *shell) (*filev1.AgentConfig, []byte, error) {
+// discover describes the host. It calls askFor with each question that no flag answers.
+func (f *discoverFlags) discover(ctx context.Context, askFor func(question string) (string, error)) (*filev1.AgentConfig, []byte, error) {
 	f.Answer = func(key, question string) (answer string, err error) {
 		for answer = *f.answers[key]; answer == "" && err == nil; {
-			answer, err = ask.Line(ctx, sh.in, sh.err, question)
+			answer, err = askFor(question)
 		}
 		if err != nil {
 			return "", fmt.Errorf("%w: %s\n  fix: answer with --%s", err, question, key)
@@ -70,7 +71,9 @@ do not know, such as the store. It changes nothing, unless you add --write. Run 
 		if _, err := os.Lstat(path); write && err == nil {
 			return fmt.Errorf("%s exists already\n  fix: move it away, or leave out --write and compare", path)
 		}
-		config, text, err := flags.discover(cmd.Context(), sh)
+		config, text, err := flags.discover(cmd.Context(), func(question string) (string, error) {
+			return ask.Line(cmd.Context(), sh.in, sh.err, question)
+		})
 		if err != nil {
 			return err
 		}

@@ -7,13 +7,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"roster/agent"
 	"roster/client"
 	"roster/client/identity"
-	"roster/cmd/internal/terminal"
+	"roster/cmd/internal/ask"
 )
 
 func newAgentJoin(sh *shell) *cobra.Command {
@@ -30,7 +31,9 @@ The command stores the certificate and the members' addresses in the agent's dat
 the config file needs neither "tls" nor "members". The agent renews the certificate.
 
 If there is no config file, the command writes the one of "roster agent discover". With this
-file, the agent only reports: it does not start or stop anything.
+file, the agent only reports: it does not start or stop anything. If you append your own list
+"daemons" to the file, it replaces the discovered one. If no flag describes the host and nobody
+answers the first question within 15 s, the file gets no daemons.
 
 If the agent's certificate expired because it could not reach a member, run this command
 again with a new token. The node's services continue to run.`,
@@ -76,19 +79,30 @@ again with a new token. The node's services continue to run.`,
 	return cmd
 }
 
+// firstAnswerWithin is how long `agent join` waits for a sign that a person is at the terminal.
+const firstAnswerWithin = 15 * time.Second
+
 // writeDiscovered writes a config if path does not exist, and reports whether it wrote one.
-// Scripts for 0.1.0 answer no questions. So if no flag describes the host and the discovery
-// fails, the config has no daemons.
+// Scripts for 0.1.0 answer no questions, even if they run on a terminal. So if neither a flag
+// nor an answer describes the host and the discovery fails, the config has no daemons.
 func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string) (bool, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}
-	_, text, err := flags.discover(ctx, sh)
+	described := flags.given()
+	_, text, err := flags.discover(ctx, func(question string) (string, error) {
+		if described {
+			return ask.Line(ctx, sh.in, sh.err, question)
+		}
+		answer, err := ask.LineWithin(ctx, sh.in, sh.err, question, firstAnswerWithin)
+		described = err == nil
+		return answer, err
+	})
 	switch {
 	case err == nil:
 		err = agent.WriteNewConfig(path, text)
 		return err == nil, err
-	case flags.given() || terminal.Is(sh.in) || ctx.Err() != nil:
+	case described || ctx.Err() != nil:
 		return false, err
 	}
 	sh.printLine("Warning: the config gets no daemons: %v\n  Delete the config, and run `roster agent discover --write` with these flags.", err)

@@ -8,7 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os/signal"
 	"strings"
+	"syscall"
+	"time"
 
 	"roster/cmd/internal/terminal"
 )
@@ -31,6 +34,23 @@ func Confirm(ctx context.Context, in io.Reader, out io.Writer, question string) 
 		return ErrDeclined
 	}
 	return err
+}
+
+// ErrNoAnswer means that nobody answered a question in time.
+var ErrNoAnswer = errors.New("nobody answered")
+
+// LineWithin is like Line for a terminal that may be unattended. After ErrNoAnswer, the input
+// must not be read again.
+func LineWithin(ctx context.Context, in io.Reader, out io.Writer, question string, limit time.Duration) (string, error) {
+	// A read in the background, as under timeout(1), must fail and not suspend the process.
+	signal.Ignore(syscall.SIGTTIN)
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	line, err := Line(limited, in, out, fmt.Sprintf("%s (%s to answer, or press Enter for more time)", question, limit))
+	if err != nil && ctx.Err() == nil && !errors.Is(err, ErrNoTerminal) {
+		return "", ErrNoAnswer
+	}
+	return line, err
 }
 
 // Line asks a question on a terminal, and returns the answer without outer spaces. The end
