@@ -48,7 +48,7 @@ func TestABadRequestIsAnsweredWithThePlaceAndTheFix(t *testing.T) {
 		"deep inside":             {"NodeService/UpdateNodes", `{"updates": [{}, {"set_labels": {"rack": 1}}]}`, 400, `updates[1].set_labels["rack"]`, "quotes"},
 		"the word of an enum":     {"AuthorityService/CreateToken", `{"kind": "agent"}`, 400, "kind", `write "TOKEN_KIND_AGENT"`},
 		"no word of an enum":      {"AuthorityService/CreateToken", `{"kind": "x"}`, 400, "kind", `"TOKEN_KIND_MEMBER"`},
-		"a key in the query":      {"NodeService/GetNode?stale=true", `{}`, 400, "stale", "body"},
+		"a key in the query":      {"NodeService/GetNode?id=a", `{}`, 400, "id", "body"},
 		"a misspelt call":         {"NodeService/GetNod", `{}`, 404, "GetNod", "NodeService/GetNode"},
 		"too much":                {"NodeService/GetNode", strings.Repeat(" ", maxBody+1), 400, "4 MiB", "less"},
 	} {
@@ -99,4 +99,18 @@ func FuzzEveryRefusedBodyHasAFix(f *testing.F) {
 			t.Error(err)
 		}
 	})
+}
+
+func TestAKeyInTheQueryIsIgnoredIfTheAnswerIsRightWithoutIt(t *testing.T) {
+	p := open(t)
+	for _, c := range []struct{ call, query, body string }{
+		{"ClusterService/GetStatus", "?stale=true", `{}`},
+		{"NodeService/ListNodes", "?pageSize=1", `{}`},
+		{"NodeService/GetNode", "?id=a", `{"id": "a"}`},
+	} {
+		want, _ := p.call(t, "POST", callPrefix+c.call, asJSON, c.body)
+		if code, body := p.call(t, "POST", callPrefix+c.call+c.query, asJSON, c.body); code != want || code == 400 {
+			t.Errorf("%s%s: %d %s", c.call, c.query, code, body)
+		}
+	}
 }

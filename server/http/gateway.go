@@ -1,11 +1,14 @@
 package http
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -82,18 +85,39 @@ var requests = sync.OnceValue(func() map[string]protoreflect.MessageDescriptor {
 	return byPath
 })
 
-// noKeysInQuery refuses a call whose URL has a key of its request. The gateway reads only
-// the body, so it would do the call without that key.
+// noKeysInQuery refuses a call whose result would be wrong without a key in its URL, since the
+// gateway reads only the body. It must come after readBodyFirst.
 func noKeysInQuery(calls http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		for _, key := range slices.Sorted(maps.Keys(r.URL.Query())) {
-			if request := requests()[r.URL.Path]; request != nil && fieldFor(request, strings.ReplaceAll(key, "-", "_")) != nil {
+		if request := requests()[r.URL.Path]; request != nil && r.URL.RawQuery != "" {
+			body, _ := io.ReadAll(r.Body) // it is in memory
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			if key := lostKey(request, r.URL.Query(), body); key != "" {
 				refuse(w, http.StatusBadRequest, "invalid_argument", "INVALID", key+" is in the query of the URL, which calls do not read; fix: put it into the JSON body")
 				return
 			}
 		}
 		calls.ServeHTTP(w, r)
 	})
+}
+
+// lostKey returns the first key of a request that is only in the query, or "". An answer
+// without stale or page_size is newer or longer than asked for, and so still right.
+func lostKey(request protoreflect.MessageDescriptor, query url.Values, body []byte) string {
+	harmless := map[protoreflect.Name]bool{"stale": true, "page_size": true}
+	var sent map[string]json.RawMessage
+	_ = json.Unmarshal(body, &sent) // the gateway reports a wrong body
+	for key := range sent {
+		if field := fieldFor(request, key); field != nil {
+			harmless[field.Name()] = true
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(query)) {
+		if field := fieldFor(request, strings.ReplaceAll(key, "-", "_")); field != nil && !harmless[field.Name()] {
+			return key
+		}
+	}
+	return ""
 }
 
 // notFoundUnlessCall lets API calls through, and answers other requests with 404. The 404

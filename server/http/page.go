@@ -45,7 +45,7 @@ func routePage(mux *http.ServeMux, api grpc.ClientConnInterface, allow func(http
 	}
 	mux.Handle("GET /{$}", serve)
 	mux.Handle("GET /live", fromOwnPage(allow(requireRole(v1.ClusterService_GetStatus_FullMethodName, &liveHandler{reader: newStatusReader(api)}))))
-	mux.Handle("/", notFoundUnlessCall(allow(onlyJSON(noKeysInQuery(readBodyFirst(calls))))))
+	mux.Handle("/", notFoundUnlessCall(allow(onlyJSON(readBodyFirst(noKeysInQuery(calls))))))
 	return nil
 }
 
