@@ -184,19 +184,29 @@ func LabelValue(value string) (message, fix string) {
 	return textFault(value)
 }
 
-// textFault reports invisible or misleading characters.
-func textFault(text string) (message, fix string) {
+// invisibleFault reports characters that a reader cannot see.
+func invisibleFault(text string) (message, fix string) {
 	switch {
 	case !utf8.ValidString(text):
 		return fmt.Sprintf("%s is not UTF-8", english.Quote(text)), "write it in UTF-8"
 	case text != strings.TrimSpace(text):
 		return fmt.Sprintf("%s begins or ends with a space", english.Quote(text)), fmt.Sprintf("write %q", strings.TrimSpace(text))
 	}
-	latin, other := false, false
 	for _, r := range text {
 		if !readable.Printable(r) {
 			return fmt.Sprintf("%s has a character that cannot be seen (U+%04X)", english.Quote(text), r), "remove it"
 		}
+	}
+	return "", ""
+}
+
+// textFault reports invisible or misleading characters.
+func textFault(text string) (message, fix string) {
+	if message, fix := invisibleFault(text); message != "" {
+		return message, fix
+	}
+	latin, other := false, false
+	for _, r := range text {
 		if unicode.IsLetter(r) {
 			isLatin := unicode.Is(unicode.Latin, r)
 			latin, other = latin || isLatin, other || !isLatin

@@ -3,6 +3,7 @@ package naming
 import (
 	"fmt"
 	"strings"
+	"unicode"
 
 	"roster/proto/english"
 	"roster/proto/readable"
@@ -39,7 +40,22 @@ func shortText(noun, name string) (message, fix string) {
 	if message, fix := tooLong(noun, name, MaxName); message != "" {
 		return message, fix
 	}
-	return textFault(name)
+	return valueFault(name)
+}
+
+// valueFault is like textFault, but accepts several scripts unless one word has letters that
+// look alike. Commands have always accepted a zone such as 東京-1a.
+func valueFault(text string) (message, fix string) {
+	if message, fix := invisibleFault(text); message != "" {
+		return message, fix
+	}
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		latin := strings.ContainsFunc(word, func(r rune) bool { return unicode.Is(unicode.Latin, r) })
+		if latin && strings.ContainsFunc(word, func(r rune) bool { return unicode.In(r, unicode.Cyrillic, unicode.Greek) }) {
+			return textFault(text)
+		}
+	}
+	return "", ""
 }
 
 // NodeLabelKey is the rule for the key of a label that a node gets. Unlike a key in a `where`,
@@ -54,10 +70,13 @@ func NodeLabelKey(key string) (message, fix string) {
 // NodeLabelValue is the rule for the value of a label that a node gets: a label value of at most
 // 128 bytes.
 func NodeLabelValue(value string) (message, fix string) {
-	if message, fix := LabelValue(value); message != "" {
+	if value == "" {
+		return LabelValue(value)
+	}
+	if message, fix := tooLong("value of a label", value, maxLabelValue); message != "" {
 		return message, fix
 	}
-	return tooLong("value of a label", value, maxLabelValue)
+	return valueFault(value)
 }
 
 // Capacity is the rule for the capacity of a node. Callers that read 0 as "not set" do not

@@ -162,3 +162,14 @@ func TestAnUpdateFollowsTheRulesOfFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUpdateMayHaveSeveralScripts(t *testing.T) {
+	l := serve(t)
+	l.log.Register("n-1", "imap")
+	update := &v1.UpdateNodeRequest{
+		Id: "n-1", RequestId: l.RequestID(), Region: new("eu-\u041c\u0441\u043a"), Zone: new("東京1a"), SetLabels: map[string]string{"owner": "運用team"},
+	}
+	if _, err := l.nodes().UpdateNode(t.Context(), update); err != nil {
+		t.Error(err)
+	}
+}
