@@ -3,7 +3,9 @@ package server
 import (
 	"context"
 	"net"
+	"net/netip"
 
+	"roster/internal/freeport"
 	"roster/internal/samehost"
 	"roster/proto/hostport"
 	"roster/proto/loopback"
@@ -24,7 +26,17 @@ func (m *Member) listenAddress(given, address string) string {
 	if !is {
 		return given
 	}
+	return m.widen(given, ip)
+}
+
+// widen returns the port of given on all addresses. If another program has that port at one
+// of them, such as a proxy in front of the member, it returns given.
+func (m *Member) widen(given string, ip netip.Addr) string {
 	_, port, _ := net.SplitHostPort(given)
+	if _, err := freeport.Check(":" + port); err != nil {
+		m.log.Warn("the member listens on loopback, because another program has its port at another address", "address", given, "error", err)
+		return given
+	}
 	m.log.Info("the member's name is a loopback address on this host, so the member listens on all addresses", "address", given, "resolves_to", ip)
 	return ":" + port
 }
