@@ -80,6 +80,9 @@ type Agent struct {
 	// the data folder. renewals counts the renewals.
 	renewal  *client.Renewal
 	renewals atomic.Uint64
+
+	// reachedDirectly means that a session was opened without a proxy.
+	reachedDirectly atomic.Bool
 }
 
 // New returns an agent for a valid config. It starts nothing.

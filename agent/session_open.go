@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/url"
 	"time"
 
 	"google.golang.org/grpc"
@@ -27,10 +29,32 @@ import (
 //	3: the agent knows drain_idle.
 const Capability = 3
 
-// open opens a session with a member.
+// open opens a session with a member. Agents of 0.1.0 used the proxy in https_proxy. So an
+// agent tries that proxy too, until it has once reached a member directly.
 func (a *Agent) open(ctx context.Context, address string) (*session, error) {
+	s, err := a.openWith(ctx, address, grpc.WithNoProxy())
+	if err == nil {
+		a.reachedDirectly.Store(true)
+		return s, nil
+	}
+	if a.reachedDirectly.Load() || status.Code(err) != codes.Unavailable || !hasProxy(address) {
+		return nil, err
+	}
+	if s, failed := a.openWith(ctx, address); failed == nil {
+		return s, nil
+	}
+	return nil, err
+}
+
+// hasProxy reports whether the environment names a proxy for an address.
+func hasProxy(address string) bool {
+	proxy, _ := http.ProxyFromEnvironment(&http.Request{URL: &url.URL{Scheme: "https", Host: address}}) // an invalid one is no proxy
+	return proxy != nil
+}
+
+func (a *Agent) openWith(ctx context.Context, address string, options ...grpc.DialOption) (*session, error) {
 	renewals := a.renewals.Load() // before the handshake
-	conn, err := grpc.NewClient("passthrough:///"+address, a.dialOptions()...)
+	conn, err := grpc.NewClient("passthrough:///"+address, append(a.dialOptions(), options...)...)
 	if err != nil {
 		return nil, fmt.Errorf("dial member %s: %w", address, err)
 	}
@@ -112,7 +136,6 @@ func (a *Agent) dialOptions() []grpc.DialOption {
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 		grpc.WithIdleTimeout(0),
 		grpc.WithDisableServiceConfig(),
-		grpc.WithNoProxy(),
 	}
 	if a.cfg.Dial != nil {
 		options = append(options, grpc.WithContextDialer(a.cfg.Dial))

@@ -9,7 +9,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
+	"time"
 
 	"roster/client"
 	"roster/client/identity"
@@ -39,7 +41,7 @@ func useMemberToken(ctx context.Context, sh *shell, place memberFlags, text stri
 	if err != nil {
 		return err
 	}
-	if fitsToken(files, token, place.name) && !revoked(ctx, sh) {
+	if hasCertificate(ctx, sh, token, place.name) {
 		return nil
 	}
 	joining := &v1.JoiningMember{Epoch: known.Epoch}
@@ -67,39 +69,58 @@ func useMemberToken(ctx context.Context, sh *shell, place memberFlags, text stri
 	return joined.Store(place.dir)
 }
 
-// fitsToken reports whether the files have a certificate for this name that has not
-// expired, from one of the token's authorities.
-func fitsToken(files identity.Files, token identity.Token, name string) bool {
+// hasCertificate reports whether the data folder has a certificate that makes the token
+// unnecessary. After a rotation, a script may repeat its join with a token that does not know
+// the new authority. The cluster then decides.
+func hasCertificate(ctx context.Context, sh *shell, token identity.Token, name string) bool {
+	files := sh.connect.Files
 	who, err := files.Identity()
+	if err != nil || who != (identity.Identity{Cluster: token.Cluster, Role: token.Role, Name: name}) || files.Expired() {
+		return false
+	}
 	issuer := files.Issuer()
-	return err == nil && who == identity.Identity{Cluster: token.Cluster, Role: token.Role, Name: name} && !files.Expired() &&
-		slices.ContainsFunc(token.Fingerprints, func(f []byte) bool { return bytes.Equal(f, issuer) })
+	if slices.ContainsFunc(token.Fingerprints, func(f []byte) bool { return bytes.Equal(f, issuer) }) {
+		_, err := connectForStatus(ctx, sh)
+		return client.Reason(err) != "REVOKED" // the next step of the join reports other errors
+	}
+	ctx, cancel := context.WithTimeout(ctx, acceptedWithin)
+	defer cancel()
+	_, err = connectForStatus(ctx, sh)
+	return err == nil
 }
+
+// acceptedWithin is how long a join tries a certificate that is probably of an ended authority.
+// The client repeats refused handshakes until its deadline.
+const acceptedWithin = 3 * time.Second
 
 // longestToken is the size limit of a token on the standard input, in bytes.
 const longestToken = 64 << 10
+
+// tokenField finds the token in the JSON or YAML of `roster token create`. Scripts for 0.1.0
+// pass that output on as it is, because that release printed the bare token in every format.
+var tokenField = regexp.MustCompile(`\btoken"?: *"?(roster-[\w-]+)`)
 
 // parseToken reads a join token. "-" means that it is on the standard input: all users of a
 // host can read the arguments of a program.
 func (sh *shell) parseToken(argument string, role identity.Role) (identity.Token, error) {
 	if argument == "-" {
-		line, err := bufio.NewReader(io.LimitReader(sh.in, longestToken+1)).ReadString('\n')
+		input := bufio.NewReader(io.LimitReader(sh.in, longestToken+1))
+		text, err := input.ReadString('\n')
+		if text == "{\n" {
+			text, err = input.ReadString('}')
+		}
 		if err != nil && !errors.Is(err, io.EOF) {
 			return identity.Token{}, fmt.Errorf("read the token: %w", err)
 		}
-		if len(line) > longestToken {
+		if len(text) > longestToken {
 			return identity.Token{}, fmt.Errorf("%w: the first line of the input is longer than 64 KiB\n  fix: give only the output of `roster token create %s`", identity.ErrToken, role)
 		}
-		argument = line
+		argument = text
+	}
+	if field := tokenField.FindStringSubmatch(argument); field != nil {
+		argument = field[1]
 	}
 	return identity.ParseToken(argument, role)
-}
-
-// revoked reports whether the cluster refuses the certificate in use because it was revoked.
-// The next step of the join reports all other errors.
-func revoked(ctx context.Context, sh *shell) bool {
-	_, err := connectForStatus(ctx, sh)
-	return client.Reason(err) == "REVOKED"
 }
 
 // joinConfig returns the connection for the use of a token. If the data folder belongs to

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -63,7 +64,9 @@ revoked after the snapshot are valid again: revoke them again.`,
 			return err
 		}
 		certificates, own := raftnode.Certificates{External: external}, restored.Authorities != nil && !external
-		if own || recovery != "" {
+		// One script may restore all kinds of clusters. A recovery file that exists, though,
+		// shows that the snapshot is the wrong one.
+		if _, err := os.Lstat(recovery); own || err == nil {
 			first, err := sh.restoredAuthority(restored.Restored, recovery)
 			if err != nil {
 				return fmt.Errorf("restore: %w\n  nothing was changed", err)
