@@ -30,7 +30,7 @@ func TestScriptsMayExtendADiscoveredConfig(t *testing.T) {
 		"two lists":             {written + "daemons: []\ndaemons: []\n", nil},
 		"a mistake in the list": {written + "daemons: [{drivre: builtin}]\n", nil},
 		"a mistake in an entry": {written + "  - {drivre: builtin}\n", nil},
-		"a mistaken key":        {written + "    keep_runing: true\n", nil},
+		"a mistaken key":        {written + "    keep_alive: true\n", nil},
 		"a mistaken edit":       {strings.Replace(written, "storage:", "storag:", 1), nil},
 		"without the comments":  {strings.ReplaceAll(written, "# Generated", "#") + "daemons: []\n", nil},
 	} {

@@ -49,7 +49,7 @@ var mayImport = []struct {
 	{"client", []string{"proto", "client"}},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"agent", []string{"proto", "client", "agent", "internal/freeport", "internal/metric", "internal/samehost"}},
-	{"server", []string{"proto", "fsm", "client", "server", "internal/maintenance", "internal/metric", "internal/samehost", "internal/scale", "internal/traffic", "internal/zone"}},
+	{"server", []string{"proto", "fsm", "client", "server", "internal/freeport", "internal/maintenance", "internal/metric", "internal/samehost", "internal/scale", "internal/traffic", "internal/zone"}},
 	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/replay", "internal/maintenance", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
 	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
 	{"internal/render", []string{"proto", "client", "internal/traffic", "internal/zone"}},
