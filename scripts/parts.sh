@@ -40,7 +40,7 @@ long_tests() { # prints the package and the name of each long test
 # than in `make test`, because the time limits of probes pass on an overloaded machine.
 run_long() { # run_long LINES: runs the tests in these lines of long_tests
   local all names
-  all=$(cut -d' ' -f1 <<<"$1" | sort -u)
+  all=$(cut -d' ' -f1 <<<"$1" | awk '!seen[$0]++')
   names=$(cut -d' ' -f2 <<<"$1" | sort -u | paste -sd '|')
   scripts/test.sh -parallel "$(getconf _NPROCESSORS_ONLN)" -run "^($names)\$" \
     $(grep -E '^\./(agent|integration)' <<<"$all") $(grep -vE '^\./(agent|integration)' <<<"$all")
@@ -60,7 +60,11 @@ race() {
     -race -vet=off -count=1 -timeout 30m -p "$cpus" -parallel 2 $clusters
 }
 long() { run_long "$(long_tests)"; }
-promises() { run_long "$(long_tests | grep -xEf <(grep '^\./' .ci/promises.txt))"; }
+promises() {
+  local all pattern
+  all=$(long_tests)
+  run_long "$(grep '^\./' .ci/promises.txt | while read -r pattern; do grep -xE "$pattern" <<<"$all"; done)"
+}
 # One package at a time, since these tests watch how quickly a cluster reacts.
 slow() { ROSTER_TEST_SLOW=1 tests -p 1 -timeout 60m $(packages 'require.Slow('); }
 simulation() { go test -count=1 -timeout 30m ./integration/virtual/; }
