@@ -104,7 +104,9 @@ func (d *draft) setSettings(before *v1.Node, settings *v1.NodeSettings, event *v
 		d.loopIndex = d.index // even if the command only sets labels
 	}
 	takeEffect(after)
-	effect.ShortenDrains(after)
+	if !d.since(schema3) || !proto.Equal(before.GetSettings().GetDrain().GetDeadlineTime(), settings.GetDrain().GetDeadlineTime()) {
+		effect.ShortenDrains(after)
+	}
 	event.Node = after.GetId()
 	d.emit(event)
 	return d.putNode(before, after)

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm/internal/schema"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
 )
@@ -24,7 +25,12 @@ func drainTimes(n *v1.Node, a *v1.Assignment, at At) (delay, timeout *durationpb
 		bound, wait = cmp.Or(bound, drainOf(usual, a.GetService())), cmp.Or(wait, usual.GetPolicy().GetDrainDelay())
 	}
 	open := within(n, wait.AsDuration(), at.Now)
-	return durationpb.New(open), durationpb.New(within(n, open+bound.AsDuration(), at.Now) - open)
+	if asked := n.GetSettings().GetDrain().GetCreateTime(); asked != nil && at.Schema.Since(schema.Third) {
+		// A floor or a pause may hold a drain until its deadline is near. Clients must still be
+		// told first, unless the operator gave the whole drain less time than that.
+		open = within(n, wait.AsDuration(), asked.AsTime())
+	}
+	return durationpb.New(open), durationpb.New(max(0, within(n, open+bound.AsDuration(), at.Now)-open))
 }
 
 // settingsOf returns the settings for the drain of an assignment: those of the topology in
@@ -89,6 +95,6 @@ func ShortenDrains(n *v1.Node) {
 // DrainEnds returns when a drain in progress ends. The agent then closes the sessions
 // that are left.
 func DrainEnds(n *v1.Node, a *v1.Assignment) time.Time {
-	since := a.GetChangeTime().AsTime()
-	return since.Add(within(n, a.GetDrainDelay().AsDuration()+a.GetDrainTimeout().AsDuration(), since))
+	since, delay := a.GetChangeTime().AsTime(), a.GetDrainDelay().AsDuration()
+	return since.Add(max(delay, within(n, delay+a.GetDrainTimeout().AsDuration(), since)))
 }

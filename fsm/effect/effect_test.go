@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/internal/schema"
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
@@ -95,6 +96,27 @@ func TestADrainTakesNoLongerThanTheOperatorGivesTheNode(t *testing.T) {
 		}
 		if got := DrainEnds(after, a); !got.Equal(noon.Add(want.delay + want.sessions)) {
 			t.Errorf("with %s left it ends at %s", left, got)
+		}
+	}
+}
+
+func TestADrainThatBeginsAfterItsDeadlineStillTellsClientsFirst(t *testing.T) {
+	for _, c := range []struct {
+		rules        schema.Number
+		given, delay time.Duration
+	}{
+		{schema.Third, time.Minute, 5 * time.Second},
+		{schema.Third, 2 * time.Second, 2 * time.Second},
+		{schema.Second, time.Minute, 0},
+	} {
+		at := At{Schema: c.rules, Now: noon.Add(time.Hour), Topology: placing(time.Minute, "imap")}
+		at.Topology.Policy = &v1.Policy{DrainDelay: durationpb.New(5 * time.Second)}
+		n := node("imap")
+		n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{CreateTime: timestamppb.New(noon), DeadlineTime: timestamppb.New(noon.Add(c.given))}}
+		after := do(n, at, v1.Action_ACTION_DRAIN, "imap")
+		a := record.Assignment(after, "imap")
+		if a.GetDrainDelay().AsDuration() != c.delay || a.GetDrainTimeout().AsDuration() != 0 || !DrainEnds(after, a).Equal(at.Now.Add(c.delay)) {
+			t.Errorf("%+v: %v, ends at %s", c, a, DrainEnds(after, a))
 		}
 	}
 }
