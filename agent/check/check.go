@@ -247,7 +247,7 @@ func (c *Check) recordResult(err error) time.Duration {
 		c.unclear = 0
 	}
 	switch {
-	case c.unclear == 1: // the daemon may have just started
+	case c.unclear == 1 && !errors.Is(err, errLate): // the daemon may have just started
 		return min(pause, recheckDelay)
 	case err == nil:
 		status, c.backoff, c.passed = Works, 0, true

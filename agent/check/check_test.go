@@ -68,6 +68,13 @@ func (d *daemon) check(context.Context) error {
 	return d.answer
 }
 
+func TestAFirstCheckThatHangsIsReportedAfterOneTimeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hangs := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+		expect(t, run(t, check.Config{Func: hangs}), check.Timeout, check.Misconfigured)
+	})
+}
+
 func TestOnlyADaemonThatWorkedBeforeCanFail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &daemon{answer: check.ErrUnhealthy}
