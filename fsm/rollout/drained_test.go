@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -146,4 +147,26 @@ func TestAProposalTakesAccountOfADrainThatNeedsNoApproval(t *testing.T) {
 	if p := Propose(c.viewOf(targetOf("mail: node-2")), rebalance); p != nil {
 		t.Errorf("proposed is %v", PlanMoves(p.Plan))
 	}
+}
+
+func TestAServiceWhoseCheckFailsIsDrainedBeforeItStops(t *testing.T) {
+	c := pairOf(t)
+	c.noFailures = false
+	record.Report(c.node("node-1"), "imap").CheckFailed = true
+	c.now = c.now.Add(time.Hour)
+	c.drained("node-1", 0)
+	c.stepToward(targetOf("mail: node-2 -", "web: node-3"), "drain imap node-1")
+}
+
+func TestTheLastNodeOfAStoreWaitsForItsReplacement(t *testing.T) {
+	nodes := nodesOf(4)
+	for i, n := range nodes {
+		record.Claim(n, "imap").Storage = []string{"a", "a", "b", "b"}[i]
+	}
+	c := running(t, nodes, topologyOf(only(count("a", 1, "imap"), "node-1"), only(count("b", 2, "imap"), "node-3", "node-4")))
+	// Store b loses a node, so the service has more ready nodes than it will need.
+	c.adopt(moving(topologyOf(only(count("a", 1, "imap"), "node-2"), only(count("b", 1, "imap"), "node-3")), 100))
+	c.expect("start imap node-2, drain imap node-4")
+	c.finish()
+	c.expect("stop imap node-4, drain imap node-1")
 }

@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/eligible"
+	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -55,12 +56,18 @@ func (f *facts) neededKind(t *task) v1.Action {
 	case wanted && !t.matchesTarget():
 		return v1.Action_ACTION_CHANGE_POOL
 	case wanted:
-	case t.phase == drained, t.phase == stuck && t.report.GetQueuedMessages() == 0:
+	case t.phase == drained, t.phase == stuck && t.nothingToDrain():
 		return v1.Action_ACTION_STOP
 	case t.serves():
 		return v1.Action_ACTION_DRAIN
 	}
 	return v1.Action_ACTION_UNSPECIFIED
+}
+
+// nothingToDrain reports whether a service that is not ready has neither mail nor clients. One
+// whose check fails still answers, and may have clients: the check may be wrong.
+func (t *task) nothingToDrain() bool {
+	return t.report.GetQueuedMessages() == 0 && !record.CheckFailed(t.report)
 }
 
 // slotTaken reports whether other nodes now hold the slot of a node that is down. The
