@@ -246,3 +246,18 @@ func (n *Node) leading(ctx context.Context) (*leadership, error) {
 	}
 	return n.readyLeadership(ctx)
 }
+
+// quietLeader is how long a follower with a long election timeout may hear nothing from its leader.
+// Its agents then still have the time to find another member before the default down_after.
+const quietLeader = 2 * time.Second
+
+// HearsLeader reports whether this member leads, or has heard its leader lately. With members that
+// are far apart, Leader names a leader for many seconds after this member was cut off.
+func (n *Node) HearsLeader() bool {
+	leader, known := n.Leader()
+	if !known || leader == n.cfg.Identity.ID || 2*n.timing.heartbeat <= quietLeader {
+		return known
+	}
+	// The leader sends a heartbeat at least five times in a timeout.
+	return time.Since(n.raft().LastContact()) < max(quietLeader, 2*n.timing.heartbeat/5)
+}
