@@ -2,329 +2,243 @@ package virtual
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"log/slog"
+	"net"
 	"path/filepath"
-	"sync"
-	"time"
+	"slices"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent"
 	"roster/agent/daemon"
+	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// host is a mail host with a real agent and simulated services. Each service has its
-// own daemon. The services continue when the agent ends, but not when the host fails.
-// The host records what the services really do.
+// host is a mail host with a real agent and simulated daemons. Each service has its own daemon.
+// The daemons continue when the agent ends, but not when the host fails.
 type host struct {
-	w    *world
-	id   string
-	wire *wire.Host
-	cfg  agent.Config
+	story.Host
+	w       *world
+	wire    *wire.Host
+	daemons []*mailDaemon
 
-	mu       sync.Mutex
-	services map[string]*service
+	// joined is true if the host has an agent.
+	joined bool
+	// faults counts the steps that keep each fault going.
+	faults map[fault]int
+	// boots and disks count its boots, and the hosts that have had its id.
+	boots, disks int
+	down         bool
+	// claim is the odd claim in the agent's config. observes is its mode.
+	claim    string
+	observes bool
+	// changed is closed and replaced after each change of the faults.
+	changed chan struct{}
 
-	agent *agent.Agent       // nil: it does not run
-	stop  context.CancelFunc // stops the agent
-	done  chan struct{}
+	agent *agent.Agent // nil: it does not run
+	// life ends when the agent's process is killed.
+	life context.Context
+	stop func()
 }
 
-// service is one service of a host.
-type service struct {
-	running, draining, answers bool
-	// hung is true if the service runs but does not answer.
-	hung bool
-	// answered is when the service last began to answer.
-	answered time.Time
-	started  time.Time
-	drained  time.Time // when its drain began
-	ended    chan struct{}
-	// runNumber changes whenever the service starts or ends. Older timers then have
-	// another number and do nothing.
-	runNumber int
+// fault is something that is wrong with a host.
+type fault string
 
-	// Faults of this service on this host.
-	broken  bool // starts fail
-	mute    bool // it starts and never answers
-	starts  time.Duration
-	drains  time.Duration
-	ignores bool // a stop fails
-}
+const (
+	poweredOff fault = "powered off"
+	// killed has ended all processes. Unlike after a loss of power, their connections are closed.
+	killed      fault = "killed"
+	agentKilled fault = "agent killed"
+	// frozen accepts connections, and does nothing.
+	frozen     fault = "frozen"
+	cutOff     fault = "cut off"
+	storeLost  fault = "store lost"
+	storeHung  fault = "store hung"
+	wrongCheck fault = "wrong check"
+	deferring  fault = "receivers defer"
+)
 
-var errBroken = errors.New("it exits at once: no such mailbox store")
+func cutFrom(member string) fault      { return fault("cut from " + member) }
+func exits(service string) fault       { return fault(service + " exits at its start") }
+func mute(service string) fault        { return fault(service + " starts and never answers") }
+func hung(service string) fault        { return fault(service + " hangs") }
+func ignoresStop(service string) fault { return fault(service + " ignores its stop") }
 
-func newHost(w *world, id string, claims *v1.NodeClaims, services []string, members []string) *host {
-	h := &host{w: w, id: id, wire: w.net.Host(id), services: map[string]*service{}}
-	drivers := make(map[string]daemon.Driver)
-	var daemons []*filev1.DaemonConfig
-	for i, name := range services {
-		h.services[name] = &service{starts: w.between(200*time.Millisecond, 3*time.Second), drains: w.between(100*time.Millisecond, 8*time.Second)}
-		drivers[name] = driver{h, name}
-		daemons = append(daemons, &filev1.DaemonConfig{Name: name, Services: []*filev1.ServiceConfig{
-			{Name: name, Endpoints: []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: uint32(1000 + i)}}}, //nolint:gosec // a port
-		}})
-	}
-	h.cfg = agent.Config{
-		Node: id, Dir: filepath.Join(w.dir, id), Members: members, Claims: claims, Daemons: daemons, Version: "virtual",
-		Logger: slog.New(slog.DiscardHandler), Drivers: drivers,
-		Probe: h.probe, Dial: h.wire.Dial, ProbeInterval: 2 * time.Second,
+const balancerPort = 7410
+
+func newHost(w *world, from story.Host) *host {
+	h := &host{Host: from, w: w, wire: w.net.Host(from.ID), faults: map[fault]int{}, changed: make(chan struct{})}
+	for i, service := range w.story.Cluster.Services {
+		h.daemons = append(h.daemons, newDaemon(h, service, 1000+i))
 	}
 	return h
 }
 
-// start starts the agent.
-func (h *host) start() {
-	if h.agent != nil {
-		return
+func (h *host) has(faults ...fault) bool {
+	return slices.ContainsFunc(faults, func(f fault) bool { return h.faults[f] > 0 })
+}
+
+func (h *host) healthy() bool {
+	for _, count := range h.faults {
+		if count > 0 {
+			return false
+		}
 	}
-	a, err := agent.New(h.cfg)
-	if err != nil {
-		h.w.t.Fatal(err)
+	return true
+}
+
+func (h *host) daemon(service string) *mailDaemon {
+	return h.daemons[slices.Index(h.w.story.Cluster.Services, service)]
+}
+
+// refresh applies the faults to the daemons. The world is locked.
+func (h *host) refresh() {
+	was := h.down
+	if h.down = h.has(poweredOff, killed); was && !h.down {
+		h.boots++
 	}
+	for _, d := range h.daemons {
+		if h.down {
+			d.end(judge.Fails)
+		} else if h.observes && h.joined && !d.running {
+			d.start() // its unit does that
+		}
+		d.mute = d.mute && h.has(mute(d.service))
+		d.refresh(judge.Fails)
+	}
+	close(h.changed)
+	h.changed = make(chan struct{})
+}
+
+// follow starts or stops the agent. The caller has the turn.
+func (h *host) follow() {
+	var runs, should bool
+	var cfg agent.Config
+	h.w.locked(func() {
+		if runs, should = h.agent != nil, h.joined && !h.down && !h.has(agentKilled); should && !runs {
+			cfg = h.config()
+		}
+	})
+	switch {
+	case runs && !should:
+		h.stop()
+		h.w.locked(func() { h.agent = nil })
+	case should && !runs:
+		h.start(cfg)
+	}
+}
+
+func (h *host) start(cfg agent.Config) {
+	a, err := agent.New(cfg)
+	must(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	h.agent, h.stop, h.done = a, cancel, done
+	h.w.locked(func() {
+		h.agent, h.life, h.stop = a, ctx, func() { cancel(); <-done }
+		for _, d := range h.daemons {
+			d.unchecked, d.told = "agent-restart", false
+		}
+	})
 	go func() {
 		defer close(done)
 		if err := a.Run(ctx); err != nil {
-			h.w.t.Errorf("seed %d: agent of %s: %v", h.w.seed, h.id, err)
+			h.w.log.breaks("crash/agent", "the agent of %s ends with: %v", h.ID, err)
 		}
 	}()
 }
 
-// end ends the agent. Its services continue.
-func (h *host) end() {
-	if h.agent == nil {
-		return
+// config returns the agent's config. The world is locked.
+func (h *host) config() agent.Config {
+	w := h.w
+	cfg := agent.Config{
+		Node: h.ID, Dir: filepath.Join(w.dir, fmt.Sprint(h.ID, "-", h.disks)), Members: w.addresses(), Version: "virtual",
+		Claims:   &v1.NodeClaims{Region: h.Region, Zone: h.Zone, Labels: map[string]string{"store": h.Store}},
+		Balancer: &filev1.BalancerConfig{Listen: h.wire.Address(balancerPort), Allow: []string{"127.0.0.0/8"}},
+		Logger:   slog.New(slog.DiscardHandler), Drivers: map[string]daemon.Driver{}, ProbeInterval: checkInterval,
+		Probe: func(ctx context.Context, e *v1.Endpoint) error { return h.daemon(e.GetService()).probe(ctx) },
+		Dial:  h.wire.Dial, Figures: h.figures,
+		Host: &agent.SimulatedHost{BootID: fmt.Sprint("boot-", h.boots), Listen: h.wire.Listen, Checks: map[string]func(context.Context) error{}},
 	}
-	h.stop()
-	<-h.done
-	h.agent = nil
-}
-
-// die ends the services, and then the agent.
-func (h *host) die() {
-	h.mu.Lock()
-	for name, s := range h.services {
-		h.endService(name, s, judge.Fails)
+	if h.observes {
+		cfg.Claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
 	}
-	h.mu.Unlock()
-	h.end()
-}
-
-// endService ends a service and records it.
-func (h *host) endService(name string, s *service, how judge.Kind) {
-	h.silence(name, s, how)
-	if s.running {
-		close(s.ended)
+	if h.claim == "capacity" {
+		cfg.Claims.Capacity = 16000
 	}
-	s.running, s.draining, s.hung = false, false, false
-	s.runNumber++
-}
-
-// silence records that a service no longer answers.
-func (h *host) silence(name string, s *service, how judge.Kind) {
-	if s.answers {
-		h.w.note(judge.Fact{Kind: how, Node: h.id, Service: name})
+	if h.Member != "" {
+		cfg.Host.Members = []string{w.member(h.Member).address}
 	}
-	s.answers = false
-}
-
-// settle lets a service answer if nothing prevents it.
-func (h *host) settle(name string, s *service) {
-	if s.answers || !s.running || s.draining || s.hung || s.mute {
-		return
-	}
-	// The timer of a start may end during a drain, and the timer of an undrain may end
-	// during a start.
-	if time.Since(s.started) < s.starts {
-		return
-	}
-	s.answers, s.answered = true, time.Now()
-	h.w.note(judge.Fact{Kind: judge.Answers, Node: h.id, Service: name})
-}
-
-// crash ends a service without a command.
-func (h *host) crash(name string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.endService(name, h.services[name], judge.Fails)
-}
-
-// hang makes a running service stop answering, or answer again.
-func (h *host) hang(name string, hung bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	s := h.services[name]
-	if s.hung = hung && s.running; s.hung {
-		h.silence(name, s, judge.Fails)
-		return
-	}
-	h.settle(name, s)
-}
-
-func (h *host) change(name string, do func(*service)) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	do(h.services[name])
-}
-
-func (h *host) look(name string) service {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if s := h.services[name]; s != nil {
-		return *s
-	}
-	return service{}
-}
-
-// acts records that the agent begins an action on a service.
-func (h *host) acts(verb judge.Verb, name string) {
-	h.w.note(judge.Fact{Kind: judge.Acts, Node: h.id, Service: name, Verb: verb})
-}
-
-// holds records which set the agent has.
-func (h *host) holds() {
-	if h.agent == nil {
-		return
-	}
-	if epoch, generation := h.agent.Held(); epoch != 0 {
-		h.w.note(judge.Fact{Kind: judge.Held, Node: h.id, Version: judge.Version{Epoch: epoch, Generation: generation}})
-	}
-}
-
-// driver runs one service of a host.
-type driver struct {
-	h    *host
-	name string
-}
-
-var _ daemon.SessionEnder = driver{}
-
-// Set implements daemon.Driver.
-func (d driver) Set(_ context.Context, want daemon.Set) error {
-	is := d.h.look(d.name)
-	switch want[d.name] {
-	case daemon.Open:
-		if is.running && is.draining {
-			d.h.acts(judge.Undrain, d.name)
-		} else {
-			d.h.acts(judge.Ensure, d.name)
+	for _, d := range h.daemons {
+		cfg.Drivers[d.service], cfg.Daemons = driver{d}, append(cfg.Daemons, d.config())
+		if d.store() != "" {
+			cfg.Host.Checks[d.service] = d.check
 		}
-		return d.h.ensure(d.name)
-	case daemon.Closed:
-		d.h.acts(judge.Drain, d.name)
-		d.h.drain(d.name)
+	}
+	return cfg
+}
+
+func (d *mailDaemon) config() *filev1.DaemonConfig {
+	ip, _, _ := net.SplitHostPort(d.address)
+	endpoint := &filev1.EndpointConfig{Host: ip, Port: uint32(d.port)}
+	if d.h.claim == "proxy" {
+		endpoint.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V1
+	}
+	c := &filev1.DaemonConfig{Name: d.service, Storage: d.store(), Services: []*filev1.ServiceConfig{{Name: d.service, Endpoints: []*filev1.EndpointConfig{endpoint}}}}
+	if d.store() != "" {
+		c.Check = &filev1.CheckConfig{Interval: durationpb.New(checkInterval)}
+	}
+	return c
+}
+
+// figures returns the host's share of the load, or the wrong figure that it claims.
+func (h *host) figures(service string) []*v1.Figure {
+	if service != "imap" {
 		return nil
 	}
-	d.h.acts(judge.Remove, d.name)
-	return d.h.remove(d.name)
-}
-
-func (h *host) ensure(name string) error {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	s := h.services[name]
-	if s.running {
-		h.undrained(name, s)
-		return nil
-	}
-	if s.broken {
-		return errBroken
-	}
-	s.runNumber++
-	s.running, s.draining, s.hung, s.ended, s.started = true, false, false, make(chan struct{}), time.Now()
-	h.later(name, s, s.starts)
-	return nil
-}
-
-// later makes a service answer after a time, unless it has ended by then.
-func (h *host) later(name string, s *service, d time.Duration) {
-	serviceState := s.runNumber
-	time.AfterFunc(d, func() {
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		if s.runNumber == serviceState {
-			h.settle(name, s)
-		}
-	})
-}
-
-// reopens is how long a service takes to accept sessions again. It must not be zero,
-// since the judge orders facts by their times.
-const reopens = 50 * time.Millisecond
-
-func (h *host) undrained(name string, s *service) {
-	if s.draining {
-		s.draining = false
-		h.later(name, s, reopens)
-	}
-}
-
-func (h *host) drain(name string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	s := h.services[name]
-	if s.running && !s.draining {
-		s.draining, s.drained = true, time.Now()
-		h.silence(name, s, judge.Stops)
-	}
-}
-
-func (h *host) remove(name string) error {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	s := h.services[name]
-	if s.ignores && s.running {
-		return errors.New("it ignores every signal")
-	}
-	h.endService(name, s, judge.Stops)
-	return nil
-}
-
-// EndSessions implements daemon.SessionEnder.
-func (d driver) EndSessions(context.Context, string, int) error {
-	d.h.change(d.name, func(s *service) { s.drained = time.Now().Add(-s.drains) })
-	return nil
-}
-
-// Observe implements daemon.Driver.
-func (d driver) Observe(context.Context) (daemon.Observation, error) {
-	s := d.h.look(d.name)
-	sessions, one := uint32(0), daemon.Service{}
-	o := daemon.Observation{Running: s.running, Services: make(map[string]daemon.Service), Queued: new(uint32)}
-	if s.running {
-		o.PID, one.Mode = int64(4000+s.runNumber), daemon.Open
-	}
-	if s.draining {
-		one.Mode = daemon.Closed
-		if time.Since(s.drained) < s.drains {
-			sessions = 1
+	h.w.mu.Lock()
+	defer h.w.mu.Unlock()
+	working := 0
+	for _, other := range h.w.hosts {
+		if other.daemon(service).state() == judge.Works {
+			working++
 		}
 	}
-	one.Sessions = &sessions
-	o.Services[d.name] = one
-	return o, nil
+	figure := &v1.Figure{Metric: story.Metric}
+	if h.daemon(service).state() == judge.Works {
+		figure.Value = float64(h.w.load) / float64(working)
+	}
+	switch h.claim {
+	case "figure":
+		figure.Value = 500 * story.Target
+	case "figure-with-store":
+		figure.Value, figure.Store = 500*story.Target, h.Store
+	}
+	return []*v1.Figure{figure}
 }
 
-// Ended implements daemon.Watcher.
-func (d driver) Ended() <-chan struct{} {
-	if s := d.h.look(d.name); s.running {
-		return s.ended
+// waitWhile blocks a call of the agent while a condition holds, but no longer than ctx. It returns
+// with the world locked.
+func (h *host) waitWhile(ctx context.Context, holds func() bool) {
+	for h.w.mu.Lock(); holds() && ctx.Err() == nil; h.w.mu.Lock() {
+		changed := h.changed
+		h.w.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
 	}
-	return nil
 }
 
-// Close implements daemon.Driver.
-func (driver) Close() error { return nil }
-
-func (h *host) probe(_ context.Context, e *v1.Endpoint) error {
-	if !h.look(e.GetService()).answers {
-		return errors.New("connection refused")
-	}
-	return nil
+// enter begins a call of the agent, and locks the world. A frozen host runs no calls. It reports
+// false if the agent's process is gone.
+func (h *host) enter() (alive bool) {
+	var life context.Context
+	h.w.locked(func() { life = h.life })
+	h.waitWhile(life, func() bool { return h.has(frozen) })
+	return life.Err() == nil && !h.down
 }

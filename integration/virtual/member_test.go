@@ -1,8 +1,13 @@
 package virtual
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"errors"
+	"net"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"roster/fsm"
@@ -15,136 +20,195 @@ import (
 
 // member is a real member. Its disk remains when it stops.
 type member struct {
-	w             *world
-	name, dir     string
-	id            string
-	address, raft string
-	wire          *wire.Host
-	run           *server.Member // nil: it does not run
-	stop          context.CancelFunc
-	done          chan struct{}
+	w                  *world
+	name, dir          string
+	address, raft, dns string
+	wire               *wire.Host
+
+	// id is empty while it has no data folder.
+	id string
+	// killed, stopped and cut count the steps that keep it so.
+	killed, stopped, cut int
+	// clock is how far its wall clock is ahead.
+	clock     time.Duration
+	maxSchema uint32
+
+	run  *server.Member // nil: it does not run
+	stop func()
 }
 
-const clusterName = "virtual"
+func newMember(w *world, name string) *member {
+	m := &member{w: w, name: name, dir: filepath.Join(w.dir, name), wire: w.net.Host(name), maxSchema: w.story.Cluster.Schema}
+	m.address, m.raft, m.dns = m.wire.Address(7000), m.wire.Address(7001), m.wire.Address(53)
+	return m
+}
+
+// hostHas reports whether the member runs on a mail host with one of these faults.
+func (m *member) hostHas(faults ...fault) bool {
+	return slices.ContainsFunc(m.w.hosts, func(h *host) bool { return h.Member == m.name && h.has(faults...) })
+}
+
+func (m *member) isolated() bool { return m.cut > 0 || m.hostHas(frozen) }
 
 // createMembers creates the members and joins them to one cluster.
-func (w *world) createMembers(size int) {
-	for i := range size {
-		name := []string{"m1", "m2", "m3", "m4", "m5"}[i]
-		m := &member{w: w, name: name, dir: filepath.Join(w.dir, name), wire: w.net.Host(name)}
-		m.address, m.raft = m.wire.Address(7000), m.wire.Address(7001)
-		w.members = append(w.members, m)
-	}
+func (w *world) createMembers() {
 	first := w.members[0]
 	identity, err := raftnode.Init(first.dir, raftnode.InitOptions{
-		ClusterName: clusterName, MemberName: first.name, RaftAddress: first.raft, Address: first.address,
-		Profile: w.profile, RoundTripMS: w.roundTrip,
+		ClusterName: "virtual", MemberName: first.name, RaftAddress: first.raft, Address: first.address,
+		Profile: v1.TimingProfile_TIMING_PROFILE_WAN, RoundTripMS: max(100, w.story.Cluster.RoundTrip),
 	})
-	w.must(err)
-	first.id = identity.ID
-	first.start()
-	w.dial()
+	must(err)
+	w.change(func() { first.id = identity.ID })
 	for _, m := range w.members[1:] {
-		m.id = raftnode.NewMemberID()
-		var joined *v1.JoinMemberResponse
-		id := w.api.RequestID()
-		w.must(w.retry(time.Minute, func(ctx context.Context) (err error) {
-			joined, err = v1.NewClusterServiceClient(w.api).JoinMember(ctx, &v1.JoinMemberRequest{
-				RequestId: id, Member: &v1.Member{Id: m.id, Name: m.name, RaftAddress: m.raft, Address: m.address, MaxSchema: fsm.Schema},
-			})
-			return err
-		}))
-		c := joined.GetCluster()
-		w.must(raftnode.PrepareJoin(m.dir, raftnode.Identity{
-			ID: m.id, Name: m.name, ClusterID: c.GetId(), ClusterName: c.GetName(), RaftAddress: m.raft, Address: m.address,
-			Profile: c.GetProfile(), RoundTripMS: c.GetRoundTripMs(),
-		}))
+		must(m.join(w.ctx, time.Minute))
+	}
+}
+
+// join gives a member a new data folder, starts it, and waits for its vote.
+func (m *member) join(ctx context.Context, within time.Duration) error {
+	w, id := m.w, raftnode.NewMemberID()
+	cluster := v1.NewClusterServiceClient(w.api)
+	joined, err := call(ctx, within, cluster.JoinMember, &v1.JoinMemberRequest{
+		RequestId: w.api.RequestID(), Member: &v1.Member{Id: id, Name: m.name, RaftAddress: m.raft, Address: m.address, MaxSchema: m.newestSchema()},
+	})
+	if err != nil {
+		return err
+	}
+	c := joined.GetCluster()
+	must(raftnode.PrepareJoin(m.dir, raftnode.Identity{
+		ID: id, Name: m.name, ClusterID: c.GetId(), ClusterName: c.GetName(), RaftAddress: m.raft, Address: m.address,
+		Profile: c.GetProfile(), RoundTripMS: c.GetRoundTripMs(), Epoch: c.GetEpoch(),
+	}))
+	w.change(func() { m.id = id })
+	for end := time.Now().Add(within); time.Now().Before(end) && sleep(ctx, 300*time.Millisecond); {
+		list, _ := call(ctx, within, cluster.ListMembers, &v1.ListMembersRequest{}) // without an answer, it asks again
+		if slices.ContainsFunc(list.GetMembers(), func(l *v1.Member) bool { return l.GetId() == id && l.GetVoter() }) {
+			break
+		}
+	}
+	return nil
+}
+
+// newestSchema returns its --max-schema. The operator raises one that is below the cluster's schema.
+func (m *member) newestSchema() (schema uint32) {
+	m.w.locked(func() {
+		if schema = cmp.Or(m.maxSchema, fsm.Schema); m.w.state() != nil {
+			schema = max(schema, m.w.state().Cluster().GetSchema())
+		}
+	})
+	return schema
+}
+
+// follow starts or stops the member. The caller has the turn.
+func (m *member) follow() {
+	var run *server.Member
+	var dead, absent bool
+	m.w.locked(func() {
+		run, dead, absent = m.run, m.killed > 0 || m.hostHas(poweredOff, killed), m.id == "" || m.stopped > 0
+	})
+	switch {
+	case run == nil && !dead && !absent:
 		m.start()
-		w.until("a vote for "+m.name, time.Minute, func() bool {
-			list, err := v1.NewClusterServiceClient(w.api).ListMembers(context.Background(), &v1.ListMembersRequest{})
-			for _, l := range list.GetMembers() {
-				if err == nil && l.GetId() == m.id && l.GetVoter() {
-					return true
-				}
-			}
-			return false
-		})
+	case run != nil && (dead || absent):
+		if dead {
+			run.Abandon()
+		}
+		m.stop()
+		m.w.raft.Drop(m.raft)
+		m.w.locked(func() { m.run = nil })
 	}
 }
 
 func (m *member) start() {
-	if m.run != nil {
+	w := m.w
+	colleague, _, _ := net.SplitHostPort(w.colleague.Address(0))
+	run, err := server.New(server.Config{
+		Dir: m.dir, Version: "virtual", MaxSchema: m.newestSchema(), Clock: m.now,
+		DNS:     server.DNSConfig{Listen: m.dns, AllowTransfer: []string{"127.0.0.0/8"}},
+		Network: server.Network{Raft: w.raft, Listen: m.wire.Listen, Dial: m.dial, Users: map[string]string{colleague: "colleague"}},
+	})
+	if errors.Is(err, raftnode.ErrMaxSchema) {
+		w.running.Go(m.dropMaxSchema)
 		return
 	}
-	cfg := server.Config{Dir: m.dir, Version: "virtual", Network: server.Network{Raft: m.w.raft, Listen: m.wire.Listen, Dial: m.wire.Dial}}
-	run, err := server.New(cfg)
-	m.w.must(err)
+	must(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	m.run, m.stop, m.done = run, cancel, done
-	m.w.wait.Go(func() { m.w.record(ctx, run) })
+	w.locked(func() { m.run, m.stop = run, func() { cancel(); <-done } })
+	w.running.Go(func() { w.record(ctx, run) })
 	go func() {
 		defer close(done)
-		if err := run.Run(ctx); err != nil {
-			m.w.t.Errorf("seed %d: member %s ended with: %v", m.w.seed, m.name, err)
+		switch err := run.Run(ctx); {
+		case errors.Is(err, raftnode.ErrMaxSchema):
+			w.running.Go(m.dropMaxSchema)
+		case err != nil:
+			w.log.breaks("crash/member", "%s ends with: %v", m.name, err)
 		}
 	}()
 }
 
-// kill stops a member without a shutdown.
-func (m *member) kill() {
-	if m.run == nil {
-		return
-	}
-	m.run.Abandon()
-	m.end()
-	m.w.raft.Drop(m.raft)
+// dropMaxSchema does what the error of a member advises whose flag is below the cluster's schema.
+func (m *member) dropMaxSchema() {
+	m.w.change(func() { m.w.disturb(0); m.stopped++ })
+	time.Sleep(time.Second)
+	m.w.change(func() { m.stopped--; m.maxSchema = 0 })
 }
 
-// end stops a member as an operator would.
-func (m *member) end() {
-	if m.run == nil {
-		return
-	}
-	m.stop()
-	<-m.done
-	m.run = nil
+func (m *member) now() (now time.Time) {
+	m.w.locked(func() { now = time.Now().Add(m.clock) })
+	return now
 }
 
-// record adds each new set of a node to the history, as soon as one member has it.
-func (w *world) record(ctx context.Context, m *server.Member) {
-	for {
-		changed := m.Changed()
-		w.learn(m.State())
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-func (w *world) learn(state *fsm.State) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if state.Index() <= w.learnt {
-		return
-	}
-	w.learnt = state.Index()
-	for _, n := range state.Nodes() {
-		v := judge.Version{Epoch: state.Cluster().GetEpoch(), Generation: n.GetGeneration()}
-		if w.versions[n.GetId()] == v {
-			continue
-		}
-		w.versions[n.GetId()] = v
-		wants := map[string]judge.Want{}
-		for _, a := range n.GetAssignments() {
-			wants[a.GetService()] = judge.Serving
-			if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
-				wants[a.GetService()] = judge.Draining
+// dial connects the member to another one, or to the port of a service.
+func (m *member) dial(ctx context.Context, address string) (net.Conn, error) {
+	for _, h := range m.w.hosts {
+		for _, d := range h.daemons {
+			if d.address == address {
+				return d.knock(ctx, m.name)
 			}
 		}
-		inSafeMode := state.SafeMode() != nil && state.SafeMode().GetStartTime().AsTime().Before(time.Now())
-		w.noteLocked(judge.Fact{Kind: judge.Set, Node: n.GetId(), Version: v, Wants: wants, SafeMode: inSafeMode})
 	}
+	return m.wire.Dial(ctx, address)
+}
+
+// leading returns the member that leads a majority, or nil. The world is locked.
+func (w *world) leading() *member {
+	for _, m := range w.members {
+		if m.run == nil {
+			continue
+		}
+		reached, voters := 0, 0
+		for _, other := range w.members {
+			if other.id != "" {
+				voters++
+			}
+			if other.run != nil && !w.net.IsCut(m.name, other.name) {
+				reached++
+			}
+		}
+		if id, ok := m.run.Leader(); ok && id == m.id && reached > voters/2 {
+			return m
+		}
+	}
+	return nil
+}
+
+// agree notes if members that have applied the same entries have different states.
+func (w *world) agree() {
+	hashes := map[uint64][]byte{}
+	for _, m := range w.members {
+		if m.run == nil {
+			continue
+		}
+		state := m.run.State()
+		if before, known := hashes[state.Index()]; known && !bytes.Equal(before, state.Hash()) {
+			w.log.breaks("log/members-differ", "members differ at index %d", state.Index())
+		}
+		hashes[state.Index()] = state.Hash()
+	}
+}
+
+// disturb tells the judge of a change that the cluster must notice first.
+func (w *world) disturb(unnoticed time.Duration) {
+	w.log.note(judge.Fact{Kind: judge.Disturbed, Unnoticed: unnoticed})
 }

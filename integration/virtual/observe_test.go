@@ -1,156 +1,212 @@
 package virtual
 
 import (
+	"context"
 	"slices"
+	"strings"
 	"time"
 
-	"roster/fsm"
+	"roster/fsm/record"
+	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/internal/maintenance"
+	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 const (
-	lookEvery = 500 * time.Millisecond
+	// tick is how often the world is observed, and each client makes an attempt.
+	tick        = time.Second
+	statusEvery = 2 * time.Second
 	// startBound is the longest time that a start may be in progress.
 	startBound = 65 * time.Second
 )
 
-// pass lets time pass, and observes the cluster regularly.
-func (w *world) pass(d time.Duration) {
-	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(min(lookEvery, time.Until(end))) {
-		w.observe()
-	}
-}
-
-// observe adds an observation of the cluster to the history.
+// observe lets the daemons and the clients work, and adds an observation to the history.
 func (w *world) observe() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if leader := w.leading(); leader != w.learnt.leader {
+		w.learnt.leader = leader
+		w.disturb(0)
+	}
+	state, policy := w.state(), w.state().Effective().GetPolicy()
+	look := &judge.Observation{
+		Leader: w.learnt.leader != nil, SafeMode: state.SafeMode() != nil, Faults: w.faults > 0, Canary: state.RolloutOrder().GetCanary() != nil,
+		RepairAllowed: len(state.Freezes()) == 0 && state.SafeMode() == nil && policy.GetRepair() == v1.Automation_AUTOMATION_AUTO,
+		NeedsApproval: policy.GetRepair() == v1.Automation_AUTOMATION_APPROVE && policy.GetRebalance() == v1.Automation_AUTOMATION_APPROVE,
+		Sure:          map[string]int{}, Eligible: map[string][]string{}, Starting: map[string]bool{}, Failed: map[string]string{},
+		Epoch: state.Cluster().GetEpoch(), Hosts: map[string]judge.Host{}, Pools: w.pools(), Maintenance: maintenanceOf(state.Maintenance()),
+	}
 	for _, h := range w.hosts {
-		h.holds()
+		for _, d := range h.daemons {
+			d.work()
+			d.noteUnchecked()
+		}
+		w.observeHost(look, h)
 	}
-	state, leader := w.newest()
-	if leader != w.leader {
-		w.disturb("%s leads (before: %s)", leader, w.leader)
-		w.leader = leader
-	}
-	if state == nil {
-		return
-	}
-	look := judge.Observation{
-		Leader: leader != "", Sure: map[string]int{}, Eligible: map[string][]string{}, Starting: map[string]bool{}, Failed: map[string]string{},
-	}
-	look.RepairAllowed = len(state.Freezes()) == 0 && state.SafeMode() == nil && state.Effective() != nil &&
-		!w.approves && state.Effective().GetPolicy().GetRepair() == v1.Automation_AUTOMATION_AUTO
-	for _, h := range w.hosts {
-		w.observeHost(&look, state, h)
-	}
-	w.note(judge.Fact{Kind: judge.Looked, Look: look})
+	w.attempts(look)
+	w.learnt.look = look
+	w.log.note(judge.Fact{Kind: judge.Looked, Look: look})
 }
 
-// newest returns the newest state that any member has, and the name of the leader, if
-// it reaches a majority.
-func (w *world) newest() (state *fsm.State, leader string) {
-	for _, m := range w.members {
-		if m.run == nil {
-			continue
-		}
-		if s := m.run.State(); state == nil || s.Index() > state.Index() {
-			state = s
-		}
-	}
-	if m := w.leading(); m != nil {
-		leader = m.name
-	}
-	return state, leader
-}
-
-// leading returns the member that leads a majority, or nil.
-func (w *world) leading() *member {
-	for _, m := range w.members {
-		if m.run == nil {
-			continue
-		}
-		reached := 1
-		for _, other := range w.members {
-			if other != m && other.run != nil && !w.net.IsCut(m.name, other.name) {
-				reached++
+func (w *world) pools() (all []judge.Pool) {
+	for _, p := range w.state().Effective().GetPools() {
+		pool := judge.Pool{Name: p.GetName(), Services: p.GetServices(), Size: int(p.GetCount()), Max: int(p.GetScale().GetMax())}
+		for _, size := range w.state().PoolSizes() {
+			if size.GetPool() == pool.Name {
+				pool.Size, pool.Needed = int(size.GetSize()), (w.load+story.Target-1)/story.Target
 			}
 		}
-		if id, ok := m.run.Leader(); ok && id == m.id && reached > len(w.members)/2 {
-			return m
-		}
+		all = append(all, pool)
 	}
-	return nil
+	return all
 }
 
-// connected reports whether a host's agent runs and can reach every member that the
+func maintenanceOf(m *v1.Maintenance) judge.Maintenance {
+	seen := judge.Maintenance{ID: m.GetId(), Active: maintenance.Active(m)}
+	for _, n := range m.GetNodes() {
+		if n.GetFailure() != nil && n.GetOutcome() != v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED {
+			seen.Failure, seen.TooSlow = n.GetFailure().GetCode(), n.GetFailure().GetCode() == reasons.DrainTookTooLong
+		}
+	}
+	return seen
+}
+
+// heard reports whether a host's agent runs and can reach every member that the
 // leader can reach. The agent may have its session with another member, but then it
 // notices the fault in time.
-func (w *world) connected(h *host) bool {
-	leader := w.leading()
+func (w *world) heard(h *host) bool {
+	leader := w.learnt.leader
 	if h.agent == nil || leader == nil {
 		return false
 	}
-	for _, m := range w.members {
-		if m.run != nil && (m == leader || !w.net.IsCut(m.name, leader.name)) && w.net.IsCut(h.id, m.name) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(w.members, func(m *member) bool {
+		return m.run != nil && !w.net.IsCut(m.name, leader.name) && w.net.IsCut(h.ID, m.name)
+	})
 }
 
 // observeHost adds to an observation what a host can do, and what it does.
-func (w *world) observeHost(look *judge.Observation, state *fsm.State, h *host) {
-	n, connected := state.Node(h.id), w.connected(h)
-	if n == nil || h.agent == nil {
-		return
+func (w *world) observeHost(look *judge.Observation, h *host) {
+	n := w.state().Node(h.ID)
+	seen := judge.Host{
+		Store: h.Store, Heard: n != nil && w.heard(h), Healthy: h.healthy(), Observes: h.observes, Claim: h.claim,
+		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}
-	now := time.Now()
-	wanted, mayStandIn, busy := map[string]*v1.Assignment{}, true, false
-	for _, a := range n.GetAssignments() {
-		wanted[a.GetService()] = a
-		busy = busy || a.GetStandIn() || a.GetWanted() == v1.Wanted_WANTED_DRAINING
-		for _, p := range state.Effective().GetPools() {
-			mayStandIn = mayStandIn && (p.GetName() != a.GetPool() || p.StandIn == nil || p.GetStandIn())
+	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
+	for _, d := range h.daemons {
+		a := record.Assignment(n, d.service)
+		seen.Services[d.service] = judge.Instance{
+			State: d.state(), Wants: d.wants, Pool: a.GetPool(), Told: d.told || d.checkFailed,
+			NeverPassed: d.lacksStore() && !d.passed, WrongCheck: d.checkFails() && !d.lacksStore(),
 		}
-	}
-	for _, name := range services {
-		s, a := h.look(name), wanted[name]
-		if a == nil {
-			if connected && n.GetState() == v1.NodeState_NODE_STATE_UP && !s.broken && !s.mute && !s.ignores && !s.running && !n.GetSettings().GetCordoned() && n.GetSettings().GetDrain() == nil &&
-				n.GetHostFreeze() == "" && n.GetAhead() == nil && !n.GetUnconfirmed() && mayStandIn && !busy && backoff(n, name) == "" {
-				look.Eligible[name] = append(look.Eligible[name], h.id)
-			}
-			if why := backoff(n, name); why != "" {
-				look.Failed[name] = why
-			}
-			continue
-		}
-		if a.GetWanted() != v1.Wanted_WANTED_SERVING {
-			continue
-		}
-		since := a.GetChangeTime().AsTime()
-		fresh := s.answered.Before(since)
 		switch {
-		case s.answers && connected:
-			look.Sure[name]++
-		case s.answers:
-		case fresh && now.Sub(since) < startBound, s.running && !s.hung && now.Sub(s.started) < startBound: // in the second case, its own agent restarts it
-			look.Starting[name] = true
-		case fresh:
-			i := slices.IndexFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return r.GetService() == name })
-			if i >= 0 && n.GetReports()[i].GetDetail() != "" {
-				look.Failed[name] = n.GetReports()[i].GetDetail()
-			}
+		case n == nil || h.agent == nil:
+		case a == nil:
+			w.observeSpare(look, n, d)
+		case a.GetWanted() == v1.Wanted_WANTED_SERVING:
+			w.observeAssigned(look, n, d)
+		}
+	}
+	look.Hosts[h.ID] = seen
+	if h.agent != nil {
+		if epoch, generation := h.agent.Held(); epoch != 0 {
+			w.log.note(judge.Fact{Kind: judge.Held, Node: h.ID, Version: judge.Version{Epoch: epoch, Generation: generation}})
 		}
 	}
 }
 
-func backoff(n *v1.Node, service string) string {
-	for _, t := range n.GetBackoffs() {
-		if t.GetService() == service {
-			return reasons.Text(t.GetReason()) + " "
+// observeSpare notes whether a node could take a service that it does not have.
+func (w *world) observeSpare(look *judge.Observation, n *v1.Node, d *mailDaemon) {
+	if i := slices.IndexFunc(n.GetBackoffs(), func(b *v1.Backoff) bool { return b.GetService() == d.service }); i >= 0 {
+		look.Failed[d.service] = n.GetBackoffs()[i].GetReason().GetCode()
+		return
+	}
+	h := d.h
+	available := n.GetState() == v1.NodeState_NODE_STATE_UP && !n.GetSettings().GetCordoned() && drainer(n) == "" && n.GetAhead() == nil && !n.GetUnconfirmed()
+	if available && w.heard(h) && h.healthy() && !h.observes && !d.running && !slices.ContainsFunc(n.GetAssignments(), w.keepsFromStandingIn) {
+		look.Eligible[d.service] = append(look.Eligible[d.service], h.ID)
+	}
+}
+
+func (w *world) keepsFromStandingIn(a *v1.Assignment) bool {
+	return a.GetStandIn() || a.GetWanted() == v1.Wanted_WANTED_DRAINING || slices.ContainsFunc(w.state().Effective().GetPools(), func(p *v1.Pool) bool {
+		return p.GetName() == a.GetPool() && p.StandIn != nil && !p.GetStandIn()
+	})
+}
+
+// observeAssigned notes whether a service answers, starts, or has failed to start.
+func (w *world) observeAssigned(look *judge.Observation, n *v1.Node, d *mailDaemon) {
+	fresh := d.answered.Before(d.assigned)
+	switch {
+	case d.answers && w.heard(d.h):
+		look.Sure[d.service]++
+	case d.answers:
+	case d.checkFailed && d.listens() && time.Since(d.failedAt) < startBound+d.unnoticed(): // Roster waits for the other checks of the store
+		look.Failed[d.service] = "its check fails"
+	case fresh && time.Since(d.assigned) < startBound, d.running && !d.listens() && time.Since(d.started) < startBound: // in the second case, its own agent restarts it
+		look.Starting[d.service] = true
+	case fresh && record.Report(n, d.service).GetDetail() != "":
+		look.Failed[d.service] = record.Report(n, d.service).GetDetail()
+	}
+}
+
+// askStatus asks for the status, as monitoring does.
+func (w *world) askStatus() {
+	asked := time.Now()
+	ctx, cancel := context.WithTimeout(w.ctx, 5*time.Second)
+	defer cancel()
+	answer, err := v1.NewClusterServiceClient(w.api).GetStatus(ctx, &v1.GetStatusRequest{})
+	if err != nil {
+		return
+	}
+	s := answer.GetStatus()
+	said := statusOf(s)
+	said.Asked = asked
+	w.checkText(said.Text)
+	w.locked(func() {
+		if s.GetState() != w.said.GetState() || s.GetPlannedWork() != w.said.GetPlannedWork() {
+			w.log.say("status", "%s%s", enum.Word(s.GetState()), map[bool]string{true: ", planned work"}[s.GetPlannedWork()])
+		}
+		w.said, w.learnt.said = s, said
+	})
+	w.log.note(judge.Fact{Kind: judge.Said, Status: said})
+}
+
+func statusOf(s *v1.Status) *judge.Status {
+	said := &judge.Status{
+		Settled: s.GetSettled(), RolloutDone: s.GetRollout().GetState() <= v1.RolloutState_ROLLOUT_STATE_DONE,
+		Floors: map[string]int{}, Text: strings.Join(reasons.Texts(s.GetSentences()), "; "),
+	}
+	if s.GetPlannedWork() {
+		said.Fine = "planned-work"
+	} else if s.GetState() == v1.StatusState_STATUS_STATE_OK {
+		said.Fine = "ok"
+	}
+	for _, shortage := range s.GetShortages() {
+		said.Short = append(said.Short, shortage.GetPool(), shortage.GetService())
+	}
+	for name, one := range s.GetServices() {
+		if said.Floors[name] = int(one.GetFloorInForce()); len(one.GetStandIns()) > 0 {
+			said.StandIns = append(said.StandIns, name)
 		}
 	}
-	return ""
+	for _, p := range s.GetPlans() {
+		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING {
+			said.Waiting = append(said.Waiting, startsOf(p.GetPlan())...)
+		}
+	}
+	return said
+}
+
+func startsOf(p *v1.Plan) (starts []judge.Start) {
+	for _, wave := range p.GetWaves() {
+		for _, m := range wave.GetMoves() {
+			if m.GetAction() == v1.Action_ACTION_START {
+				starts = append(starts, judge.Start{Node: m.GetNode(), Service: m.GetService()})
+			}
+		}
+	}
+	return starts
 }

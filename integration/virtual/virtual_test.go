@@ -1,234 +1,194 @@
-// Package virtual runs whole clusters in virtual time. Members, Raft, disks, sessions
-// and agents are real. Only the network and the services of the hosts are simulated.
+// Package virtual runs whole clusters in virtual time. Members, Raft, disks, sessions and agents
+// are real. The network, the hosts, their clients and the operator are simulated.
 //
-// The seed of a schedule decides what happens and when. The order of goroutines is
-// still random, so a schedule that failed may need several runs to fail again.
-// Afterwards, package judge checks what the services really did.
+// Package story says what happens and when. A world plays that, and package judge then checks what
+// hosts and clients have seen. The order of goroutines is still random, so a story that failed may
+// need several runs to fail again. Begin reading at run. docs/develop/simulation.md is the manual.
 package virtual
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
+	"runtime"
+	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"roster/integration/require"
-	"roster/integration/virtual/judge"
-	"roster/proto/reasons"
-	v1 "roster/proto/roster/v1"
+	"roster/integration/virtual/internal/story"
 )
 
 const (
-	// short is how many schedules .ci/run runs.
-	short = 10
-	// atOnce is how many schedules run at the same time: one for each of two
-	// processors.
-	atOnce = 2
-	// converges is how long a cluster may take to be healthy after all faults have
-	// ended.
-	converges = time.Hour
+	// fixedSchedules is how many schedules run without ROSTER_SIMULATION_TIME.
+	fixedSchedules = 50
+	// tries is how often a story is played until it counts as passing.
+	tries = 4
 )
 
-// Each schedule checks these rules. No command takes a service below its floor. A
-// service below its floor is repaired. No agent returns to an older set or acts on one.
-// Safe mode stops nothing that answers. No acknowledged write is lost or applied twice.
-// After all faults have ended, the cluster becomes healthy.
-//
-// ROSTER_SCHEDULES is the number of schedules, and ROSTER_SEED is the seed of the first
-// one.
-func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
-	require.Long(t)
-	began := time.Now()
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // most memory is garbage soon after it was allocated
-	count, seed := number("ROSTER_SCHEDULES", 0), 1
-	if count > 0 {
-		seed = int(began.Unix()) // a new seed for each run
-	} else {
-		count = short
+func skipIfShort(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the simulation is long: run it without -short")
 	}
-	first := uint64(number("ROSTER_SEED", seed)) //nolint:gosec // a seed
+}
+
+// stories returns the story files of a folder in testdata, by path.
+func stories(t *testing.T, folder string) map[string]story.Story {
+	paths, err := filepath.Glob(filepath.Join("testdata", folder, "*.story"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]story.Story{}
+	for _, path := range paths {
+		all[path] = readStory(t, path)
+	}
+	return all
+}
+
+// knownFaults returns the signatures that the known stories show.
+func knownFaults(t *testing.T) (known []string) {
+	for _, s := range stories(t, "known") {
+		known = append(known, s.Breaks...)
+	}
+	return known
+}
+
+func mustPlay(t *testing.T, s story.Story, dir string) result {
+	r, err := play(s, dir)
+	if err != nil {
+		t.Error(err)
+	}
+	return r
+}
+
+// The stories in testdata/stories break no rule at all.
+func TestStories(t *testing.T) {
+	skipIfShort(t)
 	dir := scratch(t)
-	var mu sync.Mutex
-	var tally judge.Tally
-	seeds := make(chan uint64)
-	var runners sync.WaitGroup
-	for range atOnce {
-		runners.Go(func() {
-			for seed := range seeds {
-				t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-					one := run(t, seed, filepath.Join(dir, strconv.FormatUint(seed, 10)))
-					mu.Lock()
-					defer mu.Unlock()
-					tally.Add(one)
-				})
+	for path, s := range stories(t, "stories") {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			t.Parallel()
+			if r := mustPlay(t, s, dir); len(r.Broken) > 0 {
+				t.Errorf("%s:\n%s", path, r.timeline(r.Broken[len(r.Broken)-1].At, shownLines))
 			}
 		})
 	}
-	for i := range count {
-		seeds <- first + uint64(i) //nolint:gosec // small
-	}
-	close(seeds)
-	runners.Wait()
-	took := time.Since(began)
-	t.Logf("%d schedules, seeds %d to %d, in %s: %s each", count, first, first+uint64(count)-1, //nolint:gosec // small
-		took.Round(time.Millisecond), (took / time.Duration(max(1, count))).Round(time.Millisecond))
-	t.Logf("there was to judge: %+v", tally)
-	if count >= short && (tally.Close == 0 || tally.Under == 0) || count >= 10*short && tally.Watched == 0 {
-		t.Errorf("these schedules prove little: %+v", tally)
+}
+
+// Each story in testdata/known shows the faults that it names, and no unknown one.
+func TestKnownStoriesFail(t *testing.T) {
+	skipIfShort(t)
+	dir, known := scratch(t), knownFaults(t)
+	for path, s := range stories(t, "known") {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			t.Parallel()
+			missing := slices.Clone(s.Breaks)
+			for try := 0; try < tries && len(missing) > 0; try++ {
+				r := mustPlay(t, s, dir)
+				for _, v := range r.Broken {
+					if missing = slices.DeleteFunc(missing, func(m string) bool { return m == v.Signature }); !slices.Contains(known, v.Signature) {
+						t.Fatalf("%s has an unknown fault:\n%s", path, r.timeline(v.At, shownLines))
+					}
+				}
+			}
+			if len(missing) > 0 || len(s.Breaks) == 0 {
+				t.Errorf("%s no longer breaks %v; fix: remove those lines, and move a story without `breaks` to testdata/stories", path, missing)
+			}
+		})
 	}
 }
 
-func number(variable string, otherwise int) int {
-	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
-		return n
+// Without variables, this plays the seeds 1 to 50. ROSTER_SIMULATION_TIME plays new seeds for that
+// time. ROSTER_SEED is the first seed, and ROSTER_SCHEDULES the number of schedules.
+func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
+	skipIfShort(t)
+	c := newCampaign(t)
+	dir := scratch(t)
+	var players sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		players.Go(func() {
+			for seed, more := c.next(); more; seed, more = c.next() {
+				c.add(seed, mustPlay(t, story.Draw(seed), dir))
+			}
+		})
 	}
-	return otherwise
+	players.Wait()
+	c.report(t)
+	reportUnknown(t, c, dir)
 }
 
-// scratch returns a folder in memory, if the machine allows it. A schedule writes to
-// its disks thousands of times, and virtual time waits for these writes.
-func scratch(t *testing.T) string {
-	for _, parent := range []string{"/dev/shm", ""} {
-		if dir, err := os.MkdirTemp(parent, "roster-virtual-"); err == nil {
-			t.Cleanup(func() { _ = os.RemoveAll(dir) }) // files that remain do no harm
-			return dir
+func newCampaign(t *testing.T) *campaign {
+	c := &campaign{known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout}
+	first, count := uint64(1), uint64(fixedSchedules)
+	if text := os.Getenv("ROSTER_SIMULATION_TIME"); text != "" {
+		var err error
+		if c.lasts, err = time.ParseDuration(text); err != nil || c.lasts <= 0 {
+			t.Fatalf("the time of the simulation is %q; fix: write a duration, as in `make simulation TIME=10m`", text)
 		}
+		first, count = uint64(c.began.Unix())*1000, 1<<62
 	}
-	return t.TempDir()
+	c.seed, c.left = number(t, "ROSTER_SEED", first), number(t, "ROSTER_SCHEDULES", count)
+	return c
 }
 
-// run runs one schedule and judges its history.
-func run(t *testing.T, seed uint64, dir string) judge.Tally {
-	began := time.Now()
-	var w *world
-	var lasted time.Duration
-	defer func() {
-		_ = os.RemoveAll(dir)
-		if t.Failed() {
-			t.Logf("seed %d again: ROSTER_SCHEDULES=1 ROSTER_SEED=%d go test -count=1 -v -run RandomSchedules ./integration/virtual", seed, seed)
-		}
-	}()
-	synctest.Test(t, func(t *testing.T) {
-		w = newWorld(t, seed, dir)
-		defer w.stop()
-		w.schedule()
-		lasted = time.Since(w.began)
-	})
-	broken, tally := judge.Verdict(w.history)
-	if len(broken) > 0 {
-		var text strings.Builder
-		for _, b := range broken {
-			fmt.Fprintf(&text, "%s %s: %s\n%s", b.At.Sub(w.began), b.Rule, b.Text, w.around(b.At))
-		}
-		t.Errorf("seed %d:\n%s%s", seed, text.String(), w.logText())
+func number(t *testing.T, variable string, otherwise uint64) uint64 {
+	text := os.Getenv(variable)
+	if text == "" {
+		return otherwise
 	}
-	t.Logf("seed %d: %d hosts, %d facts, %s of virtual time, took %s", seed, len(w.hosts), len(w.history.Facts), lasted.Round(time.Second),
-		time.Since(began).Round(time.Millisecond))
-	return tally
-}
-
-// around returns what happened around a moment: the facts for the judge, and the events
-// of the cluster.
-func (w *world) around(at time.Time) string {
-	const before, after = 15 * time.Second, 2 * time.Second
-	var text strings.Builder
-	for _, f := range w.history.Facts {
-		if f.Kind != judge.Looked && f.Kind != judge.Held && f.At.After(at.Add(-before)) && f.At.Before(at.Add(after)) {
-			fmt.Fprintf(&text, "    %s fact %s %s %s %s %v %v %s\n", f.At.Sub(w.began), f.Kind, f.Node, f.Service, f.Verb, f.Version, f.Wants, f.What)
-		}
-	}
-	for _, e := range w.events {
-		if t := e.GetTime().AsTime(); t.After(at.Add(-before)) && t.Before(at.Add(after)) && !strings.HasPrefix(e.GetKind(), "node.update") {
-			fmt.Fprintf(&text, "    %s event %s %s %s %s: %s (%s)\n", t.Sub(w.began), e.GetKind(), e.GetNode(), e.GetService(), e.GetPool(), reasons.Text(e.GetMessage()), reasons.Text(e.GetReason()))
-		}
-	}
-	return text.String()
-}
-
-// schedule runs one schedule, from the creation of the cluster to its end.
-func (w *world) schedule() {
-	w.profile, w.roundTrip = v1.TimingProfile_TIMING_PROFILE_WAN, 100
-	w.createMembers(3)
-	w.createHosts()
-	w.writer = w.startWriter()
-	w.apply(w.draw())
-	w.pass(w.between(10*time.Second, 40*time.Second))
-	for range 15 + w.rng.IntN(26) {
-		w.step()
-	}
-	w.heal()
-	w.converge()
-	for _, fault := range w.writer.end(w) {
-		w.t.Errorf("seed %d: a write: %s\n%s", w.seed, fault, w.logText())
-	}
-}
-
-// converge waits until the cluster is healthy, and then compares the members' states.
-func (w *world) converge() {
-	var why string
-	for end := time.Now().Add(converges); ; {
-		w.pass(5 * time.Second)
-		if why = w.unsettled(); why == "" {
-			w.logf("it is whole again")
-			w.agree()
-			return
-		}
-		if time.Now().After(end) {
-			w.t.Errorf("seed %d: not whole within %s of the fixing: %s\n%s\n%s", w.seed, converges, why, w.logText(), w.records())
-			return
-		}
-	}
-}
-
-// records returns what the cluster stores about each node.
-func (w *world) records() (text string) {
-	state, _ := w.newest()
-	for _, n := range state.Nodes() {
-		text += fmt.Sprintf("%v\n", n)
-	}
-	return text
-}
-
-// unsettled returns the reason why the cluster is not healthy yet. Stand-ins may remain
-// for a pool that its own nodes cannot fill.
-func (w *world) unsettled() string {
-	got, err := v1.NewClusterServiceClient(w.api).GetStatus(context.Background(), &v1.GetStatusRequest{})
+	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
+		t.Fatalf("%s is %q; fix: write a whole number", variable, text)
+	}
+	return n
+}
+
+const (
+	// shownLines is how many lines of a timeline are shown, beside the steps.
+	shownLines = 30
+	// mostShrunk is how many faults of one run are shrunk.
+	mostShrunk = 5
+	// failedFolder gets the stories that fail. Git ignores it.
+	failedFolder = "testdata/failed"
+)
+
+// reportUnknown fails the test for each fault that is not known. It shrinks and saves their stories.
+func reportUnknown(t *testing.T, c *campaign, dir string) {
+	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
+	var shrinking sync.WaitGroup
+	for i, f := range c.unknown() {
+		shrinking.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			s, r := story.Draw(f.seed), f.result
+			if uint64(i) < number(t, "ROSTER_SHRINK", mostShrunk) {
+				fmt.Fprintf(c.progress, "shrinking the %d steps of seed %d, which breaks %s\n", len(s.Steps), f.seed, f.signature)
+				s = story.Shrink(s, func(shorter story.Story) bool {
+					again := mustPlay(t, shorter, dir)
+					_, fails := again.find(f.signature)
+					if fails {
+						r = again
+					}
+					return fails
+				})
+			}
+			v, _ := r.find(f.signature)
+			t.Errorf("seed %d breaks %s:\n%s%s", f.seed, f.signature, r.timeline(v.At, shownLines), saveFailed(s, f.seed, v))
+		})
+	}
+	shrinking.Wait()
+}
+
+// saveFailed writes a story file, and returns how to play it.
+func saveFailed(s story.Story, seed uint64, v violation) string {
+	s.Comment, s.Breaks = fmt.Sprintf("From seed %d.", seed), []string{v.Signature}
+	path := filepath.Join(failedFolder, fmt.Sprintf("%s.story", nameOf(v.Signature)))
+	if err := os.MkdirAll(failedFolder, 0o755); err != nil {
 		return err.Error()
 	}
-	s := got.GetStatus()
-	short := map[string]bool{}
-	for _, shortage := range s.GetShortages() {
-		short[shortage.GetService()] = true
-		for _, p := range w.topology.GetPools() {
-			for _, name := range p.GetServices() {
-				short[name] = short[name] || p.GetName() == shortage.GetPool()
-			}
-		}
+	if err := os.WriteFile(path, s.Format(), 0o644); err != nil {
+		return err.Error()
 	}
-	for name, one := range s.GetServices() {
-		answering := 0
-		for _, h := range w.hosts {
-			if h.look(name).answers {
-				answering++
-			}
-		}
-		if answering < int(one.GetFloorInForce()) || len(one.GetStandIns()) > 0 && !short[name] {
-			return fmt.Sprintf("%s: %d answer, floor in force %d, stand-ins %v; status says %v", name, answering, one.GetFloorInForce(), one.GetStandIns(), reasons.Texts(s.GetSentences()))
-		}
-	}
-	if mode := s.GetSafeMode(); mode != nil {
-		return fmt.Sprintf("safe mode: %v", mode)
-	}
-	if !s.GetSettled() {
-		return fmt.Sprintf("status is not settled: %v", reasons.Texts(s.GetSentences()))
-	}
-	return ""
+	return fmt.Sprintf("saved as integration/virtual/%s. To play it:\n  ROSTER_STORY=%[1]s go test -count=1 -v -run OneStory ./integration/virtual", path)
 }

@@ -2,15 +2,15 @@ package virtual
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
-	"strings"
+	"slices"
 	"sync"
-	"testing"
 	"time"
 
+	"roster/agent/check"
 	"roster/client"
 	"roster/fsm/topology"
+	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
 	v1 "roster/proto/roster/v1"
@@ -18,167 +18,206 @@ import (
 )
 
 // world is a cluster in virtual time. It has real members, whose Raft transport is in
-// memory, real agents, whose network is in memory, and simulated services.
+// memory, real agents, whose network is in memory, and simulated hosts and clients.
 type world struct {
-	t    *testing.T
-	seed uint64
-	rng  *rand.Rand
-	dir  string
+	story story.Story
+	dir   string
+	net   *wire.Net
+	raft  *raftnode.Memory
 
-	net          *wire.Net
-	raft         *raftnode.Memory
-	profile      v1.TimingProfile
-	roundTrip    uint32
-	members      []*member
-	hosts        []*host
-	spared       *host      // has no services and gets no faults
-	operatorHost *wire.Host // the operator's host
-	api          *client.Client
-	writer       *writer
-	wait         sync.WaitGroup
-	began        time.Time
-	topology     *v1.Topology // the one that was sent last
-	approves     bool         // repair needs the operator's approval
-	leader       string
-	events       []*v1.Event // the cluster's own events, read at the end
+	members []*member
+	hosts   []*host
+	// outside is the host of the operator and the balancers. colleague is that of another user.
+	outside, colleague *wire.Host
+	api, colleagueAPI  *client.Client
+	// ctx ends with the world. running has the goroutines that last until then.
+	ctx     context.Context
+	end     context.CancelFunc
+	running sync.WaitGroup
+	// turn lets one goroutine at a time start and stop programs. Virtual time cannot pass while a
+	// goroutine waits for a mutex, so it is a channel.
+	turn chan struct{}
+	log  *journal
 
-	mu       sync.Mutex
-	history  judge.History
-	learnt   uint64
-	versions map[string]judge.Version
-	story    []string
+	// mu guards the fields below, and those of hosts, members and paths that change. Nobody waits
+	// while holding it.
+	mu  sync.Mutex
+	rng *rand.Rand
+	// faults counts the faults that steps keep going.
+	faults int
+	// load is the total load of imap.
+	load     int
+	messages int
+	said     *v1.Status
+	paths    paths
+	learnt   learnt
+	crew     crew
+	// busy has the verbs of the exclusive steps that run.
+	busy map[story.Verb]bool
 }
 
-func newWorld(t *testing.T, seed uint64, dir string) *world {
-	return &world{
-		t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 0x5eed)), dir: dir, net: wire.New(), raft: raftnode.NewMemory(),
-		began: time.Now(), history: judge.History{Heartbeat: 2 * time.Second, DownAfter: 10 * time.Second}, versions: map[string]judge.Version{},
+// checkInterval is the pause between the checks of a daemon, and between its probes.
+const checkInterval = 2 * time.Second
+
+func newWorld(s story.Story, dir string) *world {
+	w := &world{story: s, dir: dir, net: wire.New(), raft: raftnode.NewMemory(), turn: make(chan struct{}, 1), rng: rand.New(rand.NewPCG(s.Cluster.Seed, 3))}
+	w.busy = map[story.Verb]bool{}
+	w.ctx, w.end = context.WithCancel(context.Background())
+	w.outside, w.colleague = w.net.Host("outside"), w.net.Host("colleague")
+	w.log = newJournal(judge.History{
+		Heartbeat: 2 * time.Second, DownAfter: story.DownAfter, CheckWithin: checkInterval + check.Timeout, Stores: s.Stores(),
+		DrainDelay: w.topology(s.Topologies[0].Name).GetPolicy().GetDrainDelay().AsDuration(),
+	})
+	for _, name := range story.Members {
+		w.members = append(w.members, newMember(w, name))
 	}
+	for _, h := range s.Hosts {
+		w.hosts = append(w.hosts, newHost(w, h))
+	}
+	w.api, w.colleagueAPI, w.load = w.client(w.outside), w.client(w.colleague), usualLoad
+	return w
 }
 
-func (w *world) must(err error) {
-	w.t.Helper()
+// must ends the run after an error that no fault explains.
+func must(err error) {
 	if err != nil {
-		w.t.Fatalf("seed %d: %v\n%s", w.seed, err, w.logText())
+		panic(err)
 	}
 }
 
-func (w *world) between(least, most time.Duration) time.Duration {
-	return least + time.Duration(w.rng.Int64N(int64(most-least)+1))
+func (w *world) topology(name string) *v1.Topology {
+	t, err := topology.Parse(name, w.story.Topology(name))
+	must(err)
+	return t
 }
 
-func (w *world) note(f judge.Fact) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.noteLocked(f)
+func (w *world) host(id string) *host {
+	if i := slices.IndexFunc(w.hosts, func(h *host) bool { return h.ID == id }); i >= 0 {
+		return w.hosts[i]
+	}
+	return nil
 }
 
-func (w *world) noteLocked(f judge.Fact) {
-	f.At = time.Now()
-	w.history.Facts = append(w.history.Facts, f)
-}
-
-// logf adds a line to the log of the schedule.
-func (w *world) logf(format string, args ...any) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.story = append(w.story, fmt.Sprintf("%8s %s", time.Since(w.began).Round(time.Millisecond), fmt.Sprintf(format, args...)))
-}
-
-func (w *world) logText() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return strings.Join(w.story, "\n")
-}
-
-// disturb tells the judge about a change that the cluster must notice first.
-func (w *world) disturb(format string, args ...any) {
-	w.logf(format, args...)
-	w.note(judge.Fact{Kind: judge.Disturbed, What: fmt.Sprintf(format, args...)})
-}
-
-// dial creates the operator's client.
-func (w *world) dial() {
-	w.operatorHost = w.net.Host("operator")
-	w.api = w.client()
-}
-
-func (w *world) client() *client.Client {
-	var addresses []string
+func (w *world) addresses() (all []string) {
 	for _, m := range w.members {
-		addresses = append(addresses, m.address)
+		all = append(all, m.address)
 	}
-	api, err := client.New(client.Config{Members: addresses, Dial: w.operatorHost.Dial})
-	w.must(err)
+	return all
+}
+
+// client returns a client of the API, which is closed with the world.
+func (w *world) client(from *wire.Host) *client.Client {
+	api, err := client.New(client.Config{Members: w.addresses(), Dial: from.Dial})
+	must(err)
+	context.AfterFunc(w.ctx, func() { _ = api.Close() }) // its calls end with the world
 	return api
 }
 
-// retry repeats a call until it succeeds, fails for good, or the time is over.
-func (w *world) retry(within time.Duration, call func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(context.Background(), within)
-	defer cancel()
-	for {
-		attempt, end := context.WithTimeout(ctx, 5*time.Second)
-		err := call(attempt)
-		end()
-		if err == nil || ctx.Err() != nil || final(err) {
-			return err
-		}
-		time.Sleep(200 * time.Millisecond)
-	}
+// locked runs a function that reads or changes the world.
+func (w *world) locked(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	do()
 }
 
-// until waits until done returns true. After the given time, the test fails.
-func (w *world) until(what string, within time.Duration, done func() bool) {
-	w.t.Helper()
-	for end := time.Now().Add(within); !done(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			w.t.Fatalf("seed %d: not within %s: %s\n%s", w.seed, within, what, w.logText())
+// change changes what should be. Then it cuts or joins the links, and starts or stops the programs,
+// as that asks.
+func (w *world) change(do func()) {
+	w.turn <- struct{}{}
+	defer func() { <-w.turn }()
+	w.locked(func() {
+		do()
+		w.updateLinks()
+		for _, h := range w.hosts {
+			h.refresh()
 		}
-	}
-}
-
-// createHosts creates the hosts: five to eight of the ten nodes of the examples.
-func (w *world) createHosts() {
-	nodes, err := topology.ParseNodes("nodes.yaml", topology.ExampleNodes())
-	w.must(err)
-	var addresses []string
+	})
 	for _, m := range w.members {
-		addresses = append(addresses, m.address)
-	}
-	w.rng.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
-	for _, n := range nodes[:5+w.rng.IntN(4)] {
-		claims := &v1.NodeClaims{Region: n.GetClaims().GetRegion(), Zone: n.GetClaims().GetZone(), Labels: n.GetClaims().GetLabels()}
-		w.hosts = append(w.hosts, newHost(w, n.GetId(), claims, services, addresses))
+		m.follow()
 	}
 	for _, h := range w.hosts {
-		h.start()
+		h.follow()
 	}
 }
 
-var services = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
+func (w *world) updateLinks() {
+	for _, m := range w.members {
+		for _, other := range w.members {
+			cut := m != other && (m.isolated() || other.isolated())
+			w.net.Cut(m.name, other.name, cut)
+			w.raft.Cut(m.raft, other.raft, cut)
+		}
+		for _, h := range w.hosts {
+			w.net.Cut(h.ID, m.name, h.has(poweredOff, frozen, cutOff, cutFrom(m.name)))
+		}
+	}
+}
+
+// every calls do at an interval until the world ends.
+func (w *world) every(interval time.Duration, do func()) {
+	w.running.Go(func() {
+		for sleep(w.ctx, interval) {
+			do()
+		}
+	})
+}
+
+// await reports whether a condition becomes true within a time. It tests it with the world locked.
+func (w *world) await(ctx context.Context, within time.Duration, holds func() bool) (is bool) {
+	for end := time.Now().Add(within); ; {
+		if w.locked(func() { is = holds() }); is || time.Now().After(end) || !sleep(ctx, 500*time.Millisecond) {
+			return is
+		}
+	}
+}
+
+// sleep reports whether the whole time has passed.
+func sleep(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+		return false
+	case <-t.C:
+		return true
+	}
+}
+
+// begin creates the cluster, and waits until the first topology is reached.
+func (w *world) begin() {
+	w.createMembers()
+	w.change(func() {
+		for _, h := range w.hosts {
+			h.joined = !h.Late
+		}
+	})
+	if !w.await(w.ctx, time.Minute, func() bool {
+		return !slices.ContainsFunc(w.hosts, func(h *host) bool { return h.joined && w.state().Node(h.ID) == nil })
+	}) {
+		panic("the agents do not register")
+	}
+	w.followPaths()
+	w.every(statusEvery, w.askStatus)
+	w.every(tick, w.observe)
+	if !w.apply(w.story.Topologies[0].Name) {
+		panic("the first topology is refused: " + w.log.last(1))
+	}
+	w.await(w.ctx, time.Minute, func() bool { return w.said.GetTopology() != nil && w.said.GetSettled() })
+	sleep(w.ctx, 3*time.Second) // the checks pass, and the clients find the nodes
+}
 
 // stop ends everything. Then it lets virtual time pass, so that the remaining
 // goroutines of Raft and gRPC can end.
 func (w *world) stop() {
-	if state, _ := w.newest(); state != nil {
-		w.events, _, _ = state.LastEvents(0, 100_000, func(*v1.Event) bool { return true })
-	}
-	if w.writer != nil {
-		w.writer.stop()
-		<-w.writer.done
-	}
-	for _, h := range append(w.hosts, w.spared) {
-		if h != nil {
-			h.end()
+	w.end()
+	w.change(func() {
+		for _, h := range w.hosts {
+			h.joined = false
 		}
-	}
-	if w.api != nil {
-		_ = w.api.Close() // no call is in progress
-	}
-	for _, m := range w.members {
-		m.kill()
-	}
-	w.wait.Wait()
+		for _, m := range w.members {
+			m.killed++
+		}
+	})
+	w.running.Wait()
 	time.Sleep(2 * time.Minute)
 }

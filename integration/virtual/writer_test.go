@@ -2,10 +2,12 @@ package virtual
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"roster/client"
+	"roster/integration/virtual/internal/story"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -26,23 +28,19 @@ type writer struct {
 	// Only the writer's goroutine uses the fields below, until it has ended.
 	acked, sent int
 	ids         map[string]bool // of the acknowledged requests
-	faults      []string
 }
 
 // startWriter starts a node without services that gets no faults, and a writer of its label.
 func (w *world) startWriter() *writer {
-	h := newHost(w, "scribe", &v1.NodeClaims{Region: "a", Zone: "a1"}, nil, w.hosts[0].cfg.Members)
-	h.start()
-	w.spared = h
-	w.until("the scribe is a node", time.Minute, func() bool {
-		_, err := v1.NewNodeServiceClient(w.api).GetNode(context.Background(), &v1.GetNodeRequest{Id: h.id})
-		return err == nil
-	})
-	ctx, stop := context.WithCancel(context.Background())
-	s := &writer{w: w, api: w.client(), node: h.id, stop: stop, done: make(chan struct{}), ids: map[string]bool{}}
+	h := newHost(w, story.Host{ID: "scribe", Region: "a", Zone: "a1", Store: "a"})
+	h.daemons, h.joined = nil, true
+	h.follow()
+	w.running.Go(func() { <-w.ctx.Done(); h.stop() })
+	w.await(w.ctx, time.Minute, func() bool { return w.state().Node(h.ID) != nil })
+	ctx, stop := context.WithCancel(w.ctx)
+	s := &writer{w: w, api: w.client(w.outside), node: h.ID, stop: stop, done: make(chan struct{}), ids: map[string]bool{}}
 	go func() {
 		defer close(s.done)
-		defer func() { _ = s.api.Close() }() // no call is in progress
 		s.run(ctx)
 	}()
 	return s
@@ -94,30 +92,21 @@ func (s *writer) check(ctx context.Context, want int) {
 	}
 }
 
-func (s *writer) fault(format string, args ...any) {
-	s.faults = append(s.faults, fmt.Sprintf(format, args...))
-}
+func (s *writer) fault(format string, args ...any) { s.w.log.breaks("log/write", format, args...) }
 
-// end stops the writer, and returns the writes that were lost or applied twice.
-func (s *writer) end(w *world) []string {
+// end stops the writer, and notes the writes that were lost or applied twice.
+func (s *writer) end() {
 	s.stop()
 	<-s.done
-	var events []*v1.Event
-	var label string
-	err := w.retry(time.Minute, func(ctx context.Context) error {
-		node, err := v1.NewNodeServiceClient(w.api).GetNode(ctx, &v1.GetNodeRequest{Id: s.node})
-		if err != nil {
-			return err
-		}
-		label = node.GetNode().GetLabels()["count"]
-		list, err := client.ListAll(ctx, v1.NewEventServiceClient(w.api).ListEvents, &v1.ListEventsRequest{})
-		events = list.GetEvents()
-		return err
-	})
-	if err != nil {
+	ctx, cancel := context.WithTimeout(s.w.ctx, time.Minute)
+	defer cancel()
+	node, err := v1.NewNodeServiceClient(s.api).GetNode(ctx, &v1.GetNodeRequest{Id: s.node})
+	list, listErr := client.ListAll(ctx, v1.NewEventServiceClient(s.api).ListEvents, &v1.ListEventsRequest{})
+	if err := errors.Join(err, listErr); err != nil {
 		s.fault("what was written cannot be read: %v", err)
-		return s.faults
+		return
 	}
+	label, events := node.GetNode().GetLabels()["count"], list.GetEvents()
 	if label != fmt.Sprint(s.acked) && label != fmt.Sprint(s.sent) {
 		s.fault("acknowledged %d, sent %d, the cluster has %q", s.acked, s.sent, label)
 	}
@@ -136,15 +125,5 @@ func (s *writer) end(w *world) []string {
 		if done[id] == 0 {
 			s.fault("request %s was acknowledged, and no event tells of it", id)
 		}
-	}
-	return s.faults
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
 	}
 }

@@ -1,15 +1,19 @@
-// Package judge decides whether a history keeps the promises of Roster. It knows what
-// the services of each host really did, which sets were committed, which sets agents
-// had and what they did, all with times. It must not know how the cluster decided. All
-// functions are pure.
+// Package judge decides whether a history keeps the promises of Roster. It knows what the
+// hosts really did, what clients saw, which sets were committed, and what status said, all with
+// times. It must not know how the cluster decided, and imports nothing of Roster. All functions
+// are pure. Begin reading at Verdict.
 package judge
 
 import "time"
 
 // History has everything that happened, in any order.
 type History struct {
-	Heartbeat, DownAfter time.Duration
-	Facts                []Fact
+	Heartbeat, DownAfter, DrainDelay time.Duration
+	// CheckWithin is the interval of a check plus its time limit.
+	CheckWithin time.Duration
+	// Stores are the stores that have users.
+	Stores []string
+	Facts  []Fact
 }
 
 // Kind is the type of a fact. Facts of the same moment count in this order, which
@@ -18,18 +22,21 @@ type History struct {
 type Kind int
 
 const (
-	// Sent means that a topology with these Floors was sent. It may be in force from
-	// now on.
-	Sent Kind = iota
-	// Acked means that this topology is in force.
-	Acked
-	// Disturbed means that something happened which the cluster must notice first. What
-	// describes it.
+	// Applied means that a topology with these Floors is in force.
+	Applied Kind = iota
+	// Disturbed means that a fault began or ended. The cluster must notice that first.
 	Disturbed
-	// Answers means that a service begins to answer on a node.
+	// Ordered means that the operator gave an Order, for a Node or for all.
+	Ordered
+	// Wiped means that a new host has taken the id of a node.
+	Wiped
+	// Answers means that a service begins to work on a node, for the users of Store.
 	Answers
-	// Fails means that a service stops answering, and no command caused it.
+	// Fails means that a service stops working, and no command caused it.
 	Fails
+	// Unchecked means that a service greets on a node whose check would fail, and has not ended
+	// since the start of its service or its agent. What says which of them started.
+	Unchecked
 	// Set means that a node's set with this Version was committed. Wants has its
 	// contents.
 	Set
@@ -40,30 +47,68 @@ const (
 	// Stops means that a service stops answering because its agent drained or stopped
 	// it.
 	Stops
+	// Cut means that an agent ended a session of a service that works and does not drain.
+	Cut
+	// Accepted means that a node has put a Message into its queue.
+	Accepted
+	// Delivered means that the receiver has got a Message.
+	Delivered
+	// Excused means that a fault or `--force` may lose or double a Message.
+	Excused
+	// Stranded means that Roster stopped a daemon, or gave its host away, with a Message in the
+	// queue. What says which.
+	Stranded
 	// Looked means that Look has an observation of the cluster.
 	Looked
+	// Said means that a member answered with Status.
+	Said
+	// Ended means that all faults are repaired, and that the cluster has had the time to settle.
+	// Look and Status are the last ones.
+	Ended
 )
-
-// String returns the name of the kind.
-func (k Kind) String() string {
-	return [...]string{"sent", "acked", "disturbed", "answers", "fails", "set", "acts", "held", "stops", "looked"}[k]
-}
 
 // Fact is one thing that happened.
 type Fact struct {
-	At            time.Time
-	Kind          Kind
-	Node, Service string
-	Version       Version
-	Wants         map[string]Want
-	Verb          Verb
-	Floors        map[string]int
-	Look          Observation
-	What          string
+	At                   time.Time
+	Kind                 Kind
+	Node, Service, Store string
+	Version              Version
+	Wants                map[string]Want
+	Verb                 Verb
+	Floors               map[string]int
+	Order                Order
+	Message              int
+	Look                 *Observation
+	Status               *Status
+	What                 string
+	// Unnoticed is how long the node's own agent may take to notice the fact, or an order to arrive.
+	Unnoticed time.Duration
 	// SafeMode is true if the cluster was already in safe mode when this set was
-	// committed.
+	// committed. Drain says who had drained its node.
 	SafeMode bool
+	Drain    Drainer
 }
+
+// Order is a kind of order, by the moves that it approves.
+type Order int
+
+const (
+	// Change is an apply, a rollback, an approval or a restore. It may approve any move.
+	Change Order = iota
+	// OnNode is a drain or an undrain. It approves the moves that replace or return its node.
+	OnNode
+	// Other approves no move.
+	Other
+)
+
+// Drainer says who drained a node. It is empty if nobody did.
+type Drainer string
+
+// Values of Drainer.
+const (
+	ByOperator    Drainer = "drain"
+	ByMaintenance Drainer = "maintenance"
+)
 
 // Version identifies a set of a node.
 type Version struct{ Epoch, Generation uint64 }
@@ -107,29 +152,4 @@ func (v Verb) asks() Want {
 	default:
 		return Nothing
 	}
-}
-
-// Observation is an observation of the cluster at one moment.
-type Observation struct {
-	// Leader is true if a member leads and reaches a majority.
-	Leader bool
-	// RepairAllowed is true if repair is automatic, nothing is frozen, and the cluster is not in
-	// safe mode.
-	RepairAllowed bool
-	// Sure counts, by service, the nodes that answer and have a good connection, so
-	// that the cluster must know of them.
-	Sure map[string]int
-	// Eligible has the nodes that could take a service, by service.
-	Eligible map[string][]string
-	// Starting is true for each service of which a start is in progress.
-	Starting map[string]bool
-	// Failed has the stated reason of a start that failed, by service.
-	Failed map[string]string
-}
-
-// Violation is one violation of a rule.
-type Violation struct {
-	At   time.Time
-	Rule string
-	Text string
 }

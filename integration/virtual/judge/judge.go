@@ -5,59 +5,60 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
-// The rules, in the words of a verdict.
+// Rule is a promise. docs/develop/simulation.md has the words of each.
+type Rule string
+
+// The seven promises that clients and operators see.
 const (
-	RuleFloor    = "no command takes what answers below its floor"
-	RuleRepair   = "what is under its floor is repaired"
-	RuleSafeMode = "in safe mode nothing is taken away"
-	RuleBackward = "no agent goes back to an older set"
-	RuleOlder    = "no agent acts on an older set"
+	RuleFloor    Rule = "floor"
+	RuleRepair   Rule = "repair"
+	RuleMail     Rule = "mail"
+	RuleClients  Rule = "clients"
+	RuleStatus   Rule = "status"
+	RuleConsent  Rule = "consent"
+	RuleProgress Rule = "progress"
 )
 
-// settles is how long floors must be reached, according to the observations, until the
-// cluster must have noticed it.
-const settles = 5 * time.Second
+// The promises of single features.
+const (
+	RuleSafeMode Rule = "safe-mode"
+	RuleLoad     Rule = "load"
+	RuleSets     Rule = "sets"
+)
 
-// slack is how much longer than down_after a repair may take to begin.
-const slack = 2 * time.Second
+// Rules has all rules.
+var Rules = []Rule{RuleFloor, RuleRepair, RuleMail, RuleClients, RuleStatus, RuleConsent, RuleProgress, RuleSafeMode, RuleLoad, RuleSets}
 
-// Tally counts the cases that were judged. A history without cases breaks no rule and
+// Violation is one violation of a rule.
+type Violation struct {
+	At time.Time
+	// Signature is the rule and the cause, separated by slashes. Different faults have different
+	// signatures, so that a known fault hides no other.
+	Signature string
+	Text      string
+}
+
+// Tally counts the cases that were judged, by rule. A history without cases breaks no rule and
 // proves nothing.
-type Tally struct {
-	// Taken counts the instances that commands stopped. Close counts those of them that
-	// left exactly the floor.
-	Taken, Close int
-	// Under counts how often a service was below its floor while nothing prevented its
-	// repair. Watched counts how often that lasted as long as a repair may take.
-	Under, Watched int
-	// Acts counts the actions of agents.
-	Acts int
-}
+type Tally map[Rule]int
 
-// Add adds the counts of another history.
-func (t *Tally) Add(o Tally) {
-	t.Taken, t.Close, t.Under, t.Watched, t.Acts = t.Taken+o.Taken, t.Close+o.Close, t.Under+o.Under, t.Watched+o.Watched, t.Acts+o.Acts
-}
-
-// Verdict returns the rules that a history breaks.
+// Verdict returns the first violation with each signature.
 func Verdict(h History) ([]Violation, Tally) {
 	facts := slices.Clone(h.Facts)
 	slices.SortStableFunc(facts, func(a, b Fact) int {
 		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Kind, b.Kind))
 	})
-	c := &checker{
-		h: h, instances: map[instance]*serviceState{}, wants: map[string]map[string]Want{}, sets: map[string][]Fact{}, held: map[string][]Fact{},
-		inForce: map[string]int{}, desired: map[string]int{}, reached: map[string]time.Time{}, under: map[string]time.Time{}, watched: map[string]bool{},
-	}
+	c := newChecker(h)
 	for len(facts) > 0 {
 		n := 1
 		for n < len(facts) && facts[0].Kind == Set && facts[n].Kind == Set && facts[n].At.Equal(facts[0].At) {
 			n++
 		}
-		if facts[0].Kind == Set {
+		if c.now = facts[0].At; facts[0].Kind == Set {
 			c.committed(facts[:n])
 		} else {
 			c.applyFact(facts[0])
@@ -67,235 +68,127 @@ func Verdict(h History) ([]Violation, Tally) {
 	return c.broken, c.tally
 }
 
-type instance struct{ node, service string }
-
-// serviceState is the known state of one service on one node.
-type serviceState struct {
-	answers bool
-	failed  time.Time
-	// stopping is true if a command stops the instance. Then it no longer counts,
-	// whatever it does.
-	stopping bool
-}
-
+// checker has what the rules remember. Each rule has its own file and its own part.
 type checker struct {
-	h         History
-	broken    []Violation
-	tally     Tally
-	instances map[instance]*serviceState
-	wants     map[string]map[string]Want // by node, from its newest set
-	sets      map[string][]Fact          // by node
-	held      map[string][]Fact          // by node, oldest version first
+	h      History
+	now    time.Time
+	broken []Violation
+	tally  Tally
 
-	inForce, desired map[string]int
-	// reached is since when the desired floor has been reached without interruption.
-	reached map[string]time.Time
+	// look is the newest observation, and before is the one before it. said is the newest status.
+	look, before *Observation
+	said         *Status
+	// changed is when the cluster knew of the last fault or order. noticed is the same for faults.
+	changed, noticed time.Time
+	// periods has the beginning of each condition that held at the last observation.
+	periods, nextPeriods map[any]time.Time
 
-	disturbed time.Time
-	under     map[string]time.Time
-	watched   map[string]bool
+	floorState
+	setState
+	mailState
+	clientState
+	statusState
+	consentState
+	progressState
+	guardState
 }
 
-func (c *checker) breaks(at time.Time, rule, format string, args ...any) {
-	c.broken = append(c.broken, Violation{At: at, Rule: rule, Text: fmt.Sprintf(format, args...)})
-}
-
-func (c *checker) serviceState(f Fact) *serviceState {
-	i := instance{f.Node, f.Service}
-	if c.instances[i] == nil {
-		c.instances[i] = &serviceState{}
+func newChecker(h History) *checker {
+	return &checker{
+		h: h, tally: Tally{}, look: &Observation{}, before: &Observation{},
+		floorState:   floorState{instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[string]int{}, taken: map[string]time.Time{}},
+		setState:     setState{sets: map[string][]Fact{}, held: map[string][]Fact{}},
+		mailState:    mailState{messages: map[int]*message{}},
+		clientState:  clientState{last: map[Client]Attempt{}},
+		consentState: consentState{ordered: map[string]time.Time{}, ended: map[uint64]bool{}},
+		guardState:   guardState{troubled: map[string]time.Time{}},
 	}
-	return c.instances[i]
+}
+
+// breaks records a violation. cause has the parts of its signature after the rule.
+func (c *checker) breaks(rule Rule, cause, format string, args ...any) {
+	signature := strings.TrimSuffix(string(rule)+"/"+cause, "/")
+	if !slices.ContainsFunc(c.broken, func(v Violation) bool { return v.Signature == signature }) {
+		c.broken = append(c.broken, Violation{At: c.now, Signature: signature, Text: fmt.Sprintf(format, args...)})
+	}
 }
 
 func (c *checker) applyFact(f Fact) {
 	switch f.Kind {
-	case Sent:
-		for s, floor := range c.inForce {
-			c.inForce[s] = min(floor, f.Floors[s])
-		}
-		c.reached = map[string]time.Time{}
-	case Acked:
-		c.desired, c.reached = f.Floors, map[string]time.Time{}
+	case Applied:
+		c.applied(f)
 	case Disturbed:
-		c.disturbed = f.At
-	case Answers:
-		l := c.serviceState(f)
-		l.answers, l.failed = true, time.Time{}
-	case Fails:
-		if l := c.serviceState(f); l.answers {
-			l.answers, l.failed = false, f.At
-		}
+		c.disturbed(f)
+	case Ordered:
+		c.changed = later(c.changed, f.At)
+		c.order(f)
+	case Answers, Fails, Unchecked, Stops:
+		c.instanceChanged(f)
 	case Acts:
 		c.acts(f)
 	case Held:
 		c.holds(f)
-	case Stops:
-		c.stops(f)
+	case Cut:
+		c.breaks(RuleClients, "healthy-session-cut", "%s ends sessions of %s, although it works", f.Node, f.Service)
+	case Accepted, Delivered, Excused, Stranded:
+		c.mail(f)
+	case Wiped:
+		c.wiped(f)
 	case Looked:
-		c.floors(f)
-		c.repair(f)
+		c.looked(f.Look)
+	case Said:
+		c.said = f.Status
+		c.status()
+	case Ended:
+		c.undelivered()
+		c.settled(f)
 	}
 }
 
-// counted returns how many instances of a service count.
-func (c *checker) counted(service string, at time.Time) (n int) {
-	for i, l := range c.instances {
-		if i.service == service && c.counts(l, at) {
-			n++
-		}
-	}
-	return n
+func (c *checker) disturbed(f Fact) {
+	c.noticed = later(c.noticed, f.At.Add(f.Unnoticed))
+	c.changed = later(c.changed, c.noticed)
 }
 
-func (c *checker) counts(l *serviceState, at time.Time) bool {
-	return !l.stopping && (l.answers || !l.failed.IsZero() && at.Sub(l.failed) <= 2*c.h.Heartbeat)
+func (c *checker) looked(look *Observation) {
+	c.before, c.look, c.nextPeriods = c.look, look, map[any]time.Time{}
+	c.floors()
+	c.repair()
+	c.clients()
+	c.work()
+	c.maintenance()
+	c.down()
+	c.safeMode()
+	c.load()
+	c.periods = c.nextPeriods
 }
 
-// committed judges all sets that were committed at the same moment.
-func (c *checker) committed(sets []Fact) {
-	at := sets[0].At
-	before, taken := map[string]int{}, map[string][]string{}
-	really := map[string]bool{} // the commands stop an instance that answers
-	for _, f := range sets {
-		for service := range c.wants[f.Node] {
-			l := c.instances[instance{f.Node, service}]
-			if f.Wants[service] == Serving || l == nil || !c.counts(l, at) {
-				continue
-			}
-			if _, known := before[service]; !known {
-				before[service] = c.counted(service, at)
-			}
-			taken[service] = append(taken[service], f.Node)
-			really[service] = really[service] || l.answers
-			if f.SafeMode && l.answers {
-				c.breaks(at, RuleSafeMode, "%s is taken from %s", service, f.Node)
-			}
-		}
+// lasted notes that a condition holds at this observation. It returns for how long the condition
+// has held at every observation. The type of key names the condition.
+func (c *checker) lasted(key any) time.Duration {
+	since, held := c.periods[key]
+	if !held {
+		since = c.now
 	}
-	for service, nodes := range taken {
-		slices.Sort(nodes)
-		nodes = slices.Compact(nodes)
-		floor := c.inForce[service]
-		if c.tally.Taken += len(nodes); floor > 0 && before[service]-len(nodes) == floor {
-			c.tally.Close++
-		}
-		// A command that stops a failed instance takes nothing away.
-		if left := before[service] - len(nodes); really[service] && left < min(floor, before[service]) {
-			c.breaks(at, RuleFloor, "commands take %s from %d to %d, its floor in force is %d (on %v)", service, before[service], left, floor, nodes)
-		}
-	}
-	for _, f := range sets {
-		services := map[string]bool{}
-		for s := range c.wants[f.Node] {
-			services[s] = true
-		}
-		for s := range f.Wants {
-			services[s] = true
-		}
-		for s := range services {
-			c.serviceState(Fact{Node: f.Node, Service: s}).stopping = f.Wants[s] != Serving
-		}
-		c.wants[f.Node] = f.Wants
-		c.sets[f.Node] = append(c.sets[f.Node], f)
-	}
+	c.nextPeriods[key] = since
+	return c.now.Sub(since)
 }
 
-// stops judges an agent that stopped a service although its set wants it to serve.
-func (c *checker) stops(f Fact) {
-	l := c.serviceState(f)
-	if !l.answers {
-		return
-	}
-	if counts := c.counts(l, f.At); counts {
-		before := c.counted(f.Service, f.At)
-		if before-1 < min(c.inForce[f.Service], before) {
-			c.breaks(f.At, RuleFloor, "%s stops on %s, where its set wants it: from %d to %d, its floor in force is %d",
-				f.Service, f.Node, before, before-1, c.inForce[f.Service])
-		}
-	}
-	l.answers, l.failed = false, time.Time{}
+// arrives is how long news from an agent may take to reach every client: heartbeats, an election,
+// the renderer's pause and the TTL.
+const arrives = 10 * time.Second
+
+// calm reports whether all clients have seen the effects of all faults so far. So Roster's own
+// actions are the only cause of what changes now.
+func (c *checker) calm() bool {
+	return c.look.Leader && c.now.After(c.noticed.Add(c.h.DownAfter+arrives/2))
 }
 
-func (c *checker) holds(f Fact) {
-	held := c.held[f.Node]
-	if len(held) > 0 && f.Version.before(held[len(held)-1].Version) {
-		c.breaks(f.At, RuleBackward, "%s held %v and holds %v", f.Node, held[len(held)-1].Version, f.Version)
-		return
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
 	}
-	c.held[f.Node] = append(held, f)
+	return b
 }
 
-// acts judges an action of an agent. It must be asked for by the set that the agent had
-// before this moment, or by a newer one.
-func (c *checker) acts(f Fact) {
-	c.tally.Acts++
-	var least Version
-	for _, h := range c.held[f.Node] {
-		if h.At.Before(f.At) {
-			least = h.Version
-		}
-	}
-	for _, s := range c.sets[f.Node] {
-		// An agent drains a service before it stops it, even if its set does not ask
-		// for a drain.
-		asked := s.Wants[f.Service] == f.Verb.asks() || f.Verb == Drain && s.Wants[f.Service] != Serving
-		if !s.Version.before(least) && asked {
-			return
-		}
-	}
-	c.breaks(f.At, RuleOlder, "%s does %s %s; no set from %v on asks for it", f.Node, f.Verb, f.Service, least)
-}
-
-// floors records when a desired floor is reached.
-func (c *checker) floors(f Fact) {
-	for _, s := range slices.Sorted(maps.Keys(c.desired)) {
-		if c.inForce[s] >= c.desired[s] {
-			continue
-		}
-		if !f.Look.Leader || f.Look.Sure[s] < c.desired[s] {
-			delete(c.reached, s)
-			continue
-		}
-		since, on := c.reached[s]
-		switch {
-		case !on:
-			c.reached[s] = f.At
-		case f.At.Sub(since) >= settles:
-			c.inForce[s] = c.desired[s]
-		}
-	}
-}
-
-// repair judges whether the repair of a service below its floor has begun in time.
-func (c *checker) repair(f Fact) {
-	for _, s := range slices.Sorted(maps.Keys(c.inForce)) {
-		answering := 0
-		for i, l := range c.instances {
-			if i.service == s && l.answers {
-				answering++
-			}
-		}
-		if answering >= c.inForce[s] || !f.Look.Leader || !f.Look.RepairAllowed {
-			delete(c.under, s)
-			continue
-		}
-		since, on := c.under[s]
-		if !on || since.Before(c.disturbed) {
-			since = f.At
-			c.under[s] = since
-			c.tally.Under++
-			c.watched[s] = false
-		}
-		if f.At.Sub(since) > c.h.DownAfter+slack && !c.watched[s] {
-			c.watched[s] = true
-			c.tally.Watched++
-		}
-		if f.At.Sub(since) <= c.h.DownAfter+slack || f.Look.Starting[s] || f.Look.Failed[s] != "" || len(f.Look.Eligible[s]) == 0 {
-			continue
-		}
-		c.breaks(f.At, RuleRepair, "%s: %d answer, its floor in force is %d, for %s, and no start is in flight; %v could take it",
-			s, answering, c.inForce[s], f.At.Sub(since), f.Look.Eligible[s])
-		c.under[s] = f.At // do not report it again at every observation
-	}
-}
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -10,7 +10,7 @@ import (
 type builder struct{ h History }
 
 func newBuilder() *builder {
-	return &builder{History{Heartbeat: 2 * time.Second, DownAfter: 10 * time.Second}}
+	return &builder{History{Heartbeat: 2 * time.Second, DownAfter: 10 * time.Second, DrainDelay: 5 * time.Second, CheckWithin: 27 * time.Second, Stores: []string{"a", "b"}}}
 }
 
 func (b *builder) at(second float64, f Fact) *builder {
@@ -34,7 +34,7 @@ func (b *builder) serve(nodes ...string) *builder {
 // floor sets a floor that is in force by the tenth second.
 func (b *builder) floor(floor, answering int) *builder {
 	floors := map[string]int{"imap": floor}
-	b.at(0, Fact{Kind: Sent, Floors: floors}).at(0, Fact{Kind: Acked, Floors: floors})
+	b.at(0, Fact{Kind: Applied, Floors: floors})
 	for s := 2; s <= 10; s++ {
 		b.look(float64(s), answering, nil)
 	}
@@ -48,7 +48,7 @@ func (b *builder) look(second float64, answering int, change func(*Observation))
 	if change != nil {
 		change(&l)
 	}
-	return b.at(second, Fact{Kind: Looked, Look: l})
+	return b.at(second, Fact{Kind: Looked, Look: &l})
 }
 
 func (b *builder) looks(from, to, answering int, change func(*Observation)) *builder {
@@ -58,21 +58,19 @@ func (b *builder) looks(from, to, answering int, change func(*Observation)) *bui
 	return b
 }
 
-func (b *builder) breaks(t *testing.T, rules ...string) {
+func (b *builder) breaks(t *testing.T, signatures ...string) {
 	t.Helper()
 	var got []string
 	verdict, _ := Verdict(b.h)
 	for _, v := range verdict {
-		if !slices.Contains(got, v.Rule) {
-			got = append(got, v.Rule)
-		}
+		got = append(got, v.Signature)
 	}
-	slices.Sort(got)
-	slices.Sort(rules)
-	if !slices.Equal(got, rules) {
-		t.Errorf("breaks %q, want %q: %+v", got, rules, verdict)
+	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(signatures))) {
+		t.Errorf("breaks %q, want %q: %+v", got, signatures, verdict)
 	}
 }
+
+const brokenFloor = "floor/broken/move"
 
 var nothing = map[string]Want{}
 
@@ -82,16 +80,16 @@ func answers(node string) Fact { return Fact{Kind: Answers, Node: node, Service:
 
 func TestACommandMayTakeWhatIsToSpareAndNoMore(t *testing.T) {
 	newBuilder().serve("n1", "n2").floor(1, 2).set(20, "n1", 2, nothing).at(20, stops("n1")).breaks(t)
-	newBuilder().serve("n1", "n2").floor(2, 2).set(20, "n1", 2, nothing).breaks(t, RuleFloor)
-	newBuilder().serve("n1", "n2").floor(2, 2).set(20, "n1", 2, map[string]Want{"imap": Draining}).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(2, 2).set(20, "n1", 2, nothing).breaks(t, brokenFloor)
+	newBuilder().serve("n1", "n2").floor(2, 2).set(20, "n1", 2, map[string]Want{"imap": Draining}).breaks(t, brokenFloor)
 }
 
 func TestCommandsOfOneMomentCountTogether(t *testing.T) {
-	newBuilder().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, nothing).set(20, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, nothing).set(20, "n2", 2, nothing).breaks(t, brokenFloor)
 }
 
 func TestAServiceThatACommandEndedDoesNotCountWhileItStillAnswers(t *testing.T) {
-	newBuilder().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, nothing).set(30, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2", "n3").floor(2, 3).set(20, "n1", 2, nothing).set(30, "n2", 2, nothing).breaks(t, brokenFloor)
 }
 
 func TestAServiceCountsAgainAfterItsDrainIsCancelled(t *testing.T) {
@@ -101,18 +99,18 @@ func TestAServiceCountsAgainAfterItsDrainIsCancelled(t *testing.T) {
 
 func TestAFailureCountsForTwoHeartbeatsMore(t *testing.T) {
 	newBuilder().serve("n1", "n2", "n3").floor(2, 3).at(20, fails("n1")).set(23.9, "n2", 2, nothing).breaks(t)
-	newBuilder().serve("n1", "n2", "n3").floor(2, 3).at(20, fails("n1")).set(24.1, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2", "n3").floor(2, 3).at(20, fails("n1")).set(24.1, "n2", 2, nothing).breaks(t, brokenFloor)
 }
 
 func TestStoppingAFailedServiceBreaksNoFloor(t *testing.T) {
 	newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")).set(21, "n1", 2, nothing).breaks(t)
 	// If commands stop a failed instance together with one that answers, both count:
 	// the leader either took both for ready, or knew that the floor would be broken.
-	newBuilder().serve("n1", "n2").floor(1, 2).at(20, fails("n1")).set(21, "n1", 2, nothing).set(21, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(1, 2).at(20, fails("n1")).set(21, "n1", 2, nothing).set(21, "n2", 2, nothing).breaks(t, brokenFloor)
 }
 
 func TestWithFewerThanTheFloorACommandTakesNone(t *testing.T) {
-	newBuilder().serve("n1", "n2").floor(2, 2).at(20, fails("n1")).set(40, "n2", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(2, 2).at(20, fails("n1")).set(40, "n2", 2, nothing).breaks(t, brokenFloor)
 }
 
 func TestWhatBeginsToAnswerInTheSameMomentCounts(t *testing.T) {
@@ -126,20 +124,22 @@ func TestAFloorThatWasNeverReachedIsNotInForce(t *testing.T) {
 
 func TestALoweredFloorIsInForceAtOnceAndARaisedOneOnceItIsReached(t *testing.T) {
 	lower := map[string]int{"imap": 1}
-	newBuilder().serve("n1", "n2").floor(2, 2).at(20, Fact{Kind: Sent, Floors: lower}).set(20, "n1", 2, nothing).breaks(t)
-	// The new topology was refused. So the old floor is in force once it is reached
-	// again.
-	newBuilder().serve("n1", "n2").floor(2, 2).at(20, Fact{Kind: Sent, Floors: lower}).looks(21, 30, 2, nil).set(31, "n1", 2, nothing).breaks(t, RuleFloor)
+	newBuilder().serve("n1", "n2").floor(2, 2).at(20, Fact{Kind: Applied, Floors: lower}).set(20, "n1", 2, nothing).breaks(t)
+	raised := func() *builder {
+		return newBuilder().serve("n1", "n2").floor(1, 2).at(20, Fact{Kind: Applied, Floors: map[string]int{"imap": 2}})
+	}
+	raised().set(21, "n1", 2, nothing).breaks(t)
+	raised().looks(21, 30, 2, nil).set(31, "n1", 2, nothing).breaks(t, brokenFloor)
 }
 
 func TestAnAgentThatStopsWhatItsSetWantsIsFound(t *testing.T) {
-	newBuilder().serve("n1").floor(1, 1).at(20, stops("n1")).breaks(t, RuleFloor)
+	newBuilder().serve("n1").floor(1, 1).at(20, stops("n1")).breaks(t, "floor/broken/agent")
 }
 
 func TestWhatIsUnderItsFloorIsToBeRepaired(t *testing.T) {
 	broken := func() *builder { return newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")) }
 	broken().looks(20, 32, 0, nil).breaks(t)
-	broken().looks(20, 34, 0, nil).breaks(t, RuleRepair)
+	broken().looks(20, 34, 0, nil).breaks(t, "repair/no-start")
 	for what, excuse := range map[string]func(*Observation){
 		"nobody could":         func(l *Observation) { l.Eligible = nil },
 		"a start is under way": func(l *Observation) { l.Starting["imap"] = true },
@@ -150,8 +150,8 @@ func TestWhatIsUnderItsFloorIsToBeRepaired(t *testing.T) {
 		t.Run(what, func(t *testing.T) { broken().looks(20, 60, 0, excuse).breaks(t) })
 	}
 	// After another fault, the cluster gets the full time again.
-	broken().looks(20, 29, 0, nil).at(30, Fact{Kind: Disturbed}).looks(31, 43, 0, nil).breaks(t)
-	broken().looks(20, 29, 0, nil).at(30, Fact{Kind: Disturbed}).looks(31, 46, 0, nil).breaks(t, RuleRepair)
+	broken().looks(20, 29, 0, nil).at(30, Fact{Kind: Disturbed}).looks(31, 42, 0, nil).breaks(t)
+	broken().looks(20, 29, 0, nil).at(30, Fact{Kind: Disturbed}).looks(31, 43, 0, nil).breaks(t, "repair/no-start")
 	// After a moment without a leader, it also gets the full time again.
 	broken().looks(20, 30, 0, nil).look(31, 0, func(l *Observation) { l.Leader = false }).looks(32, 44, 0, nil).breaks(t)
 }
@@ -160,7 +160,7 @@ func TestNothingIsTakenAwayInSafeMode(t *testing.T) {
 	inSafeMode := func(wants map[string]Want) Fact {
 		return Fact{Kind: Set, Node: "n1", Version: Version{1, 2}, Wants: wants, SafeMode: true}
 	}
-	newBuilder().serve("n1", "n2").floor(1, 2).at(20, inSafeMode(nothing)).breaks(t, RuleSafeMode)
+	newBuilder().serve("n1", "n2").floor(1, 2).at(20, inSafeMode(nothing)).breaks(t, "safe-mode/takes-away")
 	newBuilder().serve("n1", "n2").floor(1, 2).at(20, inSafeMode(map[string]Want{"imap": Serving, "jmap": Serving})).breaks(t)
 	newBuilder().serve("n1", "n2").floor(1, 2).at(20, fails("n1")).at(21, inSafeMode(nothing)).breaks(t)
 }
@@ -170,8 +170,8 @@ func TestNoAgentGoesBack(t *testing.T) {
 		return Fact{Kind: Held, Node: "n1", Version: Version{epoch, generation}}
 	}
 	newBuilder().at(1, held(1, 1)).at(2, held(1, 2)).at(3, held(2, 1)).breaks(t)
-	newBuilder().at(1, held(1, 2)).at(2, held(1, 1)).breaks(t, RuleBackward)
-	newBuilder().at(1, held(2, 1)).at(2, held(1, 9)).breaks(t, RuleBackward)
+	newBuilder().at(1, held(1, 2)).at(2, held(1, 1)).breaks(t, "sets/goes-back")
+	newBuilder().at(1, held(2, 1)).at(2, held(1, 9)).breaks(t, "sets/goes-back")
 }
 
 func TestNoAgentActsOnAnOlderSet(t *testing.T) {
@@ -181,7 +181,33 @@ func TestNoAgentActsOnAnOlderSet(t *testing.T) {
 		return newBuilder().set(0, "n1", 1, map[string]Want{"imap": Serving}).set(5, "n1", 2, nothing).set(9, "n1", 3, map[string]Want{"imap": Draining})
 	}
 	history().at(6, act(Ensure)).at(6, held).at(7, act(Remove)).at(9, act(Drain)).breaks(t)
-	history().at(6, held).at(7, act(Ensure)).breaks(t, RuleOlder)
+	history().at(6, held).at(7, act(Ensure)).breaks(t, "sets/acts-on-older")
 	// An agent must not do what only a later set asks for.
-	history().at(6, held).at(10, act(Undrain)).breaks(t, RuleOlder)
+	history().at(6, held).at(10, act(Undrain)).breaks(t, "sets/acts-on-older")
+}
+
+func TestAStoreKeepsItsLastNodeAlthoughTheFloorIsKept(t *testing.T) {
+	stores := func(second string) *builder {
+		b := newBuilder().serve("n1", "n2").floor(1, 2)
+		return b.at(2, Fact{Kind: Answers, Node: "n1", Service: "imap", Store: "a"}).at(2, Fact{Kind: Answers, Node: "n2", Service: "imap", Store: second})
+	}
+	drained := Fact{Kind: Set, Node: "n1", Version: Version{1, 2}, Drain: ByMaintenance}
+	stores("a").at(20, drained).breaks(t)
+	stores("b").at(20, drained).breaks(t, "floor/last-of-store/maintenance")
+}
+
+func TestAFailureThatOnlyACheckFindsCountsUntilThatCheckHasEnded(t *testing.T) {
+	slow := Fact{Kind: Fails, Node: "n1", Service: "imap", Unnoticed: 27 * time.Second}
+	newBuilder().serve("n1", "n2").floor(1, 2).at(20, slow).set(50, "n2", 2, nothing).breaks(t)
+	newBuilder().serve("n1", "n2").floor(1, 2).at(20, slow).set(52, "n2", 2, nothing).breaks(t, brokenFloor)
+}
+
+func TestAHealthyNodeDoesNotStayClosedBelowAFloor(t *testing.T) {
+	closed := func(h Host) *builder {
+		h.Healthy, h.Heard, h.Services = true, true, map[string]Instance{"imap": {State: Closed}}
+		return newBuilder().serve("n1").floor(1, 1).at(20, fails("n1")).looks(20, 40, 0, func(l *Observation) { l.Eligible, l.Hosts = nil, map[string]Host{"n2": h} })
+	}
+	closed(Host{Drain: ByMaintenance}).breaks(t, "repair/healthy-node-closed/maintenance")
+	closed(Host{Drain: ByMaintenance, Granted: true}).breaks(t)
+	closed(Host{Drain: ByOperator}).breaks(t)
 }

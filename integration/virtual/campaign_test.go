@@ -1,0 +1,138 @@
+package virtual
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"text/tabwriter"
+	"time"
+
+	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
+)
+
+// campaign chooses the seeds of one run of many schedules, and adds up their results. It is safe for
+// concurrent use.
+type campaign struct {
+	known []string
+	began time.Time
+	// lasts is 0 for a run with a fixed number of seeds.
+	lasts    time.Duration
+	progress io.Writer
+
+	mu sync.Mutex
+	// seed is the next seed. left is how many schedules may still begin.
+	seed, left           uint64
+	played               int
+	simulated, processor time.Duration
+	tally                judge.Tally
+	met                  map[story.Pair]bool
+	faults               map[string]*finding
+	shown                time.Time
+}
+
+// finding is a fault, with the schedule in which it showed earliest.
+type finding struct {
+	signature string
+	count     int
+	seed      uint64
+	result    result
+}
+
+const (
+	// longRun is the number of schedules from which every pair of steps must have met.
+	longRun       = 450
+	progressEvery = 30 * time.Second
+)
+
+var pairs = story.Pairs()
+
+// next returns the next seed, and false if the run is over. A run with a time limit skips the seeds
+// that aim at a pair that has met, until all have.
+func (c *campaign) next() (uint64, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.left == 0 || c.lasts > 0 && time.Since(c.began) > c.lasts {
+		return 0, false
+	}
+	for c.lasts > 0 && len(c.met) < len(pairs) && c.met[story.Aim(c.seed)] {
+		c.seed++
+	}
+	c.seed++
+	c.left--
+	return c.seed - 1, true
+}
+
+func (c *campaign) add(seed uint64, r result) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.played++
+	c.simulated, c.processor = c.simulated+r.Simulated, c.processor+r.Processor
+	if c.tally == nil {
+		c.tally = judge.Tally{}
+	}
+	for rule, count := range r.Tally {
+		c.tally[rule] += count
+	}
+	for _, pair := range r.Met {
+		c.met[pair] = true
+	}
+	for _, v := range r.Broken {
+		f := cmp.Or(c.faults[v.Signature], &finding{signature: v.Signature, seed: seed, result: r})
+		if len(r.Broken) < len(f.result.Broken) {
+			f.seed, f.result = seed, r
+		}
+		f.count++
+		c.faults[v.Signature] = f
+	}
+	if time.Since(c.began) > progressEvery && time.Since(c.shown) > progressEvery {
+		c.shown = time.Now()
+		fmt.Fprintf(c.progress, "%s: %s, %d unknown faults\n", time.Since(c.began).Round(time.Second), c.summary(), len(c.unknown()))
+	}
+}
+
+func (c *campaign) summary() string {
+	return fmt.Sprintf("%d schedules, %s simulated, %d of %d pairs of steps met", c.played, c.simulated.Round(time.Minute), len(c.met), len(pairs))
+}
+
+// unknown returns the faults that no known story shows.
+func (c *campaign) unknown() (all []*finding) {
+	for _, signature := range slices.Sorted(maps.Keys(c.faults)) {
+		if !slices.Contains(c.known, signature) {
+			all = append(all, c.faults[signature])
+		}
+	}
+	return all
+}
+
+// report prints the results. It fails the test if the schedules prove little.
+func (c *campaign) report(t *testing.T) {
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s\nin %s, with %s of processor time for each schedule\n\n", c.summary(), time.Since(c.began).Round(time.Second),
+		(c.processor / time.Duration(max(1, c.played))).Round(10*time.Millisecond))
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "RULE\tCASES JUDGED")
+	for _, rule := range judge.Rules {
+		fmt.Fprintf(table, "%s\t%d\n", rule, c.tally[rule])
+		if c.tally[rule] == 0 && c.played >= longRun {
+			t.Errorf("rule %s had no case to judge", rule)
+		}
+	}
+	fmt.Fprintln(table, "\nFAULT\tSCHEDULES\tSEED\tKNOWN")
+	for _, signature := range slices.Sorted(maps.Keys(c.faults)) {
+		f := c.faults[signature]
+		fmt.Fprintf(table, "%s\t%d\t%d\t%s\n", signature, f.count, f.seed, map[bool]string{true: "yes", false: "NO"}[slices.Contains(c.known, signature)])
+	}
+	must(table.Flush())
+	t.Log("\n" + text.String())
+	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.played >= longRun {
+		t.Errorf("these steps never overlapped: %v", never)
+	}
+}
+
+func nameOf(signature string) string { return strings.ReplaceAll(signature, "/", "-") }

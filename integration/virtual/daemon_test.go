@@ -1,0 +1,234 @@
+package virtual
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"syscall"
+	"time"
+
+	"roster/agent/check"
+	"roster/agent/probe"
+	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
+)
+
+// mailDaemon is the daemon of one service on one host. It records what it really does. Unless a
+// method takes a context, the caller has locked the world.
+type mailDaemon struct {
+	h       *host
+	service string
+	port    int
+	address string
+	// starts is how long it takes to start.
+	starts time.Duration
+
+	// running is true while it has a process. up is true once that has started.
+	running, up bool
+	// mute is true if this process never answers. closed is true while it drains.
+	mute, closed bool
+	// reopens is true for a moment after a drain was cancelled.
+	reopens bool
+	crashed bool
+	// number changes whenever the process starts or ends. Older timers then do nothing.
+	number int
+	ended  chan struct{}
+	// refusedUntil is when the gate opens by itself.
+	refusedUntil time.Time
+	// sessions has the time at which each session ends. queue has the accepted messages.
+	sessions []time.Time
+	queue    []queued
+
+	// answers is true if it counts for a floor. failed is true if a fault has ended that.
+	answers, failed bool
+	// answered and failedAt are when it last began and ceased to answer. started is when its process began.
+	answered, failedAt, started time.Time
+	// assigned is when it was last asked to serve.
+	assigned time.Time
+	wants    judge.Want
+	// worked is true if it has greeted clients since it was assigned.
+	worked bool
+	// passed is true if its check has ever passed. told is true if the last check or probe failed.
+	passed, told, checkFailed bool
+	// unchecked names what has started since the last check ended.
+	unchecked string
+}
+
+func newDaemon(h *host, service string, port int) *mailDaemon {
+	starts := 200*time.Millisecond + time.Duration(h.w.rng.Int64N(int64(3*time.Second)))
+	return &mailDaemon{h: h, service: service, port: port, address: h.wire.Address(port), starts: starts}
+}
+
+// store returns the store with its mailboxes, or "" if it has none.
+func (d *mailDaemon) store() string {
+	if story.Queues(d.service) {
+		return ""
+	}
+	return d.h.Store
+}
+
+// listens reports whether it accepts connections from its own host.
+func (d *mailDaemon) listens() bool { return d.up && !d.mute && !d.closed && !d.reopens }
+
+// greets reports whether it answers a probe.
+func (d *mailDaemon) greets() bool { return d.listens() && !d.h.has(frozen, hung(d.service)) }
+
+func (d *mailDaemon) lacksStore() bool { return d.store() != "" && d.h.has(storeLost, storeHung) }
+
+func (d *mailDaemon) checkFails() bool {
+	return d.lacksStore() || d.store() != "" && d.h.has(wrongCheck)
+}
+
+// state returns what a new client finds.
+func (d *mailDaemon) state() judge.State {
+	open := d.listens() && !d.h.has(frozen)
+	switch {
+	case open && time.Now().Before(d.refusedUntil):
+		return judge.Refused
+	case open && d.worked && (d.h.has(hung(d.service)) || d.lacksStore()):
+		return judge.Sick
+	case d.greets():
+		return judge.Works
+	case d.wants != judge.Serving || d.closed || d.reopens:
+		return judge.Closed
+	case d.h.down || d.h.has(frozen):
+		return judge.Silent
+	case !d.worked:
+		return judge.NeverWorked
+	}
+	return judge.Dead
+}
+
+func (d *mailDaemon) assign(want judge.Want) {
+	if want == judge.Serving && d.wants != want {
+		d.assigned = time.Now()
+	}
+	d.wants, d.worked = want, d.worked && want != judge.Nothing || d.greets()
+}
+
+// refresh notes whether the service has begun or ceased to answer. how is the kind of fact for the
+// second case. As the manual says, a check that has never passed does not count.
+func (d *mailDaemon) refresh(how judge.Kind) {
+	d.worked = d.worked || d.greets()
+	answers := d.greets() && !(d.passed && d.checkFails())
+	f := judge.Fact{Node: d.h.ID, Service: d.service, Store: d.store()}
+	switch {
+	case answers == d.answers:
+		d.failed = d.failed || d.listens() && !answers
+		return
+	case answers && d.failed:
+		f.Kind, f.Unnoticed, d.answered = judge.Answers, checkInterval+time.Second, time.Now()
+	case answers:
+		f.Kind, d.answered = judge.Answers, time.Now()
+	default:
+		f.Kind, f.Unnoticed, d.failedAt = how, d.unnoticed(), time.Now()
+	}
+	d.answers, d.failed = answers, !answers && d.listens()
+	d.h.w.log.note(f)
+}
+
+// unnoticed returns how long the agent may take to notice that the service does not work.
+func (d *mailDaemon) unnoticed() time.Duration {
+	switch {
+	case !d.listens():
+		return 0
+	case d.h.has(hung(d.service)):
+		return checkInterval + probe.Timeout
+	case d.h.has(storeHung):
+		return checkInterval + check.Timeout
+	}
+	return checkInterval + time.Second
+}
+
+func (d *mailDaemon) start() {
+	d.number++
+	d.running, d.crashed, d.reopens, d.mute = true, false, false, d.h.has(mute(d.service))
+	d.ended, d.started, d.unchecked = make(chan struct{}), time.Now(), "start"
+	d.after(d.starts, func() { d.up = true })
+}
+
+// after changes the daemon after a time, unless its process has ended by then.
+func (d *mailDaemon) after(wait time.Duration, change func()) {
+	number := d.number
+	time.AfterFunc(wait, func() {
+		d.h.w.locked(func() {
+			if d.number == number {
+				change()
+				d.refresh(judge.Fails)
+			}
+		})
+	})
+}
+
+// end ends the process. how says whether a fault or the agent does that.
+func (d *mailDaemon) end(how judge.Kind) {
+	if !d.running {
+		return
+	}
+	close(d.ended)
+	d.number++
+	d.running, d.up, d.closed, d.crashed, d.sessions = false, false, false, how == judge.Fails, nil
+	d.refresh(how)
+	d.failed = false
+	d.interruptDeliveries(how)
+}
+
+var (
+	errRefused = fmt.Errorf("dial: %w", syscall.ECONNREFUSED)
+	errGone    = errors.New("the process is gone")
+)
+
+func (d *mailDaemon) probe(ctx context.Context) (err error) {
+	w := d.h.w
+	d.h.enter()
+	w.mu.Unlock()
+	d.h.waitWhile(ctx, func() bool { return d.listens() && d.h.has(hung(d.service)) })
+	defer w.mu.Unlock()
+	switch {
+	case !d.listens():
+		err = errRefused
+	case d.h.has(hung(d.service)):
+		err = probe.ErrTimeout
+	}
+	d.noteUnchecked()
+	d.told = err != nil && d.wants == judge.Serving
+	return err
+}
+
+func (d *mailDaemon) noteUnchecked() {
+	if d.greets() && d.passed && d.checkFails() && d.unchecked != "" {
+		d.h.w.log.note(judge.Fact{Kind: judge.Unchecked, Node: d.h.ID, Service: d.service, What: d.unchecked})
+	}
+}
+
+func (d *mailDaemon) check(ctx context.Context) error {
+	w := d.h.w
+	d.h.enter()
+	w.mu.Unlock()
+	d.h.waitWhile(ctx, func() bool { return d.h.has(storeHung) })
+	defer w.mu.Unlock()
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return ctx.Err()
+	}
+	if d.unchecked, d.checkFailed = "", d.checkFails(); d.checkFailed {
+		return fmt.Errorf("%w: its store does not answer", check.ErrUnhealthy)
+	}
+	d.passed = true
+	return nil
+}
+
+// knock answers a member that tests the port.
+func (d *mailDaemon) knock(ctx context.Context, member string) (net.Conn, error) {
+	if d.h.w.net.IsCut(d.h.ID, member) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	d.h.w.mu.Lock()
+	defer d.h.w.mu.Unlock()
+	if !d.listens() || d.state() == judge.Refused {
+		return nil, errRefused
+	}
+	near, _ := net.Pipe()
+	return near, nil
+}

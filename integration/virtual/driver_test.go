@@ -1,0 +1,156 @@
+package virtual
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/gate"
+	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
+	v1 "roster/proto/roster/v1"
+)
+
+// driver is how an agent reaches a simulated daemon.
+type driver struct{ d *mailDaemon }
+
+var (
+	_ daemon.SessionEnder = driver{}
+	_ daemon.Watcher      = driver{}
+	_ gate.Refuser        = driver{}
+)
+
+// do runs a call of the agent with the world locked.
+func (r driver) do(call func(*mailDaemon) error) error {
+	alive := r.d.h.enter()
+	defer r.d.h.w.mu.Unlock()
+	if !alive {
+		return errGone
+	}
+	return call(r.d)
+}
+
+// Set implements daemon.Driver.
+func (r driver) Set(ctx context.Context, want daemon.Set) error {
+	return r.do(func(d *mailDaemon) error {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		switch want[d.service] {
+		case daemon.Open:
+			return d.open()
+		case daemon.Closed:
+			return d.drain()
+		}
+		return d.remove()
+	})
+}
+
+func (d *mailDaemon) acts(verb judge.Verb) {
+	d.h.w.log.note(judge.Fact{Kind: judge.Acts, Node: d.h.ID, Service: d.service, Verb: verb})
+}
+
+var errExits = errors.New("it exits at once: error in its config")
+
+func (d *mailDaemon) open() error {
+	if d.closed {
+		d.acts(judge.Undrain)
+		d.closed, d.reopens = false, true
+		d.after(50*time.Millisecond, func() { d.reopens = false }) // not at once, since the judge orders facts by their times
+		return nil
+	}
+	d.acts(judge.Ensure)
+	return d.run()
+}
+
+func (d *mailDaemon) run() error {
+	switch {
+	case d.running:
+	case d.h.has(exits(d.service)):
+		d.told = true
+		return errExits
+	default:
+		d.start()
+	}
+	return nil
+}
+
+// drain closes the port. A daemon that does not run is started, so that it delivers its queue.
+func (d *mailDaemon) drain() error {
+	d.acts(judge.Drain)
+	if err := d.run(); err != nil {
+		return err
+	}
+	d.closed = true
+	d.refresh(judge.Stops)
+	return nil
+}
+
+func (d *mailDaemon) remove() error {
+	d.acts(judge.Remove)
+	if d.running && d.h.has(ignoresStop(d.service)) {
+		return errors.New("it ignores every signal")
+	}
+	if d.running {
+		d.strand("daemon-stopped")
+	}
+	d.end(judge.Stops)
+	d.crashed, d.told, d.checkFailed = false, false, false
+	return nil
+}
+
+// EndSessions implements daemon.SessionEnder.
+func (r driver) EndSessions(_ context.Context, _ string, most int) error {
+	return r.do(func(d *mailDaemon) error {
+		if len(d.sessions) > 0 && d.wants == judge.Serving && d.answers && !d.checkFails() {
+			d.h.w.log.note(judge.Fact{Kind: judge.Cut, Node: d.h.ID, Service: d.service})
+		}
+		d.sessions = d.sessions[min(most, len(d.sessions)):]
+		return nil
+	})
+}
+
+// Refuse implements gate.Refuser.
+func (r driver) Refuse(_ context.Context, want daemon.Set, lasts time.Duration) (refused map[string][]*v1.Endpoint, _ error) {
+	err := r.do(func(d *mailDaemon) error {
+		if d.refusedUntil = (time.Time{}); want[d.service] == daemon.Closed && lasts > 0 {
+			d.refusedUntil, refused = time.Now().Add(lasts), map[string][]*v1.Endpoint{d.service: {{Port: uint32(d.port)}}}
+		}
+		return nil
+	})
+	return refused, err
+}
+
+// Observe implements daemon.Driver.
+func (r driver) Observe(context.Context) (o daemon.Observation, _ error) {
+	err := r.do(func(d *mailDaemon) error {
+		one := daemon.Service{Sessions: new(uint32(len(d.sessions)))}
+		o = daemon.Observation{Running: d.running && !d.h.observes, Adoptable: d.running && d.h.observes, Crashed: d.crashed}
+		if story.Queues(d.service) {
+			o.Queued = new(uint32(len(d.queue)))
+		}
+		if d.running {
+			o.PID, one.Mode = int64(4000+d.number), daemon.Open
+		}
+		if d.closed {
+			one.Mode = daemon.Closed
+		}
+		o.Services = map[string]daemon.Service{d.service: one}
+		return nil
+	})
+	return o, err
+}
+
+// Ended implements daemon.Watcher.
+func (r driver) Ended() (ended <-chan struct{}) {
+	r.d.h.w.locked(func() {
+		if r.d.running {
+			ended = r.d.ended
+		}
+	})
+	return ended
+}
+
+// Close implements daemon.Driver.
+func (driver) Close() error { return nil }

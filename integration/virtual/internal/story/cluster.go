@@ -1,0 +1,200 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/fsm/topology"
+	v1 "roster/proto/roster/v1"
+)
+
+// shape is a family of topologies.
+type shape int
+
+const (
+	// onePool gives all services to one pool.
+	onePool shape = iota
+	// twoPools gives imap and another service a pool each.
+	twoPools
+	// twoStores has a pool for each store.
+	twoStores
+	// scaled has a pool that follows its load, and one with the other nodes.
+	scaled
+	// models has the pools of the examples, with all five services.
+	models
+)
+
+// mostScaled is the `max` of a pool with `scale`.
+const mostScaled = 5
+
+// policy has the values of a policy that are drawn.
+type policy struct {
+	repair, rebalance v1.Automation
+	drainDelay        time.Duration
+}
+
+func (d *drawing) drawCluster(seed uint64) {
+	d.shape = pick(d, []shape{onePool, onePool, twoPools, twoStores, twoStores, scaled, models})
+	if d.has(Load) || d.has(Claim, Approve) && d.oneIn(2) {
+		d.shape = scaled
+	}
+	d.Cluster = Cluster{Seed: seed, RoundTrip: pick(d, []uint32{100, 200, 200, 200}), Writes: !d.has(Restore) && d.oneIn(6), Patient: d.oneIn(20)}
+	if d.has(MaxSchema) {
+		d.Cluster.Schema = 2
+		if d.shape != scaled && d.oneIn(2) {
+			d.Cluster.Schema = 1
+		}
+	}
+	d.policy = policy{drainDelay: pick(d, []time.Duration{0, 5, 5, 5, 6, 8}) * time.Second}
+	if d.has(Approve) || d.has(Join) && d.oneIn(2) || d.oneIn(10) {
+		const auto, approve = v1.Automation_AUTOMATION_AUTO, v1.Automation_AUTOMATION_APPROVE
+		choice := pick(d, [][2]v1.Automation{{auto, approve}, {approve, auto}, {approve, approve}, {approve, approve}})
+		d.policy.repair, d.policy.rebalance = choice[0], choice[1]
+	}
+	d.drawHosts()
+	d.addTopology(false)
+}
+
+func (d *drawing) drawHosts() {
+	second := pick(d, []string{"webdav", "smtp-inbound"})
+	if d.has(DeferMail) {
+		second = "smtp-inbound"
+	}
+	d.Cluster.Services = []string{"imap", second}
+	count := [...]int{onePool: 2, twoPools: 3, twoStores: 3, scaled: 5, models: 5}[d.shape]
+	switch d.shape {
+	case onePool:
+		count += d.rng.IntN(6)
+	case models:
+		d.Cluster.Services = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
+		fallthrough
+	default:
+		count += d.rng.IntN(3)
+	}
+	for range count {
+		d.addHost(false)
+	}
+	if d.oneIn(3) {
+		for i, place := range d.rng.Perm(count)[:min(count, len(Members))] {
+			d.Hosts[place].Member = Members[i]
+		}
+	}
+}
+
+// addHost adds a host, and returns its id. The examples need all three regions.
+func (d *drawing) addHost(late bool) string {
+	regions, n := []string{"a", "b", "c"}, len(d.Hosts)
+	h := Host{ID: fmt.Sprint("mail-", n+1), Region: pick(d, regions), Store: "a", Late: late}
+	if d.shape == models && n < len(regions) {
+		h.Region = regions[n]
+	}
+	if d.shape == twoStores && n%2 == 1 {
+		h.Store = "b"
+	}
+	h.Zone = h.Region + pick(d, []string{"1", "2"})
+	d.Hosts = append(d.Hosts, h)
+	return h.ID
+}
+
+// addTopology adds a topology, and returns its name.
+func (d *drawing) addTopology(canary bool) string {
+	t := &v1.Topology{Name: fmt.Sprint("t", len(d.Topologies)+1), Pools: d.pools()}
+	for _, name := range d.Cluster.Services {
+		if most := certain(t, name); most > 0 {
+			s := &v1.Service{Name: name, DrainTimeout: durationpb.New(d.seconds(5, 15))}
+			if d.oneIn(2) {
+				s.Floor = proto.Uint32(uint32(1 + d.rng.IntN(min(3, most, len(d.Hosts)-1))))
+			}
+			t.Services = append(t.Services, s)
+		}
+	}
+	t.Policy = &v1.Policy{
+		DownAfter: durationpb.New(DownAfter), ReplaceAfter: durationpb.New(d.seconds(20, 60)), ReturnAfter: durationpb.New(5 * time.Second),
+		SafeModeMax: durationpb.New(time.Minute), DrainDelay: durationpb.New(d.policy.drainDelay), Repair: d.policy.repair, Rebalance: d.policy.rebalance,
+	}
+	t.Policy.MaxMoving = &v1.Percent{Value: pick(d, []uint32{25, 25, 50, 100})}
+	if canary {
+		t.Policy.Rollout = &v1.RolloutPolicy{Canary: 1, Bake: durationpb.New(d.seconds(20, 70)), OnFail: pick(d, []v1.OnFail{v1.OnFail_ON_FAIL_PAUSE, v1.OnFail_ON_FAIL_REVERT})}
+	}
+	if d.Cluster.Schema != 1 || len(d.Topologies) > 0 {
+		t.Dns = &v1.Dns{Zone: Zone, Ttl: durationpb.New(2 * time.Second)}
+	}
+	d.Topologies = append(d.Topologies, Topology{t.GetName(), topology.Format(t)})
+	return t.GetName()
+}
+
+func (d *drawing) pools() []*v1.Pool {
+	all, n := d.Cluster.Services, len(d.Hosts)
+	some := all[:pick(d, []int{1, 2, 2})]
+	switch d.shape {
+	case onePool:
+		return []*v1.Pool{d.pool("all", some, n)}
+	case twoPools:
+		return []*v1.Pool{counted("read", all[:1], 1+d.rng.IntN(n-1)), d.pool("rest", all[1:], 1)}
+	case twoStores:
+		a, b := d.pool("a", some, (n+1)/2), d.pool("b", some, n/2)
+		for _, p := range []*v1.Pool{a, b} {
+			p.Where = map[string]*v1.LabelValues{"store": {Values: []string{p.GetName()}}}
+		}
+		return []*v1.Pool{a, b}
+	case scaled:
+		scale := &v1.Scale{Metric: Metric, Target: Target, Min: proto.Uint32(2), Max: mostScaled, ShrinkAfter: durationpb.New(d.seconds(10, 30))}
+		return []*v1.Pool{
+			{Name: "read", Services: all[:1], Size: &v1.Pool_Scale{Scale: scale}}, {Name: "rest", Services: all[1:], Size: &v1.Pool_All{All: true}},
+		}
+	}
+	return d.model()
+}
+
+// pool returns a pool with all nodes that are left, or with a count of at most most.
+func (d *drawing) pool(name string, services []string, most int) *v1.Pool {
+	if d.oneIn(2) {
+		return &v1.Pool{Name: name, Services: services, Size: &v1.Pool_All{All: true}}
+	}
+	return counted(name, services, 1+d.rng.IntN(most))
+}
+
+func counted(name string, services []string, count int) *v1.Pool {
+	return &v1.Pool{Name: name, Services: services, Size: &v1.Pool_Count{Count: uint32(count)}}
+}
+
+// model returns the pools of a random example. It adapts their counts to the hosts, and leaves
+// some hosts free.
+func (d *drawing) model() []*v1.Pool {
+	name := pick(d, topology.Examples())
+	source, _ := topology.Example(name)
+	t, err := topology.Parse(name, source)
+	if err != nil {
+		panic(err)
+	}
+	left, fixed := len(d.Hosts)-d.rng.IntN(3), 0
+	for _, p := range t.GetPools() {
+		if p.GetCount() > 0 {
+			p.Size = &v1.Pool_Count{Count: 1}
+			fixed++
+		}
+	}
+	for left -= fixed; left > 0 && fixed == len(t.GetPools()); left-- {
+		p := pick(d, t.GetPools())
+		p.Size = &v1.Pool_Count{Count: p.GetCount() + 1}
+	}
+	return t.GetPools()
+}
+
+// certain returns about how many nodes the pools of a service have.
+func certain(t *v1.Topology, service string) (n int) {
+	for _, p := range t.GetPools() {
+		switch {
+		case !slices.Contains(p.GetServices(), service):
+		case p.GetAll() && len(t.GetPools()) == 1:
+			n += 3
+		default:
+			n += int(max(1, p.GetCount(), p.GetScale().GetMin()))
+		}
+	}
+	return n
+}

@@ -1,0 +1,215 @@
+package story
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"roster/fsm/topology"
+)
+
+// A story file is a txtar archive. Each line of its first part has a word, targets and options.
+// The other parts are the topologies. docs/develop/simulation.md has an example.
+
+// Format returns the story as a file.
+func (s Story) Format() []byte {
+	var text strings.Builder
+	for line := range strings.Lines(s.Comment) {
+		fmt.Fprintln(&text, strings.TrimSpace("# "+line))
+	}
+	for _, signature := range s.Breaks {
+		fmt.Fprintln(&text, "breaks", signature)
+	}
+	c := s.Cluster
+	fmt.Fprintln(&text, join("cluster", c.Services, Options{
+		"seed": number(c.Seed), "schema": number(c.Schema), "round-trip": number(c.RoundTrip), "writes": yes(c.Writes), "patient": yes(c.Patient),
+	}))
+	for _, h := range s.Hosts {
+		fmt.Fprintln(&text, join("host", []string{h.ID}, Options{"region": h.Region, "zone": h.Zone, "store": h.Store, "member": h.Member, "late": yes(h.Late)}))
+	}
+	for _, step := range s.Steps {
+		fmt.Fprintln(&text, step.At, step)
+	}
+	archive := &txtar.Archive{Comment: []byte(text.String())}
+	for _, t := range s.Topologies {
+		archive.Files = append(archive.Files, txtar.File{Name: t.Name, Data: t.Source})
+	}
+	return txtar.Format(archive)
+}
+
+// String returns the step as in a file, without its time.
+func (s Step) String() string { return join(string(s.Verb), s.Targets, s.Options) }
+
+func join(word string, targets []string, o Options) string {
+	words := append([]string{word}, targets...)
+	for _, key := range slices.Sorted(maps.Keys(o)) {
+		if o[key] != "" {
+			words = append(words, key+"="+o[key])
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+func number[N uint32 | uint64](n N) string {
+	if n == 0 {
+		return ""
+	}
+	return strconv.FormatUint(uint64(n), 10)
+}
+
+func yes(is bool) string {
+	if is {
+		return "yes"
+	}
+	return ""
+}
+
+// ErrSyntax means that a story file cannot be read.
+var ErrSyntax = errors.New("bad story")
+
+// Parse reads a story file. name is for its errors.
+func Parse(name string, text []byte) (s Story, _ error) {
+	archive := txtar.Parse([]byte(strings.ReplaceAll(strings.TrimPrefix(string(text), "\ufeff"), "\r\n", "\n")))
+	for _, f := range archive.Files {
+		if _, err := topology.Parse(f.Name, f.Data); err != nil {
+			return s, fmt.Errorf("%w: %s: %w", ErrSyntax, name, err)
+		}
+		s.Topologies = append(s.Topologies, Topology{f.Name, f.Data})
+	}
+	for i, line := range strings.Split(string(archive.Comment), "\n") {
+		if err := s.parseLine(strings.TrimSpace(line)); err != nil {
+			return s, fmt.Errorf("%w: %s:%d: %w", ErrSyntax, name, i+1, err)
+		}
+	}
+	if len(s.Cluster.Services) == 0 || len(s.Hosts) == 0 || len(s.Topologies) == 0 {
+		return s, fmt.Errorf("%w: %s needs a line `cluster SERVICE`, a line `host ID`, and a topology below `-- NAME --`", ErrSyntax, name)
+	}
+	slices.SortStableFunc(s.Steps, byTime)
+	return s, nil
+}
+
+func byTime(a, b Step) int { return cmp.Compare(a.At, b.At) }
+
+func (s *Story) parseLine(line string) error {
+	if comment, is := strings.CutPrefix(line, "#"); is {
+		s.Comment += strings.TrimSpace(comment) + "\n"
+		return nil
+	}
+	words, o := split(line)
+	switch {
+	case line == "":
+		return nil
+	case len(words) < 2:
+		return errors.New("a line begins with `breaks`, `cluster`, `host` or a time, and has a second word")
+	case words[0] == "breaks":
+		s.Breaks = append(s.Breaks, words[1:]...)
+		return s.check(o)
+	case words[0] == "cluster":
+		s.Cluster = Cluster{
+			Services: words[1:], Seed: o.Number("seed"), Schema: uint32(o.Number("schema")), RoundTrip: uint32(o.Number("round-trip")),
+			Writes: o["writes"] != "", Patient: o["patient"] != "",
+		}
+		return s.check(o, "seed", "schema", "round-trip", "writes", "patient")
+	case words[0] == "host":
+		s.Hosts = append(s.Hosts, Host{ID: words[1], Region: o["region"], Zone: o["zone"], Store: cmp.Or(o["store"], "a"), Member: o["member"], Late: o["late"] != ""})
+		return s.check(o, "region", "zone", "store", "member", "late")
+	}
+	return s.parseStep(words, o)
+}
+
+func split(line string) (words []string, o Options) {
+	o = Options{}
+	for _, word := range strings.Fields(line) {
+		if key, value, is := strings.Cut(word, "="); is {
+			o[key] = value
+		} else {
+			words = append(words, word)
+		}
+	}
+	return words, o
+}
+
+func (s *Story) parseStep(words []string, o Options) error {
+	at, err := time.ParseDuration(words[0])
+	if err != nil || at < 0 {
+		return fmt.Errorf("%q is not `breaks`, `cluster`, `host`, or a time such as 20s", words[0])
+	}
+	step := Step{At: at, Verb: Verb(words[1]), Targets: words[2:], Options: o}
+	kind, known := kinds[step.Verb]
+	if !known {
+		return fmt.Errorf("there is no step %q; the steps are %v", step.Verb, Verbs())
+	}
+	if err := s.checkTargets(step, kind.targets); err != nil {
+		return err
+	}
+	for _, key := range kind.needs {
+		if o[key] == "" {
+			return fmt.Errorf("%s needs the option %s; fix: add %[2]s=VALUE", step.Verb, key)
+		}
+	}
+	if how := o["how"]; how != "" && !slices.Contains(kind.ways, how) {
+		return fmt.Errorf("how=%s is not one of %v", how, kind.ways)
+	}
+	s.Steps = append(s.Steps, step)
+	return s.check(o, append([]string{"for", "how"}, kind.needs...)...)
+}
+
+func (s *Story) checkTargets(step Step, kind targetKind) error {
+	var names []string
+	switch kind {
+	case hosts:
+		for _, h := range s.Hosts {
+			names = append(names, h.ID)
+		}
+	case members:
+		names = append([]string{Leader}, Members...)
+	case topologies:
+		for _, t := range s.Topologies {
+			names = append(names, t.Name)
+		}
+	}
+	unknown := func(target string) bool { return !slices.Contains(names, target) }
+	if slices.ContainsFunc(step.Targets, unknown) || kind != nothing && len(step.Targets) == 0 {
+		return fmt.Errorf("%s has the targets %v; it takes some of %v", step.Verb, step.Targets, names)
+	}
+	return nil
+}
+
+// check returns an error if an option is not one of keys, or has a wrong value.
+func (s *Story) check(o Options, keys ...string) error {
+	for key, value := range o {
+		if !slices.Contains(keys, key) {
+			return fmt.Errorf("there is no option %q here; the options are %v", key, keys)
+		}
+		if want := s.expected(key, value); want != "" {
+			return fmt.Errorf("%s=%s must be %s", key, value, want)
+		}
+	}
+	return nil
+}
+
+// expected describes the values of an option, or returns "" if value is one of them.
+func (s *Story) expected(key, value string) string {
+	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "late": {"yes"}}
+	switch key {
+	case "for", "after", "by", "bake", "deadline", "takes":
+		if _, err := time.ParseDuration(value); err != nil {
+			return "a duration such as 20s"
+		}
+	case "seed", "schema", "round-trip", "max", "total":
+		if _, err := strconv.ParseUint(value, 10, 64); err != nil {
+			return "a whole number"
+		}
+	}
+	if some := choices[key]; some != nil && !slices.Contains(some, value) {
+		return fmt.Sprint("one of ", some)
+	}
+	return ""
+}

@@ -1,0 +1,129 @@
+// Package story describes one run of the simulation: a cluster, its topologies, and steps with
+// their times. It draws a story from a seed, reads and writes story files, and shrinks a story
+// that fails. It must not know what a step does. Begin reading at Story and Draw.
+package story
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Story is one run of the simulation.
+type Story struct {
+	// Comment is for people. It may have several lines.
+	Comment string
+	// Breaks has the signatures of the faults that the story must show. Empty: it must pass.
+	Breaks  []string
+	Cluster Cluster
+	Hosts   []Host
+	// Topologies has at least one. The first is in force before the steps begin.
+	Topologies []Topology
+	// Steps are sorted by time.
+	Steps []Step
+}
+
+// Cluster has the settings that no step changes.
+type Cluster struct {
+	// Seed decides how long daemons take to start, and which node each client picks.
+	Seed uint64
+	// Services are those that every host can run.
+	Services []string
+	// Schema is the --max-schema with which the members begin. 0 means none.
+	Schema uint32
+	// RoundTrip sets the timing of Raft, in milliseconds.
+	RoundTrip uint32
+	// Writes adds a client that writes each second, and checks that no write is lost or doubled.
+	Writes bool
+	// Patient means that the operator ends no backoff after the last step.
+	Patient bool
+}
+
+// Host is a mail host.
+type Host struct {
+	ID, Region, Zone, Store string
+	// Member is the name of the member that runs there, or empty.
+	Member string
+	// Late means that the host has no agent until a step lets it join.
+	Late bool
+}
+
+// Topology is a topology file.
+type Topology struct {
+	Name   string
+	Source []byte
+}
+
+// Step is one fault, or one order of the operator.
+type Step struct {
+	// At counts from the moment when the first topology is reached.
+	At   time.Duration
+	Verb Verb
+	// Targets are the names of hosts, members or topologies.
+	Targets []string
+	Options Options
+}
+
+// Options are the arguments of a line. Parse checks their values.
+type Options map[string]string
+
+// Duration returns an option that is a duration, or 0.
+func (o Options) Duration(key string) time.Duration {
+	d, _ := time.ParseDuration(o[key])
+	return d
+}
+
+// Number returns an option that is a whole number, or 0.
+func (o Options) Number(key string) uint64 {
+	n, _ := strconv.ParseUint(o[key], 10, 64)
+	return n
+}
+
+// For returns how long a step lasts.
+func (s Step) For() time.Duration { return s.Options.Duration("for") }
+
+// Topology returns the source of a topology, or nil.
+func (s Story) Topology(name string) []byte {
+	if i := slices.IndexFunc(s.Topologies, func(t Topology) bool { return t.Name == name }); i >= 0 {
+		return s.Topologies[i].Source
+	}
+	return nil
+}
+
+// Stores returns the stores that have users, sorted.
+func (s Story) Stores() (stores []string) {
+	for _, h := range s.Hosts {
+		stores = append(stores, h.Store)
+	}
+	slices.Sort(stores)
+	return slices.Compact(stores)
+}
+
+// Regions returns the regions of the hosts that are there from the start, sorted.
+func (s Story) Regions() (regions []string) {
+	for _, h := range s.Hosts {
+		if !h.Late && h.Region != "" {
+			regions = append(regions, h.Region)
+		}
+	}
+	slices.Sort(regions)
+	return slices.Compact(regions)
+}
+
+// Queues reports whether a service keeps mail on its host. All others use the host's store.
+func Queues(service string) bool { return strings.HasPrefix(service, "smtp-") }
+
+// Members are the names of the members.
+var Members = []string{"m1", "m2", "m3"}
+
+// The values that topologies and hosts share.
+const (
+	// Zone is the DNS zone.
+	Zone = "cluster.test"
+	// Metric is the figure by which pools scale, and Target is the load of one node.
+	Metric = "logins"
+	Target = 100
+	// DownAfter is the same in all topologies.
+	DownAfter = 10 * time.Second
+)

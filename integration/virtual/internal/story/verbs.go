@@ -1,0 +1,156 @@
+package story
+
+import (
+	"maps"
+	"slices"
+)
+
+// Verb names a kind of step. docs/develop/simulation.md says what each one does.
+type Verb string
+
+// Faults.
+const (
+	KillMember  Verb = "kill-member"
+	CutMember   Verb = "cut-member"
+	JumpClock   Verb = "jump-clock"
+	PowerOff    Verb = "power-off"
+	KillHost    Verb = "kill-host"
+	KillAgent   Verb = "kill-agent"
+	FreezeHost  Verb = "freeze-host"
+	CutHost     Verb = "cut-host"
+	CutLink     Verb = "cut-link"
+	Crash       Verb = "crash"
+	BreakStarts Verb = "break-starts"
+	Hang        Verb = "hang"
+	IgnoreStop  Verb = "ignore-stop"
+	LoseStore   Verb = "lose-store"
+	HangStore   Verb = "hang-store"
+	FailCheck   Verb = "fail-check"
+	FlapStore   Verb = "flap-store"
+	DeferMail   Verb = "defer-mail"
+	Load        Verb = "load"
+	Claim       Verb = "claim"
+)
+
+// Orders of the operator.
+const (
+	Drain        Verb = "drain"
+	SwitchOff    Verb = "switch-off"
+	Cordon       Verb = "cordon"
+	Freeze       Verb = "freeze"
+	Apply        Verb = "apply"
+	Canary       Verb = "canary"
+	Pause        Verb = "pause"
+	Rollback     Verb = "rollback"
+	Approve      Verb = "approve"
+	Join         Verb = "join"
+	Remove       Verb = "remove"
+	RestartAgent Verb = "restart-agent"
+	Restore      Verb = "restore"
+	MaxSchema    Verb = "max-schema"
+	Maintain     Verb = "maintain"
+	FailWork     Verb = "fail-work"
+	Vanish       Verb = "vanish"
+	Resume       Verb = "resume"
+	Abort        Verb = "abort"
+)
+
+// Leader is the target for the member that leads when the step begins.
+const Leader = "leader"
+
+type targetKind int
+
+const (
+	nothing targetKind = iota
+	hosts
+	members
+	topologies
+)
+
+// kind describes the steps of one verb.
+type kind struct {
+	targets targetKind
+	// most is the largest number of hosts that Draw chooses. 0 means 1.
+	most int
+	// needs are the options that a step must have. Each step may also have `for` and `how`.
+	needs []string
+	// ways are the values of `how`. The first one is the default.
+	ways []string
+}
+
+var (
+	service = []string{"service"}
+	kinds   = map[Verb]kind{
+		KillMember:  {targets: members},
+		CutMember:   {targets: members},
+		JumpClock:   {targets: members, needs: []string{"by"}},
+		PowerOff:    {targets: hosts, most: 3},
+		KillHost:    {targets: hosts, most: 2},
+		KillAgent:   {targets: hosts, most: 2},
+		FreezeHost:  {targets: hosts},
+		CutHost:     {targets: hosts, most: 5},
+		CutLink:     {targets: hosts, needs: []string{"member"}},
+		Crash:       {targets: hosts, most: 2, needs: service},
+		BreakStarts: {targets: hosts, most: 6, needs: service, ways: []string{"exit", "mute", "crash-and-exit", "crash-and-mute"}},
+		Hang:        {targets: hosts, most: 2, needs: service},
+		IgnoreStop:  {targets: hosts, needs: service},
+		LoseStore:   {targets: hosts, most: 4},
+		HangStore:   {targets: hosts, most: 4},
+		FailCheck:   {targets: hosts, most: 8},
+		FlapStore:   {targets: hosts},
+		DeferMail:   {targets: hosts, most: 4},
+		Load:        {needs: []string{"total"}},
+		Claim:       {targets: hosts, ways: []string{"proxy", "capacity", "figure", "figure-with-store"}},
+
+		Drain:        {targets: hosts, most: 2},
+		SwitchOff:    {targets: hosts, most: 4},
+		Cordon:       {targets: hosts, most: 2},
+		Freeze:       {targets: hosts, needs: service, ways: []string{"node", "service", "all"}},
+		Apply:        {targets: topologies},
+		Canary:       {targets: topologies},
+		Pause:        {ways: []string{"resume", "abort"}},
+		Rollback:     {},
+		Approve:      {},
+		Join:         {targets: hosts, ways: []string{"ready", "half-built", "other-store"}},
+		Remove:       {targets: hosts, ways: []string{"drained", "force"}},
+		RestartAgent: {targets: hosts, most: 3},
+		Restore:      {needs: []string{"after"}},
+		MaxSchema:    {needs: []string{"schema"}},
+		Maintain:     {targets: hosts, most: 4, needs: []string{"max", "bake", "deadline", "takes"}, ways: []string{"command", "reboot", "restart"}},
+		FailWork:     {ways: []string{"exit", "power-off"}},
+		Vanish:       {ways: []string{"work-ends", "work-goes-on"}},
+		Resume:       {ways: []string{"same-user", "other-user"}},
+		Abort:        {},
+	}
+)
+
+// Verbs returns all verbs, sorted.
+func Verbs() []Verb { return slices.Sorted(maps.Keys(kinds)) }
+
+// How returns the option `how` of a step, or its default.
+func (s Step) How() string {
+	if ways := kinds[s.Verb].ways; s.Options["how"] == "" && len(ways) > 0 {
+		return ways[0]
+	}
+	return s.Options["how"]
+}
+
+// Pair has two different verbs, in their order.
+type Pair [2]Verb
+
+// Pairs returns all pairs of verbs.
+func Pairs() (all []Pair) {
+	verbs := Verbs()
+	for i, a := range verbs {
+		for _, b := range verbs[i+1:] {
+			all = append(all, Pair{a, b})
+		}
+	}
+	return all
+}
+
+var pairs = Pairs()
+
+// Aim returns the pair of steps that the story of a seed begins at the same time. Seeds that
+// follow each other have unrelated pairs.
+func Aim(seed uint64) Pair { return pairs[random(seed, 1).IntN(len(pairs))] }

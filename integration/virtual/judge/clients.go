@@ -1,0 +1,245 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// No planned step raises the share of clients that fail, for any store and on any path. And only
+// doubt fails open: a node that is gone gets no clients while another one works, and a sick node
+// gets none while at least half of the nodes are ready.
+
+type clientState struct {
+	// last has the last attempt of each client.
+	last map[Client]Attempt
+}
+
+// String names the client for people.
+func (c Client) String() string {
+	return strings.Join(strings.Fields(c.Service+" "+c.Store+" via "+string(c.Path)+" "+c.Region), " ")
+}
+
+// slowestPath is how long a client may use a node after its drain has begun.
+const slowestPath = 4 * time.Second
+
+func (c *checker) clients() {
+	attempts := map[Client]Attempt{}
+	c.failing = nil
+	for _, a := range c.look.Attempts {
+		attempts[a.Client] = a
+		if before, tried := c.last[a.Client]; tried && c.calm() {
+			c.planned(before, a)
+		}
+		if c.look.Failing(a) > 0 {
+			c.published(a)
+			c.noteFailures(a)
+		}
+	}
+	c.last = attempts
+	c.noteOverload()
+}
+
+// planned judges two attempts between which only Roster has acted.
+func (c *checker) planned(before, a Attempt) {
+	if !slices.Equal(before.Targets, a.Targets) {
+		c.tally[RuleClients]++
+	}
+	was, is := c.before.Failing(before), c.look.Failing(a)
+	if is <= was || c.h.DrainDelay < slowestPath && c.now.Sub(c.taken[a.Service]) < slowestPath+slack { // the operator has chosen that
+		return
+	}
+	report := func(cause string) {
+		if cause != "" {
+			c.breaks(RuleClients, cause, "%s: the share of clients that fail rises from %.0f %% to %.0f %%; they get %s", a.Client, 100*was, 100*is, c.look.Describe(a))
+		}
+	}
+	if len(a.Targets) == 0 {
+		report(c.whyNoTarget(a))
+		return
+	}
+	old, fresh := c.splitFailing(before, a)
+	for _, node := range fresh {
+		report(c.whyFails(a, node))
+	}
+	if len(fresh) == 0 && slices.ContainsFunc(old, func(node string) bool { return c.whyFails(a, node) != "" }) {
+		report("takes-a-node-beside-failing-ones")
+	}
+}
+
+// splitFailing returns the targets that fail: those that failed such clients before, and the others.
+func (c *checker) splitFailing(before, a Attempt) (old, fresh []string) {
+	for _, node := range a.Targets {
+		switch {
+		case c.look.works(a.Client, node):
+		case slices.Contains(before.Targets, node) && !c.before.works(a.Client, node):
+			old = append(old, node)
+		default:
+			fresh = append(fresh, node)
+		}
+	}
+	return old, fresh
+}
+
+// published judges the targets that fail for longer than the news of it may take.
+func (c *checker) published(a Attempt) {
+	type wrong struct {
+		Client
+		node, cause string
+	}
+	if !c.look.Leader || !c.anyWorks(a.Client) {
+		return
+	}
+	if len(a.Targets) == 0 && c.calm() {
+		if cause := c.whyNoTarget(a); cause != "" && c.lasted(wrong{a.Client, "", cause}) > arrives {
+			c.breaks(RuleClients, cause, "%s: clients get no node, although one works", a.Client)
+		}
+	}
+	ready, others := c.look.count(a.Client)
+	for _, node := range a.Targets {
+		if !mustBeOut(c.look.Hosts[node], a.Client, ready, others) {
+			continue
+		}
+		if cause := c.whyFails(a, node); cause != "" && c.lasted(wrong{a.Client, node, cause}) > arrives {
+			c.breaks(RuleClients, cause, "%s: %d nodes are ready, and clients get %s", a.Client, ready, c.look.Describe(a))
+		}
+	}
+}
+
+// mustBeOut reports whether the cluster knows enough to keep a client from a host.
+func mustBeOut(h Host, c Client, ready, others int) bool {
+	switch i := h.Services[c.Service]; {
+	case !h.Heard || ready == 0:
+		return false
+	case !h.serves(c):
+		return true
+	case i.State == Sick:
+		return h.Observes || i.Told && ready >= others
+	default:
+		return i.State == Dead || i.State == NeverWorked || i.State == Closed
+	}
+}
+
+// working reports whether a node works for a client, and Roster has placed the service there.
+func (c *checker) working(client Client, node string) bool {
+	h := c.look.Hosts[node]
+	return c.look.works(client, node) && h.Heard && !h.Observes && h.Services[client.Service].Wants == Serving
+}
+
+func (c *checker) anyWorks(client Client) bool {
+	return c.anyHost(client, func(node string, _ Host) bool { return c.working(client, node) })
+}
+
+// anyHost reports whether a condition holds for a host with the client's store.
+func (c *checker) anyHost(client Client, holds func(string, Host) bool) bool {
+	for node, h := range c.look.Hosts {
+		if h.serves(client) && holds(node, h) {
+			return true
+		}
+	}
+	return false
+}
+
+// whyNoTarget returns the cause for which a path offers no node, or "" if the manual allows it.
+func (c *checker) whyNoTarget(a Attempt) string {
+	wrongCheck := func(_ string, h Host) bool { return h.Services[a.Service].WrongCheck }
+	switch {
+	case a.Stale:
+		return "stale-file"
+	case a.NoName && a.Region != "" && !c.lacksName(Client{a.Service, a.Store, a.Path, ""}):
+		return "no-name/region"
+	case !c.anyWorks(a.Client):
+		return "no-node"
+	case !c.anyUsable(a.Client):
+		return ""
+	case a.NoName:
+		return "no-name"
+	case c.anyHost(a.Client, wrongCheck):
+		return "wrong-check-closes-all/" + string(a.Path)
+	case c.anyHost(a.Client, func(_ string, h Host) bool { return h.Claim == "proxy" }):
+		return "left-out-for-one-claim/" + string(a.Path)
+	}
+	return "left-out/" + string(a.Path)
+}
+
+func (c *checker) lacksName(client Client) bool {
+	return slices.ContainsFunc(c.look.Attempts, func(a Attempt) bool { return a.Client == client && a.NoName })
+}
+
+// anyUsable is like anyWorks, but without the nodes that need a PROXY header which the path may not send.
+func (c *checker) anyUsable(client Client) bool {
+	return c.anyHost(client, func(node string, h Host) bool {
+		return c.working(client, node) && (h.Claim != "proxy" || client.Path != DNS && client.Path != Nginx)
+	})
+}
+
+// whyFails returns the cause for which a path offers a node that fails, or "" if the manual allows it.
+func (c *checker) whyFails(a Attempt, node string) string {
+	h := c.look.Hosts[node]
+	i := h.Services[a.Service]
+	switch {
+	case a.Stale:
+		return "stale-file"
+	case !h.serves(a.Client):
+		return "other-store"
+	case i.State == Silent, i.State == Refused, !h.Heard, c.anyWorks(a.Client) && !c.anyUsable(a.Client):
+		return ""
+	case i.State == Sick:
+		return c.whySickGetsClients(a, node)
+	case !c.anyWorks(a.Client):
+		return "no-node"
+	}
+	return string(i.State) + c.failsOpen(a) + "/" + string(a.Path)
+}
+
+// failsOpen names the doubt that may have opened a node, if there is one.
+func (c *checker) failsOpen(a Attempt) string {
+	ready, _ := c.look.count(a.Client)
+	wanted := 0
+	for _, h := range c.look.Hosts {
+		if h.serves(a.Client) && h.Services[a.Service].Wants == Serving {
+			wanted++
+		}
+	}
+	if c.look.SafeMode || 2*ready < wanted {
+		return "/fails-open"
+	}
+	return ""
+}
+
+func (c *checker) whySickGetsClients(a Attempt, node string) string {
+	h := c.look.Hosts[node]
+	ready, others := c.look.count(a.Client)
+	neverWorked := c.anyHost(a.Client, func(_ string, h Host) bool { return h.Services[a.Service].State == NeverWorked })
+	switch started := c.uncheckedSince(node, a.Service); {
+	case h.Observes:
+		return "sick/only-observes"
+	case h.Services[a.Service].NeverPassed:
+		return ""
+	case started != "":
+		return "sick/unchecked-after-" + started
+	case c.look.SafeMode:
+		return "sick/in-safe-mode"
+	case ready < others:
+		return "sick/half-is-tipped"
+	case neverWorked:
+		return "sick/failed-start-counts"
+	}
+	return "sick/" + string(a.Path)
+}
+
+// Describe names the targets of an attempt, and the state of those that fail.
+func (o *Observation) Describe(a Attempt) string {
+	var words []string
+	for _, node := range a.Targets {
+		switch h := o.Hosts[node]; {
+		case !h.serves(a.Client):
+			node += " (other store)"
+		case !o.works(a.Client, node):
+			node += " (" + string(h.Services[a.Service].State) + ")"
+		}
+		words = append(words, node)
+	}
+	return cmp.Or(strings.Join(words, ", "), "no node")
+}

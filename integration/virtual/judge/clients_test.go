@@ -1,0 +1,143 @@
+package judge
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// nodes returns a change of an observation. The nodes n1, n2 … have the states, and a client of
+// DNS gets those of targets.
+func nodes(states []State, targets ...string) func(*Observation) {
+	return func(l *Observation) {
+		l.Hosts = map[string]Host{}
+		for i, state := range states {
+			l.Hosts[fmt.Sprint("n", i+1)] = Host{Store: "a", Heard: true, Services: map[string]Instance{"imap": {State: state, Wants: Serving, Told: state != Works}}}
+		}
+		l.Attempts = []Attempt{{Client: Client{Service: "imap", Store: "a", Path: DNS}, Targets: targets}}
+	}
+}
+
+func both(first, second func(*Observation)) func(*Observation) {
+	return func(l *Observation) { first(l); second(l) }
+}
+
+func host(id string, edit func(*Host)) func(*Observation) {
+	return func(l *Observation) {
+		h := l.Hosts[id]
+		edit(&h)
+		l.Hosts[id] = h
+	}
+}
+
+func (b *builder) says(second int, s Status) *builder {
+	s.Asked = time.Unix(int64(second), 0)
+	return b.at(float64(second), Fact{Kind: Said, Status: &s})
+}
+
+func TestOnlyAFaultMayRaiseTheShareOfClientsThatFail(t *testing.T) {
+	rises := func() *builder {
+		return newBuilder().looks(1, 30, 0, nodes([]State{Works, Works}, "n1", "n2")).look(31, 0, nodes([]State{Works, Closed}, "n1", "n2"))
+	}
+	rises().breaks(t, "clients/closed/dns")
+	rises().at(29, Fact{Kind: Disturbed}).breaks(t)
+	newBuilder().looks(1, 30, 0, nodes([]State{Works, Works}, "n1", "n2")).look(31, 0, nodes([]State{Works, Closed}, "n1")).breaks(t)
+	newBuilder().looks(1, 30, 0, nodes([]State{Works}, "n1")).look(31, 0, nodes([]State{Works})).breaks(t, "clients/left-out/dns")
+}
+
+func TestOnlyDoubtFailsOpen(t *testing.T) {
+	all := []string{"n1", "n2", "n3"}
+	for name, c := range map[string]struct {
+		look func(*Observation)
+		want []string
+	}{
+		"most are sick":        {nodes([]State{Works, Sick, Sick}, all...), nil},
+		"one is sick":          {nodes([]State{Works, Works, Sick}, all...), []string{"clients/sick/dns"}},
+		"in safe mode":         {both(nodes([]State{Works, Works, Sick}, all...), func(l *Observation) { l.SafeMode = true }), []string{"clients/sick/in-safe-mode", "safe-mode/begins/no-cause"}},
+		"one is dead":          {nodes([]State{Works, Works, Dead}, all...), []string{"clients/dead/dns"}},
+		"most are dead":        {nodes([]State{Works, Dead, Dead}, all...), []string{"clients/dead/fails-open/dns"}},
+		"all are dead":         {nodes([]State{Dead, Dead, Dead}, all...), nil},
+		"its agent is cut off": {both(nodes([]State{Works, Works, Dead}, all...), host("n3", func(h *Host) { h.Heard = false })), nil},
+		"it has another store": {both(nodes([]State{Works, Works, Works}, all...), host("n3", func(h *Host) { h.Store = "b" })), []string{"clients/other-store"}},
+	} {
+		t.Run(name, func(t *testing.T) { newBuilder().looks(1, 20, 0, c.look).breaks(t, c.want...) })
+	}
+}
+
+func TestStatusIsNotFineWhileClientsFail(t *testing.T) {
+	failing := func() *builder { return newBuilder().looks(1, 40, 0, nodes([]State{Closed})) }
+	failing().says(20, Status{Fine: "ok"}).says(40, Status{}).breaks(t)
+	failing().says(40, Status{Fine: "planned-work"}).breaks(t, "status/no-node")
+	overloaded := both(nodes([]State{Works}, "n1"), func(l *Observation) { l.Pools = []Pool{{Services: []string{"imap"}, Needed: 3}} })
+	newBuilder().looks(1, 40, 0, overloaded).says(40, Status{Fine: "ok"}).breaks(t, "status/overload")
+}
+
+func TestNoMessageIsLostOrDoubled(t *testing.T) {
+	mail := func(kinds ...Kind) *builder {
+		b := newBuilder().at(1, Fact{Kind: Accepted, Message: 1})
+		for i, kind := range kinds {
+			b.at(float64(2+i), Fact{Kind: kind, Message: 1, What: "host-granted"})
+		}
+		return b.at(99, Fact{Kind: Ended, Look: &Observation{Leader: true}, Status: &Status{Settled: true}})
+	}
+	mail(Delivered).breaks(t)
+	mail().breaks(t, "mail/lost")
+	mail(Excused).breaks(t)
+	mail(Delivered, Delivered).breaks(t, "mail/doubled")
+	mail(Delivered, Excused, Delivered).breaks(t)
+	mail(Stranded, Delivered).breaks(t, "mail/left-behind/host-granted")
+}
+
+func TestANodeGetsNoClientsWhileACommandRunsThere(t *testing.T) {
+	works := host("n1", func(h *Host) { h.Work = true })
+	newBuilder().look(1, 0, both(nodes([]State{Closed, Works}, "n2"), works)).breaks(t)
+	newBuilder().look(1, 0, both(nodes([]State{Works, Works}, "n2"), works)).breaks(t, "consent/clients-during-work")
+}
+
+func TestAStartThatWaitsNeedsItsApproval(t *testing.T) {
+	serving := map[string]Want{"imap": Serving}
+	waits := func() *builder {
+		return newBuilder().set(0, "n2", 1, serving).look(1, 0, nil).says(10, Status{Waiting: []Start{{"n1", "imap"}}}).set(20, "n1", 2, serving)
+	}
+	waits().breaks(t, "consent/start-without-approval/it-waited")
+	waits().at(19, Fact{Kind: Ordered, Order: Change}).breaks(t)
+	waits().at(19, Fact{Kind: Ordered, Order: OnNode, Node: "n2"}).breaks(t)
+	waits().at(19, Fact{Kind: Ordered, Order: OnNode, Node: "n3"}).breaks(t, "consent/start-without-approval/order-for-another-node")
+}
+
+func TestAMaintenanceFailsOnlyAfterAFault(t *testing.T) {
+	failed := func(faults bool) *builder {
+		return newBuilder().look(1, 0, func(l *Observation) { l.Maintenance, l.Faults = Maintenance{ID: 1, Active: true}, faults }).
+			look(2, 0, func(l *Observation) { l.Maintenance = Maintenance{ID: 1, Active: true, Failure: "BAKE_FAILED"} })
+	}
+	failed(true).breaks(t)
+	failed(false).breaks(t, "progress/maintenance-fails/BAKE_FAILED")
+}
+
+func TestInTheEndTheClusterIsAsItsTopologySays(t *testing.T) {
+	ends := func(size int, s Status) *builder {
+		look := &Observation{Leader: true, Sure: map[string]int{"imap": 1}, Pools: []Pool{{Services: []string{"imap"}, Size: size}}}
+		nodes([]State{Works}, "n1")(look)
+		return newBuilder().at(1, Fact{Kind: Ended, Look: look, Status: &s})
+	}
+	ends(1, Status{Settled: true}).breaks(t)
+	ends(1, Status{}).breaks(t, "progress/never-settles/status")
+	ends(1, Status{Settled: true, Floors: map[string]int{"imap": 2}}).breaks(t, "progress/never-settles/floor")
+	ends(2, Status{Settled: true}).breaks(t, "progress/never-settles/pool")
+	ends(2, Status{Settled: true, Short: []string{""}}).breaks(t)
+}
+
+func TestAPoolFollowsItsRealLoad(t *testing.T) {
+	sizes := func(needed, before, after int) *builder {
+		pool := func(size int) func(*Observation) {
+			return func(l *Observation) {
+				l.Pools = []Pool{{Services: []string{"imap"}, Size: size, Max: 5, Needed: needed}}
+			}
+		}
+		return newBuilder().looks(1, 30, 0, pool(before)).look(31, 0, pool(after))
+	}
+	sizes(5, 2, 5).breaks(t)
+	sizes(2, 2, 5).breaks(t, "load/grows-to-max")
+	sizes(2, 4, 2).breaks(t)
+	sizes(4, 4, 2).breaks(t, "load/busy-pool-shrinks")
+}

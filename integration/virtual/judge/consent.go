@@ -1,0 +1,96 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// A node gets no clients while granted work runs on it. Nothing moves without the approval that the
+// policy asks for.
+
+type consentState struct {
+	// approvedAt is the time of the last order that may approve any move.
+	approvedAt time.Time
+	// ordered has the time of the last drain or undrain of each node.
+	ordered map[string]time.Time
+	// ended has the maintenances that were done or aborted.
+	ended map[uint64]bool
+}
+
+func (c *checker) order(f Fact) {
+	switch f.Order {
+	case Change:
+		c.approvedAt = later(c.approvedAt, f.At.Add(f.Unnoticed))
+	case OnNode:
+		c.ordered[f.Node] = f.At
+	}
+}
+
+// work judges the hosts on which an operator's command runs.
+func (c *checker) work() {
+	for _, node := range sortedKeys(c.look.Hosts) {
+		h := c.look.Hosts[node]
+		if !h.Work {
+			continue
+		}
+		c.tally[RuleConsent]++
+		for service, i := range h.Services {
+			cause := "clients-during-work"
+			if h.TakenOver {
+				cause += "/other-user-resumed"
+			}
+			if i.State == Works || i.State == Sick {
+				c.breaks(RuleConsent, cause, "%s accepts clients of %s while a command runs on it", node, service)
+			}
+		}
+	}
+	m := c.look.Maintenance
+	if m.Active && c.ended[m.ID] {
+		c.breaks(RuleConsent, "ended-maintenance-returns", "a maintenance that had ended is active again")
+	}
+	c.ended[m.ID] = c.ended[m.ID] || !m.Active
+}
+
+// approved judges the starts of a new set.
+func (c *checker) approved(set Fact) {
+	if c.said == nil || !c.look.NeedsApproval && len(c.said.Waiting) == 0 || !c.said.Asked.After(c.approvedAt) {
+		return
+	}
+	for _, service := range sortedKeys(set.Wants) {
+		if set.Wants[service] != Serving || c.wants[set.Node][service] != Nothing || c.look.Hosts[set.Node].Observes {
+			continue
+		}
+		c.tally[RuleConsent]++
+		if cause := c.unapproved(Start{set.Node, service}); cause != "" {
+			c.breaks(RuleConsent, "start-without-approval/"+cause, "%s starts on %s, and nobody has approved that", service, set.Node)
+		}
+	}
+}
+
+// unapproved returns the cause of a start that needs an approval and has none, or "".
+func (c *checker) unapproved(s Start) string {
+	waited := slices.Contains(c.said.Waiting, s)
+	switch {
+	case waited && c.replacesOrReturns(s), waited && !c.look.NeedsApproval && c.look.Faults:
+		return "" // the start now has another cause
+	case waited && len(c.ordered) > 0:
+		return "order-for-another-node"
+	case waited:
+		return "it-waited"
+	case c.look.NeedsApproval && len(c.ordered) == 0 && c.said.RolloutDone && c.now.Sub(c.approvedAt) > c.h.CheckWithin:
+		return "no-order"
+	}
+	return ""
+}
+
+// replacesOrReturns reports whether a drain or an undrain may need a start: its node was drained,
+// or a drained node with the same store has had the service.
+func (c *checker) replacesOrReturns(s Start) bool {
+	for node := range c.ordered {
+		had := slices.ContainsFunc(c.sets[node], func(f Fact) bool { return f.Wants[s.Service] != Nothing })
+		if node == s.Node || had && c.look.Hosts[node].Store == c.look.Hosts[s.Node].Store {
+			return true
+		}
+	}
+	return false
+}

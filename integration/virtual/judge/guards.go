@@ -1,0 +1,106 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// A node is down, and safe mode begins, only for a failure. A pool follows its real load.
+
+type guardState struct {
+	// troubled is when each host that has services last was not heard, or had a failed check.
+	troubled map[string]time.Time
+	// peak is the most nodes that the real load has needed so far.
+	peak int
+	// figureWithStore is when a node last sent such a figure.
+	figureWithStore time.Time
+}
+
+// down judges the nodes that the cluster takes for down.
+func (c *checker) down() {
+	type heard string
+	for node, h := range c.look.Hosts {
+		if h.Heard && c.lasted(heard(node)) > c.h.DownAfter+arrives && h.Down {
+			c.breaks(RuleSafeMode, "reachable-node-is-down", "%s is down, although its agent has reached the members all the time", node)
+		}
+	}
+}
+
+// safeModeFrom is the fewest nodes whose loss begins safe mode.
+const safeModeFrom = 3
+
+func (c *checker) safeMode() {
+	cause := "no-cause"
+	for node, h := range c.look.Hosts {
+		switch empty, told := summary(h); {
+		case h.Drain != "" && empty && !h.Heard:
+			cause = "drained-hosts"
+		case !h.Heard || told:
+			c.troubled[node] = c.now
+		}
+	}
+	if !c.look.SafeMode || c.before.SafeMode {
+		return
+	}
+	c.tally[RuleSafeMode]++
+	failed := 0
+	for _, at := range c.troubled {
+		if c.now.Sub(at) <= arrives {
+			failed++
+		}
+	}
+	if failed < safeModeFrom {
+		c.breaks(RuleSafeMode, "begins/"+cause, "safe mode begins, although %d nodes have failed", failed)
+	}
+}
+
+// summary reports whether a host has no assignment, and whether its agent knows of a failure.
+func summary(h Host) (empty, told bool) {
+	empty = true
+	for _, i := range h.Services {
+		empty, told = empty && i.Wants == Nothing, told || i.Told
+	}
+	return empty, told
+}
+
+func (c *checker) load() {
+	type needs struct {
+		pool  string
+		nodes int
+	}
+	if c.anyClaim("figure-with-store") {
+		c.figureWithStore = c.now
+	}
+	for _, p := range c.look.Pools {
+		i := slices.IndexFunc(c.before.Pools, func(was Pool) bool { return was.Name == p.Name })
+		if p.Max == 0 || i < 0 {
+			continue
+		}
+		c.peak = max(c.peak, p.Needed)
+		steady, was := c.lasted(needs{p.Name, p.Needed}), c.before.Pools[i].Size
+		if p.Size != was {
+			c.tally[RuleLoad]++
+		}
+		switch {
+		case c.look.Epoch != c.before.Epoch && p.Size < min(was, p.Needed):
+			c.breaks(RuleLoad, "busy-pool-shrinks/restore", "pool %s shrinks from %d to %d, although its load needs %d", p.Name, was, p.Size, p.Needed)
+		case c.look.Epoch != c.before.Epoch, c.anyClaim("capacity"):
+		case p.Size > was && p.Size == p.Max && 2*c.peak < p.Max:
+			c.breaks(RuleLoad, "grows-to-max/"+c.oddFigures(), "pool %s grows to its max of %d, although its load never needed more than %d", p.Name, p.Max, c.peak)
+		case p.Size < min(was, p.Needed) && steady > 2*arrives:
+			c.breaks(RuleLoad, "busy-pool-shrinks", "pool %s shrinks from %d to %d, although its load needs %d", p.Name, was, p.Size, p.Needed)
+		}
+	}
+}
+
+func (c *checker) anyClaim(claim string) bool {
+	return c.anyHost(Client{}, func(_ string, h Host) bool { return h.Claim == claim })
+}
+
+// oddFigures names a wrong figure that a node has sent.
+func (c *checker) oddFigures() string {
+	if c.now.Sub(c.figureWithStore) < 2*arrives {
+		return "figure-with-store"
+	}
+	return ""
+}

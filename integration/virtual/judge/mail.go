@@ -1,0 +1,42 @@
+package judge
+
+import (
+	"maps"
+	"slices"
+)
+
+// No accepted message is lost, doubled or left behind.
+
+type mailState struct{ messages map[int]*message }
+
+type message struct {
+	node    string
+	copies  int
+	excused bool
+}
+
+func (c *checker) mail(f Fact) {
+	m := c.messages[f.Message]
+	switch f.Kind {
+	case Accepted:
+		c.tally[RuleMail]++
+		c.messages[f.Message] = &message{node: f.Node}
+	case Excused:
+		m.excused = true
+	case Delivered:
+		if m.copies++; m.copies > 1 && !m.excused {
+			c.breaks(RuleMail, "doubled", "message %d of %s is delivered twice", f.Message, m.node)
+		}
+	case Stranded:
+		c.breaks(RuleMail, "left-behind/"+f.What, "message %d is still in the queue of %s", f.Message, m.node)
+	}
+}
+
+// undelivered judges the messages at the end.
+func (c *checker) undelivered() {
+	for _, number := range slices.Sorted(maps.Keys(c.messages)) {
+		if m := c.messages[number]; m.copies == 0 && !m.excused {
+			c.breaks(RuleMail, "lost", "message %d of %s was never delivered", number, m.node)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package judge
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Every wait ends, or status says who must act. After the last fault is repaired, the cluster
+// settles as the topology says.
+
+type progressState struct {
+	// faultless is true if there was no fault since the current maintenance began. canary is true
+	// if there was a canary.
+	faultless, canary bool
+}
+
+// maintenance judges a maintenance that fails.
+func (c *checker) maintenance() {
+	m := c.look.Maintenance
+	if m.ID != c.before.Maintenance.ID {
+		c.faultless, c.canary = true, false
+	}
+	c.faultless, c.canary = c.faultless && !c.look.Faults && c.calm(), c.canary || c.look.Canary
+	if m.Failure == "" || !c.faultless {
+		return
+	}
+	const text = "a maintenance fails with %s, although nothing has failed"
+	if c.canary {
+		c.breaks(RuleProgress, "maintenance-fails/during-canary", text, m.Failure)
+	} else if !m.TooSlow {
+		c.breaks(RuleProgress, "maintenance-fails/"+m.Failure, text, m.Failure)
+	}
+}
+
+func (c *checker) settled(f Fact) {
+	c.tally[RuleProgress]++
+	if cause, text := Unsettled(f.Look, f.Status); cause != "" {
+		c.breaks(RuleProgress, "never-settles/"+cause, "%s", text)
+	}
+}
+
+// Unsettled returns why a cluster without faults is not as its topology says. cause is empty if it is.
+func Unsettled(look *Observation, said *Status) (cause, text string) {
+	switch {
+	case said == nil || !look.Leader:
+		return "no-leader", "no member leads"
+	case look.SafeMode:
+		return "safe-mode", said.Text
+	case look.Maintenance.Active:
+		return "maintenance", said.Text
+	case !said.Settled:
+		return "status", said.Text
+	}
+	for _, node := range sortedKeys(look.Hosts) {
+		if look.Hosts[node].Drain != "" {
+			return "drained-node", node + " stays drained; " + said.Text
+		}
+	}
+	for _, a := range look.Attempts {
+		if look.Failing(a) > 0 && len(said.Short) == 0 {
+			return "clients-fail", fmt.Sprintf("%s gets %s; %s", a.Client, look.Describe(a), said.Text)
+		}
+	}
+	return unfilled(look, said)
+}
+
+// unfilled returns the floor or pool that lacks nodes, or has stand-ins, without a stated shortage.
+func unfilled(look *Observation, said *Status) (cause, text string) {
+	for _, service := range sortedKeys(said.Floors) {
+		if look.Sure[service] < said.Floors[service] {
+			return "floor", fmt.Sprintf("%s: %d answer, and its floor in force is %d; %s", service, look.Sure[service], said.Floors[service], said.Text)
+		}
+		inShortPool := func(p Pool) bool { return slices.Contains(p.Services, service) && slices.Contains(said.Short, p.Name) }
+		if slices.Contains(said.StandIns, service) && !slices.Contains(said.Short, service) && !slices.ContainsFunc(look.Pools, inShortPool) {
+			return "stand-in", service + " keeps a stand-in; " + said.Text
+		}
+	}
+	for _, p := range look.Pools {
+		if working := look.working(p); p.Size > 0 && working != p.Size && (working > p.Size || !slices.Contains(said.Short, p.Name)) {
+			cause, text = "pool", cmp.Or(text, fmt.Sprintf("pool %s has %d nodes that work, and its size is %d; %s", p.Name, working, p.Size, said.Text))
+		}
+	}
+	return cause, text
+}

@@ -1,0 +1,84 @@
+package judge
+
+import (
+	"fmt"
+	"time"
+)
+
+// While clients fail, status is not OK and not "planned work", at the latest after the check's
+// interval and time limit.
+
+type statusState struct {
+	// failing has the ways in which clients failed at the last observation.
+	failing []failure
+}
+
+type failure struct {
+	since       time.Time
+	cause, text string
+}
+
+// overload is the multiple of their target at which nodes fail their clients.
+const overload = 2
+
+func (c *checker) noteFailure(key any, cause, text string) {
+	c.failing = append(c.failing, failure{c.now.Add(-c.lasted(key)), cause, text})
+}
+
+// noteFailures notes each way in which an attempt may fail.
+func (c *checker) noteFailures(a Attempt) {
+	type fails struct {
+		Client
+		node, cause string
+	}
+	text := fmt.Sprintf("%s gets %s", a.Client, c.look.Describe(a))
+	if len(a.Targets) == 0 {
+		if cause := c.whyNoTarget(a); cause != "" {
+			c.noteFailure(fails{a.Client, "", cause}, cause, text)
+		}
+	}
+	for _, node := range a.Targets {
+		if c.look.works(a.Client, node) {
+			continue
+		}
+		state := c.look.Hosts[node].Services[a.Service].State
+		cause := c.whyFails(a, node)
+		if cause == "" && a.Path != DNS {
+			cause = string(state)
+		}
+		if cause != "" {
+			c.noteFailure(fails{a.Client, node, cause}, cause, text)
+		}
+	}
+}
+
+func (c *checker) noteOverload() {
+	type overloaded string
+	for _, p := range c.look.Pools {
+		working := c.look.working(p)
+		if working == 0 || p.Needed <= overload*working || c.anyClaim("capacity") {
+			continue
+		}
+		cause := "overload"
+		if c.look.Maintenance.Active {
+			cause += "/maintenance"
+		} else if c.said != nil && (len(c.said.Waiting) > 0 || !c.said.RolloutDone) {
+			cause += "/held-moves"
+		}
+		c.noteFailure(overloaded(p.Name), cause, fmt.Sprintf("pool %s has %d nodes for the load of %d", p.Name, working, p.Needed))
+	}
+}
+
+// status judges the newest answer.
+func (c *checker) status() {
+	for _, f := range c.failing {
+		if c.said.Asked.Sub(f.since) <= c.h.CheckWithin+2*c.h.Heartbeat {
+			continue
+		}
+		c.tally[RuleStatus]++
+		// The fault may have ended since the last observation, or just before it.
+		if c.said.Fine != "" && c.now.After(c.noticed.Add(arrives/2)) {
+			c.breaks(RuleStatus, f.cause, "status says %s, and for %s %s", c.said.Fine, c.now.Sub(f.since).Round(time.Second), f.text)
+		}
+	}
+}

@@ -1,0 +1,155 @@
+package virtual
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/fsm"
+	"roster/integration/virtual/judge"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server"
+)
+
+// learnt is what the world knows of the committed entries.
+type learnt struct {
+	// state is the newest that any member has had.
+	state  *fsm.State
+	sets   map[string]judge.Version
+	leader *member
+	// writes counts the states of the moment at.
+	at     time.Time
+	writes int
+	// look and said are the newest observation and status.
+	look *judge.Observation
+	said *judge.Status
+}
+
+// state returns the newest state. The world is locked.
+func (w *world) state() *fsm.State { return w.learnt.state }
+
+// record adds each new topology, set and event to the journal, as soon as one member has it.
+func (w *world) record(ctx context.Context, m *server.Member) {
+	for {
+		changed := m.Changed()
+		w.locked(func() { w.learn(m.State()) })
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (w *world) learn(state *fsm.State) {
+	before := w.learnt.state
+	if before == nil {
+		w.learnt.state, w.learnt.sets = state, map[string]judge.Version{}
+		return
+	}
+	epoch, was := state.Cluster().GetEpoch(), before.Cluster().GetEpoch()
+	if epoch < was || epoch == was && state.Index() <= before.Index() {
+		return
+	}
+	w.learnt.state = state
+	w.guardTime()
+	if epoch != was || state.Topology().GetRevision() != before.Topology().GetRevision() {
+		w.log.note(judge.Fact{Kind: judge.Applied, Floors: floorsOf(state.Effective())})
+	}
+	if state.Cluster().GetSchema() != before.Cluster().GetSchema() {
+		w.disturb(0)
+	}
+	for _, n := range state.Nodes() {
+		if drainer(n) != drainer(before.Node(n.GetId())) {
+			w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.OnNode, Node: n.GetId()})
+		}
+		w.learnSet(state, n)
+	}
+	if epoch == was {
+		w.learnEvents(state, before.Index())
+	}
+}
+
+// guardTime ends a run in which the cluster writes without end, so that no time passes.
+func (w *world) guardTime() {
+	if !time.Now().Equal(w.learnt.at) {
+		w.learnt.at, w.learnt.writes = time.Now(), 0
+	}
+	if w.learnt.writes++; w.learnt.writes > 500 {
+		panic("the cluster writes without end:\n" + w.log.last(12))
+	}
+}
+
+// learnSet notes the set of a node, if it is new. After a restore, a node has none until it has
+// reported.
+func (w *world) learnSet(state *fsm.State, n *v1.Node) {
+	v := judge.Version{Epoch: state.Cluster().GetEpoch(), Generation: n.GetGeneration()}
+	if w.learnt.sets[n.GetId()] == v || n.GetUnconfirmed() {
+		return
+	}
+	w.learnt.sets[n.GetId()] = v
+	wants := map[string]judge.Want{}
+	for _, a := range n.GetAssignments() {
+		wants[a.GetService()] = judge.Serving
+		if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
+			wants[a.GetService()] = judge.Draining
+		}
+	}
+	if h := w.host(n.GetId()); h != nil {
+		for _, d := range h.daemons {
+			d.assign(wants[d.service])
+		}
+	}
+	inSafeMode := state.SafeMode() != nil && state.SafeMode().GetStartTime().AsTime().Before(state.Later(time.Now()))
+	w.log.note(judge.Fact{Kind: judge.Set, Node: n.GetId(), Version: v, Wants: wants, SafeMode: inSafeMode, Drain: drainer(n)})
+}
+
+// quietEvents are left out of the timeline.
+var quietEvents = []string{"node.update", "node.register", "node.suspect", "member.update"}
+
+func (w *world) learnEvents(state *fsm.State, after uint64) {
+	events, _, _ := state.Events(after, 1000) // a member that lacks old events has no new ones
+	for _, e := range events {
+		if slices.Contains(quietEvents, e.GetKind()) || w.host(e.GetNode()) == nil && e.GetNode() != "" {
+			continue
+		}
+		text := reasons.Text(reasons.Event(e))
+		w.checkText(text + ": " + reasons.Text(e.GetReason()))
+		w.log.say("roster", "%s", text)
+	}
+}
+
+// checkText notes a sentence that lacks one of its values.
+func (w *world) checkText(text string) {
+	if strings.Contains(text, "<no value>") {
+		w.log.breaks("text/no-value", "%s", text)
+	}
+}
+
+func drainer(n *v1.Node) judge.Drainer {
+	switch drain := n.GetSettings().GetDrain(); {
+	case drain == nil:
+		return ""
+	case drain.GetMaintenance() != 0:
+		return judge.ByMaintenance
+	}
+	return judge.ByOperator
+}
+
+// floorsOf returns the floors of a topology.
+func floorsOf(t *v1.Topology) map[string]int {
+	floors := map[string]int{}
+	for _, p := range t.GetPools() {
+		for _, s := range p.GetServices() {
+			floors[s] = 1
+		}
+	}
+	for _, s := range t.GetServices() {
+		if _, served := floors[s.GetName()]; served && s.Floor != nil {
+			floors[s.GetName()] = int(s.GetFloor())
+		}
+	}
+	return floors
+}

@@ -1,0 +1,89 @@
+package virtual
+
+import (
+	"slices"
+	"time"
+
+	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
+)
+
+// queued is a message in the queue of a daemon.
+type queued struct {
+	number int
+	// sent is true if the receiver has it, and the daemon has not read that answer yet.
+	sent bool
+}
+
+// connect opens a session. One of SMTP is short, and ends with a message.
+func (d *mailDaemon) connect() {
+	longest := 40
+	if story.Queues(d.service) {
+		longest = 3
+	}
+	d.sessions = append(d.sessions, time.Now().Add(time.Duration(1+d.h.w.rng.IntN(longest))*time.Second))
+}
+
+// work does what a daemon does in one tick.
+func (d *mailDaemon) work() {
+	w := d.h.w
+	if !d.up || d.h.has(frozen, hung(d.service)) {
+		return
+	}
+	d.queue = slices.DeleteFunc(d.queue, func(m queued) bool { return m.sent })
+	if !d.h.has(deferring) {
+		for i, m := range d.queue {
+			d.queue[i].sent = true
+			w.log.note(judge.Fact{Kind: judge.Delivered, Message: m.number})
+		}
+	}
+	open := len(d.sessions)
+	d.sessions = slices.DeleteFunc(d.sessions, func(end time.Time) bool { return !time.Now().Before(end) })
+	for range open - len(d.sessions) {
+		if story.Queues(d.service) {
+			w.messages++
+			d.queue = append(d.queue, queued{number: w.messages})
+			w.log.note(judge.Fact{Kind: judge.Accepted, Node: d.h.ID, Message: w.messages})
+		}
+	}
+}
+
+// interruptDeliveries makes the daemon send its messages again. After a fault, SMTP cannot avoid that.
+func (d *mailDaemon) interruptDeliveries(how judge.Kind) {
+	for i, m := range d.queue {
+		if d.queue[i].sent = false; m.sent && how == judge.Fails {
+			d.h.w.log.note(judge.Fact{Kind: judge.Excused, Message: m.number})
+		}
+	}
+}
+
+// strand notes that Roster leaves the queue to itself.
+func (d *mailDaemon) strand(how string) {
+	for _, m := range d.queue {
+		d.h.w.log.note(judge.Fact{Kind: judge.Stranded, Message: m.number, What: how})
+	}
+}
+
+// wipe replaces a host that is off by a new one with the same id. With forced, the operator has
+// accepted the loss of its mail.
+func (h *host) wipe(forced bool) {
+	h.disks++
+	delete(h.w.learnt.sets, h.ID)
+	h.w.log.note(judge.Fact{Kind: judge.Wiped, Node: h.ID})
+	for _, d := range h.daemons {
+		for _, m := range d.queue {
+			if forced {
+				h.w.log.note(judge.Fact{Kind: judge.Excused, Message: m.number})
+			}
+		}
+		d.queue, d.crashed, d.passed, d.told, d.checkFailed = nil, false, false, false, false
+		d.assign(judge.Nothing)
+	}
+}
+
+// hasMail reports whether a message waits anywhere.
+func (w *world) hasMail() bool {
+	return slices.ContainsFunc(w.hosts, func(h *host) bool {
+		return slices.ContainsFunc(h.daemons, func(d *mailDaemon) bool { return len(d.queue) > 0 || story.Queues(d.service) && len(d.sessions) > 0 })
+	})
+}

@@ -1,0 +1,233 @@
+package virtual
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/client"
+	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
+	"roster/internal/maintenance"
+	v1 "roster/proto/roster/v1"
+)
+
+// crew has the operators who run a maintenance. The world's mutex guards it.
+type crew struct {
+	// hangUp ends the script that asks for nodes. It is nil if none runs.
+	hangUp context.CancelFunc
+	// owner is the client of the user who started or last resumed the maintenance. began is its step.
+	owner *client.Client
+	began story.Step
+	jobs  []*job
+	// failure is how the next command fails, or empty.
+	failure string
+}
+
+// job is a command that runs on a host.
+type job struct {
+	node string
+	// until is when it ends.
+	until time.Time
+	// orphan is true if its script is gone, so that nobody reports its result.
+	orphan, takenOver bool
+}
+
+func (c *crew) worksOn(node string) (works, takenOver bool) {
+	for _, j := range c.jobs {
+		if j.node == node && time.Now().Before(j.until) {
+			works, takenOver = true, takenOver || j.takenOver
+		}
+	}
+	return works, takenOver
+}
+
+func (c *crew) busy() bool {
+	return slices.ContainsFunc(c.jobs, func(j *job) bool { return time.Now().Before(j.until) })
+}
+
+// endWork interrupts the commands on a node, or on all nodes if it is empty.
+func (c *crew) endWork(node string) {
+	for _, j := range c.jobs {
+		if node == "" || j.node == node {
+			j.until, j.orphan = time.Now(), true
+		}
+	}
+}
+
+func (c *crew) stopAsking() {
+	if c.hangUp != nil {
+		c.hangUp()
+	}
+	c.hangUp = nil
+}
+
+// leave ends the script and its commands.
+func (c *crew) leave() {
+	c.stopAsking()
+	c.endWork("")
+}
+
+// granted reports whether work may have begun on a node that is still drained.
+func granted(m *v1.Maintenance, n *v1.Node) bool {
+	e := maintenance.Find(m, n.GetId())
+	return drainer(n) == judge.ByMaintenance && (!maintenance.Active(m) || e.GetPhase() != maintenance.Draining || e.GetFailure() != nil)
+}
+
+var works = map[string]v1.MaintenanceWork{
+	"command": v1.MaintenanceWork_MAINTENANCE_WORK_COMMAND, "reboot": maintenance.Reboot, "restart": maintenance.Restart,
+}
+
+func (w *world) maintain(s story.Step) {
+	started, ok := order(w, judge.Other, patience, v1.NewMaintenanceServiceClient(w.api).StartMaintenance, &v1.StartMaintenanceRequest{
+		RequestId: w.api.RequestID(), Nodes: s.Targets, Settings: &v1.MaintenanceSettings{
+			Work: works[s.How()], MaxNodes: uint32(s.Options.Number("max")), BakeDuration: durationpb.New(s.Options.Duration("bake")),
+			DrainTimeout: durationpb.New(s.Options.Duration("deadline")), ReturnTimeout: durationpb.New(90 * time.Second),
+		},
+	})
+	if !ok {
+		return
+	}
+	defer w.log.inEffect(s.Verb)()
+	w.locked(func() { w.crew.began = s })
+	w.runScript(w.api, started.GetRun())
+	w.await(w.ctx, time.Minute, func() bool { return !maintenance.Active(w.state().Maintenance()) })
+}
+
+// runScript starts what `roster maintenance run` does: it asks for nodes, and works on them.
+func (w *world) runScript(api *client.Client, run uint64) {
+	ctx, hangUp := context.WithCancel(w.ctx)
+	w.locked(func() {
+		w.crew.stopAsking()
+		w.crew.hangUp, w.crew.owner = hangUp, api
+	})
+	w.running.Go(func() {
+		defer hangUp()
+		var commands []chan struct{}
+		for begun := map[string]bool{}; ; sleep(ctx, statusEvery) {
+			next, err := call(ctx, insist, v1.NewMaintenanceServiceClient(api).NextMaintenanceNodes, &v1.NextMaintenanceNodesRequest{Run: run})
+			if err != nil || next.GetMaintenance().GetState() != maintenance.Running {
+				break
+			}
+			for _, id := range slices.DeleteFunc(next.GetNodes(), func(id string) bool { return begun[id] }) {
+				done := make(chan struct{})
+				begun[id], commands = true, append(commands, done)
+				w.running.Go(func() { defer close(done); w.runCommand(ctx, api, run, w.host(id)) })
+			}
+		}
+		for _, done := range commands {
+			<-done
+		}
+	})
+}
+
+// runCommand works on a host, and reports the result.
+func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, h *host) {
+	var began story.Step
+	j, failure := &job{node: h.ID}, ""
+	w.locked(func() {
+		if began = w.crew.began; ctx.Err() == nil {
+			j.until, w.crew.jobs = time.Now().Add(began.Options.Duration("takes")), append(w.crew.jobs, j)
+			h.giveAway("host-granted")
+		}
+	})
+	w.log.say("script", "the command begins on %s", h.ID)
+	over := w.await(ctx, time.Hour, func() bool { return !time.Now().Before(j.until) })
+	w.locked(func() {
+		if over = over && !j.orphan; over {
+			failure, w.crew.failure = w.crew.failure, ""
+		}
+	})
+	if !over {
+		return
+	}
+	outcome := v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED
+	switch {
+	case failure == "exit":
+		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED
+	case failure == "power-off":
+		w.running.Go(func() { w.powerOff(h, func() { sleep(w.ctx, 2*time.Minute) }) })
+	case began.How() == "reboot":
+		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
+		w.running.Go(func() { w.powerOff(h, func() { sleep(w.ctx, began.Options.Duration("takes")) }) })
+	}
+	_, _ = call(ctx, insist, v1.NewMaintenanceServiceClient(api).ReportMaintenanceNode, &v1.ReportMaintenanceNodeRequest{ // the next question shows a refusal
+		RequestId: api.RequestID(), Run: run, Node: h.ID, Outcome: outcome,
+	})
+}
+
+// whenActive waits a while for a maintenance for which a condition holds.
+func (w *world) whenActive(holds func(*v1.Maintenance) bool) bool {
+	return w.await(w.ctx, 40*time.Second, func() bool {
+		m := w.state().Maintenance()
+		return maintenance.Active(m) && holds(m)
+	})
+}
+
+// failWork makes the command fail that ends next.
+func (w *world) failWork(s story.Step) {
+	if w.whenActive(func(*v1.Maintenance) bool { return w.crew.busy() }) {
+		w.locked(func() { w.crew.failure = s.How() })
+		w.lasts(s)
+	}
+}
+
+// vanish ends the script without a word to the cluster. Its commands end, or go on for the time of the step.
+func (w *world) vanish(s story.Step) {
+	goesOn := s.How() == "work-goes-on"
+	if !w.whenActive(func(*v1.Maintenance) bool { return w.crew.hangUp != nil && (w.crew.busy() || !goesOn) }) {
+		return
+	}
+	w.locked(func() {
+		w.crew.stopAsking()
+		for _, j := range w.crew.jobs {
+			if j.orphan = true; goesOn && time.Now().Before(j.until) {
+				j.until = time.Now().Add(s.For())
+			} else {
+				j.until = time.Now()
+			}
+		}
+	})
+	w.lasts(s)
+}
+
+// resume does what status advises. The owner first ends the commands that still run. Another user
+// does not know of them.
+func (w *world) resume(s story.Step) {
+	if !w.whenActive(func(*v1.Maintenance) bool { return w.said.GetMaintenance() != nil && !runs(w.said.GetMaintenance()) }) {
+		return
+	}
+	api := w.api
+	w.locked(func() {
+		if other := s.How() == "other-user"; other == (w.crew.owner == w.api) {
+			api = w.colleagueAPI
+		}
+		if api == w.crew.owner {
+			w.crew.leave()
+		}
+		for _, j := range w.crew.jobs {
+			j.takenOver = true
+		}
+	})
+	if resumed, ok := order(w, judge.Other, patience, v1.NewMaintenanceServiceClient(api).ResumeMaintenance, &v1.ResumeMaintenanceRequest{RequestId: api.RequestID()}); ok {
+		w.runScript(api, resumed.GetRun())
+		defer w.log.inEffect(s.Verb)()
+		time.Sleep(4 * aftermath)
+	}
+}
+
+// runs reports whether status says that a maintenance goes on by itself.
+func runs(m *v1.Maintenance) bool { return m.GetState() == maintenance.Running && m.GetConnected() }
+
+func (w *world) abort(s story.Step) {
+	if w.whenActive(func(*v1.Maintenance) bool { return true }) && w.abortMaintenance() {
+		w.lasts(s)
+	}
+}
+
+func (w *world) abortMaintenance() bool {
+	w.locked(w.crew.leave)
+	return give(w, patience, v1.NewMaintenanceServiceClient(w.api).AbortMaintenance, &v1.AbortMaintenanceRequest{RequestId: w.api.RequestID()})
+}

@@ -1,0 +1,124 @@
+package virtual
+
+import (
+	"time"
+
+	"roster/fsm/record"
+	"roster/integration/virtual/internal/story"
+	v1 "roster/proto/roster/v1"
+)
+
+// drainsWithin is how long the operator waits until a drained node is empty.
+const drainsWithin = time.Minute
+
+func (w *world) nodes() v1.NodeServiceClient { return v1.NewNodeServiceClient(w.api) }
+
+func (w *world) drainNode(h *host) bool {
+	return give(w, patience, w.nodes().DrainNode, &v1.DrainNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Reason: "kernel"})
+}
+
+// undrain undrains a node, unless a command runs there.
+func (w *world) undrain(h *host) {
+	var works bool
+	if w.locked(func() { works, _ = w.crew.worksOn(h.ID) }); !works {
+		give(w, patience, w.nodes().UndrainNode, &v1.UndrainNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+	}
+}
+
+func (w *world) drain(s story.Step, h *host) {
+	if w.drainNode(h) {
+		w.lasts(s)
+		w.undrain(h)
+	}
+}
+
+// empty drains a node, and reports whether Roster then says that its host may stop.
+func (w *world) empty(h *host) bool {
+	return w.drainNode(h) && w.await(w.ctx, drainsWithin, func() bool {
+		n := w.state().Node(h.ID)
+		if n == nil || !record.Drained(n) || n.GetState() != v1.NodeState_NODE_STATE_UP {
+			return false
+		}
+		h.giveAway("host-called-empty")
+		return true
+	})
+}
+
+// giveAway notes that Roster allows a stop of the host.
+func (h *host) giveAway(how string) {
+	for _, d := range h.daemons {
+		d.strand(how)
+	}
+}
+
+// powerOff switches a host off while do runs. That is no fault, unless a member runs there.
+func (w *world) powerOff(h *host, do func()) {
+	w.during(do, func(n int) {
+		if h.faults[poweredOff] += n; h.Member != "" {
+			w.disturb(0)
+		}
+	})
+}
+
+func (w *world) switchOff(s story.Step, h *host) {
+	defer w.log.inEffect(s.Verb)()
+	if w.empty(h) {
+		w.powerOff(h, func() { time.Sleep(s.For()) })
+	}
+	w.undrain(h)
+}
+
+func (w *world) cordon(s story.Step, h *host) {
+	if give(w, patience, w.nodes().CordonNode, &v1.CordonNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Reason: "disk"}) {
+		w.lasts(s)
+		give(w, patience, w.nodes().UncordonNode, &v1.UncordonNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+	}
+}
+
+// remove removes a node. After the step, a new host has its id.
+func (w *world) remove(s story.Step, h *host) {
+	defer w.log.inEffect(s.Verb)()
+	force := s.How() == "force"
+	if !force && !w.empty(h) {
+		w.undrain(h)
+		return
+	}
+	w.powerOff(h, func() {
+		if force {
+			w.disturb(0)
+		} else {
+			w.await(w.ctx, 2*story.DownAfter, func() bool { return w.state().Node(h.ID).GetState() == v1.NodeState_NODE_STATE_DOWN })
+		}
+		removed := w.removeNode(h, force)
+		time.Sleep(s.For())
+		if removed {
+			w.locked(func() { w.crew.endWork(h.ID); h.wipe(force) })
+		}
+	})
+}
+
+func (w *world) removeNode(h *host, force bool) bool {
+	return give(w, insist, w.nodes().RemoveNode, &v1.RemoveNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Force: force})
+}
+
+// join starts the agent of a new host. A host that only observes is switched off after the step.
+func (w *world) join(s story.Step, h *host) {
+	w.change(func() {
+		h.joined, h.observes = true, s.How() != "ready"
+		if s.How() == "half-built" {
+			h.faults[storeLost]++
+		} else if s.How() == "other-store" {
+			h.Store = "old"
+		}
+	})
+	if w.lasts(s); s.How() == "ready" {
+		return
+	}
+	w.change(func() {
+		w.disturb(0)
+		h.faults[killed]++
+		h.joined = false
+	})
+	w.removeNode(h, true)
+	w.locked(func() { h.wipe(true) })
+}

@@ -1,0 +1,143 @@
+package virtual
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
+	v1 "roster/proto/roster/v1"
+)
+
+// patience is how long the operator repeats an order that may be left out.
+const patience = 15 * time.Second
+
+type method[Request, Response any] func(context.Context, Request, ...grpc.CallOption) (Response, error)
+
+// call repeats a call until it succeeds, fails for good, or the time is over.
+func call[Request, Response any](ctx context.Context, within time.Duration, m method[Request, Response], request Request) (Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	for {
+		attempt, end := context.WithTimeout(ctx, 5*time.Second)
+		response, err := m(attempt, request)
+		end()
+		if code := status.Code(err); code != codes.Unavailable && code != codes.DeadlineExceeded && code != codes.Canceled && code != codes.Unknown {
+			return response, err
+		}
+		if !sleep(ctx, 500*time.Millisecond) {
+			return response, err
+		}
+	}
+}
+
+// order is like call, and tells the judge and the timeline.
+func order[Request, Response any](w *world, kind judge.Order, within time.Duration, m method[Request, Response], request Request) (Response, bool) {
+	note := func(ctx context.Context, request Request, _ ...grpc.CallOption) (Response, error) {
+		w.log.note(judge.Fact{Kind: judge.Ordered, Order: kind, Unnoticed: 5 * time.Second})
+		return m(ctx, request)
+	}
+	response, err := call(w.ctx, within, note, request)
+	if status.Code(err) == codes.Internal {
+		w.log.breaks("crash/internal-error", "%T: %v", request, err)
+	}
+	if err != nil {
+		w.log.say("refused", "%s", status.Convert(err).Message())
+	}
+	return response, err == nil
+}
+
+// give gives an order that approves no moves by itself, and reports whether it was taken.
+func give[Request, Response any](w *world, within time.Duration, m method[Request, Response], request Request) bool {
+	_, done := order(w, judge.Other, within, m, request)
+	return done
+}
+
+// approveAll gives an order that may approve any move.
+func approveAll[Request, Response any](w *world, m method[Request, Response], request Request) bool {
+	_, done := order(w, judge.Change, patience, m, request)
+	return done
+}
+
+func (w *world) apply(name string) bool {
+	return approveAll(w, v1.NewTopologyServiceClient(w.api).ApplyTopology, &v1.ApplyTopologyRequest{
+		RequestId: w.api.RequestID(), Source: w.story.Topology(name), FileName: name, AllowStop: true, AllowShortage: true,
+	})
+}
+
+func (w *world) applyStep(s story.Step) {
+	if w.apply(s.Targets[0]) {
+		w.rollsOut(s)
+	}
+}
+
+// rollsOut keeps a step in effect until its rollout is done, or for a minute.
+func (w *world) rollsOut(s story.Step) {
+	defer w.log.inEffect(s.Verb)()
+	time.Sleep(aftermath)
+	w.await(w.ctx, time.Minute, func() bool { return !w.state().RolloutOrder().GetOpen() })
+}
+
+func (w *world) rollback(s story.Step) {
+	var revision uint64
+	w.locked(func() { revision = max(2, w.state().Topology().GetRevision()) - 1 })
+	if approveAll(w, v1.NewTopologyServiceClient(w.api).RollbackTopology, &v1.RollbackTopologyRequest{
+		RequestId: w.api.RequestID(), Revision: revision, AllowStop: true, AllowShortage: true,
+	}) {
+		w.rollsOut(s)
+	}
+}
+
+func (w *world) pause(s story.Step) {
+	rollouts := v1.NewRolloutServiceClient(w.api)
+	if !give(w, patience, rollouts.PauseRollout, &v1.PauseRolloutRequest{RequestId: w.api.RequestID()}) {
+		return
+	}
+	if w.lasts(s); s.How() == "abort" {
+		approveAll(w, rollouts.AbortRollout, &v1.AbortRolloutRequest{RequestId: w.api.RequestID()})
+	} else {
+		approveAll(w, rollouts.ResumeRollout, &v1.ResumeRolloutRequest{RequestId: w.api.RequestID()})
+	}
+}
+
+// approve approves each plan that waits during the step. It is in effect from the first one.
+func (w *world) approve(s story.Step) {
+	var end func()
+	for over := time.Now().Add(s.For()); time.Now().Before(over); time.Sleep(statusEvery) {
+		if w.approvePlans(w.lastStatus()) && end == nil {
+			end = w.log.inEffect(s.Verb)
+		}
+	}
+	if end != nil {
+		time.Sleep(aftermath)
+		end()
+	}
+}
+
+func (w *world) lastStatus() (s *v1.Status) {
+	w.locked(func() { s = w.said })
+	return s
+}
+
+func (w *world) approvePlans(s *v1.Status) (any bool) {
+	for _, p := range s.GetPlans() {
+		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING {
+			any = approveAll(w, v1.NewPlanServiceClient(w.api).ApprovePlan, &v1.ApprovePlanRequest{RequestId: w.api.RequestID(), Id: p.GetId()}) || any
+		}
+	}
+	return any
+}
+
+func (w *world) freeze(s story.Step) {
+	scope := map[string]string{"all": "all", "node": "node:" + s.Targets[0], "service": "service:" + s.Options["service"]}[s.How()]
+	if give(w, patience, v1.NewFreezeServiceClient(w.api).CreateFreeze, &v1.CreateFreezeRequest{
+		RequestId: w.api.RequestID(), Scope: scope, Duration: durationpb.New(max(s.For(), aftermath)), Reason: "migration",
+	}) {
+		w.lasts(s)
+	}
+}

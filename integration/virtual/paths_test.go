@@ -1,0 +1,185 @@
+package virtual
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"roster/client"
+	"roster/integration/virtual/judge"
+	"roster/internal/render"
+	v1 "roster/proto/roster/v1"
+)
+
+// paths has what each path to the nodes knows. Each one learns it as the real program would: through
+// the network, and late.
+type paths struct {
+	// answers are those of the agents' ports.
+	answers map[judge.Start]answer
+	// ready has the ready endpoints by node.
+	ready map[string][]*v1.Endpoint
+	files map[judge.Path]*file
+	zone  zone
+	// known has the clients that have once found a node. Before that, nobody uses their path.
+	known map[judge.Client]bool
+	// shown is what the timeline has said last of each service and store.
+	shown map[judge.Client]string
+	// closed is true if no new client comes.
+	closed bool
+}
+
+// answer is what an agent has told a balancer. A weight of 0 means no clients.
+type answer struct {
+	weight int
+	at     time.Time
+}
+
+// file is a rendered config.
+type file struct {
+	// backends has the servers by the name of their backend.
+	backends map[string][]listed
+	// stale is true if the renderer refuses to replace it.
+	stale bool
+}
+
+// listed is a server in a file.
+type listed struct {
+	node   string
+	weight int
+	// asksAgent is true if the agent's answer replaces the weight.
+	asksAgent bool
+}
+
+// followPaths starts the programs that keep the paths current.
+func (w *world) followPaths() {
+	w.paths = paths{
+		answers: map[judge.Start]answer{}, ready: map[string][]*v1.Endpoint{}, known: map[judge.Client]bool{}, shown: map[judge.Client]string{},
+		files: map[judge.Path]*file{judge.HAProxy: {}, judge.Nginx: {}},
+	}
+	api := w.client(w.outside)
+	w.running.Go(func() { w.followEndpoints(api) })
+	for path, f := range w.paths.files {
+		w.running.Go(func() { w.followFile(api, path, f) })
+	}
+	w.every(tick, w.transferZone)
+	w.every(tick, w.askAgents)
+}
+
+// askAgents asks each agent about each service, as HAProxy's agent-check does.
+func (w *world) askAgents() {
+	for _, h := range w.hosts {
+		var silent bool
+		if w.locked(func() { silent = h.agent == nil || h.has(frozen) }); silent {
+			continue
+		}
+		for _, d := range h.daemons {
+			if weight, err := w.askAgent(h, d.service); err == nil {
+				w.locked(func() { w.paths.answers[judge.Start{Node: h.ID, Service: d.service}] = answer{weight, time.Now()} })
+			}
+		}
+	}
+}
+
+func (w *world) askAgent(h *host, service string) (weight int, _ error) {
+	conn, err := w.outside.Dial(w.ctx, h.wire.Address(balancerPort))
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	if err := conn.SetDeadline(time.Now().Add(tick / 2)); err != nil {
+		return 0, err
+	}
+	if _, err := io.WriteString(conn, service+"\n"); err != nil {
+		return 0, err
+	}
+	text, err := bufio.NewReaderSize(conn, 64).ReadString('\n')
+	if percent, ready := strings.CutPrefix(text, "up ready "); ready {
+		return strconv.Atoi(strings.TrimSuffix(percent, "%\n"))
+	}
+	return 0, err
+}
+
+func (w *world) followEndpoints(api *client.Client) {
+	err := client.Watch(w.ctx, "endpoints", v1.NewEndpointServiceClient(api).WatchEndpoints, &v1.WatchEndpointsRequest{}, func(m *v1.WatchEndpointsResponse) error {
+		w.locked(func() {
+			if m.GetReset_() {
+				clear(w.paths.ready)
+			}
+			for _, id := range m.GetRemoved() {
+				delete(w.paths.ready, id)
+			}
+			for _, n := range m.GetNodes() {
+				w.paths.ready[n.GetNode()] = n.GetEndpoints()
+			}
+		})
+		return nil
+	})
+	if w.ctx.Err() == nil {
+		w.log.breaks("crash/watch", "the watch of the endpoints ends with: %v", err)
+	}
+}
+
+// followFile does what `roster endpoint render --watch` does.
+func (w *world) followFile(api *client.Client, path judge.Path, f *file) {
+	ports := map[string]uint16{"smtp-outbound": 2525}
+	if stores := w.story.Stores(); len(stores) > 1 {
+		for i, service := range w.story.Cluster.Services {
+			for j, store := range stores {
+				ports[service+"-"+store] = uint16(10000 + 100*i + j)
+			}
+		}
+	}
+	limit := func(ctx context.Context) (context.Context, context.CancelFunc) {
+		return context.WithTimeout(ctx, 10*time.Second)
+	}
+	r := render.Renderer{Name: string(path), Format: render.Named(string(path)), Options: render.Options{Ports: ports}, Limit: limit}
+	r.Watch(w.ctx, api, func(rendered render.File, err error) {
+		w.locked(func() {
+			if f.stale = errors.Is(err, render.ErrGuessedPort); err == nil {
+				f.backends = parseServers(string(rendered.Text))
+			}
+		})
+	})
+}
+
+// parseServers reads the servers from a config of HAProxy or nginx.
+func parseServers(config string) map[string][]listed {
+	backends, name := map[string][]listed{}, ""
+	for text := range strings.Lines(config) {
+		words := strings.Fields(text)
+		switch {
+		case len(words) < 2:
+		case words[0] == "backend", words[0] == "upstream":
+			name = words[1]
+		case words[0] == "server" && words[1] != "{":
+			backends[name] = append(backends[name], parseServer(words))
+		}
+	}
+	return backends
+}
+
+func parseServer(words []string) listed {
+	s := listed{node: words[1]}
+	for i, word := range words {
+		switch word {
+		case "weight":
+			s.weight, _ = strconv.Atoi(words[i+1])
+		case "agent-check":
+			s.asksAgent = true
+		case "down;":
+			s.weight = 0
+		case "#":
+			s.node = words[i+1]
+		default:
+			if strings.HasPrefix(word, "weight=") {
+				_, _ = fmt.Sscanf(word, "weight=%d", &s.weight) // without a number, it gets no clients
+			}
+		}
+	}
+	return s
+}

@@ -1,0 +1,87 @@
+package virtual
+
+import (
+	"slices"
+	"time"
+
+	"roster/integration/virtual/judge"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// settlesWithin is how long a cluster may take to settle after the last fault. If the operator
+	// ends no backoff, it is settlesAloneWithin.
+	settlesWithin      = 6 * time.Minute
+	settlesAloneWithin = time.Hour
+	// givesUpAfter is how long the operator watches a maintenance that says what it waits for.
+	givesUpAfter = 20 * time.Second
+)
+
+// settle waits until the cluster is as its topology says. Meanwhile the operator does only what
+// status asks for, so a wait that status does not show never ends.
+func (w *world) settle() {
+	w.locked(func() { w.paths.closed = true })
+	w.await(w.ctx, insist, func() bool { return w.faults == 0 })
+	w.log.say("step", "all faults are repaired; the operator follows status")
+	limit := settlesWithin
+	if w.story.Cluster.Patient {
+		limit = settlesAloneWithin
+	}
+	sleep(w.ctx, time.Millisecond) // no observation is made at the moment of a decision
+	began := time.Now()
+	for sleep(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(began) {
+		w.followStatus(w.lastStatus(), time.Since(began) > givesUpAfter)
+	}
+	w.locked(func() {
+		w.log.note(judge.Fact{Kind: judge.Ended, Look: w.learnt.look, Status: w.learnt.said})
+		w.agree()
+	})
+}
+
+func (w *world) settled(since time.Time) (is bool) {
+	w.locked(func() {
+		cause, _ := judge.Unsettled(w.learnt.look, w.learnt.said)
+		is = cause == "" && w.faults == 0 && !w.hasMail() && w.learnt.said.Asked.After(since.Add(aftermath))
+	})
+	return is
+}
+
+// followStatus gives the orders that a status asks for.
+func (w *world) followStatus(s *v1.Status, impatient bool) {
+	w.approvePlans(s)
+	if s.GetRollout().GetState() == v1.RolloutState_ROLLOUT_STATE_PAUSED {
+		approveAll(w, v1.NewRolloutServiceClient(w.api).ResumeRollout, &v1.ResumeRolloutRequest{RequestId: w.api.RequestID()})
+	}
+	m := s.GetMaintenance()
+	waits := slices.ContainsFunc(m.GetNodes(), func(n *v1.MaintenanceNode) bool { return n.GetWaiting() != nil })
+	if m != nil && (!runs(m) || waits && impatient) {
+		w.abortMaintenance()
+	}
+	for _, row := range s.GetNodes() {
+		if h := w.host(row.GetId()); h != nil {
+			w.followNode(h, row, m == nil)
+		}
+	}
+}
+
+func (w *world) followNode(h *host, row *v1.NodeStatus, mayUndrain bool) {
+	var n *v1.Node
+	var joined bool
+	w.locked(func() { n, joined = w.state().Node(h.ID), h.joined })
+	if !joined { // a restore has brought its record back
+		w.removeNode(h, true)
+		return
+	}
+	if mayUndrain && (row.GetDrained() || row.GetBeingDrained()) {
+		w.undrain(h)
+	}
+	if row.GetCordoned() {
+		give(w, patience, w.nodes().UncordonNode, &v1.UncordonNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+	}
+	if n.GetAhead() != nil {
+		approveAll(w, w.nodes().AdoptNode, &v1.AdoptNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+	}
+	if len(n.GetBackoffs()) > 0 && !w.story.Cluster.Patient {
+		give(w, patience, w.nodes().RetryNode, &v1.RetryNodeRequest{RequestId: w.api.RequestID(), Id: h.ID})
+	}
+}

@@ -1,0 +1,15 @@
+# Planned work on a healthy cluster fails no client, and leaves no message behind.
+cluster imap smtp-inbound seed=1 round-trip=200
+host mail-1 region=a zone=a1
+host mail-2 region=a zone=a2
+host mail-3 region=b zone=b1
+host mail-4 region=b zone=b2
+1s defer-mail mail-1 for=30s
+10s maintain mail-1 mail-2 how=reboot max=1 bake=2s deadline=40s takes=5s
+15s restart-agent mail-3
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap, smtp-inbound], count: 3}]
+services: [{name: imap, floor: 2, drain_timeout: 5s}, {name: smtp-inbound, drain_timeout: 5s}]
+policy: {return_after: 5s}
+dns: {zone: cluster.test, ttl: 2s}
