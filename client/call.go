@@ -125,6 +125,7 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 		s, err := c.open(ctx, m, desc, method, opts)
 		if err == nil {
 			c.prefer(m)
+			storeOpenedOn(ctx, m)
 			return s, nil
 		}
 		if unavailable(err) || ended(err) {

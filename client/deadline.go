@@ -46,7 +46,7 @@ func onlyOthersAnswer(ctx context.Context, m *member, members []*member, within 
 	for _, asked := range members {
 		checks.Go(func() {
 			switch {
-			case !asked.serving(ctx):
+			case asked.health(ctx, "") != healthv1.HealthCheckResponse_SERVING:
 			case asked == m:
 				own.Store(true)
 				cancel()
@@ -59,12 +59,12 @@ func onlyOthersAnswer(ctx context.Context, m *member, members []*member, within 
 	return other.Load() && !own.Load()
 }
 
-// serving reports whether the member answers a health check with SERVING.
-func (m *member) serving(ctx context.Context) bool {
+// health returns the member's answer to a health check of a service, or UNKNOWN after an error.
+func (m *member) health(ctx context.Context, service string) healthv1.HealthCheckResponse_ServingStatus {
 	conn, err := m.acquire()
 	if err != nil {
-		return false
+		return healthv1.HealthCheckResponse_UNKNOWN
 	}
-	answer, _ := healthv1.NewHealthClient(conn).Check(ctx, &healthv1.HealthCheckRequest{}) // after an error, answer is nil
-	return answer.GetStatus() == healthv1.HealthCheckResponse_SERVING
+	answer, _ := healthv1.NewHealthClient(conn).Check(ctx, &healthv1.HealthCheckRequest{Service: service}) // after an error, answer is nil
+	return answer.GetStatus()
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -31,6 +33,9 @@ type message[T any] interface {
 // If a stream breaks, Watch opens a new one on another member. It continues after the
 // epoch and index of the last message that was handled. The after_index and the epoch
 // of the request say where to begin. Watch does not change the request.
+//
+// On a Client, Watch also leaves a member that has heard no leader for 2 to 3 s, if
+// another member hears one. On a connection from Client.On, it stays with that member.
 //
 // An error of handle is returned unchanged. Other errors contain what, which names the
 // things that are watched.
@@ -67,11 +72,17 @@ func watchOnce[Request proto.Message, T any, M message[T]](
 	method func(context.Context, Request, ...grpc.CallOption) (grpc.ServerStreamingClient[T], error),
 	request Request, handle func(M) error,
 ) (moved bool, err error) {
+	var checking sync.WaitGroup
+	defer checking.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s, err := method(ctx, proto.CloneOf(request))
+	var openedOn atomic.Pointer[member]
+	s, err := method(context.WithValue(ctx, openedOnKey{}, &openedOn), proto.CloneOf(request))
 	if err != nil {
 		return false, err
+	}
+	if m := openedOn.Load(); m != nil {
+		checking.Go(func() { m.client.leaveWhenCutOff(ctx, m, cancel) })
 	}
 	for {
 		m, err := s.Recv()

@@ -27,6 +27,7 @@ import (
 	"google.golang.org/grpc/reflection"
 	"google.golang.org/protobuf/proto"
 
+	"roster/client"
 	"roster/client/identity"
 	"roster/fsm"
 	peerv1 "roster/proto/roster/peer/v1"
@@ -121,7 +122,8 @@ func Register(s *grpc.Server, m Member) {
 }
 
 // healthServer answers NOT_SERVING while the member's disk hangs. Calls to such a member
-// would wait for the disk, so clients repeat them on another member.
+// would wait for the disk, so clients repeat them on another member. For
+// client.LeaderHealthService, it also answers NOT_SERVING while the member hears no leader.
 type healthServer struct {
 	*health.Server
 	raft *raftnode.Node
@@ -129,10 +131,21 @@ type healthServer struct {
 
 // Check implements the gRPC health service.
 func (h healthServer) Check(ctx context.Context, r *healthv1.HealthCheckRequest) (*healthv1.HealthCheckResponse, error) {
-	if h.raft != nil && h.raft.DiskSlow() {
+	switch {
+	case h.raft == nil:
+	case h.raft.DiskSlow():
 		return &healthv1.HealthCheckResponse{Status: healthv1.HealthCheckResponse_NOT_SERVING}, nil
+	case r.GetService() == client.LeaderHealthService:
+		return &healthv1.HealthCheckResponse{Status: leaderHealth(h.raft)}, nil
 	}
 	return h.Server.Check(ctx, r)
+}
+
+func leaderHealth(raft *raftnode.Node) healthv1.HealthCheckResponse_ServingStatus {
+	if raft.HearsLeader() {
+		return healthv1.HealthCheckResponse_SERVING
+	}
+	return healthv1.HealthCheckResponse_NOT_SERVING
 }
 
 // knownFields is a codec that discards unknown protobuf fields in requests. Otherwise the
