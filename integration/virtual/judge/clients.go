@@ -150,7 +150,7 @@ func (c *checker) whyNoTarget(a Attempt) string {
 	case a.NoName && a.Region != "" && !c.lacksName(Client{a.Service, a.Store, a.Path, ""}):
 		return "no-name/region"
 	case !c.anyWorks(a.Client):
-		return "no-node"
+		return c.whyNoNode(a)
 	case !c.anyUsable(a.Client):
 		return ""
 	case a.NoName:
@@ -161,6 +161,20 @@ func (c *checker) whyNoTarget(a Attempt) string {
 		return "left-out-for-one-claim/" + string(a.Path)
 	}
 	return "left-out/" + string(a.Path)
+}
+
+// whyNoNode names what may have hidden from Roster that some users have no node.
+func (c *checker) whyNoNode(a Attempt) string {
+	observes := func(_ string, h Host) bool { return h.Observes && h.Services[a.Service].Wants == Serving }
+	switch {
+	case c.anyHost(Client{}, observes):
+		return "no-node/observer-counts"
+	case c.inForce[a.Service] == 0:
+		return "no-node/floor-not-reached"
+	case a.Store != "" && len(c.h.Stores) > 1:
+		return "no-node/of-one-store"
+	}
+	return "no-node"
 }
 
 func (c *checker) lacksName(client Client) bool {
@@ -188,7 +202,7 @@ func (c *checker) whyFails(a Attempt, node string) string {
 	case i.State == Sick:
 		return c.whySickGetsClients(a, node)
 	case !c.anyWorks(a.Client):
-		return "no-node"
+		return c.whyNoNode(a)
 	}
 	return string(i.State) + c.failsOpen(a) + "/" + string(a.Path)
 }

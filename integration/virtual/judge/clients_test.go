@@ -67,7 +67,7 @@ func TestOnlyDoubtFailsOpen(t *testing.T) {
 func TestStatusIsNotFineWhileClientsFail(t *testing.T) {
 	failing := func() *builder { return newBuilder().looks(1, 40, 0, nodes([]State{Closed})) }
 	failing().says(20, Status{Fine: "ok"}).says(40, Status{}).breaks(t)
-	failing().says(40, Status{Fine: "planned-work"}).breaks(t, "status/no-node")
+	failing().says(40, Status{Fine: "planned-work"}).breaks(t, "status/no-node/floor-not-reached")
 	overloaded := both(nodes([]State{Works}, "n1"), func(l *Observation) { l.Pools = []Pool{{Services: []string{"imap"}, Needed: 3}} })
 	newBuilder().looks(1, 40, 0, overloaded).says(40, Status{Fine: "ok"}).breaks(t, "status/overload")
 }

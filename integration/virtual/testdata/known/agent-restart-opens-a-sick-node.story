@@ -1,0 +1,13 @@
+# The agent of a sick node restarts. Until its first check has ended, the node counts as ready and gets clients.
+breaks clients/sick/unchecked-after-agent-restart
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1
+host mail-2 region=a zone=z2
+host mail-3 region=a zone=z3
+1s hang-store mail-1 for=1m15s
+50s restart-agent mail-1
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}

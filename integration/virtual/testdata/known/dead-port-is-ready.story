@@ -1,0 +1,13 @@
+# Two of three daemons are dead. Fewer than half are ready, so the dead ones get clients.
+breaks clients/dead/fails-open/agent
+breaks clients/dead/fails-open/dns
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1
+host mail-2 region=a zone=z2
+host mail-3 region=a zone=z3
+1s break-starts mail-2 mail-3 service=imap how=crash-and-exit for=20s
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}

@@ -1,0 +1,10 @@
+# A floor of 2 was never reached, so none is in force, and the only node is drained.
+breaks clients/no-node/floor-not-reached
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1
+20s drain mail-1 for=45s
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, floor: 2, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}

@@ -1,0 +1,14 @@
+# A store returns. Its node ends sessions until its next check.
+breaks clients/healthy-session-cut
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1
+host mail-2 region=a zone=z2
+20s lose-store mail-1 for=12200ms
+60s lose-store mail-2 for=13200ms
+100s lose-store mail-1 for=12700ms
+140s lose-store mail-2 for=13700ms
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}

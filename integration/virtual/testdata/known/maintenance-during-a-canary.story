@@ -1,0 +1,20 @@
+# A canary holds the drain of a maintenance, which then fails.
+breaks progress/maintenance-fails/during-canary
+cluster imap webdav seed=1 round-trip=200
+host mail-1 region=a zone=z1
+host mail-2 region=a zone=z2
+host mail-3 region=a zone=z3
+host mail-4 region=a zone=z4
+1s canary t2
+5s maintain mail-4 max=1 bake=2s deadline=15s takes=3s
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}
+-- t2 --
+name: t2
+pools: [{name: all, services: [imap, webdav], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
+policy: {rollout: {canary: 1, bake: 40s}}
+dns: {zone: cluster.test, ttl: 2s}

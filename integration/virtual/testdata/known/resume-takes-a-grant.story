@@ -1,0 +1,13 @@
+# A second user resumes a maintenance while the command of the first one still runs.
+breaks consent/clients-during-work/other-user-resumed
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1
+host mail-2 region=a zone=z2
+1s maintain mail-1 max=1 bake=2s deadline=30s takes=3s
+2s vanish how=work-goes-on for=40s
+20s resume how=other-user
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}

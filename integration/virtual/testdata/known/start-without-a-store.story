@@ -1,0 +1,14 @@
+# A service starts on a host whose store hangs. Until its first check has ended, it counts as ready and gets clients.
+breaks clients/sick/unchecked-after-start
+breaks floor/broken/unchecked-node
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1
+host mail-2 region=a zone=z2
+1s drain mail-1 for=35s
+15s hang-store mail-1 for=45s
+45s drain mail-2 for=10s
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}

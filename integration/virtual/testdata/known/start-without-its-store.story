@@ -1,0 +1,16 @@
+# The same with two stores: the only node of a store that works is drained.
+breaks floor/last-of-store/unchecked-node
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1 store=a
+host mail-2 region=a zone=z2 store=a
+host mail-3 region=a zone=z3 store=b
+1s drain mail-1 for=35s
+15s hang-store mail-1 for=45s
+45s drain mail-2 for=10s
+-- t1 --
+name: t1
+pools:
+  - {name: a, services: [imap], where: {store: a}, all: true}
+  - {name: b, services: [imap], where: {store: b}, all: true}
+services: [{name: imap, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}
