@@ -17,7 +17,7 @@ type nodeFacts struct {
 	host     *eligible.Node
 	services []serviceFacts // by service
 	hasSlot  []bool         // by pool: the node has a slot there now
-	standsIn []bool         // by pool: the node serves all services of the pool as a stand-in
+	standsIn []bool         // by pool: the node serves all services of the pool, at least one as a stand-in
 	drained  bool
 	down     bool
 	observes bool
@@ -115,12 +115,24 @@ func (c *cluster) readAssignments(n *nodeFacts) {
 		if there && slices.Contains(c.pools[k].services, s) {
 			f.pool = int32(k)
 			n.hasSlot[k] = n.hasSlot[k] || f.asMember == serving
-			n.standsIn[k] = !slices.ContainsFunc(c.pools[k].services, func(s int) bool {
-				other := n.services[s]
-				return other.pool != f.pool || other.assigned != serving || other.asMember != absent
-			})
+			n.standsIn[k] = n.servesAsStandIn(k, c.pools[k].services)
 		}
 	}
+}
+
+// servesAsStandIn reports whether a node serves all these services for pool k, at least one of
+// them as a stand-in. A stand-in gets its slot with one move for each service, and some of
+// these moves may wait. The node must not cost more in between, or it would lose the slot again.
+func (n *nodeFacts) servesAsStandIn(k int, services []int) bool {
+	standIn := false
+	for _, s := range services {
+		f := n.services[s]
+		if int(f.pool) != k || f.assigned != serving {
+			return false
+		}
+		standIn = standIn || f.asMember == absent
+	}
+	return standIn
 }
 
 // hasExpired reports whether a service has been lost on a node for replace_after.
