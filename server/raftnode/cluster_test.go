@@ -223,16 +223,14 @@ func (c *testCluster) onLeader(do func(context.Context, *testMember) error) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	for {
+	eventually(c.t, "a leader does the call", func() bool {
 		err := do(ctx, c.leader())
-		if err == nil {
-			return
-		}
-		if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrUnknownOutcome) && !errors.Is(err, ErrNotHandedOver) || ctx.Err() != nil {
+		moved := errors.Is(err, ErrNotLeader) || errors.Is(err, ErrUnknownOutcome) || errors.Is(err, ErrNotHandedOver)
+		if err != nil && (!moved || ctx.Err() != nil) {
 			c.t.Fatal(err)
 		}
-		time.Sleep(time.Millisecond)
-	}
+		return err == nil
+	})
 }
 
 // catchUp waits until a member has applied what the leader has committed.
@@ -254,7 +252,7 @@ func eventually(t testing.TB, what string, condition func() bool) {
 		if time.Now().After(deadline) {
 			t.Fatalf("not within %s: %s", patience, what)
 		}
-		time.Sleep(time.Millisecond)
+		time.Sleep(time.Millisecond) // only the pace of the checks
 	}
 }
 

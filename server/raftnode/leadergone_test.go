@@ -44,7 +44,8 @@ func TestBrokenConnectionsDoNotDeposeALiveLeader(t *testing.T) {
 				for conn := range leader.node.stream.connections() {
 					_ = conn.Close()
 				}
-				time.Sleep(leader.node.timing.heartbeat / 2)
+				// A follower decides about an election a quarter of the timeout after the connection broke.
+				c.waitUntilFollowersHear(leader, time.Now().Add(leader.node.timing.heartbeat/2))
 			}
 			c.write("after", "1")
 			for _, m := range c.live() {
@@ -52,6 +53,16 @@ func TestBrokenConnectionsDoNotDeposeALiveLeader(t *testing.T) {
 					t.Errorf("member %s began an election", m.identity.Name)
 				}
 			}
+		})
+	}
+}
+
+// waitUntilFollowersHear waits until each follower has heard the leader after a time, or has begun an election.
+func (c *testCluster) waitUntilFollowersHear(leader *testMember, after time.Time) {
+	c.t.Helper()
+	for _, m := range c.live() {
+		eventually(c.t, m.identity.Name+" hears the leader", func() bool {
+			return m == leader || m.node.raft().LastContact().After(after) || m.node.transport.quick.Load() != nil
 		})
 	}
 }
