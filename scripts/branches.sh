@@ -5,7 +5,9 @@
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 limit=15
-release=7bd842320dbd327f1eaff58c432ae4217d8870a2
+# This stays 0.2.0, the last release without the limit. Otherwise each release would allow a further
+# quarter of new lines, and a large function could be rewritten in steps.
+release=$(awk '$1 == "0.2.0" {print $3}' internal/release/releases.txt)
 if ! git cat-file -e "$release^{commit}" 2>/dev/null; then
   echo "NOT CHECKED: the limit of branches, since this clone lacks $release; fix: git fetch --unshallow" >&2
   exit
