@@ -46,7 +46,7 @@ type finding struct {
 
 const (
 	// longRun is the number of schedules from which every pair of steps must have met.
-	longRun       = 450
+	longRun       = 500
 	progressEvery = 30 * time.Second
 )
 

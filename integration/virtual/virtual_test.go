@@ -164,7 +164,8 @@ func reportUnknown(t *testing.T, c *campaign, dir string) {
 			s, r := story.Draw(f.seed), f.result
 			if uint64(i) < number(t, "ROSTER_SHRINK", mostShrunk) {
 				fmt.Fprintf(c.progress, "shrinking the %d steps of seed %d, which breaks %s\n", len(s.Steps), f.seed, f.signature)
-				s = story.Shrink(s, func(shorter story.Story) bool {
+				first, _ := r.find(f.signature)
+				s = story.Shrink(s, first.At, func(shorter story.Story) bool {
 					again := mustPlay(t, shorter, dir)
 					_, fails := again.find(f.signature)
 					if fails {

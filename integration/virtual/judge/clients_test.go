@@ -97,7 +97,7 @@ func TestANodeGetsNoClientsWhileACommandRunsThere(t *testing.T) {
 func TestAStartThatWaitsNeedsItsApproval(t *testing.T) {
 	serving := map[string]Want{"imap": Serving}
 	waits := func() *builder {
-		return newBuilder().set(0, "n2", 1, serving).look(1, 0, nil).says(10, Status{Waiting: []Start{{"n1", "imap"}}}).set(20, "n1", 2, serving)
+		return newBuilder().set(0, "n2", 1, serving).look(1, 0, nil).says(10, Status{RolloutDone: true, Waiting: []Start{{"n1", "imap"}}}).set(20, "n1", 2, serving)
 	}
 	waits().breaks(t, "consent/start-without-approval/it-waited")
 	waits().at(19, Fact{Kind: Ordered, Order: Change}).breaks(t)
@@ -131,6 +131,7 @@ func TestAPoolFollowsItsRealLoad(t *testing.T) {
 	sizes := func(needed, before, after int) *builder {
 		pool := func(size int) func(*Observation) {
 			return func(l *Observation) {
+				nodes([]State{Works, Works, Works, Works}[:min(4, size)], "n1")(l)
 				l.Pools = []Pool{{Services: []string{"imap"}, Size: size, Max: 5, Needed: needed}}
 			}
 		}

@@ -11,6 +11,8 @@ import (
 type consentState struct {
 	// approvedAt is the time of the last order that may approve any move.
 	approvedAt time.Time
+	// done is when status last said that no rollout is open.
+	done time.Time
 	// ordered has the time of the last drain or undrain of each node.
 	ordered map[string]time.Time
 	// ended has the maintenances that were done or aborted.
@@ -53,7 +55,7 @@ func (c *checker) work() {
 
 // approved judges the starts of a new set.
 func (c *checker) approved(set Fact) {
-	if c.said == nil || !c.look.NeedsApproval && len(c.said.Waiting) == 0 || !c.said.Asked.After(c.approvedAt) {
+	if c.said == nil || !c.look.NeedsApproval && len(c.said.Waiting) == 0 || !c.done.After(c.approvedAt) {
 		return
 	}
 	for _, service := range sortedKeys(set.Wants) {
@@ -77,7 +79,7 @@ func (c *checker) unapproved(s Start) string {
 		return "order-for-another-node"
 	case waited:
 		return "it-waited"
-	case c.look.NeedsApproval && len(c.ordered) == 0 && c.said.RolloutDone && c.now.Sub(c.approvedAt) > c.h.CheckWithin:
+	case c.look.NeedsApproval && len(c.ordered) == 0 && c.now.Sub(c.approvedAt) > c.h.CheckWithin:
 		return "no-order"
 	}
 	return ""

@@ -87,7 +87,7 @@ func (c *checker) load() {
 		case c.look.Epoch != c.before.Epoch, c.anyClaim("capacity"):
 		case p.Size > was && p.Size == p.Max && 2*c.peak < p.Max:
 			c.breaks(RuleLoad, "grows-to-max/"+c.oddFigures(), "pool %s grows to its max of %d, although its load never needed more than %d", p.Name, p.Max, c.peak)
-		case p.Size < min(was, p.Needed) && steady > 2*arrives:
+		case p.Size < min(was, p.Needed, c.before.working(p)) && steady > 2*arrives:
 			c.breaks(RuleLoad, "busy-pool-shrinks", "pool %s shrinks from %d to %d, although its load needs %d", p.Name, was, p.Size, p.Needed)
 		}
 	}

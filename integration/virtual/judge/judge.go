@@ -137,7 +137,9 @@ func (c *checker) applyFact(f Fact) {
 	case Looked:
 		c.looked(f.Look)
 	case Said:
-		c.said = f.Status
+		if c.said = f.Status; c.said.RolloutDone {
+			c.done = c.said.Asked
+		}
 		c.status()
 	case Ended:
 		c.undelivered()

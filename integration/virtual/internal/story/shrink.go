@@ -1,10 +1,16 @@
 package story
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // Shrink returns a shorter story that still fails. It drops steps, and then single targets, until
-// no further one can go. fails plays a story.
-func Shrink(s Story, fails func(Story) bool) Story {
+// no further one can go. at is the time of the failure, and fails plays a story.
+func Shrink(s Story, at time.Duration, fails func(Story) bool) Story {
+	if earlier := s.with(slices.DeleteFunc(slices.Clone(s.Steps), func(step Step) bool { return step.At > at })); len(earlier.Steps) < len(s.Steps) && fails(earlier) {
+		s = earlier
+	}
 	for size := (len(s.Steps) + 1) / 2; size > 1; size /= 2 {
 		s = dropSteps(s, size, fails)
 	}

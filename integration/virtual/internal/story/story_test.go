@@ -66,7 +66,7 @@ func TestShrinkingKeepsOnlyWhatTheFailureNeeds(t *testing.T) {
 		has := func(s Story, want Step) bool {
 			return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.At == want.At && step.Verb == want.Verb })
 		}
-		short := Shrink(long, func(s Story) bool { return has(s, first) && has(s, last) })
+		short := Shrink(long, first.At, func(s Story) bool { return has(s, first) && has(s, last) })
 		if _, err := Parse("short", short.Format()); err != nil || len(short.Steps) != 2 || len(short.Steps[0].Targets) > 1 || !has(short, first) || !has(short, last) {
 			t.Fatalf("seed %d: %v\n%s", seed, err, short.Format())
 		}

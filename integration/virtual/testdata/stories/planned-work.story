@@ -4,9 +4,10 @@ host mail-1 region=a zone=a1
 host mail-2 region=a zone=a2
 host mail-3 region=b zone=b1
 host mail-4 region=b zone=b2
-1s defer-mail mail-1 for=30s
-10s maintain mail-1 mail-2 how=reboot max=1 bake=2s deadline=40s takes=5s
-15s restart-agent mail-3
+1s defer-mail mail-1 for=1m20s
+1s defer-mail mail-2 for=2m
+1m maintain mail-1 mail-2 how=reboot max=1 bake=2s deadline=40s takes=5s
+1m5s restart-agent mail-3
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap, smtp-inbound], count: 3}]
