@@ -11,6 +11,7 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/maintenance"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -106,7 +107,7 @@ func (w *world) runScript(api *client.Client, run uint64) {
 	w.running.Go(func() {
 		defer hangUp()
 		var commands []chan struct{}
-		for begun := map[string]bool{}; ; sleep(ctx, statusEvery) {
+		for begun := map[string]bool{}; ; pause.For(ctx, statusEvery) {
 			next, err := call(ctx, insist, v1.NewMaintenanceServiceClient(api).NextMaintenanceNodes, &v1.NextMaintenanceNodesRequest{Run: run})
 			if err != nil || next.GetMaintenance().GetState() != maintenance.Running {
 				break
@@ -148,10 +149,10 @@ func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, 
 	case failure == "exit":
 		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED
 	case failure == "power-off":
-		w.running.Go(func() { w.powerOff(h, func() { sleep(w.ctx, 2*time.Minute) }) })
+		w.running.Go(func() { w.powerOff(h, func() { pause.For(w.ctx, 2*time.Minute) }) })
 	case began.How() == "reboot":
 		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
-		w.running.Go(func() { w.powerOff(h, func() { sleep(w.ctx, began.Options.Duration("takes")) }) })
+		w.running.Go(func() { w.powerOff(h, func() { pause.For(w.ctx, began.Options.Duration("takes")) }) })
 	}
 	_, _ = call(ctx, insist, v1.NewMaintenanceServiceClient(api).ReportMaintenanceNode, &v1.ReportMaintenanceNodeRequest{ // the next question shows a refusal
 		RequestId: api.RequestID(), Run: run, Node: h.ID, Outcome: outcome,

@@ -13,6 +13,7 @@ import (
 	"roster/fsm"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server"
 	"roster/server/raftnode"
@@ -80,7 +81,7 @@ func (m *member) join(ctx context.Context, within time.Duration) error {
 		Profile: c.GetProfile(), RoundTripMS: c.GetRoundTripMs(), Epoch: c.GetEpoch(),
 	}))
 	w.change(func() { m.id = id })
-	for end := time.Now().Add(within); time.Now().Before(end) && sleep(ctx, 300*time.Millisecond); {
+	for end := time.Now().Add(within); time.Now().Before(end) && pause.For(ctx, 300*time.Millisecond); {
 		list, _ := call(ctx, within, cluster.ListMembers, &v1.ListMembersRequest{}) // without an answer, it asks again
 		if slices.ContainsFunc(list.GetMembers(), func(l *v1.Member) bool { return l.GetId() == id && l.GetVoter() }) {
 			break

@@ -11,6 +11,7 @@ import (
 
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -30,7 +31,7 @@ func call[Request, Response any](ctx context.Context, within time.Duration, m me
 		if code := status.Code(err); code != codes.Unavailable && code != codes.DeadlineExceeded && code != codes.Canceled && code != codes.Unknown {
 			return response, err
 		}
-		if !sleep(ctx, 500*time.Millisecond) {
+		if !pause.For(ctx, 500*time.Millisecond) {
 			return response, err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/integration/virtual/judge"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -27,9 +28,9 @@ func (w *world) settle() {
 	if w.story.Cluster.Patient {
 		limit = settlesAloneWithin
 	}
-	sleep(w.ctx, time.Millisecond) // no observation is made at the moment of a decision
+	pause.For(w.ctx, time.Millisecond) // no observation is made at the moment of a decision
 	began := time.Now()
-	for sleep(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(began) {
+	for pause.For(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(began) {
 		w.followStatus(w.lastStatus(), time.Since(began) > givesUpAfter)
 	}
 	w.locked(func() {

@@ -13,6 +13,7 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/integration/virtual/wire"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )
@@ -156,7 +157,7 @@ func (w *world) updateLinks() {
 // every calls do at an interval until the world ends.
 func (w *world) every(interval time.Duration, do func()) {
 	w.running.Go(func() {
-		for sleep(w.ctx, interval) {
+		for pause.For(w.ctx, interval) {
 			do()
 		}
 	})
@@ -165,21 +166,9 @@ func (w *world) every(interval time.Duration, do func()) {
 // await reports whether a condition becomes true within a time. It tests it with the world locked.
 func (w *world) await(ctx context.Context, within time.Duration, holds func() bool) (is bool) {
 	for end := time.Now().Add(within); ; {
-		if w.locked(func() { is = holds() }); is || time.Now().After(end) || !sleep(ctx, 500*time.Millisecond) {
+		if w.locked(func() { is = holds() }); is || time.Now().After(end) || !pause.For(ctx, 500*time.Millisecond) {
 			return is
 		}
-	}
-}
-
-// sleep reports whether the whole time has passed.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
 	}
 }
 
@@ -203,7 +192,7 @@ func (w *world) begin() {
 		panic("the first topology is refused: " + w.log.last(1))
 	}
 	w.await(w.ctx, time.Minute, func() bool { return w.said.GetTopology() != nil && w.said.GetSettled() })
-	sleep(w.ctx, 3*time.Second) // the checks pass, and the clients find the nodes
+	pause.For(w.ctx, 3*time.Second) // the checks pass, and the clients find the nodes
 }
 
 // stop ends everything. Then it lets virtual time pass, so that the remaining

@@ -8,6 +8,7 @@ import (
 
 	"roster/client"
 	"roster/integration/virtual/internal/story"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -65,7 +66,7 @@ func (s *writer) run(ctx context.Context) {
 			s.check(ctx, value)
 		}
 		before, index = now, answer.GetIndex()
-		sleep(ctx, time.Second)
+		pause.For(ctx, time.Second)
 	}
 }
 
@@ -77,7 +78,7 @@ func (s *writer) until(ctx context.Context, request *v1.UpdateNodeRequest) (*v1.
 		if err == nil {
 			return answer, true
 		}
-		sleep(ctx, 300*time.Millisecond)
+		pause.For(ctx, 300*time.Millisecond)
 	}
 	return nil, false
 }
