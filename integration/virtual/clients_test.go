@@ -145,7 +145,7 @@ func (w *world) showFailures(look *judge.Observation) {
 			text = "some fail via " + strings.Join(failing[group], ", ")
 		}
 		if text != w.paths.shown[group] {
-			w.log.say("clients", "%s: %s", strings.TrimSpace(group.Service+" "+group.Store), cmp.Or(text, "none fail"))
+			w.log.say("clients", "%s: %s", strings.TrimSuffix(group.Service+" of store "+group.Store, " of store "), cmp.Or(text, "none fail"))
 		}
 		w.paths.shown[group] = text
 	}

@@ -117,6 +117,9 @@ func (w *world) learnEvents(state *fsm.State, after uint64) {
 		}
 		text := reasons.Text(reasons.Event(e))
 		w.checkText(text + ": " + reasons.Text(e.GetReason()))
+		if strings.HasPrefix(e.GetKind(), "maintenance.") && e.GetReason() != nil {
+			text += ": " + reasons.Text(e.GetReason())
+		}
 		w.log.say("roster", "%s", text)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/maintenance"
+	"roster/proto/enum"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -154,6 +155,7 @@ func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, 
 		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
 		w.running.Go(func() { w.powerOff(h, func() { pause.For(w.ctx, began.Options.Duration("takes")) }) })
 	}
+	w.log.say("script", "the command ends on %s: %s", h.ID, enum.Word(outcome))
 	_, _ = call(ctx, insist, v1.NewMaintenanceServiceClient(api).ReportMaintenanceNode, &v1.ReportMaintenanceNodeRequest{ // the next question shows a refusal
 		RequestId: api.RequestID(), Run: run, Node: h.ID, Outcome: outcome,
 	})

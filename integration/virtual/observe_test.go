@@ -30,6 +30,9 @@ func (w *world) observe() {
 	if leader := w.leading(); leader != w.learnt.leader {
 		w.learnt.leader = leader
 		w.disturb(0)
+		if leader != nil {
+			w.log.say("raft", "%s leads", leader.name)
+		}
 	}
 	state, policy := w.state(), w.state().Effective().GetPolicy()
 	look := &judge.Observation{

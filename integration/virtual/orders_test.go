@@ -2,6 +2,8 @@ package virtual
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -43,9 +45,11 @@ func order[Request, Response any](w *world, kind judge.Order, within time.Durati
 		w.log.note(judge.Fact{Kind: judge.Ordered, Order: kind, Unnoticed: 5 * time.Second})
 		return m(ctx, request)
 	}
+	_, name, _ := strings.Cut(strings.TrimSuffix(fmt.Sprintf("%T", request), "Request"), ".")
+	w.log.say("order", "%s", name)
 	response, err := call(w.ctx, within, note, request)
 	if status.Code(err) == codes.Internal {
-		w.log.breaks("crash/internal-error", "%T: %v", request, err)
+		w.log.breaks("crash/internal-error", "%s: %v", name, err)
 	}
 	if err != nil {
 		w.log.say("refused", "%s", status.Convert(err).Message())

@@ -16,6 +16,7 @@ import (
 
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/proto/enum"
 )
 
 // result is what one run of a story has shown.
@@ -65,6 +66,8 @@ func (r result) timeline(until time.Duration, most int) string {
 	return text.String()
 }
 
+func (r result) wholeTimeline() string { return r.timeline(r.Simulated, len(r.Timeline)+len(r.Broken)) }
+
 // run plays a story in this process.
 func run(t *testing.T, s story.Story, dir string) (r result) {
 	synctest.Test(t, func(*testing.T) {
@@ -75,6 +78,7 @@ func run(t *testing.T, s story.Story, dir string) (r result) {
 			writes = w.startWriter()
 		}
 		zero := time.Now()
+		w.log.say("status", "%s", enum.Word(w.lastStatus().GetState()))
 		w.play()
 		w.settle()
 		if writes != nil {
@@ -131,9 +135,14 @@ func scratch(t *testing.T) string {
 	return t.TempDir()
 }
 
-// ROSTER_STORY names the story file. With -v, the test prints its whole timeline.
+// ROSTER_STORY names the story file, from this folder or from the root of the repository. With -v,
+// the test prints its whole timeline.
 func TestOneStory(t *testing.T) {
-	s := readStory(t, cmp.Or(os.Getenv("ROSTER_STORY"), "testdata/stories/planned-work.story"))
+	path := cmp.Or(os.Getenv("ROSTER_STORY"), "testdata/stories/planned-work.story")
+	if _, err := os.Stat(path); err != nil && !filepath.IsAbs(path) {
+		path = filepath.Join("../..", path)
+	}
+	s := readStory(t, path)
 	if out := os.Getenv(resultFile); out != "" {
 		text, err := json.Marshal(run(t, s, filepath.Dir(out)))
 		must(err)
@@ -141,8 +150,12 @@ func TestOneStory(t *testing.T) {
 		return
 	}
 	r := run(t, s, scratch(t))
-	t.Log("\n" + r.timeline(r.Simulated, len(r.Timeline)+len(r.Broken)))
+	t.Log(path + "\n" + r.wholeTimeline())
+	known := knownFaults(t)
 	for _, v := range r.Broken {
+		if slices.Contains(known, v.Signature) {
+			v.Signature += " (a known fault)"
+		}
 		t.Errorf("%s: %s", v.Signature, v.Text)
 	}
 }

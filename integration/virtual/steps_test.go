@@ -104,6 +104,9 @@ func onMembers(add func(m *member, s story.Step, n int)) func(*world, story.Step
 		w.locked(func() {
 			for _, name := range s.Targets {
 				chosen = append(chosen, w.member(name))
+				if name == story.Leader {
+					w.log.say("step", "the leader is %s", w.member(name).name)
+				}
 			}
 		})
 		w.during(func() { w.lasts(s) }, func(n int) {

@@ -104,12 +104,16 @@ func TestKnownStoriesFail(t *testing.T) {
 func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
 	skipIfShort(t)
 	c := newCampaign(t)
-	dir := scratch(t)
+	dir, single := scratch(t), c.left == 1
 	var players sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		players.Go(func() {
 			for seed, more := c.next(); more; seed, more = c.next() {
-				c.add(seed, mustPlay(t, story.Draw(seed), dir))
+				s := story.Draw(seed)
+				r := mustPlay(t, s, dir)
+				if c.add(seed, r); single {
+					t.Logf("\n%s\n%s", s.Format(), r.wholeTimeline())
+				}
 			}
 		})
 	}

@@ -18,7 +18,8 @@ type clientState struct {
 
 // String names the client for people.
 func (c Client) String() string {
-	return strings.Join(strings.Fields(c.Service+" "+c.Store+" via "+string(c.Path)+" "+c.Region), " ")
+	name := strings.TrimSuffix(c.Service+" of store "+c.Store, " of store ")
+	return name + " via " + strings.TrimSuffix(string(c.Path)+" in region "+c.Region, " in region ")
 }
 
 // slowestPath is how long a client may use a node after its drain has begun.

@@ -70,7 +70,7 @@ func (d *drawing) drawHosts() {
 	case onePool:
 		count += d.rng.IntN(6)
 	case models:
-		d.Cluster.Services = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
+		d.Cluster.Services = services
 		fallthrough
 	default:
 		count += d.rng.IntN(3)

@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/txtar"
-
-	"roster/fsm/topology"
 )
 
 // A story file is a txtar archive. Each line of its first part has a word, targets and options.
@@ -78,9 +76,6 @@ var ErrSyntax = errors.New("bad story")
 func Parse(name string, text []byte) (s Story, _ error) {
 	archive := txtar.Parse([]byte(strings.ReplaceAll(strings.TrimPrefix(string(text), "\ufeff"), "\r\n", "\n")))
 	for _, f := range archive.Files {
-		if _, err := topology.Parse(f.Name, f.Data); err != nil {
-			return s, fmt.Errorf("%w: %s: %w", ErrSyntax, name, err)
-		}
 		s.Topologies = append(s.Topologies, Topology{f.Name, f.Data})
 	}
 	for i, line := range strings.Split(string(archive.Comment), "\n") {
@@ -88,8 +83,8 @@ func Parse(name string, text []byte) (s Story, _ error) {
 			return s, fmt.Errorf("%w: %s:%d: %w", ErrSyntax, name, i+1, err)
 		}
 	}
-	if len(s.Cluster.Services) == 0 || len(s.Hosts) == 0 || len(s.Topologies) == 0 {
-		return s, fmt.Errorf("%w: %s needs a line `cluster SERVICE`, a line `host ID`, and a topology below `-- NAME --`", ErrSyntax, name)
+	if err := s.checkWhole(); err != nil {
+		return s, fmt.Errorf("%w: %s: %w", ErrSyntax, name, err)
 	}
 	slices.SortStableFunc(s.Steps, byTime)
 	return s, nil
@@ -102,12 +97,13 @@ func (s *Story) parseLine(line string) error {
 		s.Comment += strings.TrimSpace(comment) + "\n"
 		return nil
 	}
+	line, _, _ = strings.Cut(line, " #")
 	words, o := split(line)
 	switch {
 	case line == "":
 		return nil
 	case len(words) < 2:
-		return errors.New("a line begins with `breaks`, `cluster`, `host` or a time, and has a second word")
+		return errors.New("a line begins with `breaks`, `cluster`, `host` or a time, and has a second word; a topology begins with `-- NAME --`")
 	case words[0] == "breaks":
 		s.Breaks = append(s.Breaks, words[1:]...)
 		return s.check(o)
@@ -116,7 +112,9 @@ func (s *Story) parseLine(line string) error {
 			Services: words[1:], Seed: o.Number("seed"), Schema: uint32(o.Number("schema")), RoundTrip: uint32(o.Number("round-trip")),
 			Writes: o["writes"] != "", Patient: o["patient"] != "",
 		}
-		return s.check(o, "seed", "schema", "round-trip", "writes", "patient")
+		return errors.Join(checkServices(words[1:]), s.check(o, "seed", "schema", "round-trip", "writes", "patient"))
+	case words[0] == "host" && slices.ContainsFunc(s.Hosts, func(h Host) bool { return h.ID == words[1] }):
+		return fmt.Errorf("there is a host %s already; fix: give each host its own id", words[1])
 	case words[0] == "host":
 		s.Hosts = append(s.Hosts, Host{ID: words[1], Region: o["region"], Zone: o["zone"], Store: cmp.Or(o["store"], "a"), Member: o["member"], Late: o["late"] != ""})
 		return s.check(o, "region", "zone", "store", "member", "late")
@@ -149,67 +147,6 @@ func (s *Story) parseStep(words []string, o Options) error {
 	if err := s.checkTargets(step, kind.targets); err != nil {
 		return err
 	}
-	for _, key := range kind.needs {
-		if o[key] == "" {
-			return fmt.Errorf("%s needs the option %s; fix: add %[2]s=VALUE", step.Verb, key)
-		}
-	}
-	if how := o["how"]; how != "" && !slices.Contains(kind.ways, how) {
-		return fmt.Errorf("how=%s is not one of %v", how, kind.ways)
-	}
 	s.Steps = append(s.Steps, step)
-	return s.check(o, append([]string{"for", "how"}, kind.needs...)...)
-}
-
-func (s *Story) checkTargets(step Step, kind targetKind) error {
-	var names []string
-	switch kind {
-	case hosts:
-		for _, h := range s.Hosts {
-			names = append(names, h.ID)
-		}
-	case members:
-		names = append([]string{Leader}, Members...)
-	case topologies:
-		for _, t := range s.Topologies {
-			names = append(names, t.Name)
-		}
-	}
-	unknown := func(target string) bool { return !slices.Contains(names, target) }
-	if slices.ContainsFunc(step.Targets, unknown) || kind != nothing && len(step.Targets) == 0 {
-		return fmt.Errorf("%s has the targets %v; it takes some of %v", step.Verb, step.Targets, names)
-	}
-	return nil
-}
-
-// check returns an error if an option is not one of keys, or has a wrong value.
-func (s *Story) check(o Options, keys ...string) error {
-	for key, value := range o {
-		if !slices.Contains(keys, key) {
-			return fmt.Errorf("there is no option %q here; the options are %v", key, keys)
-		}
-		if want := s.expected(key, value); want != "" {
-			return fmt.Errorf("%s=%s must be %s", key, value, want)
-		}
-	}
-	return nil
-}
-
-// expected describes the values of an option, or returns "" if value is one of them.
-func (s *Story) expected(key, value string) string {
-	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "late": {"yes"}}
-	switch key {
-	case "for", "after", "by", "bake", "deadline", "takes":
-		if _, err := time.ParseDuration(value); err != nil {
-			return "a duration such as 20s"
-		}
-	case "seed", "schema", "round-trip", "max", "total":
-		if _, err := strconv.ParseUint(value, 10, 64); err != nil {
-			return "a whole number"
-		}
-	}
-	if some := choices[key]; some != nil && !slices.Contains(some, value) {
-		return fmt.Sprint("one of ", some)
-	}
-	return ""
+	return s.checkOptions(step, kind)
 }

@@ -34,7 +34,7 @@ func TestEachPairIsTheAimOfSomeSeed(t *testing.T) {
 const small = `cluster imap
 host mail-1
 host mail-2
-1s drain mail-1 for=5s
+1s drain mail-1 for=5s # a note
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], all: true}]}
 `
@@ -43,10 +43,19 @@ func TestAMistakeInAFileIsRefusedWithItsLine(t *testing.T) {
 	for _, line := range []string{
 		"soon drain mail-1", "1s", "1s drian mail-1", "1s drain", "1s drain mail-9", "1s drain mail-1 for=long", "1s drain mail-1 fro=5s",
 		"1s crash mail-1", "1s crash mail-1 service=pop3", "1s remove mail-1 how=gently", "1s apply t2", "1s abort mail-1", "host mail-3 late=no",
+		"host mail-1", "cluster smtp", "1s drain mail-1 how=fast", "1s maintain mail-1 takes=5s",
 	} {
-		_, err := Parse("f", []byte(strings.Replace(small, "1s drain mail-1 for=5s", line, 1)))
+		_, err := Parse("f", []byte(strings.Replace(small, "1s drain mail-1 for=5s # a note", line, 1)))
 		if !errors.Is(err, ErrSyntax) || !strings.Contains(err.Error(), "f:4:") {
 			t.Errorf("%s: %v", line, err)
+		}
+	}
+}
+
+func TestATopologyThatDoesNotFitTheHostsIsRefused(t *testing.T) {
+	for old, wrong := range map[string]string{"cluster imap": "cluster jmap", "host mail-2": "host mail-2 store=b", "all: true": "all: 3"} {
+		if _, err := Parse("f", []byte(strings.Replace(small, old, wrong, 1))); !errors.Is(err, ErrSyntax) {
+			t.Errorf("%s: %v", wrong, err)
 		}
 	}
 }
