@@ -31,6 +31,8 @@ func (w *world) breakStarts(s story.Step) {
 	w.during(func() { w.lasts(s) }, func(n int) {
 		if w.addFault(s.Targets, f, n); n > 0 && strings.HasPrefix(s.How(), "crash") {
 			w.crashNow(s)
+		} else if n < 0 {
+			w.disturb(0)
 		}
 	})
 }

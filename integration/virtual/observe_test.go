@@ -128,9 +128,18 @@ func (w *world) observeSpare(look *judge.Observation, n *v1.Node, d *mailDaemon)
 	}
 	h := d.h
 	available := n.GetState() == v1.NodeState_NODE_STATE_UP && !n.GetSettings().GetCordoned() && drainer(n) == "" && n.GetAhead() == nil && !n.GetUnconfirmed()
-	if available && w.heard(h) && h.healthy() && !h.observes && !d.running && !slices.ContainsFunc(n.GetAssignments(), w.keepsFromStandingIn) {
+	if available && w.lostInStore(d) && w.heard(h) && h.healthy() && !h.observes && !d.running && !slices.ContainsFunc(n.GetAssignments(), w.keepsFromStandingIn) {
 		look.Eligible[d.service] = append(look.Eligible[d.service], h.ID)
 	}
+}
+
+// lostInStore reports whether a daemon has the mailboxes of a lost one. With one store, that is
+// always so: a floor may also be broken because a node was removed.
+func (w *world) lostInStore(d *mailDaemon) bool {
+	return len(w.story.Stores()) == 1 || slices.ContainsFunc(w.hosts, func(h *host) bool {
+		other := h.daemon(d.service)
+		return other.wants == judge.Serving && !other.answers && other.store() == d.store()
+	})
 }
 
 func (w *world) keepsFromStandingIn(a *v1.Assignment) bool {

@@ -29,7 +29,10 @@ func (w *world) restore(s story.Step) {
 	w.during(func() {
 		w.restoreFirst(snapshot)
 		for _, m := range w.members[1:] {
-			must(m.join(w.ctx, insist))
+			if m.join(w.ctx, insist) != nil { // the schema may have risen above its flag
+				w.locked(func() { m.maxSchema = 0 })
+				must(m.join(w.ctx, insist))
+			}
 		}
 		time.Sleep(aftermath)
 	}, func(int) { w.disturb(0) })

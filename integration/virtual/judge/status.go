@@ -30,24 +30,26 @@ func (c *checker) noteFailures(a Attempt) {
 	type fails struct {
 		Client
 		node, cause string
+		// wants is part of the key, since a drain begins to take the clients away.
+		wants Want
 	}
 	text := fmt.Sprintf("%s gets %s", a.Client, c.look.Describe(a))
 	if len(a.Targets) == 0 {
 		if cause := c.whyNoTarget(a); cause != "" {
-			c.noteFailure(fails{a.Client, "", cause}, cause, text)
+			c.noteFailure(fails{Client: a.Client, cause: cause}, cause, text)
 		}
 	}
 	for _, node := range a.Targets {
 		if c.look.works(a.Client, node) {
 			continue
 		}
-		state := c.look.Hosts[node].Services[a.Service].State
+		i := c.look.Hosts[node].Services[a.Service]
 		cause := c.whyFails(a, node)
 		if cause == "" && a.Path != DNS {
-			cause = string(state)
+			cause = string(i.State)
 		}
 		if cause != "" {
-			c.noteFailure(fails{a.Client, node, cause}, cause, text)
+			c.noteFailure(fails{a.Client, node, cause, i.Wants}, cause, text)
 		}
 	}
 }
