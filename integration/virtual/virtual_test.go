@@ -24,7 +24,7 @@ const (
 	// fixedSchedules is how many schedules run without ROSTER_SIMULATION_TIME.
 	fixedSchedules = 50
 	// tries is how often a story is played until it counts as passing.
-	tries = 4
+	tries = 8
 )
 
 func skipIfShort(t *testing.T) {

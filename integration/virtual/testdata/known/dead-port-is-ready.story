@@ -5,7 +5,7 @@ cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
 host mail-3 region=a zone=z3
-1s break-starts mail-2 mail-3 service=imap how=crash-and-exit for=20s
+1s break-starts mail-2 mail-3 service=imap how=crash-and-exit for=35s
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]
