@@ -82,7 +82,7 @@ func (d *draft) confirm(n *v1.Node) {
 	})
 }
 
-// joinServing adds the services that the agent reports as serving to the node's
+// joinServing adds the services that the agent reports as serving or starting to the node's
 // set, without a slot. It also cancels drains of services that still serve. It
 // returns the number of services that it added. The caller increases the
 // generation.
@@ -101,8 +101,10 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 		set = append(set, a)
 	}
 	for _, r := range n.GetReports() {
+		// A service that starts again after a crash may be the only one, so it must not be stopped.
+		runs := serves(r.GetService()) || d.since(schema3) && r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING
 		// For an agent in observe mode, draft.mirror adds the assignments.
-		if service := r.GetService(); serves(service) && record.Assignment(n, service) == nil && !record.Observes(n) {
+		if service := r.GetService(); runs && record.Assignment(n, service) == nil && !record.Observes(n) {
 			a := d.servingAssignment(n, service, "", reason)
 			a.StandIn = true
 			set = append(set, a)

@@ -80,6 +80,15 @@ func TestAnUnconfirmedNodeAllowsNoStopElsewhere(t *testing.T) {
 	b.mustDo(b.wave(drain("node-1", "imap")))
 }
 
+func TestAServiceThatStartsAtARestoreJoinsTheSet(t *testing.T) {
+	b := restoredCluster(t)
+	b.mustDo(b.reports("node-1", v1.ServiceState_SERVICE_STATE_STARTING, "imap", "jmap"))
+	n := b.m.State().Node("node-1")
+	if jmap := record.Assignment(n, "jmap"); jmap.GetWanted() != v1.Wanted_WANTED_SERVING || !jmap.GetStandIn() || record.Ready(n, "jmap") {
+		t.Errorf("node: %v", n)
+	}
+}
+
 func TestWhatANodeReallyServesJoinsItsSetAndNothingLeavesIt(t *testing.T) {
 	b := restoredCluster(t)
 	// After the backup, node-1 continued to serve, started jmap and received
