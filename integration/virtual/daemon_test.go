@@ -107,6 +107,13 @@ func (d *mailDaemon) assign(want judge.Want) {
 	d.wants, d.worked = want, d.worked && want != judge.Nothing || d.greets()
 }
 
+const (
+	// nextProbe is the longest time until the agent has probed a service that starts, and reported it.
+	nextProbe = 1100 * time.Millisecond
+	// recovers is the longest time until the members know of the end of a fault: a check and two heartbeats.
+	recovers = checkInterval + 5*time.Second
+)
+
 // refresh notes whether the service has begun or ceased to answer. how is the kind of fact for the
 // second case. As the manual says, a check that has never passed does not count.
 func (d *mailDaemon) refresh(how judge.Kind) {
@@ -118,9 +125,9 @@ func (d *mailDaemon) refresh(how judge.Kind) {
 		d.failed = d.failed || d.listens() && !answers
 		return
 	case answers && d.failed:
-		f.Kind, f.Unnoticed, d.answered = judge.Answers, checkInterval+time.Second, time.Now()
+		f.Kind, f.Unnoticed, d.answered = judge.Answers, recovers, time.Now()
 	case answers:
-		f.Kind, d.answered = judge.Answers, time.Now()
+		f.Kind, f.Unnoticed, d.answered = judge.Answers, nextProbe, time.Now()
 	default:
 		f.Kind, f.Unnoticed, d.failedAt = how, d.unnoticed(), time.Now()
 	}

@@ -62,10 +62,8 @@ func (c *checker) instanceChanged(f Fact) {
 	switch {
 	case f.Kind == Unchecked:
 		s.unchecked = f
-	case f.Kind == Answers && f.Unnoticed > 0:
-		s.store, s.answers, s.known = f.Store, true, known
 	case f.Kind == Answers:
-		s.store, s.answers, s.known = f.Store, true, time.Time{}
+		s.store, s.answers, s.known = f.Store, true, f.At.Add(f.Unnoticed)
 	case !s.answers:
 	case f.Kind == Fails:
 		s.answers, s.known = false, known
