@@ -144,5 +144,6 @@ func (w *world) freeze(s story.Step) {
 		RequestId: w.api.RequestID(), Scope: scope, Duration: durationpb.New(max(s.For(), aftermath)), Reason: "migration",
 	}) {
 		w.lasts(s)
+		w.disturb(0) // what the freeze has held needs time to begin
 	}
 }

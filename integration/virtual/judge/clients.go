@@ -234,6 +234,8 @@ func (c *checker) whySickGetsClients(a Attempt, node string) string {
 		return ""
 	case started != "":
 		return "sick/unchecked-after-" + started
+	case h.Services[a.Service].Wants == Draining:
+		return "sick/drain-opens-the-gate"
 	case c.look.SafeMode:
 		return "sick/in-safe-mode"
 	case ready < others:

@@ -1,0 +1,12 @@
+# A sick node refuses clients. Its drain opens the gate again for drain_delay.
+breaks clients/sick/drain-opens-the-gate
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1
+host mail-2 region=a zone=z2
+host mail-3 region=a zone=z3
+1s lose-store mail-1 for=1m25s
+70s drain mail-1 for=15s
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
