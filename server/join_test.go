@@ -73,10 +73,13 @@ func TestARevokedAgentDoesNotComeBackByItsOldRequest(t *testing.T) {
 	outsider := g.anonymous(token.GetFingerprints())
 	request := &v1.JoinRequest{RequestId: admin.RequestID(), Secret: secret, Kind: v1.TokenKind_TOKEN_KIND_AGENT, Name: "node-1", PublicKey: public}
 	join := func() (err error) {
-		// The member limits the requests with a token that is used up.
-		await.True(t, time.Minute, "the member is not busy", func() bool {
-			_, err = outsider.Join(g.within(), request)
-			return client.Reason(err) != string(problem.Busy)
+		// The member limits the requests with a token that is used up. It closes the connection of
+		// a caller without a certificate that sends much, so the pace must be slow.
+		await.Within(t, time.Minute, 300*time.Millisecond, "the member is not busy", func() error {
+			if _, err = outsider.Join(g.within(), request); client.Reason(err) == string(problem.Busy) {
+				return err
+			}
+			return nil
 		})
 		return err
 	}
