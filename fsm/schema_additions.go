@@ -50,6 +50,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.ServiceReport.daemon_stopped":          {schema: schema2},
 	"roster.v1.Topology.dns":                          {schema: schema2},
 	"roster.store.v1.SnapshotHeader.zone_version":     {schema: schema2},
+	"roster.v1.ServiceReport.gone":                    {schema: schema3},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

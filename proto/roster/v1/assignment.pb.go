@@ -403,6 +403,9 @@ type ServiceReport struct {
 	// The agent is gone, and the service's port refuses a member. Members set it.
 	// The service is lost at once, without down_after.
 	PortClosed bool `protobuf:"varint,12,opt,name=port_closed,json=portClosed,proto3" json:"port_closed,omitempty"`
+	// The failure is certain: there is no process, a port refuses connections, or
+	// no probe has passed since the start. Only the state `failing` has it.
+	Gone bool `protobuf:"varint,13,opt,name=gone,proto3" json:"gone,omitempty"`
 	// The set has stop_daemons, and no process that the agent manages is left of
 	// the service's daemon.
 	DaemonStopped bool `protobuf:"varint,60,opt,name=daemon_stopped,json=daemonStopped,proto3" json:"daemon_stopped,omitempty"`
@@ -520,6 +523,13 @@ func (x *ServiceReport) GetRefusesClients() bool {
 func (x *ServiceReport) GetPortClosed() bool {
 	if x != nil {
 		return x.PortClosed
+	}
+	return false
+}
+
+func (x *ServiceReport) GetGone() bool {
+	if x != nil {
+		return x.Gone
 	}
 	return false
 }
@@ -1002,7 +1012,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x128\n" +
 	"\n" +
-	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\xab\x04\n" +
+	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\xbf\x04\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1019,7 +1029,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	" \x03(\v2\x11.roster.v1.NoticeR\anotices\x12'\n" +
 	"\x0frefuses_clients\x18\v \x01(\bR\x0erefusesClients\x12\x1f\n" +
 	"\vport_closed\x18\f \x01(\bR\n" +
-	"portClosed\x12%\n" +
+	"portClosed\x12\x12\n" +
+	"\x04gone\x18\r \x01(\bR\x04gone\x12%\n" +
 	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStoppedB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +
