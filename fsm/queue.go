@@ -11,7 +11,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// smtpServices are the services that take mail, the best target of a queue first.
+// smtpServices are the services that take mail, the best target of a queue first. Apply
+// depends on this list, so it must not follow internal/service.
 var smtpServices = []string{"smtp-outbound", "smtp-inbound", "submission"}
 
 // moveQueue begins or cancels the move of a node's queue.

@@ -48,11 +48,11 @@ var mayImport = []struct {
 	{"fsm", append(shared, "internal/maintenance", "fsm/canonical")},
 	{"client", []string{"proto", "client"}},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
-	{"agent", []string{"proto", "client", "agent", "internal/freeport", "internal/metric", "internal/samehost"}},
-	{"server", []string{"proto", "fsm", "client", "server", "internal/freeport", "internal/maintenance", "internal/metric", "internal/samehost", "internal/scale", "internal/traffic", "internal/zone"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/replay", "internal/maintenance", "internal/metric", "internal/samehost", "internal/traffic", "internal/zone"}},
+	{"agent", []string{"proto", "client", "agent", "internal/freeport", "internal/metric", "internal/samehost", "internal/service"}},
+	{"server", []string{"proto", "fsm", "client", "server", "internal/freeport", "internal/maintenance", "internal/metric", "internal/samehost", "internal/scale", "internal/service", "internal/traffic", "internal/zone"}},
+	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/replay", "internal/maintenance", "internal/metric", "internal/samehost", "internal/service", "internal/traffic", "internal/zone"}},
 	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
-	{"internal/render", []string{"proto", "client", "internal/traffic", "internal/zone"}},
+	{"internal/render", []string{"proto", "client", "internal/service", "internal/traffic", "internal/zone"}},
 	{"internal/maintenance", []string{"proto", "fsm/freeze"}},
 	{"internal/scale", []string{"proto", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "internal/scale")},
@@ -66,7 +66,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/scale", "internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic", "internal/maintenance"}
+var pure = []string{"internal/service", "internal/scale", "internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",
