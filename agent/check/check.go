@@ -65,7 +65,8 @@ type Config struct {
 	// Timeout limits one check. A check that takes longer has failed. Default: Timeout.
 	Timeout time.Duration
 	// Record is the path of a file that tells a restarted agent whether the check has ever
-	// passed. If Record is empty, nothing is stored.
+	// passed. Files beside it have the failures and a refused login. If Record is empty, nothing
+	// is stored.
 	Record string
 	// Prober opens the sessions. Default: a new one.
 	Prober *probe.Prober
@@ -82,7 +83,8 @@ const (
 	// Works means that the last check passed.
 	Works
 	// Fails means that the check has passed before, and that the last two
-	// checks failed, or that the last one did not end in time.
+	// checks failed, or that the last one did not end in time. It outlives a
+	// restart of the agent. See also State.Held.
 	Fails
 	// Misconfigured means that the check has never passed since its config
 	// changed, or that the daemon refuses the login. The daemon itself may be
@@ -98,8 +100,17 @@ func (s Status) String() string {
 type State struct {
 	Status Status
 	// Err is the error of the last check. It is nil if the check passed, or if
-	// none has ended.
+	// none has ended. If Held is true, it says why and until when.
 	Err error
+	// Began is when the check began that gave this state. It is zero if no check has given a
+	// result since New.
+	Began time.Time
+	// Held is true if the check no longer fails, but the status stays Fails because it flaps.
+	Held bool
+	// Flaps counts how often the check failed again soon after a failure had ended.
+	Flaps int
+	// Until is the end of the hold. It is zero unless Held is true.
+	Until time.Time
 }
 
 // Check checks one daemon regularly.
@@ -113,13 +124,15 @@ type Check struct {
 	changed, hurry chan struct{}
 
 	// The fields below are used only by Run.
-	passed   bool
-	saved    bool // the file says that the check has passed
-	failures int
-	unclear  int    // checks in a row without a result
-	refused  string // the password that was refused
-	retryAt  time.Time
-	backoff  time.Duration
+	passed  bool
+	saved   bool // the file says that the check has passed
+	history failures
+	stored  failures // the history in the file
+	failed  int      // failed checks in a row
+	unclear int      // checks in a row without a result
+	refused string   // the password that was refused
+	retryAt time.Time
+	backoff time.Duration
 }
 
 // New returns a check for a daemon with these services.
@@ -143,6 +156,7 @@ func New(cfg Config, services []*v1.ServiceClaim) (*Check, error) {
 		c.passed = string(text) == c.fingerprint()
 		c.saved = c.passed
 		c.loadRefusal()
+		c.loadFailures()
 	}
 	return c, nil
 }
@@ -193,9 +207,10 @@ func (c *Check) Once(ctx context.Context) error {
 // next checks once, unless the login was refused a short time ago, and returns the
 // pause that follows.
 func (c *Check) next(ctx context.Context) time.Duration {
+	began := time.Now()
 	password, err := c.password()
 	if err != nil {
-		return c.recordResult(err)
+		return c.recordResult(began, err)
 	}
 	if time.Now().Before(c.retryAt) && password == c.refused {
 		return c.cfg.Interval
@@ -212,7 +227,7 @@ func (c *Check) next(ctx context.Context) time.Duration {
 		c.refused, c.retryAt = password, time.Now().Add(c.backoff)
 		err = errors.Join(err, c.saveRefusal())
 	}
-	return c.recordResult(err)
+	return c.recordResult(began, err)
 }
 
 // errLate means that a check did not end in time. Users would not have waited either.
@@ -238,35 +253,58 @@ func (c *Check) runOnce(ctx context.Context, password string, env ...string) (er
 
 // recordResult updates the state after a check, and returns the pause before the
 // next one.
-func (c *Check) recordResult(err error) time.Duration {
-	pause, status := c.cfg.Interval, Unknown
-	if !errors.Is(err, ErrUnhealthy) {
-		c.failures = 0
+func (c *Check) recordResult(began time.Time, err error) time.Duration {
+	status := c.statusOf(err)
+	if c.mustRepeat(status, err) {
+		return min(c.cfg.Interval, recheckDelay)
 	}
-	if c.unclear++; err == nil || errors.Is(err, ErrLogin) || c.passed && errors.Is(err, ErrUnhealthy) {
-		c.unclear = 0
+	now := time.Now()
+	state := State{Status: status, Err: err, Began: began}
+	if was := c.State(); status == Unknown && was.Began.IsZero() && c.history.Cause != "" {
+		// A check without a result does not end the failure from before the restart.
+		state = State{Status: Fails, Err: fmt.Errorf("%w; now: %w", storedFailure(c.history.Cause), err)}
 	}
-	switch {
-	case c.unclear == 1 && !errors.Is(err, errLate): // the daemon may have just started
-		return min(pause, recheckDelay)
-	case err == nil:
-		status, c.backoff, c.passed = Works, 0, true
-		if !c.saved {
-			err = c.savePassed()
-			c.saved = err == nil
-		}
-	case !c.passed, errors.Is(err, ErrLogin):
-		status = Misconfigured
-	case errors.Is(err, ErrUnhealthy):
-		c.failures++
-		if c.failures == 1 && !errors.Is(err, errLate) {
-			return min(pause, recheckDelay)
-		}
-		status = Fails
+	if status == Works {
+		c.backoff, c.passed = 0, true
 	}
+	c.history = c.history.after(state.Status, state.Err, now)
+	if err := c.save(); err != nil {
+		state.Err = errors.Join(state.Err, err)
+	}
+	state = c.history.applyTo(state, now)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.state = State{status, err}
+	c.state = state
 	signal(c.changed)
-	return pause
+	if state.Held {
+		return min(c.cfg.Interval, state.Until.Sub(now))
+	}
+	return c.cfg.Interval
+}
+
+// statusOf returns what the result of one check means.
+func (c *Check) statusOf(err error) Status {
+	switch {
+	case err == nil:
+		return Works
+	case !c.passed, errors.Is(err, ErrLogin):
+		return Misconfigured
+	case errors.Is(err, ErrUnhealthy):
+		return Fails
+	}
+	return Unknown
+}
+
+// mustRepeat counts a result, and reports whether a second check must confirm it. That is so for
+// a first failure, and for a first check without a result: the daemon may have just started.
+func (c *Check) mustRepeat(status Status, err error) bool {
+	switch {
+	case status == Works, errors.Is(err, ErrLogin):
+		c.failed, c.unclear = 0, 0
+	case status == Fails:
+		c.failed, c.unclear = c.failed+1, 0
+	default:
+		c.failed, c.unclear = 0, c.unclear+1
+	}
+	return c.failed+c.unclear == 1 && !errors.Is(err, errLate)
 }

@@ -11,6 +11,12 @@ import (
 	"github.com/google/renameio/v2"
 )
 
+// The names of the files beside Config.Record end with these suffixes.
+const (
+	refusedSuffix = "-refused"
+	failedSuffix  = "-failed"
+)
+
 // refusal is the on-disk record of a refused login. It keeps the backoff across restarts
 // of the agent, so that each restart does not send the wrong password again.
 type refusal struct {
@@ -30,17 +36,11 @@ func (c *Check) refusal() refusal {
 	return r
 }
 
-func (c *Check) refusalFile() string { return c.cfg.Record + "-refused" }
-
 func (c *Check) saveRefusal() error {
 	if c.cfg.Record == "" {
 		return nil
 	}
-	text, err := json.Marshal(c.refusal())
-	if err == nil {
-		err = renameio.WriteFile(c.refusalFile(), text, 0o600)
-	}
-	if err != nil {
+	if err := c.write(refusedSuffix, c.refusal()); err != nil {
 		return fmt.Errorf("remember that the login was refused: %w", err)
 	}
 	return nil
@@ -49,9 +49,8 @@ func (c *Check) saveRefusal() error {
 // loadRefusal restores the login backoff that an earlier agent process saved, unless the
 // config or the password file has changed.
 func (c *Check) loadRefusal() {
-	text, err := os.ReadFile(c.refusalFile())
 	var was refusal
-	if err != nil || json.Unmarshal(text, &was) != nil {
+	if !c.read(refusedSuffix, &was) {
 		return
 	}
 	now := c.refusal()
@@ -63,14 +62,58 @@ func (c *Check) loadRefusal() {
 	c.state = State{Status: Misconfigured, Err: ErrLogin}
 }
 
-func (c *Check) savePassed() error {
+// loadFailures restores the failure or the hold that an earlier agent process saved, unless the
+// config has changed.
+func (c *Check) loadFailures() {
+	var was failures
+	if !c.passed || !c.read(failedSuffix, &was) || was.Config != c.fingerprint() {
+		return
+	}
+	now := time.Now()
+	if was.Ended.After(now) { // the clock was set back
+		was.Ended = now
+	}
+	c.history, c.stored = was, was
+	if was.Cause != "" {
+		c.state = State{Status: Fails, Err: storedFailure(was.Cause)}
+	}
+	c.state = was.applyTo(c.state, now)
+}
+
+// save stores that the check has passed, and its failures, where the files are behind.
+func (c *Check) save() error {
 	if c.cfg.Record == "" {
 		return nil
 	}
-	if err := renameio.WriteFile(c.cfg.Record, []byte(c.fingerprint()), 0o600); err != nil {
-		return fmt.Errorf("remember that the check passed: %w", err)
+	if c.history != c.stored || c.passed && !c.saved { // the file may be that of an earlier config
+		c.history.Config = c.fingerprint()
+		if err := c.write(failedSuffix, c.history); err != nil {
+			return fmt.Errorf("remember the result of the check: %w", err)
+		}
+		c.stored = c.history
+	}
+	if c.passed && !c.saved {
+		if err := renameio.WriteFile(c.cfg.Record, []byte(c.fingerprint()), 0o600); err != nil {
+			return fmt.Errorf("remember that the check passed: %w", err)
+		}
+		c.saved = true
 	}
 	return nil
+}
+
+// read reads a file beside the record. It reports false if the file is missing or damaged.
+func (c *Check) read(suffix string, into any) bool {
+	text, err := os.ReadFile(c.cfg.Record + suffix)
+	return err == nil && json.Unmarshal(text, into) == nil
+}
+
+// write replaces a file beside the record.
+func (c *Check) write(suffix string, value any) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return renameio.WriteFile(c.cfg.Record+suffix, text, 0o600)
 }
 
 // fingerprint returns a hash of the check's config.
