@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	traits "roster/internal/service"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -27,7 +28,7 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 			claim := &v1.ServiceClaim{
 				Name: s.GetName(), Daemon: nameOf(d), Driver: d.GetDriver(), ChangeMode: modes[nameOf(d)].ChangeMode,
 				NeverStop:  slices.Contains(c.NeverStop, s.GetName()),
-				LocalQueue: queues(s.GetName()) && !isSharedStorage(d.GetStorage()),
+				LocalQueue: traits.Of(s.GetName()).Queues && !isSharedStorage(d.GetStorage()),
 				// The gate cannot stop a service that has no port.
 				AlwaysOn: slices.Contains(alwaysOn, s.GetName()) || len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[nameOf(d)].ChangeMode),
 			}
@@ -51,12 +52,7 @@ const localStorage = "local"
 
 func isSharedStorage(storage string) bool { return storage != "" && storage != localStorage }
 
-// queues reports whether a service accepts mail that its daemon delivers later.
-func queues(service string) bool {
-	return service == "smtp-inbound" || service == "smtp-outbound" || service == "submission"
-}
-
 // keepsMailboxes reports whether a daemon stores mail, rather than only passing it on.
 func keepsMailboxes(d *filev1.DaemonConfig) bool {
-	return slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return !queues(s.GetName()) })
+	return slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return !traits.Of(s.GetName()).Queues })
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"roster/agent/daemon/preset"
+	traits "roster/internal/service"
 	"roster/proto/hostport"
 	"roster/proto/loopback"
 	"roster/proto/naming"
@@ -187,7 +188,7 @@ func (c *checker) driver(d *filev1.DaemonConfig, at strictyaml.Path) {
 		c.queue(d, at)
 	}
 	if d.GetDriver() == DriverExternal && d.GetStalwart() == nil && !isSharedStorage(d.GetStorage()) &&
-		slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return queues(s.GetName()) }) {
+		slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return traits.Of(s.GetName()).Queues }) {
 		c.add(at.To("driver"), "use `driver: exec` with `queue`, or name a shared `storage`", "nothing counts the messages that wait in daemon %s", nameOf(d))
 	}
 	for _, name := range names {
@@ -206,7 +207,7 @@ func (c *checker) queue(d *filev1.DaemonConfig, at strictyaml.Path) {
 		return
 	}
 	for _, s := range d.GetServices() {
-		if queues(s.GetName()) {
+		if traits.Of(s.GetName()).Queues {
 			c.add(at.To(d.GetDriver()), "give `queue`, a command that prints their number; for a server that never keeps mail, `queue: [echo, \"0\"]`",
 				"nothing counts the messages that wait in daemon %s, so Roster could stop it with mail in its queue", nameOf(d))
 			return
@@ -218,7 +219,7 @@ func (c *checker) queue(d *filev1.DaemonConfig, at strictyaml.Path) {
 type owner struct{ daemon, service, path string }
 
 func (c *checker) endpoints(d *filev1.DaemonConfig, s *filev1.ServiceConfig, at strictyaml.Path, taken map[string]owner) {
-	web := s.GetName() == "jmap" || s.GetName() == "webdav"
+	web := traits.Of(s.GetName()).Web
 	for i, e := range s.GetEndpoints() {
 		at := at.To("endpoints").Item(i)
 		ip := net.ParseIP(e.GetHost())

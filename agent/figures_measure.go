@@ -9,6 +9,7 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/measure"
 	"roster/internal/metric"
+	traits "roster/internal/service"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -27,7 +28,7 @@ func (m *meter) run(ctx context.Context) {
 	})
 	if m.shared != nil { // less often, since all nodes ask the same database
 		running.Go(func() {
-			withQueue := slices.DeleteFunc(m.spec.Names(), func(name string) bool { return !queues(name) })
+			withQueue := slices.DeleteFunc(m.spec.Names(), func(name string) bool { return !traits.Of(name).Queues })
 			m.repeat(ctx, 2*measure.Interval, withQueue, func(serving []string) { m.countSharedQueue(ctx, serving) })
 		})
 	}

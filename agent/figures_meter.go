@@ -11,6 +11,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/internal/measure"
 	"roster/internal/metric"
+	traits "roster/internal/service"
 	"roster/proto/readable"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -82,7 +83,7 @@ func (m *meter) figures(service string) (all []*v1.Figure) {
 		if n := m.seen.Services[service].Sessions; n != nil {
 			all = append(all, &v1.Figure{Metric: metric.Sessions, Value: float64(*n)})
 		}
-		if n := m.seen.Queued; n != nil && queues(service) && m.shared == nil {
+		if n := m.seen.Queued; n != nil && traits.Of(service).Queues && m.shared == nil {
 			all = append(all, &v1.Figure{Metric: metric.Queue, Value: float64(*n), Store: m.store()})
 		}
 	}

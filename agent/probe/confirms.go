@@ -2,24 +2,21 @@ package probe
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
+	"roster/internal/service"
 	v1 "roster/proto/roster/v1"
 )
-
-// confirmingPorts are the usual ports of LMTP, SMTP, submission and POP3.
-var confirmingPorts = []uint32{24, 25, 110, 465, 587, 995}
 
 // ConfirmsMessages reports whether an endpoint speaks SMTP, LMTP or POP3, in which a client may
 // wait for the answer that confirms a message. For a service with an unknown name, it looks at
 // the port's number and at its greeting.
 func (p *Prober) ConfirmsMessages(ctx context.Context, e *v1.Endpoint) (bool, error) {
-	if known, is := protocols[e.GetService()]; is || e.GetService() == "jmap" || e.GetService() == "webdav" {
-		return known.goodbye == "QUIT", nil
+	if traits := service.Of(e.GetService()); traits.Known {
+		return traits.Confirms, nil
 	}
-	if slices.Contains(confirmingPorts, e.GetPort()) {
+	if service.ConfirmsAt(e.GetPort()) {
 		return true, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, Timeout)

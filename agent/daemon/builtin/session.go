@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	traits "roster/internal/service"
 )
 
 const (
@@ -30,7 +32,7 @@ type session struct {
 // drain tells the session to end as soon as its protocol allows.
 func (ses *session) drain() {
 	ses.draining.Store(true)
-	if ses.service.name == "jmap" || ses.service.name == "webdav" {
+	if traits.Of(ses.service.name).Web {
 		// An HTTP connection can be closed between two requests.
 		_ = ses.conn.SetReadDeadline(time.Now())
 	}

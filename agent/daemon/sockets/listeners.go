@@ -7,11 +7,9 @@ import (
 	"slices"
 	"strconv"
 
+	"roster/internal/service"
 	v1 "roster/proto/roster/v1"
 )
-
-// usualPorts has the ports that belong to one service on every host.
-var usualPorts = map[string][]uint32{"imap": {143, 993}, "pop3": {110, 995}, "submission": {465, 587}}
 
 // Ports returns the ports at which a daemon may serve s, which is one of its services: those of
 // its endpoints, and its usual ports unless another service has them.
@@ -20,7 +18,7 @@ func Ports(s *v1.ServiceClaim, services []*v1.ServiceClaim) []uint32 {
 	for _, e := range s.GetEndpoints() {
 		ports = append(ports, e.GetPort())
 	}
-	for _, port := range usualPorts[s.GetName()] {
+	for _, port := range service.Of(s.GetName()).OwnPorts() {
 		if len(ports) > 0 && !slices.ContainsFunc(endpointsOf(services), func(e *v1.Endpoint) bool { return e.GetPort() == port }) {
 			ports = append(ports, port)
 		}

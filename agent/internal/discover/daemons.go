@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 
+	"roster/internal/service"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -148,7 +149,7 @@ func postfixPorts(master string, settings map[string]string, second bool) map[in
 		}
 		o := offer{service: "smtp-inbound"}
 		switch {
-		case port == 465, port == 587, port != 25 && strings.Contains(get("syslog_name"), "submission"):
+		case service.Of("submission").HasPort(uint32(port)), port != 25 && strings.Contains(get("syslog_name"), "submission"):
 			o.service = "submission"
 		case second && port != 25:
 			o.service = "smtp-outbound"

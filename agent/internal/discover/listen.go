@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/internal/service"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -161,11 +162,11 @@ func mailOffer(conn net.Conn, lines *bufio.Reader, greeting string, port uint16)
 		o.service = "managesieve"
 		until("", begins("OK"))
 		until("LOGOUT\r\n", begins(""))
-	case strings.HasPrefix(greeting, "220") && (strings.Contains(greeting, "LMTP") || port == 24):
+	case strings.HasPrefix(greeting, "220") && (strings.Contains(greeting, "LMTP") || service.Of("lmtp").HasPort(uint32(port))):
 		o.service = "lmtp"
 		until("QUIT\r\n", begins("221"))
 	case strings.HasPrefix(greeting, "220"):
-		if o.service = "smtp-inbound"; port == 465 || port == 587 {
+		if o.service = "smtp-inbound"; service.Of("submission").HasPort(uint32(port)) {
 			o.service = "submission"
 		}
 		until("EHLO roster.invalid\r\n", func(line string) bool { return len(line) < 4 || line[3] != '-' })
