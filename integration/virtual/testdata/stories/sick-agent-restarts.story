@@ -1,5 +1,4 @@
-# The agent of a sick node restarts. Until its first check has ended, the node counts as ready and gets clients.
-breaks clients/sick/unchecked-after-agent-restart
+# The agent of a sick node restarts. The node gets no clients, also before its first check has ended.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
