@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
+	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
@@ -69,7 +70,7 @@ func (d *draft) againstTaking(c *storev1.AdvanceMaintenance, n *v1.Node) *v1.Rea
 		grant && !record.Drained(n) || !grant && maintenance.Full(m) {
 		return reasons.New(reasons.ChangedWhilePlanning)
 	}
-	if why := maintenance.Hold(d.safeMode, d.freezes.list(), n, d.now()); why != nil {
+	if why := freeze.MaintenanceHold(d.safeMode, d.freezes.list(), n, d.now()); why != nil {
 		return why
 	}
 	if why := d.brokenFloor(); why != nil {

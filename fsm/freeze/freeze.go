@@ -43,6 +43,21 @@ func Covering(freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.F
 	return nil
 }
 
+// MaintenanceHold returns the safe mode or the freeze that holds the maintenance of a node, or nil.
+// A freeze of a pool or a service holds every node, since a drained node has no pool.
+func MaintenanceHold(mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Time) *v1.Reason {
+	if mode != nil {
+		return reasons.New(reasons.SafeModeHolds)
+	}
+	for _, f := range freezes {
+		kind, _, _ := strings.Cut(f.GetScope(), ":")
+		if InForce(f, now) && (kind == "pool" || kind == "service" || Covers(f.GetScope(), n, nil)) {
+			return Reason(f)
+		}
+	}
+	return nil
+}
+
 // InForce reports whether a freeze has not expired.
 func InForce(f *v1.Freeze, now time.Time) bool {
 	return now.Before(f.GetExpireTime().AsTime())

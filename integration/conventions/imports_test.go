@@ -53,7 +53,6 @@ var mayImport = []struct {
 	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/replay", "internal/maintenance", "internal/metric", "internal/samehost", "internal/service", "internal/traffic", "internal/zone"}},
 	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
 	{"internal/render", []string{"proto", "client", "internal/service", "internal/traffic", "internal/zone"}},
-	{"internal/maintenance", []string{"proto", "fsm/freeze"}},
 	{"internal/scale", []string{"proto", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "internal/scale")},
 	{"internal", []string{"proto", "internal"}},

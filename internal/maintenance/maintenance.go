@@ -1,5 +1,5 @@
 // Package maintenance owns the rules of a maintenance that the state machine, the leader and
-// status share: its settings, what holds it, and which hosts the members' quorum can spare.
+// status share: its settings, its phases, and which hosts the members' quorum can spare.
 //
 // The package must not know how records are stored or who decides. It is pure: it takes the time
 // as an argument and changes no message. Begin reading at [Quorum].
@@ -10,13 +10,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/fsm/freeze"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -124,21 +122,6 @@ func Asked(m *v1.Maintenance, now time.Time) bool {
 // Rebooted reports whether the agent of n has reported another boot id since the grant.
 func Rebooted(e *v1.MaintenanceNode, n *v1.Node) bool {
 	return e.GetBootId() != "" && n.GetBootId() != "" && n.GetBootId() != e.GetBootId()
-}
-
-// Hold returns the safe mode or the freeze that holds the maintenance of a node, or nil. A freeze
-// of a pool or a service holds every node, since a drained node has no pool.
-func Hold(mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Time) *v1.Reason {
-	if mode != nil {
-		return reasons.New(reasons.SafeModeHolds)
-	}
-	for _, f := range freezes {
-		kind, _, _ := strings.Cut(f.GetScope(), ":")
-		if freeze.InForce(f, now) && (kind == "pool" || kind == "service" || freeze.Covers(f.GetScope(), n, nil)) {
-			return freeze.Reason(f)
-		}
-	}
-	return nil
 }
 
 // Shown returns a copy of a maintenance with the fields that are computed for each answer. m may be nil.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/fsm/freeze"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
@@ -41,7 +42,7 @@ func drainsAfter(state *fsm.State) *laterDrains {
 		for _, id := range maintenance.In(m, maintenance.Pending) {
 			n := state.Node(id)
 			for _, a := range n.GetAssignments() {
-				if maintenance.Hold(state.SafeMode(), state.Freezes(), n, state.Time()) == nil {
+				if freeze.MaintenanceHold(state.SafeMode(), state.Freezes(), n, state.Time()) == nil {
 					later[nodeService{id, a.GetService()}] = true
 				}
 			}

@@ -97,7 +97,7 @@ func (v *maintenanceView) hold(n *v1.Node) *v1.Reason {
 	if p := v.cluster.Restraints.Pause; p != nil {
 		return rollout.PauseReason(p)
 	}
-	return maintenance.Hold(v.state.SafeMode(), v.state.Freezes(), n, v.now)
+	return freeze.MaintenanceHold(v.state.SafeMode(), v.state.Freezes(), n, v.now)
 }
 
 // obstacles returns why a node cannot be drained and worked on now.
