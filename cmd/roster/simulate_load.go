@@ -10,8 +10,8 @@ import (
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/internal/loadfile"
-	"roster/internal/replay"
 	filev1 "roster/proto/roster/file/v1"
+	"roster/server/rebalance"
 )
 
 // replayLoad runs `roster simulate --load`.
@@ -45,30 +45,17 @@ func replayLoad(sh *shell, cmd *cobra.Command, input *offlineFlags, path string,
 }
 
 func replayFile(cmd *cobra.Command, before *simulatedCluster, name string, source []byte, progress *screen.Progress) (*filev1.Replay, error) {
-	rows, err := loadfile.Parse(source)
-	if bad, ok := errors.AsType[*loadfile.Error](err); ok && bad.Line > 0 {
-		name = fmt.Sprintf("%s, line %d", name, bad.Line)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
 	c, err := before.settled()
 	if err != nil {
 		return nil, err
 	}
 	shown := -1
-	result, err := replay.Run(c, rows, func(done float64) error {
+	result, err := rebalance.Replay(c, name, source, func(done float64) error {
 		if percent := int(100 * done); percent != shown {
 			shown = percent
 			progress.Set(fmt.Sprintf("%d %% replayed", percent))
 		}
 		return cmd.Context().Err()
 	})
-	switch {
-	case errors.Is(err, replay.ErrNoScale):
-		return nil, fmt.Errorf("%w\n  fix: give a pool `scale: {metric: sessions, target: 2000, min: 2, max: 6}` as its size", err)
-	case errors.Is(err, replay.ErrNoRows):
-		return nil, fmt.Errorf("%s: %w\n  fix: correct the columns service and metric, or the topology", name, err)
-	}
 	return result, explainImpossible(err)
 }

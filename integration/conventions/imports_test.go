@@ -49,12 +49,12 @@ var mayImport = []struct {
 	{"client", []string{"proto", "client"}},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"agent", []string{"proto", "client", "agent", "internal/freeport", "internal/metric", "internal/samehost", "internal/service"}},
-	{"server", []string{"proto", "fsm", "client", "server", "internal/freeport", "internal/maintenance", "internal/metric", "internal/samehost", "internal/scale", "internal/service", "internal/traffic", "internal/zone"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/replay", "internal/maintenance", "internal/metric", "internal/samehost", "internal/service", "internal/traffic", "internal/zone"}},
+	{"server/internal/scale", []string{"proto", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
+	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/scale")},
+	{"server", []string{"proto", "fsm", "client", "server", "internal/freeport", "internal/maintenance", "internal/metric", "internal/samehost", "internal/loadfile", "internal/service", "internal/traffic", "internal/zone"}},
+	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/maintenance", "internal/metric", "internal/samehost", "internal/service", "internal/traffic", "internal/zone"}},
 	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
 	{"internal/render", []string{"proto", "client", "internal/service", "internal/traffic", "internal/zone"}},
-	{"internal/scale", []string{"proto", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
-	{"internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "internal/scale")},
 	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},
 	{"integration/checker", []string{"integration/checker"}},
@@ -65,7 +65,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/service", "internal/scale", "internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic", "internal/maintenance"}
+var pure = []string{"internal/service", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

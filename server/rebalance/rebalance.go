@@ -1,5 +1,5 @@
 // Package rebalance owns the exported types of the leader's control loop, whose code is in
-// server/internal/leader. It must not know how the loop works.
+// server/internal/leader, and the entry to a replay of its decisions. It must not know how the loop works.
 package rebalance
 
 import (

@@ -15,7 +15,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
-	"roster/internal/scale"
+	"roster/server/internal/scale"
 	"roster/server/problem"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"roster/internal/scale"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/scale"
 )
 
 // figuresTimeout is how long a warning waits for the leader's figures.

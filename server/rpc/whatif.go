@@ -14,8 +14,8 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
-	"roster/internal/scale"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/scale"
 	"roster/server/problem"
 )
 

@@ -1,5 +1,5 @@
 // Package poolsize has the rules for the size in force of a pool with `scale`, which Apply and
-// plans share. It must not know the load: package internal/scale decides from that.
+// plans share. It must not know the load: package server/internal/scale decides from that.
 package poolsize
 
 import (

@@ -8,11 +8,11 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
-	"roster/internal/scale"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/scale"
 )
 
 // runScaling decides the sizes of the pools with `scale` until ctx ends. It runs beside the passes,

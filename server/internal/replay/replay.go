@@ -15,10 +15,10 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/loadfile"
 	"roster/internal/metric"
-	"roster/internal/scale"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/scale"
 )
 
 // Errors of Run.
