@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"roster/agent/internal/balancer"
-	v1 "roster/proto/roster/v1"
+	"roster/agent/internal/decide"
 	"roster/proto/strictyaml"
 )
 
@@ -69,17 +69,14 @@ func (a *Agent) answer(service string) balancer.Answer {
 		return balancer.Answer{}
 	}
 	t, _ := a.held.taskOf(daemon)
-	asked, state, last := t.services[service], a.reports.state(service), a.confirmed.Load()
-	follows := t.known && !asked.blocked.observe
-	switch fails := a.reports.fails(service); {
-	case follows && asked.wanted == v1.Wanted_WANTED_DRAINING, fails && last.of(service) != nil:
+	is, last := a.reports.standing(service), a.confirmed.Load()
+	is.Confirmed = last.about(service)
+	switch decide.Clients(t.Task, is, time.Now()).Admission {
+	case decide.Leaves, decide.Refused:
 		return balancer.Answer{State: balancer.Drain}
-	case follows && asked.wanted != v1.Wanted_WANTED_SERVING:
-		return balancer.Answer{State: balancer.Down}
-	// An agent that has just started trusts its set until the first probe has ended.
-	case fails, state == v1.ServiceState_SERVICE_STATE_SERVING, t.known && asked.wanted == v1.Wanted_WANTED_SERVING && state == v1.ServiceState_SERVICE_STATE_UNSPECIFIED:
+	case decide.Takes:
 		full := time.Duration(cmp.Or(last.weightOf(service), 100))
-		ready := min(time.Since(a.reports.readySince(service)), fullWeightAfter)
+		ready := min(time.Since(is.ReadySince), fullWeightAfter)
 		return balancer.Answer{State: balancer.Ready, Weight: uint32(max(1, full/10, full*ready/fullWeightAfter))}
 	}
 	return balancer.Answer{State: balancer.Down}

@@ -97,8 +97,8 @@ func (n *needs) isNeeded(daemon string) bool { return len(n.daemons[daemon].need
 // starts reports whether the held set makes a daemon run.
 func (n *needs) starts(daemon string) bool {
 	t, _ := n.held.taskOf(daemon)
-	for _, asked := range t.services {
-		if asked.wanted == v1.Wanted_WANTED_SERVING && !asked.blocked.forbids(asked.wanted) {
+	for _, asked := range t.Services {
+		if asked.Wanted == v1.Wanted_WANTED_SERVING && !asked.Blocked.Forbids(asked.Wanted) {
 			return true
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/agent/check"
+	"roster/agent/internal/decide"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
@@ -52,11 +53,11 @@ type reports struct {
 type serviceReport struct {
 	// ServiceReport is probed with the result of check.
 	*v1.ServiceReport
-	probed     *v1.ServiceReport
-	check      check.State
-	refuses    bool
-	configured bool // false if a set names the service but the config does not have it
-	seen       bool
+	probed  *v1.ServiceReport
+	check   check.State
+	refuses bool
+	claim   *v1.ServiceClaim // nil if a set names the service but the config does not have it
+	seen    bool
 	// ready is when the service last became ready. It is zero if it was at its first report.
 	ready time.Time
 	// stale is the serial of the last task before the daemon's restart. A probe made for
@@ -76,7 +77,7 @@ func newReports(claims []*v1.ServiceClaim) *reports {
 		close(r.seen)
 	}
 	for _, c := range claims {
-		r.services[c.GetName()] = &serviceReport{ServiceReport: &v1.ServiceReport{Service: c.GetName()}, configured: true}
+		r.services[c.GetName()] = &serviceReport{ServiceReport: &v1.ServiceReport{Service: c.GetName()}, claim: c}
 	}
 	return r
 }
@@ -94,7 +95,7 @@ func (r *reports) notify() {
 func (r *reports) begin(set *v1.AssignmentSet, restarts []string, serial uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.services, func(_ string, s *serviceReport) bool { return !s.configured })
+	maps.DeleteFunc(r.services, func(_ string, s *serviceReport) bool { return s.claim == nil })
 	for _, name := range restarts {
 		s := r.services[name]
 		s.stale = serial
@@ -222,19 +223,12 @@ func (r *reports) putRefusal(service string, refuses bool) bool {
 	return true
 }
 
-// readySince returns when a service last became ready, or zero.
-func (r *reports) readySince(service string) time.Time {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.services[service].ready
-}
-
-// fails reports whether the probe or the check of a service fails.
-func (r *reports) fails(service string) bool {
+// standing returns the report of a service, and when it last became ready.
+func (r *reports) standing(service string) decide.Standing {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.services[service]
-	return s.GetCheckFailed() || s.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
+	return decide.Standing{Claim: s.claim, Report: s.ServiceReport, ReadySince: s.ready}
 }
 
 // replace replaces a report, and asks for a heartbeat if members must know of the change.
@@ -242,7 +236,7 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 	was := s.ServiceReport
 	s.set(probed)
 	if was.GetState() != s.GetState() || was.GetPid() != s.GetPid() || was.GetDetail() != s.GetDetail() || was.GetCheckFailed() != s.GetCheckFailed() ||
-		was.GetDaemonStopped() != s.GetDaemonStopped() || len(was.GetNotices()) != len(s.GetNotices()) {
+		was.GetGone() != s.GetGone() || was.GetDaemonStopped() != s.GetDaemonStopped() || len(was.GetNotices()) != len(s.GetNotices()) {
 		r.notify()
 	}
 }

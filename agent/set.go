@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/agent/internal/decide"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -90,10 +91,10 @@ func (h *heldSet) replace(set *v1.AssignmentSet, r changeLimits) {
 func (h *heldSet) updateTasks() {
 	h.serial++
 	for _, t := range h.tasks {
-		next := task{known: h.set != nil, stopsDaemon: h.set.GetStopDaemons(), services: t.requests(h.set, h.limits), version: versionOf(h.set), serial: h.serial}
-		if !next.equal(t.task) {
+		next := decide.Task{Known: h.set != nil, StopsDaemon: h.set.GetStopDaemons(), Services: t.requests(h.set, h.limits)}
+		if !next.Equal(t.Task) {
 			t.supersede()
-			t.task = next
+			t.task = task{next, versionOf(h.set), h.serial}
 			t.current, t.supersede = context.WithCancel(context.Background())
 		}
 	}
@@ -141,7 +142,7 @@ func (h *heldSet) daemonOf(service string) (string, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for name, t := range h.tasks {
-		if _, has := t.services[service]; has {
+		if _, has := t.Services[service]; has {
 			return name, true
 		}
 	}
@@ -168,8 +169,8 @@ func (h *heldSet) restarts(set *v1.AssignmentSet, r changeLimits) (services []st
 		next := t.requests(set, r)
 		for _, c := range t.claims {
 			name, asked := c.GetName(), next[c.GetName()]
-			changes = changes || (asked.wanted == 0) != (t.services[name].wanted == 0)
-			forbidden = forbidden || asked.blocked != restraint{} || c.GetNeverStop() && t.services[name].wanted == v1.Wanted_WANTED_SERVING
+			changes = changes || (asked.Wanted == 0) != (t.Services[name].Wanted == 0)
+			forbidden = forbidden || asked.Blocked != decide.Restraint{} || c.GetNeverStop() && t.Services[name].Wanted == v1.Wanted_WANTED_SERVING
 		}
 		if changes && !forbidden && t.mode == v1.ChangeMode_CHANGE_MODE_RESTART {
 			services = slices.AppendSeq(services, maps.Keys(next))

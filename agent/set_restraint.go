@@ -7,27 +7,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/agent/internal/decide"
 	v1 "roster/proto/roster/v1"
 )
-
-// restraint says why an agent may not apply a service's assignment. The zero
-// value allows everything.
-type restraint struct {
-	// observe means that the agent only observes.
-	observe bool
-	// why is the reason for a freeze, for operators. It is "" if the service is
-	// not frozen.
-	why string
-	// restarts means that a crashed daemon is started again although the
-	// service is frozen.
-	restarts bool
-}
-
-// forbids reports whether the agent may not bring the service to the wanted
-// state.
-func (r restraint) forbids(wanted v1.Wanted) bool {
-	return r.observe || r.why != "" && !(r.restarts && wanted == v1.Wanted_WANTED_SERVING)
-}
 
 // changeLimits are all reasons that may prevent the agent from applying its set.
 type changeLimits struct {
@@ -71,16 +53,16 @@ func withExpireTimes(set *v1.AssignmentSet, now time.Time) *v1.AssignmentSet {
 // of returns the restraint on a change to the affected services. The host's freeze file
 // and a freeze with no_restart protect manual work on the host. They forbid even the
 // restart of a crashed daemon.
-func (r changeLimits) of(affected []*v1.ServiceClaim) restraint {
-	is := restraint{observe: r.observe}
+func (r changeLimits) of(affected []*v1.ServiceClaim) decide.Restraint {
+	is := decide.Restraint{Observe: r.observe}
 	if r.host != "" {
-		is.why = "this host is frozen: " + r.host
+		is.Why = "this host is frozen: " + r.host
 		return is
 	}
 	for _, f := range r.freezes {
 		frozen := slices.ContainsFunc(affected, func(c *v1.ServiceClaim) bool { return slices.Contains(f.GetServices(), c.GetName()) })
-		if frozen && (is.why == "" || is.restarts && f.GetNoRestart()) {
-			is.why, is.restarts = f.GetScope()+" is frozen: "+f.GetReason(), !f.GetNoRestart()
+		if frozen && (is.Why == "" || is.Restarts && f.GetNoRestart()) {
+			is.Why, is.Restarts = f.GetScope()+" is frozen: "+f.GetReason(), !f.GetNoRestart()
 		}
 	}
 	return is

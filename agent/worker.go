@@ -79,7 +79,7 @@ func (w *worker) run(ctx context.Context) {
 		stepCtx, cancel := context.WithCancelCause(ctx)
 		stop := context.AfterFunc(current, func() { cancel(errSuperseded) })
 		pause := w.step(stepCtx, t)
-		if t.wantsNothing() && w.hasLocalQueue() {
+		if t.WantsNothing() && w.hasLocalQueue() {
 			pause = min(pause, countIdleEvery)
 		}
 		pause = min(pause, w.pauseAfterEnd(), w.pauseForPermit())
@@ -150,10 +150,10 @@ func (w *worker) probeNow() {
 // step observes the daemon, changes it if necessary, and returns the pause
 // until the next step.
 func (w *worker) step(ctx context.Context, t task) time.Duration {
-	if !t.equal(w.task) {
+	if !t.Equal(w.task.Task) {
 		w.retry.reset()
 	}
-	if t.stopsDaemon != w.task.stopsDaemon {
+	if t.StopsDaemon != w.task.StopsDaemon {
 		w.probeNow() // for a new report
 	}
 	w.task = t
@@ -178,7 +178,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 		w.queued = nil // a single count is enough, since a stopped daemon moves no messages
 	} else {
 		counted := seen.Queued != nil
-		if seen.Queued = w.confirmedQueueLength(seen.Queued); counted && seen.Queued == nil && t.wantsNothing() {
+		if seen.Queued = w.confirmedQueueLength(seen.Queued); counted && seen.Queued == nil && t.WantsNothing() {
 			return 0 // count again, and do not report a drain of an empty queue
 		}
 	}
@@ -251,7 +251,7 @@ func (w *worker) resetProbes() {
 // means that the gate's rules were deleted.
 func (w *worker) settled(t task, seen daemon.Observation, want daemon.Set) bool {
 	if seen.Adoptable {
-		return !t.takesOver()
+		return !t.TakesOver()
 	}
 	done := seen.Running && w.retry.why == "" && maps.Equal(want, w.wanted)
 	for _, s := range w.services {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/decide"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -62,19 +63,19 @@ func asIs(seen daemon.Observation, why string) choices {
 }
 
 func (w *worker) chooseOne(t task, s *service, seen daemon.Observation, now time.Time) choice {
-	asked, is := t.services[s.name], seen.Services[s.name]
+	asked, is := t.Services[s.name], seen.Services[s.name]
 	switch {
-	case !t.known || asked.blocked.forbids(asked.wanted):
+	case !t.Known || asked.Blocked.Forbids(asked.Wanted):
 		return choice{mode: is.Mode, kept: true, why: frozenReason(asked, is.Mode)}
-	case seen.Adoptable && !t.takesOver():
+	case seen.Adoptable && !t.TakesOver():
 		return choice{mode: is.Mode, kept: true, why: detailUnmanaged}
 	case seen.Adoptable && is.Mode != daemon.Absent:
 		return choice{mode: is.Mode} // the daemon is taken over without a change
-	case asked.wanted == v1.Wanted_WANTED_SERVING:
+	case asked.Wanted == v1.Wanted_WANTED_SERVING:
 		return choice{mode: daemon.Open}
 	case s.claim.GetNeverStop() && is.Mode == daemon.Open:
 		return choice{mode: is.Mode, kept: true, why: detailNeverStop}
-	case asked.wanted == v1.Wanted_WANTED_DRAINING && is.Mode != daemon.Absent:
+	case asked.Wanted == v1.Wanted_WANTED_DRAINING && is.Mode != daemon.Absent:
 		return w.drain(s, asked, is, now)
 	case s.quiet.busyAgain(now):
 		return choice{mode: daemon.Closed, drains: true}
@@ -84,23 +85,23 @@ func (w *worker) chooseOne(t task, s *service, seen daemon.Observation, now time
 
 // frozenReason explains which part of a request is not done because the service is
 // frozen. It returns "" if nothing is left to do.
-func frozenReason(asked request, is daemon.Mode) string {
+func frozenReason(asked decide.Request, is daemon.Mode) string {
 	verb := ""
 	switch {
-	case asked.blocked.why == "" || asked.blocked.observe:
-	case asked.wanted == v1.Wanted_WANTED_SERVING && is == daemon.Absent:
+	case asked.Blocked.Why == "" || asked.Blocked.Observe:
+	case asked.Wanted == v1.Wanted_WANTED_SERVING && is == daemon.Absent:
 		verb = "not started"
-	case asked.wanted == v1.Wanted_WANTED_SERVING && is == daemon.Closed:
+	case asked.Wanted == v1.Wanted_WANTED_SERVING && is == daemon.Closed:
 		verb = "its drain is not taken back"
-	case asked.wanted == v1.Wanted_WANTED_DRAINING && is == daemon.Open:
+	case asked.Wanted == v1.Wanted_WANTED_DRAINING && is == daemon.Open:
 		verb = "not drained"
-	case asked.wanted == v1.Wanted_WANTED_UNSPECIFIED && is != daemon.Absent:
+	case asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED && is != daemon.Absent:
 		verb = "not stopped"
 	}
 	if verb == "" {
 		return ""
 	}
-	return verb + ": " + asked.blocked.why
+	return verb + ": " + asked.Blocked.Why
 }
 
 // servesUnmanaged reports whether services may answer from a daemon that the driver did
@@ -149,8 +150,8 @@ func (w *worker) keepProcess(t task, all choices, seen daemon.Observation) {
 	}
 	why := ""
 	for _, s := range w.services {
-		if off := t.services[s.name].blocked; off.why != "" {
-			why = off.why
+		if off := t.Services[s.name].Blocked; off.Why != "" {
+			why = off.Why
 		} else if s.claim.GetNeverStop() && seen.Services[s.name].Mode == daemon.Open {
 			why = "a change would restart " + s.name + ", which never_stop of this host's config keeps"
 		}

@@ -198,11 +198,11 @@ func (w *worker) tellQueue(t task, seen daemon.Observation, all choices) {
 	}
 	s := queue.State{Running: seen.Running, Queued: seen.Queued}
 	for _, one := range slices.DeleteFunc(slices.Clone(w.services), func(s *service) bool { return !s.claim.GetLocalQueue() }) {
-		c, asked := all[one.name], t.services[one.name]
+		c, asked := all[one.name], t.Services[one.name]
 		s.Drains = s.Drains || c.drains
 		s.Open = s.Open || c.mode == daemon.Open
-		s.Serves = s.Serves || c.mode == daemon.Open && !c.drains && asked.blocked.why == ""
-		s.Frozen = cmp.Or(s.Frozen, asked.blocked.why)
+		s.Serves = s.Serves || c.mode == daemon.Open && !c.drains && asked.Blocked.Why == ""
+		s.Frozen = cmp.Or(s.Frozen, asked.Blocked.Why)
 	}
 	s.Drains = s.Drains && !s.Serves
 	w.queue.Observe(s)

@@ -14,6 +14,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/decide"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -61,18 +62,18 @@ func readDrains(path string) (drains, error) {
 // recordDrains records the drains that begin now, and removes those that the set no
 // longer asks for.
 func (w *worker) recordDrains(t task, seen daemon.Observation) {
-	if !t.known {
+	if !t.Known {
 		return
 	}
 	next := maps.Clone(w.drains.starts)
-	for name, asked := range t.services {
+	for name, asked := range t.Services {
 		switch was, ok := next[name]; {
-		case asked.wanted != v1.Wanted_WANTED_DRAINING:
+		case asked.Wanted != v1.Wanted_WANTED_DRAINING:
 			delete(next, name)
-		case ok && was.Since.Equal(asked.since), !seen.Running, asked.blocked.forbids(asked.wanted):
+		case ok && was.Since.Equal(asked.Since), !seen.Running, asked.Blocked.Forbids(asked.Wanted):
 		default:
-			next[name] = drainStart{asked.since, time.Now()}
-			w.a.log.Info("service drains", "service", name, "delay", asked.delay, "timeout", asked.timeout)
+			next[name] = drainStart{asked.Since, time.Now()}
+			w.a.log.Info("service drains", "service", name, "delay", asked.Delay, "timeout", asked.Timeout)
 		}
 	}
 	if maps.Equal(next, w.drains.starts) && !w.drains.unsaved {
@@ -102,15 +103,15 @@ func (w *worker) confirmedQueueLength(queued *uint32) *uint32 {
 }
 
 // drain returns the next step for a service that is draining.
-func (w *worker) drain(s *service, asked request, is daemon.Service, now time.Time) choice {
+func (w *worker) drain(s *service, asked decide.Request, is daemon.Service, now time.Time) choice {
 	began, ok := w.drains.starts[s.name]
 	if !ok {
 		return choice{mode: is.Mode, drains: true} // the daemon will be taken over first
 	}
-	if now.Before(began.Began.Add(asked.delay)) {
+	if now.Before(began.Began.Add(asked.Delay)) {
 		return choice{mode: is.Mode, drains: true}
 	}
-	over := is.Sessions != nil && *is.Sessions == 0 || !now.Before(began.Began.Add(asked.delay+asked.timeout)) ||
+	over := is.Sessions != nil && *is.Sessions == 0 || !now.Before(began.Began.Add(asked.Delay+asked.Timeout)) ||
 		w.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_DRAINED && !s.quiet.leftToStop()
 	// Some drivers cannot refuse new sessions. For them, a service counts as closed after
 	// a successful Set with the mode Closed.
@@ -122,15 +123,15 @@ func (w *worker) drain(s *service, asked request, is daemon.Service, now time.Ti
 // at an even rate.
 func (w *worker) endSessions(ctx context.Context, t task, seen daemon.Observation, all choices) {
 	for _, s := range w.services {
-		c, left, asked := all[s.name], seen.Services[s.name].Sessions, t.services[s.name]
-		if c.kept || !c.drains || left == nil || *left == 0 || asked.wanted != v1.Wanted_WANTED_DRAINING || w.stopSaysGoodbye(s, t, all) {
+		c, left, asked := all[s.name], seen.Services[s.name].Sessions, t.Services[s.name]
+		if c.kept || !c.drains || left == nil || *left == 0 || asked.Wanted != v1.Wanted_WANTED_DRAINING || w.stopSaysGoodbye(s, t, all) {
 			continue
 		}
 		if w.sharesPort(s, func(other *service) bool { return all[other.name].mode == daemon.Open && !all[other.name].drains }) {
 			continue
 		}
-		remains := time.Until(w.drains.starts[s.name].Began.Add(asked.delay + asked.timeout))
-		if remains > min(asked.timeout/10, endWithin) {
+		remains := time.Until(w.drains.starts[s.name].Began.Add(asked.Delay + asked.Timeout))
+		if remains > min(asked.Timeout/10, endWithin) {
 			continue
 		}
 		rounds := int(max(remains, 0)/countEvery) + 1

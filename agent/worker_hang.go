@@ -68,7 +68,7 @@ func (w *worker) probeEarly(ctx context.Context, t task) (observed func()) {
 		defer close(begun)
 		for _, s := range w.services {
 			if s.managed && w.isServing(s) && len(s.claim.GetEndpoints()) > 0 && !time.Now().Before(s.next) &&
-				t.services[s.name].wanted == v1.Wanted_WANTED_SERVING {
+				t.Services[s.name].Wanted == v1.Wanted_WANTED_SERVING {
 				s.early = w.beginProbe(ctx, s)
 			}
 		}

@@ -22,7 +22,7 @@ const countIdleEvery = 2 * time.Second
 // keepRunning adds daemon.Idle to choices that would stop a daemon that must run.
 func (w *worker) keepRunning(t task, all choices, seen daemon.Observation) {
 	why, sure := w.a.needs.why(w.name)
-	if why == "" || t.stopsDaemon || all.set().Runs() || !seen.Running && !(sure && w.mayStartIdle(t, seen)) {
+	if why == "" || t.StopsDaemon || all.set().Runs() || !seen.Running && !(sure && w.mayStartIdle(t, seen)) {
 		return
 	}
 	if seen.Running {
@@ -58,12 +58,12 @@ func (w *worker) notKept(seen daemon.Observation, all choices) error {
 // mayStartIdle reports whether the agent may start a daemon that has no service. A freeze
 // allows at most the restart after a crash.
 func (w *worker) mayStartIdle(t task, seen daemon.Observation) bool {
-	for _, asked := range t.services {
-		if asked.blocked.forbids(v1.Wanted_WANTED_SERVING) || asked.blocked.why != "" && !seen.Crashed {
+	for _, asked := range t.Services {
+		if asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || asked.Blocked.Why != "" && !seen.Crashed {
 			return false
 		}
 	}
-	return t.known && !w.unmanaged.set
+	return t.Known && !w.unmanaged.set
 }
 
 // startsOrStopsIdle reports whether the daemon must start or stop, although no service

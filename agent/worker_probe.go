@@ -42,6 +42,9 @@ type service struct {
 	// failures counts failed probes in a row. The first of them began at failedAt.
 	failures int
 	failedAt time.Time
+	// answered is true if a probe has passed since its start. refused is true if the last probe
+	// found no listener.
+	answered, refused bool
 	// quiet is nil unless the service drains with drain_idle.
 	quiet *quietDrain
 	// managed is true if the agent managed a running daemon at the last probe.
@@ -55,7 +58,7 @@ type service struct {
 // resetProbes resets the probe state, because the service starts now.
 func (s *service) resetProbes() {
 	s.dropEarly()
-	s.since, s.next, s.failures, s.slowest = time.Now(), time.Time{}, 0, 0
+	s.since, s.next, s.failures, s.slowest, s.answered = time.Now(), time.Time{}, 0, 0, false
 }
 
 // unproven reports whether probe.ErrClosed should count as a failed probe. It should if
@@ -95,7 +98,7 @@ func (w *worker) reportServices(ctx context.Context, t task, seen daemon.Observa
 				return
 			}
 			s.count(report, seen)
-			report.DaemonStopped = t.stopsDaemon && !seen.Running
+			report.DaemonStopped = t.StopsDaemon && !seen.Running
 			report.Detail = joinDetails(seen.Detail, report.GetDetail())
 			if was := w.a.reports.state(s.name); was != report.GetState() {
 				w.a.log.Info("service", "service", s.name, "state", enum.Word(report.GetState()), "detail", report.GetDetail())
@@ -111,12 +114,12 @@ func (w *worker) reportServices(ctx context.Context, t task, seen daemon.Observa
 // call. The report is nil if the last one is still valid.
 func (w *worker) nextReport(ctx context.Context, t task, s *service, seen daemon.Observation, c choice) (*v1.ServiceReport, time.Duration) {
 	const failing, draining, drained = v1.ServiceState_SERVICE_STATE_FAILING, v1.ServiceState_SERVICE_STATE_DRAINING, v1.ServiceState_SERVICE_STATE_DRAINED
-	is, observes := seen.Services[s.name].Mode, t.services[s.name].blocked.observe
+	is, observes := seen.Services[s.name].Mode, t.Services[s.name].Blocked.Observe
 	switch pause := w.retry.pause(); {
 	case c.mode != is && !c.kept && (w.retry.why != "" || !seen.Running && pause > 0):
-		report := &v1.ServiceReport{State: failing, Detail: w.retry.why}
+		report := &v1.ServiceReport{State: failing, Detail: w.retry.why, Gone: is != daemon.Open}
 		if c.drains {
-			report.State = draining
+			report.State, report.Gone = draining, false
 		}
 		if pause > 0 {
 			report.RetryTime = timestamppb.New(time.Now().Add(pause))
@@ -150,7 +153,8 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 	}
 	report := func(state v1.ServiceState, pause time.Duration, detail ...string) (*v1.ServiceReport, time.Duration) {
 		s.next = time.Now().Add(pause)
-		return &v1.ServiceReport{State: state, Detail: joinDetails(detail...)}, pause
+		s.answered = s.answered || state == serving
+		return &v1.ServiceReport{State: state, Detail: joinDetails(detail...), Gone: state == failing && (s.refused || !s.answered)}, pause
 	}
 	if seen.Adoptable && w.retry.why != "" {
 		c.why = "it could not be taken over: " + w.retry.why
@@ -166,6 +170,7 @@ func (w *worker) probe(ctx context.Context, s *service, seen daemon.Observation,
 		s.managed = seen.Running && !observes
 		err = w.probeEndpoints(ctx, s)
 	}
+	s.refused = errors.Is(err, probe.ErrRefused) || errors.Is(err, errNotServed)
 	switch {
 	case ctx.Err() != nil:
 		return nil, 0

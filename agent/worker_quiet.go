@@ -35,19 +35,19 @@ type quietDrain struct {
 // watchQuiet looks at the sessions of each drain with drain_idle.
 func (w *worker) watchQuiet(ctx context.Context, t task, seen daemon.Observation) {
 	for _, s := range w.services {
-		asked, is := t.services[s.name], seen.Services[s.name]
+		asked, is := t.Services[s.name], seen.Services[s.name]
 		began, drains := w.drains.starts[s.name]
 		switch {
-		case drains && asked.idle > 0 && is.Mode != daemon.Absent:
-			if s.quiet == nil || !s.quiet.since.Equal(asked.since) {
-				s.quiet = &quietDrain{Drain: quiet.Drain{Idle: asked.idle}, since: asked.since, refused: w.refuseIdle(ctx, s)}
+		case drains && asked.Idle > 0 && is.Mode != daemon.Absent:
+			if s.quiet == nil || !s.quiet.since.Equal(asked.Since) {
+				s.quiet = &quietDrain{Drain: quiet.Drain{Idle: asked.Idle}, since: asked.Since, refused: w.refuseIdle(ctx, s)}
 				if ctx.Err() != nil {
 					s.quiet = nil // the next step asks the service again
 					continue
 				}
 			}
-			s.quiet.ends = began.Began.Add(asked.delay + asked.timeout)
-		case !s.quiet.leftToStop() || asked.wanted != v1.Wanted_WANTED_UNSPECIFIED || is.Mode == daemon.Absent:
+			s.quiet.ends = began.Began.Add(asked.Delay + asked.Timeout)
+		case !s.quiet.leftToStop() || asked.Wanted != v1.Wanted_WANTED_UNSPECIFIED || is.Mode == daemon.Absent:
 			s.quiet = nil
 		}
 		q := s.quiet
@@ -96,7 +96,7 @@ func (w *worker) endQuietSessions(ctx context.Context, t task, seen *daemon.Obse
 			continue
 		}
 		switch {
-		case q.refused != nil, c.mode != daemon.Closed, count == nil, *count == 0, t.services[s.name].wanted != v1.Wanted_WANTED_DRAINING:
+		case q.refused != nil, c.mode != daemon.Closed, count == nil, *count == 0, t.Services[s.name].Wanted != v1.Wanted_WANTED_DRAINING:
 		case w.stopSaysGoodbye(s, t, all):
 			if q.all && w.othersDrained(s, all) {
 				q.left, c.drained = true, true
@@ -130,7 +130,7 @@ func (w *worker) stopSaysGoodbye(s *service, t task, all choices) bool {
 	}
 	needed, _ := w.a.needs.why(w.name)
 	return needed == "" && !slices.ContainsFunc(w.services, func(other *service) bool {
-		return all[other.name].kept || t.services[other.name].wanted == v1.Wanted_WANTED_SERVING
+		return all[other.name].kept || t.Services[other.name].Wanted == v1.Wanted_WANTED_SERVING
 	})
 }
 

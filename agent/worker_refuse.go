@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/decide"
 	"roster/agent/internal/quiet"
 	v1 "roster/proto/roster/v1"
 )
@@ -18,7 +20,7 @@ import (
 // the worker's steps, which may wait for a daemon that hangs.
 
 // confirmedFor is how long a member's confirmation lasts.
-const confirmedFor = 10 * time.Second
+const confirmedFor = decide.ConfirmedFor
 
 // longLived are the services whose sessions a sick node ends. The sessions of other services
 // are short, and may wait for the answer that confirms a message.
@@ -39,6 +41,15 @@ func (c *confirmation) of(service string) *v1.RefusedService {
 		return c.GetRefused()[i]
 	}
 	return nil
+}
+
+// about returns what c said about a service, however old c is. c may be nil.
+func (c *confirmation) about(service string) decide.Confirmation {
+	if c == nil {
+		return decide.Confirmation{}
+	}
+	refused := slices.ContainsFunc(c.GetRefused(), func(r *v1.RefusedService) bool { return r.GetService() == service })
+	return decide.Confirmation{Refused: refused, Time: c.until.Add(-confirmedFor)}
 }
 
 // weightOf returns the weight of a service, however old c is, or 0. c may be nil.
@@ -101,11 +112,17 @@ type refusal struct {
 	imap *quiet.Drain
 }
 
+// lasts returns how long the gate refuses the clients of a service.
+func (r *refusal) lasts(s *service) time.Duration {
+	t, _ := r.w.a.held.taskOf(r.w.name)
+	is := r.w.a.reports.standing(s.name)
+	is.Confirmed = r.last.about(s.name)
+	return decide.Clients(t.Task, is, time.Now()).Gate
+}
+
 // asked returns the confirmed refusal of a service if the agent may follow it now, or nil.
 func (r *refusal) asked(s *service) *v1.RefusedService {
-	t, _ := r.w.a.held.taskOf(r.w.name)
-	task := t.services[s.name]
-	if !r.w.a.reports.fails(s.name) || task.wanted != v1.Wanted_WANTED_SERVING || task.blocked.forbids(task.wanted) || s.claim.GetNeverStop() {
+	if r.lasts(s) == 0 {
 		return nil
 	}
 	return r.last.of(s.name)
@@ -116,8 +133,8 @@ func (r *refusal) update(ctx context.Context) {
 	refuser, gated := r.w.driver.(gate.Refuser)
 	want, lasts := make(daemon.Set), time.Duration(0)
 	for _, s := range r.w.services {
-		if r.asked(s) != nil {
-			want[s.name], lasts = daemon.Closed, time.Until(r.last.until)
+		if d := r.lasts(s); d > 0 {
+			want[s.name], lasts = daemon.Closed, min(d, cmp.Or(lasts, d))
 		} else if r.w.a.reports.state(s.name) != v1.ServiceState_SERVICE_STATE_STOPPED {
 			want[s.name] = daemon.Open
 		}

@@ -182,7 +182,7 @@ func (d *mailDaemon) end(how judge.Kind) {
 }
 
 var (
-	errRefused = fmt.Errorf("dial: %w", syscall.ECONNREFUSED)
+	errRefused = fmt.Errorf("%w: %w", probe.ErrRefused, syscall.ECONNREFUSED)
 	errGone    = errors.New("the process is gone")
 )
 

@@ -51,6 +51,8 @@ type driver struct {
 	// services has every address at which the daemon listened when it last did.
 	services []*v1.ServiceClaim
 	pid      int
+	// foreign is true if another program had a port at the last observation.
+	foreign bool
 }
 
 // addresses returns the addresses of the daemon's services, as the host shows them.
@@ -149,14 +151,7 @@ func (d *driver) closesAlone(s *v1.ServiceClaim) bool {
 // services are Open.
 func (d *driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	seen, err := d.inner.Observe(ctx)
-	d.mu.Lock()
-	d.lacks, d.pid = nil, int(seen.PID)
-	for name, s := range seen.Services {
-		if seen.Partial && s.Mode == daemon.Absent {
-			d.lacks = append(d.lacks, name)
-		}
-	}
-	d.mu.Unlock()
+	d.remember(seen)
 	seen.Notices = append(seen.Notices, d.table.notices()...)
 	if err != nil || !seen.Running && !seen.Adoptable {
 		return seen, err
@@ -195,6 +190,22 @@ func (d *driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		seen.Services[s.GetName()] = now
 	}
 	return seen, nil
+}
+
+// remember keeps the parts of an observation that Set and Refuse need.
+func (d *driver) remember(seen daemon.Observation) {
+	var others []sockets.Socket
+	if !seen.Running && !seen.Adoptable {
+		others, _ = sockets.At(sockets.Listening, d.spec.Endpoints(nil)) // without the list, none is known
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.lacks, d.pid, d.foreign = nil, int(seen.PID), len(others) > 0
+	for name, s := range seen.Services {
+		if seen.Partial && s.Mode == daemon.Absent {
+			d.lacks = append(d.lacks, name)
+		}
+	}
 }
 
 // Ended returns the inner driver's channel, or nil if that driver cannot detect

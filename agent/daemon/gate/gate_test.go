@@ -8,6 +8,7 @@ import (
 	"net"
 	"strconv"
 	"testing"
+	"time"
 
 	"roster/agent/daemon"
 	"roster/integration/netns"
@@ -151,6 +152,8 @@ func TestAServiceIsLeftToADriverThatClosesItAlone(t *testing.T) {
 // taken is a driver whose ports are used by another program.
 type taken struct{ daemon.Driver }
 
+func (taken) Observe(context.Context) (daemon.Observation, error) { return daemon.Observation{}, nil }
+
 func (taken) Set(_ context.Context, want daemon.Set) error {
 	if want.Runs() {
 		return fmt.Errorf("imap: %w", daemon.ErrPortTaken)
@@ -176,6 +179,11 @@ func TestAnotherProgramKeepsItsClients(t *testing.T) {
 		h.accepts(at(143), at(25))
 	}
 	h.set(d, daemon.Set{})
+	h.accepts(at(143), at(25))
+	_, err := d.Observe(t.Context())
+	if refused, err2 := d.(Refuser).Refuse(t.Context(), daemon.Set{"imap": daemon.Closed}, time.Hour); len(refused) > 0 || errors.Join(err, err2) != nil {
+		t.Errorf("refused %v, error %v", refused, errors.Join(err, err2))
+	}
 	h.accepts(at(143), at(25))
 }
 

@@ -21,10 +21,14 @@ type Refuser interface {
 	Refuse(ctx context.Context, want daemon.Set, lasts time.Duration) (map[string][]*v1.Endpoint, error)
 }
 
-// Refuse uses a table of its own, which is not saved for a reboot.
+// Refuse uses a table of its own, which is not saved for a reboot. It never refuses the clients of
+// another program.
 func (d *driver) Refuse(ctx context.Context, want daemon.Set, lasts time.Duration) (map[string][]*v1.Endpoint, error) {
 	name := fmt.Sprintf("%s_sick_%08x", d.table.name, crc32.ChecksumIEEE([]byte(d.spec.Name)))
-	if lasts < time.Millisecond {
+	d.mu.Lock()
+	foreign := d.foreign
+	d.mu.Unlock()
+	if lasts < time.Millisecond || foreign {
 		return nil, deleteTable(ctx, name)
 	}
 	at := d.addresses()

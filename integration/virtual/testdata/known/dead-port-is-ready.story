@@ -1,5 +1,4 @@
 # Two of three daemons are dead. Fewer than half are ready, so the dead ones get clients.
-breaks clients/dead/fails-open/agent
 breaks clients/dead/fails-open/dns
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1

@@ -1,5 +1,4 @@
-# A pool gets two nodes whose daemons exit at once. DNS and their agents send clients there.
-breaks clients/never-worked/fails-open/agent
+# A pool gets two nodes whose daemons exit at once. DNS sends clients there.
 breaks clients/never-worked/fails-open/dns
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1

@@ -1,0 +1,81 @@
+package decide
+
+import (
+	"maps"
+	"time"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// Task is the part of the held set that concerns one daemon.
+type Task struct {
+	// Known is false while the agent has no set. The agent then neither starts nor stops
+	// services.
+	Known    bool
+	Services map[string]Request
+	// StopsDaemon means that a maintenance replaces the daemon, so it must not run without a service.
+	StopsDaemon bool
+}
+
+// Request is the part of the held set that concerns one service.
+type Request struct {
+	// Wanted is unspecified if the set does not name the service.
+	Wanted v1.Wanted
+	// Since identifies a drain. It is the leader's time and is never compared
+	// with this host's clock.
+	Since time.Time
+	// Delay is how long a draining service still accepts new sessions. Timeout
+	// is how long the remaining sessions may take after that.
+	Delay, Timeout time.Duration
+	// Idle is how long a session may be quiet during the drain. 0 means no limit.
+	Idle time.Duration
+	// Retry is when an operator last asked for an immediate retry, by the
+	// leader's clock.
+	Retry time.Time
+	// Blocked is the reason why the agent may not change the service.
+	Blocked Restraint
+}
+
+// Restraint says why an agent may not apply a service's assignment. The zero
+// value allows everything.
+type Restraint struct {
+	// Observe means that the agent only observes.
+	Observe bool
+	// Why is the reason for a freeze, for operators. It is "" if the service is
+	// not frozen.
+	Why string
+	// Restarts means that a crashed daemon is started again although the
+	// service is frozen.
+	Restarts bool
+}
+
+// Forbids reports whether the agent may not bring the service to the wanted state.
+func (r Restraint) Forbids(wanted v1.Wanted) bool {
+	return r.Observe || r.Why != "" && !(r.Restarts && wanted == v1.Wanted_WANTED_SERVING)
+}
+
+// Equal reports whether both tasks have the same requests.
+func (t Task) Equal(u Task) bool {
+	return t.Known == u.Known && t.StopsDaemon == u.StopsDaemon && maps.Equal(t.Services, u.Services)
+}
+
+// WantsNothing reports whether the set names none of the daemon's services.
+func (t Task) WantsNothing() bool {
+	for _, asked := range t.Services {
+		if asked.Wanted != v1.Wanted_WANTED_UNSPECIFIED {
+			return false
+		}
+	}
+	return true
+}
+
+// TakesOver reports whether the task allows the agent to take over a daemon
+// that is already running.
+func (t Task) TakesOver() bool {
+	for _, asked := range t.Services {
+		if asked.Wanted != v1.Wanted_WANTED_UNSPECIFIED && !asked.Blocked.Forbids(asked.Wanted) {
+			return true
+		}
+	}
+	return false
+}
