@@ -54,6 +54,9 @@ type Config struct {
 	// Func is a check that the driver provides. It returns nil, ErrUnhealthy,
 	// ErrLogin, or any other error if the result is unknown.
 	Func func(context.Context) error
+	// WithoutLogin runs instead of the check during the wait after a refused login. It returns
+	// ErrUnhealthy if it finds a failure, and must not risk a ban. It may be nil.
+	WithoutLogin func(context.Context) error
 	// Command exits with 0 if the daemon works, with 1 if it does not, and with
 	// any other code if the result is unknown. It is killed after Timeout, and has failed then.
 	Command []string
@@ -130,9 +133,7 @@ type Check struct {
 	stored  failures // the history in the file
 	failed  int      // failed checks in a row
 	unclear int      // checks in a row without a result
-	refused string   // the password that was refused
-	retryAt time.Time
-	backoff time.Duration
+	refusal refusal
 }
 
 // New returns a check for a daemon with these services.
@@ -201,50 +202,70 @@ func (c *Check) Once(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.runOnce(ctx, password, "ROSTER_READ_ONLY=1")
+	return c.limited(ctx, c.whole(password, "ROSTER_READ_ONLY=1"))
 }
 
-// next checks once, unless the login was refused a short time ago, and returns the
-// pause that follows.
+// next checks once, and returns the pause that follows.
 func (c *Check) next(ctx context.Context) time.Duration {
 	began := time.Now()
-	password, err := c.password()
-	if err != nil {
-		return c.recordResult(began, err)
-	}
-	if time.Now().Before(c.retryAt) && password == c.refused {
-		return c.cfg.Interval
-	}
-	err = c.runOnce(ctx, password)
+	err := c.attempt(ctx)
 	if ctx.Err() != nil {
 		return 0
 	}
-	if errors.Is(err, ErrLogin) {
-		if password != c.refused {
-			c.backoff = 0
-		}
-		c.backoff = min(max(2*c.backoff, FirstBackoff), MaxBackoff)
-		c.refused, c.retryAt = password, time.Now().Add(c.backoff)
-		err = errors.Join(err, c.saveRefusal())
-	}
 	return c.recordResult(began, err)
+}
+
+// attempt runs the whole check. After a refused login, it runs only the parts that need none.
+func (c *Check) attempt(ctx context.Context) error {
+	password, err := c.password()
+	if err != nil {
+		return c.withoutLogin(ctx, err)
+	}
+	if login := c.credentials(password); !c.waits(login) {
+		err := c.limited(ctx, c.whole(password))
+		if err == nil {
+			c.forgetRefusal()
+		}
+		if !errors.Is(err, ErrLogin) {
+			return err
+		}
+		c.refuse(login, err)
+	}
+	return c.withoutLogin(ctx, c.refusal.err())
+}
+
+// withoutLogin returns the failure that Config.WithoutLogin finds. Otherwise it returns why no
+// login is possible, because a part of the check does not prove that the daemon works.
+func (c *Check) withoutLogin(ctx context.Context, why error) error {
+	if c.cfg.WithoutLogin == nil {
+		return why
+	}
+	if err := c.limited(ctx, c.cfg.WithoutLogin); errors.Is(err, ErrUnhealthy) {
+		return fmt.Errorf("%w; %s", err, why.Error()) // the result is the failure, not ErrLogin
+	}
+	return why
+}
+
+// whole returns the check that the config describes.
+func (c *Check) whole(password string, env ...string) func(context.Context) error {
+	switch {
+	case c.cfg.Func != nil:
+		return c.cfg.Func
+	case len(c.cfg.Command) > 0:
+		return func(ctx context.Context) error { return command(ctx, c.cfg.Command, env...) }
+	}
+	return func(ctx context.Context) error { return c.login(ctx, password) }
 }
 
 // errLate means that a check did not end in time. Users would not have waited either.
 var errLate = errors.New("no answer in time")
 
-func (c *Check) runOnce(ctx context.Context, password string, env ...string) (err error) {
+// limited runs a check within the time limit.
+func (c *Check) limited(ctx context.Context, run func(context.Context) error) error {
 	deadline := time.Now().Add(c.cfg.Timeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	switch {
-	case c.cfg.Func != nil:
-		err = c.cfg.Func(ctx)
-	case len(c.cfg.Command) > 0:
-		err = command(ctx, c.cfg.Command, env...)
-	default:
-		err = c.login(ctx, password)
-	}
+	err := run(ctx)
 	if err != nil && !time.Now().Before(deadline) {
 		return fmt.Errorf("%w: %w: the check took more than %s", ErrUnhealthy, errLate, c.cfg.Timeout)
 	}
@@ -265,7 +286,7 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 		state = State{Status: Fails, Err: fmt.Errorf("%w; now: %w", storedFailure(c.history.Cause), err)}
 	}
 	if status == Works {
-		c.backoff, c.passed = 0, true
+		c.passed = true
 	}
 	c.history = c.history.after(state.Status, state.Err, now)
 	if err := c.save(); err != nil {

@@ -2,7 +2,6 @@ package check
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -16,51 +15,6 @@ const (
 	refusedSuffix = "-refused"
 	failedSuffix  = "-failed"
 )
-
-// refusal is the on-disk record of a refused login. It keeps the backoff across restarts
-// of the agent, so that each restart does not send the wrong password again.
-type refusal struct {
-	// Config and Changed identify the login. Changed is the modification time of the
-	// password file.
-	Config  string
-	Changed time.Time
-	Until   time.Time
-	Rest    time.Duration
-}
-
-func (c *Check) refusal() refusal {
-	r := refusal{Config: c.fingerprint(), Until: c.retryAt, Rest: c.backoff}
-	if info, err := os.Stat(c.cfg.PasswordFile); err == nil {
-		r.Changed = info.ModTime()
-	}
-	return r
-}
-
-func (c *Check) saveRefusal() error {
-	if c.cfg.Record == "" {
-		return nil
-	}
-	if err := c.write(refusedSuffix, c.refusal()); err != nil {
-		return fmt.Errorf("remember that the login was refused: %w", err)
-	}
-	return nil
-}
-
-// loadRefusal restores the login backoff that an earlier agent process saved, unless the
-// config or the password file has changed.
-func (c *Check) loadRefusal() {
-	var was refusal
-	if !c.read(refusedSuffix, &was) {
-		return
-	}
-	now := c.refusal()
-	password, err := c.password()
-	if err != nil || was.Config != now.Config || !was.Changed.Equal(now.Changed) || time.Until(was.Until) > MaxBackoff {
-		return
-	}
-	c.refused, c.retryAt, c.backoff = password, was.Until, was.Rest
-	c.state = State{Status: Misconfigured, Err: ErrLogin}
-}
 
 // loadFailures restores the failure or the hold that an earlier agent process saved, unless the
 // config has changed.
@@ -118,6 +72,7 @@ func (c *Check) write(suffix string, value any) error {
 
 // fingerprint returns a hash of the check's config.
 func (c *Check) fingerprint() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", c.cfg.Command, c.cfg.User, c.cfg.PasswordFile))
-	return hex.EncodeToString(sum[:])
+	return hash(fmt.Sprintf("%q %q %q", c.cfg.Command, c.cfg.User, c.cfg.PasswordFile))
 }
+
+func hash(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }

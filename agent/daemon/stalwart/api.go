@@ -88,6 +88,13 @@ func (l *login) refuse(password string) {
 	l.refused, l.at = password, time.Now()
 }
 
+// forgetRefusal lets the next call send the password again.
+func (l *login) forgetRefusal() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.at = time.Time{}
+}
+
 // call sends a request, with a JSON body unless it is nil, and reads the JSON answer.
 func (a api) call(ctx context.Context, method, path string, body, answer any) error {
 	text, err := a.raw(ctx, method, path, body)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/stalwart"
 	"roster/integration/fakestalwart"
@@ -17,19 +18,22 @@ import (
 	"roster/integration/stalwart/program"
 )
 
+func nodeWithRedis(t *testing.T, version string) *node {
+	if version == "0.15" {
+		return newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0])), "")
+	}
+	n, _ := imapNode(t, func(s settings) {
+		s.users("boss")
+		s.update("x:InMemoryStore", program.Object{"@type": "Redis", "url": s.redis})
+	})
+	return n
+}
+
 func TestTheCheckSeesEachLostStore(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"0.15", "0.16"} {
 		t.Run(version, func(t *testing.T) {
-			var n *node
-			if version == "0.15" {
-				n = newNode(t, specOf(t, claim("imap", loopback.Ports(t, 1)[0])), "")
-			} else {
-				n, _ = imapNode(t, func(s settings) {
-					s.users("boss")
-					s.update("x:InMemoryStore", program.Object{"@type": "Redis", "url": s.redis})
-				})
-			}
+			n := nodeWithRedis(t, version)
 			d := n.driver()
 			n.set(d, imapOpen)
 			for _, fault := range []fakestalwart.Fault{fakestalwart.DatabaseRefuses, fakestalwart.RedisLost, fakestalwart.DatabaseSilent} {
@@ -44,6 +48,33 @@ func TestTheCheckSeesEachLostStore(t *testing.T) {
 				end()
 			}
 			n.works(d)
+		})
+	}
+}
+
+func TestARefusedLoginHidesNoLostStore(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"0.15", "0.16"} {
+		t.Run(version, func(t *testing.T) {
+			n := nodeWithRedis(t, version)
+			d := n.driver()
+			n.set(d, imapOpen)
+			n.works(d)
+			write(t, n.config.GetPasswordFile(), "another password\n")
+			parts := d.HealthCheck()
+			if err := parts.Func(t.Context()); !errors.Is(err, check.ErrLogin) {
+				t.Fatalf("a wrong password: %v", err)
+			}
+			for _, fault := range []fakestalwart.Fault{fakestalwart.DatabaseRefuses, fakestalwart.RedisLost, fakestalwart.DatabaseSilent} {
+				n.eventually("the part without a login passes", func() error { return parts.WithoutLogin(t.Context()) })
+				end := n.lose(fault)
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+				if err := parts.WithoutLogin(ctx); !errors.Is(err, check.ErrUnhealthy) {
+					t.Errorf("%s: %v", fault, err)
+				}
+				cancel()
+				end()
+			}
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"roster/agent/check"
 	"roster/agent/daemon"
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
@@ -93,12 +94,10 @@ func (f *Foreign) find(main int64) serverProcess {
 
 // Check is like Driver.Check. It also returns ErrBlocked, because Foreign cannot replace
 // such a process.
-func (f *Foreign) Check(ctx context.Context) error {
-	if f.d.isBlocked(ctx) {
-		return fmt.Errorf("daemon %s: %w", f.d.spec.Name, ErrBlocked)
-	}
-	return f.d.Check(ctx)
-}
+func (f *Foreign) Check(ctx context.Context) error { return f.d.Check(ctx) }
+
+// HealthCheck is like Driver.HealthCheck.
+func (f *Foreign) HealthCheck() check.Config { return f.d.HealthCheck() }
 
 // Bans is like Driver.Bans.
 func (f *Foreign) Bans(ctx context.Context) (Bans, error) { return f.d.Bans(ctx) }

@@ -99,11 +99,16 @@ func (a api) send(request func() (*http.Request, error)) (got *http.Response, er
 			a.proxied.Store(proxied)
 			return got, nil
 		}
-		if timeout, is := errors.AsType[net.Error](err); is && timeout.Timeout() || errors.Is(err, syscall.ECONNREFUSED) || r.Context().Err() != nil {
+		if isTimeout(err) || errors.Is(err, syscall.ECONNREFUSED) || r.Context().Err() != nil {
 			break
 		}
 	}
 	return nil, err
+}
+
+func isTimeout(err error) bool {
+	timeout, is := errors.AsType[net.Error](err)
+	return is && timeout.Timeout()
 }
 
 // client returns an HTTP client for one request. It does not verify the certificate, which

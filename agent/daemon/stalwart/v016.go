@@ -2,9 +2,7 @@ package stalwart
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/netip"
 	"strconv"
@@ -58,8 +56,7 @@ func (v v016) blocked(ctx context.Context, a api) (is bool, detail string, err e
 		if ctx.Err() != nil {
 			return false, "", ctx.Err()
 		}
-		timeout, ok := errors.AsType[net.Error](err)
-		v.tested, v.testedAt, v.Driver.blocked = p.ID, time.Now(), ok && timeout.Timeout()
+		v.tested, v.testedAt, v.Driver.blocked = p.ID, time.Now(), isTimeout(err)
 	}
 	if v.Driver.blocked {
 		return true, fmt.Sprintf("Stalwart takes no mail any more, since its role %s has no task %s: restart it", name, outboundTask), nil
