@@ -53,6 +53,7 @@ type mailDaemon struct {
 	passed, told, checkFailed bool
 	// unchecked names what has started since the last check ended.
 	unchecked string
+	flaps     flapping
 }
 
 func newDaemon(h *host, service string, port int) *mailDaemon {
@@ -115,10 +116,11 @@ const (
 )
 
 // refresh notes whether the service has begun or ceased to answer. how is the kind of fact for the
-// second case. As the manual says, a check that has never passed does not count.
+// second case. As the manual says, a check that has never passed does not count, and one that flaps
+// counts as failed for a time.
 func (d *mailDaemon) refresh(how judge.Kind) {
 	d.worked = d.worked || d.greets()
-	answers := d.greets() && !(d.passed && d.checkFails())
+	answers := d.greets() && !(d.passed && d.checkFails()) && !d.flaps.holds()
 	f := judge.Fact{Node: d.h.ID, Service: d.service, Store: d.store()}
 	switch {
 	case answers == d.answers:
@@ -218,7 +220,12 @@ func (d *mailDaemon) check(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	if d.unchecked, d.checkFailed = "", d.checkFails(); d.checkFailed {
+	d.unchecked, d.checkFailed = "", d.checkFails()
+	if d.passed {
+		d.flaps.note(d.checkFailed, ctx.Err() != nil)
+		d.refresh(judge.Fails)
+	}
+	if d.checkFailed {
 		return fmt.Errorf("%w: its store does not answer", check.ErrUnhealthy)
 	}
 	d.passed = true

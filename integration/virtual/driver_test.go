@@ -103,7 +103,7 @@ func (d *mailDaemon) remove() error {
 // EndSessions implements daemon.SessionEnder.
 func (r driver) EndSessions(_ context.Context, _ string, most int) error {
 	return r.do(func(d *mailDaemon) error {
-		if len(d.sessions) > 0 && d.wants == judge.Serving && d.answers && !d.checkFails() {
+		if len(d.sessions) > 0 && d.wants == judge.Serving && d.greets() && !d.checkFails() {
 			d.h.w.log.note(judge.Fact{Kind: judge.Cut, Node: d.h.ID, Service: d.service})
 		}
 		d.sessions = d.sessions[min(most, len(d.sessions)):]

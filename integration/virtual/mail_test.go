@@ -77,6 +77,7 @@ func (h *host) wipe(forced bool) {
 			}
 		}
 		d.queue, d.crashed, d.passed, d.told, d.checkFailed = nil, false, false, false, false
+		d.flaps = flapping{}
 		d.assign(judge.Nothing)
 	}
 }

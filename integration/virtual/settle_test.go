@@ -28,6 +28,7 @@ func (w *world) settle() {
 	if w.story.Cluster.Patient {
 		limit = settlesAloneWithin
 	}
+	limit += w.longestHold()
 	pause.For(w.ctx, time.Millisecond) // no observation is made at the moment of a decision
 	began := time.Now()
 	for pause.For(w.ctx, statusEvery) && time.Since(began) < limit && !w.settled(began) {

@@ -33,6 +33,7 @@ func (c *checker) clients() {
 		if before, tried := c.last[a.Client]; tried && c.calm() {
 			c.planned(before, a)
 		}
+		c.flapping(a)
 		if c.look.Failing(a) > 0 {
 			c.published(a)
 			c.noteFailures(a)
@@ -104,6 +105,23 @@ func (c *checker) published(a Attempt) {
 		}
 		if cause := c.whyFails(a, node); cause != "" && c.lasted(wrong{a.Client, node, cause}) > arrives {
 			c.breaks(RuleClients, cause, "%s: %d nodes are ready, and clients get %s", a.Client, ready, c.look.Describe(a))
+		}
+	}
+}
+
+// flapping judges the answers of agents whose check flaps. Such a node is sick, although it works.
+func (c *checker) flapping(a Attempt) {
+	type early struct {
+		Client
+		node string
+	}
+	ready, others := c.look.count(a.Client)
+	if a.Path != Agent || !c.look.Leader || c.look.SafeMode || ready < others {
+		return
+	}
+	for _, node := range a.Targets {
+		if c.working(a.Client, node) && c.look.Hosts[node].Services[a.Service].Flaps && c.lasted(early{a.Client, node}) > arrives {
+			c.breaks(RuleClients, "flapping-node", "%s: the check of %s flaps, and it gets clients before its wait has ended", a.Client, node)
 		}
 	}
 }

@@ -42,11 +42,11 @@ func (c *checker) belowFloor(service string, answering int) {
 	}
 }
 
-// closedWithoutNeed says what keeps clients from a healthy node. It is empty if nothing does, or if
-// the operator may be at work there.
+// closedWithoutNeed says what keeps clients from a healthy node. It is empty if nothing does, if the
+// operator may be at work there, or if its check flaps.
 func closedWithoutNeed(h Host, service string) string {
 	switch i := h.Services[service]; {
-	case !h.Healthy || !h.Heard || h.Granted || h.Drain == ByOperator:
+	case !h.Healthy || !h.Heard || h.Granted || h.Drain == ByOperator || i.Flaps:
 	case i.State == Refused:
 		return "gate"
 	case i.State == Closed && h.Drain == ByMaintenance:
