@@ -254,7 +254,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, e
 			return nil, err
 		}
 	}
-	if w.check, err = newCheck(d, spec.Dir, spec.Services, a.cfg.ownCheck(spec.Name, w.driver)); err != nil {
+	if w.check, err = a.cfg.openCheck(d, spec, w.driver); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}

@@ -14,16 +14,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Names of the drivers in the config file.
-const (
-	DriverBuiltin  = "builtin"
-	DriverExec     = "exec"
-	DriverExternal = "external"
-	DriverProcess  = "process"
-	DriverStalwart = "stalwart"
-	DriverSystemd  = "systemd"
-)
-
 // DefaultProbeInterval is the pause between probes of a service that is stopped, or whose
 // probe has no clear result. A service that answers is probed twice as often.
 const DefaultProbeInterval = 10 * time.Second
@@ -105,14 +95,6 @@ func (c Config) listen(address string) (net.Listener, error) {
 		return c.Host.Listen(address)
 	}
 	return net.Listen("tcp", address)
-}
-
-// ownCheck returns the check that a daemon has without a command or a login, or nil.
-func (c Config) ownCheck(name string, driver daemon.Driver) func(context.Context) error {
-	if c.Host != nil {
-		return c.Host.Checks[name]
-	}
-	return checkOf(driver)
 }
 
 // nameOf returns the daemon's name: the configured one, or else its preset, its

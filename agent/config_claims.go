@@ -18,19 +18,14 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 	claims.Mode = cmp.Or(claims.GetMode(), v1.AgentMode_AGENT_MODE_ACT)
 	claims.Services, claims.BalancerAddress = nil, c.Balancer.GetListen()
 	for _, d := range c.Daemons {
-		var alwaysOn []string
-		if find := driverKinds[d.GetDriver()].alwaysOn; find != nil {
-			alwaysOn = find(d)
-		} else if runsForeignStalwart(d) {
-			alwaysOn = []string{"smtp-outbound"}
-		}
+		always := alwaysOn(d)
 		for _, s := range d.GetServices() {
 			claim := &v1.ServiceClaim{
 				Name: s.GetName(), Daemon: nameOf(d), Driver: d.GetDriver(), ChangeMode: modes[nameOf(d)].ChangeMode,
 				NeverStop:  slices.Contains(c.NeverStop, s.GetName()),
 				LocalQueue: traits.Of(s.GetName()).Queues && !isSharedStorage(d.GetStorage()),
 				// The gate cannot stop a service that has no port.
-				AlwaysOn: slices.Contains(alwaysOn, s.GetName()) || len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[nameOf(d)].ChangeMode),
+				AlwaysOn: slices.Contains(always, s.GetName()) || len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[nameOf(d)].ChangeMode),
 			}
 			if keepsMailboxes(d) {
 				claim.Storage = d.GetStorage()

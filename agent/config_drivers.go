@@ -19,6 +19,16 @@ import (
 	"roster/proto/strictyaml"
 )
 
+// Names of the drivers in the config file.
+const (
+	DriverBuiltin  = "builtin"
+	DriverExec     = "exec"
+	DriverExternal = "external"
+	DriverProcess  = "process"
+	DriverStalwart = "stalwart"
+	DriverSystemd  = "systemd"
+)
+
 // driverKind describes a driver that the config can name. The driver's section
 // in a daemon's config has the driver's name as its key.
 type driverKind struct {
@@ -30,9 +40,6 @@ type driverKind struct {
 	// overlaps reports whether a new process can start before the old one stops. If
 	// overlaps is nil, the driver uses the change mode overlap only if the config sets it.
 	overlaps func(*filev1.DaemonConfig) bool
-	// alwaysOn lists the services that run whenever the daemon runs. It may be
-	// nil.
-	alwaysOn func(*filev1.DaemonConfig) []string
 }
 
 var driverKinds = map[string]driverKind{
@@ -61,10 +68,63 @@ var driverKinds = map[string]driverKind{
 	DriverExternal: {
 		open: func(_ *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) { return external.New(spec) },
 	},
-	DriverStalwart: stalwartKind,
+	DriverStalwart: {
+		open: func(d *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) {
+			return stalwart.New(spec, d.GetStalwart(), d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART)
+		},
+		check: func(d *filev1.DaemonConfig) strictyaml.Findings { return stalwart.CheckSection(nameOf(d), d) },
+		need:  "`config`, `admin` and `password_file`",
+		overlaps: func(d *filev1.DaemonConfig) bool {
+			facts, err := stalwart.ReadFacts(d.GetStalwart().GetConfig())
+			return err == nil && facts.SharedStore
+		},
+	},
 	DriverBuiltin: {
 		open: func(_ *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) { return builtin.New(spec) },
 	},
+}
+
+// driverParts describe the sections of the drivers for proto/strictyaml.
+var driverParts = []strictyaml.Part{
+	{Message: &filev1.ProcessConfig{}, Name: "process", Where: "the process driver, under `process:` of a daemon"},
+	{Message: &filev1.AdoptConfig{}, Name: "daemon to adopt", Where: "a daemon that runs already, under `adopt:` of a process"},
+	{Message: &filev1.SystemdConfig{}, Name: "set of units", Where: "the systemd driver, under `systemd:` of a daemon"},
+	{Message: &filev1.ExecConfig{}, Name: "set of scripts", Where: "the exec driver, under `exec:` of a daemon"},
+	{Message: &filev1.StalwartConfig{}, Name: "stalwart", Where: "the stalwart driver, under `stalwart:` of a daemon"},
+}
+
+// software has what the agent knows about the mail server of a daemon, whichever driver runs it.
+// It is zero unless the server has its own section in the daemon's config.
+type software struct {
+	// name is the key of that section.
+	name string
+	// wraps is true if another driver runs the server. The server's own driver then adds its check
+	// and its counts to that driver.
+	wraps bool
+	// paths are the settings that name files. passwordFile is one of them.
+	paths        []*string
+	passwordFile string
+	// headerOptional is probe.Prober.HeaderOptional.
+	headerOptional bool
+}
+
+func softwareOf(d *filev1.DaemonConfig) software {
+	s := d.GetStalwart()
+	if s == nil {
+		return software{}
+	}
+	return software{
+		name: DriverStalwart, wraps: slices.Contains([]string{DriverSystemd, DriverExec, DriverExternal}, d.GetDriver()),
+		paths: []*string{&s.Config, &s.PasswordFile}, passwordFile: s.GetPasswordFile(), headerOptional: true,
+	}
+}
+
+// alwaysOn returns the services that run whenever a daemon runs.
+func alwaysOn(d *filev1.DaemonConfig) []string {
+	if d.GetStalwart() == nil {
+		return nil
+	}
+	return stalwart.AlwaysOn(d)
 }
 
 // openDriver opens the driver of a daemon that uses the given change mode.
@@ -75,7 +135,7 @@ func openDriver(d *filev1.DaemonConfig, spec daemon.Spec, mode v1.ChangeMode) (d
 		return nil, fmt.Errorf("daemon %s: only the gate can close the services of driver external; fix: remove `change_mode`", spec.Name)
 	}
 	driver, err := driverKinds[d.GetDriver()].open(d, spec)
-	if err != nil || !runsForeignStalwart(d) {
+	if err != nil || !softwareOf(d).wraps {
 		return driver, err
 	}
 	around, err := stalwart.Around(driver, spec, d.GetStalwart(), isSharedStorage(d.GetStorage()))
@@ -141,56 +201,4 @@ func changesLive(d *filev1.DaemonConfig) bool {
 // daemon is not expected to read ROSTER_SERVICES.
 func hasFixedServices(d *filev1.DaemonConfig, mode v1.ChangeMode) bool {
 	return mode == v1.ChangeMode_CHANGE_MODE_GATE && (d.GetDriver() == DriverSystemd || d.GetDriver() == DriverExternal || d.GetPreset() != "")
-}
-
-var stalwartKind = driverKind{
-	open: func(d *filev1.DaemonConfig, spec daemon.Spec) (daemon.Driver, error) {
-		return stalwart.New(spec, d.GetStalwart(), d.GetChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART)
-	},
-	check: func(d *filev1.DaemonConfig) (f strictyaml.Findings) {
-		s := d.GetStalwart()
-		for _, key := range []struct{ name, value, fix string }{
-			{"config", s.GetConfig(), "name Stalwart's config file"},
-			{"admin", s.GetAdmin(), "name an administrator of Stalwart's"},
-			{"password_file", s.GetPasswordFile(), "name a file with the administrator's password"},
-		} {
-			if key.value == "" {
-				f.Add("", strictyaml.Path{key.name}, fmt.Sprintf("daemon %s has no `%s`", nameOf(d), key.name), key.fix)
-			}
-		}
-		return f
-	},
-	need: "`config`, `admin` and `password_file`",
-	overlaps: func(d *filev1.DaemonConfig) bool {
-		facts, err := stalwart.ReadFacts(d.GetStalwart().GetConfig())
-		return err == nil && facts.SharedStore
-	},
-	alwaysOn: func(d *filev1.DaemonConfig) []string {
-		if facts, err := stalwart.ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.AlwaysSends {
-			return nil // the driver reports mistakes in the file
-		}
-		return []string{"smtp-outbound"}
-	},
-}
-
-// runsForeignStalwart reports whether a daemon is a Stalwart that another driver runs.
-func runsForeignStalwart(d *filev1.DaemonConfig) bool {
-	return d.GetStalwart() != nil && slices.Contains([]string{DriverSystemd, DriverExec, DriverExternal}, d.GetDriver())
-}
-
-// checkForeignStalwart returns the mistakes in `stalwart` of a daemon with another driver.
-func checkForeignStalwart(d *filev1.DaemonConfig) (f strictyaml.Findings) {
-	s := d.GetStalwart()
-	if s.GetAdmin() == "" {
-		f.Add("", strictyaml.Path{"admin"}, fmt.Sprintf("daemon %s has no `admin`", nameOf(d)), "name an administrator of Stalwart's")
-	}
-	if s.GetPasswordFile() == "" {
-		f.Add("", strictyaml.Path{"password_file"}, fmt.Sprintf("daemon %s has no `password_file`", nameOf(d)), "name a file with the administrator's password")
-	}
-	for _, key := range []protoreflect.Name{"user", "group", "hostname", "env"} {
-		if m := s.ProtoReflect(); m.Has(m.Descriptor().Fields().ByName(key)) {
-			f.Add("", strictyaml.Path{string(key)}, fmt.Sprintf("driver %q does not read it", d.GetDriver()), "remove it, and set it in Stalwart's unit or container")
-		}
-	}
-	return f
 }

@@ -20,7 +20,7 @@ var configFile = &strictyaml.Schema{
 	Noun: "agent's config", Doc: "docs/reference/agent-config.md",
 	Begin:   "at least `node`, `dir` and `members`",
 	Shorten: "keep one agent's config in the file",
-	Parts: []strictyaml.Part{
+	Parts: append([]strictyaml.Part{
 		{Message: &filev1.AgentConfig{}, Name: "agent's config", Where: "the config itself, at the left margin"},
 		{Message: &filev1.CertificateFiles{}, Name: "set of certificate files", Where: "the certificate's files, under `tls:`"},
 		{Message: &filev1.BalancerConfig{}, Name: "port for balancers", Where: "the port for balancers, under `balancer:`"},
@@ -29,12 +29,7 @@ var configFile = &strictyaml.Schema{
 		{Message: &filev1.EndpointConfig{}, Name: "endpoint", Where: "an endpoint, under `endpoints:` of a service"},
 		{Message: &filev1.MetricConfig{}, Name: "metric", Where: "a metric, under `metrics:` of a service"},
 		{Message: &filev1.CheckConfig{}, Name: "check", Where: "the check of a daemon, under `check:`"},
-		{Message: &filev1.ProcessConfig{}, Name: "process", Where: "the process driver, under `process:` of a daemon"},
-		{Message: &filev1.AdoptConfig{}, Name: "daemon to adopt", Where: "a daemon that runs already, under `adopt:` of a process"},
-		{Message: &filev1.SystemdConfig{}, Name: "set of units", Where: "the systemd driver, under `systemd:` of a daemon"},
-		{Message: &filev1.ExecConfig{}, Name: "set of scripts", Where: "the exec driver, under `exec:` of a daemon"},
-		{Message: &filev1.StalwartConfig{}, Name: "stalwart", Where: "the stalwart driver, under `stalwart:` of a daemon"},
-	},
+	}, driverParts...),
 }
 
 // LoadConfig reads an agent's config file. Errors are strictyaml.Errors: they name line
@@ -99,8 +94,8 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 		if d.GetCheck() != nil {
 			d.Check.PasswordFile = under(d.GetCheck().GetPasswordFile())
 		}
-		if s := d.GetStalwart(); s != nil {
-			s.Config, s.PasswordFile = under(s.GetConfig()), under(s.GetPasswordFile())
+		for _, path := range softwareOf(d).paths {
+			*path = under(*path)
 		}
 	}
 	cfg.addPresetNeeds()

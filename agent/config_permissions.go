@@ -53,7 +53,7 @@ func checkOwner(path string) error {
 func (c Config) readableSecrets() (paths []string) {
 	secrets := []string{c.TLS.Key}
 	for _, d := range c.Daemons {
-		secrets = append(secrets, d.GetCheck().GetPasswordFile(), d.GetStalwart().GetPasswordFile())
+		secrets = append(secrets, d.GetCheck().GetPasswordFile(), softwareOf(d).passwordFile)
 	}
 	for _, path := range secrets {
 		if info, err := os.Stat(path); err == nil && info.Mode()&0o004 != 0 {

@@ -186,14 +186,18 @@ func (c *checker) driver(d *filev1.DaemonConfig, at strictyaml.Path) {
 	case kind.check != nil:
 		c.Under(at.To(d.GetDriver()), kind.check(d))
 		c.queue(d, at)
+	case d.GetDriver() == DriverExternal:
+		c.queue(d, at)
 	}
-	if d.GetDriver() == DriverExternal && d.GetStalwart() == nil && !isSharedStorage(d.GetStorage()) &&
-		slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return traits.Of(s.GetName()).Queues }) {
-		c.add(at.To("driver"), "use `driver: exec` with `queue`, or name a shared `storage`", "nothing counts the messages that wait in daemon %s", nameOf(d))
-	}
-	for _, name := range names {
-		if name == DriverStalwart && runsForeignStalwart(d) {
-			c.Under(at.To(name), checkForeignStalwart(d))
+	c.otherSections(d, at)
+}
+
+// otherSections checks the sections that do not belong to the driver of a daemon.
+func (c *checker) otherSections(d *filev1.DaemonConfig, at strictyaml.Path) {
+	own := softwareOf(d)
+	for _, name := range slices.Sorted(maps.Keys(driverKinds)) {
+		if own.wraps && name == own.name {
+			c.Under(at.To(name), driverKinds[name].check(d))
 		} else if name != d.GetDriver() && section(d, name) != nil {
 			c.add(at.To(name), "say `driver: "+name+"`, or remove `"+name+"`", "driver %q does not read it", d.GetDriver())
 		}
@@ -203,15 +207,15 @@ func (c *checker) driver(d *filev1.DaemonConfig, at strictyaml.Path) {
 // queue requires a command that counts queued mail. Without it, Roster could
 // stop a daemon that still has mail to deliver.
 func (c *checker) queue(d *filev1.DaemonConfig, at strictyaml.Path) {
-	if command, has := commands(d)["queue"]; !has || len(command) > 0 || runsForeignStalwart(d) || isSharedStorage(d.GetStorage()) {
+	queuesMail := slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return traits.Of(s.GetName()).Queues })
+	if !queuesMail || softwareOf(d).wraps || isSharedStorage(d.GetStorage()) {
 		return
 	}
-	for _, s := range d.GetServices() {
-		if traits.Of(s.GetName()).Queues {
-			c.add(at.To(d.GetDriver()), "give `queue`, a command that prints their number; for a server that never keeps mail, `queue: [echo, \"0\"]`",
-				"nothing counts the messages that wait in daemon %s, so Roster could stop it with mail in its queue", nameOf(d))
-			return
-		}
+	if d.GetDriver() == DriverExternal {
+		c.add(at.To("driver"), "use `driver: exec` with `queue`, or name a shared `storage`", "nothing counts the messages that wait in daemon %s", nameOf(d))
+	} else if command, has := commands(d)["queue"]; has && len(command) == 0 {
+		c.add(at.To(d.GetDriver()), "give `queue`, a command that prints their number; for a server that never keeps mail, `queue: [echo, \"0\"]`",
+			"nothing counts the messages that wait in daemon %s, so Roster could stop it with mail in its queue", nameOf(d))
 	}
 }
 

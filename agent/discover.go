@@ -37,23 +37,13 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 		config.Node, _ = os.Hostname() // an empty id is reported below
 	}
 	for _, d := range found {
-		ask := func(into *string, key, question string) {
-			if err == nil {
-				*into, err = q.Answer(key, question)
+		for _, question := range d.Questions(keepsMailboxes(d.Config)) {
+			if *question.Into, err = q.Answer(question.Key, question.Text); err != nil {
+				return nil, nil, err
 			}
-		}
-		if keepsMailboxes(d.Config) || d.Config.GetStalwart() != nil {
-			ask(&d.Config.Storage, "storage", "Where are the mailboxes of "+d.Name()+": `local`, or the name of a store that other nodes use too?")
-		}
-		if s := d.Config.GetStalwart(); s != nil {
-			ask(&s.Admin, "admin", "What is the login of Stalwart's administrator?")
-			ask(&s.PasswordFile, "password-file", "Which file has the administrator's password?")
 		}
 		config.Daemons = append(config.Daemons, d.Config)
 		notes = append(notes, d.Name()+": "+strings.Join(d.Notes, "\n#   "))
-	}
-	if err != nil {
-		return nil, nil, err
 	}
 	text := firstConfigHeading
 	if len(found) > 0 {

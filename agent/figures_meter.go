@@ -97,7 +97,7 @@ func (m *meter) store() string {
 	case isSharedStorage(storage):
 		return readable.Line(storage, metric.MaxStore)
 	case m.shared != nil:
-		return DriverStalwart
+		return softwareOf(m.config).name
 	}
 	return ""
 }

@@ -5,12 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 
 	"google.golang.org/protobuf/proto"
 
@@ -19,14 +16,16 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
 	"roster/agent/probe"
+	"roster/proto/hostport"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 // Inspect returns what an agent would do with a config on this host, and the state of the
-// host's daemons. It probes and checks once, and changes nothing. An error means that the
-// agent would not start. Problems with one daemon are listed in that daemon's Faults.
+// host's daemons. It probes and checks once, and changes no daemon. A check that passes ends
+// the agent's wait after a refused login. An error means that the agent would not start.
+// Problems with one daemon are listed in that daemon's Faults.
 func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	a, err := New(cfg)
 	if err != nil {
@@ -66,6 +65,11 @@ func copyRecord(from, to daemon.Spec) {
 	}
 }
 
+// inspector is a driver that has findings of its own about a running daemon.
+type inspector interface {
+	Inspect(context.Context, *filev1.DaemonCheck)
+}
+
 func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon.Spec) (*filev1.DaemonCheck, error) {
 	mode := a.modes[nameOf(d)]
 	c := &filev1.DaemonCheck{Name: nameOf(d), Config: d, ChangeMode: mode.ChangeMode, ChangeModeReason: mode.why}
@@ -91,7 +95,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 			c.Notices = append(c.Notices, n.Notice)
 		}
 	}
-	if err := inspectHealth(ctx, c, spec, driver); err != nil {
+	if err := a.inspectHealth(ctx, c, spec, driver); err != nil {
 		return nil, err
 	}
 	for _, n := range c.GetNotices() {
@@ -99,19 +103,15 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 			c.Faults = append(c.Faults, reasons.Text(reasons.OfNotice(n, "", "")))
 		}
 	}
-	if s, is := driver.(anyStalwart); is && c.GetRunning() {
-		bans, err := s.Bans(ctx)
-		if err != nil {
-			c.Faults = append(c.Faults, err.Error())
-		}
-		c.Banned, c.Bannable, c.Exempt = texts(bans.Banned), texts(bans.Exposed), bans.Fix
+	if own, has := driver.(inspector); has && c.GetRunning() {
+		own.Inspect(ctx, c)
 	}
 	return c, nil
 }
 
 // inspectHealth runs the check of a daemon once, if the daemon runs.
-func inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) error {
-	health, err := newCheck(c.GetConfig(), spec.Dir, spec.Services, checkOf(driver))
+func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) error {
+	health, err := a.cfg.openCheck(c.GetConfig(), spec, driver)
 	if err != nil {
 		return fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
@@ -125,6 +125,10 @@ func inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec,
 	switch err := health.Once(ctx); {
 	case err == nil:
 		c.Works = new(true)
+		// A user who may not enter the data folder cannot know whether the agent waits.
+		if err := check.EndWait(checkRecord(filepath.Join(a.cfg.Dir, "daemons", spec.Name))); err != nil && !errors.Is(err, os.ErrPermission) {
+			c.Faults = append(c.Faults, err.Error())
+		}
 	case errors.Is(err, check.ErrUnhealthy):
 		c.Works, c.Faults = new(false), append(c.Faults, "its check fails: "+err.Error())
 	default:
@@ -138,8 +142,8 @@ func inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec,
 func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, endpoints []*v1.Endpoint) (all []*filev1.EndpointCheck) {
 	var results []error
 	for _, e := range endpoints {
-		err := (&probe.Prober{HeaderOptional: c.GetConfig().GetStalwart() != nil}).Check(ctx, e)
-		one := &filev1.EndpointCheck{Address: net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort()))), Answers: err == nil}
+		err := newProber(c.GetConfig()).Check(ctx, e)
+		one := &filev1.EndpointCheck{Address: hostport.Join(e.GetHost(), e.GetPort()), Answers: err == nil}
 		if err != nil {
 			one.Error = err.Error()
 		}
@@ -152,13 +156,6 @@ func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, endpoints []*v
 		case err != nil && (c.GetRunning() || !errors.Is(err, probe.ErrRefused)):
 			c.Faults = append(c.Faults, err.Error())
 		}
-	}
-	return all
-}
-
-func texts(addresses []netip.Addr) (all []string) {
-	for _, a := range addresses {
-		all = append(all, fmt.Sprint(a))
 	}
 	return all
 }

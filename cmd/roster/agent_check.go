@@ -16,12 +16,15 @@ func newAgentCheck(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [--config FILE]",
 		Short: "Check the agent's config and the daemons of this host",
-		Long: `Check the agent's config and the daemons of this host. The command changes nothing.
+		Long: `Check the agent's config and the daemons of this host. The command changes no daemon.
 
 For each daemon, it shows the agent's config with all default values, the number of sessions
 and queued messages, whether each endpoint answers, and whether the daemon's check passes.
 Whatever the agent cannot observe is a fault. The command warns if the daemon could ban
 this host's own address because of the agent's probes.
+
+After a refused login, the agent waits before it logs in again. If the check passes and the
+command runs as root, that wait ends.
 
 The command does not check other programs that ban addresses, such as fail2ban. Add the
 addresses of all nodes to the exceptions of these programs.

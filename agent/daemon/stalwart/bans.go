@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	filev1 "roster/proto/roster/file/v1"
 )
 
 // request is one call of the management API.
@@ -65,6 +67,22 @@ func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 		}
 	}
 	return found, nil
+}
+
+// Inspect adds the ban status to the result of `roster agent check`.
+func (d *Driver) Inspect(ctx context.Context, c *filev1.DaemonCheck) {
+	bans, err := d.Bans(ctx)
+	if err != nil {
+		c.Faults = append(c.Faults, err.Error())
+	}
+	c.Banned, c.Bannable, c.Exempt = texts(bans.Banned), texts(bans.Exposed), bans.Fix
+}
+
+func texts(addresses []netip.Addr) (all []string) {
+	for _, a := range addresses {
+		all = append(all, a.String())
+	}
+	return all
 }
 
 // command returns a request as a shell command. curl asks for the password.

@@ -102,6 +102,9 @@ func (f *Foreign) HealthCheck() check.Config { return f.d.HealthCheck() }
 // Bans is like Driver.Bans.
 func (f *Foreign) Bans(ctx context.Context) (Bans, error) { return f.d.Bans(ctx) }
 
+// Inspect is like Driver.Inspect.
+func (f *Foreign) Inspect(ctx context.Context, c *filev1.DaemonCheck) { f.d.Inspect(ctx, c) }
+
 // EndSessions calls the inner driver, if that can end single sessions.
 func (f *Foreign) EndSessions(ctx context.Context, service string, most int) error {
 	if e, ok := f.inner.(daemon.SessionEnder); ok {

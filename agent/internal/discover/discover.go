@@ -34,6 +34,25 @@ func (d *Daemon) Name() string {
 	return cmp.Or(d.Config.GetName(), d.Config.GetPreset(), d.Config.GetDriver())
 }
 
+// Question asks the operator for a setting that no daemon knows.
+type Question struct {
+	Key, Text string
+	Into      *string
+}
+
+// Questions returns what Config lacks. mailboxes is true if one of its services stores mail.
+func (d *Daemon) Questions(mailboxes bool) (all []Question) {
+	s := d.Config.GetStalwart()
+	if mailboxes || s != nil {
+		all = append(all, Question{"storage", "Where are the mailboxes of " + d.Name() + ": `local`, or the name of a store that other nodes use too?", &d.Config.Storage})
+	}
+	if s != nil {
+		all = append(all, Question{"admin", "What is the login of Stalwart's administrator?", &s.Admin},
+			Question{"password-file", "Which file has the administrator's password?", &s.PasswordFile})
+	}
+	return all
+}
+
 func (d *Daemon) note(format string, args ...any) {
 	d.Notes = append(d.Notes, fmt.Sprintf(format, args...))
 }

@@ -1,0 +1,43 @@
+package agent
+
+import (
+	"cmp"
+	"path/filepath"
+	"time"
+
+	"roster/agent/check"
+	"roster/agent/daemon"
+	"roster/agent/probe"
+	filev1 "roster/proto/roster/file/v1"
+)
+
+// selfChecker is a driver that has its own check.
+type selfChecker interface{ HealthCheck() check.Config }
+
+// openCheck returns the check that the config has for a daemon, or else the driver's own check.
+// It returns nil if there is neither.
+func (c Config) openCheck(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) (*check.Check, error) {
+	var cfg check.Config
+	if c.Host != nil {
+		cfg = check.Config{Func: c.Host.Checks[spec.Name], Interval: 2 * time.Second}
+	} else if own, has := driver.(selfChecker); has {
+		cfg = own.HealthCheck()
+	}
+	written := d.GetCheck()
+	if written == nil && cfg.Func == nil {
+		return nil, nil
+	}
+	if len(written.GetCommand()) > 0 || written.GetUser() != "" {
+		cfg = check.Config{Command: written.GetCommand(), User: written.GetUser(), PasswordFile: written.GetPasswordFile(), WithoutLogin: cfg.WithoutLogin}
+	}
+	cfg.Interval = cmp.Or(written.GetInterval().AsDuration(), cfg.Interval)
+	cfg.Record, cfg.Prober = checkRecord(spec.Dir), newProber(d)
+	return check.New(cfg, spec.Services)
+}
+
+// checkRecord returns the path of the check's record in a daemon's folder.
+func checkRecord(dir string) string { return filepath.Join(dir, "check") }
+
+func newProber(d *filev1.DaemonConfig) *probe.Prober {
+	return &probe.Prober{HeaderOptional: softwareOf(d).headerOptional}
+}

@@ -1,0 +1,45 @@
+package stalwart
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	filev1 "roster/proto/roster/file/v1"
+	"roster/proto/strictyaml"
+)
+
+// driverName is the name of this driver, and the key of its section in a daemon's config.
+const driverName = "stalwart"
+
+// CheckSection returns the mistakes in the section of a daemon, also if another driver runs it.
+func CheckSection(daemon string, d *filev1.DaemonConfig) (f strictyaml.Findings) {
+	s := d.GetStalwart().ProtoReflect()
+	has := func(key string) bool { return s.Has(s.Descriptor().Fields().ByName(protoreflect.Name(key))) }
+	need := func(key, fix string) {
+		if !has(key) {
+			f.Add("", strictyaml.Path{key}, fmt.Sprintf("daemon %s has no `%s`", daemon, key), fix)
+		}
+	}
+	if d.GetDriver() == driverName {
+		need("config", "name Stalwart's config file")
+	}
+	need("admin", "name an administrator of Stalwart's")
+	need("password_file", "name a file with the administrator's password")
+	for _, key := range []string{"user", "group", "hostname", "env"} {
+		if d.GetDriver() != driverName && has(key) {
+			f.Add("", strictyaml.Path{key}, fmt.Sprintf("driver %q does not read it", d.GetDriver()), "remove it, and set it in Stalwart's unit or container")
+		}
+	}
+	return f
+}
+
+// AlwaysOn returns the services that run whenever the Stalwart of a daemon runs.
+func AlwaysOn(d *filev1.DaemonConfig) []string {
+	if d.GetDriver() == driverName {
+		if facts, err := ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.AlwaysSends {
+			return nil // the driver reports mistakes in the file
+		}
+	}
+	return []string{outbound}
+}
