@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -20,11 +21,7 @@ const (
 
 // Revocations returns all revocations, sorted by party.
 func (s *State) Revocations() []*v1.Revocation {
-	out := make([]*v1.Revocation, 0, len(s.revocations))
-	for _, party := range sortedKeys(s.revocations) {
-		out = append(out, s.revocations[party])
-	}
-	return out
+	return slice.Map(sortedKeys(s.revocations), func(party string) *v1.Revocation { return s.revocations[party] })
 }
 
 // RevokedMembers returns the revocations of members, sorted by party. Members send this

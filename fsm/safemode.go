@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -54,12 +55,7 @@ func (d *draft) updateSafeMode(c *storev1.SafeModeChange, result *storev1.Result
 }
 
 // firstNames limits the number of nodes that the safe mode record lists.
-func firstNames(ids []string) (names []string) {
-	for _, id := range ids[:min(len(ids), maxSilent)] {
-		names = append(names, clip(id))
-	}
-	return names
-}
+func firstNames(ids []string) []string { return slice.Map(ids[:min(len(ids), maxSilent)], clip) }
 
 func (d *draft) leaveSafeMode(why *v1.Reason) {
 	d.safeMode = nil

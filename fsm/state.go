@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-memdb"
 
 	"roster/fsm/floor"
+	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -144,13 +145,8 @@ func (s *State) Retired(id, instance string) bool {
 // index of the change.
 func (s *State) ChangedNodes(after uint64) (nodes []*v1.Node, removed []*storev1.RemovedNode) {
 	txn := s.db.Txn(false)
-	nodes = s.nodesAfter(after)
-	for _, r := range tableRemoved.changedAfter(txn, after) {
-		if tableNodes.find(txn, r.GetId()) == nil {
-			removed = append(removed, r)
-		}
-	}
-	return nodes, removed
+	gone := func(r *storev1.RemovedNode) bool { return tableNodes.find(txn, r.GetId()) == nil }
+	return s.nodesAfter(after), slice.Filter(tableRemoved.changedAfter(txn, after), gone)
 }
 
 // NodeAndWatch returns a node, or nil, and a channel that is closed when the
@@ -168,12 +164,7 @@ func (s *State) Members() []*v1.Member {
 }
 
 // MemberAddresses returns the API addresses of the members.
-func (s *State) MemberAddresses() (addresses []string) {
-	for _, m := range s.Members() {
-		addresses = append(addresses, m.GetAddress())
-	}
-	return addresses
-}
+func (s *State) MemberAddresses() []string { return slice.Map(s.Members(), (*v1.Member).GetAddress) }
 
 // Member returns a member, or nil.
 func (s *State) Member(id string) *v1.Member {

@@ -10,6 +10,7 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -143,12 +144,7 @@ func recoverPanic(step func() error) (err error) {
 }
 
 func (d *draft) pool(name string) *v1.Pool {
-	for _, p := range d.effective.GetPools() {
-		if p.GetName() == name {
-			return p
-		}
-	}
-	return nil
+	return slice.Find(d.effective.GetPools(), (*v1.Pool).GetName, name)
 }
 
 func (d *draft) poolServes(pool, service string) bool {

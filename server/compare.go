@@ -8,9 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"roster/internal/slice"
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 const (
@@ -56,13 +58,8 @@ func (m *Member) compareStates(ctx context.Context) error {
 }
 
 // diverged returns the sorted ids of the members that are recorded as diverged.
-func (m *Member) diverged() (ids []string) {
-	for _, member := range m.machine.State().Members() {
-		if member.GetDiverged() {
-			ids = append(ids, member.GetId())
-		}
-	}
-	return ids
+func (m *Member) diverged() []string {
+	return slice.Map(slice.Filter(m.machine.State().Members(), (*v1.Member).GetDiverged), (*v1.Member).GetId)
 }
 
 // proposeComparison writes a log entry and returns its index. Members compare the states that

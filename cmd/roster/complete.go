@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/word"
 	"roster/fsm/location"
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -71,7 +71,7 @@ func lossNames(ctx context.Context, link *connect.Link) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	names := word.Each(response.GetNodes(), (*v1.Node).GetId)
+	names := slice.Map(response.GetNodes(), (*v1.Node).GetId)
 	for place, name := range location.Names(response.GetNodes()) {
 		names = append(names, place.Kind()+":"+name)
 	}
@@ -85,20 +85,20 @@ func lossNames(ctx context.Context, link *connect.Link) ([]string, error) {
 
 func nodeIDs(ctx context.Context, link *connect.Link) ([]string, error) {
 	response, err := v1.NewNodeServiceClient(link).ListNodes(ctx, &v1.ListNodesRequest{Stale: true})
-	return word.Each(response.GetNodes(), (*v1.Node).GetId), err
+	return slice.Map(response.GetNodes(), (*v1.Node).GetId), err
 }
 
 func freezeIDs(ctx context.Context, link *connect.Link) ([]string, error) {
 	response, err := v1.NewFreezeServiceClient(link).ListFreezes(ctx, &v1.ListFreezesRequest{Stale: true})
-	return word.Each(response.GetFreezes(), (*v1.Freeze).GetId), err
+	return slice.Map(response.GetFreezes(), (*v1.Freeze).GetId), err
 }
 
 func planIDs(ctx context.Context, link *connect.Link) ([]string, error) {
 	response, err := v1.NewPlanServiceClient(link).ListPlans(ctx, &v1.ListPlansRequest{Stale: true})
-	return word.Each(response.GetPlans(), (*v1.ProposedPlan).GetId), err
+	return slice.Map(response.GetPlans(), (*v1.ProposedPlan).GetId), err
 }
 
 func memberNames(ctx context.Context, link *connect.Link) ([]string, error) {
 	response, err := v1.NewClusterServiceClient(link).ListMembers(ctx, &v1.ListMembersRequest{Stale: true})
-	return word.Each(response.GetMembers(), (*v1.Member).GetName), err
+	return slice.Map(response.GetMembers(), (*v1.Member).GetName), err
 }

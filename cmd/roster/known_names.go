@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/word"
 	"roster/fsm"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -24,13 +24,13 @@ func (sh *shell) checkService(ctx context.Context, link *connect.Link, service s
 		return nil
 	}
 	current, _ := call(ctx, sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{Stale: true}) // there may be none
-	known = append(known, word.Each(current.GetEffective().GetServices(), (*v1.Service).GetName)...)
+	known = append(known, slice.Map(current.GetEffective().GetServices(), (*v1.Service).GetName)...)
 	nodes, err := list(ctx, sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{Stale: true})
 	if err != nil {
 		return nil
 	}
 	for _, node := range nodes.GetNodes() {
-		known = append(known, word.Each(node.GetClaims().GetServices(), (*v1.ServiceClaim).GetName)...)
+		known = append(known, slice.Map(node.GetClaims().GetServices(), (*v1.ServiceClaim).GetName)...)
 	}
 	if slices.Contains(known, service) {
 		return nil

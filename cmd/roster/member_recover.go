@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/client/identity"
-	"roster/cmd/internal/word"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )
@@ -112,7 +112,7 @@ func (sh *shell) printNextSteps(dir string, made raftnode.Identity) {
 
 // memberList returns a list of members as one line.
 func memberList(members []*v1.Member) string {
-	names := word.Each(members, func(m *v1.Member) string { return memberLabel(m) + " at " + m.GetAddress() })
+	names := slice.Map(members, func(m *v1.Member) string { return memberLabel(m) + " at " + m.GetAddress() })
 	return cmp.Or(strings.Join(names, ", "), "none")
 }
 

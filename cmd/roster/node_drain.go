@@ -15,6 +15,7 @@ import (
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/view"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -99,12 +100,8 @@ you press Ctrl-C, the drain continues.`,
 // warnOfMailboxes names the mailboxes that clients cannot reach while the node is
 // drained.
 func (sh *shell) warnOfMailboxes(n *v1.Node) {
-	var there []string
-	for _, a := range n.GetAssignments() {
-		if record.HasMailboxes(n, a.GetService()) {
-			there = append(there, a.GetService())
-		}
-	}
+	assigned := slice.Map(n.GetAssignments(), (*v1.Assignment).GetService)
+	there := slice.Filter(assigned, func(service string) bool { return record.HasMailboxes(n, service) })
 	if len(there) > 0 {
 		sh.printLine("The mailboxes of %s exist on %s only. Clients cannot read them until `roster node undrain %[2]s`.", english.And(there), n.GetId())
 	}

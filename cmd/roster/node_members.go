@@ -3,10 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
+	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -16,9 +16,7 @@ import (
 // outlast a stop of that host now.
 func (sh *shell) hostMembers(ctx context.Context, link *connect.Link, node string) (members []string, lost *v1.Reason, err error) {
 	answer, err := call(ctx, sh, v1.NewNodeServiceClient(link).CheckStop, &v1.CheckStopRequest{Nodes: []string{node}, AllowStop: true})
-	if i := slices.IndexFunc(answer.GetReasons(), func(r *v1.Reason) bool { return r.GetCode() == reasons.StopBreaksQuorum }); i >= 0 {
-		lost = answer.GetReasons()[i]
-	}
+	lost = slice.Find(answer.GetReasons(), (*v1.Reason).GetCode, reasons.StopBreaksQuorum)
 	return answer.GetMembers(), lost, err
 }
 

@@ -9,7 +9,7 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/screen"
-	"roster/cmd/internal/word"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -41,7 +41,7 @@ func waitOnScreen[Result any](ctx context.Context, sh *shell, bound time.Duratio
 	live := screen.New(sh.err)
 	var drawing error
 	result, err := wait(ctx, func(s *v1.Status, left []string, lastError error) {
-		notes := word.Each(left, func(sentence string) string { return prefix + sentence })
+		notes := slice.Map(left, func(sentence string) string { return prefix + sentence })
 		drawing = errors.Join(drawing, live.Draw(screen.Frame{Status: s, Notes: notes, LastError: exit.Sentence(lastError)}))
 	})
 	return result, errors.Join(err, drawing, live.Close())

@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/internal/schema"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -47,12 +48,7 @@ func drainOf(top *v1.Topology, service string) *durationpb.Duration {
 }
 
 func entryOf(top *v1.Topology, service string) *v1.Service {
-	for _, s := range top.GetServices() {
-		if s.GetName() == service {
-			return s
-		}
-	}
-	return nil
+	return slice.Find(top.GetServices(), (*v1.Service).GetName, service)
 }
 
 // within returns bound, or the time until the node's drain deadline if that is shorter.

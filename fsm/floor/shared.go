@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -22,10 +23,7 @@ type Server struct {
 
 // Reason names the nodes and the address.
 func (s *Server) Reason() *v1.Reason {
-	ids := make([]string, len(s.Nodes))
-	for i, n := range s.Nodes {
-		ids[i] = n.GetId()
-	}
+	ids := slice.Map(s.Nodes, (*v1.Node).GetId)
 	return reasons.New(reasons.SameEndpoint, "nodes", reasons.List(ids), "service", s.Service, "address", s.Address)
 }
 

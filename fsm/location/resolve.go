@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"roster/internal/slice"
 	"roster/proto/english"
 )
 
@@ -41,12 +42,7 @@ func Resolve(text string, known []Place) (Place, error) {
 		return Place{}, err
 	}
 	anyRegion := wanted.Zone != "" && !strings.Contains(text, "/")
-	var found []Place
-	for _, p := range known {
-		if p == wanted || anyRegion && p.Zone == wanted.Zone {
-			found = append(found, p)
-		}
-	}
+	found := slice.Filter(known, func(p Place) bool { return p == wanted || anyRegion && p.Zone == wanted.Zone })
 	switch len(found) {
 	case 0:
 		return Place{}, &placeError{ErrUnknown, fmt.Sprintf("no node is in %s %.80s", wanted.Kind(), wanted.Name())}

@@ -8,6 +8,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -26,11 +27,10 @@ var (
 // To find the reason, it chooses the members again with the node in the pool. The reason
 // is the first part of the cost that gets worse.
 func Explain(v View, service, node string) (*v1.ExplainResponse, error) {
-	i := slices.IndexFunc(v.Nodes, func(n *v1.Node) bool { return n.GetId() == node })
-	if i < 0 {
+	n := slice.Find(v.Nodes, (*v1.Node).GetId, node)
+	if n == nil {
 		return nil, fmt.Errorf("%w: %s; `roster node list` shows all nodes", ErrUnknownNode, node)
 	}
-	n := v.Nodes[i]
 	services := topology.Placed(v.Topology)
 	if !slices.Contains(services, service) && record.Assignment(n, service) == nil && record.Claim(n, service) == nil {
 		return nil, fmt.Errorf("%w: %s; the topology has %s", ErrUnknownService, service, english.Some(services, 32))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
@@ -49,10 +50,7 @@ func UnregisteredIDs(patterns []string, nodes []*v1.Node) []string {
 // NotRegistered returns a reason that lists the unregistered nodes in a pool's setting,
 // such as `nodes`. It suggests similar ids.
 func NotRegistered(pool, key string, unknown []string, nodes []*v1.Node) *v1.Reason {
-	ids := make([]string, len(nodes))
-	for i, n := range nodes {
-		ids[i] = n.GetId()
-	}
+	ids := slice.Map(nodes, (*v1.Node).GetId)
 	sorted(ids)
 	var similar []string
 	for _, id := range unknown[:min(len(unknown), maxListedNodes)] {

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
@@ -20,12 +21,9 @@ func Lines(fileName string, src []byte) LineTable {
 	if err != nil {
 		return lines
 	}
-	names := map[string][]string{}
-	for _, p := range t.GetPools() {
-		names["pools"] = append(names["pools"], p.GetName())
-	}
-	for _, s := range t.GetServices() {
-		names["services"] = append(names["services"], s.GetName())
+	names := map[string][]string{
+		"pools":    slice.Map(t.GetPools(), (*v1.Pool).GetName),
+		"services": slice.Map(t.GetServices(), (*v1.Service).GetName),
 	}
 	for key, below := range file.Root.Fields {
 		lines[key] = uint32(below.Key.Line)

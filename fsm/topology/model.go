@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -39,10 +40,7 @@ func Model(t *v1.Topology) string {
 		if b.model == geographic {
 			continue
 		}
-		like := make([]*v1.Pool, len(b.pools))
-		for i, m := range b.pools {
-			like[i] = &v1.Pool{Services: m.services}
-		}
+		like := slice.Map(b.pools, func(m poolTemplate) *v1.Pool { return &v1.Pool{Services: m.services} })
 		if slices.Equal(shape, shapeOf(like)) {
 			return b.model
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
@@ -81,11 +82,7 @@ var modelTemplates = []modelTemplate{
 
 // Models returns the names of the models that Preset supports.
 func Models() []string {
-	names := make([]string, len(modelTemplates))
-	for i, b := range modelTemplates {
-		names[i] = b.model
-	}
-	return names
+	return slice.Map(modelTemplates, func(b modelTemplate) string { return b.model })
 }
 
 func templateOf(model string) (modelTemplate, error) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"roster/fsm/solver"
+	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )
@@ -94,9 +95,5 @@ func (s *shortage) explain(where string, pools []poolTemplate, nodes []*v1.Node)
 }
 
 func poolNames(pools []poolTemplate) string {
-	names := make([]string, len(pools))
-	for i, p := range pools {
-		names[i] = p.name
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(slice.Map(pools, func(p poolTemplate) string { return p.name }), ", ")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -109,10 +110,7 @@ func presetSizes(b modelTemplate, t *v1.Topology, nodes []*v1.Node) (sizes []int
 		sizes, _ = slotsOf(b.pools, nodes) // Preset has found no shortage.
 		return sizes
 	}
-	for _, p := range t.GetPools() {
-		sizes = append(sizes, int(p.GetCount()))
-	}
-	return sizes
+	return slice.Map(t.GetPools(), func(p *v1.Pool) int { return int(p.GetCount()) })
 }
 
 // poolLines returns one line for each pool. The keys are aligned in columns, as

@@ -65,7 +65,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"agent/internal/decide", "internal/service", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic", "internal/maintenance"}
+var pure = []string{"internal/slice", "agent/internal/decide", "internal/service", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",
@@ -150,7 +150,7 @@ func TestImportsRunDownwards(t *testing.T) {
 			if !ours {
 				continue
 			}
-			ok := false
+			ok := target == "internal/slice" && !within(s.dir, "proto") && !within(s.dir, "client")
 			for _, a := range allowed {
 				ok = ok || within(target, a)
 			}

@@ -3,6 +3,7 @@ package metric
 import (
 	"slices"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -84,10 +85,5 @@ func sameSource(n *v1.Node, a, b *v1.Figure) bool {
 }
 
 func claimOf(n *v1.Node, service string) *v1.ServiceClaim {
-	for _, c := range n.GetClaims().GetServices() {
-		if c.GetName() == service {
-			return c
-		}
-	}
-	return nil
+	return slice.Find(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetName, service)
 }

@@ -25,6 +25,7 @@ import (
 
 	"roster/client/identity"
 	"roster/fsm"
+	"roster/internal/slice"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -202,11 +203,8 @@ func crossCertificate(a *storev1.Authorities, issuer *identity.Authority, unseal
 }
 
 // Trusted returns the certificates of the authorities that are trusted, in DER form.
-func Trusted(a *storev1.Authorities) (certificates [][]byte) {
-	for _, one := range a.GetAuthorities() {
-		certificates = append(certificates, one.GetCertificate())
-	}
-	return certificates
+func Trusted(a *storev1.Authorities) [][]byte {
+	return slice.Map(a.GetAuthorities(), (*storev1.Authority).GetCertificate)
 }
 
 // Trusts reports whether one of the authorities has issued a certificate.

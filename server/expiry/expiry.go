@@ -24,6 +24,7 @@ import (
 
 	"roster/client/identity"
 	"roster/fsm"
+	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -203,12 +204,10 @@ func (w *Watcher) due(now time.Time) (due []*v1.ExpiringCertificate) {
 
 // Soon returns the recorded certificates that expire soon or expired recently, in order
 // of expiry. It omits revoked certificates, and those of removed nodes and members.
-func Soon(state *fsm.State, now time.Time) (soon []*v1.ExpiringCertificate) {
-	for _, c := range state.NotedCertificates() {
-		if now.After(c.GetWarnTime().AsTime()) && now.Before(c.GetExpireTime().AsTime().Add(showAfterEnd)) && exists(state, c.GetIdentity()) && !revoked(state, c) {
-			soon = append(soon, c)
-		}
-	}
+func Soon(state *fsm.State, now time.Time) []*v1.ExpiringCertificate {
+	soon := slice.Filter(state.NotedCertificates(), func(c *v1.ExpiringCertificate) bool {
+		return now.After(c.GetWarnTime().AsTime()) && now.Before(c.GetExpireTime().AsTime().Add(showAfterEnd)) && exists(state, c.GetIdentity()) && !revoked(state, c)
+	})
 	slices.SortStableFunc(soon, func(a, b *v1.ExpiringCertificate) int {
 		return a.GetExpireTime().AsTime().Compare(b.GetExpireTime().AsTime())
 	})

@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -56,11 +57,7 @@ func setsOf(nodes []*v1.Node, service string) iter.Seq[*v1.NodeAssignments] {
 
 func onlyService(set *v1.NodeAssignments, service string) *v1.NodeAssignments {
 	out := &v1.NodeAssignments{Node: set.GetNode(), Generation: set.GetGeneration(), Index: set.GetIndex()}
-	for _, a := range set.GetAssignments() {
-		if a.GetService() == service {
-			out.Assignments = append(out.Assignments, a)
-		}
-	}
+	out.Assignments = slice.Filter(set.GetAssignments(), func(a *v1.Assignment) bool { return a.GetService() == service })
 	if slices.Contains(set.GetReady(), service) {
 		out.Ready = []string{service}
 	}
@@ -72,12 +69,7 @@ func onlyService(set *v1.NodeAssignments, service string) *v1.NodeAssignments {
 func (a *Assignments) WatchAssignments(r *v1.WatchAssignmentsRequest, stream v1.AssignmentService_WatchAssignmentsServer) error {
 	wanted := func(id string) bool { return r.GetNode() == "" || r.GetNode() == id }
 	return watchNodes(stream.Context(), a.Machine, r.GetAfterIndex(), r.GetEpoch(), func(c change) error {
-		m := &v1.WatchAssignmentsResponse{Index: c.index, Epoch: c.epoch, Reset_: c.reset}
-		for _, id := range c.removed {
-			if wanted(id) {
-				m.Removed = append(m.Removed, id)
-			}
-		}
+		m := &v1.WatchAssignmentsResponse{Index: c.index, Epoch: c.epoch, Reset_: c.reset, Removed: slice.Filter(c.removed, wanted)}
 		for _, n := range c.nodes {
 			if wanted(n.GetId()) && n.GetAssignmentIndex() > c.after {
 				m.Nodes = append(m.Nodes, fsm.Assignments(n))

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 
@@ -111,10 +112,7 @@ func (n *Nodes) quorumWithout(ctx context.Context, state *fsm.State, stopping []
 	if len(stopped) == 0 {
 		return nil, true
 	}
-	var silent []string
-	for _, id := range n.Members.unavailable(ctx, left) {
-		silent = append(silent, cmp.Or(state.Member(id).GetName(), id))
-	}
+	silent := slice.Map(n.Members.unavailable(ctx, left), func(id string) string { return cmp.Or(state.Member(id).GetName(), id) })
 	answering := len(left) - len(silent)
 	code, needed, ok := reasons.StopKeepsQuorum, len(voters)/2+1, answering > len(voters)/2
 	if !ok {
@@ -135,11 +133,7 @@ func membersStopping(ctx context.Context, state *fsm.State, nodes, named []strin
 		}
 		stopping = append(stopping, state.Members()[i])
 	}
-	var records []*v1.Node
-	for _, id := range nodes {
-		records = append(records, state.Node(id))
-	}
-	stopping = append(stopping, membersOn(ctx, state, records...)...)
+	stopping = append(stopping, membersOn(ctx, state, slice.Map(nodes, state.Node)...)...)
 	slices.SortFunc(stopping, func(a, b *v1.Member) int {
 		return placement.Compare(cmp.Or(a.GetName(), a.GetId()), cmp.Or(b.GetName(), b.GetId()))
 	})

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/parallel"
@@ -100,10 +101,7 @@ func (c *Cluster) ownContacts() map[string]status.Contact {
 // reached returns which members answer this member. It is used while there is no leader.
 // Members that have no record yet are judged by their answers to Raft vote requests.
 func (c *Cluster) reached(ctx context.Context) map[string]status.Contact {
-	var known []string
-	for _, m := range c.Machine.State().Members() {
-		known = append(known, m.GetId())
-	}
+	known := slice.Map(c.Machine.State().Members(), (*v1.Member).GetId)
 	out := status.Heard(c.Self, c.Raft.Unanswered())
 	answered := c.haveApplied(ctx, 0, known, grpc.WaitForReady(true))
 	for _, id := range known {

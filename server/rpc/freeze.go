@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"roster/fsm/freeze"
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -53,7 +54,7 @@ func (g *Freezes) CreateFreeze(ctx context.Context, r *v1.CreateFreezeRequest) (
 	answer := &v1.CreateFreezeResponse{Index: result.GetIndex()}
 	// Return the stored freeze, whose start and end times come from the leader's clock.
 	if err := g.Leader.Fresh(ctx); err == nil {
-		answer.Freeze = findBy(g.Machine.State().Freezes(), (*v1.Freeze).GetId, id)
+		answer.Freeze = slice.Find(g.Machine.State().Freezes(), (*v1.Freeze).GetId, id)
 	}
 	if answer.Freeze == nil {
 		// The freeze was created. Either it has already ended, or this member lags.

@@ -11,6 +11,7 @@ import (
 
 	"roster/fsm"
 	"roster/internal/samehost"
+	"roster/internal/slice"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -81,9 +82,7 @@ func machinesOf(ctx context.Context, hosts []string) map[string][]string {
 func hostsOf(n *v1.Node) []string {
 	hosts := []string{n.GetAddress()}
 	for _, claim := range n.GetClaims().GetServices() {
-		for _, e := range claim.GetEndpoints() {
-			hosts = append(hosts, e.GetHost())
-		}
+		hosts = append(hosts, slice.Map(claim.GetEndpoints(), (*v1.Endpoint).GetHost)...)
 	}
 	return slices.DeleteFunc(hosts, func(host string) bool { return hostport.Machine(host) == "" })
 }
@@ -94,11 +93,8 @@ func memberHosts(m *v1.Member) []string {
 	return []string{api, raft}
 }
 
-func memberNames(members []*v1.Member) (names []string) {
-	for _, m := range members {
-		names = append(names, cmp.Or(m.GetName(), m.GetId()))
-	}
-	return names
+func memberNames(members []*v1.Member) []string {
+	return slice.Map(members, func(m *v1.Member) string { return cmp.Or(m.GetName(), m.GetId()) })
 }
 
 // drainNotices says what a stop of the node's host would do to the quorum, since such a stop

@@ -14,6 +14,7 @@ import (
 
 	"roster/client/identity"
 	"roster/fsm"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -116,7 +117,7 @@ func checkJoining(state *fsm.State, r *v1.JoinRequest) error {
 		return problem.New(codes.FailedPrecondition, problem.WrongCluster,
 			"the data folder was made in epoch %d, but the cluster was recovered or restored since and is in epoch %d; fix: move the folder away and run this again", was, is)
 	}
-	if old := joining.GetReplaces(); old != "" && state.Member(old) == nil && findBy(state.Members(), (*v1.Member).GetName, old) == nil {
+	if old := joining.GetReplaces(); old != "" && state.Member(old) == nil && slice.Find(state.Members(), (*v1.Member).GetName, old) == nil {
 		return unknownMember(old)
 	}
 	record := proto.CloneOf(cmp.Or(joining.GetRecord(), &v1.Member{}))

@@ -63,13 +63,3 @@ func lastSent(r listRequest) (string, error) {
 	}
 	return string(key), nil
 }
-
-// findBy returns the first item with a key, or nil.
-func findBy[T any](items []*T, key func(*T) string, wanted string) *T {
-	for _, item := range items {
-		if key(item) == wanted {
-			return item
-		}
-	}
-	return nil
-}

@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/readable"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -162,11 +163,8 @@ func (m maintenanceMembers) Unavailable(ctx context.Context, members []string) [
 	return m.c.lagging(ctx, members)
 }
 
-func (maintenanceMembers) On(ctx context.Context, state *fsm.State, nodes ...*v1.Node) (ids []string) {
-	for _, m := range membersOn(ctx, state, nodes...) {
-		ids = append(ids, m.GetId())
-	}
-	return ids
+func (maintenanceMembers) On(ctx context.Context, state *fsm.State, nodes ...*v1.Node) []string {
+	return slice.Map(membersOn(ctx, state, nodes...), (*v1.Member).GetId)
 }
 
 func (m maintenanceMembers) HandOver(ctx context.Context, member string) error {

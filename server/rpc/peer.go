@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client/identity"
+	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -178,7 +179,7 @@ func (p *Peer) requireCurrentMember(ctx context.Context) error {
 }
 
 func (p *Peer) recordOf(name string) *v1.Member {
-	return findBy(p.Leader.machine.State().Members(), (*v1.Member).GetName, name)
+	return slice.Find(p.Leader.machine.State().Members(), (*v1.Member).GetName, name)
 }
 
 // checkForwarded keeps a member from forging the record of another voter. A forwarded

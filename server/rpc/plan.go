@@ -12,6 +12,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -64,7 +65,7 @@ func (p *Plans) GetPlan(ctx context.Context, r *v1.GetPlanRequest) (*v1.GetPlanR
 	if err != nil {
 		return nil, err
 	}
-	plan := findBy(plans, (*v1.ProposedPlan).GetId, r.GetId())
+	plan := slice.Find(plans, (*v1.ProposedPlan).GetId, r.GetId())
 	if plan == nil {
 		return nil, problem.New(codes.NotFound, problem.NotFound, "there is no plan %s: %s", r.GetId(), proposedAdvice(plans))
 	}
@@ -103,7 +104,7 @@ func (p *Plans) decide(ctx context.Context, requestID, id, reason string, reject
 	if err != nil {
 		return 0, err
 	}
-	plan := findBy(plans, (*v1.ProposedPlan).GetId, id)
+	plan := slice.Find(plans, (*v1.ProposedPlan).GetId, id)
 	switch {
 	case plan == nil:
 		return 0, problem.New(codes.Aborted, problem.StalePlan, "plan %s is not what is proposed now: %s", id, proposedAdvice(plans))
@@ -160,10 +161,7 @@ func movesOf(plan *v1.Plan) (moves []*v1.Move) {
 
 // proposedAdvice returns the advice to look at the plans that are proposed now.
 func proposedAdvice(plans []*v1.ProposedPlan) string {
-	var ids []string
-	for _, p := range plans {
-		ids = append(ids, p.GetId())
-	}
+	ids := slice.Map(plans, (*v1.ProposedPlan).GetId)
 	if len(ids) == 0 {
 		return "the cluster has changed, and nothing is proposed now (`roster plan list`)"
 	}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
+	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -42,7 +43,7 @@ func (s *Revocations) RevokeCertificates(ctx context.Context, r *v1.RevokeCertif
 		return nil, err
 	}
 	answer := &v1.RevokeCertificatesResponse{Index: result.GetIndex(), Unconfirmed: s.waitForMembers(ctx, result.GetIndex())}
-	answer.Revocation = findBy(s.Machine.State().Revocations(), (*v1.Revocation).GetParty, r.GetParty())
+	answer.Revocation = slice.Find(s.Machine.State().Revocations(), (*v1.Revocation).GetParty, r.GetParty())
 	known := party.Known(before, s.Expiry.Seen())
 	if slices.Contains(known, r.GetParty()) {
 		return answer, nil

@@ -11,6 +11,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/topology"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/problem"
 )
@@ -31,14 +32,12 @@ func selectNodes(state *fsm.State, selectors []string) ([]*v1.Node, error) {
 		if err != nil {
 			return nil, problem.Invalid("nodes %.80q: %s", selector, err)
 		}
-		found := false
-		for _, n := range hosts {
-			if matches(n) {
-				chosen[n], found = true, true
-			}
-		}
-		if !found {
+		found := slice.Filter(hosts, matches)
+		if len(found) == 0 {
 			return nil, problem.New(codes.NotFound, problem.NotFound, "no node matches %.80q; fix: choose from `roster node list`", selector)
+		}
+		for _, n := range found {
+			chosen[n] = true
 		}
 	}
 	if len(chosen) > maintenance.MaxNodes {

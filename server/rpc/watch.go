@@ -5,6 +5,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/slice"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
@@ -102,15 +104,7 @@ func waitForCluster(ctx context.Context, machine *fsm.Machine) error {
 // is set, only the caller's own node counts.
 func changes(state *fsm.State, after uint64, own string, limited bool) (nodes []*v1.Node, removed []string) {
 	changed, gone := state.ChangedNodes(after)
-	for _, n := range changed {
-		if !limited || n.GetId() == own {
-			nodes = append(nodes, n)
-		}
-	}
-	for _, r := range gone {
-		if !limited || r.GetId() == own {
-			removed = append(removed, r.GetId())
-		}
-	}
-	return nodes, removed
+	visible := func(id string) bool { return !limited || id == own }
+	nodes = slice.Filter(changed, func(n *v1.Node) bool { return visible(n.GetId()) })
+	return nodes, slice.Filter(slice.Map(gone, (*storev1.RemovedNode).GetId), visible)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"roster/client/identity"
+	"roster/internal/slice"
 )
 
 // DefaultMember is the address that is used if no member is given.
@@ -90,12 +91,7 @@ func (f *Flags) FromEnvironment(flags *pflag.FlagSet) error {
 func (f *Flags) Validate() error {
 	var faults []error
 	files := map[string]string{"--ca": f.Files.CA, "--cert": f.Files.Cert, "--key": f.Files.Key}
-	var missing []string
-	for _, name := range []string{"--ca", "--cert", "--key"} {
-		if files[name] == "" {
-			missing = append(missing, name)
-		}
-	}
+	missing := slice.Filter([]string{"--ca", "--cert", "--key"}, func(name string) bool { return files[name] == "" })
 	if len(missing) > 0 && len(missing) < len(files) {
 		faults = append(faults, fmt.Errorf("a connection with certificates needs all of --ca, --cert and --key: %s missing", strings.Join(missing, ", ")))
 	}

@@ -11,7 +11,7 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/contexts"
-	"roster/cmd/internal/word"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -40,9 +40,9 @@ func (l *Link) noticeMembers(reply any) {
 	var members []string
 	switch reply := reply.(type) {
 	case *v1.GetStatusResponse:
-		members = word.Each(reply.GetStatus().GetMembers(), (*v1.StatusMember).GetAddress)
+		members = slice.Map(reply.GetStatus().GetMembers(), (*v1.StatusMember).GetAddress)
 	case *v1.ListMembersResponse:
-		members = word.Each(reply.GetMembers(), (*v1.Member).GetAddress)
+		members = slice.Map(reply.GetMembers(), (*v1.Member).GetAddress)
 	case *v1.CreateTokenResponse:
 		members = reply.GetMembers()
 	}

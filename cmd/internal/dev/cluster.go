@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -65,11 +66,7 @@ func (c *Cluster) start(ctx context.Context) error {
 
 // Addresses returns the members' API addresses.
 func (c *Cluster) Addresses() []string {
-	out := make([]string, 0, len(c.members))
-	for _, m := range c.members {
-		out = append(out, m.address)
-	}
-	return out
+	return slice.Map(c.members, func(m *member) string { return m.address })
 }
 
 // Failed returns a channel that is closed when a part of the cluster fails. Err

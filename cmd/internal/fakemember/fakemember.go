@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client"
+	"roster/internal/slice"
 )
 
 // Member answers every call with the response that was set for it.
@@ -112,13 +113,7 @@ func (m *Member) Hang(method string) {
 func (m *Member) Calls(method string) []Call {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	var calls []Call
-	for _, call := range m.calls {
-		if call.Method == method {
-			calls = append(calls, call)
-		}
-	}
-	return calls
+	return slice.Filter(m.calls, func(call Call) bool { return call.Method == method })
 }
 
 // AllCalls returns the methods of all received requests in order.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -74,10 +75,7 @@ func (r Run) execute(ctx context.Context, j *job, reboots bool) error {
 	if len(r.Command) == 0 {
 		return errors.New("no command")
 	}
-	argv := make([]string, len(r.Command))
-	for i, argument := range r.Command {
-		argv[i] = strings.ReplaceAll(argument, Placeholder, j.node)
-	}
+	argv := slice.Map(r.Command, func(argument string) string { return strings.ReplaceAll(argument, Placeholder, j.node) })
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
 	defer watch.Wait()

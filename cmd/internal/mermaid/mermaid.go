@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"roster/cmd/internal/view"
-	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -131,7 +131,7 @@ func role(n *v1.NodeStatus) string {
 // boxes returns one box per node, or one box for many equal nodes.
 func boxes(nodes []*v1.NodeStatus) (out []box) {
 	for _, same := range view.GroupBy(nodes, func(n *v1.NodeStatus) string { return fmt.Sprint(arrowsOf(n)) }) {
-		ids, arrows := word.Each(same, (*v1.NodeStatus).GetId), arrowsOf(same[0])
+		ids, arrows := slice.Map(same, (*v1.NodeStatus).GetId), arrowsOf(same[0])
 		if len(ids) > Fold {
 			out = append(out, box{ids: ids, arrows: arrows})
 			continue

@@ -11,6 +11,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -55,10 +56,7 @@ func Render(frame Frame, size Size, p paint.Paint) []string {
 	}
 	lines = append(lines, notes...)
 	lines = lines[:min(len(lines), max(size.Lines, 1))]
-	for i, line := range lines {
-		lines[i] = table.Cut(line, size.Columns)
-	}
-	return lines
+	return slice.Map(lines, func(line string) string { return table.Cut(line, size.Columns) })
 }
 
 // eventLine returns an event as one line. On a narrow screen, it omits the

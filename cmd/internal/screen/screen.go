@@ -14,6 +14,7 @@ import (
 	"roster/cmd/internal/paint"
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/terminal"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -54,10 +55,7 @@ func (s *Screen) Draw(frame Frame) error {
 func (s *Screen) Show(text string) error {
 	lines, size := strings.Split(strings.TrimSuffix(text, "\n"), "\n"), s.size()
 	lines = lines[:min(len(lines), max(1, size.Lines-1))]
-	for i, line := range lines {
-		lines[i] = table.Cut(line, size.Columns)
-	}
-	return s.replace(lines)
+	return s.replace(slice.Map(lines, func(line string) string { return table.Cut(line, size.Columns) }))
 }
 
 func (s *Screen) replace(lines []string) error {

@@ -8,6 +8,7 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
+	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )
@@ -42,7 +43,7 @@ func memberRole[M member](look Look, m M, all []M) table.Styled {
 		return table.Paint(look.Paint.Warn, role+", behind")
 	}
 	if by := m.GetUnreachedBy(); len(by) > 0 {
-		names := word.Each(by, func(u *v1.UnreachedBy) string { return memberName(all, u.GetMember()) })
+		names := slice.Map(by, func(u *v1.UnreachedBy) string { return memberName(all, u.GetMember()) })
 		return table.Paint(look.Paint.Warn, role+", not reached by "+english.And(names))
 	}
 	return table.Paint(style, role)

@@ -12,6 +12,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -159,15 +160,15 @@ func backoffTable(look Look, node *v1.Node) *table.Table {
 // that it should run, and its reports.
 func nodeServiceTable(look Look, node *v1.Node) *table.Table {
 	services := slices.Concat(
-		word.Each(node.GetClaims().GetServices(), (*v1.ServiceClaim).GetName),
-		word.Each(node.GetAssignments(), (*v1.Assignment).GetService),
-		word.Each(node.GetReports(), (*v1.ServiceReport).GetService),
+		slice.Map(node.GetClaims().GetServices(), (*v1.ServiceClaim).GetName),
+		slice.Map(node.GetAssignments(), (*v1.Assignment).GetService),
+		slice.Map(node.GetReports(), (*v1.ServiceReport).GetService),
 	)
 	slices.Sort(services)
 	t := look.table("SERVICE", "WANTED", "POOL", "REPORTS", ">SESSIONS", ">QUEUED", "DRIVER", "ENDPOINTS", "DETAIL")
 	for _, name := range slices.Compact(services) {
 		claim, report, assignment := record.Claim(node, name), cmp.Or(record.Report(node, name), &v1.ServiceReport{}), record.Assignment(node, name)
-		endpoints := word.Each(claim.GetEndpoints(), Address)
+		endpoints := slice.Map(claim.GetEndpoints(), Address)
 		driver := claim.GetDriver()
 		if claim == nil {
 			driver = "cannot run it"
@@ -214,9 +215,6 @@ func optional[T any](value *T) string {
 }
 
 func labels(all map[string]string) string {
-	var parts []string
-	for _, key := range slices.Sorted(maps.Keys(all)) {
-		parts = append(parts, key+"="+all[key])
-	}
+	parts := slice.Map(slices.Sorted(maps.Keys(all)), func(key string) string { return key + "=" + all[key] })
 	return word.Or(strings.Join(parts, " "))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"roster/cmd/internal/word"
+	"roster/internal/slice"
 	"roster/proto/english"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -21,7 +22,7 @@ func Snapshot(look Look, s *storev1.SnapshotSummary) string {
 	}
 	t.Row("topology", topology)
 	t.Row("nodes", fmt.Sprintf("%d, with %s", s.GetNodes(), english.Count(s.GetAssignments(), "assignment")))
-	t.Row("members", word.List(word.Each(s.GetMembers(), (*v1.Member).GetName)))
+	t.Row("members", word.List(slice.Map(s.GetMembers(), (*v1.Member).GetName)))
 	t.Row("freezes", s.GetFreezes())
 	t.Row("events", s.GetEvents())
 	t.Row("state hash", s.GetStateHash())

@@ -9,6 +9,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -49,9 +50,7 @@ const fewestNodes = 3
 // Headline returns the first line of status.
 func Headline(look Look, s *v1.Status) string {
 	parts := []string{look.Paint.Bold(look.StateStyle(s.GetState())(reasons.State(s.GetState())))}
-	for _, restraint := range Restraints(s) {
-		parts = append(parts, look.Paint.Warn(restraint))
-	}
+	parts = append(parts, slice.Map(Restraints(s), look.Paint.Warn)...)
 	if topology := s.GetTopology(); topology != nil {
 		parts = append(parts, topologyTitle(topology))
 		if s.GetSettled() {

@@ -11,6 +11,7 @@ import (
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/internal/metric"
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -34,7 +35,7 @@ func Top(look Look, load *v1.Load, chart Chart) string {
 	}
 	t := top{look, load, chart, metric.Builtin()}
 	for _, service := range load.GetServices() {
-		t.metrics = append(t.metrics, word.Each(service.GetSeries(), (*v1.Series).GetMetric)...)
+		t.metrics = append(t.metrics, slice.Map(service.GetSeries(), (*v1.Series).GetMetric)...)
 	}
 	slices.SortFunc(t.metrics, metric.Compare)
 	t.metrics = slices.Compact(t.metrics)
@@ -108,10 +109,7 @@ func (t top) cells(all []*v1.Series, drawn *v1.Series, first ...any) []any {
 }
 
 func seriesOf(all []*v1.Series, name string) *v1.Series {
-	if at := slices.IndexFunc(all, func(s *v1.Series) bool { return s.GetMetric() == name }); at >= 0 {
-		return all[at]
-	}
-	return nil
+	return slice.Find(all, (*v1.Series).GetMetric, name)
 }
 
 func valueText(s *v1.Series) string {

@@ -8,6 +8,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -38,7 +39,7 @@ func shortMoves(out *strings.Builder, look Look, indent string, moves []*v1.Move
 	t := look.table("ACTION", "SERVICE", "NODE", "POOL", "WHY")
 	t.Indent = indent + "  "
 	for _, same := range groupMoves(moves) {
-		m, nodes := same[0], word.Each(same, (*v1.Move).GetNode)
+		m, nodes := same[0], slice.Map(same, (*v1.Move).GetNode)
 		why := reasons.Text(m.GetReason())
 		if len(same) > 1 {
 			why += " (and so on: --wide tells of each)"

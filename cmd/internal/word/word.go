@@ -84,14 +84,6 @@ func Or(text string) string {
 	return cmp.Or(text, None)
 }
 
-// Each returns a text for each item, such as its name.
-func Each[T any](items []T, text func(T) string) (texts []string) {
-	for _, item := range items {
-		texts = append(texts, text(item))
-	}
-	return texts
-}
-
 // YesNo returns "yes" or "no".
 func YesNo(yes bool) string {
 	if yes {

@@ -6,18 +6,14 @@ import (
 	"cmp"
 	"slices"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 // Find returns the record of a pool, or nil.
 func Find(sizes []*v1.PoolSize, pool string) *v1.PoolSize {
-	for _, s := range sizes {
-		if s.GetPool() == pool {
-			return s
-		}
-	}
-	return nil
+	return slice.Find(sizes, (*v1.PoolSize).GetPool, pool)
 }
 
 // Within returns the nearest size that a pool of an effective topology may have. That is at least

@@ -16,6 +16,7 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -89,10 +90,10 @@ func (p *Planner) checkTopology(state *fsm.State, c *storev1.ApplyTopology, now 
 		return Fault(err)
 	}
 	needs := plan.GetNeeds()
-	floorless := slices.IndexFunc(plan.GetNotices(), func(r *v1.Reason) bool { return r.GetCode() == reasons.AlwaysOnNeedsFloor })
+	floorless := slice.Find(plan.GetNotices(), (*v1.Reason).GetCode, reasons.AlwaysOnNeedsFloor)
 	switch {
-	case floorless >= 0:
-		return refuse(problem.Conflict, "%s", reasons.Text(plan.GetNotices()[floorless]))
+	case floorless != nil:
+		return refuse(problem.Conflict, "%s", reasons.Text(floorless))
 	case slices.Contains(needs, whatif.NeedAllowShortage) && !c.GetAllowShortage():
 		if plan, err = cluster.Plan(wanted); err != nil { // only the whole plan has the conflicts
 			return Fault(err)

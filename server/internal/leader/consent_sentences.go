@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/whatif"
+	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -25,10 +26,7 @@ func joinFirst(sentences []string) string {
 func shortageSentence(file string, plan *v1.Plan) string {
 	var sentences []string
 	for _, c := range plan.GetConflicts() {
-		var rules []string
-		for _, r := range c.GetRules() {
-			rules = append(rules, ruleText(file, r))
-		}
+		rules := slice.Map(c.GetRules(), func(r *v1.Rule) string { return ruleText(file, r) })
 		sentences = append(sentences, fmt.Sprintf("%s (%s)", strings.TrimRight(reasons.Text(c.GetReason()), "."), strings.Join(rules, "; ")))
 	}
 	if len(sentences) == 0 {

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -92,10 +93,7 @@ type maintenanceView struct {
 }
 
 func newMaintenanceView(ctx context.Context, state *fsm.State, topology *v1.Topology, members Members, now time.Time) *maintenanceView {
-	var all []string
-	for _, m := range state.Members() {
-		all = append(all, m.GetId())
-	}
+	all := slice.Map(state.Members(), (*v1.Member).GetId)
 	return &maintenanceView{
 		state: state, m: state.Maintenance(), cluster: planner.Cluster(state, topology, now), now: now, members: members,
 		heard:       func(*v1.Node) bool { return true },

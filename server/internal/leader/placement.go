@@ -10,6 +10,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -73,13 +74,10 @@ func (l *Loop) impactSince(state *fsm.State, view func() placement.View, now tim
 // timeDependentNodes returns the nodes whose placement may change only because time
 // passes. Such a node is not up, has returned recently, has a service in backoff, or is
 // not stable. A healthy cluster has no such nodes.
-func timeDependentNodes(nodes []*v1.Node, policy *v1.Policy, now time.Time) (found []*v1.Node) {
-	for _, n := range nodes {
-		if n.GetState() != v1.NodeState_NODE_STATE_UP || n.GetReturnTime() != nil || len(n.GetBackoffs()) > 0 || !stable(n, policy, now) {
-			found = append(found, n)
-		}
-	}
-	return found
+func timeDependentNodes(nodes []*v1.Node, policy *v1.Policy, now time.Time) []*v1.Node {
+	return slice.Filter(nodes, func(n *v1.Node) bool {
+		return n.GetState() != v1.NodeState_NODE_STATE_UP || n.GetReturnTime() != nil || len(n.GetBackoffs()) > 0 || !stable(n, policy, now)
+	})
 }
 
 // stable reports whether all services that the node should serve have served for

@@ -2,12 +2,12 @@ package leader
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
+	"roster/internal/slice"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -49,9 +49,8 @@ func (l *Loop) scalingInput(state *fsm.State, clock time.Time, figures scale.Fig
 		// Placements also depend on the time, and the emptiest nodes on the figures.
 		Version: [2]int64{int64(state.LoopIndex()), clock.Unix() / 60},
 	}
-	pools := in.Topology.GetPools()
 	for _, s := range in.Sizes {
-		pool := pools[slices.IndexFunc(pools, func(p *v1.Pool) bool { return p.GetName() == s.GetPool() })]
+		pool := slice.Find(in.Topology.GetPools(), (*v1.Pool).GetName, s.GetPool())
 		in.Demands = append(in.Demands, scale.DemandOf(pool, state.Nodes(), figures))
 	}
 	return in

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -36,12 +37,7 @@ func (l *Loop) settleRollout(ctx context.Context, state *fsm.State, view rollout
 	if !step.Done && (orderIsHeld(state, step, now) || moving(view) || slices.ContainsFunc(view.Nodes, unheard)) {
 		return
 	}
-	var void []string
-	for _, a := range state.Approvals() {
-		if view.Obsolete(a) {
-			void = append(void, a.GetId())
-		}
-	}
+	void := slice.Map(slice.Filter(state.Approvals(), view.Obsolete), (*v1.Approval).GetId)
 	done := l.propose(ctx, &l.settles, fsm.Command(&storev1.SettleRollout{
 		Revision: state.Topology().GetRevision(), Order: state.RolloutOrder().GetOrder(), Void: void,
 	}))
