@@ -17,7 +17,7 @@ type logFlags struct {
 func (l *logFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&l.level, "log-level", "info", "lowest `level` to log: debug, info, warn or error")
 	cmd.Flags().BoolVar(&l.json, "log-json", false, "log as JSON")
-	must(cmd.RegisterFlagCompletionFunc("log-level", cobra.FixedCompletions([]string{"debug", "info", "warn", "error"}, cobra.ShellCompDirectiveNoFileComp)))
+	offer(cmd, "log-level", "debug", "info", "warn", "error")
 }
 
 func (l *logFlags) logger(w io.Writer) (*slog.Logger, error) {

@@ -45,8 +45,7 @@ Exit codes:
 
 	flags := root.PersistentFlags()
 	sh.connect.AddTo(flags)
-	flags.VarP(&sh.format, "output", "o", "output `format`: table, json or yaml")
-	must(root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(output.Formats(), cobra.ShellCompDirectiveNoFileComp)))
+	addFormatFlag(root, flags, &sh.format, output.Formats())
 	must(root.RegisterFlagCompletionFunc("context", completeContext))
 	root.PersistentPreRunE = func(*cobra.Command, []string) error {
 		return sh.connect.FromEnvironment(flags)

@@ -18,7 +18,7 @@ type timingFlags struct {
 func (f *timingFlags) addTo(cmd *cobra.Command, profile, usage string) {
 	cmd.Flags().StringVar(&f.profile, "profile", profile, usage)
 	cmd.Flags().Uint32Var(&f.roundTrip, "round-trip", 0, "longest round trip between two members in `milliseconds`; only for the profile wan")
-	must(cmd.RegisterFlagCompletionFunc("profile", cobra.FixedCompletions([]string{"lan", "wan", "relaxed"}, cobra.ShellCompDirectiveNoFileComp)))
+	offer(cmd, "profile", "lan", "wan", "relaxed")
 }
 
 // parse returns the profile. It is unspecified if the flags name none.

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -27,20 +26,6 @@ const topInterval = 2 * time.Second
 // csvFormat is the output format that only `roster top` has.
 const csvFormat output.Format = "csv"
 
-func topFormats() []string { return append(output.Formats(), string(csvFormat)) }
-
-// topFormat is the flag --output with csvFormat.
-type topFormat struct{ *output.Format }
-
-// Set implements pflag.Value.
-func (f topFormat) Set(text string) error {
-	if !slices.Contains(topFormats(), text) {
-		return fmt.Errorf("the forms are %s", strings.Join(topFormats(), ", "))
-	}
-	*f.Format = output.Format(text)
-	return nil
-}
-
 func newTop(sh *shell) *cobra.Command {
 	var since string
 	chart := view.Chart{Length: time.Hour}
@@ -60,9 +45,8 @@ begins a new history. With -o json or yaml, --since adds the history.`,
 	}
 	cmd.Flags().StringVar(&since, "since", "1h", "begin the history at this `time`: 8h for 8 hours ago, or 2026-05-04T03:00:00Z")
 	cmd.Flags().StringVar(&chart.Metric, "metric", "", "draw this `metric` in the charts (default: sessions, or the metric of a pool's scale)")
-	cmd.Flags().VarP(topFormat{&sh.format}, "output", "o", "output `format`: table, json, yaml or csv")
-	must(cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(topFormats(), cobra.ShellCompDirectiveNoFileComp)))
-	must(cmd.RegisterFlagCompletionFunc("metric", cobra.FixedCompletions(metric.Builtin(), cobra.ShellCompDirectiveNoFileComp)))
+	addFormatFlag(cmd, cmd.Flags(), &sh.format, append(output.Formats(), string(csvFormat)))
+	offer(cmd, "metric", metric.Builtin()...)
 
 	validate := func() error {
 		now := time.Now()

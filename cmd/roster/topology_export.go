@@ -11,25 +11,10 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/mermaid"
+	"roster/cmd/internal/output"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
 )
-
-// choice is a flag with a few valid values.
-type choice struct {
-	value string
-	words []string
-}
-
-func (c *choice) String() string { return c.value }
-func (c *choice) Type() string   { return "form" }
-func (c *choice) Set(text string) error {
-	if !slices.Contains(c.words, text) {
-		return fmt.Errorf("it is one of %s", strings.Join(c.words, ", "))
-	}
-	c.value = text
-	return nil
-}
 
 // exportData has the data for an export: the topology file, and the services of
 // each node.
@@ -41,8 +26,7 @@ type exportData struct {
 
 func newTopologyExport(sh *shell) *cobra.Command {
 	var input offlineFlags
-	form := choice{value: "yaml", words: []string{"yaml", "mermaid"}}
-	by := choice{value: string(mermaid.Role), words: []string{string(mermaid.Role), string(mermaid.Region)}}
+	form, by := output.YAML, mermaid.Role
 	cmd := &cobra.Command{
 		Use:   "export [-o yaml|mermaid] [-f FILE --nodes FILE]",
 		Short: "Print the topology as a file or as a diagram",
@@ -56,10 +40,10 @@ topology of -f.`,
   roster topology export -o mermaid --nodes nodes.yaml -f mail.yaml`,
 	}
 	input.addTo(cmd, "with --nodes: the topology `file`; - reads standard input")
-	cmd.Flags().VarP(&form, "output", "o", "output `format`: yaml or mermaid")
-	must(cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(form.words, cobra.ShellCompDirectiveNoFileComp)))
-	cmd.Flags().Var(&by, "by", "how to `group` the nodes of a diagram: role (by pool) or region")
-	must(cmd.RegisterFlagCompletionFunc("by", cobra.FixedCompletions(by.words, cobra.ShellCompDirectiveNoFileComp)))
+	addFormatFlag(cmd, cmd.Flags(), &form, []string{"yaml", "mermaid"})
+	groups := []string{string(mermaid.Role), string(mermaid.Region)}
+	cmd.Flags().Var(choice{(*string)(&by), groups}, "by", "how to `group` the nodes of a diagram: role (by pool) or region")
+	offer(cmd, "by", groups...)
 	var stale bool
 	addStaleFlag(cmd, &stale)
 
@@ -70,7 +54,7 @@ topology of -f.`,
 		switch {
 		case !input.enabled(cmd) && input.file != "":
 			return errors.New("-f needs --nodes\n  fix: add --nodes FILE, or leave out -f to export the current topology")
-		case form.value == "yaml" && cmd.Flags().Changed("by"):
+		case form == "yaml" && cmd.Flags().Changed("by"):
 			return errors.New("--by is for drawings: add -o mermaid, or leave it out")
 		}
 		what, err := queryOrSimulate(sh, cmd, &input, live, (*simulatedCluster).export)
@@ -78,8 +62,8 @@ topology of -f.`,
 			return err
 		}
 		text := string(what.source)
-		if form.value == "mermaid" {
-			text = mermaid.Draw(what.name, what.nodes, mermaid.By(by.value))
+		if form == "mermaid" {
+			text = mermaid.Draw(what.name, what.nodes, by)
 		}
 		if !strings.HasSuffix(text, "\n") {
 			text += "\n"

@@ -21,7 +21,7 @@ type userRole struct{ word string }
 
 func (r *userRole) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&r.word, "role", "", "`role` of the user: viewer, operator or admin")
-	must(cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions([]string{string(identity.Viewer), string(identity.Operator), string(identity.Admin)}, cobra.ShellCompDirectiveNoFileComp)))
+	offer(cmd, "role", string(identity.Viewer), string(identity.Operator), string(identity.Admin))
 }
 
 func (r *userRole) get() (identity.Role, error) {

@@ -7,8 +7,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -17,7 +15,7 @@ import (
 	"roster/proto/reasons"
 )
 
-// Format is an output format. It implements pflag.Value.
+// Format is an output format.
 type Format string
 
 // The output formats.
@@ -29,21 +27,6 @@ const (
 
 // Formats returns the valid values of the flag.
 func Formats() []string { return []string{string(Table), string(JSON), string(YAML)} }
-
-// String returns the format's name.
-func (f *Format) String() string { return string(*f) }
-
-// Type returns the name that the help text uses for the value.
-func (f *Format) Type() string { return "form" }
-
-// Set parses a format's name.
-func (f *Format) Set(text string) error {
-	if !slices.Contains(Formats(), text) {
-		return fmt.Errorf("the forms are %s", strings.Join(Formats(), ", "))
-	}
-	*f = Format(text)
-	return nil
-}
 
 // Print writes a message in a format. For the table format, it calls table.
 //
