@@ -45,11 +45,7 @@ func checkEventKind(begin string) error {
 	if slices.ContainsFunc(kinds, func(kind string) bool { return strings.HasPrefix(kind, begin) }) {
 		return nil
 	}
-	var groups []string
-	for _, kind := range kinds {
-		group, _, _ := strings.Cut(kind, ".")
-		groups = append(groups, group+".")
-	}
+	groups := slice.Map(kinds, func(kind string) string { return strings.SplitAfter(kind, ".")[0] })
 	slices.Sort(groups)
 	return fmt.Errorf("no event kind begins with %q\n  they begin with %s", begin, strings.Join(slices.Compact(groups), ", "))
 }

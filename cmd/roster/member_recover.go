@@ -11,6 +11,7 @@ import (
 
 	"roster/client/identity"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 )
@@ -117,9 +118,4 @@ func memberList(members []*v1.Member) string {
 }
 
 // timeText returns a time as text.
-func timeText(t time.Time) string {
-	if t.IsZero() {
-		return "no time known"
-	}
-	return t.UTC().Format(time.RFC3339)
-}
+func timeText(t time.Time) string { return cmp.Or(reasons.Time(t), "no time known") }

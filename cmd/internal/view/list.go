@@ -2,13 +2,12 @@ package view
 
 import (
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
+	"roster/proto/hostport"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -59,7 +58,7 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 
 // Address returns an endpoint as host:port, with its path if it has one.
 func Address(endpoint *v1.Endpoint) string {
-	return net.JoinHostPort(endpoint.GetHost(), strconv.FormatUint(uint64(endpoint.GetPort()), 10)) + endpoint.GetPath()
+	return hostport.Join(endpoint.GetHost(), endpoint.GetPort()) + endpoint.GetPath()
 }
 
 // Revisions returns a table with one topology revision per line, from new to

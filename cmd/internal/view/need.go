@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"roster/fsm/whatif"
+	"roster/internal/slice"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -31,11 +32,7 @@ func NeedWhy(plan *v1.Plan, need string) string {
 }
 
 // endedServices returns the services that no node serves after a plan.
-func endedServices(plan *v1.Plan) (services []string) {
-	for _, notice := range plan.GetNotices() {
-		if notice.GetCode() == reasons.ServiceEnds {
-			services = append(services, notice.GetArgs()["service"])
-		}
-	}
-	return services
+func endedServices(plan *v1.Plan) []string {
+	ends := slice.Filter(plan.GetNotices(), func(r *v1.Reason) bool { return r.GetCode() == reasons.ServiceEnds })
+	return slice.Map(ends, func(r *v1.Reason) string { return r.GetArgs()["service"] })
 }

@@ -8,16 +8,10 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
+	"roster/fsm/rollout"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
-
-func moves(plan *v1.Plan) (n int) {
-	for _, wave := range plan.GetWaves() {
-		n += len(wave.GetPoolChanges()) + len(wave.GetMoves())
-	}
-	return n
-}
 
 func planState(state v1.PlanState) string {
 	if state == v1.PlanState_PLAN_STATE_OFF {
@@ -36,7 +30,7 @@ func ProposedPlans(look Look, plans []*v1.ProposedPlan) string {
 			decided = word.By(p.GetActor(), reasons.Text(p.GetReason()))
 		}
 		t.Row(p.GetId(), word.Of(p.GetCause()), table.Paint(look.StateStyle(p.GetState()), planState(p.GetState())),
-			fmt.Sprint(summary.GetStarts()), summary.GetStops(), fmt.Sprint(moves(p.GetPlan())), decided)
+			fmt.Sprint(summary.GetStarts()), summary.GetStops(), len(rollout.PlanMoves(p.GetPlan())), decided)
 	}
 	return orNone(t, "No plan waits for your approval.")
 }

@@ -102,11 +102,8 @@ func canary(c *v1.Canary) (sentences []string) {
 		return []string{"It begins with a few nodes of each pool, and the rest waits for them."}
 	}
 	text := "First go " + ids(c.GetNodes())
-	switch {
-	case c.GetPromoteTime() != nil:
-		text += fmt.Sprintf(": well since %s, the rest follows at %s.", word.Time(c.GetHealthyTime()), word.Time(c.GetPromoteTime()))
-	default:
-		text += ": the rest follows when they have been well for a while."
+	if c.GetPromoteTime() == nil {
+		return []string{text + ": the rest follows when they have been well for a while."}
 	}
-	return []string{text}
+	return []string{text + fmt.Sprintf(": well since %s, the rest follows at %s.", word.Time(c.GetHealthyTime()), word.Time(c.GetPromoteTime()))}
 }

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,22 +46,14 @@ var lossKinds = []v1.LossKind{
 	v1.LossKind_LOSS_KIND_NODE, v1.LossKind_LOSS_KIND_NODES, v1.LossKind_LOSS_KIND_ZONE, v1.LossKind_LOSS_KIND_REGION, v1.LossKind_LOSS_KIND_MEMBERS,
 }
 
-func lossWord(kind v1.LossKind) string {
-	switch kind {
-	case v1.LossKind_LOSS_KIND_NODE:
-		return "one node"
-	case v1.LossKind_LOSS_KIND_NODES:
-		return "two nodes"
-	case v1.LossKind_LOSS_KIND_ZONE:
-		return "a zone"
-	case v1.LossKind_LOSS_KIND_REGION:
-		return "a region"
-	case v1.LossKind_LOSS_KIND_MEMBERS:
-		return "members"
-	default:
-		return word.Of(kind)
-	}
+var lossWords = map[v1.LossKind]string{
+	v1.LossKind_LOSS_KIND_NODE:   "one node",
+	v1.LossKind_LOSS_KIND_NODES:  "two nodes",
+	v1.LossKind_LOSS_KIND_ZONE:   "a zone",
+	v1.LossKind_LOSS_KIND_REGION: "a region",
 }
+
+func lossWord(kind v1.LossKind) string { return cmp.Or(lossWords[kind], word.Of(kind)) }
 
 // lossCounts returns a table with the number of losses of each kind, and how
 // many are fatal.
@@ -166,15 +159,11 @@ func losses(out *strings.Builder, look Look, title string, all []*v1.Loss, atOnc
 }
 
 func lossName(l *v1.Loss) string {
-	text := lossWord(l.GetKind()) + " " + strings.Join(l.GetLost(), " and ")
-	switch l.GetKind() {
-	case v1.LossKind_LOSS_KIND_NODE, v1.LossKind_LOSS_KIND_NODES:
-		text = strings.Join(l.GetLost(), " and ")
-	case v1.LossKind_LOSS_KIND_ZONE, v1.LossKind_LOSS_KIND_REGION:
-		text = strings.TrimPrefix(text, "a ")
-	default:
+	names := strings.Join(l.GetLost(), " and ")
+	if l.GetKind() == v1.LossKind_LOSS_KIND_NODE || l.GetKind() == v1.LossKind_LOSS_KIND_NODES {
+		return names
 	}
-	return text
+	return word.Of(l.GetKind()) + " " + names
 }
 
 // lossCosts returns the services that a loss interrupts.

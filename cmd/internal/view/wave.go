@@ -8,6 +8,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
+	"roster/fsm/rollout"
 	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
@@ -23,12 +24,11 @@ const mostMoves = 40
 func waves(out *strings.Builder, look Look, indent string, all []*v1.Wave, wide bool) {
 	for i, wave := range all {
 		fmt.Fprintf(out, "%s%s\n", indent, look.Paint.Bold(fmt.Sprintf("Wave %d", i+1)))
-		switch {
-		case wide:
-			wideMoves(out, look, indent, slices.Concat(wave.GetPoolChanges(), wave.GetMoves()))
+		if wide {
+			wideMoves(out, look, indent, rollout.WaveMoves(wave))
 			readyTable(out, look, indent, wave.GetReady())
-		default:
-			shortMoves(out, look, indent, slices.Concat(wave.GetPoolChanges(), wave.GetMoves()))
+		} else {
+			shortMoves(out, look, indent, rollout.WaveMoves(wave))
 			readyLine(out, look, indent, wave)
 		}
 		out.WriteByte('\n')

@@ -73,10 +73,7 @@ func Clock(t *timestamppb.Timestamp) string {
 
 // List joins words with commas. It returns None for an empty list.
 func List(words []string) string {
-	if len(words) == 0 {
-		return None
-	}
-	return strings.Join(words, ", ")
+	return Or(strings.Join(words, ", "))
 }
 
 // Or returns text, or None if it is empty.
