@@ -78,12 +78,8 @@ func DiagnoseDial(ctx context.Context, address string, secure bool, err error, d
 // hungUp reports whether a port accepted the connection, and closed it before it sent
 // anything. The text of the error depends on which side was faster.
 func hungUp(text string) bool {
-	for _, words := range []string{"error reading server preface", "broken pipe", "connection reset by peer"} {
-		if strings.Contains(text, words) {
-			return true
-		}
-	}
-	return false
+	return strings.Contains(text, "error reading server preface") || strings.Contains(text, "broken pipe") ||
+		strings.Contains(text, "connection reset by peer")
 }
 
 // probeTLS tests a port with a TLS handshake. It returns what is wrong, or nil if the port

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -154,12 +155,7 @@ func (c *cluster) needsRepair(n *nodeFacts, s int) bool {
 func (n *nodeFacts) hasLost(s int) bool { return n.down || n.host.Fails[s] }
 
 // capacity returns the capacity of a node, or the default if its record has none.
-func capacity(n *v1.Node) uint32 {
-	if n.GetCapacity() == 0 {
-		return 100
-	}
-	return n.GetCapacity()
-}
+func capacity(n *v1.Node) uint32 { return cmp.Or(n.GetCapacity(), 100) }
 
 // bucket returns the bit length of a node's capacity, for example 7 for 64 to 127. Nodes
 // in the same bucket count as equally large.

@@ -27,6 +27,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/party"
 )
 
 const (
@@ -233,5 +234,5 @@ func exists(state *fsm.State, name string) bool {
 	case who.Role == identity.Agent:
 		return state.Node(who.Name) != nil
 	}
-	return slices.ContainsFunc(state.Members(), func(m *v1.Member) bool { return m.GetName() == who.Name })
+	return party.IsMember(state, who.Name)
 }

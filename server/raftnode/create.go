@@ -88,10 +88,6 @@ func checkFirstCommands(identity Identity) error {
 	return err
 }
 
-// CheckUnused returns an error if a directory may have a member's data, so that Init and
-// PrepareJoin would refuse it.
-func CheckUnused(dir string) error { return refuseUsed(dir) }
-
 // PrepareJoin creates the directory of a member that joins a cluster. The member gets
 // its configuration and its state from the leader after the leader has added it.
 func PrepareJoin(dir string, identity Identity) error {
@@ -115,7 +111,7 @@ func create(dir string, identity Identity, fill func(logStore, raft.SnapshotStor
 		return err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	if err := refuseUsed(dir); err != nil {
+	if err := CheckUnused(dir); err != nil {
 		return err
 	}
 	before, err := os.ReadDir(dir)

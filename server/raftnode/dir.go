@@ -54,9 +54,9 @@ func holder(file *os.File) string {
 	return fmt.Sprintf(" (process %d)", pid)
 }
 
-// refuseUsed returns an error if a directory may have a member's data, so that nothing
-// is overwritten.
-func refuseUsed(dir string) error {
+// CheckUnused returns an error if a directory may have a member's data, so that Init and
+// PrepareJoin would refuse it.
+func CheckUnused(dir string) error {
 	if identity, err := Load(dir); errors.Is(err, ErrNewerFormat) {
 		return fmt.Errorf("%w: %w", ErrDirNotEmpty, err)
 	} else if err == nil {
@@ -91,7 +91,7 @@ func refuseFull(dir string) error {
 		if entry.Name() == lockName {
 			continue
 		}
-		if err := refuseUsed(dir); err != nil {
+		if err := CheckUnused(dir); err != nil {
 			return err
 		}
 		return fmt.Errorf("%s: %w: %s is in it; name a new or an empty one", dir, ErrDirNotEmpty, entry.Name())

@@ -13,20 +13,13 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"roster/client"
 	"roster/fsm"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
 	"roster/server/problem"
 )
-
-// timeHeader is the header with the cluster's time, in milliseconds since 1970.
-// Callers use this time to create request ids.
-const timeHeader = "roster-time"
-
-// clusterHeader is the header with the cluster's name, which the command line
-// shows.
-const clusterHeader = "roster-cluster"
 
 // interceptor wraps every call that auth.Guard accepted. It sets the headers, recovers
 // from panics, and fills in the text of reasons. Reasons are stored without text. The
@@ -59,7 +52,7 @@ func (i interceptor) stream(server any, stream grpc.ServerStream, info *grpc.Str
 
 func (i interceptor) headers() metadata.MD {
 	state := i.machine.State()
-	return metadata.Pairs(timeHeader, strconv.FormatInt(state.Time().UnixMilli(), 10), clusterHeader, state.Cluster().GetName())
+	return metadata.Pairs(client.TimeHeader, strconv.FormatInt(state.Time().UnixMilli(), 10), client.ClusterHeader, state.Cluster().GetName())
 }
 
 // finish returns the error of a call. It logs only faults of the server. Callers learn about

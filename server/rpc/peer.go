@@ -9,11 +9,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/client/identity"
-	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
-	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
+	"roster/server/internal/party"
 	"roster/server/problem"
 	"roster/server/raftnode"
 	"roster/server/reach"
@@ -165,21 +164,17 @@ func (p *Peer) HashState(ctx context.Context, r *peerv1.HashStateRequest) (*peer
 // member record, for example because it was removed.
 func (p *Peer) requireCurrentMember(ctx context.Context) error {
 	who := auth.Caller(ctx)
-	if who.Role != identity.Member || p.recordOf(who.Name) != nil {
+	if who.Role != identity.Member || party.IsMember(p.Leader.machine.State(), who.Name) {
 		return nil // with certificates, package auth has already refused other roles
 	}
 	// The record may be in the log, and not applied here yet.
 	if err := p.Leader.Fresh(ctx); err != nil {
 		return toStatus(err)
 	}
-	if p.recordOf(who.Name) == nil {
+	if !party.IsMember(p.Leader.machine.State(), who.Name) {
 		return notAMember(who)
 	}
 	return nil
-}
-
-func (p *Peer) recordOf(name string) *v1.Member {
-	return slice.Find(p.Leader.machine.State().Members(), (*v1.Member).GetName, name)
 }
 
 // checkForwarded keeps a member from forging the record of another voter. A forwarded

@@ -82,10 +82,10 @@ func (t *Topology) ApplyTopology(ctx context.Context, r *v1.ApplyTopologyRequest
 	if err := requireRequestID(r.GetRequestId()); err != nil {
 		return nil, err
 	}
-	if err := t.Leader.Fresh(ctx); err != nil {
-		return nil, toStatus(err)
+	state, err := t.read(ctx, false)
+	if err != nil {
+		return nil, err
 	}
-	state := t.Machine.State()
 	parsed, err := parse(state, r.GetFileName(), r.GetSource())
 	if err != nil {
 		return nil, err
