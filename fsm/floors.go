@@ -38,10 +38,7 @@ func (d *draft) checkParts(parts []*storev1.FloorInForce) error {
 // setPartFloors replaces the floors over parts of the nodes, and counts the ready nodes
 // of new parts. It reports whether anything changed.
 func (d *draft) setPartFloors(parts []*storev1.FloorInForce) bool {
-	before := map[string]*storev1.FloorInForce{}
-	for _, f := range d.partsNow() {
-		before[floor.KeyOf(f)] = f
-	}
+	before := floor.ByKey(d.partsNow())
 	same := len(parts) == len(before)
 	for _, f := range parts {
 		old := before[floor.KeyOf(f)]

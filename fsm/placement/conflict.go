@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -72,7 +73,7 @@ func (r *ruleSystem) conflict() (c *v1.Conflict, sized []int) {
 	}
 	slices.Reverse(c.Rules)
 	slices.SortStableFunc(c.Rules, func(a, b *v1.Rule) int { return falseFirst(isAboutNodes(a), isAboutNodes(b)) })
-	sized = filter(r.group, func(k int) bool { return r.hasSize(k, active) })
+	sized = slice.Filter(r.group, func(k int) bool { return r.hasSize(k, active) })
 	c.Reason = r.reason(active, sized)
 	return c, sized
 }

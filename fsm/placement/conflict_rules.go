@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -60,7 +61,7 @@ func (c *cluster) rulesOf(pools []int, service int, explained map[int]bool) *rul
 		name, least := c.services[service].GetName(), c.services[service].GetFloor()
 		r.floor = r.add("services."+name+".floor", reasons.New(reasons.RuleFloor, "service", name, "floor", reasons.Number(least)))
 	}
-	services := filter(indexes(len(c.services)), func(s int) bool { return c.anyHas(pools, s) })
+	services := slice.Filter(indexes(len(c.services)), func(s int) bool { return c.anyHas(pools, s) })
 	out := r.ruledOut()
 	for _, s := range services {
 		name := c.services[s].GetName()

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,7 +32,7 @@ func (c *cluster) shareConflicts(v View, explained map[int]bool) []*v1.Conflict 
 		if !there {
 			continue
 		}
-		others := filter(indexes(c.exclusive), func(j int) bool { return j != k && kind(c.pools[j].Pool) != byCount })
+		others := slice.Filter(indexes(c.exclusive), func(j int) bool { return j != k && kind(c.pools[j].Pool) != byCount })
 		short := func(kept []int) bool { return isShort(c.withShares(v, others, kept), shortage.GetPool()) }
 		var causes []int // none if the shortage remains when the others have only their minimum
 		if !short(nil) {

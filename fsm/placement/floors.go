@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/floor"
 	"roster/fsm/location"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -124,7 +125,7 @@ func (d *serviceFloors) of(n *v1.Node) []int {
 // short returns the floors that are not met, those with the fewest nodes first. A
 // stand-in for a small part also counts for the larger parts that contain it.
 func (d *serviceFloors) short() []int {
-	short := filter(indexes(len(d.all)), d.isShort)
+	short := slice.Filter(indexes(len(d.all)), d.isShort)
 	slices.SortStableFunc(short, func(a, b int) int {
 		return cmp.Or(falseFirst(a == 0, b == 0), cmp.Compare(d.all[a].nodes, d.all[b].nodes))
 	})

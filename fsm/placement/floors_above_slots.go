@@ -6,6 +6,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/floor"
 	"roster/fsm/location"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -83,7 +84,7 @@ func (m *membership) floorAboveSlotsReason(service int, x *floorCount, all []sta
 		}
 	}
 	extra = max(0, min(extra, inForce-x.have))
-	pools := m.poolNames(filter(m.fileOrder, func(k int) bool { return slices.Contains(m.pools[k].services, service) }))
+	pools := m.poolNames(slice.Filter(m.fileOrder, func(k int) bool { return slices.Contains(m.pools[k].services, service) }))
 	return reasons.New(reasons.FloorAboveSlots, "service", m.services[service].GetName(), "floor", reasons.Number(x.least), "part", x.name,
 		"slots", reasons.Number(x.have), "stand_ins", reasons.NumberOrEmpty(extra), "pools", reasons.List(pools))
 }

@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -183,11 +184,7 @@ func (c *cluster) sortedByID(nodes []int) []int {
 
 // nodeList returns the sorted ids of some nodes as the argument of a reason.
 func (c *cluster) nodeList(nodes []int) string {
-	ids := make([]string, len(nodes))
-	for at, i := range nodes {
-		ids[at] = c.nodes[i].GetId()
-	}
-	return reasons.List(sorted(ids))
+	return reasons.List(sorted(slice.Map(nodes, func(i int) string { return c.nodes[i].GetId() })))
 }
 
 func (c *cluster) records() []*v1.Node {

@@ -3,7 +3,6 @@ package placement
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
 )
 
 // indexes returns the numbers from 0 to n-1.
@@ -13,11 +12,6 @@ func indexes(n int) []int {
 		all[i] = i
 	}
 	return all
-}
-
-// filter returns a new list of the numbers for which keep returns true.
-func filter(numbers []int, keep func(int) bool) []int {
-	return slices.DeleteFunc(slices.Clone(numbers), func(n int) bool { return !keep(n) })
 }
 
 // partition divides nodes into numbered groups.

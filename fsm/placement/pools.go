@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/solver"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -60,11 +61,7 @@ func (c *cluster) poolsByService() [][]int {
 }
 
 func (c *cluster) poolNames(pools []int) []string {
-	names := make([]string, len(pools))
-	for at, k := range pools {
-		names[at] = c.pools[k].GetName()
-	}
-	return names
+	return slice.Map(pools, func(k int) string { return c.pools[k].GetName() })
 }
 
 // preferred returns the members that an aborted rollout should restore.

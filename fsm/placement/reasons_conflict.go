@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"roster/fsm/eligible"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -26,8 +27,8 @@ func (c *cluster) sizeRule(k int) *v1.Rule {
 // unableRule returns a rule that names the nodes which can or cannot run a service. It
 // returns nil if all nodes can.
 func (c *cluster) unableRule(s int) *v1.Reason {
-	able := filter(indexes(len(c.nodes)), func(i int) bool { return c.nodes[i].host.Runs[s] })
-	unable := filter(indexes(len(c.nodes)), func(i int) bool { return !c.nodes[i].host.Runs[s] })
+	able := slice.Filter(indexes(len(c.nodes)), func(i int) bool { return c.nodes[i].host.Runs[s] })
+	unable := slice.Filter(indexes(len(c.nodes)), func(i int) bool { return !c.nodes[i].host.Runs[s] })
 	name := c.services[s].GetName()
 	switch {
 	case len(unable) == 0:

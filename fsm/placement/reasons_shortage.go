@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/location"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
@@ -21,7 +22,7 @@ func (m *membership) shortageReason(k, wanted int) *v1.Reason {
 		}
 		counts[r]++
 	}
-	names := m.poolNames(filter(o.competitors, func(other int) bool { return other != k }))
+	names := m.poolNames(slice.Filter(o.competitors, func(other int) bool { return other != k }))
 	reason := reasons.New(reasons.PoolShort, "pool", m.pools[k].GetName(), "size", reasons.Number(wanted), "got", reasons.Number(o.got),
 		"eligible", reasons.Number(counts[eligible.Yes]), "registered", reasons.Number(len(m.nodes)), "pools", reasons.List(sorted(names)))
 	reasons.With(reason, eligible.Count(counts, "pool", m.pools[k].GetName())...)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -66,7 +67,7 @@ func (c *cluster) reaches(i, k, service int) bool {
 
 // reachedPools returns the pools with a service whose mailboxes a node can reach.
 func (c *cluster) reachedPools(i, service int) []int {
-	return filter(c.poolsWith[service], func(k int) bool { return c.reaches(i, k, service) })
+	return slice.Filter(c.poolsWith[service], func(k int) bool { return c.reaches(i, k, service) })
 }
 
 // floorsWithStandIns returns the floors of a service, with the members and stand-ins that serve it.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/internal/slice"
 )
 
 // candidate is a node that may stand in with a service.
@@ -87,7 +88,7 @@ func (s *standIns) rows(candidates []*candidate, next []int) []*row {
 			continue
 		}
 		n := s.nodes[one.node].Node
-		pending := filter(one.in[1:], func(at int) bool { return isNext[at] })
+		pending := slice.Filter(one.in[1:], func(at int) bool { return isNext[at] })
 		key := rowKey{
 			one.rank.mustWait, one.rank.hasSlot, one.rank.presence, n.GetZone(), n.GetRegion(),
 			string(appendNumbers(nil, pending...)), string(appendNumbers(nil, one.pools...)),

@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/location"
+	"roster/internal/slice"
 )
 
 // coverByFullSearch chooses stand-ins like coverFloorsOf, but compares all candidates each time.
@@ -44,7 +45,7 @@ func (l *standIns) coverByFullSearch(s int) {
 					continue
 				}
 				l.locate(&one.rank, from.node, one.node)
-				one.rank.covers = len(filter(d.of(l.nodes[one.node].Node), d.isShort))
+				one.rank.covers = len(slice.Filter(d.of(l.nodes[one.node].Node), d.isShort))
 				if best < 0 || one.rank.compare(&candidates[best].rank) < 0 {
 					best = i
 				}

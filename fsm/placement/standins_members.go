@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -46,7 +47,7 @@ func (r replacements) hasAny(i int, services []int) bool {
 // lostServices returns the services of pool k for which member i needs a replacement.
 func (l *losses) lostServices(i, k int) []int {
 	n := &l.nodes[i]
-	return filter(l.pools[k].services, func(s int) bool { return n.hasLost(s) && l.needsRepair(n, s) && !l.cannotStart[s] })
+	return slice.Filter(l.pools[k].services, func(s int) bool { return n.hasLost(s) && l.needsRepair(n, s) && !l.cannotStart[s] })
 }
 
 // withoutReplacement returns the lost members whose services no node serves yet as a
@@ -96,7 +97,7 @@ func (s *standIns) startReplacements(k int, lost []int, taken replacements, fail
 	spread := s.countSpread(k, taken)
 	for _, from := range lost {
 		services := s.lostServices(from, k)
-		free := filter(idle, func(i int) bool { return !taken.hasAny(i, services) })
+		free := slice.Filter(idle, func(i int) bool { return !taken.hasAny(i, services) })
 		if len(free) == 0 {
 			continue
 		}
@@ -176,9 +177,5 @@ func (c spreadCount) add(n *v1.Node) {
 // neighbours returns how many nodes of the pool are in the same place as n, for each
 // spread key. Fewer neighbours give a better spread.
 func (c spreadCount) neighbours(n *v1.Node) []int {
-	var all []int
-	for _, level := range c.levels {
-		all = append(all, c.counts[spreadValue(n, c.keys, level)])
-	}
-	return all
+	return slice.Map(c.levels, func(level int) int { return c.counts[spreadValue(n, c.keys, level)] })
 }

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"roster/internal/slice"
+
 	"github.com/hashicorp/raft"
 )
 
@@ -179,11 +181,9 @@ func (n *Node) Servers() []Server {
 	if future.Error() != nil {
 		return nil
 	}
-	var servers []Server
-	for _, s := range future.Configuration().Servers {
-		servers = append(servers, Server{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
-	}
-	return servers
+	return slice.Map(future.Configuration().Servers, func(s raft.Server) Server {
+		return Server{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter}
+	})
 }
 
 // Voters returns the ids of the members that have a vote.

@@ -107,11 +107,9 @@ func groups(nodes []*v1.NodeStatus, by By) []group {
 	if by == Region {
 		title = region
 	}
-	var out []group
-	for _, members := range view.GroupBy(nodes, title) {
-		out = append(out, group{title: title(members[0]), boxes: boxes(members)})
-	}
-	return out
+	return slice.Map(view.GroupBy(nodes, title), func(members []*v1.NodeStatus) group {
+		return group{title: title(members[0]), boxes: boxes(members)}
+	})
 }
 
 func region(n *v1.NodeStatus) string {

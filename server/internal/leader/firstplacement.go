@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"slices"
 	"time"
 
 	"roster/fsm"
@@ -40,10 +41,5 @@ func tooEarly(state *fsm.State, target *placement.Target, quiet time.Duration, n
 // filled reports whether every pool has all the nodes that it wants, and new nodes
 // would not change that.
 func filled(target *placement.Target) bool {
-	for _, size := range target.Sizes {
-		if size.Open {
-			return false
-		}
-	}
-	return len(target.Shortages) == 0
+	return len(target.Shortages) == 0 && !slices.ContainsFunc(target.Sizes, func(size placement.PoolSize) bool { return size.Open })
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
@@ -81,12 +82,7 @@ type agentContact struct {
 }
 
 func (h *nodeContact) agent(instance string) *agentContact {
-	for _, v := range h.agents {
-		if v.instance == instance {
-			return v
-		}
-	}
-	return nil
+	return slice.Find(h.agents, func(v *agentContact) string { return v.instance }, instance)
 }
 
 func (h *nodeContact) drop(source string) {

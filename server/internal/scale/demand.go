@@ -8,6 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/metric"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -165,9 +166,5 @@ func Emptiest(pool string, nodes []*v1.Node, figures Figures) []string {
 	slices.SortFunc(all, func(a, b ranked) int {
 		return cmp.Or(cmp.Compare(a.unknown, b.unknown), cmp.Compare(a.sessions, b.sessions), placement.Compare(b.id, a.id))
 	})
-	ids := make([]string, len(all))
-	for at, r := range all {
-		ids[at] = r.id
-	}
-	return ids
+	return slice.Map(all, func(r ranked) string { return r.id })
 }

@@ -100,10 +100,7 @@ func (p *loaded) largest(label string) (place string) {
 }
 
 func placeOf(n *v1.Node, label string) string {
-	value, _ := location.Label(n, label)
-	if label == "zone" && value != "" && n.GetRegion() != "" {
-		return n.GetRegion() + "/" + value
-	}
+	value, _ := location.Value(n, label)
 	return value
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -46,7 +47,7 @@ func randomWorld(t *rapid.T) *world {
 // fault returns a size, a floor or a promise that does not hold, or nil.
 func (w *world) fault() any {
 	for _, s := range w.Sizes {
-		if rule := poolNamed(w.Topology, s.GetPool()).GetScale(); s.GetSize() < rule.GetMin() || s.GetSize() > rule.GetMax() || len(w.with(s.GetPool())) != int(s.GetSize()) {
+		if rule := slice.Find(w.Topology.GetPools(), (*v1.Pool).GetName, s.GetPool()).GetScale(); s.GetSize() < rule.GetMin() || s.GetSize() > rule.GetMax() || len(w.with(s.GetPool())) != int(s.GetSize()) {
 			return s
 		}
 	}

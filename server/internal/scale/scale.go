@@ -11,10 +11,10 @@ package scale
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"roster/fsm/whatif"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -58,7 +58,7 @@ func (s *Scaler) Decide(in Input) ([]*v1.PoolSize, error) {
 	}
 	pools := make([]pool, len(in.Sizes))
 	for k, record := range in.Sizes {
-		rule := poolNamed(in.Topology, record.GetPool())
+		rule := slice.Find(in.Topology.GetPools(), (*v1.Pool).GetName, record.GetPool())
 		h := s.histories[record.GetPool()]
 		if h == nil || !h.isFor(rule) {
 			h = newHistory(rule)
@@ -76,8 +76,8 @@ func (s *Scaler) Decide(in Input) ([]*v1.PoolSize, error) {
 		return s.trials.try(in, sizes)
 	})
 	for _, record := range changed {
-		at := slices.IndexFunc(in.Sizes, func(old *v1.PoolSize) bool { return old.GetPool() == record.GetPool() })
-		record.Emptiest = s.trials.emptiest(in, in.Sizes[at], record.GetSize())
+		old := slice.Find(in.Sizes, (*v1.PoolSize).GetPool, record.GetPool())
+		record.Emptiest = s.trials.emptiest(in, old, record.GetSize())
 	}
 	return changed, nil
 }
@@ -88,10 +88,6 @@ func (s *Scaler) forgetOthers(sizes []*v1.PoolSize) {
 		kept[record.GetPool()] = s.histories[record.GetPool()]
 	}
 	s.histories = kept
-}
-
-func poolNamed(top *v1.Topology, name string) *v1.Pool {
-	return top.GetPools()[slices.IndexFunc(top.GetPools(), func(p *v1.Pool) bool { return p.GetName() == name })]
 }
 
 // trials remembers the placements for other sizes. A cluster that is too small asks for the same

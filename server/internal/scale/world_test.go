@@ -7,6 +7,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -103,7 +104,7 @@ func (w *world) input() Input {
 		Emptiest: func(pool string) []string { return Emptiest(pool, w.Nodes, figures) },
 	}
 	for _, s := range w.Sizes {
-		in.Demands = append(in.Demands, DemandOf(poolNamed(w.Topology, s.GetPool()), w.Nodes, figures))
+		in.Demands = append(in.Demands, DemandOf(slice.Find(w.Topology.GetPools(), (*v1.Pool).GetName, s.GetPool()), w.Nodes, figures))
 	}
 	return in
 }
