@@ -2,10 +2,7 @@ package sockets
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -37,17 +34,34 @@ type Connection struct {
 // Connections returns the established connections at the endpoints, including those that this
 // host forwards to a container, if the caller may enter its network.
 func Connections(endpoints []*v1.Endpoint) ([]Connection, error) {
-	at := matcher(endpoints)
-	found, err := connectionsIn(0, nil, at)
+	found, err := listConnections(endpoints)
+	prompt := make(map[int]map[string]bool) // by namespace
+	for i, c := range found {
+		if c.Tied && prompt[c.namespace] == nil {
+			prompt[c.namespace] = answeredPromptly(c.namespace)
+		}
+		if c.Tied && prompt[c.namespace][c.Inode] {
+			found[i].Answered, found[i].Tied = true, false
+		}
+	}
+	return found, err
+}
+
+// listConnections is like Connections, but faster: it resolves no ties.
+func listConnections(endpoints []*v1.Endpoint) ([]Connection, error) {
+	found, err := connectionsIn(0, nil, matcher(endpoints))
 	if err != nil && len(found) == 0 {
 		return nil, fmt.Errorf("listing connections: %w", err)
 	}
 	forwards, _ := listForwards() // without the right, those connections are not listed
 	wanted := make(map[connection]bool)
 	for _, f := range forwardsAt(forwards, endpoints) {
-		if f.open && !slices.ContainsFunc(found, func(c Connection) bool { return c.connection() == connection{f.server, f.client} }) {
+		if f.open {
 			wanted[connection{f.server, f.client}] = true
 		}
+	}
+	for _, c := range found {
+		delete(wanted, c.connection())
 	}
 	if len(wanted) == 0 {
 		return found, nil
@@ -85,14 +99,6 @@ func connectionsIn(pid int, in *netlink.Config, wanted func(Socket) bool) (found
 		}
 		found = append(found, c)
 	})
-	if slices.ContainsFunc(found, func(c Connection) bool { return c.Tied }) {
-		prompt := answeredPromptly(pid)
-		for i, c := range found {
-			if c.Tied && prompt[c.Inode] {
-				found[i].Answered, found[i].Tied = true, false
-			}
-		}
-	}
 	return found, err
 }
 
@@ -117,34 +123,11 @@ func answeredPromptly(pid int) map[string]bool {
 	if pid != 0 {
 		process = strconv.Itoa(pid)
 	}
-	for _, name := range []string{"tcp", "tcp6"} {
-		text, _ := os.ReadFile("/proc/" + process + "/net/" + name) // without it, sessions count as busy
-		for line := range strings.Lines(string(text)) {
-			if fields := strings.Fields(line); len(fields) > modeField {
-				mode, _ := strconv.Atoi(fields[modeField])
-				found[fields[inodeField]] = mode&1 == 1
-			}
+	_ = eachFromProc("/proc/"+process, func(line string) { // without the list, sessions count as busy
+		if fields := strings.Fields(line); len(fields) > modeField {
+			mode, _ := strconv.Atoi(fields[modeField])
+			found[fields[inodeField]] = mode&1 == 1
 		}
-	}
+	})
 	return found
-}
-
-// Reset closes connections, with the needs of Destroy.
-func Reset(all []Connection) (err error) {
-	byNamespace := make(map[int][]Socket)
-	for _, c := range all {
-		byNamespace[c.namespace] = append(byNamespace[c.namespace], c.Socket)
-	}
-	for pid, some := range byNamespace {
-		reset := func(_ int, in *netlink.Config) error {
-			_, err := destroyIn(in, some, len(some))
-			return err
-		}
-		if pid == 0 {
-			err = errors.Join(err, reset(0, nil))
-		} else {
-			err = errors.Join(err, inNamespace(pid, reset))
-		}
-	}
-	return err
 }

@@ -39,44 +39,37 @@ func onThisHost() func(client netip.Addr) bool {
 }
 
 func destroyExcept(endpoints []*v1.Endpoint, most int, keep func(client netip.Addr) bool) (ended int, err error) {
-	all, listErr := listFromDiag(nil, Established)
-	forwards, _ := listForwards() // it needs the same right as the next call
-	local, forwarded := Sessions{established: all, forwards: forwards}.at(endpoints)
-	local = slices.DeleteFunc(local, func(s Socket) bool { return keep(s.connection().client.Addr()) })
-	forwarded = slices.DeleteFunc(forwarded, func(f forward) bool { return keep(f.client.Addr()) })
-	if ended, err = destroyIn(nil, local, most); err != nil {
-		return ended, err
+	all, err := listConnections(endpoints)
+	if err != nil {
+		return 0, err
 	}
-	if listErr != nil && ended < most {
-		return ended, fmt.Errorf("listing connections: %w", listErr)
-	}
-	more, err := destroyForwarded(forwarded[:min(len(forwarded), most-ended)])
-	return ended + more, err
+	return reset(slices.DeleteFunc(all, func(c Connection) bool { return keep(c.connection().client.Addr()) }), most)
 }
 
-// destroyForwarded closes connections in whichever network namespace of this host has them.
-func destroyForwarded(forwards []forward) (ended int, err error) {
-	if len(forwards) == 0 {
-		return 0, nil
+// Reset closes connections, with the needs of Destroy.
+func Reset(all []Connection) error {
+	_, err := reset(all, len(all))
+	return err
+}
+
+// reset closes connections, up to the limit most, in the network namespace that each one has.
+func reset(all []Connection, most int) (ended int, err error) {
+	byNamespace := make(map[int][]Socket)
+	for _, c := range all {
+		byNamespace[c.namespace] = append(byNamespace[c.namespace], c.Socket)
 	}
-	wanted := make(map[connection]bool)
-	for _, f := range forwards {
-		wanted[connection{f.server, f.client}] = true
+	for pid, some := range byNamespace {
+		err = errors.Join(err, inNamespace(pid, func(_ int, in *netlink.Config) error {
+			n, err := destroyIn(in, some, most-ended)
+			ended += n
+			return err
+		}))
 	}
-	err = eachNamespace(func(_ int, in *netlink.Config) error {
-		all, _ := listFromDiag(in, Established) // without the right, the connections stay until the daemon stops
-		n, err := destroyIn(in, slices.DeleteFunc(all, func(s Socket) bool { return !wanted[s.connection()] }), len(wanted))
-		ended += n
-		return err
-	})
 	return ended, err
 }
 
 // destroyIn closes sockets of a network namespace, up to the limit most.
 func destroyIn(in *netlink.Config, all []Socket, most int) (ended int, err error) {
-	if len(all) == 0 {
-		return 0, nil
-	}
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, in)
 	if err != nil {
 		return 0, err

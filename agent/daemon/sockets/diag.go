@@ -17,15 +17,15 @@ const (
 )
 
 // listFromDiag returns all sockets in a state. It uses the kernel's sock_diag. If only
-// IPv6 fails, it returns the IPv4 sockets with the error. in selects a network
-// namespace; nil is the caller's.
-func listFromDiag(in *netlink.Config, state State) (found []Socket, err error) {
-	err = eachFromDiag(in, state, 0, func(s Socket, _ []byte) { found = append(found, s) })
+// IPv6 fails, it returns the IPv4 sockets with the error.
+func listFromDiag(state State) (found []Socket, err error) {
+	err = eachFromDiag(nil, state, 0, func(s Socket, _ []byte) { found = append(found, s) })
 	return found, err
 }
 
 // eachFromDiag calls visit for each socket in a state, with its inet_diag_msg. That is followed
-// by the attributes that the bits of extensions ask for.
+// by the attributes that the bits of extensions ask for. in selects a network namespace; nil is
+// the caller's.
 func eachFromDiag(in *netlink.Config, state State, extensions byte, visit func(s Socket, row []byte)) error {
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, in)
 	if err != nil {

@@ -113,7 +113,7 @@ func Unlisted(services []*v1.ServiceClaim, pid int) (addresses []string) {
 func heldWith(listeners []Socket, pid int) map[string]bool {
 	all := make(map[string]bool)
 	add := func(pid int) bool {
-		held := inodes(pid)
+		held := HeldBy(pid)
 		holds := slices.ContainsFunc(listeners, func(l Socket) bool { return held[l.Inode] })
 		if holds {
 			maps.Copy(all, held)

@@ -30,8 +30,12 @@ func eachNamespace(visit func(pid int, in *netlink.Config) error) error {
 	return nil
 }
 
-// inNamespace calls visit with the network namespace of a process, unless that has ended.
+// inNamespace calls visit with the network namespace of a process, unless that has ended. The
+// pid 0 is the caller.
 func inNamespace(pid int, visit func(pid int, in *netlink.Config) error) error {
+	if pid == 0 {
+		return visit(0, nil)
+	}
 	namespace, err := os.Open(namespacePath(pid))
 	if err != nil {
 		return nil

@@ -4,35 +4,65 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// listFromProc returns all sockets in a state. It reads /proc/net/tcp and tcp6 line by
-// line, because they are very large on a busy host.
-func listFromProc(state State) ([]Socket, error) {
-	var found []Socket
-	for _, path := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		file, err := os.Open(path)
-		if os.IsNotExist(err) { // a kernel without IPv6 has no tcp6
+// eachFromProc calls visit for each line of net/tcp and net/tcp6 in a folder of /proc. It reads
+// them line by line, because they are very large on a busy host.
+func eachFromProc(dir string, visit func(line string)) error {
+	for _, table := range []string{"tcp", "tcp6"} {
+		file, err := os.Open(dir + "/net/" + table)
+		if errors.Is(err, fs.ErrNotExist) && table == "tcp6" { // a kernel without IPv6
 			continue
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 		lines := bufio.NewScanner(file)
 		for lines.Scan() {
-			if s, ok := parse(lines.Text(), state); ok {
-				found = append(found, s)
-			}
+			visit(lines.Text())
 		}
 		if err := errors.Join(lines.Err(), file.Close()); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return found, nil
+	return nil
+}
+
+// listFromProc returns all sockets in a state.
+func listFromProc(state State) (found []Socket, err error) {
+	err = eachFromProc("/proc", func(line string) {
+		if s, ok := parse(line, state); ok {
+			found = append(found, s)
+		}
+	})
+	return found, err
+}
+
+// Outgoing returns the number of established connections that a process has to the given
+// ports of other programs. The process may be in another network namespace.
+func Outgoing(pid int, ports []uint16) (held int, err error) {
+	dir := fmt.Sprint("/proc/", pid)
+	// Without the right to read this link, the caller could not see the process's sockets.
+	if _, err := os.Readlink(dir + "/exe"); err != nil {
+		return 0, err
+	}
+	err = eachFromProc(dir, func(line string) {
+		s, ok := parse(line, Established)
+		if !ok {
+			return
+		}
+		_, remote, _ := strings.Cut(strings.Fields(line)[2], ":")
+		if port, err := strconv.ParseUint(remote, 16, 16); err == nil && slices.Contains(ports, uint16(port)) && Held(pid, []Socket{s}) {
+			held++
+		}
+	})
+	return held, err
 }
 
 func parse(line string, state State) (Socket, bool) {

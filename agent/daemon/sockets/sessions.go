@@ -27,20 +27,15 @@ func ReadSessions() (Sessions, error) {
 
 // Count returns the number of open connections at the endpoints.
 func (s Sessions) Count(endpoints []*v1.Endpoint) int {
-	local, forwarded := s.at(endpoints)
-	return len(local) + len(forwarded)
-}
-
-// at returns the open connections at the endpoints, each one once.
-func (s Sessions) at(endpoints []*v1.Endpoint) (local []Socket, forwarded []forward) {
-	local = Among(s.established, endpoints)
-	counted := make(map[connection]bool, len(local))
+	counted := make(map[connection]bool)
+	local := Among(s.established, endpoints)
 	for _, one := range local {
 		counted[one.connection()] = true
 	}
-	return local, slices.DeleteFunc(forwardsAt(s.forwards, endpoints), func(f forward) bool {
+	forwarded := slices.DeleteFunc(forwardsAt(s.forwards, endpoints), func(f forward) bool {
 		return !f.open || counted[connection{f.server, f.client}]
 	})
+	return len(local) + len(forwarded)
 }
 
 // Shows reports whether this host has a listener or any connection at an endpoint. If not,

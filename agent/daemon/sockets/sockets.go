@@ -8,14 +8,13 @@ package sockets
 import (
 	"encoding/binary"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -39,9 +38,7 @@ type Socket struct {
 }
 
 // Address returns the local address as host:port.
-func (s Socket) Address() string {
-	return net.JoinHostPort(s.IP.String(), strconv.FormatUint(uint64(s.Port), 10))
-}
+func (s Socket) Address() string { return hostport.Join(s.IP.String(), s.Port) }
 
 // At returns the sockets in this network namespace that are in a state and at
 // one of the endpoints.
@@ -52,7 +49,7 @@ func At(state State, endpoints []*v1.Endpoint) ([]Socket, error) {
 
 // All returns the sockets in this network namespace that are in a state, at any port.
 func All(state State) ([]Socket, error) {
-	all, err := listFromDiag(nil, state)
+	all, err := listFromDiag(state)
 	if err != nil {
 		// A kernel without sock_diag still has the text files in /proc, which
 		// are much slower.
@@ -77,12 +74,13 @@ func Waiting(endpoints []*v1.Endpoint) (n int) {
 // Held reports whether a process has one of the sockets open. It returns false if the
 // caller may not read the file descriptors of that process.
 func Held(pid int, all []Socket) bool {
-	held := inodes(pid)
+	held := HeldBy(pid)
 	return slices.ContainsFunc(all, func(s Socket) bool { return held[s.Inode] })
 }
 
-// inodes returns the inodes of the sockets that a process has open.
-func inodes(pid int) map[string]bool {
+// HeldBy returns the inodes of the sockets that a process has open, of any kind. It returns
+// nothing if the caller may not read the file descriptors of that process.
+func HeldBy(pid int) map[string]bool {
 	dir := fmt.Sprintf("/proc/%d/fd", pid)
 	entries, _ := os.ReadDir(dir) // the process may have ended, or belong to another user
 	held := make(map[string]bool)

@@ -61,7 +61,7 @@ func TestTheKernelsTableAsTextHasTheSameSockets(t *testing.T) {
 	_, port6 := listen(t, "[::]:0")
 	at := append(endpoint("127.0.0.1", port), endpoint("::1", port6)...)
 	same := func(a, b Socket) bool { return a.Address() == b.Address() && a.Inode == b.Inode }
-	asked, err := listFromDiag(nil, Listening)
+	asked, err := listFromDiag(Listening)
 	text, err2 := listFromProc(Listening)
 	if err := errors.Join(err, err2); err != nil || len(Among(asked, at)) != 2 || !slices.EqualFunc(Among(asked, at), Among(text, at), same) {
 		t.Fatalf("%v\n%v\n%v", err, asked, text)

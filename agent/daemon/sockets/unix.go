@@ -16,10 +16,6 @@ const (
 	showPeer, peerAttribute      = 4, 2
 )
 
-// HeldBy returns the inodes of the sockets that a process has open, of any kind. It returns
-// nothing if the caller may not read the file descriptors of that process.
-func HeldBy(pid int) map[string]bool { return inodes(pid) }
-
 // UnixPeers maps the inode of each connected Unix socket to the inode of its other end.
 func UnixPeers() (map[string]string, error) {
 	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
