@@ -283,7 +283,7 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 	state := State{Status: status, Err: err, Began: began}
 	if was := c.State(); status == Unknown && was.Began.IsZero() && c.history.Cause != "" {
 		// A check without a result does not end the failure from before the restart.
-		state = State{Status: Fails, Err: fmt.Errorf("%w; now: %w", storedFailure(c.history.Cause), err)}
+		state = State{Status: Fails, Err: fmt.Errorf("%w; now: %w", c.history.err(), err)}
 	}
 	if status == Works {
 		c.passed = true

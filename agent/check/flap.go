@@ -1,8 +1,8 @@
 package check
 
 import (
-	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -74,9 +74,7 @@ func (f failures) applyTo(s State, now time.Time) State {
 // clock formats a time for an error.
 func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
 
-// storedFailure is the cause of a failure that an earlier agent process saw.
-type storedFailure string
-
-func (s storedFailure) Error() string { return string(s) }
-
-func (storedFailure) Is(target error) bool { return errors.Is(ErrUnhealthy, target) }
+// err returns the cause as an error.
+func (f failures) err() error {
+	return fmt.Errorf("%w: %s", ErrUnhealthy, strings.TrimPrefix(f.Cause, ErrUnhealthy.Error()+": "))
+}

@@ -2,12 +2,12 @@ package check
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/google/renameio/v2"
+
+	"roster/agent/internal/jsonfile"
 )
 
 // The names of the files beside Config.Record end with these suffixes.
@@ -20,7 +20,7 @@ const (
 // config has changed.
 func (c *Check) loadFailures() {
 	var was failures
-	if !c.passed || !c.read(failedSuffix, &was) || was.Config != c.fingerprint() {
+	if !c.passed || jsonfile.Read(c.cfg.Record+failedSuffix, &was) != nil || was.Config != c.fingerprint() {
 		return
 	}
 	now := time.Now()
@@ -29,7 +29,7 @@ func (c *Check) loadFailures() {
 	}
 	c.history, c.stored = was, was
 	if was.Cause != "" {
-		c.state = State{Status: Fails, Err: storedFailure(was.Cause)}
+		c.state = State{Status: Fails, Err: was.err()}
 	}
 	c.state = was.applyTo(c.state, now)
 }
@@ -41,7 +41,7 @@ func (c *Check) save() error {
 	}
 	if c.history != c.stored || c.passed && !c.saved { // the file may be that of an earlier config
 		c.history.Config = c.fingerprint()
-		if err := c.write(failedSuffix, c.history); err != nil {
+		if err := jsonfile.Write(c.cfg.Record+failedSuffix, c.history); err != nil {
 			return fmt.Errorf("remember the result of the check: %w", err)
 		}
 		c.stored = c.history
@@ -53,21 +53,6 @@ func (c *Check) save() error {
 		c.saved = true
 	}
 	return nil
-}
-
-// read reads a file beside the record. It reports false if the file is missing or damaged.
-func (c *Check) read(suffix string, into any) bool {
-	text, err := os.ReadFile(c.cfg.Record + suffix)
-	return err == nil && json.Unmarshal(text, into) == nil
-}
-
-// write replaces a file beside the record.
-func (c *Check) write(suffix string, value any) error {
-	text, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
-	return renameio.WriteFile(c.cfg.Record+suffix, text, 0o600)
 }
 
 // fingerprint returns a hash of the check's config.

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"time"
+
+	"roster/agent/internal/jsonfile"
 )
 
 // refusal is the wait after a refused login. It is stored as JSON, so that each restart of the
@@ -64,7 +66,7 @@ func (c *Check) refuse(login credentials, cause error) {
 	if c.cfg.Record == "" {
 		return
 	}
-	err := c.write(refusedSuffix, c.refusal)
+	err := jsonfile.Write(c.cfg.Record+refusedSuffix, c.refusal)
 	if err != nil {
 		c.refusal.cause = errors.Join(cause, fmt.Errorf("remember that the login was refused: %w", err))
 	}
@@ -83,7 +85,7 @@ func (c *Check) forgetRefusal() {
 func (c *Check) loadRefusal() {
 	was := refusal{cause: ErrLogin, stored: true}
 	password, err := c.password()
-	if err != nil || !c.read(refusedSuffix, &was) || time.Until(was.Until) > MaxBackoff {
+	if err != nil || jsonfile.Read(c.cfg.Record+refusedSuffix, &was) != nil || was.Until.IsZero() || time.Until(was.Until) > MaxBackoff {
 		return
 	}
 	login := c.credentials(password)
@@ -98,7 +100,7 @@ func (c *Check) loadRefusal() {
 // EndWait ends the wait after a refused login for the check with this Config.Record, also if
 // another process runs that check. Call it only after the login has worked.
 func EndWait(record string) error {
-	if err := os.Remove(record + refusedSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := jsonfile.Remove(record + refusedSuffix); err != nil {
 		return fmt.Errorf("end the wait after a refused login: %w", err)
 	}
 	return nil

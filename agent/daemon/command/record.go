@@ -1,14 +1,12 @@
 package command
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
+	"roster/agent/internal/jsonfile"
 )
 
 const recordFile = "daemon.json"
@@ -22,35 +20,25 @@ func HasRecord(dir string) bool {
 // ReadRecord decodes the daemon's record into v. It leaves v unchanged if there is no
 // record.
 func (r Runner) ReadRecord(v any) error {
-	path := filepath.Join(r.Spec.Dir, recordFile)
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+	err := jsonfile.Read(filepath.Join(r.Spec.Dir, recordFile), v)
+	if errors.Is(err, jsonfile.ErrDamaged) {
+		return fmt.Errorf("the daemon's record %w: remove the file; the agent then takes over the running daemon again", err)
 	}
-	if err != nil {
-		return fmt.Errorf("read the daemon's record: %w", err)
-	}
-	if err := json.Unmarshal(text, v); err != nil {
-		return fmt.Errorf("the daemon's record %s is damaged (%w): remove the file; the agent then takes over the running daemon again", path, err)
-	}
-	return nil
+	return recordError("read", err)
 }
 
 // WriteRecord replaces the daemon's record on disk. Nil removes the record.
 func (r Runner) WriteRecord(v any) error {
 	path := filepath.Join(r.Spec.Dir, recordFile)
 	if v == nil {
-		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("remove the daemon's record: %w", err)
-		}
-		return nil
+		return recordError("remove", jsonfile.Remove(path))
 	}
-	text, err := json.MarshalIndent(v, "", "  ")
+	return recordError("write", jsonfile.Write(path, v))
+}
+
+func recordError(verb string, err error) error {
 	if err != nil {
-		return err
-	}
-	if err := renameio.WriteFile(path, append(text, '\n'), 0o600); err != nil {
-		return fmt.Errorf("write the daemon's record: %w", err)
+		return fmt.Errorf("%s the daemon's record: %w", verb, err)
 	}
 	return nil
 }

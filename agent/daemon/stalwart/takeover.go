@@ -2,7 +2,6 @@ package stalwart
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -11,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/google/renameio/v2"
+
+	"roster/agent/internal/jsonfile"
 )
 
 // preparedVariable is set for processes that started after Stalwart's defaults were complete.
@@ -31,9 +32,7 @@ func (d *Driver) inheritedFile() string { return filepath.Join(d.spec.Dir, "envi
 // driver's config, which take precedence.
 func (d *Driver) variables() map[string]string {
 	all := make(map[string]string)
-	if text, err := os.ReadFile(d.inheritedFile()); err == nil {
-		_ = json.Unmarshal(text, &all) // it was written whole
-	}
+	_ = jsonfile.Read(d.inheritedFile(), &all) // it was written whole
 	maps.Copy(all, d.config.GetEnv())
 	return all
 }
@@ -97,9 +96,5 @@ func (d *Driver) inherit(p serverProcess) error {
 			kept[key] = value
 		}
 	}
-	text, err := json.MarshalIndent(kept, "", "  ")
-	if err != nil {
-		return err
-	}
-	return renameio.WriteFile(d.inheritedFile(), text, 0o600)
+	return jsonfile.Write(d.inheritedFile(), kept)
 }

@@ -3,10 +3,7 @@ package queue
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
@@ -17,6 +14,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"roster/agent/daemon/command"
+	"roster/agent/internal/jsonfile"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -40,13 +38,7 @@ func (p *postfix) journalPath() string { return filepath.Join(p.runner.Spec.Dir,
 
 func (p *postfix) readJournal() (journal, error) {
 	j := journal{Released: make(map[string]int64)}
-	text, err := os.ReadFile(p.journalPath())
-	if err == nil {
-		err = json.Unmarshal(text, &j)
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	}
+	err := jsonfile.Read(p.journalPath(), &j)
 	return j, err
 }
 
@@ -61,11 +53,7 @@ func (p *postfix) note(l listing) (ids []string, err error) {
 			j.Released[e.id], ids = e.arrival, append(ids, e.id)
 		}
 	}
-	text, err := json.Marshal(j)
-	if err != nil {
-		return nil, err
-	}
-	return ids, renameio.WriteFile(p.journalPath(), text, 0o600)
+	return ids, jsonfile.Write(p.journalPath(), j)
 }
 
 // tool runs one of Postfix's programs, and returns what it prints without its warnings.
@@ -164,7 +152,7 @@ func (p *postfix) end(ctx context.Context) error {
 	if err := p.reload(ctx); err != nil {
 		return err
 	}
-	return cmp.Or(remove(filepath.Join(p.folder, tableFile)), remove(p.journalPath()))
+	return cmp.Or(jsonfile.Remove(filepath.Join(p.folder, tableFile)), jsonfile.Remove(p.journalPath()))
 }
 
 // holdAgain holds the released messages that are still there. A listing and postsuper both miss a
@@ -194,13 +182,6 @@ func (p *postfix) holdAgain(ctx context.Context) error {
 		if _, err := p.tool(ctx, strings.Join(slices.Collect(maps.Keys(j.Released)), "\n")+"\n", "postsuper", "-h", "-"); err != nil {
 			return err
 		}
-	}
-	return nil
-}
-
-func remove(path string) error {
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
-		return err
 	}
 	return nil
 }

@@ -7,21 +7,18 @@ package versions
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/procfs"
+	"roster/agent/internal/jsonfile"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -92,7 +89,7 @@ func (a answer) holds(of string) bool {
 // New returns a watch that continues with the record of an earlier one.
 func New(c Config) *Watch {
 	w := &Watch{c: c, sums: make(sums)}
-	if text, err := os.ReadFile(w.path()); err != nil || json.Unmarshal(text, &w.seen) != nil {
+	if jsonfile.Read(w.path(), &w.seen) != nil {
 		w.seen = record{} // the times of the files decide then
 	}
 	return w
@@ -101,9 +98,7 @@ func New(c Config) *Watch {
 func (w *Watch) path() string { return filepath.Join(w.c.Runner.Spec.Dir, "version.json") }
 
 func (w *Watch) save() {
-	if text, err := json.Marshal(w.seen); err == nil {
-		_ = renameio.WriteFile(w.path(), text, 0o600) // without it, the times of the files decide
-	}
+	_ = jsonfile.Write(w.path(), w.seen) // without it, the times of the files decide
 }
 
 // Look returns the fields of a report that are about versions. pids are processes of the running
