@@ -36,11 +36,6 @@ func WriteFirstConfig(path string) (bool, error) {
 		return false, fmt.Errorf("the host's name cannot be the node's: %w\n  fix: write %s with `node: mail-1` and `dir: %s`", err, path, DefaultDir)
 	}
 	config := strictyaml.Format(&filev1.AgentConfig{Mode: v1.AgentMode_AGENT_MODE_OBSERVE, Node: host, Dir: DefaultDir})
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return false, fmt.Errorf("write the agent's config: %w", err)
-	}
-	if err := renameio.WriteFile(path, append([]byte(firstConfigHeading), config...), 0o644); err != nil {
-		return false, fmt.Errorf("write the agent's config: %w", err)
-	}
-	return true, nil
+	err = WriteNewConfig(path, append([]byte(firstConfigHeading), config...))
+	return err == nil, err
 }

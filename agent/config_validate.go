@@ -238,7 +238,7 @@ func (c *checker) endpoints(d *filev1.DaemonConfig, s *filev1.ServiceConfig, at 
 		if e.GetPort() == 0 || e.GetPort() > 65535 {
 			c.add(at.To("port"), "use 1 to 65535", "%d is not a port", e.GetPort())
 		}
-		address := net.JoinHostPort(e.GetHost(), strconv.FormatUint(uint64(e.GetPort()), 10))
+		address := hostport.Join(e.GetHost(), e.GetPort())
 		// Two services of one daemon may share a port if their paths differ.
 		if other, ok := taken[address]; ok && (other.daemon != nameOf(d) || other.path == e.GetPath() || d.GetDriver() == DriverBuiltin) {
 			c.add(at, "give each endpoint an address of its own, or a path of its own in the same daemon", "%s is an endpoint of %s already", address, other.service)

@@ -83,10 +83,10 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	}
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, seen.Detail
-	for _, s := range spec.Services {
+	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
 		one.Endpoints = inspectEndpoints(ctx, c, s.GetEndpoints())
-		one.Metrics = inspectMetrics(ctx, c, spec, s.GetName())
+		one.Metrics = inspectMetrics(ctx, c, spec, d.GetServices()[i])
 		c.Services = append(c.Services, one)
 	}
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
@@ -156,6 +156,22 @@ func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, endpoints []*v
 		case err != nil && (c.GetRunning() || !errors.Is(err, probe.ErrRefused)):
 			c.Faults = append(c.Faults, err.Error())
 		}
+	}
+	return all
+}
+
+// inspectMetrics runs the commands of a service's metrics once. A failure is a fault only if the
+// daemon runs.
+func inspectMetrics(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, s *filev1.ServiceConfig) (all []*filev1.MetricCheck) {
+	for _, m := range s.GetMetrics() {
+		_ = os.MkdirAll(spec.Dir, 0o700) // without the folder, the command fails
+		one := &filev1.MetricCheck{Name: m.GetName()}
+		if value, err := measure.Command(ctx, spec, s.GetName(), m); err == nil {
+			one.Value = &value
+		} else if one.Error = err.Error(); c.GetRunning() {
+			c.Faults = append(c.Faults, one.GetError())
+		}
+		all = append(all, one)
 	}
 	return all
 }

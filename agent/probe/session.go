@@ -170,6 +170,4 @@ func classify(err error) error {
 	return err
 }
 
-func address(e *v1.Endpoint) string {
-	return net.JoinHostPort(e.GetHost(), strconv.FormatUint(uint64(e.GetPort()), 10))
-}
+func address(e *v1.Endpoint) string { return hostport.Join(e.GetHost(), e.GetPort()) }

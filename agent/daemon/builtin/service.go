@@ -29,7 +29,7 @@ type service struct {
 // listen opens all endpoints, or none if one fails.
 func (s *service) listen() error {
 	for _, e := range s.endpoints {
-		address := net.JoinHostPort(e.GetHost(), strconv.FormatUint(uint64(e.GetPort()), 10))
+		address := hostport.Join(e.GetHost(), e.GetPort())
 		l, err := net.Listen("tcp", address)
 		if err != nil {
 			s.closeListeners()

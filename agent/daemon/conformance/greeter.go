@@ -189,9 +189,7 @@ func StartGreeter(services []*v1.ServiceClaim, fault string) (p *os.Process, don
 	return cmd.Process, ended, nil
 }
 
-func address(e *v1.Endpoint) string {
-	return net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort())))
-}
+func address(e *v1.Endpoint) string { return hostport.Join(e.GetHost(), e.GetPort()) }
 
 // waitTimeout is the timeout of every wait in these tests.
 const waitTimeout = 30 * time.Second

@@ -142,12 +142,7 @@ func onThisHost(address string) bool {
 		address = host
 	}
 	address = strings.TrimPrefix(strings.Trim(address, "[]"), "ipv6:")
-	ip := net.ParseIP(address)
-	own, err := net.InterfaceAddrs()
-	return ip == nil || err != nil || loopback.Host(address) || slices.ContainsFunc(own, func(a net.Addr) bool {
-		network, ok := a.(*net.IPNet)
-		return ok && network.IP.Equal(ip)
-	})
+	return net.ParseIP(address) == nil || len(sockets.Addresses(address)) > 0
 }
 
 // dovecotListensIn reports whether Dovecot has a socket in the queue folder of a Postfix.

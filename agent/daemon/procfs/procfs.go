@@ -166,22 +166,24 @@ func parseStat(pid int, text string) (stat, error) {
 }
 
 // processes returns all living processes that are visible.
-func processes() []stat {
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil
-	}
-	var found []stat
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil {
-			continue
-		}
+func processes() (found []stat) {
+	for _, pid := range PIDs() {
 		if s, err := readStat(pid); err == nil && !s.ended() {
 			found = append(found, s)
 		}
 	}
 	return found
+}
+
+// PIDs returns the pids of all visible processes, including zombies. It is faster than All.
+func PIDs() (pids []int) {
+	entries, _ := os.ReadDir("/proc") // without it, no process is known
+	for _, e := range entries {
+		if pid, err := strconv.Atoi(e.Name()); err == nil {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
 }
 
 // BootID returns the kernel's id of this boot, or "" if it is unknown.

@@ -123,23 +123,12 @@ func heldWith(listeners []Socket, pid int) map[string]bool {
 	if len(listeners) == 0 || add(pid) {
 		return all
 	}
-	for _, other := range processes() {
+	for _, other := range procfs.PIDs() {
 		if other != 1 { // systemd holds the listeners of many daemons
 			add(other)
 		}
 	}
 	return all
-}
-
-// processes returns the ids of all processes.
-func processes() (pids []int) {
-	entries, _ := os.ReadDir("/proc") // without it, no process is known
-	for _, e := range entries {
-		if pid, err := strconv.Atoi(e.Name()); err == nil {
-			pids = append(pids, pid)
-		}
-	}
-	return pids
 }
 
 func endpointsOf(services []*v1.ServiceClaim) (all []*v1.Endpoint) {

@@ -14,7 +14,7 @@ func namespacePath(pid int) string { return fmt.Sprintf("/proc/%d/ns/net", pid) 
 // stops at the first error.
 func eachNamespace(visit func(pid int, in *netlink.Config) error) error {
 	searched := make(map[string]bool)
-	for _, pid := range processes() {
+	for _, pid := range procfs.PIDs() {
 		name, err := os.Readlink(namespacePath(pid))
 		if err != nil || searched[name] {
 			continue

@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
 
+	"roster/internal/samehost"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -35,24 +35,15 @@ type Bans struct {
 func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 	a := d.api(d.currentProcess(ctx))
 	v, err := d.versionAt(ctx, a)
+	var allowed, blocked []netip.Prefix
+	if err == nil {
+		allowed, blocked, err = v.allowed(ctx, a)
+	}
 	if err != nil {
 		return Bans{}, fmt.Errorf("daemon %s: %w", d.spec.Name, err)
-	}
-	allowed, blocked, err := v.allowed(ctx, a)
-	if err != nil {
-		return Bans{}, fmt.Errorf("daemon %s: %w", d.spec.Name, err)
-	}
-	addresses, err := net.InterfaceAddrs()
-	if err != nil {
-		return Bans{}, err
 	}
 	var found Bans
-	for _, address := range addresses {
-		network, err := netip.ParsePrefix(address.String())
-		ip := network.Addr()
-		if err != nil || ip.IsLoopback() || ip.IsLinkLocalUnicast() {
-			continue
-		}
+	for _, ip := range samehost.Own() {
 		has := func(p netip.Prefix) bool { return p.Contains(ip) }
 		if slices.ContainsFunc(blocked, has) {
 			found.Banned = append(found.Banned, ip)

@@ -122,24 +122,3 @@ func (a api) checkMemory(ctx context.Context) error {
 	}
 	return nil
 }
-
-// versionAt returns the version of a process. Without Stalwart's config, it asks the API
-// for a page that only 0.16 has.
-func (d *Driver) versionAt(ctx context.Context, a api) (version, error) {
-	if d.version != nil {
-		return d.version, nil
-	}
-	if v := a.version.Load(); v != nil {
-		return *v, nil
-	}
-	var v version = v016{d}
-	if _, err := a.raw(ctx, http.MethodGet, "/api/account", nil); errors.Is(err, statusError(http.StatusNotFound)) {
-		v = v015{d}
-	} else if err != nil {
-		return nil, err
-	}
-	if d.currentProcess(ctx).PID != 0 { // an unknown process may be upgraded unseen
-		a.version.Store(&v)
-	}
-	return v, nil
-}

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"roster/agent/daemon/process"
-	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -71,14 +69,6 @@ func (v v015) relayPorts(ctx context.Context, a api) (ports []uint16, err error)
 		}
 	}
 	return ports, err
-}
-
-func (d *Driver) settleInstance(ctx context.Context, i process.Instance) error {
-	id, err := procfs.Find(i.PID)
-	if err != nil {
-		return nil // it has ended
-	}
-	return d.settle(ctx, serverProcess{id})
 }
 
 // settle waits, for a limited time, until a process has no SMTP or HTTP connection and no

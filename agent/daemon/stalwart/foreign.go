@@ -105,6 +105,12 @@ func (f *Foreign) Bans(ctx context.Context) (Bans, error) { return f.d.Bans(ctx)
 // Inspect is like Driver.Inspect.
 func (f *Foreign) Inspect(ctx context.Context, c *filev1.DaemonCheck) { f.d.Inspect(ctx, c) }
 
+// SharesQueue is like Driver.SharesQueue.
+func (f *Foreign) SharesQueue() bool { return f.d.SharesQueue() }
+
+// CountQueue is like Driver.CountQueue.
+func (f *Foreign) CountQueue(ctx context.Context) (uint32, error) { return f.d.CountQueue(ctx) }
+
 // EndSessions calls the inner driver, if that can end single sessions.
 func (f *Foreign) EndSessions(ctx context.Context, service string, most int) error {
 	if e, ok := f.inner.(daemon.SessionEnder); ok {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -85,7 +86,7 @@ func missingListeners(all []listener, services []*v1.ServiceClaim, anyAddress bo
 			created := listener{
 				name: fmt.Sprintf("roster-%s-%d", s.GetName(), e.GetPort()), protocol: protocols[s.GetName()],
 				implicitTLS: e.GetTls() == v1.Tls_TLS_IMPLICIT,
-				bind:        []string{net.JoinHostPort(host, strconv.Itoa(int(e.GetPort())))},
+				bind:        []string{hostport.Join(host, e.GetPort())},
 			}
 			all, made = append(all, created), append(made, created)
 		}

@@ -109,7 +109,9 @@ func (d *Driver) observeOutbound(ctx context.Context, p serverProcess, o *daemon
 	}
 	on := true
 	if !d.facts.AlwaysSends {
-		if on, err = d.version.sending(ctx, d.api(p)); err != nil {
+		var q queue // only 0.15 can stop it
+		q, err = d.api(p).queue(ctx)
+		if on = q.sends(); err != nil {
 			on = d.sends.Load() // an unreachable store must not start or stop anything
 		}
 	}
@@ -156,4 +158,19 @@ func count(n float64) *uint32 { return new(uint32(max(n, 0))) }
 // WebDAV. For those, the connections on their ports are counted.
 var gauges = map[string]string{
 	"imap": "imap_active_connections", "pop3": "pop3_active_connections", "managesieve": "sieve_active_connections",
+}
+
+// SharesQueue reports whether the queue is in a store that other nodes reach too. Observations
+// then count no messages, since none depends on this host.
+func (d *Driver) SharesQueue() bool { return d.facts.SharedStore }
+
+// CountQueue returns the number of messages in Stalwart's queue. With a shared store, they are
+// those of all nodes.
+func (d *Driver) CountQueue(ctx context.Context) (uint32, error) {
+	a := d.api(d.currentProcess(ctx))
+	v, err := d.versionAt(ctx, a)
+	if err != nil {
+		return 0, err
+	}
+	return v.queued(ctx, a)
 }

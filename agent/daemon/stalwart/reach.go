@@ -9,12 +9,12 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"strconv"
 	"syscall"
 
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/own"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -61,7 +61,7 @@ func (d *Driver) locate(p serverProcess) (base string, local bool) {
 		if e.GetTls() == v1.Tls_TLS_IMPLICIT {
 			scheme = "https://"
 		}
-		return scheme + net.JoinHostPort(host, strconv.Itoa(int(e.GetPort())))
+		return scheme + hostport.Join(host, e.GetPort())
 	}
 	listening, _ := sockets.At(sockets.Listening, places) // without the list, the first endpoint is used
 	for _, e := range places {

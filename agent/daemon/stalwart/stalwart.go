@@ -124,7 +124,8 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	all.Services = append(slices.Clone(spec.Services), &v1.ServiceClaim{Name: runner})
 	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return s.GetName() == outbound })
 	d.process, err = process.New(all, process.Command{
-		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.overlap, Arguments: d.arguments, Settle: d.settleInstance,
+		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.overlap, Arguments: d.arguments,
+		Settle: func(ctx context.Context, i process.Instance) error { return d.settle(ctx, serverProcess{i.ID}) },
 	})
 	return d, err
 }
@@ -214,7 +215,7 @@ func (d *Driver) switchPaths(ctx context.Context) error {
 	return nil
 }
 
-// switchOutbound starts or stops outbound SMTP according to the wanted set.
+// switchOutbound starts or stops outbound SMTP according to the wanted set. Only 0.15 can do that.
 func (d *Driver) switchOutbound(ctx context.Context) error {
 	on := d.sends.Load()
 	if !serves(d.spec.Services, outbound) || d.facts.AlwaysSends {
@@ -226,7 +227,7 @@ func (d *Driver) switchOutbound(ctx context.Context) error {
 	if d.started.Load() && on || !d.awaitAPI(ctx) {
 		return nil
 	}
-	if err := d.version.switchOutbound(ctx, d.api(d.currentProcess(ctx)), on); err != nil {
+	if err := (v015{d}).switchOutbound(ctx, d.api(d.currentProcess(ctx)), on); err != nil {
 		return fmt.Errorf("daemon %s: switch outbound SMTP: %w", d.spec.Name, err)
 	}
 	return nil

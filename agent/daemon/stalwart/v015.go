@@ -127,11 +127,6 @@ func (a api) runQueue(ctx context.Context, on bool) error {
 	return err
 }
 
-func (v v015) sending(ctx context.Context, a api) (bool, error) {
-	q, err := a.queue(ctx)
-	return q.sends(), err
-}
-
 func (v v015) queued(ctx context.Context, a api) (uint32, error) {
 	data, err := call015[struct {
 		Total uint32 `json:"total"`

@@ -3,6 +3,7 @@ package stalwart
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -80,13 +81,13 @@ func (s settings) text() (string, error) {
 	return text.String(), nil
 }
 
+var bareKey = regexp.MustCompile(`^[\w-]+$`)
+
 // quoted returns a key with quotes around the parts that need them.
 func quoted(key string) string {
 	parts := strings.Split(key, ".")
 	for i, part := range parts {
-		if part == "" || strings.ContainsFunc(part, func(r rune) bool {
-			return r != '_' && r != '-' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
-		}) {
+		if !bareKey.MatchString(part) {
 			parts[i] = `"` + part + `"`
 		}
 	}

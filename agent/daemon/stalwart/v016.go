@@ -23,12 +23,6 @@ const (
 	hostVariable = "STALWART_HOSTNAME"
 )
 
-// switchOutbound does nothing, because 0.16 can stop the queue only on all
-// nodes together.
-func (v v016) switchOutbound(context.Context, api, bool) error { return nil }
-
-func (v v016) sending(context.Context, api) (bool, error) { return true, nil }
-
 // claimNode does nothing, because 0.16 assigns the node ids itself.
 func (v v016) claimNode(context.Context, api) error { return nil }
 

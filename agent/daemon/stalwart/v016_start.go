@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"roster/agent/daemon/command"
 	"roster/agent/daemon/gate"
 	"roster/agent/daemon/process"
 	"roster/internal/freeport"
@@ -186,7 +187,7 @@ func (v v016) withHelper(ctx context.Context, port int, env []string, do func(ap
 	for tries := 0; v.check(ctx, a) != nil; tries++ {
 		select {
 		case err := <-ended:
-			return fmt.Errorf("Stalwart ended while its start was prepared (%w): %s", err, lastLine(output.String()))
+			return fmt.Errorf("Stalwart ended while its start was prepared (%w): %s", err, command.LastLine([]byte(output.String())))
 		default:
 		}
 		if !pause.For(ctx, pause.Doubled(10*time.Millisecond, 200*time.Millisecond, tries)) {
@@ -197,9 +198,4 @@ func (v v016) withHelper(ctx context.Context, port int, env []string, do func(ap
 	cancel()
 	<-ended //nolint:errcheck // it was asked to end
 	return err
-}
-
-func lastLine(text string) string {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	return lines[len(lines)-1]
 }

@@ -3,7 +3,9 @@ package stalwart
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"os"
 	"strings"
@@ -58,11 +60,6 @@ func ReadFacts(path string) (Facts, error) {
 type version interface {
 	// arguments returns the arguments and the environment for a new process.
 	arguments(context.Context, process.Instance) (argv, env []string, err error)
-	// switchOutbound starts or stops the delivery of queued mail to other
-	// servers.
-	switchOutbound(context.Context, api, bool) error
-	// sending reports whether the process delivers queued mail.
-	sending(context.Context, api) (bool, error)
 	// switchPaths opens or closes JMAP and WebDAV on their shared port, according to the
 	// wanted set. refused returns the services that the process now refuses on that port.
 	switchPaths(context.Context, api) error
@@ -85,4 +82,25 @@ type version interface {
 	allowed(context.Context, api) (allowed, blocked []netip.Prefix, err error)
 	// exempt returns the calls that protect addresses from bans.
 	exempt([]netip.Addr) []request
+}
+
+// versionAt returns the version of a process. Without Stalwart's config, it asks the API
+// for a page that only 0.16 has.
+func (d *Driver) versionAt(ctx context.Context, a api) (version, error) {
+	if d.version != nil {
+		return d.version, nil
+	}
+	if v := a.version.Load(); v != nil {
+		return *v, nil
+	}
+	var v version = v016{d}
+	if _, err := a.raw(ctx, http.MethodGet, "/api/account", nil); errors.Is(err, statusError(http.StatusNotFound)) {
+		v = v015{d}
+	} else if err != nil {
+		return nil, err
+	}
+	if d.currentProcess(ctx).PID != 0 { // an unknown process may be upgraded unseen
+		a.version.Store(&v)
+	}
+	return v, nil
 }

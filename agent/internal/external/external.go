@@ -96,7 +96,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 // to a container may have no listener on the host.
 func accepts(ctx context.Context, e *v1.Endpoint) bool {
 	dialer := net.Dialer{Timeout: time.Second}
-	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort()))))
+	conn, err := dialer.DialContext(ctx, "tcp", hostport.Join(e.GetHost(), e.GetPort()))
 	if err == nil {
 		own.Note(conn)
 		_ = conn.Close()
