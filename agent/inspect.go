@@ -15,6 +15,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/measure"
 	"roster/agent/probe"
 	"roster/proto/hostport"
 	"roster/proto/reasons"

@@ -9,12 +9,12 @@ import (
 	"io"
 	"net"
 	"os"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"roster/agent/internal/own"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 

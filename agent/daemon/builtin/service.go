@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strconv"
 	"syscall"
 	"time"
 
 	"roster/agent/daemon"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 

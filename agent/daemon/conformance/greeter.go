@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/proto/loopback"
+	"roster/agent/daemon/sockets"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )

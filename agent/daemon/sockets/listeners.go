@@ -3,10 +3,9 @@ package sockets
 import (
 	"maps"
 	"net/netip"
-	"os"
 	"slices"
-	"strconv"
 
+	"roster/agent/daemon/procfs"
 	"roster/internal/service"
 	v1 "roster/proto/roster/v1"
 )

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 
+	"roster/agent/daemon/procfs"
+
 	"github.com/mdlayher/netlink"
 )
 

@@ -13,7 +13,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/own"
 	"roster/agent/internal/pidwatch"
+	"roster/proto/hostport"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
