@@ -5,7 +5,7 @@ host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
 host mail-3 region=a zone=z3
 1s flap-store mail-1 for=44s
-55s restart-agent mail-1
+60s restart-agent mail-1
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]
