@@ -5,13 +5,16 @@
 // imports server or fsm.
 //
 // Begin reading at Agent.Run. It starts all goroutines and waits for them. They share
-// heldSet, reports and membership, each with its own lock. The files form five groups:
+// heldSet, reports and membership, each with its own lock. The files form six groups:
 //
 //   - config*.go read and validate the config, and derive the node's claims from it.
 //   - session*.go connect to a member, receive sets and send heartbeats.
 //   - set*.go accept a set, store it and derive a task for each daemon. Only
 //     set_version.go knows how epochs and generations are ordered.
-//   - worker*.go bring one daemon to the state that its task asks for.
+//   - worker*.go bring one daemon to the state that its task asks for. Each step
+//     observes, lets package decide choose, and acts. probe*.go probe one service.
+//   - report.go, verdict.go, health.go, gatekeeper.go and balancer.go turn probes and checks
+//     into reports, and keep clients from a service that is not ready.
 //   - figures*.go measure the load of each daemon, for the heartbeats.
 package agent
 
@@ -21,7 +24,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -33,7 +35,6 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/client"
-	"roster/proto/enum"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -65,16 +66,13 @@ type Agent struct {
 	held            *heldSet
 	needs           *needs
 	reports         *reports
-	meters          map[string]*meter // by service
+	health          map[string]*health // by daemon
+	meters          map[string]*meter  // by service
 	inbox           inbox
 	freezing        sync.Mutex
 	membership      *membership
 	started         chan struct{}
-	// confirmations has a channel for each worker; see confirm.
-	confirmations []chan confirmation
-	// hearers get each acknowledgement.
-	hearers   []func(*v1.HeartbeatAck)
-	confirmed atomic.Pointer[confirmation]
+	workers         []*worker
 
 	// renewal renews the certificate. It is nil unless the certificate files are those in
 	// the data folder. renewals counts the renewals.
@@ -118,6 +116,7 @@ func New(cfg Config) (*Agent, error) {
 	a.reports = newReports(a.claims.GetServices())
 	a.held = newHeldSet(a.claims.GetServices(), a.observes())
 	a.needs = newNeeds(cfg.Daemons, a.held)
+	a.health = newHealth(cfg.Daemons, modes, a.reports)
 	a.membership = &membership{
 		configured:   cfg.Members,
 		loopbackOnly: cfg.TLS.IsZero(),
@@ -133,9 +132,8 @@ func New(cfg Config) (*Agent, error) {
 // Run runs the agent until ctx ends. Daemons keep running after that, except
 // those of the builtin driver. Run may be called only once.
 func (a *Agent) Run(ctx context.Context) (err error) {
-	var workers []*worker
 	defer func() {
-		for _, w := range workers {
+		for _, w := range a.workers {
 			err = errors.Join(err, w.driver.Close())
 		}
 	}()
@@ -159,8 +157,10 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		if err != nil {
 			return fmt.Errorf("agent: %w", err)
 		}
-		workers = append(workers, w)
+		a.workers = append(a.workers, w)
 	}
+	verdicts := readStored[verdict](filepath.Join(a.cfg.Dir, verdictsFile), a.log)
+	a.reports.recall(verdicts.values, a.held, a.health)
 	answerBalancers, err := a.openBalancerPort()
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)
@@ -169,16 +169,9 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 
 	var wait sync.WaitGroup
 	wait.Go(func() { answerBalancers(ctx) })
-	for _, w := range workers {
-		confirmations := make(chan confirmation, 1)
-		a.confirmations = append(a.confirmations, confirmations)
-		a.hearers = append(a.hearers, w.hear)
-		wait.Go(func() { w.run(ctx) })
-		wait.Go(func() { w.meter.run(ctx) })
-		if w.queue != nil {
-			wait.Go(func() { w.queue.Run(ctx) })
-		}
-		wait.Go(func() { w.refuseClients(ctx, confirmations) })
+	wait.Go(func() { a.reports.keepVerdicts(ctx, verdicts) })
+	for _, w := range a.workers {
+		w.start(ctx, &wait)
 	}
 	wait.Go(func() { a.acceptSets(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })
@@ -231,38 +224,12 @@ func (a *Agent) specOf(d *filev1.DaemonConfig, dir, owner string) daemon.Spec {
 	return daemon.Spec{Name: name, Node: a.cfg.Node, Dir: filepath.Join(dir, name), Owner: owner, Services: services}
 }
 
-// newWorker opens the driver of a daemon and gives the daemon its own folder.
-func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (*worker, error) {
-	spec := a.specOf(d, filepath.Join(a.cfg.Dir, "daemons"), a.instance)
-	if err := os.MkdirAll(spec.Dir, 0o755); err != nil {
-		return nil, err
+// hear passes on a member's acknowledgement.
+func (a *Agent) hear(ack *v1.HeartbeatAck) {
+	before := a.reports.confirm(ack)
+	for _, w := range a.workers {
+		w.hear(ack, before)
 	}
-	w := &worker{a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode}
-	w.stopsStalwart = d.GetStalwart() != nil && d.GetDriver() != DriverExternal
-	w.prober.HeaderOptional = d.GetStalwart() != nil
-	w.unmanaged = readMark(filepath.Join(spec.Dir, "unmanaged"))
-	for _, c := range spec.Services {
-		w.services = append(w.services, &service{claim: c, name: c.GetName()})
-	}
-	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
-	var err error
-	if w.drains, err = readDrains(filepath.Join(spec.Dir, "drains")); err != nil {
-		a.log.Error("cannot read the saved drains; their timers start again", "daemon", w.name, "error", err)
-	}
-	if spec = w.watchDaemon(d, spec); w.driver == nil {
-		if w.driver, err = openDriver(d, spec, w.mode); err != nil {
-			return nil, err
-		}
-	}
-	if w.check, err = a.cfg.openCheck(d, spec, w.driver); err != nil {
-		_ = w.driver.Close()
-		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
-	}
-	w.meter = a.newMeter(d, spec, w.driver)
-	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {
-		w.driver = gate.New(w.driver, table, spec)
-	}
-	return w, nil
 }
 
 // Held returns the epoch and generation of the newest set that the agent has

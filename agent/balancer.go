@@ -69,14 +69,12 @@ func (a *Agent) answer(service string) balancer.Answer {
 		return balancer.Answer{}
 	}
 	t, _ := a.held.taskOf(daemon)
-	is, last := a.reports.standing(service), a.confirmed.Load()
-	is.Confirmed = last.about(service)
-	switch decide.Clients(t.Task, is, time.Now()).Admission {
-	case decide.Leaves, decide.Refused:
+	switch answer, is := a.reports.admit(t.Task, service); {
+	case answer.Admission == decide.Leaves, answer.Admission == decide.Refused:
 		return balancer.Answer{State: balancer.Drain}
-	case decide.Takes:
-		full := time.Duration(cmp.Or(last.weightOf(service), 100))
-		ready := min(time.Since(is.ReadySince), fullWeightAfter)
+	case answer.Admission == decide.Takes && !is.refuses: // the gate opens first
+		full := time.Duration(cmp.Or(a.reports.weight(service), 100))
+		ready := min(time.Since(is.ready), fullWeightAfter)
 		return balancer.Answer{State: balancer.Ready, Weight: uint32(max(1, full/10, full*ready/fullWeightAfter))}
 	}
 	return balancer.Answer{State: balancer.Down}

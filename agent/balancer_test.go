@@ -5,8 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"roster/agent/check"
 	"roster/agent/internal/balancer"
+	"roster/agent/internal/decide"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -15,6 +15,8 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		claims := []*v1.ServiceClaim{{Name: "imap", Daemon: "mail"}}
 		a := &Agent{held: newHeldSet(claims, false), reports: newReports(claims)}
+		mail := &health{name: "mail", reports: a.reports, needs: []*health{{reports: a.reports}}}
+		recall := func() { a.reports.recall(nil, a.held, map[string]*health{"mail": mail}) }
 		want := func(w v1.Wanted) {
 			a.held.replace(&v1.AssignmentSet{Assignments: []*v1.Assignment{{Service: "imap", Wanted: w}}}, changeLimits{})
 		}
@@ -30,15 +32,15 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 			want balancer.Answer
 		}{
 			{"no set", func() {}, down},
-			{"the stored set, before a probe", func() { want(serving) }, ready(100)},
+			{"the stored set, before a probe", func() { want(serving); recall() }, ready(100)},
 			{"the first probe of a running daemon", func() { report(v1.ServiceState_SERVICE_STATE_SERVING) }, ready(100)},
 			{"a start", func() { report(v1.ServiceState_SERVICE_STATE_STARTING) }, down},
 			{"its probe", func() { report(v1.ServiceState_SERVICE_STATE_SERVING) }, ready(10)},
 			{"half of the time", func() { time.Sleep(fullWeightAfter / 2) }, ready(50)},
-			{"a weight", func() { a.confirm(&v1.HeartbeatAck{Weights: map[string]uint32{"imap": 40}}); time.Sleep(time.Hour) }, ready(40)},
-			{"a failed check", func() { a.reports.putCheck("imap", check.State{Status: check.Fails, Err: check.ErrUnhealthy}) }, ready(40)},
-			{"a confirmation", func() { a.confirm(&v1.HeartbeatAck{Refused: []*v1.RefusedService{{Service: "imap"}}}) }, drain},
-			{"no member", func() { time.Sleep(confirmedFor) }, ready(100)},
+			{"a weight", func() { a.hear(&v1.HeartbeatAck{Weights: map[string]uint32{"imap": 40}}); time.Sleep(time.Hour) }, ready(40)},
+			{"a failed check", func() { mail.needs[0].setDown(true) }, ready(40)},
+			{"a confirmation", func() { a.hear(&v1.HeartbeatAck{Refused: []*v1.RefusedService{{Service: "imap"}}}) }, drain},
+			{"no member", func() { time.Sleep(decide.ConfirmedFor) }, ready(100)},
 			{"a drain", func() { want(draining) }, drain},
 			{"a stop", func() { want(v1.Wanted_WANTED_UNSPECIFIED) }, down},
 		} {

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/decide"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -38,8 +39,8 @@ func TestTheGateIsUsedWhereItCanRefuseClients(t *testing.T) {
 // start counts as a restart.
 func TestANewChangeModeIsSentToTheMembers(t *testing.T) {
 	const gate, restart = v1.ChangeMode_CHANGE_MODE_GATE, v1.ChangeMode_CHANGE_MODE_RESTART
-	w := &worker{mode: gate}
-	if partial, whole := w.nextChangeMode(daemon.Observation{Partial: true}), w.nextChangeMode(daemon.Observation{}); partial != restart || whole != gate {
+	partial, whole := decide.Daemon{Mode: gate, Seen: daemon.Observation{Partial: true}}.ChangeMode(), decide.Daemon{Mode: gate}.ChangeMode()
+	if partial != restart || whole != gate {
 		t.Errorf("a partial process changes by %s, a whole one by %s", partial, whole)
 	}
 	synctest.Test(t, func(t *testing.T) {

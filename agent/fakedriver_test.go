@@ -19,6 +19,8 @@ type fakeDriver struct {
 	// before is called before each change of a service, without the lock.
 	before func(ctx context.Context, verb, service string) error
 	probes atomic.Int64
+	// pid is added to the pid of each process.
+	pid atomic.Int64
 	// countsDead means that the queue can be counted while the daemon does not
 	// run.
 	countsDead bool
@@ -125,7 +127,7 @@ func (d fakeDaemon) Observe(context.Context) (daemon.Observation, error) {
 		o.Services[name] = one
 	}
 	if o.Running || o.Adoptable {
-		o.PID = 4711
+		o.PID = 4711 + d.pid.Load()
 	} else if !d.countsDead {
 		o.Queued = nil // most daemons can count only while they run
 	}

@@ -68,6 +68,8 @@ type member struct {
 	heartbeat time.Duration
 	// revoked is in each acknowledgement, with members.
 	revoked []*v1.Revocation
+	// refused is in each acknowledgement too.
+	refused []*v1.RefusedService
 	// refuse, if set, is the answer to a Hello.
 	refuse error
 	// silent stops acknowledgements. leaderless means that the member knows no
@@ -140,7 +142,7 @@ func (m *member) Session(stream grpc.BidiStreamingServer[v1.SessionRequest, v1.S
 		}
 		m.mu.Lock()
 		m.heartbeats = append(m.heartbeats, r.GetHeartbeat())
-		silent, ack := m.silent, &v1.HeartbeatAck{Sequence: r.GetHeartbeat().GetSequence(), HasLeader: !m.leaderless}
+		silent, ack := m.silent, &v1.HeartbeatAck{Sequence: r.GetHeartbeat().GetSequence(), HasLeader: !m.leaderless, Refused: m.refused}
 		if len(m.revoked) > 0 {
 			ack.Members, ack.RevokedMembers = m.members, m.revoked
 		}

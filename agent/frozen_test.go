@@ -2,6 +2,7 @@ package agent
 
 import (
 	"encoding/json"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -29,8 +30,8 @@ func TestTheSetAndTheDrainsOfEachReleaseAreReadWhole(t *testing.T) {
 			if err := os.WriteFile(path, []byte(was), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			read, err := readDrains(path)
-			now, _ := json.Marshal(read.starts)
+			read := readStored[drainStart](path, slog.New(slog.DiscardHandler))
+			now, err := json.Marshal(read.values)
 			if lost := frozen.Keeps(was, string(now)); err != nil || lost != nil {
 				t.Error(err, lost)
 			}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"roster/agent/internal/decide"
 	"roster/proto/pause"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -66,33 +67,26 @@ func (n *needs) put(daemon string, runs, shouldRun bool) {
 	}
 }
 
-// why says why a daemon must run without a service, or returns "". If sure is false, the
-// state of a daemon that needs it is unknown. That is enough to keep it, but not to start it.
-func (n *needs) why(daemon string) (why string, sure bool) {
+// why says why a daemon must run without a service.
+func (n *needs) why(daemon string) decide.Need {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.whyLocked(daemon)
 }
 
-func (n *needs) whyLocked(daemon string) (why string, sure bool) {
+func (n *needs) whyLocked(daemon string) (need decide.Need) {
 	if n.daemons[daemon].keepRunning {
-		return "it has `keep_running`", true
+		return decide.Need{Why: "it has `keep_running`", Sure: true}
 	}
 	for _, name := range n.daemons[daemon].neededBy {
-		other, reason := n.daemons[name], name+" needs it"
 		// The other worker may not have seen the newest set yet.
-		if _, needed := n.whyLocked(name); other.runs || other.shouldRun || n.starts(name) || needed {
-			return reason, true
-		}
-		if !other.observed {
-			why = reason
+		other := n.daemons[name]
+		if sure := other.runs || other.shouldRun || n.starts(name) || n.whyLocked(name).Sure; sure || !other.observed && !need.Sure {
+			need = decide.Need{Why: name + " needs it", Sure: sure}
 		}
 	}
-	return why, false
+	return need
 }
-
-// isNeeded reports whether another daemon names this one in `needs`.
-func (n *needs) isNeeded(daemon string) bool { return len(n.daemons[daemon].neededBy) > 0 }
 
 // starts reports whether the held set makes a daemon run.
 func (n *needs) starts(daemon string) bool {
@@ -105,9 +99,9 @@ func (n *needs) starts(daemon string) bool {
 	return false
 }
 
-// await waits until the daemons that a daemon needs are running. If Postfix gets a client
-// before Dovecot runs, it refuses that port for a minute.
-func (n *needs) await(ctx context.Context, daemon string) {
+// await waits until the daemons that a daemon needs are running, and reports whether it has waited.
+// If Postfix gets a client before Dovecot runs, it refuses that port for a minute.
+func (n *needs) await(ctx context.Context, daemon string) (waited bool) {
 	ctx, cancel := context.WithTimeout(ctx, neededWithin)
 	defer cancel()
 	missing := func() bool {
@@ -115,9 +109,8 @@ func (n *needs) await(ctx context.Context, daemon string) {
 		defer n.mu.Unlock()
 		return slices.ContainsFunc(n.daemons[daemon].needs, func(name string) bool { return !n.daemons[name].runs })
 	}
-	for missing() {
-		if !pause.For(ctx, quickProbe) {
-			return
-		}
+	waited = missing()
+	for missing() && pause.For(ctx, decide.QuickProbe) {
 	}
+	return waited
 }

@@ -11,7 +11,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/check"
 	"roster/agent/internal/decide"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
@@ -42,6 +41,11 @@ type reports struct {
 	daemons map[string]*v1.DaemonReport
 	// changed has one element if a report changed since the last heartbeat.
 	changed chan struct{}
+	// updated is closed and replaced after each change that may concern clients or checks.
+	updated chan struct{}
+	// ack is a member's last acknowledgement. It arrived at acked.
+	ack   *v1.HeartbeatAck
+	acked time.Time
 	// unseen counts configured services without a first report. seen is closed
 	// when unseen reaches 0.
 	unseen int
@@ -51,13 +55,19 @@ type reports struct {
 // serviceReport has the newest report of a service. A report is never changed,
 // only replaced.
 type serviceReport struct {
-	// ServiceReport is probed with the result of check.
+	// ServiceReport is what members get. probed is what the worker found, or else the last agent
+	// process. judged is probed with the state of health.
 	*v1.ServiceReport
-	probed  *v1.ServiceReport
-	check   check.State
-	refuses bool
-	claim   *v1.ServiceClaim // nil if a set names the service but the config does not have it
-	seen    bool
+	probed, judged *v1.ServiceReport
+	// claim is nil if a set names the service but the config does not have it.
+	claim  *v1.ServiceClaim
+	health *health
+	// seen is true after the worker's first report. refuses is true while clients are kept away.
+	seen, refuses bool
+	// answered is when the first probe of its start passed. It is zero once a newer check has ended.
+	answered time.Time
+	// closed and closedAlone are those of decide.Standing.
+	closed, closedAlone time.Time
 	// ready is when the service last became ready. It is zero if it was at its first report.
 	ready time.Time
 	// stale is the serial of the last task before the daemon's restart. A probe made for
@@ -70,6 +80,7 @@ func newReports(claims []*v1.ServiceClaim) *reports {
 		services: make(map[string]*serviceReport),
 		daemons:  make(map[string]*v1.DaemonReport),
 		changed:  make(chan struct{}, 1),
+		updated:  make(chan struct{}),
 		seen:     make(chan struct{}),
 		unseen:   len(claims),
 	}
@@ -77,11 +88,29 @@ func newReports(claims []*v1.ServiceClaim) *reports {
 		close(r.seen)
 	}
 	for _, c := range claims {
-		r.services[c.GetName()] = &serviceReport{ServiceReport: &v1.ServiceReport{Service: c.GetName()}, claim: c}
+		r.services[c.GetName()] = &serviceReport{ServiceReport: &v1.ServiceReport{Service: c.GetName()}, claim: c, probed: new(v1.ServiceReport), health: new(health)}
 	}
 	return r
 }
 
+// updates returns a channel that is closed at the next change.
+func (r *reports) updates() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.updated
+}
+
+func (r *reports) broadcast() {
+	close(r.updated)
+	r.updated = make(chan struct{})
+}
+
+// configured returns the services of the config.
+func (r *reports) configured() []*serviceReport {
+	return slices.DeleteFunc(slices.Collect(maps.Values(r.services)), func(s *serviceReport) bool { return s.claim == nil })
+}
+
+// notify asks for a heartbeat.
 func (r *reports) notify() {
 	select {
 	case r.changed <- struct{}{}:
@@ -99,8 +128,8 @@ func (r *reports) begin(set *v1.AssignmentSet, restarts []string, serial uint64)
 	for _, name := range restarts {
 		s := r.services[name]
 		s.stale = serial
-		if s.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
-			s.set(&v1.ServiceReport{Service: name, State: v1.ServiceState_SERVICE_STATE_STARTING, Detail: "its daemon restarts"})
+		if s.answers() {
+			r.replace(s, &v1.ServiceReport{Service: name, State: v1.ServiceState_SERVICE_STATE_STARTING, Detail: "its daemon restarts"})
 		}
 	}
 	for _, a := range set.GetAssignments() {
@@ -158,11 +187,32 @@ func (r *reports) setAhead(is bool) {
 	}
 }
 
-// state returns the reported state of a service.
+// state returns the state that the worker last found. It ignores the check.
 func (r *reports) state(service string) v1.ServiceState {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.services[service].GetState()
+	if s := r.services[service]; s.seen {
+		return s.probed.GetState()
+	}
+	return v1.ServiceState_SERVICE_STATE_UNSPECIFIED
+}
+
+// last returns what the worker last found, or else the last agent process.
+func (r *reports) last(service string) *v1.ServiceReport {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.services[service].probed
+}
+
+// answers reports whether a service of a daemon passes its probe.
+func (r *reports) answers(daemon string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.configured(), func(s *serviceReport) bool { return s.claim.GetDaemon() == daemon && s.answers() })
+}
+
+func (s *serviceReport) answers() bool {
+	return s.seen && s.probed.GetState() == v1.ServiceState_SERVICE_STATE_SERVING
 }
 
 // put replaces the report of a service. t is the task that was current when the
@@ -179,6 +229,7 @@ func (r *reports) put(t task, next *v1.ServiceReport) {
 		if r.unseen--; r.unseen == 0 {
 			close(r.seen)
 		}
+		r.broadcast()
 	}
 	r.replace(s, next)
 }
@@ -189,7 +240,7 @@ func (r *reports) putSilent(service string, since time.Time, detail string) bool
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.services[service]
-	if s.GetState() != v1.ServiceState_SERVICE_STATE_SERVING {
+	if !s.answers() {
 		return false
 	}
 	next := proto.CloneOf(s.probed)
@@ -198,14 +249,25 @@ func (r *reports) putSilent(service string, since time.Time, detail string) bool
 	return true
 }
 
-// putCheck records the result of the check of a service's daemon.
-func (r *reports) putCheck(service string, state check.State) {
+// awaitCheck keeps a service from being ready until a check has ended that begins after now.
+func (r *reports) awaitCheck(service string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s := r.services[service]
-	if s.check = state; s.probed != nil {
+	r.services[service].answered = time.Now()
+}
+
+// refresh updates all reports after a change of a daemon's health.
+func (r *reports) refresh() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.refreshLocked()
+}
+
+func (r *reports) refreshLocked() {
+	for _, s := range r.configured() {
 		r.replace(s, s.probed)
 	}
+	r.broadcast()
 }
 
 // putRefusal records whether the gate refuses the clients of a service, and reports whether
@@ -218,52 +280,55 @@ func (r *reports) putRefusal(service string, refuses bool) bool {
 		return false
 	}
 	s.refuses = refuses
-	s.set(s.probed)
-	r.notify()
+	r.replace(s, s.probed)
+	r.broadcast()
 	return true
-}
-
-// standing returns the report of a service, and when it last became ready.
-func (r *reports) standing(service string) decide.Standing {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	s := r.services[service]
-	return decide.Standing{Claim: s.claim, Report: s.ServiceReport, ReadySince: s.ready}
 }
 
 // replace replaces a report, and asks for a heartbeat if members must know of the change.
 func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
-	was := s.ServiceReport
-	s.set(probed)
-	if was.GetState() != s.GetState() || was.GetPid() != s.GetPid() || was.GetDetail() != s.GetDetail() || was.GetCheckFailed() != s.GetCheckFailed() ||
-		was.GetGone() != s.GetGone() || was.GetDaemonStopped() != s.GetDaemonStopped() || len(was.GetNotices()) != len(s.GetNotices()) {
-		r.notify()
+	health := s.health.state()
+	if !health.Began.Before(s.answered) {
+		s.answered = time.Time{}
+	}
+	judged := withHealth(probed, health, !s.answered.IsZero())
+	if differs(s.judged, judged) {
+		r.broadcast()
+	}
+	if s.probed, s.judged = probed, judged; isReady(judged) {
+		s.closed, s.closedAlone = time.Time{}, time.Time{}
+	}
+	// Members hear that a service is ready only after its gate has opened.
+	if was := s.ServiceReport; s.seen && !(isReady(judged) && s.refuses) {
+		if s.publish(); differs(was, s.ServiceReport) {
+			r.notify()
+		}
 	}
 }
 
-// set replaces the report. It updates ChangeTime only if the state has changed.
-func (s *serviceReport) set(probed *v1.ServiceReport) {
-	s.probed = probed
-	next := proto.CloneOf(probed)
-	next.RefusesClients = s.refuses
-	if next.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && s.check.Err != nil {
-		next.Detail = joinDetails(next.GetDetail(), "check: "+s.check.Err.Error())
-		if next.CheckFailed = s.check.Status == check.Fails; !next.GetCheckFailed() && s.check.Status != check.Works {
-			next.Notices = append(next.Notices, unknownHealth(s.check.Err))
-		}
-	}
+// differs reports whether two reports differ in more than their counts and times.
+func differs(a, b *v1.ServiceReport) bool {
+	return a.GetState() != b.GetState() || a.GetPid() != b.GetPid() || a.GetDetail() != b.GetDetail() || a.GetCheckFailed() != b.GetCheckFailed() ||
+		a.GetGone() != b.GetGone() || a.GetDaemonStopped() != b.GetDaemonStopped() || a.GetRefusesClients() != b.GetRefusesClients() ||
+		len(a.GetNotices()) != len(b.GetNotices())
+}
+
+// publish replaces the report for members. It updates ChangeTime only if the state has changed.
+func (s *serviceReport) publish() {
+	next := proto.CloneOf(s.judged)
+	next.RefusesClients = s.refuses && next.GetState() != v1.ServiceState_SERVICE_STATE_STARTING
 	if !slices.Contains(statesWithSessions, next.GetState()) {
 		next.Notices = slices.DeleteFunc(next.Notices, func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS })
 	}
 	for _, n := range next.GetNotices() {
 		n.Text = shortNotice(n.GetText())
 		if n.GetUnknown() != v1.Observed_OBSERVED_HEALTH && n.GetHappenTime() == nil {
-			next.Detail = joinDetails(next.GetDetail(), n.GetText()) // a cluster with schema 1 stores no notices
+			next.Detail = decide.Join(next.GetDetail(), n.GetText()) // a cluster with schema 1 stores no notices
 		}
 	}
 	next.Detail = readable.Line(next.GetDetail(), maxDetail)
 	if next.ChangeTime = s.GetChangeTime(); next.ChangeTime == nil || s.GetState() != next.GetState() {
-		next.ChangeTime = cmp.Or(probed.GetChangeTime(), timestamppb.Now())
+		next.ChangeTime = cmp.Or(s.judged.GetChangeTime(), timestamppb.Now())
 	}
 	if isReady(next) && !isReady(s.ServiceReport) && s.GetState() != v1.ServiceState_SERVICE_STATE_UNSPECIFIED {
 		s.ready = time.Now()

@@ -170,10 +170,7 @@ func (s *session) watch(ctx, outer context.Context) (*session, error) {
 			return nil, fmt.Errorf("%w for %s", errNoAck, s.ackTimeout())
 		case ack := <-s.acked:
 			silence.Reset(s.ackTimeout())
-			s.a.confirm(ack)
-			for _, hear := range s.a.hearers {
-				hear(ack)
-			}
+			s.a.hear(ack)
 			if err := s.a.membership.update(ack); err != nil {
 				s.a.log.Error("cannot save the list of members", "error", err)
 			}

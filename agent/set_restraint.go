@@ -67,8 +67,3 @@ func (r changeLimits) of(affected []*v1.ServiceClaim) decide.Restraint {
 	}
 	return is
 }
-
-// replacesProcess reports whether a change of one service replaces the daemon's process.
-func replacesProcess(mode v1.ChangeMode) bool {
-	return mode == v1.ChangeMode_CHANGE_MODE_OVERLAP || mode == v1.ChangeMode_CHANGE_MODE_RESTART
-}

@@ -33,7 +33,7 @@ func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]de
 	asked := make(map[string]decide.Request)
 	for _, c := range t.claims {
 		affected := []*v1.ServiceClaim{c}
-		if replacesProcess(t.mode) {
+		if decide.ReplacesProcess(t.mode) {
 			affected = t.claims // a freeze of one service applies to the whole process
 		}
 		asked[c.GetName()] = decide.Request{Blocked: r.of(affected)}

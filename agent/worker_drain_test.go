@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/agent/daemon"
+	"roster/agent/internal/decide"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -295,17 +298,27 @@ func TestAFailedStartIsTriedAgainAtOnceWhereAnOperatorAsksForIt(t *testing.T) {
 	})
 }
 
+// counter is a driver whose daemon runs and has a queue.
+type counter struct {
+	daemon.Driver
+	queued *uint32
+}
+
+func (c *counter) Observe(context.Context) (daemon.Observation, error) {
+	return daemon.Observation{Running: true, Queued: c.queued}, nil
+}
+
 func TestAQueueIsEmptyAfterTwoCountsOfZero(t *testing.T) {
-	w := &worker{}
+	driver := &counter{}
+	w := &worker{driver: driver, meter: &meter{}, task: decide.Task{Services: map[string]decide.Request{"smtp-inbound": {Wanted: draining}}}}
 	const unknown = -1
 	for i, c := range []struct{ counted, want int }{{0, unknown}, {0, 0}, {12, 12}, {0, 12}, {11, 11}, {unknown, unknown}, {0, unknown}, {0, 0}} {
-		var counted *uint32
-		if c.counted != unknown {
-			counted = new(uint32(c.counted))
+		if driver.queued = nil; c.counted != unknown {
+			driver.queued = new(uint32(c.counted))
 		}
 		got := unknown
-		if n := w.confirmedQueueLength(counted); n != nil {
-			got = int(*n)
+		if seen, _ := w.look(t.Context()); seen.Queued != nil {
+			got = int(*seen.Queued)
 		}
 		if got != c.want {
 			t.Errorf("look %d: %d messages, want %d", i+1, got, c.want)

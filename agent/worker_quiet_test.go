@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/decide"
 	"roster/integration/await"
-	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -73,7 +73,7 @@ func (r *quietFixture) until(what string, holds func() bool) {
 func (r *quietFixture) keepsSession(service string) {
 	r.t.Helper()
 	r.until("it drains", r.hasState(service, isDraining))
-	for end := time.Now().Add(2*countEvery + testIdle); time.Now().Before(end); <-time.After(testIdle) {
+	for end := time.Now().Add(2*decide.CountEvery + testIdle); time.Now().Before(end); <-time.After(testIdle) {
 		if is := r.driver.state(service); is.sessions != 1 || !is.running {
 			r.t.Fatalf("the session was ended: %+v", is)
 		}
@@ -139,9 +139,14 @@ func TestQuietSessionsOnThePortOfAServiceThatStaysAreKept(t *testing.T) {
 	r.until("it is drained", r.hasState("jmap", isDrained))
 }
 
+// likeStalwart is a driver whose daemon says goodbye only when it stops.
+type likeStalwart struct{ fakeDaemon }
+
+func (likeStalwart) Software() daemon.Software { return daemon.Software{GoodbyeAtStop: "imap"} }
+
 func TestAStalwartThatStopsKeepsItsQuietSessionsForItsOwnGoodbye(t *testing.T) {
 	r := newQuietFixture(t, "* OK\r\n", "imap")
-	r.cfg.Daemons[0].Stalwart = &filev1.StalwartConfig{}
+	r.cfg.Drivers["mail"] = likeStalwart{r.cfg.Drivers["mail"].(fakeDaemon)}
 	r.ask(7, "imap", draining)
 	r.start()
 	r.until("it is drained", r.hasState("imap", isDrained))
@@ -159,7 +164,7 @@ func TestAStalwartThatStopsKeepsItsQuietSessionsForItsOwnGoodbye(t *testing.T) {
 
 func TestAStalwartThatKeepsAServiceEndsItsQuietSessions(t *testing.T) {
 	r := newQuietFixture(t, "* OK\r\n", "imap", "jmap")
-	r.cfg.Daemons[0].Stalwart = &filev1.StalwartConfig{}
+	r.cfg.Drivers["mail"] = likeStalwart{r.cfg.Drivers["mail"].(fakeDaemon)}
 	r.ask(7, "imap", draining, "jmap", serving)
 	r.start()
 	r.until("the session ends", func() bool { return r.driver.state("imap").sessions == 0 })

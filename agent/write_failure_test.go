@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/agent/internal/decide"
 )
 
 // block puts a folder where a file should be written. As on a full disk, every write
@@ -59,9 +60,9 @@ func TestTheBeginOfADrainThatCouldNotBeWrittenIsWrittenLater(t *testing.T) {
 		m.sendSet(set(8, "imap", draining))
 		r.waitFor("imap drains", r.hasState("imap", isDraining))
 		free()
-		advance(2 * countEvery)
-		if d, err := readDrains(path); err != nil || len(d.starts) != 1 {
-			t.Errorf("on disk: %v, %v", d.starts, err)
+		advance(2 * decide.CountEvery)
+		if d := readStored[drainStart](path, r.cfg.Logger); len(d.values) != 1 {
+			t.Errorf("on disk: %v", d.values)
 		}
 	})
 }

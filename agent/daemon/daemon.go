@@ -150,6 +150,28 @@ type Selector interface {
 	ClosesAlone(service string) bool
 }
 
+// Describer is a driver that knows which software its daemon is.
+type Describer interface{ Software() Software }
+
+// Software has what the agent must know about a daemon's software. The zero value fits most daemons.
+type Software struct {
+	// Name is shown in reports.
+	Name string
+	// Program prints its version for VersionFlag. ConfigFile may be empty.
+	Program, VersionFlag, ConfigFile string
+	// Own is true if the driver itself runs Program, with Env, and writes its config.
+	Own bool
+	Env map[string]string
+	// NeedsPermit is true if only one series of versions may use its store, and other nodes may
+	// share that. ConfigSeries is the series that can read its config, if that is known.
+	NeedsPermit  bool
+	ConfigSeries string
+	// KeepsBans is true if a new process still refuses the addresses that an old one has banned.
+	KeepsBans bool
+	// GoodbyeAtStop names a service whose sessions get a goodbye only when the process ends.
+	GoodbyeAtStop string
+}
+
 // Spec has the data that every driver needs.
 type Spec struct {
 	// Name is the daemon's name. It is a valid file name.

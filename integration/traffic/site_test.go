@@ -81,8 +81,8 @@ DavLockDB DIR/lock
 `
 
 // add starts a node with Dovecot, Postfix, Apache for WebDAV, and the built-in JMAP server.
-// Dovecot has no gate.
-func (s *site) add(region string) *node {
+// Dovecot has no gate. The functions change the configs of Dovecot and Postfix.
+func (s *site) add(region string, changes ...func(imap, smtp *filev1.DaemonConfig)) *node {
 	t := s.t
 	t.Helper()
 	id := fmt.Sprintf("mail-%d", len(s.nodes)+1)
@@ -104,11 +104,15 @@ func (s *site) add(region string) *node {
 		Process:  &filev1.ProcessConfig{Argv: []string{"apache2", "-D", "FOREGROUND", "-f", s.File(id+"-apache.conf", strings.ReplaceAll(apacheConfig, "DIR", dir))}},
 		Services: []*filev1.ServiceConfig{{Name: "webdav", Endpoints: []*filev1.EndpointConfig{{Host: n.host.Address, Port: 8081, Path: "/dav/"}}}},
 	}
+	smtp := n.smtp.Config()
+	for _, change := range changes {
+		change(imap, smtp)
+	}
 	n.Agent = s.StartAgents(bound, cluster.Node{
 		ID: id, Region: region, Host: n.host.Address, Within: n.host.Argv,
 		Balancer: &filev1.BalancerConfig{Listen: n.host.Address + ":7410", Allow: []string{netns.Hub + "/24"}},
 		Services: []cluster.Service{{Name: "jmap", Port: 8080, Path: "/jmap"}},
-		Daemons:  []*filev1.DaemonConfig{imap, n.smtp.Config(), apache},
+		Daemons:  []*filev1.DaemonConfig{imap, smtp, apache},
 	})[0]
 	s.nodes = append(s.nodes, n)
 	return n

@@ -3,6 +3,7 @@ package decide
 import (
 	"time"
 
+	"roster/internal/service"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -11,9 +12,9 @@ type Admission uint8
 
 // Admissions.
 const (
-	// NotServed means that the node does not have the service now, or that it has not started yet.
+	// NotServed means that the node does not have the service now.
 	NotServed Admission = iota
-	// Gone means that its failure is certain.
+	// Gone means that it has not finished its start, or that its failure is certain.
 	Gone
 	// Refused means that it is sick, and that enough other nodes are ready.
 	Refused
@@ -23,16 +24,13 @@ const (
 	Takes
 )
 
-// Confirmation is what a member's last acknowledgement said about a service.
-type Confirmation struct {
-	// Refused is true if the service must get no new clients.
-	Refused bool
-	// Time is when the acknowledgement arrived.
-	Time time.Time
-}
-
-// ConfirmedFor is how long a confirmation lasts.
-const ConfirmedFor = 10 * time.Second
+const (
+	// ConfirmedFor is how long a member's confirmation lasts.
+	ConfirmedFor = 10 * time.Second
+	// handover is how long a closed gate waits for the next reason to stay closed: a member's answer
+	// to a new report, or the set with a drain.
+	handover = 5 * time.Second
+)
 
 // Standing has the facts that decide about the clients of one service.
 type Standing struct {
@@ -40,7 +38,12 @@ type Standing struct {
 	Report *v1.ServiceReport
 	// ReadySince is when the service last became ready. It is zero if it was at its first report.
 	ReadySince time.Time
-	Confirmed  Confirmation
+	// Refusal is from a member's last acknowledgement, or nil. Confirmed is when that arrived.
+	Refusal   *v1.RefusedService
+	Confirmed time.Time
+	// Closed is when an answer last closed its gate. ClosedAlone is the same for the answers that
+	// needed no member. Both are zero if the service has been ready since.
+	Closed, ClosedAlone time.Time
 }
 
 // Answer is the decision about the new clients of a service.
@@ -54,13 +57,13 @@ type Answer struct {
 // follow this answer.
 func Clients(t Task, s Standing, now time.Time) Answer {
 	asked := t.Services[s.Claim.GetName()]
-	lasts := s.Confirmed.Time.Add(ConfirmedFor).Sub(now)
-	a := Answer{Admission: admit(t.Known, asked, s, s.Confirmed.Refused && lasts > 0)}
+	sickFor := max(s.confirmedFor(now), s.ClosedAlone.Add(handover).Sub(now))
+	a := Answer{Admission: admit(t.Known, asked, s, sickFor > 0)}
 	switch {
-	case asked.Wanted != v1.Wanted_WANTED_SERVING || asked.Blocked.Forbids(asked.Wanted) || s.Claim.GetNeverStop():
+	case asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED || asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Claim.GetNeverStop():
 	case a.Admission == Refused:
-		a.Gate = lasts
-	case a.Admission == Gone:
+		a.Gate = sickFor
+	case a.Admission == Gone, a.Admission == Leaves && now.Sub(s.Closed) < handover: // drain_delay opens no gate
 		a.Gate = ConfirmedFor
 	}
 	return a
@@ -69,28 +72,50 @@ func Clients(t Task, s Standing, now time.Time) Answer {
 func admit(known bool, asked Request, s Standing, confirmed bool) Admission {
 	follows, state := known && !asked.Blocked.Observe, s.Report.GetState()
 	switch {
-	case follows && asked.Wanted == v1.Wanted_WANTED_DRAINING:
-		return Leaves
-	case follows && asked.Wanted != v1.Wanted_WANTED_SERVING, s.unplaced(asked):
+	case follows && asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED, s.unplaced(asked):
 		return NotServed
-	case s.Report.GetGone():
+	case follows && asked.Wanted == v1.Wanted_WANTED_DRAINING, state == draining:
+		return Leaves
+	case state == starting, s.Report.GetGone():
 		return Gone
 	case confirmed && Fails(s.Report):
 		return Refused
-	// An agent that has just started trusts its set until the first probe has ended.
-	case state == serving, state == failing, state == unseen && asked.Wanted == v1.Wanted_WANTED_SERVING:
+	case state == serving, state == failing:
 		return Takes
 	}
 	return NotServed
+}
+
+// confirmedFor returns how much longer a member's refusal lasts. It is not positive without one.
+func (s Standing) confirmedFor(now time.Time) time.Duration {
+	if s.Refusal == nil {
+		return 0
+	}
+	return s.Confirmed.Add(ConfirmedFor).Sub(now)
 }
 
 // unplaced reports whether members keep clients from an observed service, because the topology has
 // not placed it. That has no time limit. They refuse a sick service in the same way, so this is
 // certain only for one that is not assigned, or that was ready when they answered.
 func (s Standing) unplaced(asked Request) bool {
-	wasReady := !Fails(s.Report) && !s.ReadySince.After(s.Confirmed.Time)
-	return asked.Blocked.Observe && s.Confirmed.Refused && (asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED || wasReady)
+	wasReady := !Fails(s.Report) && !s.ReadySince.After(s.Confirmed)
+	return asked.Blocked.Observe && s.Refusal != nil && (asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED || wasReady)
 }
 
 // Fails reports whether the probe or the check of a service fails.
 func Fails(r *v1.ServiceReport) bool { return r.GetState() == failing || r.GetCheckFailed() }
+
+// EndsSickSessions reports whether a member has ordered the end of the sessions of s, and the agent
+// may follow that. all has the services of its daemon.
+func EndsSickSessions(t Task, s Standing, all []Standing, now time.Time) bool {
+	refused := func(s Standing) bool {
+		return Fails(s.Report) && s.confirmedFor(now) > 0 && Clients(t, s, now).Gate > 0
+	}
+	var keep []*v1.ServiceClaim
+	for _, other := range all {
+		if !refused(other) && other.Report.GetState() != stopped {
+			keep = append(keep, other.Claim)
+		}
+	}
+	return refused(s) && s.Refusal.GetEndSessions() && service.Of(s.Claim.GetName()).EndsWhenSick() && !sharesPort(s.Claim, keep)
+}

@@ -9,52 +9,103 @@ import (
 
 var now = time.Unix(1_000_000, 0)
 
+var (
+	serve  = Request{Wanted: v1.Wanted_WANTED_SERVING}
+	leave  = Request{Wanted: v1.Wanted_WANTED_DRAINING, Timeout: time.Hour}
+	frozen = Request{Wanted: v1.Wanted_WANTED_SERVING, Blocked: Restraint{Why: "repairs"}}
+
+	ready = &v1.ServiceReport{State: serving}
+	sick  = &v1.ServiceReport{State: serving, CheckFailed: true}
+	hung  = &v1.ServiceReport{State: failing}
+	gone  = &v1.ServiceReport{State: failing, Gone: true}
+)
+
+// refusedAgo returns the standing of a service that a member refused some time ago.
+func refusedAgo(r *v1.ServiceReport, age time.Duration) Standing {
+	return Standing{Report: r, Refusal: &v1.RefusedService{}, Confirmed: now.Add(-age)}
+}
+
 func TestWhoTakesNewClients(t *testing.T) {
+	const fresh, lapsed, remains = time.Second, ConfirmedFor, ConfirmedFor - time.Second
 	var (
-		ready   = &v1.ServiceReport{State: serving}
-		sick    = &v1.ServiceReport{State: serving, CheckFailed: true}
-		hung    = &v1.ServiceReport{State: failing}
-		gone    = &v1.ServiceReport{State: failing, Gone: true}
-		serve   = Request{Wanted: v1.Wanted_WANTED_SERVING}
-		drain   = Request{Wanted: v1.Wanted_WANTED_DRAINING}
-		watch   = Request{Blocked: Restraint{Observe: true}}
-		placed  = Request{Wanted: v1.Wanted_WANTED_SERVING, Blocked: Restraint{Observe: true}}
-		frozen  = Request{Wanted: v1.Wanted_WANTED_SERVING, Blocked: Restraint{Why: "repairs"}}
-		fresh   = Confirmation{Refused: true, Time: now.Add(-time.Second)}
-		lapsed  = Confirmation{Refused: true, Time: now.Add(-ConfirmedFor)}
-		keeps   = &v1.ServiceClaim{NeverStop: true}
-		remains = ConfirmedFor - time.Second
+		watch     = Request{Blocked: Restraint{Observe: true}}
+		placed    = Request{Wanted: v1.Wanted_WANTED_SERVING, Blocked: Restraint{Observe: true}}
+		restarts  = Request{Wanted: v1.Wanted_WANTED_SERVING, Blocked: Restraint{Why: "repairs", Restarts: true}}
+		starts    = &v1.ServiceReport{State: starting}
+		drains    = &v1.ServiceReport{State: draining}
+		neverStop = refusedAgo(sick, fresh)
+		recovered = refusedAgo(ready, lapsed)
+		justNow   = now.Add(-time.Second)
 	)
+	neverStop.Claim, recovered.ReadySince = &v1.ServiceClaim{NeverStop: true}, now
 	for name, c := range map[string]struct {
 		asked Request
 		is    Standing
 		want  Answer
 	}{
 		"ready":                          {serve, Standing{Report: ready}, Answer{Takes, 0}},
-		"ready again":                    {serve, Standing{Report: ready, Confirmed: fresh}, Answer{Takes, 0}},
-		"before the first probe":         {serve, Standing{}, Answer{Takes, 0}},
+		"ready again":                    {serve, refusedAgo(ready, fresh), Answer{Takes, 0}},
+		"nothing is known":               {serve, Standing{}, Answer{NotServed, 0}},
 		"not assigned":                   {Request{}, Standing{Report: ready}, Answer{NotServed, 0}},
-		"draining":                       {drain, Standing{Report: ready}, Answer{Leaves, 0}},
-		"sick without a member":          {serve, Standing{Report: sick}, Answer{Takes, 0}},
+		"starting":                       {serve, Standing{Report: starts}, Answer{Gone, ConfirmedFor}},
+		"sick since its start":           {serve, Standing{Report: sick, ClosedAlone: justNow}, Answer{Refused, handover - time.Second}},
+		"sick, and no member confirms":   {serve, Standing{Report: sick, ClosedAlone: now.Add(-handover)}, Answer{Takes, 0}},
+		"sick, confirmation taken back":  {serve, Standing{Report: sick, Closed: justNow}, Answer{Takes, 0}},
 		"hung without a member":          {serve, Standing{Report: hung}, Answer{Takes, 0}},
-		"sick and confirmed":             {serve, Standing{Report: sick, Confirmed: fresh}, Answer{Refused, remains}},
-		"hung and confirmed":             {serve, Standing{Report: hung, Confirmed: fresh}, Answer{Refused, remains}},
-		"sick after the confirmation":    {serve, Standing{Report: sick, Confirmed: lapsed}, Answer{Takes, 0}},
-		"sick and frozen":                {frozen, Standing{Report: sick, Confirmed: fresh}, Answer{Refused, 0}},
-		"sick with never_stop":           {serve, Standing{Claim: keeps, Report: sick, Confirmed: fresh}, Answer{Refused, 0}},
+		"sick and confirmed":             {serve, refusedAgo(sick, fresh), Answer{Refused, remains}},
+		"hung and confirmed":             {serve, refusedAgo(hung, fresh), Answer{Refused, remains}},
+		"sick after the confirmation":    {serve, refusedAgo(sick, lapsed), Answer{Takes, 0}},
+		"sick and frozen":                {restarts, refusedAgo(sick, fresh), Answer{Refused, remains}},
+		"sick, frozen without restarts":  {frozen, refusedAgo(sick, fresh), Answer{Refused, 0}},
+		"sick with never_stop":           {serve, neverStop, Answer{Refused, 0}},
 		"gone without a member":          {serve, Standing{Report: gone}, Answer{Gone, ConfirmedFor}},
 		"gone and frozen":                {frozen, Standing{Report: gone}, Answer{Gone, 0}},
+		"draining":                       {leave, Standing{Report: ready}, Answer{Leaves, 0}},
+		"draining, sick with clients":    {leave, Standing{Report: sick}, Answer{Leaves, 0}},
+		"draining after a refusal":       {leave, Standing{Report: drains, Closed: justNow}, Answer{Leaves, ConfirmedFor}},
+		"that drain is taken back":       {serve, Standing{Report: drains, Closed: justNow}, Answer{Leaves, ConfirmedFor}},
 		"observed":                       {watch, Standing{Report: ready}, Answer{Takes, 0}},
-		"observed and not placed":        {watch, Standing{Report: ready, Confirmed: fresh}, Answer{NotServed, 0}},
-		"not placed, and no member":      {watch, Standing{Report: ready, Confirmed: lapsed}, Answer{NotServed, 0}},
-		"not placed and sick, no member": {watch, Standing{Report: sick, Confirmed: lapsed}, Answer{NotServed, 0}},
-		"assigned, but not placed":       {placed, Standing{Report: ready, Confirmed: lapsed}, Answer{NotServed, 0}},
-		"observed and sick":              {placed, Standing{Report: sick, Confirmed: fresh}, Answer{Refused, 0}},
-		"observed and sick, no member":   {placed, Standing{Report: sick, Confirmed: lapsed}, Answer{Takes, 0}},
-		"observed, ready again since":    {placed, Standing{Report: ready, ReadySince: now, Confirmed: lapsed}, Answer{Takes, 0}},
+		"observed and not placed":        {watch, refusedAgo(ready, fresh), Answer{NotServed, 0}},
+		"not placed, and no member":      {watch, refusedAgo(ready, lapsed), Answer{NotServed, 0}},
+		"not placed and sick, no member": {watch, refusedAgo(sick, lapsed), Answer{NotServed, 0}},
+		"assigned, but not placed":       {placed, refusedAgo(ready, lapsed), Answer{NotServed, 0}},
+		"observed and sick":              {placed, refusedAgo(sick, fresh), Answer{Refused, 0}},
+		"observed and sick, no member":   {placed, refusedAgo(sick, lapsed), Answer{Takes, 0}},
+		"observed, ready again since":    {placed, recovered, Answer{Takes, 0}},
 	} {
 		if got := Clients(Task{Known: true, Services: map[string]Request{"": c.asked}}, c.is, now); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+func TestWhichSickSessionsEnd(t *testing.T) {
+	ordered := func(name string, r *v1.ServiceReport, age time.Duration) Standing {
+		s := refusedAgo(r, age)
+		s.Claim, s.Refusal.EndSessions = claim(name, 443), true
+		return s
+	}
+	early := ordered("jmap", sick, 0)
+	early.Refusal.EndSessions = false
+	for name, c := range map[string]struct {
+		asked Request
+		all   []Standing
+		ends  bool
+	}{
+		"sick":                      {serve, []Standing{ordered("jmap", sick, 0)}, true},
+		"hung":                      {serve, []Standing{ordered("jmap", hung, 0)}, true},
+		"before down_after":         {serve, []Standing{early}, false},
+		"ready again":               {serve, []Standing{ordered("jmap", ready, 0)}, false},
+		"gone, with an old order":   {serve, []Standing{ordered("jmap", gone, ConfirmedFor)}, false},
+		"frozen":                    {frozen, []Standing{ordered("jmap", sick, 0)}, false},
+		"it confirms messages":      {serve, []Standing{ordered("lmtp", sick, 0)}, false},
+		"a port of a ready service": {serve, []Standing{ordered("jmap", hung, 0), ordered("webdav", ready, 0)}, false},
+		"a port of a refused one":   {serve, []Standing{ordered("jmap", sick, 0), ordered("webdav", sick, 0)}, true},
+		"a port of a stopped one":   {serve, []Standing{ordered("jmap", sick, 0), ordered("webdav", &v1.ServiceReport{State: stopped}, 0)}, true},
+	} {
+		task := Task{Known: true, Services: map[string]Request{"jmap": c.asked, "webdav": c.asked, "lmtp": c.asked}}
+		if got := EndsSickSessions(task, c.all[0], c.all, now); got != c.ends {
+			t.Errorf("%s: ends is %t", name, got)
 		}
 	}
 }

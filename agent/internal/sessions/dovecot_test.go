@@ -1,4 +1,4 @@
-package quiet
+package sessions
 
 import (
 	"bufio"
@@ -170,14 +170,14 @@ func TestDovecotSaysGoodbyeToUsersWithoutABusySession(t *testing.T) {
 			must(t, os.WriteFile(lock, nil, 0o644))
 			fmt.Fprint(locked, "text\r\n")
 
-			d := &Drain{Idle: 3 * time.Second}
+			d := &Ender{Idle: 3 * time.Second}
 			until := func(what string, uploads bool, all ...*client) {
 				await.Within(t, bound, 200*time.Millisecond, what, func() error {
 					if uploads {
 						fmt.Fprint(busy, "a line\r\n")
 					}
 					must(t, d.Look(t.Context(), endpointsAt(ports...)))
-					must(t, d.End(len(d.sessions), unsupported))
+					must(t, d.EndQuiet(len(d.sessions), unsupported))
 					for _, one := range all {
 						if !one.ended.Load() {
 							return errors.New("one is open")
@@ -222,12 +222,9 @@ func TestASickDovecotSaysGoodbyeUnlessItHangs(t *testing.T) {
 	t.Parallel()
 	ports := startDovecot(t, loopback.Dir(t), false)
 	works, hangs := connect(t, ports[1], true, "dora", "c IDLE"), connect(t, ports[0], false, "emil", "c IDLE")
-	remote := &Drain{Remote: true}
-	must(t, remote.Look(t.Context(), endpointsAt(ports...)))
-	if err := remote.Dismiss(2); !errors.Is(err, errors.ErrUnsupported) {
-		t.Fatalf("with sessions of this host only: %v", err)
-	}
-	d := &Drain{}
+	remote := &Ender{Remote: true}
+	must(t, remote.EndAll(t.Context(), endpointsAt(ports...), 2, 0, unsupported)) // it keeps the sessions of this host
+	d := &Ender{}
 	await.True(t, bound, "Dovecot lists both sessions", func() bool {
 		must(t, d.Look(t.Context(), endpointsAt(ports...)))
 		return len(d.dovecot.processes) == 2
@@ -242,7 +239,7 @@ func TestASickDovecotSaysGoodbyeUnlessItHangs(t *testing.T) {
 		if works.ended.Load() && hangs.ended.Load() {
 			return nil
 		}
-		return errors.Join(errors.New("one is open"), d.Look(t.Context(), endpointsAt(ports...)), d.Dismiss(1))
+		return errors.Join(errors.New("one is open"), d.EndAll(t.Context(), endpointsAt(ports...), 1, time.Second, unsupported))
 	})
 	if !works.goodbye.Load() {
 		t.Error("the session got no BYE")

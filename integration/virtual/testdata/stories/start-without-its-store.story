@@ -1,5 +1,4 @@
-# The same with two stores: the only node of a store that works is drained.
-breaks floor/last-of-store/unchecked-node
+# A service starts on a host whose store hangs. It is not ready, so it does not count as a node of its store.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a

@@ -9,6 +9,7 @@ import (
 
 	"roster/agent/daemon/procfs"
 	"roster/agent/daemon/sockets"
+	"roster/agent/internal/decide"
 	"roster/agent/probe"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,24 +33,27 @@ const (
 	lastChance = 250 * time.Millisecond
 )
 
-// looksHung reports whether the daemon's process is stopped, or has accepted none of the
+// hangSigns follows the signs of a hang between two steps.
+type hangSigns struct {
+	// waiting is how many clients the daemon had not accepted at the last look.
+	waiting int
+}
+
+// look reports whether the daemon's process is stopped, or has accepted none of the
 // clients that waited at the last look. That only makes the probes due.
-func (w *worker) looksHung() bool {
+func (h *hangSigns) look(pid int64, services []*service) bool {
 	var endpoints []*v1.Endpoint
-	for _, s := range w.services {
-		if s.managed && w.isServing(s) {
+	for _, s := range services {
+		if s.managed && s.serves() {
 			endpoints = append(endpoints, s.claim.GetEndpoints()...)
 		}
 	}
-	before := w.waiting
-	if w.waiting = 0; len(endpoints) == 0 || w.a.cfg.Probe != nil {
+	if len(endpoints) == 0 {
 		return false
 	}
-	if procfs.Suspended(int(w.process.pid)) {
-		return true
-	}
-	w.waiting = sockets.Waiting(endpoints)
-	return before > 0 && w.waiting >= before
+	before := h.waiting
+	h.waiting = sockets.Waiting(endpoints)
+	return procfs.Suspended(int(pid)) || before > 0 && h.waiting >= before
 }
 
 // attempt is a probe of a service that began before the observation had ended.
@@ -62,14 +66,14 @@ type attempt struct {
 
 // probeEarly begins the due probes of services that serve, if the observation is slow. It returns
 // a function that must be called after the observation.
-func (w *worker) probeEarly(ctx context.Context, t task) (observed func()) {
+func probeEarly(ctx context.Context, t decide.Task, services []*service) (observed func()) {
 	begun := make(chan struct{})
 	timer := time.AfterFunc(slowObservation, func() {
 		defer close(begun)
-		for _, s := range w.services {
-			if s.managed && w.isServing(s) && len(s.claim.GetEndpoints()) > 0 && !time.Now().Before(s.next) &&
+		for _, s := range services {
+			if s.managed && s.serves() && len(s.claim.GetEndpoints()) > 0 && !time.Now().Before(s.next) &&
 				t.Services[s.name].Wanted == v1.Wanted_WANTED_SERVING {
-				s.early = w.beginProbe(ctx, s)
+				s.early = s.beginProbe(ctx)
 			}
 		}
 	})
@@ -80,11 +84,11 @@ func (w *worker) probeEarly(ctx context.Context, t task) (observed func()) {
 	}
 }
 
-func (w *worker) beginProbe(ctx context.Context, s *service) *attempt {
+func (s *service) beginProbe(ctx context.Context) *attempt {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	var err error
-	running.Go(func() { err = w.probeEndpoints(ctx, s) })
+	running.Go(func() { err = s.probeEndpoints(ctx) })
 	return &attempt{began: time.Now(), wait: func() error { running.Wait(); return err }, stop: func() { cancel(); running.Wait() }}
 }
 
@@ -100,14 +104,14 @@ func (s *service) dropEarly() {
 // passed, a second probe begins, and one answer is enough. If both stay silent, the service is
 // reported as failing at once. The first probe still gets its whole time. A server that has begun
 // its greeting is not silent, unless the agent knows how long that greeting takes.
-func (w *worker) probeTwice(ctx context.Context, s *service, e *v1.Endpoint) error {
+func (s *service) probeTwice(ctx context.Context, e *v1.Endpoint) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
 	begin := func() <-chan error {
 		result := make(chan error, 1)
-		running.Go(func() { result <- w.probeOnce(ctx, e) })
+		running.Go(func() { result <- s.probeOnce(ctx, e) })
 		return result
 	}
 	began, silence := time.Now(), probe.Timeout
@@ -127,7 +131,7 @@ func (w *worker) probeTwice(ctx context.Context, s *service, e *v1.Endpoint) err
 				return err
 			}
 		case <-half:
-			if knowsWait || !w.prober.ToldToWait(e) {
+			if knowsWait || !s.prober.ToldToWait(e) {
 				second, over = begin(), time.After(silence-again+lastChance)
 			}
 		case got := <-second:
@@ -136,7 +140,7 @@ func (w *worker) probeTwice(ctx context.Context, s *service, e *v1.Endpoint) err
 			}
 		case <-over:
 			over = nil
-			w.reportSilent(s, e, began)
+			s.reportSilent(e, began)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -144,9 +148,9 @@ func (w *worker) probeTwice(ctx context.Context, s *service, e *v1.Endpoint) err
 	return err
 }
 
-func (w *worker) reportSilent(s *service, e *v1.Endpoint, since time.Time) {
+func (s *service) reportSilent(e *v1.Endpoint, since time.Time) {
 	detail := fmt.Sprintf("probe %s at port %d: %v; fix: read the log of the daemon", s.name, e.GetPort(), probe.ErrTimeout)
-	if w.a.reports.putSilent(s.name, since, detail) {
-		w.a.log.Info("service", "service", s.name, "state", "failing", "detail", detail)
+	if s.a.reports.putSilent(s.name, since, detail) {
+		s.a.log.Info("service", "service", s.name, "state", "failing", "detail", detail)
 	}
 }

@@ -106,12 +106,12 @@ func TestASlowDaemonOrOneLostProbeIsNoFailure(t *testing.T) {
 	}
 }
 
-// servingWorker returns a worker with the real prober, whose one service serves.
-func servingWorker(e *v1.Endpoint) (*worker, *service) {
-	s := &service{name: e.GetService(), managed: true, claim: &v1.ServiceClaim{Name: e.GetService(), Endpoints: []*v1.Endpoint{e}}}
-	a := &Agent{reports: newReports([]*v1.ServiceClaim{s.claim}), log: slog.New(slog.DiscardHandler)}
-	a.reports.put(task{serial: 1}, &v1.ServiceReport{Service: s.name, State: isServing})
-	return &worker{a: a, services: []*service{s}}, s
+// servingService returns a service that serves, with the real prober.
+func servingService(e *v1.Endpoint) *service {
+	s := &service{name: e.GetService(), managed: true, prober: new(probe.Prober), claim: &v1.ServiceClaim{Name: e.GetService(), Endpoints: []*v1.Endpoint{e}}}
+	s.a = &Agent{reports: newReports([]*v1.ServiceClaim{s.claim}), log: slog.New(slog.DiscardHandler)}
+	s.a.reports.put(task{serial: 1}, &v1.ServiceReport{Service: s.name, State: isServing})
+	return s
 }
 
 func TestPostscreenMayLetTheProbeWaitButNotHang(t *testing.T) {
@@ -129,9 +129,9 @@ func TestPostscreenMayLetTheProbeWaitButNotHang(t *testing.T) {
 		{banner, []time.Duration{6 * time.Second, never}, 6*time.Second + silenceMargin},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, s := servingWorker(&v1.Endpoint{Service: "smtp-inbound"})
+			s := servingService(&v1.Endpoint{Service: "smtp-inbound"})
 			for i, wait := range c.waits {
-				w.prober.Dial = func(context.Context, string, string) (net.Conn, error) {
+				s.prober.Dial = func(context.Context, string, string) (net.Conn, error) {
 					client, server := net.Pipe()
 					go func() {
 						defer server.Close()
@@ -143,14 +143,14 @@ func TestPostscreenMayLetTheProbeWaitButNotHang(t *testing.T) {
 					}()
 					return client, nil
 				}
-				probing := w.beginProbe(t.Context(), s)
+				probing := s.beginProbe(t.Context())
 				if c.failsAfter > 0 && i == len(c.waits)-1 {
 					advance(c.failsAfter)
-					early := !w.isServing(s)
-					if advance(lastChance); early || w.isServing(s) {
+					early := !s.serves()
+					if advance(lastChance); early || s.serves() {
 						t.Errorf("%+v: it fails too early (%t) or too late", c, early)
 					}
-				} else if err := probing.wait(); err != nil || !w.isServing(s) {
+				} else if err := probing.wait(); err != nil || !s.serves() {
 					t.Errorf("%+v: probe %d: %v", c, i, err)
 				}
 				probing.stop()
@@ -166,9 +166,11 @@ func TestADaemonThatAcceptsNoWaitingClientLooksHung(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	w, _ := servingWorker(&v1.Endpoint{Service: "imap", Host: "127.0.0.1", Port: uint32(l.Addr().(*net.TCPAddr).Port)})
+	s := servingService(&v1.Endpoint{Service: "imap", Host: "127.0.0.1", Port: uint32(l.Addr().(*net.TCPAddr).Port)})
+	var signs hangSigns
+	looksHung := func() bool { return signs.look(0, []*service{s}) }
 	for range 2 {
-		if w.looksHung() {
+		if looksHung() {
 			t.Fatal("it looks hung without a client")
 		}
 	}
@@ -177,8 +179,8 @@ func TestADaemonThatAcceptsNoWaitingClientLooksHung(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	if w.looksHung() {
+	if looksHung() {
 		t.Fatal("one look is enough")
 	}
-	await.True(t, time.Minute, "it looks hung", w.looksHung)
+	await.True(t, time.Minute, "it looks hung", looksHung)
 }

@@ -1,5 +1,4 @@
-# A store returns. Its node ends sessions until its next check.
-breaks clients/healthy-session-cut
+# A store returns just after down_after. Its node checks again, and ends no session.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2

@@ -1,10 +1,11 @@
-// Package quiet ends the quiet sessions of a draining service at an even pace. A session is
-// quiet if it carried no data for some time, and the server has answered the client's last data.
-// The kernel knows both for every connection, so this works for any daemon and with TLS.
+// Package sessions ends the sessions of a service at an even pace: the quiet ones of a drain, or all
+// of them. A session is quiet if it carried no data for some time, and the server has answered the
+// client's last data. The kernel knows both for every connection, so this works for any daemon and
+// with TLS.
 //
 // The package owns that rule, the pace, and how Dovecot says goodbye. It must not know
-// assignments, drivers or members. Begin reading at Drain. Linux only.
-package quiet
+// assignments, drivers or members. Begin reading at Ender. Linux only.
+package sessions
 
 import (
 	"context"
@@ -22,11 +23,13 @@ const (
 	longestSpread = 30 * time.Second
 	// stuckAfter is how long a process that works needs at most to read a client's data.
 	stuckAfter = 2 * time.Second
+	// lookWithin limits the look before each round of EndAll, since the daemon may hang.
+	lookWithin = time.Second
 )
 
-// Drain follows the sessions of one service during one drain. Call Look about once a second,
-// and End after it. A Drain is for one goroutine.
-type Drain struct {
+// Ender follows the sessions of one service while they are ended. About once a second, call EndAll,
+// or Look and then EndQuiet. An Ender is for one goroutine.
+type Ender struct {
 	// Idle is how long a session must carry no data.
 	Idle time.Duration
 	// Remote leaves the connections from this host alone.
@@ -46,108 +49,119 @@ type session struct {
 }
 
 // Look reads the sessions at the endpoints. After an error, no session is quiet.
-func (d *Drain) Look(ctx context.Context, endpoints []*v1.Endpoint) error {
-	d.endpoints = endpoints
-	if err := d.read(); err != nil || len(d.sessions) == 0 {
+func (e *Ender) Look(ctx context.Context, endpoints []*v1.Endpoint) error {
+	e.endpoints = endpoints
+	if err := e.read(); err != nil || len(e.sessions) == 0 {
 		return err
 	}
-	d.dovecot.look(ctx, d.sessions)
-	return d.read() // asking Dovecot takes time, in which a session may become busy
+	e.dovecot.look(ctx, e.sessions)
+	return e.read() // asking Dovecot takes time, in which a session may become busy
 }
 
-func (d *Drain) read() error {
-	all, err := sockets.Connections(d.endpoints)
-	if d.Remote {
+func (e *Ender) read() error {
+	all, err := sockets.Connections(e.endpoints)
+	if e.Remote {
 		all = sockets.Remote(all)
 	}
-	d.update(all, time.Now())
+	e.update(all, time.Now())
 	return err
 }
 
-func (d *Drain) update(all []sockets.Connection, now time.Time) {
-	was := d.sessions
-	d.now, d.sessions = now, make(map[string]session, len(all))
+func (e *Ender) update(all []sockets.Connection, now time.Time) {
+	was := e.sessions
+	e.now, e.sessions = now, make(map[string]session, len(all))
 	for _, c := range all {
 		before := was[c.Inode]
 		if !before.Answered && !before.Tied {
 			before = session{} // the next data is the answer, whatever its size
 		}
-		d.sessions[c.Inode] = session{c, before.next(c.Received, c.Sent, now.Add(-c.Silent))}
+		e.sessions[c.Inode] = session{c, before.next(c.Received, c.Sent, now.Add(-c.Silent))}
 	}
 }
 
-func (d *Drain) silent(a activity) bool { return !a.last.IsZero() && d.now.Sub(a.last) >= d.Idle }
+func (e *Ender) silent(a activity) bool { return !a.last.IsZero() && e.now.Sub(a.last) >= e.Idle }
 
 // waits reports whether the client may wait for the server.
 func (s session) waits() bool { return !s.Answered || s.Pending }
 
-func (d *Drain) quiet(s session) bool { return d.silent(s.activity) && !s.waits() }
+func (e *Ender) quiet(s session) bool { return e.silent(s.activity) && !s.waits() }
 
 // AllQuiet reports whether the last Look found at least count sessions, and only quiet ones.
 // count is the daemon's own number of sessions.
-func (d *Drain) AllQuiet(count int) bool {
-	for _, s := range d.sessions {
-		if !d.quiet(s) {
+func (e *Ender) AllQuiet(count int) bool {
+	for _, s := range e.sessions {
+		if !e.quiet(s) {
 			return false
 		}
 	}
-	return len(d.sessions) >= count
+	return len(e.sessions) >= count
 }
 
-// End ends as many quiet sessions as the pace allows now. endAny ends some of the daemon's count
+// EndQuiet ends as many quiet sessions as the pace allows now. endAny ends some of the daemon's count
 // sessions in the daemon's own way, or returns errors.ErrUnsupported. It cannot choose among
 // them, so it is used only if all are quiet.
-func (d *Drain) End(count int, endAny func(most int) error) error {
-	most := d.pace.allows(d.now, len(d.sessions), min(d.Idle, longestSpread))
+func (e *Ender) EndQuiet(count int, endAny func(most int) error) error {
+	most := e.pace.allows(e.now, len(e.sessions), min(e.Idle, longestSpread))
 	if most == 0 {
 		return nil
 	}
-	if d.AllQuiet(count) {
+	if e.AllQuiet(count) {
 		if err := endAny(most); !errors.Is(err, errors.ErrUnsupported) {
-			d.pace.spend(most)
+			e.pace.spend(most)
 			return err
 		}
 	}
-	ended := d.dovecot.kick(most, d.quietProcess)
-	var reset []sockets.Connection
-	owned := d.dovecot.owned()
-	for inode, s := range d.sessions {
-		if ended+len(reset) < most && d.quiet(s) && !owned[inode] {
-			reset = append(reset, s.Connection)
-		}
-	}
-	d.pace.spend(ended + len(reset))
+	ended := e.dovecot.kick(most, e.quietProcess)
+	reset := e.unowned(most-ended, e.quiet)
+	e.pace.spend(ended + len(reset))
 	return sockets.Reset(reset)
 }
 
-// Kick makes Dovecot end up to most sessions, quiet or not, and returns how many. It is for the
-// end of a drain.
-func (d *Drain) Kick(most int) int {
-	return d.dovecot.kick(most, func(*process) bool { return true })
+// unowned returns up to most sessions that may end, and that no process of Dovecot will end.
+func (e *Ender) unowned(most int, mayEnd func(session) bool) (found []sockets.Connection) {
+	owned := e.dovecot.owned()
+	for inode, s := range e.sessions {
+		if len(found) < most && mayEnd(s) && !owned[inode] {
+			found = append(found, s.Connection)
+		}
+	}
+	return found
 }
 
-// Dismiss makes a Dovecot that may hang end up to most sessions, quiet or not. It also resets up to
-// most sessions that Dovecot cannot end, or has not ended in time. It returns errors.ErrUnsupported
-// if the last Look found no session of Dovecot.
-func (d *Drain) Dismiss(most int) error {
-	if len(d.sessions) == 0 || len(d.dovecot.processes) == 0 {
-		return errors.ErrUnsupported
+// EndAll ends as many of count sessions as the pace allows now, quiet or not, so that none is left
+// after within. It prefers endAny, as in EndQuiet, then Dovecot's goodbye, and else resets connections.
+func (e *Ender) EndAll(ctx context.Context, endpoints []*v1.Endpoint, count int, within time.Duration, endAny func(most int) error) error {
+	most := min(count, e.pace.allows(time.Now(), count, max(within, time.Millisecond)))
+	if e.pace.spend(most); most == 0 {
+		return nil
 	}
+	if err := endAny(most); !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookWithin)
+	defer cancel()
+	if e.Look(ctx, endpoints) == nil && len(e.sessions) > 0 && len(e.dovecot.processes) > 0 {
+		return e.dismiss(most)
+	}
+	destroy := sockets.Destroy
+	if e.Remote {
+		destroy = sockets.DestroyRemote
+	}
+	_, err := destroy(endpoints, most)
+	return err
+}
+
+// dismiss makes a Dovecot that may hang end up to most sessions. It also resets up to most sessions
+// that Dovecot cannot end, or has not ended in time.
+func (e *Ender) dismiss(most int) error {
 	left := most
-	for _, p := range d.dovecot.processes { // not by user, since one user may have all sessions
+	for _, p := range e.dovecot.processes { // not by user, since one user may have all sessions
 		if left > 0 && len(p.connections) > 0 && p.kicked.IsZero() {
 			p.kick()
 			left--
 		}
 	}
-	var reset []sockets.Connection
-	owned := d.dovecot.owned()
-	for inode, s := range d.sessions {
-		if len(reset) < most && !owned[inode] {
-			reset = append(reset, s.Connection)
-		}
-	}
-	return sockets.Reset(reset)
+	return sockets.Reset(e.unowned(most, func(session) bool { return true }))
 }
 
 // quietProcess reports whether the session of one of Dovecot's processes is quiet. The process
@@ -155,17 +169,17 @@ func (d *Drain) Dismiss(most int) error {
 //
 // If its session is one of several connections, the process must have moved no data itself. Data
 // may then still wait in the login process, so none of these connections may be stuck.
-func (d *Drain) quietProcess(p *process) bool {
+func (e *Ender) quietProcess(p *process) bool {
 	listens, known := p.listens()
 	all, stuck := true, false
 	for _, inode := range p.connections {
-		if s, open := d.sessions[inode]; open {
+		if s, open := e.sessions[inode]; open {
 			s.Answered = s.Answered || s.Tied && listens
-			all = all && d.quiet(s)
-			stuck = stuck || s.waits() && s.Silent >= min(d.Idle, stuckAfter)
+			all = all && e.quiet(s)
+			stuck = stuck || s.waits() && s.Silent >= min(e.Idle, stuckAfter)
 		}
 	}
-	return (listens || !known) && (all || len(p.connections) > 1 && !stuck && d.silent(p.current()))
+	return (listens || !known) && (all || len(p.connections) > 1 && !stuck && e.silent(p.current()))
 }
 
 // activity says when a connection or a process last moved data.

@@ -1,5 +1,4 @@
-# A sick node refuses clients. Its drain opens the gate again for drain_delay.
-breaks clients/sick/drain-opens-the-gate
+# A sick node refuses clients. Its gate stays closed when its drain begins.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2

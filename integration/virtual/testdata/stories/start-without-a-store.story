@@ -1,6 +1,4 @@
-# A service starts on a host whose store hangs. Until its first check has ended, it counts as ready and gets clients.
-breaks clients/sick/unchecked-after-start
-breaks floor/broken/unchecked-node
+# A service starts on a host whose store hangs. It is not ready and gets no clients, so the other node keeps serving.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2

@@ -1,0 +1,200 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"slices"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/command"
+	"roster/agent/daemon/preset"
+	"roster/agent/daemon/procfs"
+	"roster/agent/internal/decide"
+	"roster/agent/internal/pidwatch"
+	"roster/agent/internal/queue"
+	"roster/agent/internal/versions"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// daemonWatch reports on a whole daemon: its versions, its permit and its queue. Without a call of
+// begin, it reports nothing.
+type daemonWatch struct {
+	a        *Agent
+	spec     daemon.Spec
+	versions *versions.Watch
+	// ports finds the process if the driver does not know it.
+	ports    pidwatch.Search
+	listener procfs.ID
+	// writesConfig is true if a change of the services may write the daemon's config files.
+	writesConfig bool
+	// permit is nil unless the daemon is one whose versions must not mix on a shared store.
+	// configSeries is the series that can read its config, if the driver knows it.
+	permit       *versions.Permit
+	configSeries string
+	refused      bool
+	// queue is nil unless the daemon has a queue on this host.
+	queue *queue.Keeper
+}
+
+// begin prepares the reports.
+func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software) {
+	runner := command.Runner{Spec: w.spec, Env: d.GetProcess().GetEnv()}
+	if d.GetDriver() == DriverExec {
+		runner.Env, runner.PassEnv = d.GetExec().GetEnv(), d.GetExec().GetPassEnv()
+	}
+	w.versions = versions.New(versionsConfig(d, software, runner))
+	w.writesConfig, w.configSeries = len(commands(d)["apply"]) > 0 || software.Own, software.ConfigSeries
+	if software.NeedsPermit && (software.Own || d.GetStorage() != localStorage) {
+		store := ""
+		if isSharedStorage(d.GetStorage()) {
+			store = d.GetStorage()
+		}
+		w.permit = versions.NewPermit(w.spec.Dir, store, func(use *v1.StoreUse) {
+			w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.StoreUse = use })
+		})
+	}
+	if hasLocalQueue(w.spec) {
+		w.queue = queue.New(queue.Config{
+			Runner: runner, Flush: d.GetFlushQueue(), List: d.GetListQueue(), Move: d.GetMoveQueue(), Postfix: preset.PostfixFolder(d),
+			Logger: w.a.log.With("daemon", w.spec.Name),
+			Report: func(s *v1.QueueSummary, p *v1.QueueMoveProgress) {
+				w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Queue, r.Move = s, p })
+			},
+		})
+	}
+	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) {
+		r.Software, r.MovesQueue = cmp.Or(software.Name, d.GetPreset(), w.spec.Name), w.queue != nil && w.queue.Moves()
+	})
+}
+
+func hasLocalQueue(spec daemon.Spec) bool {
+	return slices.ContainsFunc(spec.Services, (*v1.ServiceClaim).GetLocalQueue)
+}
+
+// run keeps the queue until ctx ends.
+func (w *daemonWatch) run(ctx context.Context) {
+	if w.queue != nil {
+		w.queue.Run(ctx)
+	}
+}
+
+func versionsConfig(d *filev1.DaemonConfig, software daemon.Software, runner command.Runner) versions.Config {
+	c := versions.Config{
+		Runner: runner, Command: d.GetVersion(), Files: d.GetConfigFiles(), Names: preset.Executables(d),
+		Reloaded: versions.Reloads(runner, d.GetPreset(), d.GetSystemd().GetUnit()),
+	}
+	for i, word := range d.GetProcess().GetArgv() {
+		if i == 0 || filepath.IsAbs(word) {
+			c.Scripts = append(c.Scripts, word)
+		}
+	}
+	if d.GetPreset() == "radicale" {
+		c.Scripts = append(c.Scripts, "radicale")
+	}
+	if len(c.Command) == 0 && software.VersionFlag != "" {
+		c.Command = []string{versions.Placeholder, software.VersionFlag}
+	}
+	if len(c.Files) == 0 && software.ConfigFile != "" {
+		c.Files = []string{software.ConfigFile}
+	}
+	if software.Own {
+		c.Program, c.Runner.Env = software.Program, software.Env
+	} else if software.Program != "" {
+		c.Names, c.FirstProgram = []string{filepath.Base(software.Program)}, software.Program
+	}
+	return c
+}
+
+// mayStart implements daemon.Spec.MayStart.
+func (w *daemonWatch) mayStart(ctx context.Context, replaces bool) error {
+	if w.permit == nil {
+		return nil
+	}
+	series := cmp.Or(versions.Series(w.versions.DiskVersion(ctx)), w.configSeries)
+	if ctx.Err() != nil {
+		return context.Cause(ctx) // the program could not answer
+	}
+	return w.permit.MayStart(ctx, series, replaces)
+}
+
+// look reports the versions of the daemon, and keeps its permit up to date. It returns true if a
+// start has just become allowed. Only the worker may call it, so that no start is under way when a
+// permit is given up.
+func (w *daemonWatch) look(ctx context.Context, seen daemon.Observation) (permitted bool) {
+	if w.versions == nil {
+		return false
+	}
+	moves := w.queue != nil && w.queue.Changing()
+	is := w.versions.Look(ctx, seen.Running || seen.Adoptable, !moves, func(yield func(int) bool) {
+		if !yield(int(seen.PID)) {
+			return
+		}
+		if !w.listener.Alive() {
+			w.listener = w.ports.Listener(w.spec)
+		}
+		yield(w.listener.PID)
+	})
+	if ctx.Err() != nil {
+		return false
+	}
+	moves = moves || w.queue != nil && w.queue.Changing()
+	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) {
+		r.Running, r.Version, r.VersionError, r.DiskVersion = is.GetRunning(), is.GetVersion(), is.GetVersionError(), is.GetDiskVersion()
+		if r.ProgramChanged = is.GetProgramChanged(); !moves {
+			r.ChangedConfig = is.GetChangedConfig()
+		}
+	})
+	if w.permit == nil {
+		return false
+	}
+	if is.GetRunning() {
+		w.permit.Runs(versions.Series(is.GetVersion()), w.configSeries)
+	} else if !seen.Unfinished {
+		w.permit.Stopped(versions.Series(is.GetDiskVersion()))
+	}
+	allowed := w.permit.Allowed()
+	permitted, w.refused = w.refused && allowed, !allowed
+	return permitted
+}
+
+// change calls set, which passes a set to the driver.
+func (w *daemonWatch) change(set func() error) (err error) {
+	if !w.writesConfig {
+		return set()
+	}
+	w.versions.OwnChange(func() { err = set() })
+	return err
+}
+
+// tellQueue tells the keeper of the queue what the daemon does.
+func (w *daemonWatch) tellQueue(d decide.Daemon, all decide.Choices) {
+	if w.queue == nil {
+		return
+	}
+	s := queue.State{Running: d.Seen.Running, Queued: d.Seen.Queued}
+	for _, one := range d.Services {
+		if c := all[one.Name]; one.Claim.GetLocalQueue() {
+			s.Drains = s.Drains || c.Drains
+			s.Open = s.Open || c.Mode == daemon.Open
+			s.Serves = s.Serves || c.Accepts() && one.Asked.Blocked.Why == ""
+			s.Frozen = cmp.Or(s.Frozen, one.Asked.Blocked.Why)
+		}
+	}
+	s.Drains = s.Drains && !s.Serves
+	w.queue.Observe(s)
+}
+
+// hear passes an acknowledgement to the permit and the queue.
+func (w *daemonWatch) hear(ack *v1.HeartbeatAck) {
+	if w.permit != nil {
+		w.permit.Hear(ack)
+	}
+	if order := ack.GetQueueMove(); w.queue != nil && ack.GetHasLeader() { // other members may have an old state
+		if order.GetDaemon() != w.spec.Name {
+			order = nil
+		}
+		w.queue.Follow(order)
+	}
+}

@@ -1,0 +1,55 @@
+package decide
+
+import (
+	"slices"
+
+	"roster/agent/daemon"
+	v1 "roster/proto/roster/v1"
+)
+
+// Need says why a daemon must be idle: it runs without a service, because it has `keep_running`
+// or another daemon needs it.
+type Need struct {
+	// Why is "" if it may stop.
+	Why string
+	// Sure is false if the state of a daemon that needs it is unknown. That is enough to keep it,
+	// but not to start it.
+	Sure bool
+}
+
+// keepRunning adds daemon.Idle to choices that would stop a daemon that must run.
+func (d Daemon) keepRunning(all Choices) {
+	if d.Need.Why == "" || d.Task.StopsDaemon || all.Set().Runs() || !d.Seen.Running && !d.mayStartIdle() {
+		return
+	}
+	why := "its daemon runs with its ports closed, because " + d.Need.Why
+	if !d.Seen.Running {
+		why = Join("its daemon does not run, although "+d.Need.Why, d.Last.Why)
+	}
+	for name, c := range all {
+		if c.Why == "" {
+			c.Why = why
+			all[name] = c
+		}
+	}
+	all[daemon.Idle] = Choice{Mode: daemon.Closed}
+}
+
+// mayStartIdle reports whether the agent may start a daemon that has no service. A freeze
+// allows at most the restart after a crash.
+func (d Daemon) mayStartIdle() bool {
+	return d.Need.Sure && d.Task.Known && !d.Unmanaged && !slices.ContainsFunc(d.Services, func(s Service) bool {
+		return s.Asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Asked.Blocked.Why != "" && !d.Seen.Crashed
+	})
+}
+
+// startsOrStopsIdle reports whether the daemon must start or stop, although no service
+// changes its mode.
+func (d Daemon) startsOrStopsIdle(all Choices) bool {
+	if _, idle := all[daemon.Idle]; idle {
+		return !d.Seen.Running
+	}
+	return d.Seen.Running && !slices.ContainsFunc(d.Services, func(s Service) bool {
+		return all[s.Name].Kept || all[s.Name].Mode != daemon.Absent
+	})
+}

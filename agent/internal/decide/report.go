@@ -1,0 +1,160 @@
+package decide
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/agent/daemon"
+	"roster/agent/probe"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// startTimeout is how long a service may take to start before it counts as failing.
+	startTimeout = 60 * time.Second
+	// QuickProbe and slowProbe bound the pause between probes while a service starts.
+	QuickProbe = 50 * time.Millisecond
+	slowProbe  = time.Second
+	// CountEvery is how often the sessions of a drain are counted.
+	CountEvery = time.Second
+)
+
+// ErrNotServed is the result of the probe of a service without endpoints that its daemon does not serve.
+var ErrNotServed = errors.New("its daemon does not serve it")
+
+// Announce returns the report of a service before a change, or nil if the last one stays.
+func (d Daemon) Announce(s Service, all Choices) *v1.ServiceReport {
+	restarts := d.ChangeMode() == v1.ChangeMode_CHANGE_MODE_RESTART && d.changesProcess(all)
+	switch want, is := all[s.Name].Mode, s.Is.Mode; {
+	case want == daemon.Open && (is != daemon.Open || restarts):
+		return &v1.ServiceReport{State: starting, Detail: d.Seen.Detail}
+	case want == daemon.Absent && is != daemon.Absent:
+		return &v1.ServiceReport{State: draining, Detail: "it is being stopped"}
+	case is == daemon.Absent && s.State == unseen:
+		// The agent has just started. Members store a node's reports only when every
+		// service has a state.
+		return &v1.ServiceReport{State: stopped, Detail: d.Seen.Detail}
+	}
+	return nil
+}
+
+// Report returns the report of a service whose state the driver shows, or nil if only a probe can
+// tell. It also returns the pause until the next step, which is usual unless something is due sooner.
+func (d Daemon) Report(s Service, c Choice, usual time.Duration) (*v1.ServiceReport, time.Duration) {
+	switch is := s.Is.Mode; {
+	case c.Mode != is && !c.Kept && (d.Last.Why != "" || !d.Seen.Running && d.Now.Before(d.Last.NotBefore)):
+		return d.failedChange(s, c), d.Last.NotBefore.Sub(d.Now)
+	case c.Drained:
+		return &v1.ServiceReport{State: drained}, usual
+	case c.Drains:
+		return &v1.ServiceReport{State: draining}, CountEvery
+	case !d.Seen.Running || s.Asked.Blocked.Observe || c.Mode == daemon.Open || is == daemon.Open:
+		return nil, 0
+	case is == daemon.Absent:
+		return &v1.ServiceReport{State: stopped, Detail: c.Why}, usual
+	case s.State == drained:
+		return &v1.ServiceReport{State: drained, Detail: c.Why}, usual
+	}
+	return &v1.ServiceReport{State: draining, Detail: c.Why}, usual
+}
+
+func (d Daemon) failedChange(s Service, c Choice) *v1.ServiceReport {
+	r := &v1.ServiceReport{State: draining, Detail: d.Last.Why}
+	if !c.Drains {
+		r.State, r.Gone = failing, s.Is.Mode != daemon.Open
+	}
+	if d.Now.Before(d.Last.NotBefore) {
+		r.RetryTime = timestamppb.New(d.Last.NotBefore)
+	}
+	return r
+}
+
+// Probes is the history of a service's probes.
+type Probes struct {
+	// Since is when the service began to start. Answered is true if a probe has passed since.
+	Since    time.Time
+	Answered bool
+	// Failures counts failed probes in a row. The first of them began at FailedAt.
+	Failures int
+	FailedAt time.Time
+}
+
+// HadAnswered reports whether a service with a report from an earlier agent process is past its
+// start. One without a report is: the agent finds it running, or starts it.
+func HadAnswered(r *v1.ServiceReport) bool {
+	return !r.GetGone() && r.GetState() != starting && r.GetState() != stopped
+}
+
+// Probe is the result of one probe of a service.
+type Probe struct {
+	Err          error
+	Began, Ended time.Time
+	// Was is the state before it, also if an earlier agent process reported that.
+	Was v1.ServiceState
+	// KeepsBans is true if the daemon remembers its bans after a restart.
+	KeepsBans bool
+}
+
+// passed reports whether the service answers. A probe that cannot finish, because of a wrong
+// setting or a ban, is no failure. But a new or failed daemon that closes connections has no
+// reason to refuse only this host, unless it keeps its bans.
+func (p Probe) passed() bool {
+	unproven := errors.Is(p.Err, probe.ErrClosed) && !p.KeepsBans && (p.Was == starting || p.Was == failing)
+	return p.Err == nil || errors.Is(p.Err, probe.ErrUnknown) && !unproven
+}
+
+// After returns the history after a probe.
+func (h Probes) After(p Probe) Probes {
+	if p.passed() {
+		return Probes{Since: h.Since, Answered: true}
+	}
+	if h.Failures++; h.Failures == 1 {
+		h.FailedAt = p.Began
+	}
+	return h
+}
+
+// Probed returns the report of a service after a probe, or nil if the last one stays. h includes
+// that probe. It also returns the pause until the next probe, as Report does.
+func (d Daemon) Probed(s Service, c Choice, p Probe, h Probes, usual time.Duration) (*v1.ServiceReport, time.Duration) {
+	if d.Seen.Adoptable && d.Last.Why != "" {
+		c.Why = "it could not be taken over: " + d.Last.Why
+	}
+	switch observes := s.Asked.Blocked.Observe; {
+	case p.Err == nil && !d.Seen.Running && c.Why == "" && !observes:
+		return &v1.ServiceReport{State: serving, Detail: detailUnmanaged}, usual
+	case p.passed():
+		return &v1.ServiceReport{State: serving, Detail: c.Why}, usual
+	case p.Was == serving && h.Failures < 2:
+		return nil, QuickProbe // a single failed probe is not reported
+	case observes:
+		return &v1.ServiceReport{State: stopped, Detail: p.Err.Error()}, usual
+	case d.Seen.Running:
+		return noAnswer(c, p, h)
+	case c.Why == detailNotAdoptable:
+		return &v1.ServiceReport{State: stopped}, slowProbe // the next step starts it
+	case c.Why == detailUnmanaged:
+		return &v1.ServiceReport{State: stopped}, usual
+	}
+	return &v1.ServiceReport{State: stopped, Detail: c.Why}, usual
+}
+
+// noAnswer returns the results of Probed for a service whose daemon runs.
+func noAnswer(c Choice, p Probe, h Probes) (*v1.ServiceReport, time.Duration) {
+	gone := !h.Answered || errors.Is(p.Err, probe.ErrRefused) || errors.Is(p.Err, ErrNotServed)
+	r := &v1.ServiceReport{State: failing, Gone: gone, Detail: Join(c.Why, p.Err.Error())}
+	switch {
+	case p.Was == serving:
+		r.ChangeTime = timestamppb.New(h.FailedAt) // down_after counts from it
+	case p.Was == failing || c.Kept || h.Answered:
+	case p.Ended.Sub(h.Since) >= startTimeout:
+		r.Detail = fmt.Sprintf("started, but no answer within %s: %v", startTimeout, p.Err)
+	default:
+		return &v1.ServiceReport{State: starting, Detail: p.Err.Error()}, pause.Doubled(QuickProbe, slowProbe, h.Failures-1)
+	}
+	return r, slowProbe
+}

@@ -1,0 +1,148 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/internal/decide"
+	"roster/agent/probe"
+	v1 "roster/proto/roster/v1"
+)
+
+// service is the state of one service in its worker.
+type service struct {
+	a      *Agent
+	prober *probe.Prober
+	claim  *v1.ServiceClaim
+	name   string
+	probes decide.Probes
+	// next is when the service is probed again.
+	next time.Time
+	// managed is true if the agent managed a running daemon at the last probe.
+	managed bool
+	// slowest is the longest time that a successful probe of this process took.
+	slowest time.Duration
+	// early is the probe that began during this step's observation, or nil.
+	early *attempt
+	drain drain
+}
+
+// resetProbes discards the results of an earlier process. If answered is false, the service starts now.
+func (s *service) resetProbes(answered bool) {
+	s.dropEarly()
+	s.probes, s.next, s.slowest = decide.Probes{Since: time.Now(), Answered: answered}, time.Time{}, 0
+}
+
+// probeNow makes the probes of services due.
+func probeNow(services []*service) {
+	for _, s := range services {
+		s.next = time.Time{}
+	}
+}
+
+// serves reports whether the service passes its probes.
+func (s *service) serves() bool {
+	return s.a.reports.state(s.name) == v1.ServiceState_SERVICE_STATE_SERVING
+}
+
+// count adds the service's process, its sessions, its queue and its notices to a report, and returns it.
+func (s *service) count(report *v1.ServiceReport, seen daemon.Observation) *v1.ServiceReport {
+	report.Service, report.Pid, report.Sessions = s.name, seen.PID, seen.Services[s.name].Sessions
+	if s.claim.GetLocalQueue() {
+		report.QueuedMessages = seen.Queued
+	}
+	for _, n := range seen.Notices {
+		if n.GetUnknown() == v1.Observed_OBSERVED_SESSIONS && report.Sessions != nil {
+			continue // the driver has another way to count them
+		}
+		if n.Service == s.name || n.Service == "" && (n.GetUnknown() != v1.Observed_OBSERVED_QUEUE || s.claim.GetLocalQueue()) {
+			report.Notices = append(report.Notices, n.Notice)
+		}
+	}
+	return report
+}
+
+// probe tests the endpoints of the service if that is due. It returns the new report, or nil if the
+// last one is still valid, and the pause until the next probe.
+func (s *service) probe(ctx context.Context, d decide.Daemon, is decide.Service, c decide.Choice, keepsBans bool) (*v1.ServiceReport, time.Duration) {
+	if time.Now().Before(s.next) {
+		return nil, time.Until(s.next)
+	}
+	p := decide.Probe{Began: time.Now(), Was: s.a.reports.last(s.name).GetState(), KeepsBans: keepsBans}
+	switch runs := d.Seen.Running || d.Seen.Adoptable; {
+	case s.early != nil:
+		p.Began, p.Err = s.early.began, s.early.wait()
+	case len(s.claim.GetEndpoints()) == 0 && (!runs || is.Is.Mode == daemon.Absent):
+		p.Err = decide.ErrNotServed
+	default:
+		s.managed = d.Seen.Running && !is.Asked.Blocked.Observe
+		p.Err = s.probeEndpoints(ctx)
+	}
+	if p.Ended = time.Now(); ctx.Err() != nil {
+		return nil, 0
+	}
+	usual := s.a.cfg.ProbeInterval
+	if p.Err == nil {
+		usual = s.a.servingInterval
+	}
+	s.probes = s.probes.After(p)
+	r, pause := d.Probed(is, c, p, s.probes, usual)
+	if s.next = p.Ended.Add(pause); p.Err != nil && r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING {
+		r.Detail, r.Notices = decide.Join(r.GetDetail(), p.Err.Error()), []*v1.Notice{unclearProbe(p.Err)}
+	}
+	return r, pause
+}
+
+// probeEndpoints probes every endpoint, each with its own timeout. All must answer.
+func (s *service) probeEndpoints(ctx context.Context) error {
+	var results []error
+	for _, e := range s.claim.GetEndpoints() {
+		var err error
+		began := time.Now()
+		if s.managed && s.serves() {
+			err = s.probeTwice(ctx, e)
+		} else {
+			err = s.probeOnce(ctx, e)
+		}
+		if err == nil {
+			s.slowest = max(s.slowest, time.Since(began))
+		}
+		if err != nil && !errors.Is(err, probe.ErrUnknown) {
+			return err
+		}
+		results = append(results, err)
+	}
+	return cmp.Or(withoutExcused(results)...)
+}
+
+func (s *service) probeOnce(ctx context.Context, e *v1.Endpoint) error {
+	if s.a.cfg.Probe == nil {
+		return s.prober.Check(ctx, e)
+	}
+	ctx, cancel := context.WithTimeout(ctx, probe.Timeout)
+	defer cancel()
+	return s.a.cfg.Probe(ctx, e)
+}
+
+// withoutExcused removes errors from the probe results of one service that say nothing against
+// it. A port may be for the balancer alone, if another port proves that the service works.
+func withoutExcused(results []error) []error {
+	if !slices.Contains(results, nil) {
+		return results
+	}
+	return slices.DeleteFunc(slices.Clone(results), func(err error) bool { return errors.Is(err, probe.ErrDistrusted) })
+}
+
+// unclearProbe returns the notice for a probe that ended with probe.ErrUnknown.
+func unclearProbe(err error) *v1.Notice {
+	if !strings.Contains(err.Error(), "fix: ") {
+		err = fmt.Errorf("%w; fix: read the daemon's log, and exempt this host's addresses from bans and rate limits", err)
+	}
+	return unknownHealth(err)
+}

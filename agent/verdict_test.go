@@ -1,0 +1,372 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/agent/check"
+	"roster/agent/daemon"
+	"roster/agent/internal/balancer"
+	"roster/agent/internal/decide"
+	"roster/agent/probe"
+	v1 "roster/proto/roster/v1"
+)
+
+// checkedHost is a host whose daemons have a gate, and a check whose result the test sets.
+type checkedHost struct {
+	*fixture
+	member *member
+
+	mu sync.Mutex
+	// results has the result of each daemon's check. With errHangs, it waits for another one.
+	results map[string]error
+	// probeErr replaces the result of a probe that passes.
+	probeErr error
+	closed   map[string]time.Time
+}
+
+var errHangs = errors.New("it hangs")
+
+// gated is a driver with a gate.
+type gated struct {
+	fakeDaemon
+	h *checkedHost
+}
+
+func (g gated) Refuse(_ context.Context, want daemon.Set, lasts time.Duration) (map[string][]*v1.Endpoint, error) {
+	name := g.names[0]
+	g.h.with(func() { g.h.closed[name] = time.Now().Add(lasts) })
+	if want[name] != daemon.Closed {
+		return nil, nil
+	}
+	return map[string][]*v1.Endpoint{name: {{}}}, nil
+}
+
+func newCheckedHost(t *testing.T, services ...string) *checkedHost {
+	h := &checkedHost{fixture: newFixture(t, services...), results: make(map[string]error), closed: make(map[string]time.Time)}
+	h.member = h.net.member(t, "127.0.0.1:1")
+	h.cfg.Host = &SimulatedHost{Checks: make(map[string]func(context.Context) error)}
+	for _, name := range services {
+		h.cfg.Drivers[name] = gated{h.cfg.Drivers[name].(fakeDaemon), h}
+		h.cfg.Host.Checks[name] = func(ctx context.Context) (err error) {
+			for h.with(func() { err = h.results[name] }); errors.Is(err, errHangs) && ctx.Err() == nil; h.with(func() { err = h.results[name] }) {
+				time.Sleep(10 * time.Millisecond)
+			}
+			return err
+		}
+	}
+	h.cfg.Probe = func(ctx context.Context, e *v1.Endpoint) (err error) {
+		if err = h.driver.probe(ctx, e); err == nil {
+			h.with(func() { err = h.probeErr })
+		}
+		return err
+	}
+	return h
+}
+
+func (h *checkedHost) with(do func())                { h.mu.Lock(); defer h.mu.Unlock(); do() }
+func (h *checkedHost) checks(name string, err error) { h.with(func() { h.results[name] = err }) }
+
+// serve starts the agent, and waits until a service is ready.
+func (h *checkedHost) serve(service string) {
+	h.member.sendSet(set(7, service, serving))
+	h.start()
+	h.becomes(service, standing{state: isServing, ready: true})
+	advance(time.Second)
+}
+
+func (h *checkedHost) refuse(endSessions bool) {
+	h.member.with(func() { h.member.refused = []*v1.RefusedService{{Service: "imap", EndSessions: endSessions}} })
+}
+
+// standing is what members, balancers and clients see of a service.
+type standing struct {
+	state                     v1.ServiceState
+	sick, gone, ready, closed bool
+}
+
+func (h *checkedHost) standing(service string) standing {
+	r := h.report(service)
+	s := standing{state: r.GetState(), sick: r.GetCheckFailed(), gone: r.GetGone(), ready: h.agent.answer(service).State == balancer.Ready}
+	h.with(func() { s.closed = time.Now().Before(h.closed[service]) })
+	return s
+}
+
+func (h *checkedHost) becomes(service string, want standing) {
+	h.t.Helper()
+	h.waitFor("the wanted standing", func() bool { return h.standing(service) == want })
+}
+
+// stays checks a standing for some time. Before the first report, only clients see it.
+func (h *checkedHost) stays(service string, lasts time.Duration, want standing) {
+	h.t.Helper()
+	for end := time.Now().Add(lasts); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		synctest.Wait()
+		if got := h.standing(service); got != want && got != (standing{ready: want.ready, closed: want.closed}) {
+			h.t.Fatalf("%v before the end: %+v, want %+v", time.Until(end), got, want)
+		}
+	}
+}
+
+// restart restarts the agent with a slow first probe.
+func (h *checkedHost) restart(meanwhile func()) {
+	h.stop()
+	meanwhile()
+	fast, until := h.cfg.Probe, time.Now().Add(time.Second)
+	h.cfg.Probe = func(ctx context.Context, e *v1.Endpoint) error { time.Sleep(time.Until(until)); return fast(ctx, e) }
+	h.start()
+}
+
+var (
+	isReadyNow   = standing{state: isServing, ready: true}
+	awaitsCheck  = standing{state: isStarting, closed: true}
+	sickAndOpen  = standing{state: isServing, sick: true, ready: true}
+	sickRefusing = standing{state: isServing, sick: true, closed: true}
+)
+
+func TestAServiceThatIsGoneGetsNoClientsWithoutAMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "imap")
+		h.serve("imap")
+		h.member.stop()
+		h.with(func() { h.probeErr = probe.ErrTimeout })
+		h.becomes("imap", standing{state: isFailing, ready: true})
+		h.with(func() { h.probeErr = probe.ErrRefused })
+		h.becomes("imap", standing{state: isFailing, gone: true, closed: true})
+		h.stays("imap", time.Minute, standing{state: isFailing, gone: true, closed: true})
+		h.with(func() { h.probeErr = nil })
+		h.becomes("imap", isReadyNow)
+	})
+}
+
+func TestAVerdictOutlivesARestartOfTheAgent(t *testing.T) {
+	for name, c := range map[string]struct {
+		check, probe error
+		want         standing
+	}{
+		"ready": {nil, nil, isReadyNow},
+		"sick":  {check.ErrUnhealthy, nil, sickRefusing},
+		"hung":  {nil, probe.ErrTimeout, standing{state: isFailing, closed: true}},
+		"gone":  {nil, probe.ErrRefused, standing{state: isFailing, gone: true, closed: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h := newCheckedHost(t, "imap")
+				h.serve("imap")
+				h.with(func() { h.results["imap"], h.probeErr = c.check, c.probe })
+				h.refuse(false)
+				h.becomes("imap", c.want)
+				h.restart(func() { h.checks("imap", errHangs) })
+				h.stays("imap", 20*time.Second, c.want)
+				h.with(func() { h.results["imap"], h.probeErr = nil, nil })
+				h.becomes("imap", isReadyNow)
+			})
+		})
+	}
+}
+
+// Releases 0.1.0 and 0.2.0 store no verdicts.
+func TestAnUpgradedAgentKeepsAReadyServiceReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "imap")
+		h.serve("imap")
+		h.restart(func() {
+			h.checks("imap", errHangs)
+			if err := os.Remove(filepath.Join(h.cfg.Dir, verdictsFile)); err != nil {
+				t.Fatal(err)
+			}
+		})
+		if h.stays("imap", 20*time.Second, isReadyNow); h.driver.callLog() != "start imap" {
+			t.Errorf("calls: %s", h.driver.callLog())
+		}
+	})
+}
+
+func TestAStartedServiceIsNotReadyBeforeItsFirstCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "imap")
+		h.serve("imap")
+		h.checks("imap", errHangs)
+		h.driver.crash("imap")
+		h.becomes("imap", awaitsCheck)
+		h.stays("imap", 5*time.Second, awaitsCheck)
+		h.restart(func() {})
+		h.stays("imap", 5*time.Second, awaitsCheck)
+		h.checks("imap", nil)
+		h.becomes("imap", isReadyNow)
+
+		// A process that something else has started meanwhile is new too.
+		h.restart(func() { h.checks("imap", errHangs); h.driver.pid.Add(1) })
+		h.becomes("imap", awaitsCheck)
+		h.checks("imap", check.ErrUnhealthy)
+		h.becomes("imap", sickRefusing)
+		h.becomes("imap", sickAndOpen) // no member confirms it
+	})
+}
+
+func TestACheckThatNeverPassedKeepsItsClients(t *testing.T) {
+	for _, err := range []error{check.ErrUnhealthy, check.ErrLogin, errors.New("no result")} {
+		synctest.Test(t, func(t *testing.T) {
+			h := newCheckedHost(t, "imap")
+			h.checks("imap", err)
+			h.serve("imap")
+			h.driver.crash("imap")
+			advance(2 * time.Second)
+			h.stays("imap", time.Second, isReadyNow)
+		})
+	}
+}
+
+func TestSessionsEndOnlyWhileANewCheckFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "imap")
+		h.serve("imap")
+		left := func() uint32 { return h.driver.state("imap").sessions }
+		h.driver.change("imap", func(s *fakeService) { s.sessions = 300 })
+		sicken := func() {
+			h.checks("imap", check.ErrUnhealthy)
+			h.refuse(false)
+			h.becomes("imap", sickRefusing)
+		}
+		// The store returns before the order, and the next check is slow.
+		sicken()
+		h.checks("imap", errHangs)
+		h.refuse(true)
+		advance(5 * time.Second)
+		h.checks("imap", nil)
+		if h.becomes("imap", isReadyNow); left() != 300 {
+			t.Fatalf("%d sessions are left without a new check", left())
+		}
+		// The store returns while sessions end. The check has flapped, so the service stays sick.
+		sicken()
+		h.refuse(true)
+		h.waitFor("sessions end", func() bool { return left() < 250 })
+		h.checks("imap", nil)
+		before := left()
+		h.stays("imap", 5*time.Second, sickRefusing)
+		if left() != before || !slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == warnFlaps }) {
+			t.Fatalf("%d of %d sessions are left; %v", left(), before, h.report("imap"))
+		}
+		h.checks("imap", check.ErrUnhealthy)
+		if advance(check.DefaultInterval + decide.EndWithin); left() != 0 {
+			t.Fatalf("%d sessions are left", left())
+		}
+	})
+}
+
+func TestADrainDoesNotOpenTheGateOfASickService(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "imap")
+		h.serve("imap")
+		h.checks("imap", check.ErrUnhealthy)
+		h.refuse(false)
+		h.becomes("imap", sickRefusing)
+		next := set(8, "imap", draining)
+		next.Assignments[0].DrainDelay = durationpb.New(time.Hour)
+		h.member.with(func() { h.member.refused = nil })
+		h.member.sendSet(next)
+		h.waitFor("it drains", h.hasState("imap", isDraining))
+		h.stays("imap", time.Minute, standing{state: isDraining, closed: true})
+		h.restart(func() {})
+		h.stays("imap", time.Minute, standing{state: isDraining, closed: true})
+	})
+}
+
+func TestAServiceIsSickWhileADaemonThatItNeedsFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "smtp-inbound", "lmtp", "auth")
+		h.cfg.Daemons[0].Needs, h.cfg.Daemons[1].Needs = []string{"lmtp"}, []string{"auth"}
+		var refuses error
+		h.driver.before = func(context.Context, string, string) (err error) { h.with(func() { err = refuses }); return err }
+		for _, name := range []string{"lmtp", "auth"} {
+			h.cfg.Drivers[name] = idler{fakeDaemon{h.driver, []string{name}}}
+		}
+		h.member.sendSet(set(7, "smtp-inbound", serving))
+		h.checks("auth", errHangs)
+		h.begin(func(a *Agent) { a.health["lmtp"].checksIdle, a.health["auth"].checksIdle = true, true })
+		h.becomes("smtp-inbound", awaitsCheck)
+		h.stays("smtp-inbound", 5*time.Second, awaitsCheck)
+		h.checks("auth", nil)
+		h.becomes("smtp-inbound", isReadyNow)
+
+		h.checks("auth", check.ErrUnhealthy)
+		h.becomes("smtp-inbound", sickAndOpen)
+		h.checks("auth", nil)
+		h.becomes("smtp-inbound", isReadyNow)
+
+		h.with(func() { refuses = errors.New("error in its config") })
+		h.driver.crash("lmtp")
+		h.becomes("smtp-inbound", sickAndOpen)
+		h.with(func() { refuses = nil })
+		h.becomes("smtp-inbound", isReadyNow)
+	})
+}
+
+// idler is a driver whose daemon runs without a service.
+type idler struct{ fakeDaemon }
+
+func (d idler) Set(ctx context.Context, want daemon.Set) error {
+	return d.fakeDaemon.Set(ctx, daemon.Set{d.names[0]: want[daemon.Idle]})
+}
+
+func (d idler) Observe(ctx context.Context) (daemon.Observation, error) {
+	seen, err := d.fakeDaemon.Observe(ctx)
+	seen.Services[d.names[0]] = daemon.Service{}
+	return seen, err
+}
+
+// dying is a driver whose daemon ends just after an observation.
+type dying struct {
+	fakeDaemon
+	at time.Time
+}
+
+func (d dying) Ended() <-chan struct{} {
+	ended := d.fakeDaemon.Ended()
+	if ended != nil && !time.Now().Before(d.at) {
+		d.crash("imap")
+	}
+	return ended
+}
+
+func TestADaemonThatDiesAsItsPortClosesIsNotStartedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newFixture(t, "imap")
+		r.cfg.Drivers["imap"] = dying{fakeDaemon{r.driver, []string{"imap"}}, time.Now().Add(time.Minute)}
+		m := r.net.member(t, "127.0.0.1:1")
+		m.sendSet(set(7, "imap", serving))
+		r.start()
+		advance(time.Minute - time.Second/2)
+		next := set(8, "imap", draining)
+		next.Assignments[0].DrainDelay = durationpb.New(time.Second)
+		m.sendSet(next)
+		if r.waitFor("it is stopped", r.hasState("imap", isStopped)); r.driver.state("imap").starts != 1 {
+			t.Errorf("calls: %s", r.driver.callLog())
+		}
+	})
+}
+
+func TestADaemonThatDiesAfterItsDrainIsNotStartedForAnUnknownQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newFixture(t, "smtp-inbound")
+		m := r.net.member(t, "127.0.0.1:1")
+		m.sendSet(set(7, "smtp-inbound", serving))
+		r.start()
+		r.waitFor("it serves", r.hasState("smtp-inbound", isServing))
+		m.sendSet(set(8, "smtp-inbound", draining))
+		r.waitFor("it is drained", r.hasState("smtp-inbound", isDrained))
+		r.driver.crash("smtp-inbound")
+		if advance(time.Minute); r.driver.state("smtp-inbound").starts != 1 {
+			t.Errorf("calls: %s", r.driver.callLog())
+		}
+	})
+}

@@ -1,0 +1,178 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/internal/decide"
+	"roster/proto/enum"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+// warnNotKept is the code of the warning that a daemon does not run, although it must.
+const warnNotKept = "KEPT_DAEMON_DOWN"
+
+// act executes a plan, and returns the pause until the next step.
+func (w *worker) act(ctx context.Context, t task, d decide.Daemon, plan decide.Plan) time.Duration {
+	if plan.Action != decide.Report {
+		w.announceDaemon(d, plan.Choices)
+	}
+	switch plan.Action {
+	case decide.Change:
+		w.change(ctx, t, d, plan.Choices)
+		return 0
+	case decide.Wait:
+		d.Seen.AddWarning(warnNotKept, w.notKept(d, plan.Choices))
+		return min(time.Until(w.retry.NotBefore), w.report(ctx, t, d, plan.Choices))
+	case decide.Keep:
+		w.retry.Why, d.Last.Why = "", ""
+		for _, s := range w.services {
+			d.Seen.AddAdvice(warnDrainIdle, w.endDrainSessions(ctx, s, d.Seen, plan.Choices[s.name]))
+		}
+	}
+	return w.report(ctx, t, d, plan.Choices)
+}
+
+// announceDaemon tells the members, the queue's keeper and the other workers what the daemon does.
+func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
+	if w.process.runs {
+		w.a.claimMode(w.name, d.ChangeMode())
+	}
+	w.watch.tellQueue(d, all)
+	shouldRun := all.Set().Runs()
+	w.health.setDown(!w.process.runs && (d.Seen.Crashed || shouldRun && w.retry.Why != "" && !w.retry.portTaken))
+	w.a.needs.put(w.name, w.process.runs, shouldRun)
+}
+
+// notKept returns an error if an idle daemon could not be started. No service fails then, so
+// nothing else would show it.
+func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
+	// An external daemon is kept only because the agent cannot stop it.
+	unneeded := w.services[0].claim.GetDriver() == DriverExternal && len(w.health.users) == 0
+	if _, idle := all[daemon.Idle]; !idle || d.Seen.Running || unneeded {
+		return nil
+	}
+	return fmt.Errorf("daemon %s does not run, although %s; fix: read its log and repair it; the agent keeps trying to start it",
+		w.name, decide.Join(d.Need.Why, d.Last.Why, d.Seen.Detail))
+}
+
+// stillHolds reports whether a plan may be executed. It may not if its task has changed, or if
+// the process that it is for has ended: the driver would start a new one.
+func (w *worker) stillHolds(t task) bool {
+	select {
+	case <-w.end:
+		return false
+	default:
+	}
+	w.a.refreshFreeze()
+	return w.a.held.isCurrent(w.name, t)
+}
+
+// change asks the driver for the chosen set.
+func (w *worker) change(ctx context.Context, t task, d decide.Daemon, all decide.Choices) {
+	want := all.Set()
+	if !w.stillHolds(t) {
+		return
+	}
+	for i, s := range w.services {
+		s.dropEarly() // the change may close its port
+		if r := d.Announce(d.Services[i], all); r != nil && (!d.Seen.Running || !maps.Equal(want, w.retry.Want)) {
+			if r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING {
+				s.resetProbes(false)
+			}
+			w.a.reports.put(t, s.count(r, d.Seen))
+		}
+	}
+	w.gate.update(ctx) // a service that starts gets no clients yet
+	if !w.process.runs && want.Runs() && w.a.needs.await(ctx, w.name) && !w.stillHolds(t) {
+		return
+	}
+	w.retry.tried(want)
+	err := w.watch.change(func() error { return w.driver.Set(ctx, want) })
+	if ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		w.retry.Why, w.retry.portTaken = err.Error(), errors.Is(err, daemon.ErrPortTaken)
+		w.a.log.Warn("daemon could not be changed", "daemon", w.name, "want", want, "error", err)
+		return
+	}
+	w.retry.Why = ""
+	w.a.log.Info("daemon changed", "daemon", w.name, "want", want, "set", t.version)
+	probeNow(w.services) // the last reports may be outdated
+	if after, err := w.driver.Observe(ctx); err == nil {
+		w.retry.Got = decide.Modes(after)
+	}
+}
+
+// report reports the state of each service, with a probe if it needs one. It returns the pause
+// until the next step.
+func (w *worker) report(ctx context.Context, t task, d decide.Daemon, all decide.Choices) time.Duration {
+	pauses := make([]time.Duration, len(w.services))
+	var wait sync.WaitGroup
+	for i, s := range w.services {
+		wait.Go(func() {
+			answered := s.probes.Answered
+			r, pause := d.Report(d.Services[i], all[s.name], w.a.cfg.ProbeInterval)
+			if r == nil {
+				r, pause = s.probe(ctx, d, d.Services[i], all[s.name], w.software.KeepsBans)
+			}
+			if s.probes.Answered && !answered {
+				w.health.await(s.name)
+			}
+			if pauses[i] = pause; r == nil || ctx.Err() != nil {
+				return
+			}
+			s.probes.Answered = s.probes.Answered && r.GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
+			r.DaemonStopped, r.Detail = t.StopsDaemon && !d.Seen.Running, decide.Join(d.Seen.Detail, r.GetDetail())
+			if w.a.reports.state(s.name) != r.GetState() {
+				w.a.log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())
+			}
+			w.a.reports.put(t, s.count(r, d.Seen))
+		})
+	}
+	wait.Wait()
+	return slices.Min(pauses)
+}
+
+const (
+	// firstBackoff and longestBackoff limit the retry backoff.
+	firstBackoff   = time.Second
+	longestBackoff = time.Minute
+	// stableAfter is how long a daemon must run without a change before the backoff is
+	// reset to firstBackoff.
+	stableAfter = time.Minute
+)
+
+// retry limits how often the driver is asked for the same set of services.
+type retry struct {
+	decide.Attempt
+	tries int
+	at    time.Time
+	// portTaken is true if the last attempt failed because another program listens.
+	portTaken bool
+}
+
+// tried counts an attempt and sets the pause before the next one. The pause has random
+// jitter, so that many hosts with the same failure do not retry at the same time.
+func (r *retry) tried(want daemon.Set) {
+	if !maps.Equal(want, r.Want) {
+		r.reset()
+	}
+	wait := pause.Doubled(firstBackoff, longestBackoff, r.tries)
+	r.Want, r.tries, r.at = want, r.tries+1, time.Now()
+	r.NotBefore = r.at.Add(wait/2 + pause.Jitter(wait/2))
+}
+
+// stable reports whether the last attempt succeeded, and was at least stableAfter ago.
+func (r *retry) stable() bool { return r.Why == "" && time.Since(r.at) >= stableAfter }
+
+// reset allows the next attempt at once.
+func (r *retry) reset() { *r = retry{Attempt: decide.Attempt{Want: r.Want, Got: r.Got}} }

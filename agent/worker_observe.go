@@ -1,0 +1,136 @@
+package agent
+
+import (
+	"context"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/internal/decide"
+	v1 "roster/proto/roster/v1"
+)
+
+// processState is what an observation says about the process of a daemon.
+type processState struct {
+	// seen is false before the first observation.
+	seen, runs bool
+	pid        int64
+	started    time.Time
+}
+
+// observe returns the facts for one step. It changes only what the agent remembers and reports.
+func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
+	if !t.Equal(w.task) {
+		w.retry.reset()
+	}
+	if t.StopsDaemon != w.task.StopsDaemon {
+		probeNow(w.services) // for a new report
+	}
+	w.task = t
+	observed := probeEarly(ctx, t, w.services)
+	seen, err := w.look(ctx)
+	if observed(); err == nil {
+		w.trackProcess(seen)
+		// If the process has ended since, the earlier channel stays, and causes the next step.
+		if watcher, ok := w.driver.(daemon.Watcher); ok && w.process.runs {
+			if end := watcher.Ended(); end != nil {
+				w.end, w.endTime = end, time.Time{}
+			}
+		}
+		w.trackIdle(seen)
+		w.trackDrains(ctx, seen)
+		if w.watch.look(ctx, seen) && w.retry.Why != "" {
+			w.retry.reset() // the start was refused for lack of a permit
+		}
+	}
+	d := decide.Daemon{
+		Task: t, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.a.observes(), Unmanaged: w.unmanaged.set,
+		Emptied: w.emptied, Need: w.a.needs.why(w.name), Last: w.retry.Attempt,
+	}
+	for _, s := range w.services {
+		d.Services = append(d.Services, decide.Service{
+			Name: s.name, Claim: s.claim, Asked: t.Services[s.name], Is: seen.Services[s.name], State: w.a.reports.state(s.name), Drain: s.drain.Drain,
+		})
+	}
+	return d
+}
+
+// look asks the driver. After an error, the observation assumes that nothing has changed. A queue
+// is empty only after two counts of 0 in a row, because one count can miss a message that moves
+// between two folders. A stopped daemon moves no messages.
+func (w *worker) look(ctx context.Context) (daemon.Observation, error) {
+	seen, err := w.driver.Observe(ctx)
+	if err != nil {
+		return w.assumeUnchanged(err), err
+	}
+	w.meter.observed(seen)
+	was := w.queued
+	if w.queued = nil; !seen.Running {
+		return seen, nil
+	}
+	w.queued = seen.Queued
+	switch empty := seen.Queued != nil && *seen.Queued == 0; {
+	case empty && was == nil && w.task.WantsNothing():
+		return w.look(ctx) // so that no drain of an empty queue is reported
+	case empty && (was == nil || *was > 0):
+		seen.Queued = was
+	}
+	w.emptied = decide.Emptied(seen)
+	return seen, nil
+}
+
+func (w *worker) assumeUnchanged(err error) daemon.Observation {
+	seen := daemon.Observation{Running: true, PID: w.process.pid, Detail: err.Error(), Services: make(map[string]daemon.Service)}
+	seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
+	for _, s := range w.services {
+		seen.Services[s.name] = daemon.Service{Mode: daemon.Open}
+		if mode, ok := w.retry.Got[s.name]; ok {
+			seen.Services[s.name] = daemon.Service{Mode: mode}
+		}
+	}
+	return seen
+}
+
+// trackProcess updates w.process. It resets the probes if the process has changed, and
+// the retry backoff if the process is stable.
+func (w *worker) trackProcess(seen daemon.Observation) {
+	was, is := w.process, processState{seen: true}
+	if seen.Running || seen.Adoptable {
+		is = processState{true, true, seen.PID, seen.Started.UTC()}
+	}
+	if w.process = is; is == was {
+		if is.runs && w.retry.stable() {
+			w.retry.reset()
+		}
+		return
+	}
+	if was.runs && !is.runs && w.retry.Want.Runs() {
+		w.a.log.Warn("daemon exited unexpectedly", "daemon", w.name, "pid", was.pid, "detail", seen.Detail)
+	}
+	w.prober.Forget()
+	for _, s := range w.services {
+		s.resetProbes(s.probes.Answered && (is.continues(was, w.mode) || !was.seen && w.a.reports.keepsProcess(s.name, is.pid)))
+	}
+}
+
+// continues reports whether the services of an earlier process go on without a start.
+func (p processState) continues(was processState, mode v1.ChangeMode) bool {
+	return p.runs && was.runs && (p.pid == was.pid || p.pid == 0 || was.pid == 0 || mode == v1.ChangeMode_CHANGE_MODE_OVERLAP)
+}
+
+// trackIdle updates w.unmanaged. It also corrects the observation of an idle daemon: a
+// service without a port looks open whenever the daemon runs, but is not served then.
+func (w *worker) trackIdle(seen daemon.Observation) {
+	if w.process.runs {
+		if err := w.unmanaged.put(seen.Adoptable); err != nil {
+			w.a.log.Warn("cannot save whether Roster manages the daemon", "daemon", w.name, "error", err)
+		}
+	}
+	if !seen.Running || w.retry.Want[daemon.Idle] == daemon.Absent || w.retry.Why != "" {
+		return
+	}
+	for _, s := range w.services {
+		if len(s.claim.GetEndpoints()) == 0 {
+			seen.Services[s.name] = daemon.Service{Sessions: seen.Services[s.name].Sessions}
+		}
+	}
+}

@@ -1,0 +1,195 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/sockets"
+	"roster/agent/internal/decide"
+	"roster/agent/internal/sessions"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+// Package decide says which sessions end, and package sessions ends them. This file connects both.
+
+// warnDrainIdle is the code of the warning that a drain cannot follow drain_idle.
+const warnDrainIdle = "DRAIN_IDLE_IGNORED"
+
+// drainStart says when a drain began, by this host's clock.
+type drainStart struct {
+	// Since is the leader's time. It identifies the drain.
+	Since time.Time
+	Began time.Time
+}
+
+// drain is the state of the drain of a service.
+type drain struct {
+	decide.Drain
+	ender *sessions.Ender
+	// since and idle are from the request.
+	since time.Time
+	idle  time.Duration
+	// refused says why all sessions keep drain_timeout. failed is the last error of ending quiet ones.
+	refused, failed error
+}
+
+// trackDrains records the drains that begin now, forgets those that the set no longer asks for,
+// and looks for quiet sessions.
+func (w *worker) trackDrains(ctx context.Context, seen daemon.Observation) {
+	if !w.task.Known {
+		return
+	}
+	starts := make(map[string]drainStart)
+	for name, asked := range w.task.Services {
+		switch was, ok := w.drains.values[name]; {
+		case asked.Wanted != v1.Wanted_WANTED_DRAINING:
+		case seen.Running && !asked.Blocked.Forbids(asked.Wanted) && !(ok && was.Since.Equal(asked.Since)):
+			starts[name] = drainStart{asked.Since, time.Now()}
+			w.a.log.Info("service drains", "service", name, "delay", asked.Delay, "timeout", asked.Timeout)
+		case ok:
+			starts[name] = was
+		}
+	}
+	w.drains.put(starts)
+	for _, s := range w.services {
+		w.trackDrain(ctx, s, w.task.Services[s.name], seen.Services[s.name])
+	}
+}
+
+func (w *worker) trackDrain(ctx context.Context, s *service, asked decide.Request, is daemon.Service) {
+	d := &s.drain
+	start, drains := w.drains.values[s.name]
+	switch waitsForStop := d.LeftToStop && asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED; {
+	case is.Mode == daemon.Absent || !drains && !waitsForStop:
+		*d = drain{}
+	case drains:
+		if d.ender == nil || !d.since.Equal(asked.Since) || d.idle != asked.Idle {
+			*d = s.beginDrain(ctx, asked)
+		}
+		d.Closes, d.Ends = start.Began.Add(asked.Delay), start.Began.Add(asked.Delay+asked.Timeout)
+		d.GoodbyeAtStop = s.name == w.software.GoodbyeAtStop
+	}
+	// With an unknown count the drain takes its full time, so no session needs to end early.
+	if d.AllQuiet = false; d.Idle > 0 && is.Sessions != nil {
+		if err := d.ender.Look(ctx, w.endpointsOf(s, w.process.pid)); err != nil {
+			d.failed = fmt.Errorf("%w; fix: use a kernel with CONFIG_INET_TCP_DIAG, and let the agent use netlink", err)
+		}
+		d.AllQuiet = d.ender.AllQuiet(int(*is.Sessions))
+	}
+}
+
+// beginDrain returns the state of a new drain. It has drain_idle only if that is safe for the protocol.
+func (s *service) beginDrain(ctx context.Context, asked decide.Request) drain {
+	d := drain{ender: &sessions.Ender{Idle: asked.Idle}, since: asked.Since, idle: asked.Idle}
+	if asked.Idle == 0 {
+		return d
+	}
+	for _, e := range s.claim.GetEndpoints() {
+		switch confirms, err := s.prober.ConfirmsMessages(ctx, e); {
+		case ctx.Err() != nil:
+			d.idle = 0 // the next step asks the service again
+			return d
+		case err != nil:
+			d.refused = fmt.Errorf("the protocol of port %d is unknown: %w; fix: read the daemon's log", e.GetPort(), err)
+			return d
+		case confirms:
+			d.refused = fmt.Errorf("port %d speaks SMTP, LMTP or POP3, where a quiet session may wait for the answer that confirms a message; "+
+				"fix: remove drain_idle from this service in the topology", e.GetPort())
+			return d
+		}
+	}
+	d.Idle = asked.Idle
+	return d
+}
+
+// endDrainSessions ends the sessions that a choice names. It returns why the drain cannot follow drain_idle.
+func (w *worker) endDrainSessions(ctx context.Context, s *service, seen daemon.Observation, c decide.Choice) error {
+	d, count := &s.drain, seen.Services[s.name].Sessions
+	ask := func(most int) error { return w.askToEndSessions(ctx, s, most) }
+	switch c.Ends {
+	case decide.AtStop:
+		d.LeftToStop = true
+	case decide.Quiet:
+		if err := d.ender.EndQuiet(int(*count), ask); err != nil && ctx.Err() == nil {
+			d.failed = err
+		}
+	case decide.All:
+		if err := d.ender.EndAll(ctx, w.endpointsOf(s, seen.PID), int(*count), time.Until(d.Ends), ask); err != nil && ctx.Err() == nil {
+			w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
+		}
+	}
+	if err := cmp.Or(d.refused, d.failed); err != nil && !c.Kept {
+		return fmt.Errorf("quiet sessions of %s may keep drain_timeout: %w", s.name, err)
+	}
+	return nil
+}
+
+// endSickSessions ends the sessions of a service whenever a member orders that, until ctx ends. It
+// runs beside the steps, which may wait for a daemon that hangs.
+func (w *worker) endSickSessions(ctx context.Context, s *service) {
+	var ender *sessions.Ender
+	var ordered time.Time
+	for wait := decide.CountEvery; pause.For(ctx, wait); {
+		t, _ := w.a.held.taskOf(w.name)
+		all := w.a.reports.standings(w.watch.spec.Names())
+		is := all[slices.Index(w.services, s)]
+		if wait = decide.CountEvery; !decide.EndsSickSessions(t.Task, is, all, time.Now()) {
+			ender = nil
+			continue
+		}
+		if ender == nil {
+			ender, ordered = &sessions.Ender{Remote: true}, time.Now()
+		}
+		if err := w.endSickShare(ctx, s, is.Report, ender, ordered); err != nil && ctx.Err() == nil {
+			w.a.log.Warn("sessions could not be ended", "service", s.name, "error", err)
+			wait = decide.EndWithin // each round costs a check
+		}
+	}
+}
+
+// endSickShare ends one round's share of the sessions, unless the check passes again.
+func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceReport, ender *sessions.Ender, ordered time.Time) error {
+	endpoints, count, simulated := w.endpointsOf(s, r.GetPid()), int(r.GetSessions()), w.a.cfg.Host != nil
+	if !simulated {
+		open, err := sockets.Connections(endpoints)
+		if err != nil {
+			return err
+		}
+		count = len(sockets.Remote(open))
+	}
+	if count == 0 || r.GetCheckFailed() && !w.health.failsAgain(ctx, ordered) {
+		return nil
+	}
+	return ender.EndAll(ctx, endpoints, count, decide.EndWithin, func(most int) error {
+		// A sick daemon may be unable to say goodbye.
+		if answers := r.GetCheckFailed() || simulated; !answers || w.askToEndSessions(ctx, s, most) != nil {
+			return errors.ErrUnsupported
+		}
+		return nil
+	})
+}
+
+// askToEndSessions lets the driver end sessions of s. It returns errors.ErrUnsupported if the
+// driver cannot do that.
+func (w *worker) askToEndSessions(ctx context.Context, s *service, most int) error {
+	if ender, ok := w.driver.(daemon.SessionEnder); ok {
+		return ender.EndSessions(ctx, s.name, most)
+	}
+	return errors.ErrUnsupported
+}
+
+// endpointsOf returns every address at which a process of the daemon serves s. The kernel has none
+// of a simulated host.
+func (w *worker) endpointsOf(s *service, pid int64) []*v1.Endpoint {
+	if w.a.cfg.Host != nil {
+		return nil
+	}
+	claims, _ := sockets.Complete(w.watch.spec.Services, int(pid))
+	return claims[slices.Index(w.services, s)].GetEndpoints()
+}
