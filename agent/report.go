@@ -137,6 +137,7 @@ func (r *reports) begin(set *v1.AssignmentSet, restarts []string, serial uint64)
 			r.services[a.GetService()] = &serviceReport{ServiceReport: &v1.ServiceReport{
 				Service:    a.GetService(),
 				State:      v1.ServiceState_SERVICE_STATE_FAILING,
+				Gone:       true,
 				ChangeTime: timestamppb.Now(),
 				Detail:     "no daemon in this agent's config serves it: add it there, or take it from the topology",
 			}}

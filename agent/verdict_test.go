@@ -370,3 +370,10 @@ func TestADaemonThatDiesAfterItsDrainIsNotStartedForAnUnknownQueue(t *testing.T)
 		}
 	})
 }
+
+func TestAServiceThatNoDaemonServesIsGone(t *testing.T) {
+	r := newReports(nil)
+	if r.begin(set(7, "imap", serving), nil, 0); !r.peek().GetReports()[0].GetGone() {
+		t.Error(r.peek())
+	}
+}
