@@ -64,10 +64,9 @@ type Agent struct {
 	// servingInterval is the pause between probes of a service that answers.
 	servingInterval time.Duration
 	held            *heldSet
-	needs           *needs
 	reports         *reports
-	health          map[string]*health // by daemon
-	meters          map[string]*meter  // by service
+	daemons         map[string]*daemonState // by name
+	meters          map[string]*meter       // by service
 	inbox           inbox
 	freezing        sync.Mutex
 	membership      *membership
@@ -115,8 +114,7 @@ func New(cfg Config) (*Agent, error) {
 	a.modes, a.claims = modes, cfg.claims(modes)
 	a.reports = newReports(a.claims.GetServices())
 	a.held = newHeldSet(a.claims.GetServices(), a.observes())
-	a.needs = newNeeds(cfg.Daemons, a.held)
-	a.health = newHealth(cfg.Daemons, modes, a.reports)
+	a.daemons = a.newDaemonStates(cfg.Daemons)
 	a.membership = &membership{
 		configured:   cfg.Members,
 		loopbackOnly: cfg.TLS.IsZero(),
@@ -160,7 +158,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		a.workers = append(a.workers, w)
 	}
 	verdicts := readStored[verdict](filepath.Join(a.cfg.Dir, verdictsFile), a.log)
-	a.reports.recall(verdicts.values, a.held, a.health)
+	a.reports.recall(verdicts.values, a.held, a.daemons)
 	answerBalancers, err := a.openBalancerPort()
 	if err != nil {
 		return fmt.Errorf("agent: %w", err)

@@ -10,6 +10,8 @@ import (
 
 	"roster/agent/internal/balancer"
 	"roster/agent/internal/decide"
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
 
@@ -64,11 +66,11 @@ func (a *Agent) openBalancerPort() (serve func(context.Context), err error) {
 
 // answer says whether a service gets new clients. It needs no member.
 func (a *Agent) answer(service string) balancer.Answer {
-	daemon, has := a.held.daemonOf(service)
-	if !has {
+	claim := slice.Find(a.claims.GetServices(), (*v1.ServiceClaim).GetName, service)
+	if claim == nil {
 		return balancer.Answer{}
 	}
-	t, _ := a.held.taskOf(daemon)
+	t, _ := a.held.taskOf(claim.GetDaemon())
 	switch answer, is := a.reports.admit(t.Task, service); {
 	case answer.Admission == decide.Leaves, answer.Admission == decide.Refused:
 		return balancer.Answer{State: balancer.Drain}

@@ -14,9 +14,9 @@ import (
 func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		claims := []*v1.ServiceClaim{{Name: "imap", Daemon: "mail"}}
-		a := &Agent{held: newHeldSet(claims, false), reports: newReports(claims)}
-		mail := &health{name: "mail", reports: a.reports, needs: []*health{{reports: a.reports}}}
-		recall := func() { a.reports.recall(nil, a.held, map[string]*health{"mail": mail}) }
+		a := &Agent{claims: &v1.NodeClaims{Services: claims}, held: newHeldSet(claims, false), reports: newReports(claims)}
+		mail := &daemonState{a: a, needs: []*daemonState{{a: a}}}
+		recall := func() { a.reports.recall(nil, a.held, map[string]*daemonState{"mail": mail}) }
 		want := func(w v1.Wanted) {
 			a.held.replace(&v1.AssignmentSet{Assignments: []*v1.Assignment{{Service: "imap", Wanted: w}}}, changeLimits{})
 		}
@@ -38,7 +38,7 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 			{"its probe", func() { report(v1.ServiceState_SERVICE_STATE_SERVING) }, ready(10)},
 			{"half of the time", func() { time.Sleep(fullWeightAfter / 2) }, ready(50)},
 			{"a weight", func() { a.hear(&v1.HeartbeatAck{Weights: map[string]uint32{"imap": 40}}); time.Sleep(time.Hour) }, ready(40)},
-			{"a failed check", func() { mail.needs[0].setDown(true) }, ready(40)},
+			{"a failed check", func() { mail.needs[0].put(false, true, true) }, ready(40)},
 			{"a confirmation", func() { a.hear(&v1.HeartbeatAck{Refused: []*v1.RefusedService{{Service: "imap"}}}) }, drain},
 			{"no member", func() { time.Sleep(decide.ConfirmedFor) }, ready(100)},
 			{"a drain", func() { want(draining) }, drain},

@@ -10,6 +10,7 @@ import (
 
 	"roster/internal/samehost"
 	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
 )
 
 const (
@@ -32,17 +33,18 @@ type hostMembers struct {
 
 // watch updates the agent's report until ctx ends. It closes first after the first update.
 func (h *hostMembers) watch(ctx context.Context, first chan<- struct{}) {
+	report := func(found []string) { h.a.reports.putHost(func(b *v1.Heartbeat) { b.HostMembers = found }) }
 	if host := h.a.cfg.Host; host != nil {
-		h.a.reports.setHostMembers(host.Members)
+		report(host.Members)
 	}
 	if h.a.cfg.Dial != nil { // the members are not in this host's network
 		close(first)
 		return
 	}
-	h.a.reports.setHostMembers(h.find(ctx))
+	report(h.find(ctx))
 	close(first)
 	for pause.For(ctx, hostMembersEvery) {
-		h.a.reports.setHostMembers(h.find(ctx))
+		report(h.find(ctx))
 	}
 }
 

@@ -3,9 +3,10 @@ package agent
 import (
 	"context"
 	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
 
+	"roster/agent/check"
 	"roster/agent/internal/decide"
 	"roster/proto/pause"
 	filev1 "roster/proto/roster/file/v1"
@@ -16,101 +17,90 @@ import (
 // One of them may be broken or frozen, and the daemon can still do a part of its work.
 const neededWithin = 15 * time.Second
 
-// needs knows which daemons must run without a service. Each worker stores the state of
-// its daemon here, and reads that of the others. The config has no cycle of needs.
-type needs struct {
-	held    *heldSet
-	mu      sync.Mutex
-	daemons map[string]*need
-}
-
-// need is the part of needs for one daemon.
-type need struct {
-	keepRunning     bool
-	needs, neededBy []string
-	// changed has one element if another daemon's state has changed.
+// daemonState is the part of a daemon's state that the workers of other daemons read. This file has
+// the methods that say whether it must run, and health.go those that say whether it works.
+type daemonState struct {
+	a           *Agent
+	name        string
+	keepRunning bool
+	// needs and users are the daemons that it needs and that need it, also through others.
+	needs, users []*daemonState
+	// changed has one element if the state of a user has changed.
 	changed chan struct{}
 	// observed is false until the first put.
-	observed, runs, shouldRun bool
+	observed, runs, shouldRun atomic.Bool
+
+	check *check.Check // nil if there is none
+	// checksIdle is true if the check can pass while the daemon has no service. A login needs a port.
+	checksIdle bool
+	// checking is true while the check runs. down is true if the daemon certainly does not run.
+	checking, down atomic.Bool
 }
 
-func newNeeds(daemons []*filev1.DaemonConfig, held *heldSet) *needs {
-	n := &needs{held: held, daemons: make(map[string]*need)}
+// newDaemonStates returns the state of each daemon, without its check. The config has no cycle of needs.
+func (a *Agent) newDaemonStates(daemons []*filev1.DaemonConfig) map[string]*daemonState {
+	all, direct := make(map[string]*daemonState), make(map[string][]string)
 	for _, d := range daemons {
-		n.daemons[nameOf(d)] = &need{keepRunning: d.GetKeepRunning() || d.GetDriver() == DriverExternal, needs: d.GetNeeds(), changed: make(chan struct{}, 1)}
-	}
-	for _, d := range daemons {
-		for _, name := range d.GetNeeds() {
-			n.daemons[name].neededBy = append(n.daemons[name].neededBy, nameOf(d))
+		direct[nameOf(d)] = d.GetNeeds()
+		all[nameOf(d)] = &daemonState{
+			a: a, name: nameOf(d), keepRunning: d.GetKeepRunning() || d.GetDriver() == DriverExternal, changed: make(chan struct{}, 1),
+			checksIdle: len(d.GetCheck().GetCommand()) > 0 || a.modes[nameOf(d)].ChangeMode == v1.ChangeMode_CHANGE_MODE_GATE,
 		}
 	}
-	return n
+	for _, config := range daemons {
+		d := all[nameOf(config)]
+		for open := slices.Clone(config.GetNeeds()); len(open) > 0; open = open[1:] {
+			if other := all[open[0]]; !slices.Contains(d.needs, other) {
+				d.needs, other.users = append(d.needs, other), append(other.users, d)
+				open = append(open, direct[other.name]...)
+			}
+		}
+	}
+	return all
 }
 
-// changed returns a channel that receives when the result of why may have changed.
-func (n *needs) changed(daemon string) <-chan struct{} { return n.daemons[daemon].changed }
-
-// put stores whether a daemon runs, and whether it should.
-func (n *needs) put(daemon string, runs, shouldRun bool) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	d := n.daemons[daemon]
-	if d.observed && d.runs == runs && d.shouldRun == shouldRun {
+// put stores whether the daemon runs, whether it should, and whether it certainly does not.
+func (d *daemonState) put(runs, shouldRun, down bool) {
+	if d.down.Swap(down) != down {
+		d.a.reports.refresh()
+	}
+	if d.observed.Load() && d.runs.Load() == runs && d.shouldRun.Load() == shouldRun {
 		return
 	}
-	d.observed, d.runs, d.shouldRun = true, runs, shouldRun
-	for _, name := range d.needs {
-		select {
-		case n.daemons[name].changed <- struct{}{}:
-		default:
-		}
+	d.shouldRun.Store(shouldRun)
+	d.runs.Store(runs)
+	d.observed.Store(true)
+	for _, other := range d.needs {
+		signal(other.changed)
 	}
 }
 
-// why says why a daemon must run without a service.
-func (n *needs) why(daemon string) decide.Need {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.whyLocked(daemon)
-}
-
-func (n *needs) whyLocked(daemon string) (need decide.Need) {
-	if n.daemons[daemon].keepRunning {
+// need says why the daemon must run without a service.
+func (d *daemonState) need() (need decide.Need) {
+	if d.keepRunning {
 		return decide.Need{Why: "it has `keep_running`", Sure: true}
 	}
-	for _, name := range n.daemons[daemon].neededBy {
-		// The other worker may not have seen the newest set yet.
-		other := n.daemons[name]
-		if sure := other.runs || other.shouldRun || n.starts(name) || n.whyLocked(name).Sure; sure || !other.observed && !need.Sure {
-			need = decide.Need{Why: name + " needs it", Sure: sure}
+	for _, user := range d.users {
+		unknown := !user.observed.Load()
+		t, _ := d.a.held.taskOf(user.name) // its worker may not have seen the newest set yet
+		if user.runs.Load() || user.shouldRun.Load() || user.keepRunning || t.Starts() {
+			return decide.Need{Why: user.name + " needs it", Sure: true}
+		}
+		if unknown {
+			need.Why = user.name + " needs it"
 		}
 	}
 	return need
 }
 
-// starts reports whether the held set makes a daemon run.
-func (n *needs) starts(daemon string) bool {
-	t, _ := n.held.taskOf(daemon)
-	for _, asked := range t.Services {
-		if asked.Wanted == v1.Wanted_WANTED_SERVING && !asked.Blocked.Forbids(asked.Wanted) {
-			return true
-		}
-	}
-	return false
-}
-
-// await waits until the daemons that a daemon needs are running, and reports whether it has waited.
+// awaitNeeds waits until the daemons that it needs are running, and reports whether it has waited.
 // If Postfix gets a client before Dovecot runs, it refuses that port for a minute.
-func (n *needs) await(ctx context.Context, daemon string) (waited bool) {
+func (d *daemonState) awaitNeeds(ctx context.Context) (waited bool) {
 	ctx, cancel := context.WithTimeout(ctx, neededWithin)
 	defer cancel()
-	missing := func() bool {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		return slices.ContainsFunc(n.daemons[daemon].needs, func(name string) bool { return !n.daemons[name].runs })
-	}
-	waited = missing()
-	for missing() && pause.For(ctx, decide.QuickProbe) {
+	for ctx.Err() == nil && slices.ContainsFunc(d.needs, func(other *daemonState) bool { return !other.runs.Load() }) {
+		pause.For(ctx, decide.QuickProbe)
+		waited = true
 	}
 	return waited
 }

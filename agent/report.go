@@ -31,12 +31,8 @@ var statesWithSessions = []v1.ServiceState{v1.ServiceState_SERVICE_STATE_SERVING
 type reports struct {
 	mu       sync.Mutex
 	services map[string]*serviceReport
-	// version identifies the newest set that the agent has begun to apply.
-	version    version
-	hostFreeze string
-	ahead      bool
-	// hostMembers are the API addresses of the members on this host.
-	hostMembers []string
+	// host has the parts of the heartbeat that are about the whole host, such as that set's version.
+	host *v1.Heartbeat
 	// daemons has the newest report on each daemon. A report is never changed, only replaced.
 	daemons map[string]*v1.DaemonReport
 	// changed has one element if a report changed since the last heartbeat.
@@ -56,12 +52,12 @@ type reports struct {
 // only replaced.
 type serviceReport struct {
 	// ServiceReport is what members get. probed is what the worker found, or else the last agent
-	// process. judged is probed with the state of health.
+	// process. judged is probed with the health of its daemon.
 	*v1.ServiceReport
 	probed, judged *v1.ServiceReport
 	// claim is nil if a set names the service but the config does not have it.
 	claim  *v1.ServiceClaim
-	health *health
+	daemon *daemonState
 	// seen is true after the worker's first report. refuses is true while clients are kept away.
 	seen, refuses bool
 	// answered is when the first probe of its start passed. It is zero once a newer check has ended.
@@ -78,6 +74,7 @@ type serviceReport struct {
 func newReports(claims []*v1.ServiceClaim) *reports {
 	r := &reports{
 		services: make(map[string]*serviceReport),
+		host:     new(v1.Heartbeat),
 		daemons:  make(map[string]*v1.DaemonReport),
 		changed:  make(chan struct{}, 1),
 		updated:  make(chan struct{}),
@@ -88,7 +85,7 @@ func newReports(claims []*v1.ServiceClaim) *reports {
 		close(r.seen)
 	}
 	for _, c := range claims {
-		r.services[c.GetName()] = &serviceReport{ServiceReport: &v1.ServiceReport{Service: c.GetName()}, claim: c, probed: new(v1.ServiceReport), health: new(health)}
+		r.services[c.GetName()] = &serviceReport{ServiceReport: &v1.ServiceReport{Service: c.GetName()}, claim: c, probed: new(v1.ServiceReport), daemon: new(daemonState)}
 	}
 	return r
 }
@@ -111,9 +108,12 @@ func (r *reports) configured() []*serviceReport {
 }
 
 // notify asks for a heartbeat.
-func (r *reports) notify() {
+func (r *reports) notify() { signal(r.changed) }
+
+// signal puts an element into a channel that has room for one.
+func signal(to chan<- struct{}) {
 	select {
-	case r.changed <- struct{}{}:
+	case to <- struct{}{}:
 	default:
 	}
 }
@@ -143,26 +143,16 @@ func (r *reports) begin(set *v1.AssignmentSet, restarts []string, serial uint64)
 			}}
 		}
 	}
-	r.version = versionOf(set)
+	r.host.Epoch, r.host.Generation = set.GetEpoch(), set.GetGeneration()
 	r.notify()
 }
 
-// setHostFreeze records why the host is frozen, or "" if it is not.
-func (r *reports) setHostFreeze(why string) {
+// putHost changes the parts of the heartbeat that are about the whole host.
+func (r *reports) putHost(change func(*v1.Heartbeat)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.hostFreeze != why {
-		r.hostFreeze = why
-		r.notify()
-	}
-}
-
-// setHostMembers records the members on this host.
-func (r *reports) setHostMembers(addresses []string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !slices.Equal(r.hostMembers, addresses) {
-		r.hostMembers = addresses
+	was := proto.CloneOf(r.host)
+	if change(r.host); !proto.Equal(was, r.host) {
 		r.notify()
 	}
 }
@@ -174,16 +164,6 @@ func (r *reports) putDaemon(name string, change func(*v1.DaemonReport)) {
 	next := proto.CloneOf(cmp.Or(r.daemons[name], &v1.DaemonReport{Name: name}))
 	if change(next); !proto.Equal(next, r.daemons[name]) {
 		r.daemons[name] = proto.CloneOf(next)
-		r.notify()
-	}
-}
-
-// setAhead records whether the held set is newer than what members send.
-func (r *reports) setAhead(is bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.ahead != is {
-		r.ahead = is
 		r.notify()
 	}
 }
@@ -288,7 +268,7 @@ func (r *reports) putRefusal(service string, refuses bool) bool {
 
 // replace replaces a report, and asks for a heartbeat if members must know of the change.
 func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
-	health := s.health.state()
+	health := s.daemon.health()
 	if !health.Began.Before(s.answered) {
 		s.answered = time.Time{}
 	}
@@ -365,7 +345,7 @@ func (r *reports) heartbeat() *v1.Heartbeat {
 func (r *reports) peek() *v1.Heartbeat {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	h := &v1.Heartbeat{Epoch: r.version.epoch, Generation: r.version.generation, HostFreeze: r.hostFreeze, Ahead: r.ahead, HostMembers: r.hostMembers, Reports: make([]*v1.ServiceReport, 0, len(r.services))}
+	h := proto.CloneOf(r.host)
 	for _, name := range slices.Sorted(maps.Keys(r.services)) {
 		h.Reports = append(h.Reports, r.services[name].ServiceReport)
 	}

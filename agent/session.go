@@ -61,7 +61,7 @@ type session struct {
 func (s *session) run(ctx context.Context) (*session, error) {
 	defer s.close()
 	if s.behind {
-		s.a.reports.setAhead(true)
+		s.a.reports.putHost(func(h *v1.Heartbeat) { h.Ahead = true })
 	}
 	var next *session
 	group, groupCtx := errgroup.WithContext(ctx)

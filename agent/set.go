@@ -137,18 +137,6 @@ func (h *heldSet) taskOf(daemon string) (task, context.Context) {
 	return t.task, t.current
 }
 
-// daemonOf returns the daemon of a service, and whether the config has that service.
-func (h *heldSet) daemonOf(service string) (string, bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for name, t := range h.tasks {
-		if _, has := t.Services[service]; has {
-			return name, true
-		}
-	}
-	return "", false
-}
-
 // isCurrent reports whether a task is still current. It is called immediately
 // before a change.
 func (h *heldSet) isCurrent(daemon string, was task) bool {

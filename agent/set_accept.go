@@ -48,7 +48,7 @@ func (a *Agent) acceptSets(ctx context.Context) {
 			}
 		case set := <-a.inbox:
 			err := a.accept(set, true)
-			a.reports.setAhead(errors.Is(err, errOlder))
+			a.reports.putHost(func(h *v1.Heartbeat) { h.Ahead = errors.Is(err, errOlder) })
 			if err != nil && !errors.Is(err, errHeld) {
 				a.log.Warn("ignoring a set", "set", versionOf(set), "error", err)
 			}

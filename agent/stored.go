@@ -1,14 +1,11 @@
 package agent
 
 import (
-	"encoding/json"
-	"errors"
-	"io/fs"
 	"log/slog"
 	"maps"
 	"os"
 
-	"github.com/google/renameio/v2"
+	"roster/agent/internal/jsonfile"
 )
 
 // stored has a value for each service, in a JSON file that a restarted agent reads.
@@ -22,11 +19,7 @@ type stored[T comparable] struct {
 
 func readStored[T comparable](path string, log *slog.Logger) *stored[T] {
 	s := &stored[T]{path: path, log: log}
-	text, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(text, &s.values)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := jsonfile.Read(path, &s.values); err != nil {
 		s.values = nil
 		log.Error("cannot read a saved state; continuing without it", "file", path, "error", err)
 	}
@@ -37,10 +30,7 @@ func (s *stored[T]) put(values map[string]T) {
 	if maps.Equal(values, s.values) && !s.unsaved {
 		return
 	}
-	text, err := json.Marshal(values)
-	if err == nil {
-		err = renameio.WriteFile(s.path, text, 0o600)
-	}
+	err := jsonfile.Write(s.path, values)
 	if err != nil && !s.unsaved {
 		s.log.Error("cannot save a state; retrying", "file", s.path, "error", err)
 	}
@@ -66,8 +56,5 @@ func (m *mark) put(set bool) error {
 	if m.set = set; set {
 		return os.WriteFile(m.path, nil, 0o600)
 	}
-	if err := os.Remove(m.path); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
+	return jsonfile.Remove(m.path)
 }

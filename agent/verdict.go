@@ -10,6 +10,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/decide"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -60,7 +61,7 @@ func unknownHealth(err error) *v1.Notice {
 
 // recall begins with the verdicts of the last agent process. They decide about clients until the
 // first probe. Without one, as after an upgrade, a service that the held set assigns counts as ready.
-func (r *reports) recall(was map[string]verdict, held *heldSet, health map[string]*health) {
+func (r *reports) recall(was map[string]verdict, held *heldSet, daemons map[string]*daemonState) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, s := range r.configured() {
@@ -72,8 +73,8 @@ func (r *reports) recall(was map[string]verdict, held *heldSet, health map[strin
 		if s.refuses = v.Refuses; v.Refuses {
 			s.closed, s.closedAlone = time.Now(), time.Now()
 		}
-		s.probed, s.health = &v1.ServiceReport{State: v.State, Pid: v.PID, Gone: v.Gone}, health[s.claim.GetDaemon()]
-		s.health.down.Store(v.Down)
+		s.probed, s.daemon = &v1.ServiceReport{State: v.State, Pid: v.PID, Gone: v.Gone}, daemons[s.claim.GetDaemon()]
+		s.daemon.down.Store(v.Down)
 	}
 	r.refreshLocked()
 }
@@ -98,7 +99,7 @@ func (r *reports) keepVerdicts(ctx context.Context, file *stored[verdict]) {
 		running = ctx.Err() == nil
 		r.mu.Lock()
 		for _, s := range r.configured() {
-			all[s.claim.GetName()] = verdict{s.judged.GetState(), s.judged.GetPid(), s.judged.GetGone(), s.health.down.Load(), s.refuses}
+			all[s.claim.GetName()] = verdict{s.judged.GetState(), s.judged.GetPid(), s.judged.GetGone(), s.daemon.down.Load(), s.refuses}
 		}
 		r.mu.Unlock()
 		file.put(all)
@@ -129,13 +130,10 @@ func (r *reports) standings(services []string) (all []decide.Standing) {
 }
 
 func (r *reports) standing(s *serviceReport) decide.Standing {
-	is := decide.Standing{Claim: s.claim, Report: s.judged, ReadySince: s.ready, Confirmed: r.acked, Closed: s.closed, ClosedAlone: s.closedAlone}
-	for _, refusal := range r.ack.GetRefused() {
-		if refusal.GetService() == s.claim.GetName() {
-			is.Refusal = refusal
-		}
+	return decide.Standing{
+		Claim: s.claim, Report: s.judged, ReadySince: s.ready, Closed: s.closed, ClosedAlone: s.closedAlone,
+		Refusal: slice.Find(r.ack.GetRefused(), (*v1.RefusedService).GetService, s.claim.GetName()), Confirmed: r.acked,
 	}
-	return is
 }
 
 // admit decides about the new clients of a service. It also returns a copy of the service's state.

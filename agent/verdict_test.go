@@ -292,7 +292,7 @@ func TestAServiceIsSickWhileADaemonThatItNeedsFails(t *testing.T) {
 		}
 		h.member.sendSet(set(7, "smtp-inbound", serving))
 		h.checks("auth", errHangs)
-		h.begin(func(a *Agent) { a.health["lmtp"].checksIdle, a.health["auth"].checksIdle = true, true })
+		h.begin(func(a *Agent) { a.daemons["lmtp"].checksIdle, a.daemons["auth"].checksIdle = true, true })
 		h.becomes("smtp-inbound", awaitsCheck)
 		h.stays("smtp-inbound", 5*time.Second, awaitsCheck)
 		h.checks("auth", nil)

@@ -45,7 +45,7 @@ type worker struct {
 	prober   *probe.Prober
 	meter    *meter
 	watch    *daemonWatch
-	health   *health
+	state    *daemonState
 	gate     *gatekeeper
 	// drains has the start of each drain, so that a restarted agent continues them.
 	drains *stored[drainStart]
@@ -73,7 +73,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 		return nil, err
 	}
 	w := &worker{
-		a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode, health: a.health[spec.Name],
+		a: a, name: spec.Name, driver: a.cfg.Drivers[spec.Name], mode: a.modes[spec.Name].ChangeMode, state: a.daemons[spec.Name],
 		watch: &daemonWatch{a: a, spec: spec}, unmanaged: readMark(filepath.Join(spec.Dir, "unmanaged")),
 	}
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
@@ -84,7 +84,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 			return nil, err
 		}
 	}
-	if w.health.check, err = a.cfg.openCheck(d, spec, w.driver); err != nil {
+	if w.state.check, err = a.cfg.openCheck(d, spec, w.driver); err != nil {
 		_ = w.driver.Close()
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
@@ -111,7 +111,7 @@ func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
 		s.resetProbes(decide.HadAnswered(w.a.reports.last(s.name)))
 		wait.Go(func() { w.endSickSessions(ctx, s) })
 	}
-	for _, run := range []func(context.Context){w.run, w.meter.run, w.health.run, w.gate.run, w.watch.run} {
+	for _, run := range []func(context.Context){w.run, w.meter.run, w.state.runCheck, w.gate.run, w.watch.run} {
 		wait.Go(func() { run(ctx) })
 	}
 }
@@ -149,7 +149,7 @@ func (w *worker) step(ctx context.Context, t task) time.Duration {
 
 // sleep waits for the pause, or for a reason to take the next step sooner. current ends with the task.
 func (w *worker) sleep(ctx, current context.Context, pause time.Duration) {
-	over, changed := time.After(pause), w.a.needs.changed(w.name)
+	over := time.After(pause)
 	var look <-chan time.Time
 	var signs hangSigns
 	if slices.ContainsFunc(w.services, (*service).serves) {
@@ -159,7 +159,7 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) {
 		select {
 		case <-ctx.Done():
 		case <-current.Done():
-		case <-changed:
+		case <-w.state.changed:
 		case <-over:
 		case <-w.end:
 			w.end, w.endTime = nil, time.Now()
@@ -177,8 +177,8 @@ func (w *worker) sleep(ctx, current context.Context, pause time.Duration) {
 // hear passes on the parts of an acknowledgement that are about the whole daemon.
 func (w *worker) hear(ack, before *v1.HeartbeatAck) {
 	// If the shared store has failed, all nodes must find out before one ends sessions.
-	if ack.GetFailedChecks() > 0 && before.GetFailedChecks() == 0 && w.health.state().Err == nil {
-		w.health.hurry()
+	if ack.GetFailedChecks() > 0 && before.GetFailedChecks() == 0 && w.state.health().Err == nil {
+		w.state.hurry()
 	}
 	w.watch.hear(ack)
 }

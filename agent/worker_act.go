@@ -47,15 +47,15 @@ func (w *worker) announceDaemon(d decide.Daemon, all decide.Choices) {
 	}
 	w.watch.tellQueue(d, all)
 	shouldRun := all.Set().Runs()
-	w.health.setDown(!w.process.runs && (d.Seen.Crashed || shouldRun && w.retry.Why != "" && !w.retry.portTaken))
-	w.a.needs.put(w.name, w.process.runs, shouldRun)
+	fails := d.Seen.Crashed || shouldRun && w.retry.Why != "" && !w.retry.portTaken
+	w.state.put(w.process.runs, shouldRun, fails && !w.process.runs)
 }
 
 // notKept returns an error if an idle daemon could not be started. No service fails then, so
 // nothing else would show it.
 func (w *worker) notKept(d decide.Daemon, all decide.Choices) error {
 	// An external daemon is kept only because the agent cannot stop it.
-	unneeded := w.services[0].claim.GetDriver() == DriverExternal && len(w.health.users) == 0
+	unneeded := w.services[0].claim.GetDriver() == DriverExternal && len(w.state.users) == 0
 	if _, idle := all[daemon.Idle]; !idle || d.Seen.Running || unneeded {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (w *worker) change(ctx context.Context, t task, d decide.Daemon, all decide
 		}
 	}
 	w.gate.update(ctx) // a service that starts gets no clients yet
-	if !w.process.runs && want.Runs() && w.a.needs.await(ctx, w.name) && !w.stillHolds(t) {
+	if !w.process.runs && want.Runs() && w.state.awaitNeeds(ctx) && !w.stillHolds(t) {
 		return
 	}
 	w.retry.tried(want)
@@ -125,7 +125,7 @@ func (w *worker) report(ctx context.Context, t task, d decide.Daemon, all decide
 				r, pause = s.probe(ctx, d, d.Services[i], all[s.name], w.software.KeepsBans)
 			}
 			if s.probes.Answered && !answered {
-				w.health.await(s.name)
+				w.state.awaitCheck(s.name)
 			}
 			if pauses[i] = pause; r == nil || ctx.Err() != nil {
 				return

@@ -163,7 +163,7 @@ func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceRepo
 		}
 		count = len(sockets.Remote(open))
 	}
-	if count == 0 || r.GetCheckFailed() && !w.health.failsAgain(ctx, ordered) {
+	if count == 0 || r.GetCheckFailed() && !w.state.failsAgain(ctx, ordered) {
 		return nil
 	}
 	return ender.EndAll(ctx, endpoints, count, decide.EndWithin, func(most int) error {

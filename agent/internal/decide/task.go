@@ -2,6 +2,7 @@ package decide
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	v1 "roster/proto/roster/v1"
@@ -59,23 +60,23 @@ func (t Task) Equal(u Task) bool {
 	return t.Known == u.Known && t.StopsDaemon == u.StopsDaemon && maps.Equal(t.Services, u.Services)
 }
 
+// asks reports whether one of the requests fits.
+func (t Task) asks(fits func(Request) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(t.Services)), fits)
+}
+
 // WantsNothing reports whether the set names none of the daemon's services.
 func (t Task) WantsNothing() bool {
-	for _, asked := range t.Services {
-		if asked.Wanted != v1.Wanted_WANTED_UNSPECIFIED {
-			return false
-		}
-	}
-	return true
+	return !t.asks(func(r Request) bool { return r.Wanted != v1.Wanted_WANTED_UNSPECIFIED })
+}
+
+// Starts reports whether the task makes the daemon run.
+func (t Task) Starts() bool {
+	return t.asks(func(r Request) bool { return r.Wanted == v1.Wanted_WANTED_SERVING && !r.Blocked.Forbids(r.Wanted) })
 }
 
 // TakesOver reports whether the task allows the agent to take over a daemon
 // that is already running.
 func (t Task) TakesOver() bool {
-	for _, asked := range t.Services {
-		if asked.Wanted != v1.Wanted_WANTED_UNSPECIFIED && !asked.Blocked.Forbids(asked.Wanted) {
-			return true
-		}
-	}
-	return false
+	return t.asks(func(r Request) bool { return r.Wanted != v1.Wanted_WANTED_UNSPECIFIED && !r.Blocked.Forbids(r.Wanted) })
 }
