@@ -128,6 +128,7 @@ func (b *testMachine) goldenQueueMove() {
 	c.Mode = v1.AgentMode_AGENT_MODE_OBSERVE // so it is ready without a slot
 	b.register("queue-2", c)
 	b.mustDo(b.reports("queue-2", serving, service))
+	b.mustDo(&storev1.ActivateNode{Id: "queue-2"})
 	r := b.reports("queue-1", drained, service)
 	r.Daemons = []*v1.DaemonReport{{Name: "postfix", MovesQueue: true, Queue: &v1.QueueSummary{Messages: 1}}}
 	b.mustDo(r)

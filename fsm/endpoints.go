@@ -19,14 +19,14 @@ func Assignments(n *v1.Node) *v1.NodeAssignments {
 
 // Endpoints returns the endpoints of a node's assigned services with their
 // current states. They are in the order of the assignments, then of the agent's
-// claims.
+// claims. GetsClients is not set, since it depends on other nodes.
 func Endpoints(n *v1.Node) []*v1.Endpoint {
 	var endpoints []*v1.Endpoint
 	for _, a := range n.GetAssignments() {
 		state := endpointState(n, a)
 		for _, e := range record.Claim(n, a.GetService()).GetEndpoints() {
 			endpoints = append(endpoints, &v1.Endpoint{
-				Service: a.GetService(), Node: n.GetId(), State: state,
+				Service: a.GetService(), Node: n.GetId(), State: state, Verdict: record.Verdict(n, a.GetService()),
 				Host: e.GetHost(), Port: e.GetPort(), Tls: e.GetTls(), Path: e.GetPath(), ProxyProtocol: e.GetProxyProtocol(),
 			})
 		}

@@ -31,11 +31,11 @@ func TestEndpointsHaveTheStateOfTheirService(t *testing.T) {
 func TestAnEndpointHasEveryFieldOfItsClaim(t *testing.T) {
 	claimed := &v1.Endpoint{Host: "mail-1", Port: 443, Tls: v1.Tls_TLS_IMPLICIT, Path: "/jmap", ProxyProtocol: v1.ProxyProtocol_PROXY_PROTOCOL_V2}
 	got := Endpoints(&v1.Node{
-		Id: "node-1", Assignments: []*v1.Assignment{{Service: "jmap"}},
+		Id: "node-1", Assignments: []*v1.Assignment{{Service: "jmap", Wanted: v1.Wanted_WANTED_SERVING}},
 		Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "jmap", Endpoints: []*v1.Endpoint{claimed}}}},
 	})[0].ProtoReflect()
 	for i, fields := 0, got.Descriptor().Fields(); i < fields.Len(); i++ {
-		if !got.Has(fields.Get(i)) {
+		if !got.Has(fields.Get(i)) && fields.Get(i).Name() != "gets_clients" {
 			t.Errorf("%s is missing", fields.Get(i).Name())
 		}
 	}

@@ -31,6 +31,7 @@ func (d *draft) putNode(before, after *v1.Node) *storev1.Result {
 	}
 	d.nodes.put(after)
 	d.notePlanning(before, after)
+	d.keepNames(before, after)
 	if record.Drained(after) && !record.Drained(before) {
 		d.emit(&v1.Event{Kind: EventNodeDrained, Node: after.GetId()})
 	}
@@ -55,6 +56,7 @@ func takeEffect(n *v1.Node) {
 	if settings.GetActivated() && n.Mode == v1.AgentMode_AGENT_MODE_OBSERVE {
 		n.Mode = v1.AgentMode_AGENT_MODE_ACT
 	}
+	n.Unplaced = record.Unplaced(n)
 	n.Labels = nil
 	if size := len(claims.GetLabels()) + len(settings.GetLabels()); size > 0 {
 		n.Labels = make(map[string]string, size)
@@ -104,6 +106,7 @@ func (d *draft) removeNode(before *v1.Node, c *storev1.RemoveNode) *storev1.Resu
 		Message: reasons.OfEvent(EventNodeRemoved, "region", before.GetRegion(), "zone", before.GetZone()),
 	})
 	d.notePlanning(before, nil)
+	d.keepNames(before, nil)
 	return &storev1.Result{Generation: before.GetGeneration(), Changed: true}
 }
 

@@ -61,8 +61,12 @@ func (d *draft) mirror(n *v1.Node) {
 		}
 	}
 	// Put the services into the pool that a topology import would create for this node.
-	// Services that already have a slot in another pool stay there.
+	// Services that already have a slot in another pool stay there. An unplaced node gets its
+	// pool by a move.
 	old, now := poolNameOf(n.GetAssignments()), poolNameOf(kept)
+	if n.GetUnplaced() {
+		now = ""
+	}
 	for i, a := range kept {
 		if a.GetPool() != now && (a.GetPool() == "" || a.GetPool() == old) {
 			kept[i] = record.CopyAssignment(a)

@@ -51,6 +51,10 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Topology.dns":                          {schema: schema2},
 	"roster.store.v1.SnapshotHeader.zone_version":     {schema: schema2},
 	"roster.v1.ServiceReport.gone":                    {schema: schema3},
+	"roster.v1.Node.unplaced":                         {schema: schema3},
+	"roster.store.v1.SnapshotHeader.former_places":    {schema: schema3},
+	"roster.v1.Endpoint.verdict":                      {schema: schema3},
+	"roster.v1.Endpoint.gets_clients":                 {schema: schema3},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

@@ -38,6 +38,8 @@ type core struct {
 	loopIndex uint64
 	// See ZoneVersion.
 	zoneVersion uint64
+	// See FormerPlaces.
+	former []*storev1.FormerPlace
 
 	// The number of nodes.
 	nodeCount   int

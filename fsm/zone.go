@@ -7,7 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/eligible"
 	"roster/fsm/record"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -22,6 +24,47 @@ const zoneDay = 24 * time.Hour
 // ZoneVersion returns the version of the DNS zone. Its low 32 bits are the serial. States with
 // the same version give the same zone, and a later state never has a lower version.
 func (s *State) ZoneVersion() uint64 { return s.zoneVersion }
+
+// maxFormerPlaces is how many places the state remembers. The oldest one is forgotten first.
+const maxFormerPlaces = 200
+
+// FormerPlaces returns the regions and stores that nodes have left. Clients may still use their names.
+func (s *State) FormerPlaces() []*storev1.FormerPlace { return s.former }
+
+// keepNames remembers the places that a node leaves. after is nil for a removed node.
+func (d *draft) keepNames(before, after *v1.Node) {
+	if before == nil || record.Unplaced(before) || !d.since(schema3) {
+		return
+	}
+	if region := before.GetRegion(); region != "" && region != after.GetRegion() && d.effective.GetDns() != nil {
+		d.remember(&storev1.FormerPlace{Region: region})
+	}
+	if after == nil {
+		d.rememberStores(before)
+	}
+}
+
+// rememberStores remembers the stores from which a removed node served its pools.
+func (d *draft) rememberStores(n *v1.Node) {
+	for _, pool := range d.effective.GetPools() {
+		for _, service := range pool.GetServices() {
+			place := &storev1.FormerPlace{Service: service, Pool: pool.GetName(), Store: record.Store(n, service)}
+			if place.GetStore() == record.Local {
+				place.Node = n.GetId()
+			}
+			// A drained node has no assignments left.
+			served := record.Assignment(n, service).GetPool() == pool.GetName() || n.GetSettings().GetDrain() != nil && eligible.Selects(pool)(n)
+			if served && place.GetStore() != "" {
+				d.remember(place)
+			}
+		}
+	}
+}
+
+func (d *draft) remember(place *storev1.FormerPlace) {
+	others := slices.DeleteFunc(slices.Clone(d.former), func(old *storev1.FormerPlace) bool { return proto.Equal(old, place) })
+	d.former = append(others[max(0, len(others)+1-maxFormerPlaces):], place)
+}
 
 // advanceZone raises the version if this entry may have changed the zone. The version follows
 // the leader's time, because a restored state cannot know how far a counter has come.
@@ -42,9 +85,10 @@ func zoneTicks(t time.Time) uint64 {
 	return uint64(max(0, t.UnixMilli())) / (1000 / zoneTicksPerSecond)
 }
 
-// changesZone reports whether this entry changed anything that internal/zone reads.
+// changesZone reports whether this entry changed anything that package traffic reads for the zone.
 func (d *draft) changesZone() bool {
-	if d.effective != d.base.effective || (d.safeMode == nil) != (d.base.safeMode == nil) || len(d.freezes.rows) > 0 {
+	if d.effective != d.base.effective || (d.safeMode == nil) != (d.base.safeMode == nil) || len(d.freezes.rows) > 0 ||
+		d.since(schema3) && d.safeMode != d.base.safeMode {
 		return true
 	}
 	for id, m := range d.members.rows {
@@ -53,7 +97,7 @@ func (d *draft) changesZone() bool {
 		}
 	}
 	for id, after := range d.nodes.rows {
-		if before := d.base.Node(id); before == nil || after == nil || !sameForZone(before, after) {
+		if before := d.base.Node(id); before == nil || after == nil || !sameForZone(before, after) || d.since(schema3) && !sameVerdicts(before, after) {
 			return true
 		}
 	}
@@ -71,4 +115,14 @@ func sameForZone(a, b *v1.Node) bool {
 			return x.GetService() == y.GetService() && x.GetWanted() == y.GetWanted() && x.GetPool() == y.GetPool() && x.GetStandIn() == y.GetStandIn() &&
 				record.Serves(was) == record.Serves(is) && record.Fails(was) == record.Fails(is)
 		})
+}
+
+// sameVerdicts compares what the rule of traffic reads beyond sameForZone, which has compared the
+// services.
+func sameVerdicts(a, b *v1.Node) bool {
+	return a.GetUnplaced() == b.GetUnplaced() && slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
+		service := x.GetService()
+		return record.Report(a, service).GetState() == record.Report(b, service).GetState() && record.Gone(a, service) == record.Gone(b, service) &&
+			proto.Equal(x.GetUnreadyTime(), y.GetUnreadyTime()) && proto.Equal(x.GetRestartTime(), y.GetRestartTime())
+	})
 }

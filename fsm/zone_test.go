@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"reflect"
+	"strconv"
 	"testing"
 	"time"
 
@@ -11,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"pgregory.net/rapid"
 
-	"roster/internal/traffic"
+	"roster/fsm/internal/traffic"
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -42,7 +43,9 @@ func ownAddress(id string, c *v1.NodeClaims) *v1.NodeClaims {
 }
 
 func zoneOf(s *State) *zone.Zone {
-	return zone.Build(traffic.Cluster{Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode() != nil, Freezes: s.Freezes()}, s.MemberAddresses(), 0)
+	answer := traffic.New(traffic.Cluster{Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode(), Freezes: s.Freezes(), Former: s.FormerPlaces()}).Answer()
+	answer.Members = s.MemberAddresses()
+	return zone.Build(answer)
 }
 
 // later compares serials as a secondary does.
@@ -77,7 +80,7 @@ func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
 			case *storev1.UpdateNode:
 				c.Region = proto.String(rapid.SampledFrom([]string{"a", "b"}).Draw(r, "region"))
 			case *storev1.ReportNode:
-				c.Reports[0].CheckFailed = rapid.Bool().Draw(r, "sick")
+				c.Reports[0].CheckFailed, c.Reports[0].Gone = rapid.Bool().Draw(r, "sick"), rapid.Bool().Draw(r, "gone")
 			}
 			before := b.m.State()
 			b.now = b.now.Add(rapid.SampledFrom([]time.Duration{0, -time.Second}).Draw(r, "the clock stands still"))
@@ -94,7 +97,7 @@ func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
 }
 
 func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
-	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 5 { // Leaves changes only weights, and DNS has none
+	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 6 { // Leaves changes only weights, and DNS has none
 		t.Errorf("traffic.Cluster has %d fields: changesZone must compare a new one, and server/internal/dns must set it", fields)
 	}
 	b := published(t)
@@ -165,5 +168,24 @@ func TestDNSNeedsSchema2(t *testing.T) {
 	b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})
 	if version := b.m.State().ZoneVersion(); version != 0 {
 		t.Errorf("schema 1 stores the version %d", version)
+	}
+}
+
+func TestARegionKeepsItsNamesAfterItsLastNodeAndASnapshot(t *testing.T) {
+	b := published(t)
+	b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: proto.String("moved")})
+	b.mustDo(&storev1.UpdateNode{Id: "node-1", Region: proto.String("removed")})
+	b.mustDo(&storev1.RemoveNode{Id: "node-1", Force: true})
+	z := zoneOf(b.restoredFrom(b.m.Snapshot()).m.State())
+	for _, region := range []string{"moved", "removed"} {
+		if got := z.Addresses["imap."+region+".z.test."]; len(got) != 3 {
+			t.Errorf("region %s has %v", region, got)
+		}
+	}
+	for i := range 2 * maxFormerPlaces {
+		b.mustDo(&storev1.UpdateNode{Id: "node-2", Region: proto.String("r" + strconv.Itoa(i))})
+	}
+	if got := len(b.m.State().FormerPlaces()); got != maxFormerPlaces {
+		t.Errorf("%d places are remembered", got)
 	}
 }

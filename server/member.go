@@ -19,6 +19,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/authority"
 	"roster/server/expiry"
+	"roster/server/internal/backends"
 	"roster/server/internal/dns"
 	"roster/server/internal/leader"
 	"roster/server/internal/portwatch"
@@ -40,6 +41,7 @@ type Member struct {
 	leader   *rpc.LeaderClient
 	hub      *session.Hub
 	ports    *portwatch.Watcher
+	backends backends.Source
 	peer     *rpc.Peer
 	loop     *leader.Loop
 	grpc     *grpc.Server

@@ -136,7 +136,7 @@ func (m *Member) createServices(certs certificates) (err error) {
 	m.ports = portwatch.New(m.machine.State, m.cfg.Network.Dial)
 	m.hub, err = session.New(session.Config{
 		Machine: m.machine, Proposer: m.leader, HasLeader: m.raft.HearsLeader, Fresh: m.leader.Fresh,
-		Heartbeat: m.cfg.Heartbeat, Logger: m.log, Ports: m.ports, Clock: m.cfg.Clock,
+		Heartbeat: m.cfg.Heartbeat, Logger: m.log, Ports: m.ports, Backends: &m.backends, Clock: m.cfg.Clock,
 	})
 	if err != nil {
 		return err
@@ -151,7 +151,7 @@ func (m *Member) createServices(certs certificates) (err error) {
 	m.peer = &rpc.Peer{Self: m.identity.ID, Raft: m.raft, Leader: m.leader, Peers: m.peers, Table: m.reach, Recheck: m.recheckConnections}
 	m.services = rpc.Member{
 		Self: m.identity.ID, Name: m.identity.Name, Leader: m.leader, Machine: m.machine, Raft: m.raft, Peers: m.peers, Hub: m.hub, Peer: m.peer, WithTimings: m.cfg.Timings.Over,
-		Queries: rpc.NewQueryQueue(), Survival: m.survival.Of, Signer: m.signer, Expiry: m.expiry,
+		Queries: rpc.NewQueryQueue(), Survival: m.survival.Of, Signer: m.signer, Expiry: m.expiry, Backends: &m.backends,
 	}
 	m.grpc = m.newAPIServer(certs.api, false)
 	return nil
@@ -190,6 +190,7 @@ func (m *Member) Run(ctx context.Context) error {
 	for _, run := range []func(context.Context) error{
 		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
 		m.renewCertificate, m.watchExpiry, m.markHost, m.ports.Run, m.serveDNS, m.followScaled,
+		func(ctx context.Context) error { return m.backends.Run(ctx, m.machine) },
 	} {
 		group.Go(func() error { return run(ctx) })
 	}

@@ -161,5 +161,5 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 
 // chosen returns the renderer that the flags ask for.
 func (r *renderer) chosen() render.Renderer {
-	return render.Renderer{Name: r.name, Format: r.format, Options: r.options, Stale: r.stale, Limit: r.sh.connect.Call}
+	return render.Renderer{Format: r.format, Options: r.options, Stale: r.stale, Limit: r.sh.connect.Call, Compute: r.computeTraffic}
 }

@@ -34,7 +34,7 @@ away first, run "roster node drain".`,
 		ValidArgsFunction: sh.completeNodes,
 	}
 	cmd.Flags().StringSliceVar(&request.Members, "with-member", nil, "`member` that you want to stop too, by its name or id; separate several with commas")
-	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "accept that users cannot read the mailboxes that exist only on these nodes")
+	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "accept that users cannot read the mailboxes that exist only on these nodes, or that sick nodes get clients")
 	must(cmd.RegisterFlagCompletionFunc("with-member", func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		return sh.complete(memberNames)(cmd, nil, typed)
 	}))

@@ -15,9 +15,9 @@ import (
 
 // Ready reports whether a node counts for the floor of a service. The service must be
 // assigned to serve there, its last report must pass [Serves], and the node must be up or
-// suspect. All packages use this definition of ready.
+// suspect, and not [Unplaced]. All packages use this definition of ready.
 func Ready(n *v1.Node, service string) bool {
-	return Live(n) && Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING && Serving(n, service)
+	return Verdict(n, service) == v1.Verdict_VERDICT_READY && !Unplaced(n)
 }
 
 // Live reports whether a node is up or suspect, so that its last reports still count.

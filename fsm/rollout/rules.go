@@ -14,6 +14,7 @@ var conditions = []func(*wave) rule[change]{
 	stateless(belowFloor),
 	noReplacement,
 	lastOfStore,
+	keepsHalf,
 	noSpareNode,
 	maxMoving,
 }

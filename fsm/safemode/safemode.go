@@ -62,7 +62,7 @@ type View struct {
 // database fails, the checks fail on one node after another.
 //
 // Nodes that have been lost for replace_after do not count, because other nodes
-// already have their slots.
+// already have their slots. Neither do nodes that are drained and empty, or unplaced.
 func Decide(v View) *storev1.SafeModeChange {
 	if v.SafeMode == nil && v.fewLost() {
 		return nil
@@ -99,8 +99,8 @@ func (v View) fewLost() bool {
 	return true
 }
 
-// recent leaves out nodes that have been down, or have failed a check, for
-// replace_after. It measures this time at the start of safe mode, or now if safe
+// recent leaves out nodes that should have no clients, and those that have been down, or have failed
+// a check, for replace_after. It measures this time at the start of safe mode, or now if safe
 // mode is off.
 func (v View) recent() []*v1.Node {
 	at := v.Now
@@ -108,6 +108,9 @@ func (v View) recent() []*v1.Node {
 		at = v.SafeMode.GetStartTime().AsTime()
 	}
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n *v1.Node) bool {
+		if record.Drained(n) || record.Unplaced(n) {
+			return true
+		}
 		if v.Silent(n.GetId()) {
 			return n.GetState() == v1.NodeState_NODE_STATE_DOWN && n.GetStateChangeTime() != nil &&
 				!at.Before(n.GetStateChangeTime().AsTime().Add(v.replaceAfter()))

@@ -311,3 +311,20 @@ func TestSafeModeNamesTheNodesWhoseChecksFailApartFromTheSilent(t *testing.T) {
 	nodes[1].Reports[0].CheckFailed, nodes[2].Reports[0].CheckFailed = false, false
 	mustEnd(t, inSafeMode(withSilent(nodes)), "FEW_NODES_SILENT")
 }
+
+func TestNodesWithoutClientsDoNotCount(t *testing.T) {
+	for name, change := range map[string]func(*v1.Node){
+		"drained":  func(n *v1.Node) { n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{}} },
+		"unplaced": func(n *v1.Node) { n.Unplaced, n.Mode = true, v1.AgentMode_AGENT_MODE_OBSERVE },
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodes := threeRegions(10)
+			mustBegin(t, withSilent(nodes, "node-1", "node-4", "node-7", "node-10"), true)
+			change(nodes[0])
+			change(nodes[3])
+			mustBegin(t, withSilent(nodes, "node-1", "node-4", "node-7", "node-10"), false)
+			// They do not hide the loss of others either: three of eight are more than 30 %.
+			mustBegin(t, withSilent(nodes, "node-2", "node-5", "node-7"), true)
+		})
+	}
+}

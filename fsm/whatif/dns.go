@@ -10,7 +10,6 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
-	"roster/internal/traffic"
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -25,16 +24,19 @@ func (c *Cluster) checkDNS(effective *v1.Topology, target *placement.Target) ([]
 	if effective.GetDns() == nil && c.Topology.GetDns() == nil {
 		return nil, nil
 	}
-	before := slices.SortedFunc(slices.Values(c.Nodes), func(a, b *v1.Node) int { return cmp.Compare(a.GetId(), b.GetId()) })
-	slots, after := target.Wanted(effective), make([]*v1.Node, len(before))
-	for i, n := range before {
-		after[i] = record.Copy(n)
-		after[i].Assignments = nil
+	byID := func(a, b *v1.Node) int { return cmp.Compare(a.GetId(), b.GetId()) }
+	before := Cluster{Nodes: slices.SortedFunc(slices.Values(c.Nodes), byID), Topology: c.Topology, Former: c.Former}
+	after := Cluster{Nodes: slices.Clone(before.Nodes), Topology: effective, Former: c.Former}
+	slots := target.Wanted(effective)
+	for i, n := range after.Nodes {
+		n = record.Copy(n)
+		after.Nodes[i], n.Assignments = n, nil
+		n.Unplaced = n.GetUnplaced() && len(slots[n.GetId()]) == 0
 		for _, service := range slices.Sorted(maps.Keys(slots[n.GetId()])) {
-			after[i].Assignments = append(after[i].Assignments, &v1.Assignment{Service: service, Pool: slots[n.GetId()][service], Wanted: v1.Wanted_WANTED_SERVING})
+			n.Assignments = append(n.Assignments, &v1.Assignment{Service: service, Pool: slots[n.GetId()][service], Wanted: v1.Wanted_WANTED_SERVING})
 		}
 	}
-	faults, warnings := zone.CheckPlanned(traffic.Cluster{Nodes: before, Topology: c.Topology}, traffic.Cluster{Nodes: after, Topology: effective})
+	faults, warnings := zone.CheckPlanned(before.Traffic(nil).Answer(), after.Traffic(nil).Answer(), effective.GetPolicy().GetDrainDelay().AsDuration())
 	if len(faults) == 0 || effective == c.Topology {
 		return append(faults, warnings...), nil
 	}

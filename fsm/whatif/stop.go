@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/floor"
+	"roster/fsm/internal/traffic"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/proto/reasons"
@@ -32,8 +33,8 @@ type StopCheck struct {
 
 // CheckStop checks whether nodes may stop now, all at once, so that every service
 // keeps its floor in force. Services that are not ready now count as lost
-// already, and so do those on suspect and unconfirmed nodes. If no other node serves some mailboxes, the nodes may stop only if
-// allowed is true. The error is ErrUnknownNode.
+// already, and so do those on suspect and unconfirmed nodes. If no other node serves some mailboxes, or sick
+// nodes would get clients, the nodes may stop only if allowed is true. The error is ErrUnknownNode.
 func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string, allowed bool) (StopCheck, error) {
 	unmatched := map[string]bool{}
 	for _, id := range ids {
@@ -57,7 +58,7 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 		return why != nil
 	})
 	check := checkFloors(floor.CountServers(nodes, floors), floor.CountServers(left, floors), floors)
-	alone := unreachable(missing(served(nodes), served(left)))
+	alone := append(unreachable(missing(served(nodes), served(left))), neededBySick(nodes, stopping)...)
 	if len(alone) > 0 && !allowed && check.OK {
 		check.OK, check.Reasons = false, nil // kept floors do not explain why the nodes must not stop
 	}
@@ -69,6 +70,26 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 		check.Reasons = append(check.Reasons, doubts[:min(len(doubts), maxDoubts)]...)
 	}
 	return check, nil
+}
+
+// neededBySick returns a reason for each stopping service without which sick nodes get clients.
+func neededBySick(nodes []*v1.Node, stopping map[string]bool) (all []*v1.Reason) {
+	// The sick nodes that stop too no longer count.
+	half := traffic.CountHalf(slices.DeleteFunc(slices.Clone(nodes), func(n *v1.Node) bool {
+		return stopping[n.GetId()] && !slices.ContainsFunc(n.GetReports(), record.Serves)
+	}))
+	for _, n := range nodes {
+		for _, a := range n.GetAssignments() {
+			if !stopping[n.GetId()] || !record.Ready(n, a.GetService()) {
+				continue
+			}
+			if why := half.Needs(n, a.GetService()); why != nil {
+				all = append(all, why)
+			}
+			half.Take(n, a.GetService())
+		}
+	}
+	return all
 }
 
 // maxDoubts limits how many reasons explain why ready nodes were not counted.

@@ -156,3 +156,16 @@ func TestAStopIsRightExactlyWhereNoFloorIsLeft(t *testing.T) {
 		}
 	})
 }
+
+func TestNodesMayNotStopIfSickNodesWouldGetTheirClients(t *testing.T) {
+	nodes := []*v1.Node{serving("node-1", "imap"), serving("node-2", "imap"), serving("node-3", "imap"), serving("node-4", "imap")}
+	for _, n := range nodes[2:] {
+		n.Reports[0].CheckFailed, n.Assignments[0].UnreadyTime = true, stamp(0)
+	}
+	for ids, want := range map[string]bool{"node-1": false, "node-3": true, "node-1 node-3": true} {
+		check, err := CheckStop(nodes, floors(map[string]uint32{"imap": 1}), strings.Fields(ids), false)
+		if err != nil || check.OK != want || !want && check.Reasons[0].GetCode() != reasons.SickNodesNeedIt {
+			t.Errorf("%s: %+v, %v", ids, check, err)
+		}
+	}
+}

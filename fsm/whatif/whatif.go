@@ -66,6 +66,8 @@ type Cluster struct {
 	Prefer []*v1.Slot
 	// Sizes in force of the pools with `scale`, sorted by pool.
 	Sizes []*v1.PoolSize
+	// The regions and stores that nodes have left.
+	Former []*storev1.FormerPlace
 }
 
 // Offline returns a cluster of nodes that topology.ParseNodes has read. All nodes

@@ -41,9 +41,9 @@ var mayImport = []struct {
 	{"fsm/floor", append(rules, "fsm/effect", "fsm/floor")},
 	{"fsm/freeze", append(rules, "fsm/effect", "fsm/eligible", "fsm/freeze")},
 	{"fsm/placement", append(shared, "fsm/placement")},
-	{"fsm/rollout", append(shared, "fsm/placement", "fsm/rollout")},
+	{"fsm/rollout", append(shared, "fsm/internal/traffic", "fsm/placement", "fsm/rollout")},
 	{"fsm/safemode", append(shared, "fsm/placement")},
-	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/traffic", "internal/zone")},
+	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/whatif", "fsm/internal/traffic", "internal/zone")},
 	{"fsm/planner", []string{"proto", "fsm"}},
 	{"fsm", append(shared, "internal/maintenance", "fsm/canonical")},
 	{"client", []string{"proto", "client"}},
@@ -51,10 +51,9 @@ var mayImport = []struct {
 	{"agent", []string{"proto", "client", "agent", "internal/freeport", "internal/metric", "internal/samehost", "internal/service"}},
 	{"server/internal/scale", []string{"proto", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/scale")},
-	{"server", []string{"proto", "fsm", "client", "server", "internal/freeport", "internal/maintenance", "internal/metric", "internal/samehost", "internal/loadfile", "internal/service", "internal/traffic", "internal/zone"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/maintenance", "internal/metric", "internal/samehost", "internal/service", "internal/traffic", "internal/zone"}},
-	{"internal/traffic", []string{"proto", "fsm/record", "fsm/freeze", "fsm/location"}},
-	{"internal/render", []string{"proto", "client", "internal/service", "internal/traffic", "internal/zone"}},
+	{"server", []string{"proto", "fsm", "client", "server", "internal/freeport", "internal/maintenance", "internal/metric", "internal/samehost", "internal/loadfile", "internal/service", "internal/zone"}},
+	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/maintenance", "internal/metric", "internal/samehost", "internal/service", "internal/zone"}},
+	{"internal/render", []string{"proto", "client", "internal/service", "internal/zone"}},
 	{"internal", []string{"proto", "internal"}},
 	{"scripts", []string{}},
 	{"integration/checker", []string{"integration/checker"}},
@@ -65,7 +64,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/slice", "agent/internal/decide", "internal/service", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "internal/traffic", "internal/maintenance"}
+var pure = []string{"internal/slice", "agent/internal/decide", "internal/service", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "fsm/internal/traffic", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

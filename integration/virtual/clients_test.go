@@ -81,11 +81,11 @@ func (w *world) weights(a *judge.Attempt) map[string]int {
 		}
 		a.NoName = len(nodes) == 0
 	case judge.HAProxy, judge.Nginx:
-		f := w.paths.files[a.Path]
-		for _, s := range f.backends[name] {
+		servers := w.paths.files[a.Path].servers[w.balancerPorts()[name]]
+		for _, s := range servers {
 			weights[s.node] = w.weightInFile(s, a.Service)
 		}
-		a.NoName, a.Stale = len(f.backends[name]) == 0, f.stale
+		a.NoName = len(servers) == 0
 	default:
 		for _, h := range w.hosts {
 			if h.joined && (a.Store == "" || h.Store == a.Store) {
@@ -104,8 +104,8 @@ func (w *world) weightOf(h *host, c judge.Client) int {
 		return last.weight
 	case c.Path == judge.Gate && !h.observes && h.daemon(c.Service).accepts():
 		return 1
-	case c.Path == judge.List && slices.ContainsFunc(w.paths.ready[h.ID], func(e *v1.Endpoint) bool {
-		return e.GetService() == c.Service && e.GetState() == v1.EndpointState_ENDPOINT_STATE_READY
+	case c.Path == judge.List && slices.ContainsFunc(w.paths.endpoints[h.ID], func(e *v1.Endpoint) bool {
+		return e.GetService() == c.Service && e.GetGetsClients()
 	}):
 		return 1
 	}

@@ -3,7 +3,6 @@ package virtual
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"roster/client"
+	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/render"
 	v1 "roster/proto/roster/v1"
@@ -21,8 +21,8 @@ import (
 type paths struct {
 	// answers are those of the agents' ports.
 	answers map[judge.Start]answer
-	// ready has the ready endpoints by node.
-	ready map[string][]*v1.Endpoint
+	// endpoints are those of the watch, by node.
+	endpoints map[string][]*v1.Endpoint
 	files map[judge.Path]*file
 	zone  zone
 	// known has the clients that have once found a node. Before that, nobody uses their path.
@@ -41,10 +41,8 @@ type answer struct {
 
 // file is a rendered config.
 type file struct {
-	// backends has the servers by the name of their backend.
-	backends map[string][]listed
-	// stale is true if the renderer refuses to replace it.
-	stale bool
+	// servers has the servers by the port of the balancer.
+	servers map[uint16][]listed
 }
 
 // listed is a server in a file.
@@ -58,7 +56,7 @@ type listed struct {
 // followPaths starts the programs that keep the paths current.
 func (w *world) followPaths() {
 	w.paths = paths{
-		answers: map[judge.Start]answer{}, ready: map[string][]*v1.Endpoint{}, known: map[judge.Client]bool{}, shown: map[judge.Client]string{},
+		answers: map[judge.Start]answer{}, endpoints: map[string][]*v1.Endpoint{}, known: map[judge.Client]bool{}, shown: map[judge.Client]string{},
 		files: map[judge.Path]*file{judge.HAProxy: {}, judge.Nginx: {}},
 	}
 	api := w.client(w.outside)
@@ -108,13 +106,13 @@ func (w *world) followEndpoints(api *client.Client) {
 	err := client.Watch(w.ctx, "endpoints", v1.NewEndpointServiceClient(api).WatchEndpoints, &v1.WatchEndpointsRequest{}, func(m *v1.WatchEndpointsResponse) error {
 		w.locked(func() {
 			if m.GetReset_() {
-				clear(w.paths.ready)
+				clear(w.paths.endpoints)
 			}
 			for _, id := range m.GetRemoved() {
-				delete(w.paths.ready, id)
+				delete(w.paths.endpoints, id)
 			}
 			for _, n := range m.GetNodes() {
-				w.paths.ready[n.GetNode()] = n.GetEndpoints()
+				w.paths.endpoints[n.GetNode()] = n.GetEndpoints()
 			}
 		})
 		return nil
@@ -124,43 +122,66 @@ func (w *world) followEndpoints(api *client.Client) {
 	}
 }
 
-// followFile does what `roster endpoint render --watch` does.
-func (w *world) followFile(api *client.Client, path judge.Path, f *file) {
-	ports := map[string]uint16{"smtp-outbound": 2525}
-	if stores := w.story.Stores(); len(stores) > 1 {
-		for i, service := range w.story.Cluster.Services {
-			for j, store := range stores {
-				ports[service+"-"+store] = uint16(10000 + 100*i + j)
-			}
+// balancerPorts returns the ports that clients dial, by the name that the operator has for the backend.
+func (w *world) balancerPorts() map[string]uint16 {
+	ports, stores := map[string]uint16{}, w.story.Stores()
+	for i, service := range w.story.Cluster.Services {
+		if len(stores) < 2 || story.Queues(service) {
+			ports[service] = uint16(10000 + 100*i)
+			continue
+		}
+		for j, store := range stores {
+			ports[service+"-"+store] = uint16(10000 + 100*i + j)
 		}
 	}
+	if ports["imap"] != 0 {
+		ports["imap"] = 143
+	}
+	return ports
+}
+
+// followFile does what `roster endpoint render --watch` does.
+func (w *world) followFile(api *client.Client, path judge.Path, f *file) {
+	ports := w.balancerPorts()
+	delete(ports, "imap") // one backend has its usual port
 	limit := func(ctx context.Context) (context.Context, context.CancelFunc) {
 		return context.WithTimeout(ctx, 10*time.Second)
 	}
-	r := render.Renderer{Name: string(path), Format: render.Named(string(path)), Options: render.Options{Ports: ports}, Limit: limit}
+	r := render.Renderer{Format: render.Named(string(path)), Options: render.Options{Ports: ports}, Limit: limit}
 	r.Watch(w.ctx, api, func(rendered render.File, err error) {
 		w.locked(func() {
-			if f.stale = errors.Is(err, render.ErrGuessedPort); err == nil {
-				f.backends = parseServers(string(rendered.Text))
+			if err == nil {
+				f.servers = parseServers(string(rendered.Text))
 			}
 		})
 	})
 }
 
-// parseServers reads the servers from a config of HAProxy or nginx.
-func parseServers(config string) map[string][]listed {
-	backends, name := map[string][]listed{}, ""
+// parseServers reads the servers of each port from a config of HAProxy or nginx.
+func parseServers(config string) map[uint16][]listed {
+	backends, leadsTo := map[string][]listed{}, map[uint16]string{}
+	var name string
+	var port uint16
 	for text := range strings.Lines(config) {
-		words := strings.Fields(text)
-		switch {
-		case len(words) < 2:
-		case words[0] == "backend", words[0] == "upstream":
+		words := append(strings.Fields(text), "", "")
+		switch words[0] {
+		case "backend", "upstream":
 			name = words[1]
-		case words[0] == "server" && words[1] != "{":
-			backends[name] = append(backends[name], parseServer(words))
+		case "bind", "listen":
+			_, _ = fmt.Sscanf(words[1], "0.0.0.0:%d", &port) // without a number, no client finds it
+		case "default_backend", "proxy_pass":
+			leadsTo[port] = strings.TrimPrefix(strings.TrimSuffix(words[1], ";"), "http://")
+		case "server":
+			if words[1] != "{" {
+				backends[name] = append(backends[name], parseServer(words))
+			}
 		}
 	}
-	return backends
+	servers := map[uint16][]listed{}
+	for port, name := range leadsTo {
+		servers[port] = backends[name]
+	}
+	return servers
 }
 
 func parseServer(words []string) listed {

@@ -6,11 +6,12 @@ import (
 
 	"roster/internal/zone"
 	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
 )
 
 // The formats for DNS.
 const (
-	// Zone is the zone that members publish. It needs Input.Members and Input.Serial.
+	// Zone is the zone that members publish.
 	Zone = "zone"
 	// Records are the fixed records of Options.Domain.
 	Records = "records"
@@ -19,23 +20,23 @@ const (
 // ErrNoZone means that the topology has no `dns`.
 var ErrNoZone = errors.New("the topology has no DNS zone\n  fix: add `dns: {zone: cluster.example.org}` to it, and apply it")
 
-func zoneFile(in Input, _ Options) (File, error) {
-	z := zone.Build(in.Cluster, in.Members, in.Serial)
+func zoneFile(in *v1.Traffic, _ Options) (File, error) {
+	z := zone.Build(in)
 	if z == nil {
 		return File{}, ErrNoZone
 	}
 	return File{z.Text(), zoneNotes(in)}, nil
 }
 
-func recordsFile(in Input, o Options) (File, error) {
-	if in.Topology.GetDns() == nil {
+func recordsFile(in *v1.Traffic, o Options) (File, error) {
+	if in.GetDns() == nil {
 		return File{}, ErrNoZone
 	}
-	return File{zone.Records(in.Cluster, o.Domain), zoneNotes(in)}, nil
+	return File{zone.Records(in, o.Domain), zoneNotes(in)}, nil
 }
 
-func zoneNotes(in Input) (notes []Note) {
-	for _, text := range reasons.Texts(slices.Concat(zone.Check(in.Cluster))) {
+func zoneNotes(in *v1.Traffic) (notes []Note) {
+	for _, text := range reasons.Texts(slices.Concat(zone.Check(in))) {
 		notes = append(notes, Note{NotPublished, text})
 	}
 	return notes

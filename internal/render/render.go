@@ -14,17 +14,9 @@ import (
 	"text/template"
 	"text/template/parse"
 
-	"roster/internal/traffic"
+	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
-
-// Input is the state of the cluster.
-type Input struct {
-	traffic.Cluster
-	// Members has the addresses of the members, and Serial is that of the DNS zone.
-	Members []string
-	Serial  uint32
-}
 
 // Options are the operator's choices.
 type Options struct {
@@ -39,6 +31,10 @@ type Options struct {
 	HTTPSCert string
 	// Domain is the mail domain that gets DNS records.
 	Domain string
+
+	// noGuess leaves out a backend whose usual port is taken. A guessed port could later lead to
+	// another store.
+	noGuess bool
 }
 
 // File is a rendered file.
@@ -61,7 +57,7 @@ type NoteKind uint8
 const (
 	// BadText means that a node sent a name or an address that no config can hold.
 	BadText NoteKind = iota + 1
-	// GuessedPort means that two backends wanted one port, so that one got another.
+	// GuessedPort means that two backends wanted one port, so that one got another, or none.
 	GuessedPort
 	// NoAgentPort means that nodes cannot tell the balancer of their drains.
 	NoAgentPort
@@ -77,8 +73,8 @@ const (
 	NotPublished
 )
 
-// Format makes a file from the state of the cluster.
-type Format func(Input, Options) (File, error)
+// Format makes a file from the backends of a cluster.
+type Format func(*v1.Traffic, Options) (File, error)
 
 //go:embed *.tmpl
 var templates embed.FS
@@ -98,7 +94,7 @@ func Names() []string { return slices.Sorted(maps.Keys(formats)) }
 func Named(name string) Format { return formats[name] }
 
 func builtIn(file string, can abilities) Format {
-	return func(in Input, o Options) (File, error) {
+	return func(in *v1.Traffic, o Options) (File, error) {
 		t, err := newTemplate(file).ParseFS(templates, file)
 		if err != nil {
 			return File{}, fmt.Errorf("built-in template: %w", err)
@@ -116,7 +112,7 @@ func Template(path string, text []byte) (Format, error) {
 	if t.Tree == nil || parse.IsEmptyTree(t.Root) {
 		return nil, fmt.Errorf("the template %s writes nothing\n  fix: put its text outside of comments and `define`; docs/reference/templates.md has an example", path)
 	}
-	return func(in Input, o Options) (File, error) {
+	return func(in *v1.Traffic, o Options) (File, error) {
 		return execute(t, in, o, abilities{anyHeader: true, own: true})
 	}, nil
 }
@@ -125,7 +121,7 @@ func newTemplate(name string) *template.Template {
 	return template.New(name).Funcs(template.FuncMap{"join": strings.Join})
 }
 
-func execute(t *template.Template, in Input, o Options, can abilities) (File, error) {
+func execute(t *template.Template, in *v1.Traffic, o Options, can abilities) (File, error) {
 	config, err := newConfig(in, o, can)
 	if err != nil {
 		return File{}, err

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"roster/fsm/whatif"
 	"roster/integration/require"
-	"roster/internal/traffic"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -58,7 +58,9 @@ func nodeOf(number int, store string, endpoints ...string) *v1.Node {
 	return n
 }
 
-func inputOf(nodes ...*v1.Node) Input { return Input{Cluster: traffic.Cluster{Nodes: nodes}} }
+func inputOf(nodes ...*v1.Node) *v1.Traffic {
+	return (&whatif.Cluster{Nodes: nodes}).Traffic(nil).Answer()
+}
 
 // layout returns each listener with its servers, in a few words.
 func layout(c *Config) string {
@@ -95,6 +97,7 @@ func layoutCases(cert string) map[string]layoutCase {
 	asked := func(n *v1.Node, address string) *v1.Node { n.Claims.BalancerAddress = address; return n }
 	down := func(n *v1.Node) *v1.Node { n.State = v1.NodeState_NODE_STATE_DOWN; return n }
 	host := func(n *v1.Node, host string) *v1.Node { n.Claims.Services[0].Endpoints[0].Host = host; return n }
+	inPool := func(n *v1.Node) *v1.Node { n.Assignments[0].Pool = "one"; return n }
 	shared := func(n *v1.Node) *v1.Node {
 		for _, claim := range n.GetClaims().GetServices() {
 			claim.Daemon = "stalwart"
@@ -118,7 +121,26 @@ func layoutCases(cert string) map[string]layoutCase {
 		},
 		"nginx has one kind of header": {
 			nodes: nodes(nodeOf(1, "", "imap:143", "imap:10143+v2", "smtp-inbound:25+v1"), nodeOf(2, "", "imap:143+v2", "smtp-inbound:25")),
-			want:  "25>smtp-inbound 1:25v1, 143>imap 1:143", notes: []NoteKind{WrongHeader, WrongHeader},
+			want:  "25>smtp-inbound 2:25, 143>imap 1:143", notes: []NoteKind{WrongHeader, WrongHeader},
+		},
+		"nginx follows most nodes": {
+			nodes: nodes(nodeOf(1, "", "imap:143"), nodeOf(2, "", "imap:143+v1"), nodeOf(3, "", "imap:143+v1")),
+			want:  "143>imap 2:143v1 3:143v1", notes: []NoteKind{WrongHeader},
+		},
+		"nginx follows the nodes with clients": {
+			nodes: nodes(nodeOf(1, "", "imap:143+v1"), nodeOf(2, "", "imap:143+draining"), nodeOf(3, "", "imap:143+draining")),
+			want:  "143>imap 1:143v1", notes: []NoteKind{WrongHeader, WrongHeader},
+		},
+		"an own service has the port of most nodes": {
+			nodes: nodes(nodeOf(1, "", "xmpp:1"), nodeOf(2, "", "xmpp:5222"), nodeOf(3, "", "xmpp:5222")), want: "5222>xmpp 1:1 2:5222 3:5222",
+		},
+		"a watch guesses no port, and the main store keeps its own": {
+			nodes: nodes(inPool(nodeOf(1, "old", "imap:143")), inPool(nodeOf(2, "a", "imap:143")), inPool(nodeOf(3, "a", "imap:143"))), options: Options{noGuess: true},
+			want: "143>imap-a 2:143 3:143", notes: []NoteKind{GuessedPort},
+		},
+		"a named port stays when a store appears": {
+			nodes: nodes(nodeOf(1, "a", "imap:993+tls"), nodeOf(2, "b", "imap:993+tls")), options: Options{Ports: map[string]uint16{"imap-tls": 1993, "imap-pool-b-tls": 0}},
+			want: "1993>imap-pool-a-tls 1:993",
 		},
 		"a free node is listed only if its agent answers": {
 			nodes: nodes(nodeOf(1, "", "imap:143"), asked(nodeOf(2, "", "imap:143+free"), ":7410"), nodeOf(3, "", "imap:143+free"), asked(nodeOf(4, "", "imap:143+free"), "127.0.0.1:7410")),
@@ -128,7 +150,8 @@ func layoutCases(cert string) map[string]layoutCase {
 			nodes: nodes(down(nodeOf(1, "", "imap:143")), nodeOf(2, "", "imap:143+draining"), host(nodeOf(3, "", "imap:143"), "fd00::3")),
 			want:  "143>imap 1:143 2:143off 3:143",
 		},
-		"the last node keeps its clients": {nodes: nodes(nodeOf(1, "", "imap:143+draining")), want: "143>imap 1:143"},
+		"the last node drains":               {nodes: nodes(nodeOf(1, "", "imap:143+draining")), want: "143>imap 1:143off"},
+		"a template never has an empty list": {nodes: nodes(nodeOf(1, "", "imap:143+draining")), can: abilities{own: true}, want: "143>imap 1:143"},
 		"two stores": {
 			nodes: nodes(nodeOf(1, "a", "imap:143"), nodeOf(2, "b", "imap:143")),
 			want:  "143>imap-pool-a 1:143, 10143>imap-pool-b 2:143", notes: []NoteKind{GuessedPort},

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"roster/internal/traffic"
+	"roster/proto/enum"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -27,10 +27,14 @@ type Server struct {
 	// AgentPort is 0 if the agent has no port for balancers. AgentHost is empty if it is Host.
 	AgentHost string
 	AgentPort uint16
-	// Assigned is true while the service serves or drains there. Clients is true if it gets new
-	// clients. Backup is true if it is not in the balancer's region.
-	Assigned, Clients, Backup bool
-	Weight                    uint32
+	// Assigned is true while the service serves or drains there. Backup is true if it is not in the
+	// balancer's region.
+	Assigned, Backup bool
+	// Verdict and GetsClients are the members' answer. Clients adds the silent nodes, since a
+	// balancer has a check of its own.
+	Verdict              string
+	GetsClients, Clients bool
+	Weight               uint32
 }
 
 // endpointKind says which endpoints a backend takes.
@@ -54,59 +58,92 @@ func isHost(host string) bool {
 }
 
 // addServers adds one endpoint of each node to a backend.
-func (c *Config) addServers(b *Backend, from []traffic.Server, kind endpointKind, region string, can abilities) {
+func (c *Config) addServers(b *Backend, from []*v1.BackendServer, kind endpointKind, region string, can abilities) {
 	paths := make(map[string]bool)
 	b.daemons = make(map[string]string)
 	for _, s := range from {
-		b.daemons[s.Node] = s.Daemon
-		agentHost, agentPort := agentOf(s)
-		if !s.Assigned && !can.own && (!can.asksAgents || agentPort == 0) {
+		b.daemons[s.GetNode()] = s.GetDaemon()
+		if _, agentPort := agentOf(s); !s.GetAssigned() && !can.own && (!can.asksAgents || agentPort == 0) {
 			continue
 		}
-		e := c.endpointOf(s, b, kind, can)
-		if e == nil {
-			continue
+		if e := c.endpointOf(s, b, kind, can); e != nil {
+			b.Servers = append(b.Servers, newServer(s, e, region))
+			if folder := firstFolder.FindStringSubmatch(e.GetPath()); folder != nil {
+				paths[folder[1]] = true
+			}
 		}
-		server := Server{
-			Node: s.Node, Address: hostport.Join(e.GetHost(), e.GetPort()), Host: e.GetHost(), Port: uint16(e.GetPort()),
-			TLS: e.GetTls() == v1.Tls_TLS_IMPLICIT, Proxy: int(e.GetProxyProtocol()), AgentPort: agentPort,
-			Assigned: s.Assigned, Clients: s.Clients || s.Silent, Backup: region != "" && s.Region != region, Weight: s.Weight,
-		}
-		if isName(s.Region) {
-			server.Region = s.Region
-		}
-		if agentHost != e.GetHost() {
-			server.AgentHost = agentHost
-		}
-		if len(b.Servers) > 0 && !can.anyHeader && (server.Proxy != b.Servers[0].Proxy || server.TLS != b.Servers[0].TLS) {
-			c.note(WrongHeader, "%s is left out of %s, since its `tls` or `proxy_protocol` differs from that of %s; fix: use the same on all nodes", s.Node, b.Name, b.Servers[0].Node)
-			continue
-		}
-		if folder := firstFolder.FindStringSubmatch(e.GetPath()); folder != nil {
-			paths[folder[1]] = true
-		}
-		b.Servers = append(b.Servers, server)
 	}
 	b.Paths = slices.Sorted(maps.Keys(paths))
-	if !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.Clients }) { // any node is better than none
+	if !can.anyHeader {
+		c.keepUsualHeader(b)
+	}
+	if can.own && !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.Clients }) { // many programs refuse an empty list
 		for i := range b.Servers {
 			b.Servers[i].Clients = b.Servers[i].Assigned
 		}
 	}
 }
 
+func newServer(s *v1.BackendServer, e *v1.Endpoint, region string) Server {
+	server := Server{
+		Node: s.GetNode(), Address: hostport.Join(e.GetHost(), e.GetPort()), Host: e.GetHost(), Port: uint16(e.GetPort()),
+		TLS: e.GetTls() == v1.Tls_TLS_IMPLICIT, Proxy: int(e.GetProxyProtocol()),
+		Assigned: s.GetAssigned(), Backup: region != "" && s.GetRegion() != region, Weight: s.GetWeight(),
+		GetsClients: s.GetGetsClients(), Clients: s.GetGetsClients() || s.GetVerdict() == v1.Verdict_VERDICT_SILENT,
+	}
+	if s.GetVerdict() != v1.Verdict_VERDICT_UNSPECIFIED {
+		server.Verdict = enum.Word(s.GetVerdict())
+	}
+	if isName(s.GetRegion()) {
+		server.Region = s.GetRegion()
+	}
+	if server.AgentHost, server.AgentPort = agentOf(s); server.AgentHost == e.GetHost() {
+		server.AgentHost = ""
+	}
+	return server
+}
+
+// keepUsualHeader leaves out the servers whose connections begin differently than those of most.
+func (c *Config) keepUsualHeader(b *Backend) {
+	beginning := func(s Server) int { return 2*s.Proxy + map[bool]int{true: 1}[s.TLS] }
+	kept := usual(b.Servers, beginning)
+	b.Servers = slices.DeleteFunc(b.Servers, func(s Server) bool {
+		if beginning(s) != kept {
+			c.note(WrongHeader, "%s is left out of %s, since its `tls` or `proxy_protocol` differs from that of the other nodes; fix: use the same on all nodes", s.Node, b.Name)
+		}
+		return beginning(s) != kept
+	})
+}
+
+// usual returns the value that most servers with clients have. In a tie, the other servers count,
+// and then the lowest value wins.
+func usual(servers []Server, value func(Server) int) (best int) {
+	votes := make(map[int]int)
+	for _, s := range servers {
+		if votes[value(s)]++; s.GetsClients {
+			votes[value(s)] += len(servers)
+		}
+	}
+	for v, count := range votes {
+		if cmp.Or(count-votes[best], best-v) > 0 {
+			best = v
+		}
+	}
+	return best
+}
+
 // endpointOf returns the best endpoint of a node for a backend, or nil. One that takes a PROXY
 // header is meant for the balancer.
-func (c *Config) endpointOf(s traffic.Server, b *Backend, kind endpointKind, can abilities) *v1.Endpoint {
+func (c *Config) endpointOf(s *v1.BackendServer, b *Backend, kind endpointKind, can abilities) *v1.Endpoint {
 	var usable []*v1.Endpoint
 	var note func()
-	for _, e := range s.Endpoints {
+	for _, e := range s.GetEndpoints() {
 		header := e.GetProxyProtocol()
 		switch {
 		case kind != either && (e.GetTls() == v1.Tls_TLS_IMPLICIT) != (kind == implicitTLS):
-		case !isName(s.Node) || !isHost(e.GetHost()) || header > v1.ProxyProtocol_PROXY_PROTOCOL_V2 || header < 0:
+		case !isName(s.GetNode()) || !isHost(e.GetHost()) || header > v1.ProxyProtocol_PROXY_PROTOCOL_V2 || header < 0:
 			note = func() {
-				c.note(BadText, "%s is left out of %s, since its endpoint has no usable address; fix: correct `host` in its agent's config", strings.Trim(strconv.QuoteToASCII(s.Node), `"`), b.Name)
+				c.note(BadText, "%s is left out of %s, since its endpoint has no usable address; fix: correct `host` in its agent's config", strings.Trim(strconv.QuoteToASCII(s.GetNode()), `"`), b.Name)
 			}
 		case !can.anyHeader && (header == v1.ProxyProtocol_PROXY_PROTOCOL_V2 || header != 0 && b.HTTP):
 			note = func() {
@@ -135,13 +172,13 @@ func (c *Config) endpointOf(s traffic.Server, b *Backend, kind endpointKind, can
 
 // agentOf returns the address of an agent's port for balancers. host is empty if the agent
 // listens on all addresses. port is 0 if the balancer cannot ask.
-func agentOf(s traffic.Server) (host string, port uint16) {
-	text := s.Balancer
+func agentOf(s *v1.BackendServer) (host string, port uint16) {
+	text := s.GetBalancerAddress()
 	if strings.HasPrefix(text, ":") {
 		text = "[::]" + text
 	}
 	at, err := netip.ParseAddrPort(text)
-	remote := slices.ContainsFunc(s.Endpoints, func(e *v1.Endpoint) bool { return hostport.Machine(e.GetHost()) != "" })
+	remote := slices.ContainsFunc(s.GetEndpoints(), func(e *v1.Endpoint) bool { return hostport.Machine(e.GetHost()) != "" })
 	switch {
 	case err != nil, at.Addr().Zone() != "", at.Addr().IsLoopback() && remote:
 		return "", 0

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/traffic"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -24,8 +23,7 @@ type publisher struct {
 	origin string
 	// backends get a name. clashes get none, because another one has it.
 	backends, clashes []backend
-	// aliases give the name of a service with several stores to its main backend. So that name
-	// stays when a second store appears.
+	// aliases are the backends under their further names.
 	aliases []backend
 	// oneHost is true if no endpoint has an address that other hosts reach, as in a test cluster.
 	// Only then are loopback addresses published.
@@ -33,36 +31,52 @@ type publisher struct {
 }
 
 type backend struct {
-	traffic.Backend
+	*v1.Backend
 	label string
 }
 
-func newPublisher(c traffic.Cluster) *publisher {
-	d := c.Topology.GetDns()
+// those returns the servers for which a condition holds.
+func (b backend) those(holds func(*v1.BackendServer) bool) []*v1.BackendServer {
+	return slices.DeleteFunc(slices.Clone(b.GetServers()), func(s *v1.BackendServer) bool { return !holds(s) })
+}
+
+// isMain reports whether the name of the service leads to the backend.
+func (b backend) isMain() bool {
+	return b.GetName() == b.GetService() || slices.Contains(b.GetAliases(), b.GetService())
+}
+
+func newPublisher(c *v1.Traffic) *publisher {
+	d := c.GetDns()
 	p := &publisher{dns: d, origin: naming.Absolute(d.GetZone()), oneHost: true}
 	taken := map[string]bool{membersLabel: true}
-	for _, b := range traffic.Backends(c) {
+	for _, b := range c.GetBackends() {
 		dialled := false
-		for _, s := range b.Servers {
-			for _, e := range s.Endpoints {
+		for _, s := range b.GetServers() {
+			for _, e := range s.GetEndpoints() {
 				ip, ok := naming.Published(e.GetHost())
 				dialled, p.oneHost = true, p.oneHost && (!ok || ip.IsLoopback())
 			}
 		}
-		switch named := (backend{b, label(b.Name)}); {
-		case !dialled, len(d.GetServices()) > 0 && !slices.Contains(d.GetServices(), b.Service):
+		switch named := (backend{b, label(b.GetName())}); {
+		case !dialled, len(d.GetServices()) > 0 && !slices.Contains(d.GetServices(), b.GetService()):
 		case taken[named.label]:
 			p.clashes = append(p.clashes, named)
 		default:
 			p.backends, taken[named.label] = append(p.backends, named), true
 		}
 	}
+	p.addAliases(taken)
+	return p
+}
+
+func (p *publisher) addAliases(taken map[string]bool) {
 	for _, b := range p.backends {
-		if b.label = label(b.Service); b.Main && !taken[b.label] {
-			p.aliases, taken[b.label] = append(p.aliases, b), true
+		for _, alias := range b.GetAliases() {
+			if b.label = label(alias); !taken[b.label] {
+				p.aliases, taken[b.label] = append(p.aliases, b), true
+			}
 		}
 	}
-	return p
 }
 
 func (p *publisher) name(b backend) string { return b.label + "." + p.origin }
@@ -90,23 +104,23 @@ func (p *publisher) address(e *v1.Endpoint) (ip netip.Addr, whyNot string) {
 }
 
 // balancers returns the addresses of the balancers in front of a server.
-func (p *publisher) balancers(s traffic.Server) []string {
-	return p.dns.GetBalancers()[s.Region].GetValues()
+func (p *publisher) balancers(s *v1.BackendServer) []string {
+	return p.dns.GetBalancers()[s.GetRegion()].GetValues()
 }
 
 // addressesOf returns the addresses at which clients reach some servers. It may repeat one.
-func (p *publisher) addressesOf(servers []traffic.Server) (all []netip.Addr) {
+func (p *publisher) addressesOf(servers []*v1.BackendServer) (all []netip.Addr) {
 	balanced := map[string]bool{}
 	for _, s := range servers {
 		switch {
 		case len(p.balancers(s)) == 0:
-			for _, e := range s.Endpoints {
+			for _, e := range s.GetEndpoints() {
 				if ip, whyNot := p.address(e); whyNot == "" {
 					all = append(all, ip)
 				}
 			}
-		case len(s.Endpoints) > 0 && !balanced[s.Region]:
-			balanced[s.Region] = true
+		case len(s.GetEndpoints()) > 0 && !balanced[s.GetRegion()]:
+			balanced[s.GetRegion()] = true
 			for _, address := range p.balancers(s) {
 				ip, _ := naming.Published(address) // the topology's rules have checked it
 				all = append(all, ip)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/traffic"
 	"roster/proto/duration"
 	"roster/proto/naming"
 	"roster/proto/reasons"
@@ -18,17 +17,17 @@ const spreadTime = 2 * time.Second
 
 // Check returns what is wrong with the zone of a cluster. A fault is a name that leads to none of
 // the assigned nodes. A warning is a node that DNS gives no clients, or an address for tests.
-func Check(c traffic.Cluster) (faults, warnings []*v1.Reason) {
-	if c.Topology.GetDns() == nil {
+func Check(c *v1.Traffic) (faults, warnings []*v1.Reason) {
+	if c.GetDns() == nil {
 		return nil, nil
 	}
 	p := newPublisher(c)
 	for _, b := range p.clashes {
-		faults = append(faults, reasons.New(reasons.DNSNameTaken, "name", p.name(b), "service", b.Service))
+		faults = append(faults, reasons.New(reasons.DNSNameTaken, "name", p.name(b), "service", b.GetService()))
 	}
 	loopback := false
 	for _, b := range p.backends {
-		_, assigned, _ := b.Fallbacks()
+		assigned := b.those((*v1.BackendServer).GetAssigned)
 		found, left := p.addressesOf(assigned), p.leftOut(assigned)
 		for _, why := range slices.Sorted(maps.Keys(left)) {
 			args := []string{"name", p.name(b), "why", why, "nodes", reasons.List(left[why])}
@@ -54,12 +53,12 @@ func Check(c traffic.Cluster) (faults, warnings []*v1.Reason) {
 }
 
 // leftOut returns the nodes that have endpoints but no address, by the cause.
-func (p *publisher) leftOut(servers []traffic.Server) map[string][]string {
+func (p *publisher) leftOut(servers []*v1.BackendServer) map[string][]string {
 	left := map[string][]string{}
 	for i, s := range servers {
-		if len(s.Endpoints) > 0 && len(p.addressesOf(servers[i:i+1])) == 0 {
-			_, why := p.address(s.Endpoints[0])
-			left[why] = append(left[why], s.Node)
+		if len(s.GetEndpoints()) > 0 && len(p.addressesOf(servers[i:i+1])) == 0 {
+			_, why := p.address(s.GetEndpoints()[0])
+			left[why] = append(left[why], s.GetNode())
 		}
 	}
 	return left
@@ -67,8 +66,8 @@ func (p *publisher) leftOut(servers []traffic.Server) map[string][]string {
 
 // CheckPlanned is like Check for the cluster after a plan. It also warns of settings that do not
 // fit, and of names that the cluster has before the plan and then loses.
-func CheckPlanned(before, after traffic.Cluster) (faults, warnings []*v1.Reason) {
-	d, old := after.Topology.GetDns(), before.Topology.GetDns()
+func CheckPlanned(before, after *v1.Traffic, drainDelay time.Duration) (faults, warnings []*v1.Reason) {
+	d, old := after.GetDns(), before.GetDns()
 	ends := old != nil && (d == nil || naming.Absolute(d.GetZone()) != naming.Absolute(old.GetZone()))
 	if ends {
 		warnings = append(warnings, reasons.New(reasons.DNSZoneEnds, "zone", naming.Absolute(old.GetZone())))
@@ -78,12 +77,12 @@ func CheckPlanned(before, after traffic.Cluster) (faults, warnings []*v1.Reason)
 	}
 	faults, found := Check(after)
 	warnings = append(warnings, found...)
-	ttl, delay := d.GetTtl().AsDuration(), after.Topology.GetPolicy().GetDrainDelay().AsDuration()
-	if delay < ttl+spreadTime {
-		warnings = append(warnings, reasons.New(reasons.DNSDrainDelay, "drain_delay", duration.Text(delay), "ttl", duration.Text(ttl), "needed", duration.Text(ttl+spreadTime)))
+	if ttl := d.GetTtl().AsDuration(); drainDelay < ttl+spreadTime {
+		warnings = append(warnings, reasons.New(reasons.DNSDrainDelay, "drain_delay", duration.Text(drainDelay), "ttl", duration.Text(ttl), "needed", duration.Text(ttl+spreadTime)))
 	}
 	for _, region := range slices.Sorted(maps.Keys(d.GetBalancers())) {
-		if !slices.ContainsFunc(after.Nodes, func(n *v1.Node) bool { return n.GetRegion() == region }) {
+		isThere := func(s *v1.BackendServer) bool { return s.GetRegion() == region }
+		if !slices.ContainsFunc(after.GetBackends(), func(b *v1.Backend) bool { return slices.ContainsFunc(b.GetServers(), isThere) }) {
 			warnings = append(warnings, reasons.New(reasons.DNSRegionEmpty, "region", region))
 		}
 	}
@@ -98,24 +97,29 @@ func CheckPlanned(before, after traffic.Cluster) (faults, warnings []*v1.Reason)
 
 // changedStores warns if the name of a service begins to lead to only one of several stores, or
 // to another one of them.
-func changedStores(before, after traffic.Cluster) (warnings []*v1.Reason) {
+func changedStores(before, after *v1.Traffic) (warnings []*v1.Reason) {
 	was, p := newPublisher(before), newPublisher(after)
 	for _, b := range p.backends {
-		i := slices.IndexFunc(was.backends, func(old backend) bool { return old.Main && old.Service == b.Service })
-		several, had := b.Name != b.Service, i >= 0 && was.dns != nil && was.backends[i].Name != b.Service
-		if b.Main && (several && !had || had && !b.SameStore(was.backends[i].Backend)) {
+		i := slices.IndexFunc(was.backends, func(old backend) bool { return old.isMain() && old.GetService() == b.GetService() })
+		several, had := b.GetName() != b.GetService(), i >= 0 && was.dns != nil && was.backends[i].GetName() != b.GetService()
+		if b.isMain() && (several && !had || had && !sameStore(b, was.backends[i])) {
 			var nodes []string
-			for _, s := range b.Servers {
-				nodes = append(nodes, s.Node)
+			for _, s := range b.GetServers() {
+				nodes = append(nodes, s.GetNode())
 			}
-			warnings = append(warnings, reasons.New(reasons.DNSOneStore, "name", label(b.Service)+"."+p.origin, "nodes", reasons.List(nodes)))
+			warnings = append(warnings, reasons.New(reasons.DNSOneStore, "name", label(b.GetService())+"."+p.origin, "nodes", reasons.List(nodes)))
 		}
 	}
 	return warnings
 }
 
+// sameStore reports whether two backends have the same mailboxes.
+func sameStore(a, b backend) bool {
+	return a.GetStore() == b.GetStore() && (a.GetStore() != "local" || a.GetServers()[0].GetNode() == b.GetServers()[0].GetNode())
+}
+
 // names returns the names of the backends, sorted.
-func names(c traffic.Cluster) (all []string) {
+func names(c *v1.Traffic) (all []string) {
 	p := newPublisher(c)
 	for _, b := range slices.Concat(p.backends, p.aliases) {
 		all = append(all, p.name(b))

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/traffic"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -50,29 +49,29 @@ func (o offer) priority() (n int) {
 
 // Records returns the MX, SRV and TXT records that point a mail domain at the names of the zone,
 // as lines of a master file. The topology must have `dns`, and domain must pass naming.Domain.
-func Records(c traffic.Cluster, domain string) []byte {
+func Records(c *v1.Traffic, domain string) []byte {
 	p, domain := newPublisher(c), naming.Absolute(domain)
 	text := fmt.Appendf(nil, "; Add these records to the zone of %s They stay the same when services move.\n", domain)
-	ownSubmission := slices.ContainsFunc(p.backends, func(b backend) bool { return b.Service == "submission" })
+	ownSubmission := slices.ContainsFunc(p.backends, func(b backend) bool { return b.GetService() == "submission" })
 	for _, b := range p.backends {
-		if len(p.addressesOf(b.Servers)) == 0 {
+		if len(p.addressesOf(b.GetServers())) == 0 {
 			text = fmt.Appendf(text, "; %s has no address, so it gets no records; `roster status` says why\n", p.name(b))
 			continue
 		}
 		var lines []string
-		if b.Service == "smtp-inbound" {
+		if b.GetService() == "smtp-inbound" {
 			lines = append(lines, fmt.Sprintf("%s %d IN MX 10 %s", domain, FixedTTL, p.name(b)))
 		}
 		for _, o := range offers {
-			if o.service == b.Service || o.service == "submission" && b.Service == "smtp-inbound" && !ownSubmission {
+			if o.service == b.GetService() || o.service == "submission" && b.GetService() == "smtp-inbound" && !ownSubmission {
 				lines = append(lines, p.offer(o, b, domain)...)
 			}
 		}
 		prefix := ""
-		if b.Name != b.Service && len(lines) > 0 {
+		if b.GetName() != b.GetService() && len(lines) > 0 {
 			// Records for all stores would send a user to mailboxes that are not theirs.
 			prefix = "; "
-			text = fmt.Appendf(text, "; %s has several stores. If %s has the mailboxes of this domain, use:\n", b.Service, p.name(b))
+			text = fmt.Appendf(text, "; %s has several stores. If %s has the mailboxes of this domain, use:\n", b.GetService(), p.name(b))
 		}
 		for _, line := range lines {
 			text = fmt.Appendf(text, "%s%s\n", prefix, line)
@@ -84,12 +83,12 @@ func Records(c traffic.Cluster, domain string) []byte {
 // offer returns the lines for one SRV record, or none if the backend has no such endpoint.
 func (p *publisher) offer(o offer, b backend, domain string) (lines []string) {
 	ports, paths, servers, plain := map[uint32]int{}, map[string]bool{}, 0, false
-	for _, s := range b.Servers {
+	for _, s := range b.GetServers() {
 		own := map[uint32]bool{}
-		for _, e := range s.Endpoints {
+		for _, e := range s.GetEndpoints() {
 			implicit := e.GetTls() == v1.Tls_TLS_IMPLICIT
 			switch _, whyNot := p.address(e); {
-			case !o.web() && implicit != o.implicit, o.service != b.Service && e.GetPort() != o.port:
+			case !o.web() && implicit != o.implicit, o.service != b.GetService() && e.GetPort() != o.port:
 				continue
 			case len(p.balancers(s)) > 0:
 				own[o.port] = true
@@ -105,7 +104,7 @@ func (p *publisher) offer(o offer, b backend, domain string) (lines []string) {
 		for port := range own {
 			ports[port]++
 		}
-		if len(p.addressesOf([]traffic.Server{s})) > 0 {
+		if len(p.addressesOf([]*v1.BackendServer{s})) > 0 {
 			servers++
 		}
 	}

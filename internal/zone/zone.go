@@ -2,8 +2,8 @@
 // at it. Members and the command line use it, so both get the same zone from the same state. It is
 // pure, and must not know the DNS protocol. Begin reading at Build.
 //
-// Equal serials must mean equal zones. So if Build begins to read another fact, changesZone in
-// package fsm must compare it.
+// Equal serials must mean equal zones. So if the zone begins to depend on another fact of the state,
+// changesZone in package fsm must compare it.
 package zone
 
 import (
@@ -12,7 +12,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"roster/internal/traffic"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -41,43 +40,31 @@ type Zone struct {
 	Addresses map[string][]netip.Addr `json:"addresses"`
 }
 
-// Build returns the zone of a cluster, or nil if its topology has no `dns`. members are the
-// addresses of the members, as host:port.
-func Build(c traffic.Cluster, members []string, serial uint32) *Zone {
-	if c.Topology.GetDns() == nil {
+// Build returns the zone of a cluster, or nil if its topology has no `dns`.
+func Build(c *v1.Traffic) *Zone {
+	if c.GetDns() == nil {
 		return nil
 	}
 	p := newPublisher(c)
-	z := &Zone{Origin: p.origin, Serial: serial, TTL: uint32(p.dns.GetTtl().GetSeconds()), Addresses: map[string][]netip.Addr{}}
+	z := &Zone{Origin: p.origin, Serial: c.GetDnsSerial(), TTL: uint32(p.dns.GetTtl().GetSeconds()), Addresses: map[string][]netip.Addr{}}
 	regions := map[string]string{} // the label of each region
-	for _, n := range c.Nodes {
-		regions[n.GetRegion()] = ""
-	}
-	for region := range p.dns.GetBalancers() {
-		regions[region] = ""
-	}
-	for _, pool := range c.Topology.GetPools() {
-		for _, region := range pool.GetWhere()["region"].GetValues() {
-			regions[region] = ""
-		}
-	}
-	delete(regions, "")
-	for region := range regions {
+	for _, region := range c.GetRegions() {
 		regions[region] = label(region)
 	}
 	for _, b := range slices.Concat(p.backends, p.aliases) {
 		p.addNames(z, b, regions)
 	}
-	z.addNameServers(p.dns, members)
+	z.addNameServers(p.dns, c.GetMembers())
 	return z
 }
 
 // addNames adds the name of a backend, and its name in each region. A region has the name even
 // if it has no such server, so that no name ends when services move.
 func (p *publisher) addNames(z *Zone, b backend, regions map[string]string) {
-	clients, assigned, all := b.Fallbacks()
-	name := p.name(b)
-	for _, servers := range [][]traffic.Server{clients, assigned, all} {
+	clients, name := b.those((*v1.BackendServer).GetGetsClients), p.name(b)
+	silent := b.those(func(s *v1.BackendServer) bool { return s.GetVerdict() == v1.Verdict_VERDICT_SILENT })
+	// Senders bounce mail for a name without an address, so any node is better than none.
+	for _, servers := range [][]*v1.BackendServer{clients, silent, b.those((*v1.BackendServer).GetAssigned), b.GetServers()} {
 		if found := p.addressesOf(servers); len(found) > 0 {
 			z.Addresses[name] = choose(name, found)
 			break
@@ -86,9 +73,9 @@ func (p *publisher) addNames(z *Zone, b backend, regions map[string]string) {
 	if z.Addresses[name] == nil {
 		return
 	}
-	near := map[string][]traffic.Server{}
+	near := map[string][]*v1.BackendServer{}
 	for _, s := range clients {
-		near[regions[s.Region]] = append(near[regions[s.Region]], s)
+		near[regions[s.GetRegion()]] = append(near[regions[s.GetRegion()]], s)
 	}
 	for _, region := range regions {
 		regional := b.label + "." + region + "." + p.origin

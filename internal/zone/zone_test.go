@@ -1,4 +1,4 @@
-package zone
+package zone_test
 
 import (
 	"fmt"
@@ -6,13 +6,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	miekg "github.com/miekg/dns"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/topology"
-	"roster/internal/traffic"
+	"roster/fsm/whatif"
+	"roster/internal/zone"
 	"roster/proto/naming"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -23,8 +25,10 @@ type change func(*v1.Node)
 func down(n *v1.Node)     { n.State = v1.NodeState_NODE_STATE_DOWN }
 func draining(n *v1.Node) { n.Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING }
 func starting(n *v1.Node) { n.Reports[0].State = v1.ServiceState_SERVICE_STATE_STARTING }
-func sick(n *v1.Node)     { n.Reports[0].CheckFailed = true }
-func spare(n *v1.Node)    { n.Assignments, n.Reports = nil, nil }
+func sick(n *v1.Node) {
+	n.Reports[0].CheckFailed, n.Assignments[0].UnreadyTime = true, timestamppb.Now()
+}
+func spare(n *v1.Node) { n.Assignments, n.Reports = nil, nil }
 func proxied(n *v1.Node) {
 	n.Claims.Services[0].Endpoints[0].ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V2
 }
@@ -59,14 +63,20 @@ func node(host, region string, changes ...change) *v1.Node {
 }
 
 // cluster returns a cluster with the zone z.test. keys are further keys of `dns`.
-func cluster(t testing.TB, keys string, nodes ...*v1.Node) traffic.Cluster {
+func cluster(t testing.TB, keys string, nodes ...*v1.Node) *whatif.Cluster {
 	t.Helper()
 	parsed, err := topology.Parse("t.yaml", []byte("name: t\npools: [{name: one, services: [imap], count: 1}, {name: two, services: [imap], count: 1}]\n"+
 		"dns: {zone: Z.test., name_servers: [ns.test]"+keys+"}\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return traffic.Cluster{Nodes: nodes, Topology: topology.Effective(parsed)}
+	return &whatif.Cluster{Nodes: nodes, Topology: topology.Effective(parsed)}
+}
+
+func answer(c *whatif.Cluster, members ...string) *v1.Traffic {
+	a := c.Traffic(nil).Answer()
+	a.Members, a.DnsSerial = members, 1
+	return a
 }
 
 func codes(all []*v1.Reason) string {
@@ -93,7 +103,8 @@ func TestWhereNamesLead(t *testing.T) {
 		"most are sick":        {nodes: []*v1.Node{node(a, ""), node(b, "", sick), node(c, "", sick)}, want: names{"imap": {a, b, c}}},
 		"a lost region":        {nodes: []*v1.Node{node(a, "eu", down), node(b, "us")}, want: names{"imap": {b}, "imap.eu": {b}, "imap.us": {b}}},
 		"a region without it":  {nodes: []*v1.Node{node(a, "eu", spare), node(b, "us")}, want: names{"imap": {b}, "imap.eu": {b}, "imap.us": {b}}},
-		"none is ready":        {nodes: []*v1.Node{node(a, "eu", down), node(b, "", starting), node(c, "", spare)}, want: names{"imap": {a, b}, "imap.eu": {a, b}}},
+		"none is ready":        {nodes: []*v1.Node{node(a, "eu", down), node(b, "", starting), node(c, "", spare)}, want: names{"imap": {a}, "imap.eu": {a}}},
+		"all are gone":         {nodes: []*v1.Node{node(b, "", starting), node(c, "", spare)}, want: names{"imap": {b}}},
 		"none is assigned":     {nodes: []*v1.Node{node(a, "", spare)}, want: names{"imap": {a}}},
 		"safe mode":            {nodes: []*v1.Node{node(a, "", down), node(b, ""), node(c, "", down, draining)}, safeMode: true, want: names{"imap": {a, b}}},
 		"a balancer":           {nodes: []*v1.Node{node(a, "eu", proxied), node(b, "eu"), node(c, "us")}, keys: ", balancers: {eu: " + lb + "}", want: names{"imap": {c, lb}, "imap.eu": {lb}, "imap.us": {c}}},
@@ -125,15 +136,17 @@ func TestWhereNamesLead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := cluster(t, test.keys, test.nodes...)
-			in.SafeMode = test.safeMode
+			if test.safeMode {
+				in.Restraints.SafeMode = &v1.SafeMode{}
+			}
 			have := names{}
-			for name, addresses := range Build(in, nil, 1).Addresses {
+			for name, addresses := range zone.Build(answer(in)).Addresses {
 				have[strings.TrimSuffix(name, ".z.test.")] = strings.Fields(strings.Trim(fmt.Sprint(addresses), "[]"))
 			}
 			if diff := cmp.Diff(test.want, have); diff != "" {
 				t.Errorf("-want +have\n%s", diff)
 			}
-			if faults, warnings := Check(in); codes(faults) != test.faults || codes(warnings) != test.warnings {
+			if faults, warnings := zone.Check(answer(in)); codes(faults) != test.faults || codes(warnings) != test.warnings {
 				t.Errorf("faults %v, warnings %v", reasons.Texts(faults), reasons.Texts(warnings))
 			}
 		})
@@ -143,7 +156,7 @@ func TestWhereNamesLead(t *testing.T) {
 func TestARegionOfTheTopologyKeepsItsNamesWithoutNodes(t *testing.T) {
 	in := cluster(t, "", node("10.0.0.1", "us"))
 	in.Topology.Pools[1].Where = map[string]*v1.LabelValues{"region": {Values: []string{"eu"}}}
-	if have := fmt.Sprint(Build(in, nil, 1).Addresses["imap.eu.z.test."]); have != "[10.0.0.1]" {
+	if have := fmt.Sprint(zone.Build(answer(in)).Addresses["imap.eu.z.test."]); have != "[10.0.0.1]" {
 		t.Error(have)
 	}
 }
@@ -152,10 +165,10 @@ func TestAPlanSaysWhichOfSeveralStoresKeepsTheName(t *testing.T) {
 	old := node("10.0.0.1", "", stored("two", "nfs"))
 	one, two := cluster(t, "", old), cluster(t, "", old, node("10.0.0.2", "", stored("one", "sql")))
 	for _, c := range []struct {
-		before, after traffic.Cluster
+		before, after *whatif.Cluster
 		warns         bool
 	}{{one, one, false}, {one, two, true}, {two, two, false}, {two, one, true}} {
-		if _, warnings := CheckPlanned(c.before, c.after); strings.Contains(codes(warnings), reasons.DNSOneStore) != c.warns {
+		if _, warnings := zone.CheckPlanned(answer(c.before), answer(c.after), time.Minute); strings.Contains(codes(warnings), reasons.DNSOneStore) != c.warns {
 			t.Errorf("from %d to %d stores: %v", len(c.before.Nodes), len(c.after.Nodes), reasons.Texts(warnings))
 		}
 	}
@@ -166,13 +179,13 @@ func TestALargeNameHasAddressesOfEveryRegion(t *testing.T) {
 	for i := range 5000 {
 		in.Nodes = append(in.Nodes, node(fmt.Sprintf("10.%d.%d.%d", i/1000, i%1000/200, 1+i%200), fmt.Sprint("r", i/1000)))
 	}
-	z, regions := Build(in, nil, 1), map[byte]int{}
+	z, regions := zone.Build(answer(in)), map[byte]int{}
 	for _, ip := range z.Addresses["imap.z.test."] {
 		regions[ip.As4()[1]]++
 	}
 	for region := range byte(5) {
 		own := z.Addresses[fmt.Sprintf("imap.r%d.z.test.", region)]
-		if regions[region] < 10 || len(own) != MostAddresses || slices.ContainsFunc(own, func(ip netip.Addr) bool { return ip.As4()[1] != region }) {
+		if regions[region] < 10 || len(own) != zone.MostAddresses || slices.ContainsFunc(own, func(ip netip.Addr) bool { return ip.As4()[1] != region }) {
 			t.Errorf("region %d has %d addresses in the common name, and its own has %v", region, regions[region], own)
 		}
 	}
@@ -181,7 +194,7 @@ func TestALargeNameHasAddressesOfEveryRegion(t *testing.T) {
 func TestTheMembersAreTheDefaultNameServers(t *testing.T) {
 	in := cluster(t, "")
 	in.Topology.Dns.NameServers = nil
-	z := Build(in, []string{"10.0.0.2:7401", "M1.example.org:7401", "10.0.0.1:7401", "m.z.test:7401"}, 1)
+	z := zone.Build(answer(in, "10.0.0.2:7401", "M1.example.org:7401", "10.0.0.1:7401", "m.z.test:7401"))
 	if have := fmt.Sprint(z.NameServers, z.Addresses); have != "[m1.example.org. roster-members.z.test.] map[roster-members.z.test.:[10.0.0.1 10.0.0.2]]" {
 		t.Error(have)
 	}
@@ -192,11 +205,11 @@ func TestALargeNameKeepsItsAddressesWhenANodeLeaves(t *testing.T) {
 	for i := range 300 {
 		in.Nodes = append(in.Nodes, node(fmt.Sprintf("10.0.%d.%d", i/200, 1+i%200), ""))
 	}
-	before := Build(in, nil, 1).Addresses["imap.z.test."]
+	before := zone.Build(answer(in)).Addresses["imap.z.test."]
 	down(in.Nodes[slices.IndexFunc(in.Nodes, func(n *v1.Node) bool { return n.GetId() == before[0].String() })])
-	after := Build(in, nil, 1).Addresses["imap.z.test."]
+	after := zone.Build(answer(in)).Addresses["imap.z.test."]
 	gone := slices.DeleteFunc(slices.Clone(before), func(ip netip.Addr) bool { return slices.Contains(after, ip) })
-	if _, warnings := Check(in); len(after) != MostAddresses || !slices.Equal(gone, before[:1]) || codes(warnings) != reasons.DNSTooMany {
+	if _, warnings := zone.Check(answer(in)); len(after) != zone.MostAddresses || !slices.Equal(gone, before[:1]) || codes(warnings) != reasons.DNSTooMany {
 		t.Errorf("%d addresses, gone are %v, warnings %v", len(after), gone, warnings)
 	}
 }
@@ -234,7 +247,7 @@ func TestTheRecordsOfAMailDomain(t *testing.T) {
 		"_carddavs._tcp.example.org. 3600 IN SRV 0 1 443 webdav.z.test.",
 		`_carddavs._tcp.example.org. 3600 IN TXT "path=/dav/"`,
 	}
-	if diff := cmp.Diff(want, parse(t, Records(in, "Example.org"))); diff != "" {
+	if diff := cmp.Diff(want, parse(t, zone.Records(answer(in), "Example.org"))); diff != "" {
 		t.Errorf("-want +have\n%s", diff)
 	}
 }
@@ -251,7 +264,7 @@ func FuzzTextFromNodesStaysText(f *testing.F) {
 			node("10.0.0.1", region, serving("webdav", &v1.Endpoint{Port: 443, Path: path})),
 			node("10.0.0.2", "", stored("one", store)), node(host, region, stored("one", store+"2")),
 		}
-		z, want := Build(in, []string{host + ":1"}, 1), 1
+		z, want := zone.Build(answer(in, host + ":1")), 1
 		for name, addresses := range z.Addresses {
 			if fault, _ := naming.Domain(name); fault != "" || !z.Has(name) || len(addresses) == 0 {
 				t.Errorf("%q has %v: %s", name, addresses, fault)
@@ -261,7 +274,7 @@ func FuzzTextFromNodesStaysText(f *testing.F) {
 		if have := parse(t, z.Text()); len(have) != want+len(z.NameServers) {
 			t.Errorf("zone: %q", have)
 		}
-		if have := slices.DeleteFunc(parse(t, Records(in, "example.org")), func(r string) bool { return strings.HasPrefix(r, "_imap.") }); len(have) != 4 {
+		if have := slices.DeleteFunc(parse(t, zone.Records(answer(in), "example.org")), func(r string) bool { return strings.HasPrefix(r, "_imap.") }); len(have) != 4 {
 			t.Errorf("records: %q", have)
 		}
 	})

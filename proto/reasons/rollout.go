@@ -34,6 +34,7 @@ const (
 
 // What a rollout waits for.
 const (
+	SickNodesNeedIt    = "SICK_NODES_NEED_IT"
 	FloorBlocksMove    = "FLOOR_BLOCKS_MOVE"
 	MoveHeld           = "MOVE_HELD"
 	NodeNotHeard       = "NODE_NOT_HEARD"
@@ -111,6 +112,8 @@ var rolloutTexts = map[string]string{
 	PolicyOff:           `policy.{{.policy}} is off`,
 	PolicyNeedsApproval: `policy.{{.policy}} waits for an approval`,
 
+	SickNodesNeedIt: `{{.node}} must keep {{.service}}: it is ready on {{plural .ready "node"}} and sick on {{.sick}}, and sick nodes get clients ` +
+		`while fewer than half are ready; repair or drain the sick nodes first`,
 	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because {{.restarts}} restarts with it{{end}}: ` +
 		`{{or .restarts .service}} is ready on {{plural .ready "node"}}{{with .part}} in {{part .}}{{end}} and has a floor of {{.floor}}`,
 	MoveHeld:           `Roster does not {{action .action}} {{.service}} on {{.node}} now{{if .more}}, and {{plural .more "similar move"}} must wait too{{end}}`,

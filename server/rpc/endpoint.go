@@ -1,15 +1,20 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
 	"slices"
 	"strings"
+	"time"
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/fsm/whatif"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/backends"
 )
 
 // Endpoints implements EndpointService.
@@ -27,7 +32,18 @@ func (e *Endpoints) ListEndpoints(ctx context.Context, r *v1.ListEndpointsReques
 	endpoints, next, err := pageFrom(func(last string) iter.Seq[*v1.Endpoint] {
 		return endpointsFrom(state.Nodes(), r.GetService(), last)
 	}, endpointKey, r)
+	e.markClients(state, endpoints)
 	return &v1.ListEndpointsResponse{Endpoints: endpoints, Index: state.Index(), NextPageToken: next}, err
+}
+
+// backends returns the source of the rule of who gets clients.
+func (e *Endpoints) backends() *backends.Source { return cmp.Or(e.Backends, new(backends.Source)) }
+
+func (e *Endpoints) markClients(state *fsm.State, endpoints []*v1.Endpoint) {
+	rule := e.backends().Rule(state)
+	for _, at := range endpoints {
+		at.GetsClients = rule.GetsClients(state.Node(at.GetNode()), at.GetService())
+	}
 }
 
 // endpointKey sorts endpoints by service, node and address.
@@ -86,11 +102,54 @@ func serviceAfter(nodes []*v1.Node, service string) (next string) {
 
 // WatchEndpoints implements EndpointService.
 func (e *Endpoints) WatchEndpoints(r *v1.WatchEndpointsRequest, stream v1.EndpointService_WatchEndpointsServer) error {
-	return watchNodes(stream.Context(), e.Machine, r.GetAfterIndex(), r.GetEpoch(), func(c change) error {
+	doubts := &doubtfulNodes{source: e.backends()}
+	more := func(state *fsm.State) []*v1.Node {
+		began := time.Now()
+		nodes := doubts.changed(state)
+		pause.For(stream.Context(), 4*time.Since(began)) // a large cluster that changes gets time for other work
+		return nodes
+	}
+	return watchNodesAnd(stream.Context(), e.Machine, r.GetAfterIndex(), r.GetEpoch(), more, func(c change) error {
 		m := &v1.WatchEndpointsResponse{Index: c.index, Epoch: c.epoch, Removed: c.removed, Reset_: c.reset}
+		var all []*v1.Endpoint
 		for _, n := range c.nodes {
-			m.Nodes = append(m.Nodes, &v1.NodeEndpoints{Node: n.GetId(), Index: n.GetIndex(), Endpoints: fsm.Endpoints(n)})
+			endpoints := fsm.Endpoints(n)
+			m.Nodes, all = append(m.Nodes, &v1.NodeEndpoints{Node: n.GetId(), Index: n.GetIndex(), Endpoints: endpoints}), append(all, endpoints...)
 		}
+		e.markClients(c.state, all)
 		return stream.Send(m)
 	})
+}
+
+// doubtfulNodes follows the sick and silent services for one watch. Whether they get clients
+// depends on other nodes, so it can change while their own records stay the same.
+type doubtfulNodes struct {
+	source *backends.Source
+	rule   *whatif.Traffic
+	// told says whether each of them got clients in the last state. The key is node and service.
+	told map[[2]string]bool
+}
+
+// changed returns the nodes with such a service that the watcher may see wrongly.
+func (d *doubtfulNodes) changed(state *fsm.State) (nodes []*v1.Node) {
+	before, told := d.rule, d.told
+	if d.rule = d.source.Rule(state); d.rule == before {
+		return nil
+	}
+	d.told = map[[2]string]bool{}
+	for _, n := range state.Nodes() {
+		differs := false
+		for _, a := range n.GetAssignments() {
+			if verdict := record.Verdict(n, a.GetService()); verdict == v1.Verdict_VERDICT_SICK || verdict == v1.Verdict_VERDICT_SILENT {
+				key := [2]string{n.GetId(), a.GetService()}
+				d.told[key] = d.rule.GetsClients(n, a.GetService())
+				was, known := told[key]
+				differs = differs || !known || was != d.told[key]
+			}
+		}
+		if differs {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
 }

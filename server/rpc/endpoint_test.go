@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/backends"
 	"roster/server/internal/fixture"
 )
 
@@ -24,7 +25,7 @@ func servingMember(t *testing.T, nodes int) Member {
 		l.log.RegisterAs(id, fixture.Instance(id), claims)
 		l.log.Move(id, v1.Action_ACTION_START, "all", "test", services...)
 	}
-	return Member{Self: self, Machine: l.log.Machine}
+	return Member{Backends: new(backends.Source), Self: self, Machine: l.log.Machine}
 }
 
 func TestPagesOfEndpointsAreSortedAndComplete(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/authority"
 	"roster/server/expiry"
+	"roster/server/internal/backends"
 	"roster/server/raftnode"
 	"roster/server/session"
 )
@@ -31,6 +32,8 @@ type Member struct {
 	Signer *authority.Signer
 	// Expiry knows the certificates that this member has seen. It may be nil.
 	Expiry *expiry.Watcher
+	// Backends has the rule of who gets clients. It may be nil.
+	Backends *backends.Source
 }
 
 // read returns this member's state. The read is linearizable unless stale is set.

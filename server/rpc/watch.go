@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -17,6 +18,7 @@ import (
 type change struct {
 	// The change covers the log entries in the range (after, index].
 	after, index, epoch uint64
+	state               *fsm.State
 	nodes               []*v1.Node
 	removed             []string
 	// first marks the first change of a watch, which is sent even if it is empty. reset
@@ -62,20 +64,25 @@ func countFitting(nodes []*v1.Node) int {
 // epoch differs from the cluster's. It does the same if epoch is 0 and after is beyond
 // this member's index. An agent receives only its own node.
 func watchNodes(ctx context.Context, machine *fsm.Machine, after, epoch uint64, send func(change) error) error {
+	return watchNodesAnd(ctx, machine, after, epoch, func(*fsm.State) []*v1.Node { return nil }, send)
+}
+
+// watchNodesAnd is like watchNodes, and also sends the nodes that more returns for each state.
+func watchNodesAnd(ctx context.Context, machine *fsm.Machine, after, epoch uint64, more func(*fsm.State) []*v1.Node, send func(change) error) error {
 	own, limited := auth.NodeOf(ctx)
 	if err := waitForCluster(ctx, machine); err != nil {
 		return err
 	}
 	first := true
 	for state := range machine.States(ctx) {
-		c := change{index: state.Index(), epoch: state.Cluster().GetEpoch(), first: first}
+		c := change{state: state, index: state.Index(), epoch: state.Cluster().GetEpoch(), first: first}
 		ahead := first && after > c.index
 		if epoch != 0 && epoch != c.epoch || ahead && epoch == 0 {
 			after, ahead, c.reset = 0, false, true
 		}
 		if !ahead { // if the watcher is ahead, wait until this member catches up
 			c.after = after
-			c.nodes, c.removed = changes(state, after, own, limited)
+			c.nodes, c.removed = changes(state, after, more(state), own, limited)
 			if first || c.reset || len(c.nodes)+len(c.removed) > 0 {
 				for _, part := range c.parts() {
 					if err := send(part); err != nil {
@@ -100,11 +107,12 @@ func waitForCluster(ctx context.Context, machine *fsm.Machine) error {
 	return ctx.Err()
 }
 
-// changes returns the nodes that were changed or removed after an index. If limited
-// is set, only the caller's own node counts.
-func changes(state *fsm.State, after uint64, own string, limited bool) (nodes []*v1.Node, removed []string) {
+// changes returns the nodes that were changed or removed after an index, and the nodes in more. If
+// limited is set, only the caller's own node counts.
+func changes(state *fsm.State, after uint64, more []*v1.Node, own string, limited bool) (nodes []*v1.Node, removed []string) {
 	changed, gone := state.ChangedNodes(after)
 	visible := func(id string) bool { return !limited || id == own }
-	nodes = slice.Filter(changed, func(n *v1.Node) bool { return visible(n.GetId()) })
+	more = slice.Filter(more, func(n *v1.Node) bool { return n.GetIndex() <= after })
+	nodes = slice.Filter(slices.Concat(changed, more), func(n *v1.Node) bool { return visible(n.GetId()) })
 	return nodes, slice.Filter(slice.Map(gone, (*storev1.RemovedNode).GetId), visible)
 }

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/internal/traffic"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/load"
@@ -65,9 +64,11 @@ func inParts(all []*peerv1.NodeFigures) iter.Seq[[]*peerv1.NodeFigures] {
 	}
 }
 
+type nodeService struct{ node, service string }
+
 // scaled is what the leader last said about the pools with `scale`.
 type scaled struct {
-	percents traffic.Percents
+	percents map[nodeService]uint32
 	missing  []*peerv1.MissingMetric
 	until    time.Time
 }
@@ -75,9 +76,9 @@ type scaled struct {
 // SetScaled stores what the leader says about the pools with `scale`. It is valid as long as
 // figures are. So without a leader, weights soon follow from capacity alone.
 func (h *Hub) SetScaled(from *peerv1.GetScaledResponse) {
-	next := &scaled{make(traffic.Percents), from.GetMissing(), time.Now().Add(load.MaxAge(h.cfg.Heartbeat))}
+	next := &scaled{make(map[nodeService]uint32), from.GetMissing(), time.Now().Add(load.MaxAge(h.cfg.Heartbeat))}
 	for _, w := range from.GetWeights() {
-		next.percents[traffic.NodeService{Node: w.GetNode(), Service: w.GetService()}] = w.GetPercent()
+		next.percents[nodeService{w.GetNode(), w.GetService()}] = w.GetPercent()
 	}
 	h.scaled.Store(next)
 }

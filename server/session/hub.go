@@ -14,6 +14,7 @@ import (
 	v1 "roster/proto/roster/v1"
 
 	"roster/fsm"
+	"roster/server/internal/backends"
 	"roster/server/internal/leader"
 	"roster/server/loglimit"
 )
@@ -37,6 +38,8 @@ type Config struct {
 	// WriteTimeout ends a session whose agent does not read. Default 10 s.
 	WriteTimeout time.Duration
 	Logger       *slog.Logger
+	// Backends has the rule of who gets clients. Nil: a source of its own.
+	Backends *backends.Source
 	// Ports may be nil.
 	Ports PortWatcher
 	// Clock is the member's wall clock, for comparisons with stored times. Nil: time.Now.
@@ -69,7 +72,6 @@ type Hub struct {
 	// refusalLog limits how often recordSecondAgent writes to the Raft log for one node.
 	refusalLog loglimit.Limiter
 	refused    refusedAgents
-	traffic    trafficCounts
 	sets       setRate
 	spare      spareGoroutines
 	common     atomic.Pointer[common]
@@ -107,6 +109,7 @@ func New(cfg Config) (*Hub, error) {
 		cfg.Clock = time.Now
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	cfg.Backends = cmp.Or(cfg.Backends, new(backends.Source))
 	if cfg.Ports == nil {
 		cfg.Ports = noPorts{}
 	}

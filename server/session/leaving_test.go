@@ -34,6 +34,9 @@ func TestEveryMemberLowersTheWeightOfNodesThatTheRolloutDrainsLater(t *testing.T
 		}
 		follower := d.Follow()
 		hubs := []*Hub{d.hub, newHub(t, d.Log, follower.Machine)}
+		for _, hub := range hubs {
+			go func() { _ = hub.cfg.Backends.Run(d.t.Context(), hub.cfg.Machine) }() // it returns only the error of its context
+		}
 		want := func(when string, leaves uint32) {
 			t.Helper()
 			follower.CatchUp()

@@ -110,17 +110,31 @@ func (c *agentSession) write(m *v1.SessionResponse) error {
 }
 
 func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.SessionResponse {
-	counts := c.hub.traffic.of(all.state)
+	rule := c.hub.cfg.Backends.Recent(all.state)
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
-		Refused: c.hub.refusedServices(all.state, node), FailedChecks: counts.FailedChecks(node), Weights: counts.WeightsUnder(c.hub.scaledNow().percents, node),
+		Refused: c.hub.refusedServices(all.state, node), FailedChecks: rule.FailedChecks(node), Weights: map[string]uint32{},
 		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, node), QueueMove: record.RunningQueueMove(node),
+	}
+	for _, a := range node.GetAssignments() {
+		if weight := rule.Weight(node, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {
+			c.acked.Weights[a.GetService()] = weight
+		}
 	}
 	if revoked := all.state.RevokedMembers(); !slices.Equal(all.members, c.members) || !slices.Equal(revoked, c.revoked) {
 		c.acked.Members, c.acked.RevokedMembers = all.members, revoked
 		c.members, c.revoked = all.members, revoked
 	}
 	return &v1.SessionResponse{Message: &v1.SessionResponse_Ack{Ack: c.acked}}
+}
+
+// refusedServices returns the services for which a node must refuse new clients now. A member without
+// a leader may have an old state, so it confirms no failure.
+func (h *Hub) refusedServices(state *fsm.State, n *v1.Node) []*v1.RefusedService {
+	if !record.Unplaced(n) && (!slices.ContainsFunc(n.GetReports(), record.Fails) || !h.cfg.HasLeader()) {
+		return nil
+	}
+	return h.cfg.Backends.Recent(state).Refused(n, state.Later(h.cfg.Clock()))
 }
 
 // welcome returns the first message to an agent in a session.

@@ -9,17 +9,19 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/backends"
 )
 
 // Cache stores the placement of the last state, which is the expensive part of a
 // status. Clients that wait for a change ask for the status again and again. The zero
 // value is ready for use. A Cache is safe for concurrent use.
 type Cache struct {
-	mu     sync.Mutex
-	state  *fsm.State
-	second time.Time // the placement also depends on the time
-	last   cachedPlacement
-	zone   checkedZone
+	mu       sync.Mutex
+	state    *fsm.State
+	second   time.Time // the placement also depends on the time
+	last     cachedPlacement
+	zone     checkedZone
+	backends backends.Source
 }
 
 // cachedPlacement is the placement of a state at a time, and the plans that follow from it.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"roster/fsm"
-	"roster/internal/traffic"
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -22,7 +21,7 @@ func (c *Cache) dnsProblems(state *fsm.State) (faults, warnings []*v1.Reason) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.zone.version != state.ZoneVersion() {
-		faults, warnings = zone.Check(traffic.Cluster{Nodes: state.Nodes(), Topology: state.Effective()})
+		faults, warnings = zone.Check(c.backends.Answer(state))
 		c.zone = checkedZone{state.ZoneVersion(), faults, slices.DeleteFunc(warnings, func(r *v1.Reason) bool { return r.GetCode() == reasons.DNSLoopback })}
 	}
 	return c.zone.faults, c.zone.warnings

@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/fsm/whatif"
 )
 
 // findings are the facts from which the overall state and the sentences are derived.
@@ -21,6 +22,7 @@ type findings struct {
 	// seriesConflicts and mixesSeries are the result of the function seriesConflicts.
 	seriesConflicts []*v1.Reason
 	mixesSeries     bool
+	traffic         *whatif.Traffic
 	// pools maps each pool to its services.
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.
@@ -63,7 +65,7 @@ type serviceFailure struct {
 // time allowed for a start.
 func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceFailure) {
 	for _, n := range nodes {
-		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
+		if n.GetState() == v1.NodeState_NODE_STATE_DOWN || record.Unplaced(n) {
 			continue
 		}
 		for _, a := range n.GetAssignments() {

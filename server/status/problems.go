@@ -36,9 +36,7 @@ func (t *sentenceWriter) addProblems() {
 		}
 	}
 	addEach(t, t.f.failing, t.failureReason)
-	addEach(t, filter(t.f.failing, func(x serviceFailure) bool { return x.report.GetRefusesClients() }), func(x serviceFailure) *v1.Reason {
-		return reasons.New(reasons.GetsNoClients, "service", x.service, "node", x.node, "check", reasons.Flag(record.CheckFailed(x.report)))
-	})
+	t.addTraffic()
 	addEach(t, t.f.notices, record.Notice.Reason)
 	addEach(t, slices.Concat(t.f.dnsFaults, t.f.dnsWarnings), func(r *v1.Reason) *v1.Reason { return r })
 	for _, short := range t.s.GetShortages() {
@@ -50,6 +48,19 @@ func (t *sentenceWriter) addProblems() {
 	if t.f.impossible != nil {
 		t.add(t.f.impossible)
 	}
+}
+
+// addTraffic reports the nodes that get no clients, or unusually many.
+func (t *sentenceWriter) addTraffic() {
+	node := t.in.State.Node
+	closed := func(x serviceFailure) bool {
+		return record.Fails(x.report) && !t.f.traffic.GetsClients(node(x.node), x.service)
+	}
+	addEach(t, filter(t.f.failing, closed), func(x serviceFailure) *v1.Reason {
+		return reasons.New(reasons.GetsNoClients, "service", x.service, "node", x.node,
+			"check", reasons.Flag(record.CheckFailed(x.report)), "gone", reasons.Flag(record.Gone(node(x.node), x.service)))
+	})
+	addEach(t, t.f.traffic.Odd(), itself)
 }
 
 // floorShort returns why too few nodes are available for a service's floor, or nil.

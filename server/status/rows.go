@@ -79,6 +79,9 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 	var unknown []**uint32 // the sums to which an unknown count belongs
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
+			if record.Unplaced(n) {
+				continue
+			}
 			row := of(a.GetService())
 			if a.GetWanted() == v1.Wanted_WANTED_SERVING {
 				row.Wanted++

@@ -34,6 +34,9 @@ func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 			}
 			continue
 		}
+		if record.Unplaced(n) {
+			continue
+		}
 		if setPending(n) {
 			return false
 		}

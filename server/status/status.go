@@ -59,6 +59,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		claimedTwice: claimedTwice(nodes),
 		notices:      notices(nodes),
+		traffic:      c.backends.Rule(in.State),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
 	found.seriesConflicts, found.mixesSeries = seriesConflicts(nodes)

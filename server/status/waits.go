@@ -28,6 +28,7 @@ func (t *sentenceWriter) addWaits() {
 		}
 	}
 	t.addNodes(reasons.NodeObserves, record.Observes)
+	t.addNodes(reasons.NodeUnplaced, func(n *v1.Node) bool { return record.Unplaced(n) && len(n.GetAssignments()) > 0 })
 	t.addNodes(reasons.NodeCordoned, isCordoned)
 }
 

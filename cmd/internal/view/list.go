@@ -51,6 +51,12 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 		if node := silent[endpoint.GetNode()]; node != nil {
 			state += ", no report since " + word.Time(node.GetStateChangeTime())
 		}
+		if verdict := endpoint.GetVerdict(); verdict == v1.Verdict_VERDICT_SICK || verdict == v1.Verdict_VERDICT_GONE {
+			state += ", " + word.Of(verdict)
+		}
+		if endpoint.GetGetsClients() && endpoint.GetState() != v1.EndpointState_ENDPOINT_STATE_READY {
+			state += ", gets clients"
+		}
 		t.Row(endpoint.GetService(), endpoint.GetNode(), Address(endpoint), tls, table.Paint(look.StateStyle(endpoint.GetState()), state))
 	}
 	return orNone(t, "No service answers anywhere: nothing is assigned, or no agent named an endpoint.")

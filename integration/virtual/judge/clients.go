@@ -164,8 +164,6 @@ func (c *checker) anyHost(client Client, holds func(string, Host) bool) bool {
 func (c *checker) whyNoTarget(a Attempt) string {
 	wrongCheck := func(_ string, h Host) bool { return h.Services[a.Service].WrongCheck }
 	switch {
-	case a.Stale:
-		return "stale-file"
 	case a.NoName && a.Region != "" && !c.lacksName(Client{a.Service, a.Store, a.Path, ""}):
 		return "no-name/region"
 	case !c.anyWorks(a.Client):
@@ -212,8 +210,6 @@ func (c *checker) whyFails(a Attempt, node string) string {
 	h := c.look.Hosts[node]
 	i := h.Services[a.Service]
 	switch {
-	case a.Stale:
-		return "stale-file"
 	case !h.serves(a.Client):
 		return "other-store"
 	case i.State == Silent, i.State == Refused, !h.Heard, c.anyWorks(a.Client) && !c.anyUsable(a.Client):

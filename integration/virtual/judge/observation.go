@@ -124,8 +124,6 @@ type Attempt struct {
 	Picked  string
 	// NoName is true if the zone or the file lacks the name that the client uses.
 	NoName bool
-	// Stale is true if the renderer refuses to replace the file.
-	Stale bool
 }
 
 // Pool is a pool of the topology in force.

@@ -765,10 +765,10 @@ type HeartbeatAck struct {
 	// that issues certificates. An agent whose files have another hash renews its
 	// certificate. 0 if the authority is external.
 	Trust uint32 `protobuf:"varint,4,opt,name=trust,proto3" json:"trust,omitempty"`
-	// The services that fail on this node while enough other nodes are ready. The
-	// agent refuses their new clients until the next acknowledgement, and for at
-	// most 10 s. If this list grows or shrinks, the member repeats its last
-	// acknowledgement at once.
+	// The services that get no clients because they fail, or because the node is
+	// unplaced. The agent refuses their new clients until the next
+	// acknowledgement, and for at most 10 s. If this list grows or shrinks, the
+	// member repeats its last acknowledgement at once.
 	Refused []*RefusedService `protobuf:"bytes,6,rep,name=refused,proto3" json:"refused,omitempty"`
 	// The number of failed checks among the nodes that share a service and its
 	// store with this node. When it leaves 0, the agent runs its checks at once.

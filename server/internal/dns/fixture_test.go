@@ -44,6 +44,7 @@ func addNode(l *fixture.Log, host, region string) {
 		Id: id, Instance: fixture.Instance(id), ReportedGeneration: l.Machine.State().Node(id).GetGeneration(),
 		Reports: []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}},
 	}))
+	l.Must(fsm.Command(&storev1.ActivateNode{Id: id}))
 }
 
 type running struct {

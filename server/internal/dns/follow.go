@@ -11,9 +11,9 @@ import (
 	"github.com/google/renameio/v2"
 
 	"roster/fsm"
-	"roster/internal/traffic"
 	"roster/internal/zone"
 	"roster/proto/pause"
+	"roster/server/internal/backends"
 )
 
 // buildPause is the shortest time between two zones.
@@ -38,13 +38,13 @@ func (e edition) olderThan(state *fsm.State) bool {
 
 // follow prepares the zone of each new state, until ctx ends.
 func (s *Server) follow(ctx context.Context) {
+	var source backends.Source
 	for state := range s.machine.States(ctx) {
 		if !s.current.Load().olderThan(state) {
 			continue
 		}
 		began := time.Now()
-		cluster := traffic.Cluster{Nodes: state.Nodes(), Topology: state.Effective(), SafeMode: state.SafeMode() != nil, Freezes: state.Freezes()}
-		next := edition{state.Cluster().GetEpoch(), state.ZoneVersion(), zone.Build(cluster, state.MemberAddresses(), uint32(state.ZoneVersion()))}
+		next := edition{state.Cluster().GetEpoch(), state.ZoneVersion(), zone.Build(source.Answer(state))}
 		built := time.Since(began)
 		s.publish(next)
 		// With thousands of nodes, building takes at most a fifth of one core.

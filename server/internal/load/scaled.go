@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"roster/internal/metric"
-	"roster/internal/traffic"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -13,7 +12,7 @@ type poolNode struct{ pool, node string }
 
 // scaled has what follows from the figures of the pools with `scale`.
 type scaled struct {
-	balance    traffic.Balance
+	balance    balance
 	lacksSince map[poolNode]time.Time
 	// answer is never changed, only replaced.
 	answer *peerv1.GetScaledResponse
@@ -23,7 +22,7 @@ type scaled struct {
 // service that has just started has no figures yet.
 func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Load, now time.Time, grace time.Duration) {
 	s.answer = &peerv1.GetScaledResponse{}
-	s.balance = s.balance.Next(c.Nodes, c.Pools, func(node, service string) (float64, bool) {
+	s.balance = s.balance.next(c.Nodes, c.Pools, func(node, service string) (float64, bool) {
 		for _, f := range figures[node] {
 			if f.GetService() == service && f.GetMetric() == metric.Sessions {
 				return f.GetValue(), true
@@ -31,8 +30,8 @@ func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Loa
 		}
 		return 0, false
 	})
-	for at, percent := range s.balance.Percents() {
-		s.answer.Weights = append(s.answer.Weights, &peerv1.LoadWeight{Node: at.Node, Service: at.Service, Percent: percent})
+	for at, percent := range s.balance.percents {
+		s.answer.Weights = append(s.answer.Weights, &peerv1.LoadWeight{Node: at.node, Service: at.service, Percent: percent})
 	}
 	before := s.lacksSince
 	s.lacksSince = make(map[poolNode]time.Time)

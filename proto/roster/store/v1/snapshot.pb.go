@@ -39,7 +39,9 @@ type SnapshotHeader struct {
 	// Raft index of the last entry that changed the input of plans.
 	PlanningIndex uint64 `protobuf:"varint,7,opt,name=planning_index,json=planningIndex,proto3" json:"planning_index,omitempty"`
 	// Version of the DNS zone. Its low 32 bits are the zone's serial.
-	ZoneVersion   uint64 `protobuf:"varint,8,opt,name=zone_version,json=zoneVersion,proto3" json:"zone_version,omitempty"`
+	ZoneVersion uint64 `protobuf:"varint,8,opt,name=zone_version,json=zoneVersion,proto3" json:"zone_version,omitempty"`
+	// Oldest first.
+	FormerPlaces  []*FormerPlace `protobuf:"bytes,9,rep,name=former_places,json=formerPlaces,proto3" json:"former_places,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -130,6 +132,92 @@ func (x *SnapshotHeader) GetZoneVersion() uint64 {
 	return 0
 }
 
+func (x *SnapshotHeader) GetFormerPlaces() []*FormerPlace {
+	if x != nil {
+		return x.FormerPlaces
+	}
+	return nil
+}
+
+// FormerPlace is a place that a node has left: a region, or the store of a
+// service in a pool. The names that follow from it stay.
+type FormerPlace struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Region  string                 `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
+	Service string                 `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	Pool    string                 `protobuf:"bytes,3,opt,name=pool,proto3" json:"pool,omitempty"`
+	Store   string                 `protobuf:"bytes,4,opt,name=store,proto3" json:"store,omitempty"`
+	// Set if the store is `local`.
+	Node          string `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerPlace) Reset() {
+	*x = FormerPlace{}
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerPlace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerPlace) ProtoMessage() {}
+
+func (x *FormerPlace) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerPlace.ProtoReflect.Descriptor instead.
+func (*FormerPlace) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *FormerPlace) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *FormerPlace) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *FormerPlace) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *FormerPlace) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+func (x *FormerPlace) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
 // SnapshotRecord is one record of the state.
 type SnapshotRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -163,7 +251,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[1]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +263,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[1]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +276,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{1}
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SnapshotRecord) GetRecord() isSnapshotRecord_Record {
@@ -530,7 +618,7 @@ type SnapshotTrailer struct {
 
 func (x *SnapshotTrailer) Reset() {
 	*x = SnapshotTrailer{}
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[2]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -542,7 +630,7 @@ func (x *SnapshotTrailer) String() string {
 func (*SnapshotTrailer) ProtoMessage() {}
 
 func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[2]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -555,7 +643,7 @@ func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTrailer.ProtoReflect.Descriptor instead.
 func (*SnapshotTrailer) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{2}
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SnapshotTrailer) GetRecords() uint64 {
@@ -598,7 +686,7 @@ type SnapshotSummary struct {
 
 func (x *SnapshotSummary) Reset() {
 	*x = SnapshotSummary{}
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -610,7 +698,7 @@ func (x *SnapshotSummary) String() string {
 func (*SnapshotSummary) ProtoMessage() {}
 
 func (x *SnapshotSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -623,7 +711,7 @@ func (x *SnapshotSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotSummary.ProtoReflect.Descriptor instead.
 func (*SnapshotSummary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{3}
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SnapshotSummary) GetSizeBytes() uint64 {
@@ -721,7 +809,7 @@ var File_roster_store_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"\xf3\x02\n" +
+	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"\xb6\x03\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05magic\x18\x01 \x01(\tR\x05magic\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\rR\x06schema\x12\x14\n" +
@@ -731,10 +819,17 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\aevicted\x18\x05 \x03(\v2,.roster.store.v1.SnapshotHeader.EvictedEntryR\aevicted\x120\n" +
 	"\x14events_dropped_index\x18\x06 \x01(\x04R\x12eventsDroppedIndex\x12%\n" +
 	"\x0eplanning_index\x18\a \x01(\x04R\rplanningIndex\x12!\n" +
-	"\fzone_version\x18\b \x01(\x04R\vzoneVersion\x1a:\n" +
+	"\fzone_version\x18\b \x01(\x04R\vzoneVersion\x12A\n" +
+	"\rformer_places\x18\t \x03(\v2\x1c.roster.store.v1.FormerPlaceR\fformerPlaces\x1a:\n" +
 	"\fEvictedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\t\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"}\n" +
+	"\vFormerPlace\x12\x16\n" +
+	"\x06region\x18\x01 \x01(\tR\x06region\x12\x18\n" +
+	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
+	"\x04pool\x18\x03 \x01(\tR\x04pool\x12\x14\n" +
+	"\x05store\x18\x04 \x01(\tR\x05store\x12\x12\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xc9\t\n" +
 	"\x0eSnapshotRecord\x129\n" +
 	"\x06header\x18\x01 \x01(\v2\x1f.roster.store.v1.SnapshotHeaderH\x00R\x06header\x12.\n" +
 	"\acluster\x18\x02 \x01(\v2\x12.roster.v1.ClusterH\x00R\acluster\x12+\n" +
@@ -794,67 +889,69 @@ func file_roster_store_v1_snapshot_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_snapshot_proto_rawDescData
 }
 
-var file_roster_store_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_roster_store_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_roster_store_v1_snapshot_proto_goTypes = []any{
 	(*SnapshotHeader)(nil),         // 0: roster.store.v1.SnapshotHeader
-	(*SnapshotRecord)(nil),         // 1: roster.store.v1.SnapshotRecord
-	(*SnapshotTrailer)(nil),        // 2: roster.store.v1.SnapshotTrailer
-	(*SnapshotSummary)(nil),        // 3: roster.store.v1.SnapshotSummary
-	nil,                            // 4: roster.store.v1.SnapshotHeader.EvictedEntry
-	(*v1.Cluster)(nil),             // 5: roster.v1.Cluster
-	(*v1.Member)(nil),              // 6: roster.v1.Member
-	(*v1.TopologyRevision)(nil),    // 7: roster.v1.TopologyRevision
-	(*v1.Node)(nil),                // 8: roster.v1.Node
-	(*RemovedNode)(nil),            // 9: roster.store.v1.RemovedNode
-	(*FloorInForce)(nil),           // 10: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 11: roster.store.v1.RequestRecord
-	(*v1.Event)(nil),               // 12: roster.v1.Event
-	(*v1.Freeze)(nil),              // 13: roster.v1.Freeze
-	(*v1.SafeMode)(nil),            // 14: roster.v1.SafeMode
-	(*v1.SafeModeOverride)(nil),    // 15: roster.v1.SafeModeOverride
-	(*v1.Approval)(nil),            // 16: roster.v1.Approval
-	(*RolloutOrder)(nil),           // 17: roster.store.v1.RolloutOrder
-	(*v1.PoolSize)(nil),            // 18: roster.v1.PoolSize
-	(*v1.Maintenance)(nil),         // 19: roster.v1.Maintenance
-	(*Authorities)(nil),            // 20: roster.store.v1.Authorities
-	(*Token)(nil),                  // 21: roster.store.v1.Token
-	(*v1.ExpiringCertificate)(nil), // 22: roster.v1.ExpiringCertificate
-	(*v1.Revocation)(nil),          // 23: roster.v1.Revocation
-	(*timestamppb.Timestamp)(nil),  // 24: google.protobuf.Timestamp
-	(*v1.StatusTopology)(nil),      // 25: roster.v1.StatusTopology
+	(*FormerPlace)(nil),            // 1: roster.store.v1.FormerPlace
+	(*SnapshotRecord)(nil),         // 2: roster.store.v1.SnapshotRecord
+	(*SnapshotTrailer)(nil),        // 3: roster.store.v1.SnapshotTrailer
+	(*SnapshotSummary)(nil),        // 4: roster.store.v1.SnapshotSummary
+	nil,                            // 5: roster.store.v1.SnapshotHeader.EvictedEntry
+	(*v1.Cluster)(nil),             // 6: roster.v1.Cluster
+	(*v1.Member)(nil),              // 7: roster.v1.Member
+	(*v1.TopologyRevision)(nil),    // 8: roster.v1.TopologyRevision
+	(*v1.Node)(nil),                // 9: roster.v1.Node
+	(*RemovedNode)(nil),            // 10: roster.store.v1.RemovedNode
+	(*FloorInForce)(nil),           // 11: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 12: roster.store.v1.RequestRecord
+	(*v1.Event)(nil),               // 13: roster.v1.Event
+	(*v1.Freeze)(nil),              // 14: roster.v1.Freeze
+	(*v1.SafeMode)(nil),            // 15: roster.v1.SafeMode
+	(*v1.SafeModeOverride)(nil),    // 16: roster.v1.SafeModeOverride
+	(*v1.Approval)(nil),            // 17: roster.v1.Approval
+	(*RolloutOrder)(nil),           // 18: roster.store.v1.RolloutOrder
+	(*v1.PoolSize)(nil),            // 19: roster.v1.PoolSize
+	(*v1.Maintenance)(nil),         // 20: roster.v1.Maintenance
+	(*Authorities)(nil),            // 21: roster.store.v1.Authorities
+	(*Token)(nil),                  // 22: roster.store.v1.Token
+	(*v1.ExpiringCertificate)(nil), // 23: roster.v1.ExpiringCertificate
+	(*v1.Revocation)(nil),          // 24: roster.v1.Revocation
+	(*timestamppb.Timestamp)(nil),  // 25: google.protobuf.Timestamp
+	(*v1.StatusTopology)(nil),      // 26: roster.v1.StatusTopology
 }
 var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
-	4,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
-	0,  // 1: roster.store.v1.SnapshotRecord.header:type_name -> roster.store.v1.SnapshotHeader
-	5,  // 2: roster.store.v1.SnapshotRecord.cluster:type_name -> roster.v1.Cluster
-	6,  // 3: roster.store.v1.SnapshotRecord.member:type_name -> roster.v1.Member
-	7,  // 4: roster.store.v1.SnapshotRecord.topology:type_name -> roster.v1.TopologyRevision
-	8,  // 5: roster.store.v1.SnapshotRecord.node:type_name -> roster.v1.Node
-	9,  // 6: roster.store.v1.SnapshotRecord.removed_node:type_name -> roster.store.v1.RemovedNode
-	10, // 7: roster.store.v1.SnapshotRecord.floor:type_name -> roster.store.v1.FloorInForce
-	11, // 8: roster.store.v1.SnapshotRecord.request:type_name -> roster.store.v1.RequestRecord
-	12, // 9: roster.store.v1.SnapshotRecord.event:type_name -> roster.v1.Event
-	2,  // 10: roster.store.v1.SnapshotRecord.trailer:type_name -> roster.store.v1.SnapshotTrailer
-	13, // 11: roster.store.v1.SnapshotRecord.freeze:type_name -> roster.v1.Freeze
-	14, // 12: roster.store.v1.SnapshotRecord.safe_mode:type_name -> roster.v1.SafeMode
-	15, // 13: roster.store.v1.SnapshotRecord.safe_mode_override:type_name -> roster.v1.SafeModeOverride
-	16, // 14: roster.store.v1.SnapshotRecord.approval:type_name -> roster.v1.Approval
-	17, // 15: roster.store.v1.SnapshotRecord.rollout_order:type_name -> roster.store.v1.RolloutOrder
-	18, // 16: roster.store.v1.SnapshotRecord.pool_size:type_name -> roster.v1.PoolSize
-	19, // 17: roster.store.v1.SnapshotRecord.maintenance:type_name -> roster.v1.Maintenance
-	20, // 18: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
-	21, // 19: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
-	22, // 20: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
-	23, // 21: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
-	5,  // 22: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
-	24, // 23: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
-	6,  // 24: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
-	25, // 25: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	5,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
+	1,  // 1: roster.store.v1.SnapshotHeader.former_places:type_name -> roster.store.v1.FormerPlace
+	0,  // 2: roster.store.v1.SnapshotRecord.header:type_name -> roster.store.v1.SnapshotHeader
+	6,  // 3: roster.store.v1.SnapshotRecord.cluster:type_name -> roster.v1.Cluster
+	7,  // 4: roster.store.v1.SnapshotRecord.member:type_name -> roster.v1.Member
+	8,  // 5: roster.store.v1.SnapshotRecord.topology:type_name -> roster.v1.TopologyRevision
+	9,  // 6: roster.store.v1.SnapshotRecord.node:type_name -> roster.v1.Node
+	10, // 7: roster.store.v1.SnapshotRecord.removed_node:type_name -> roster.store.v1.RemovedNode
+	11, // 8: roster.store.v1.SnapshotRecord.floor:type_name -> roster.store.v1.FloorInForce
+	12, // 9: roster.store.v1.SnapshotRecord.request:type_name -> roster.store.v1.RequestRecord
+	13, // 10: roster.store.v1.SnapshotRecord.event:type_name -> roster.v1.Event
+	3,  // 11: roster.store.v1.SnapshotRecord.trailer:type_name -> roster.store.v1.SnapshotTrailer
+	14, // 12: roster.store.v1.SnapshotRecord.freeze:type_name -> roster.v1.Freeze
+	15, // 13: roster.store.v1.SnapshotRecord.safe_mode:type_name -> roster.v1.SafeMode
+	16, // 14: roster.store.v1.SnapshotRecord.safe_mode_override:type_name -> roster.v1.SafeModeOverride
+	17, // 15: roster.store.v1.SnapshotRecord.approval:type_name -> roster.v1.Approval
+	18, // 16: roster.store.v1.SnapshotRecord.rollout_order:type_name -> roster.store.v1.RolloutOrder
+	19, // 17: roster.store.v1.SnapshotRecord.pool_size:type_name -> roster.v1.PoolSize
+	20, // 18: roster.store.v1.SnapshotRecord.maintenance:type_name -> roster.v1.Maintenance
+	21, // 19: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
+	22, // 20: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
+	23, // 21: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
+	24, // 22: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
+	6,  // 23: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
+	25, // 24: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
+	7,  // 25: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
+	26, // 26: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
+	27, // [27:27] is the sub-list for method output_type
+	27, // [27:27] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_snapshot_proto_init() }
@@ -863,7 +960,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 		return
 	}
 	file_roster_store_v1_command_proto_init()
-	file_roster_store_v1_snapshot_proto_msgTypes[1].OneofWrappers = []any{
+	file_roster_store_v1_snapshot_proto_msgTypes[2].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Cluster)(nil),
 		(*SnapshotRecord_Member)(nil),
@@ -892,7 +989,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_snapshot_proto_rawDesc), len(file_roster_store_v1_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,61 @@
+package traffic
+
+import (
+	"maps"
+	"slices"
+
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
+
+// Answer returns the backends of all services that are assigned or in a pool, and what DNS needs
+// beside them. The caller adds the members and the serial.
+func (r *Rule) Answer() *v1.Traffic {
+	nodes := make(map[group][]*v1.Node)
+	for _, n := range r.Nodes {
+		for _, claim := range n.GetClaims().GetServices() {
+			if g := groupOf(n, claim.GetName()); !record.Unplaced(n) {
+				nodes[g] = append(nodes[g], n)
+			}
+		}
+	}
+	answer, stores := &v1.Traffic{Dns: r.Topology.GetDns(), Regions: r.regions()}, r.storesOfPools()
+	for _, service := range slices.Sorted(maps.Keys(stores)) {
+		for _, named := range withAliases(stores[service].names(service, r.Topology, nodes), nodes) {
+			b := &v1.Backend{Name: named.name, Aliases: named.aliases, Service: service, Store: named.store}
+			for _, n := range nodes[named.group] {
+				b.Servers = append(b.Servers, r.server(n, service))
+			}
+			answer.Backends = append(answer.Backends, b)
+		}
+	}
+	return answer
+}
+
+func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {
+	claim := record.Claim(n, service)
+	return &v1.BackendServer{
+		Node: n.GetId(), Region: n.GetRegion(), Daemon: claim.GetDaemon(),
+		Endpoints: claim.GetEndpoints(), BalancerAddress: n.GetClaims().GetBalancerAddress(),
+		Assigned: record.Assignment(n, service) != nil, Verdict: record.Verdict(n, service),
+		GetsClients: r.GetsClients(n, service), Weight: r.Weight(n, service, 0),
+	}
+}
+
+// regions returns the regions that have names in DNS, sorted.
+func (r *Rule) regions() []string {
+	all := slices.Collect(maps.Keys(r.Topology.GetDns().GetBalancers()))
+	for _, n := range r.Nodes {
+		if !record.Unplaced(n) {
+			all = append(all, n.GetRegion())
+		}
+	}
+	for _, place := range r.Former {
+		all = append(all, place.GetRegion())
+	}
+	for _, pool := range r.Topology.GetPools() {
+		all = append(all, pool.GetWhere()["region"].GetValues()...)
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(region string) bool { return region == "" })
+}

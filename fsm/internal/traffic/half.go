@@ -1,0 +1,109 @@
+package traffic
+
+import (
+	"iter"
+
+	"roster/fsm/record"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// group names the nodes that can take each other's clients.
+type group struct {
+	service, store string
+	// node is set if the mailboxes are on one node's disk.
+	node string
+}
+
+func groupOf(n *v1.Node, service string) group {
+	return groupAt(n.GetId(), service, record.Store(n, service))
+}
+
+func groupAt(node, service, store string) group {
+	if store != record.Local {
+		node = ""
+	}
+	return group{service, store, node}
+}
+
+// serving yields each service that should serve, with its node.
+func serving(nodes []*v1.Node) iter.Seq2[*v1.Node, *v1.Assignment] {
+	return func(yield func(*v1.Node, *v1.Assignment) bool) {
+		for _, n := range nodes {
+			for _, a := range n.GetAssignments() {
+				// A node that is down and has the flag of a stand-in has lost its slot.
+				counts := a.GetWanted() == v1.Wanted_WANTED_SERVING && (record.Live(n) || !a.GetStandIn()) && !record.Unplaced(n)
+				if counts && !yield(n, a) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// health counts the nodes of a group.
+type health struct {
+	ready, sick, failedChecks uint32
+	// lost counts the nodes that were ready and are not now. A start that never worked is not
+	// among them, and neither is a restart that Roster has ordered.
+	lost uint32
+}
+
+// holds reports whether at least half of the nodes are ready. With fewer, sick nodes take clients,
+// so that a wrong check or an overload never closes every node.
+func (h health) holds() bool { return h.ready > 0 && h.ready >= h.lost }
+
+// closes reports whether a sick service must give its clients to other nodes. One that was never
+// ready has no clients to keep, so a single ready node is enough.
+func (h health) closes(n *v1.Node, service string) bool {
+	return h.holds() || h.ready > 0 && !record.WasReady(n, service)
+}
+
+// Half has the health of each service and store.
+type Half map[group]health
+
+// CountHalf counts the nodes that should serve.
+func CountHalf(nodes []*v1.Node) Half {
+	all := make(Half)
+	for n, a := range serving(nodes) {
+		g, verdict := groupOf(n, a.GetService()), record.Verdict(n, a.GetService())
+		h := all[g]
+		if verdict == v1.Verdict_VERDICT_READY {
+			h.ready++
+		} else if a.GetUnreadyTime() != nil && !restarts(n, a) {
+			h.lost++
+		}
+		if verdict == v1.Verdict_VERDICT_SICK {
+			h.sick++
+			if record.CheckFailed(record.Report(n, a.GetService())) {
+				h.failedChecks++
+			}
+		}
+		all[g] = h
+	}
+	return all
+}
+
+// restarts reports whether a service is not ready only because a move restarts its daemon.
+func restarts(n *v1.Node, a *v1.Assignment) bool {
+	return record.Live(n) && record.Report(n, a.GetService()).GetState() == v1.ServiceState_SERVICE_STATE_STARTING &&
+		a.GetRestartTime() != nil && !a.GetRestartTime().AsTime().Before(a.GetUnreadyTime().AsTime())
+}
+
+// Needs returns why planned work must leave a ready service on a node, or nil. Without that node,
+// sick nodes would get clients, or more of them.
+func (all Half) Needs(n *v1.Node, service string) *v1.Reason {
+	h := all[groupOf(n, service)]
+	if h.sick == 0 || (health{ready: h.ready - 1, lost: h.lost}).holds() {
+		return nil
+	}
+	return reasons.New(reasons.SickNodesNeedIt, "service", service, "node", n.GetId(), "ready", reasons.Number(h.ready), "sick", reasons.Number(h.sick))
+}
+
+// Take counts a ready service as taken away by planned work.
+func (all Half) Take(n *v1.Node, service string) {
+	g := groupOf(n, service)
+	h := all[g]
+	h.ready--
+	all[g] = h
+}

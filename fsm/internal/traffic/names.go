@@ -1,0 +1,164 @@
+package traffic
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"roster/fsm/eligible"
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
+
+// poolStores has the stores from which each pool serves one service, in the order of the nodes.
+type poolStores map[string][]group
+
+func (p poolStores) with(pool string, g group) poolStores {
+	if p == nil {
+		p = poolStores{}
+	}
+	if g.node != "" || !slices.Contains(p[pool], g) {
+		p[pool] = append(p[pool], g)
+	}
+	return p
+}
+
+// storesOfPools returns the stores of each service that is assigned or in a pool.
+func (r *Rule) storesOfPools() map[string]poolStores {
+	stores, poolOfDrained := make(map[string]poolStores), drainedPools(r.Cluster)
+	for _, p := range r.Topology.GetPools() {
+		for _, service := range p.GetServices() {
+			stores[service] = poolStores{}
+		}
+	}
+	for _, n := range r.Nodes {
+		for _, claim := range n.GetClaims().GetServices() {
+			service := claim.GetName()
+			if a := record.Assignment(n, service); a != nil && !record.Unplaced(n) {
+				stores[service] = stores[service].with(a.GetPool(), groupOf(n, service))
+			} else if pool := poolOfDrained(n, service); pool != nil {
+				stores[service] = stores[service].with(pool.GetName(), groupOf(n, service))
+			}
+		}
+	}
+	r.addFormerStores(stores)
+	return stores
+}
+
+// addFormerStores adds the stores whose last node was removed, so that the other backends keep
+// their names. Such a store counts until its pool ends, or gets a node with another shared store.
+func (r *Rule) addFormerStores(stores map[string]poolStores) {
+	for _, place := range slices.Backward(r.Former) {
+		g, p := groupAt(place.GetNode(), place.GetService(), place.GetStore()), stores[place.GetService()]
+		has := slices.ContainsFunc(r.Topology.GetPools(), func(pool *v1.Pool) bool {
+			return pool.GetName() == place.GetPool() && slices.Contains(pool.GetServices(), g.service)
+		})
+		if now := p[place.GetPool()]; has && len(p) > 0 && (len(now) == 0 || g.node != "" && now[0].node != "" && !slices.Contains(now, g)) {
+			p.with(place.GetPool(), g)
+		}
+	}
+}
+
+type namedGroup struct {
+	name, pool string
+	aliases    []string
+	group
+}
+
+// names returns the backends of a service.
+func (p poolStores) names(service string, t *v1.Topology, servers map[group][]*v1.Node) (all []namedGroup) {
+	place := func(pool string) uint { // a pool that the topology does not have comes last
+		return uint(slices.IndexFunc(t.GetPools(), func(p *v1.Pool) bool { return p.GetName() == pool }))
+	}
+	pools := slices.SortedFunc(maps.Keys(p), func(a, b string) int { return cmp.Or(cmp.Compare(place(a), place(b)), cmp.Compare(a, b)) })
+	named, taken := make(map[group]bool), make(map[string]bool)
+	for _, pool := range pools {
+		for _, g := range p[pool] {
+			name := pool
+			if pool == "" || len(p[pool]) > 1 {
+				if name = cmp.Or(g.node, g.store, "default"); named[g] {
+					continue
+				}
+			}
+			for taken[name] { // a pool, a store and a node can have the same name
+				name += "-2"
+			}
+			named[g], taken[name] = true, true
+			all = append(all, namedGroup{name: service + "-" + name, pool: pool, group: g})
+		}
+	}
+	if len(all) == 0 { // nothing is assigned yet
+		for g := range servers {
+			if g.service == service {
+				all, named[g] = append(all, namedGroup{group: g}), true
+			}
+		}
+		if len(all) > 1 {
+			return nil
+		}
+	}
+	if len(named) == 1 {
+		return []namedGroup{{name: service, group: all[0].group}}
+	}
+	return all
+}
+
+// withAliases returns the backends of a service that have nodes. The shorter names lead to the main
+// backend of each pool, and SERVICE to that of the first pool. So no name ends when a store appears.
+func withAliases(named []namedGroup, nodes map[group][]*v1.Node) []namedGroup {
+	named = slices.DeleteFunc(named, func(b namedGroup) bool { return len(nodes[b.group]) == 0 })
+	oldest := func(b namedGroup) time.Time {
+		return slices.MinFunc(nodes[b.group], func(x, y *v1.Node) int {
+			return x.GetRegisterTime().AsTime().Compare(y.GetRegisterTime().AsTime())
+		}).GetRegisterTime().AsTime()
+	}
+	// The main backend of a pool has the most nodes, and then the oldest node.
+	mains := make(map[string]*namedGroup)
+	for i, b := range named {
+		if best := mains[b.pool]; best == nil || cmp.Or(len(nodes[best.group])-len(nodes[b.group]), oldest(b).Compare(oldest(*best))) < 0 {
+			mains[b.pool] = &named[i]
+		}
+	}
+	for pool, b := range mains {
+		if pool == named[0].pool && b.name != b.service {
+			b.aliases = append(b.aliases, b.service)
+		}
+		if name := b.service + "-" + pool; len(mains) > 1 && pool != "" && b.name != name {
+			b.aliases = append(b.aliases, name)
+		}
+	}
+	return named
+}
+
+func drained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
+
+// drainedPools returns a function that finds the pool to which a drained node will bring a service
+// back, or nil. Its store still counts there. Otherwise a drain of the last node with one store
+// would rename the backends of the others, and give its clients to them.
+func drainedPools(c Cluster) func(n *v1.Node, service string) *v1.Pool {
+	type poolService struct{ pool, service string }
+	served := make(map[poolService]bool)
+	var selects []func(*v1.Node) bool
+	if slices.ContainsFunc(c.Nodes, drained) {
+		for _, p := range c.Topology.GetPools() {
+			selects = append(selects, eligible.Selects(p))
+		}
+		for _, n := range c.Nodes {
+			for _, a := range n.GetAssignments() {
+				served[poolService{a.GetPool(), a.GetService()}] = true
+			}
+		}
+	}
+	return func(n *v1.Node, service string) *v1.Pool {
+		if !drained(n) || record.Unplaced(n) {
+			return nil
+		}
+		for i, p := range c.Topology.GetPools() {
+			if selects[i](n) && slices.Contains(p.GetServices(), service) && (len(p.GetNodes()) > 0 || p.GetAll() || !served[poolService{p.GetName(), service}]) {
+				return p
+			}
+		}
+		return nil
+	}
+}

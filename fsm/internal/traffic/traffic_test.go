@@ -1,0 +1,202 @@
+package traffic
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/record"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+var began = time.Unix(1000, 0)
+
+// nodesOf returns a node for each word. A word is a state, and may end with @STORE.
+func nodesOf(words string) (nodes []*v1.Node) {
+	for i, word := range strings.Fields(words) {
+		state, store, _ := strings.Cut(word, "@")
+		a := &v1.Assignment{Service: "imap", Wanted: v1.Wanted_WANTED_SERVING, UnreadyTime: timestamppb.New(began)}
+		r := &v1.ServiceReport{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, CheckFailed: state == "sick"}
+		n := &v1.Node{
+			Id: fmt.Sprint(i), State: v1.NodeState_NODE_STATE_UP, Assignments: []*v1.Assignment{a}, Reports: []*v1.ServiceReport{r},
+			Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap", Storage: store}}},
+		}
+		switch state {
+		case "failing", "dead", "retried", "broken":
+			r.State, r.Gone = v1.ServiceState_SERVICE_STATE_FAILING, state == "dead"
+		case "starting", "crashed", "restarts":
+			r.State = v1.ServiceState_SERVICE_STATE_STARTING
+		case "free":
+			n.Assignments = nil
+		case "draining":
+			a.Wanted = v1.Wanted_WANTED_DRAINING
+		case "down", "replaced":
+			n.State, a.StandIn = v1.NodeState_NODE_STATE_DOWN, state == "replaced"
+		case "unplaced":
+			n.Unplaced, n.Mode = true, v1.AgentMode_AGENT_MODE_OBSERVE
+		}
+		switch state {
+		case "ready", "unplaced", "starting", "broken", "born-sick": // they are ready, or never were
+			a.UnreadyTime, r.CheckFailed = nil, state == "born-sick"
+		case "retried":
+			r.RetryTime = timestamppb.New(began)
+		case "restarts":
+			a.RestartTime = a.GetUnreadyTime()
+		}
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+func TestWhoGetsClients(t *testing.T) {
+	silence, checks := &v1.SafeMode{SilentNodeCount: 3}, &v1.SafeMode{SilentNodeCount: 1, FailingNodeCount: 3}
+	for _, c := range []struct {
+		words string
+		mode  *v1.SafeMode
+		// want has + for a node with clients, - for one that must refuse them, and . for the others.
+		want string
+	}{
+		{"ready starting draining free", nil, "+..."},
+		{"sick ready", nil, "-+"},
+		{"failing ready ready", nil, "-++"},
+		{"sick", nil, "+"},
+		{"sick draining", nil, "+."},
+		{"sick failing ready", nil, "+++"},
+		{"sick sick ready ready", nil, "--++"},
+		{"sick ready down", nil, "++."},
+		{"sick ready replaced", nil, "-+."},
+		{"sick@a ready@a sick@b", nil, "-++"},
+		{"sick@local ready@local", nil, "++"},
+		// Only doubt fails open.
+		{"dead dead ready", nil, "--+"},
+		{"retried broken sick", nil, "--+"},
+		{"sick ready dead", nil, "++-"},
+		{"sick ready crashed", nil, "++."},
+		// A start that never worked and a planned restart do not count for the half.
+		{"sick ready broken broken starting", nil, "-+--."},
+		{"sick ready born-sick", nil, "-+-"},
+		{"sick ready restarts", nil, "-+."},
+		{"sick sick ready born-sick", nil, "+++-"},
+		{"born-sick born-sick", nil, "++"},
+		// Safe mode leaves the half alone.
+		{"sick sick sick ready ready ready ready", checks, "---++++"},
+		{"sick ready ready down", silence, "-+++"},
+		{"down ready", checks, ".+"},
+		{"down ready", nil, ".+"},
+		{"down dead", nil, "+-"},
+		{"unplaced sick", nil, "-+"},
+	} {
+		nodes, got := nodesOf(c.words), ""
+		rule := New(Cluster{Nodes: nodes, SafeMode: c.mode})
+		for _, n := range nodes {
+			got += map[[2]bool]string{{true, false}: "+", {false, true}: "-", {}: "."}[[2]bool{rule.GetsClients(n, "imap"), len(rule.Refused(n, began)) > 0}]
+		}
+		if got != c.want {
+			t.Errorf("%s, safe mode %v: %s, want %s", c.words, c.mode, got, c.want)
+		}
+	}
+}
+
+func TestPlannedWorkLeavesTheNodesThatKeepSickOnesClosed(t *testing.T) {
+	for words, want := range map[string]int{ // how many nodes may go
+		"ready ready dead dead":          2,
+		"ready ready sick sick":          0,
+		"ready ready sick sick sick":     0,
+		"ready ready ready sick":         2,
+		"ready ready ready sick dead":    1,
+		"ready ready born-sick":          1,
+		"ready@a ready@a sick@b ready@b": 2,
+	} {
+		nodes := nodesOf(words)
+		half, got := CountHalf(nodes), 0
+		for ; record.Ready(nodes[got], "imap") && half.Needs(nodes[got], "imap") == nil; got++ {
+			half.Take(nodes[got], "imap")
+		}
+		if got != want {
+			t.Errorf("%s: %d may go, want %d", words, got, want)
+		}
+	}
+}
+
+func TestOnlyAFreezeWithoutRestartsKeepsClientsOnASickNode(t *testing.T) {
+	nodes := nodesOf("sick ready")
+	for _, keeps := range []bool{false, true} {
+		freezes := []*v1.Freeze{{Scope: "node:0", NoRestart: keeps}}
+		rule := New(Cluster{Nodes: nodes, Freezes: freezes})
+		if s, refused := rule.Answer().GetBackends()[0].GetServers()[0], rule.Refused(nodes[0], began); s.GetGetsClients() != keeps || (len(refused) == 0) != keeps {
+			t.Errorf("with no_restart %v: %+v, refused %v", keeps, s, refused)
+		}
+	}
+}
+
+func TestSessionsEndOnlyAfterDownAfterAndWhileOthersCanTakeThem(t *testing.T) {
+	for _, c := range []struct {
+		words string
+		age   time.Duration
+		want  bool
+	}{{"sick ready", 59 * time.Second, false}, {"sick ready", time.Minute, true}, {"dead dead ready", time.Minute, false}} {
+		nodes := nodesOf(c.words)
+		rule := New(Cluster{Nodes: nodes, Topology: &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(time.Minute)}}})
+		if got := rule.Refused(nodes[0], began.Add(c.age)); got[0].GetEndSessions() != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
+
+func TestWeightsFollowCapacityWithinAStoreAndALimit(t *testing.T) {
+	for _, c := range []struct {
+		capacities, want []uint32
+		odd              string
+	}{
+		{[]uint32{1, 250, 1000, 5}, []uint32{1, 25, 100, 100}, ""},
+		{[]uint32{100, 100, 1000, 16000}, []uint32{10, 10, 100, 100}, ""},
+		{[]uint32{100, 16000, 100, 100}, []uint32{10, 100, 10, 100}, "1"},
+	} {
+		nodes := nodesOf("ready@a ready@a ready@a ready@b")
+		for i, n := range nodes {
+			n.Capacity = c.capacities[i]
+		}
+		rule := New(Cluster{Nodes: nodes})
+		for i, n := range nodes {
+			if got := rule.Weight(n, "imap", 0); got != c.want[i] {
+				t.Errorf("%v: node %d has weight %d, want %d", c.capacities, i, got, c.want[i])
+			}
+		}
+		if got := oddNodes(rule, reasons.OddCapacity); got != c.odd {
+			t.Errorf("%v: odd nodes are %q", c.capacities, got)
+		}
+	}
+}
+
+func oddNodes(rule *Rule, code string) (ids string) {
+	for _, r := range rule.Odd() {
+		if r.GetCode() == code {
+			ids += r.GetArgs()["node"]
+		}
+	}
+	return ids
+}
+
+func TestTheNodesWithTheRarerProxySettingAreNamed(t *testing.T) {
+	for headers, want := range []string{"", "0", "01", "3", ""} {
+		nodes := nodesOf("ready ready ready ready")
+		for _, n := range nodes[:headers] {
+			n.Claims.Services[0].Endpoints = []*v1.Endpoint{{ProxyProtocol: v1.ProxyProtocol_PROXY_PROTOCOL_V1}}
+		}
+		if got := oddNodes(New(Cluster{Nodes: nodes}), reasons.OddProxy); got != want {
+			t.Errorf("%d of four take a header: %q are named, want %q", headers, got, want)
+		}
+	}
+}
+
+func TestOnlyNodesOfTheSameStoreHearOfAFailedCheck(t *testing.T) {
+	nodes := nodesOf("sick@a ready@a ready@b")
+	if rule := New(Cluster{Nodes: nodes}); rule.FailedChecks(nodes[1]) != 1 || rule.FailedChecks(nodes[2]) != 0 {
+		t.Errorf("counts %v", rule.half)
+	}
+}

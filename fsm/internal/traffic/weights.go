@@ -1,0 +1,83 @@
+package traffic
+
+import (
+	"cmp"
+	"slices"
+
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
+
+// mostTimesUsual bounds a capacity, in multiples of the usual one of its group. So one wrong
+// figure cannot take the clients of all other nodes.
+const mostTimesUsual = 10
+
+// shares has what the weights of a group follow from.
+type shares struct {
+	// usual is the median capacity. largest is the largest one, within mostTimesUsual.
+	usual, largest uint64
+	// leave and stay are the sums of the full weights of the ready nodes that lose the service
+	// later, and of the other ready ones.
+	leave, stay uint64
+}
+
+func sharesOf(c Cluster) map[group]*shares {
+	capacities := make(map[group][]uint32)
+	for n, a := range serving(c.Nodes) {
+		g := groupOf(n, a.GetService())
+		capacities[g] = append(capacities[g], n.GetCapacity())
+	}
+	all := make(map[group]*shares)
+	for g, list := range capacities {
+		slices.Sort(list)
+		usual := uint64(list[(len(list)-1)/2])
+		all[g] = &shares{usual: usual, largest: min(uint64(slices.Max(list)), mostTimesUsual*usual)}
+	}
+	if c.Leaves == nil {
+		return all
+	}
+	for n, a := range serving(c.Nodes) {
+		switch s := all[groupOf(n, a.GetService())]; {
+		case !record.Ready(n, a.GetService()):
+		case c.Leaves(n.GetId(), a.GetService()):
+			s.leave += s.full(n)
+		default:
+			s.stay += s.full(n)
+		}
+	}
+	return all
+}
+
+// full returns the weight that follows from a node's capacity.
+func (s *shares) full(n *v1.Node) uint64 {
+	if uint64(n.GetCapacity()) >= s.largest {
+		return 100
+	}
+	return max(1, 100*uint64(n.GetCapacity())/s.largest)
+}
+
+// lowered returns the smallest weight with which no node that stays gets more than twice its
+// share. That holds while the sum of all weights is at least half of what it was. The result
+// is never 0, so that the node takes clients if the others fail.
+func (s *shares) lowered(weight uint64) uint64 {
+	if s.leave <= s.stay {
+		return 1
+	}
+	return (weight*(s.leave-s.stay) + 2*s.leave - 1) / (2 * s.leave)
+}
+
+// Weight returns the share of new clients of a service on a node, in percent of that of the largest
+// node with the same service and store. load is the percent to which the node's sessions lower it,
+// or 0. While some nodes leave the service, load does not count: clients should not move twice.
+func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
+	s := r.shares[groupOf(n, service)]
+	switch {
+	case s == nil:
+		return 100
+	case s.leave == 0 || s.stay == 0:
+		return max(1, uint32(s.full(n))*cmp.Or(load, 100)/100)
+	case record.Ready(n, service) && r.Leaves(n.GetId(), service):
+		return uint32(s.lowered(s.full(n)))
+	}
+	return uint32(s.full(n))
+}

@@ -1,0 +1,33 @@
+package record
+
+import v1 "roster/proto/roster/v1"
+
+// Verdict returns what is known about a service that should serve on a node. A service that drains
+// or is not assigned has no verdict.
+func Verdict(n *v1.Node, service string) v1.Verdict {
+	switch {
+	case Assignment(n, service).GetWanted() != v1.Wanted_WANTED_SERVING:
+		return v1.Verdict_VERDICT_UNSPECIFIED
+	case !Live(n):
+		return v1.Verdict_VERDICT_SILENT
+	case Serving(n, service):
+		return v1.Verdict_VERDICT_READY
+	case Gone(n, service):
+		return v1.Verdict_VERDICT_GONE
+	}
+	return v1.Verdict_VERDICT_SICK
+}
+
+// Gone reports whether the last report proves that a service accepts no connections.
+func Gone(n *v1.Node, service string) bool {
+	r := Report(n, service)
+	if r.GetState() != v1.ServiceState_SERVICE_STATE_FAILING {
+		return r.GetState() != v1.ServiceState_SERVICE_STATE_SERVING
+	}
+	// Agents before 0.3.0 do not say `gone`. A start that is retried or never worked shows it too.
+	return r.GetGone() || r.GetPortClosed() || r.GetRetryTime() != nil || !WasReady(n, service)
+}
+
+// Unplaced reports whether a node joined a cluster with a topology, only observes, and never had
+// a slot. It gets no clients, and counts for no floor.
+func Unplaced(n *v1.Node) bool { return n.GetUnplaced() && Observes(n) }

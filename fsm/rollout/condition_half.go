@@ -1,0 +1,35 @@
+package rollout
+
+import (
+	"slices"
+
+	"roster/fsm/internal/traffic"
+	"roster/fsm/record"
+)
+
+// keepsHalf refuses a change that takes a ready service away while that would send clients to sick
+// nodes. The change waits until those are repaired or drained.
+func keepsHalf(w *wave) rule[change] {
+	if w.Restraints.AllowBelowFloor || !slices.ContainsFunc(w.tasks, func(t *task) bool { return record.Fails(t.report) }) {
+		return rule[change]{}
+	}
+	half := traffic.CountHalf(w.Nodes)
+	return rule[change]{
+		check: func(c change) *refusal {
+			for _, t := range c.lost {
+				if why := half.Needs(t.host.Node, t.service); why != nil && len(w.wanted[t.service]) > 0 {
+					return &refusal{why: why, temporary: true}
+				}
+			}
+			return nil
+		},
+		observe: func(c change, o outcome) {
+			if o != added {
+				return
+			}
+			for _, t := range c.lost {
+				half.Take(t.host.Node, t.service)
+			}
+		},
+	}
+}

@@ -1,0 +1,10 @@
+# All checks fail, although users can work. Every path keeps all nodes.
+cluster imap seed=1 round-trip=200
+host mail-1 region=a zone=z1
+host mail-2 region=a zone=z2
+1s fail-check mail-1 mail-2 for=35s
+-- t1 --
+name: t1
+pools: [{name: all, services: [imap], all: true}]
+services: [{name: imap, drain_timeout: 5s}]
+dns: {zone: cluster.test, ttl: 2s}

@@ -1,0 +1,119 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// ports has the listeners by their ports.
+type ports map[uint16]*Listener
+
+// add gives a port to a backend, and reports whether that was possible. Port 0 is no listener.
+func (all ports) add(b *Backend, port uint16, o Options) bool {
+	switch l := all[port]; {
+	case port == 0:
+	case l == nil:
+		all[port] = &Listener{Port: port, Backend: b, EndsTLS: b.HTTP && o.HTTPSCert != ""}
+	case b.HTTP && l.Backend.HTTP && l.ByPath == nil && l.Backend.Service != b.Service:
+		l.share(b)
+	default:
+		return false
+	}
+	return true
+}
+
+// addNamedPorts gives backends the operator's ports, and returns the other backends, the main ones
+// first. A port follows an alias, so that it stays when another store appears.
+func (c *Config) addNamedPorts(byPort ports, o Options) (rest []*Backend, _ error) {
+	unused := maps.Clone(o.Ports)
+	var others []*Backend
+	for _, b := range c.Backends {
+		names := append([]string{b.Name}, b.aliases...)
+		switch i := slices.IndexFunc(names, func(name string) bool { _, named := unused[name]; return named }); {
+		case i < 0 && b.main:
+			rest = append(rest, b)
+		case i < 0:
+			others = append(others, b)
+		case byPort.add(b, o.Ports[names[i]], o):
+			delete(unused, names[i])
+		default:
+			port := o.Ports[names[i]]
+			return nil, fmt.Errorf("%s and %s cannot share port %d\n  fix: give one of them another --port", byPort[port].Backend.Name, b.Name, port)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(unused)) {
+		c.note(NoSuchBackend, "--port names %s, which is no backend now; the backends are: %s", name, strings.Join(c.names(), ", "))
+	}
+	return append(rest, others...), nil
+}
+
+// addUsualPort gives a backend its usual port, or else another one.
+func (c *Config) addUsualPort(byPort ports, b *Backend, o Options) {
+	if b.HTTP && o.HTTPSCert == "" {
+		c.note(PlainHTTP, "web clients would send their passwords without TLS; fix: add --https-cert FILE")
+	}
+	if byPort.add(b, b.usualPort, o) {
+		return
+	}
+	has := "no port"
+	if port := b.usualPort; !o.noGuess {
+		for !byPort.add(b, port, o) {
+			port = max(1024, port+10000) // it wraps around at 65536
+		}
+		has = fmt.Sprint("port ", port)
+	}
+	c.note(GuessedPort, "%s has %s, since %s has port %d; fix: choose with --port %[1]s=PORT", b.Name, has, byPort[b.usualPort].Backend.Name, b.usualPort)
+}
+
+// addListeners gives each backend a port. The operator's ports come first.
+func (c *Config) addListeners(o Options) error {
+	byPort := make(ports)
+	rest, err := c.addNamedPorts(byPort, o)
+	if err != nil {
+		return err
+	}
+	for _, b := range rest {
+		c.addUsualPort(byPort, b, o)
+	}
+	c.Listeners = slices.SortedFunc(maps.Values(byPort), func(a, b *Listener) int { return cmp.Compare(a.Port, b.Port) })
+	for _, l := range c.Listeners {
+		for _, host := range o.Bind {
+			l.Addresses = append(l.Addresses, net.JoinHostPort(host, strconv.Itoa(int(l.Port))))
+		}
+		if len(o.Bind) == 0 {
+			l.Addresses = []string{fmt.Sprintf("0.0.0.0:%d", l.Port)}
+		}
+	}
+	return nil
+}
+
+func (c *Config) names() (all []string) {
+	for _, b := range c.Backends {
+		all = append(all, b.Name)
+	}
+	return all
+}
+
+// share adds a second web service to a port. JMAP gets the requests that have no path of WebDAV,
+// unless WebDAV is at the root of its servers.
+func (l *Listener) share(other *Backend) {
+	jmap, webdav := l.Backend, other
+	if jmap.Service != "jmap" {
+		jmap, webdav = webdav, jmap
+	}
+	if node := webdav.Servers[0].Node; len(webdav.Paths) == 0 && webdav.daemons[node] != "" && webdav.daemons[node] == jmap.daemons[node] {
+		webdav.Paths = []string{"/dav"} // as in Stalwart and Cyrus, the daemons that have both
+	}
+	if len(webdav.Paths) > 0 {
+		webdav.Paths = append(webdav.Paths, "/.well-known/caldav", "/.well-known/carddav")
+		l.Backend, l.ByPath = jmap, webdav
+		return
+	}
+	jmap.Paths = slices.Compact(slices.Sorted(slices.Values(append(jmap.Paths, "/jmap", "/.well-known/jmap"))))
+	l.Backend, l.ByPath = webdav, jmap
+}

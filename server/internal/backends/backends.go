@@ -1,0 +1,60 @@
+// Package backends keeps the rule of who gets clients current for one member. The agents' sessions
+// and the API read it here. It must not decide anything itself. Begin reading at Source.
+package backends
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"roster/fsm"
+	"roster/fsm/planner"
+	"roster/fsm/whatif"
+	v1 "roster/proto/roster/v1"
+)
+
+// restFactor is how many times as long as a computation took the next one may wait. It bounds the
+// processor time in a large cluster whose state changes all the time.
+const restFactor = 50
+
+// Source has the rule for a recent state. The zero value is ready for use, and safe for concurrent use.
+type Source struct {
+	// leaving is nil if no drain is planned, and while Run does not run.
+	leaving atomic.Pointer[whatif.Drains]
+
+	mu   sync.Mutex
+	rule *whatif.Traffic
+	// index and later say from what rule was computed. It is recent enough before until.
+	index uint64
+	later *whatif.Drains
+	until time.Time
+}
+
+// Rule returns the rule for a state.
+func (s *Source) Rule(state *fsm.State) *whatif.Traffic { return s.get(state, false) }
+
+// Recent is like Rule, but in a large cluster it may return that of a slightly older state.
+func (s *Source) Recent(state *fsm.State) *whatif.Traffic { return s.get(state, true) }
+
+func (s *Source) get(state *fsm.State, mayLag bool) *whatif.Traffic {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	began, later := time.Now(), s.leaving.Load()
+	if current := s.rule != nil && s.index == state.LoopIndex() && s.later == later; current || mayLag && began.Before(s.until) {
+		return s.rule
+	}
+	var leaves func(node, service string) bool
+	if later != nil {
+		leaves = later.Has
+	}
+	s.rule, s.index, s.later = planner.Cluster(state, state.Effective(), state.Time()).Traffic(leaves), state.LoopIndex(), later
+	s.until = time.Now().Add(restFactor * time.Since(began))
+	return s.rule
+}
+
+// Answer returns the backends of a state, with all that its DNS zone needs.
+func (s *Source) Answer(state *fsm.State) *v1.Traffic {
+	answer := s.Rule(state).Answer()
+	answer.Members, answer.DnsSerial = state.MemberAddresses(), uint32(state.ZoneVersion())
+	return answer
+}
