@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/safemode"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -52,4 +53,45 @@ func TestADatabaseThatFailsNodeByNodeMovesOnlyWhatAFloorLacks(t *testing.T) {
 	if got := loseDatabase(t, false); len(got) <= 2 {
 		t.Errorf("without safe mode no more than %q is done", write(got))
 	}
+}
+
+// withSick returns four nodes that have just begun to serve imap. The check fails on some.
+func withSick(t *testing.T, ids ...string) *cluster {
+	t.Helper()
+	c := running(t, nodesOf(4), moving(withFloor(topologyOf(all("mail", "imap")), "imap", 1), 100))
+	c.noFailures = false
+	for _, id := range ids {
+		record.Report(c.node(id), "imap").CheckFailed = true
+		a := record.Assignment(c.node(id), "imap")
+		a.ChangeTime, a.UnreadyTime = stamp(c.now), stamp(c.now)
+	}
+	c.updateFloors()
+	return c
+}
+
+func TestAFailedCheckDoesNotHoldADrain(t *testing.T) {
+	c := withSick(t, "node-4")
+	c.drained("node-1", time.Hour)
+	c.expect("drain imap node-1")
+}
+
+func TestNoDrainSendsClientsToSickNodes(t *testing.T) {
+	c := withSick(t, "node-3", "node-4")
+	c.drained("node-1", time.Hour)
+	if step := c.expect(""); step.Waiting[0].GetCode() != reasons.SickNodesNeedIt {
+		t.Errorf("it waits for %v", step.Waiting)
+	}
+	c.drained("node-4", time.Hour)
+	c.expect("drain imap node-4")
+	c.expect("drain imap node-1")
+}
+
+func TestOneWaveDoesNotTipTheHalfWithSeveralDrains(t *testing.T) {
+	c := withSick(t, "node-4")
+	c.top = withFloor(c.top, "imap", 0)
+	c.updateFloors()
+	for _, id := range []string{"node-1", "node-2", "node-3"} {
+		c.drained(id, time.Hour)
+	}
+	c.expect("drain imap node-1, drain imap node-2")
 }

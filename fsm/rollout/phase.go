@@ -28,7 +28,7 @@ const (
 	starting
 	// ready means that the service counts for its floor.
 	ready
-	// stuck means that the service should serve but did not become ready in time.
+	// stuck means that the service should serve but did not become ready in time, or that its check fails.
 	// The rollout no longer waits for it.
 	stuck
 	// draining means that the sessions of the service are ending. This has a time
@@ -55,6 +55,8 @@ func phaseOf(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1.Polic
 		return drainPhase(n, a, r, now)
 	case record.Serves(r):
 		return ready
+	case record.CheckFailed(r):
+		return stuck // its start has ended, so no move need wait for it
 	case record.MayStillStart(n, a, r, policy, now):
 		return starting
 	}
