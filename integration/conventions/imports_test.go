@@ -8,8 +8,10 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,43 +23,46 @@ const root = "../.."
 // rules are the packages for one topology or one record. shared are the packages that
 // both the state machine and the planner use.
 var (
-	rules  = []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
-	shared = []string{"proto", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
+	rules  = []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
+	shared = []string{"proto", "internal/slice", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
-// mayImport lists, for each folder, the folders that its packages may import.
+// mayImport lists, for each folder, the folders that its packages may import. The first entry that
+// contains a package applies to it. Test files may import anything.
 var mayImport = []struct {
 	folder  string
 	allowed []string
 }{
-	{"proto", []string{"proto"}},
-	{"fsm/solver", []string{}},
-	{"fsm/topology", []string{"proto", "fsm/internal/schema", "fsm/solver", "fsm/topology", "internal/metric"}},
-	{"fsm/location", []string{"proto", "fsm/location"}},
-	{"fsm/record", []string{"proto", "fsm/record"}},
-	{"fsm/canonical", []string{"fsm/canonical"}},
-	{"fsm/effect", append(rules, "fsm/effect")},
-	{"fsm/eligible", append(rules, "fsm/effect", "fsm/eligible")},
-	{"fsm/floor", append(rules, "fsm/effect", "fsm/floor")},
-	{"fsm/freeze", append(rules, "fsm/effect", "fsm/eligible", "fsm/freeze")},
-	{"fsm/placement", append(shared, "fsm/placement")},
-	{"fsm/rollout", append(shared, "fsm/internal/traffic", "fsm/placement", "fsm/rollout")},
+	// These parts have narrower rules than their top-level folders.
+	{"fsm/solver", nil},
+	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/metric"}},
+	{"fsm/location", []string{"proto", "internal/slice"}},
+	{"fsm/record", []string{"proto", "internal/slice"}},
+	{"fsm/canonical", nil},
+	{"fsm/effect", rules},
+	{"fsm/eligible", append(rules, "fsm/effect")},
+	{"fsm/floor", append(rules, "fsm/effect")},
+	{"fsm/freeze", append(rules, "fsm/effect", "fsm/eligible")},
+	{"fsm/placement", shared},
+	{"fsm/rollout", append(shared, "fsm/internal/traffic", "fsm/placement")},
 	{"fsm/safemode", append(shared, "fsm/placement")},
-	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/whatif", "fsm/internal/traffic", "internal/zone")},
+	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/internal/traffic", "internal/zone")},
 	{"fsm/planner", []string{"proto", "fsm"}},
-	{"fsm", append(shared, "internal/maintenance", "fsm/canonical")},
-	{"client", []string{"proto", "client"}},
-	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
-	{"agent", []string{"proto", "client", "agent", "internal/freeport", "internal/metric", "internal/samehost", "internal/service"}},
-	{"server/internal/scale", []string{"proto", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
+	{"server/internal/scale", []string{"proto", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/scale")},
-	{"server", []string{"proto", "fsm", "client", "server", "internal/freeport", "internal/maintenance", "internal/metric", "internal/samehost", "internal/loadfile", "internal/service", "internal/zone"}},
-	{"cmd", []string{"proto", "fsm", "client", "agent", "server", "cmd", "internal/freeport", "internal/loadfile", "internal/render", "internal/release", "internal/maintenance", "internal/metric", "internal/samehost", "internal/service", "internal/zone"}},
-	{"internal/render", []string{"proto", "client", "internal/service", "internal/zone"}},
-	{"internal", []string{"proto", "internal"}},
-	{"scripts", []string{}},
+	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"integration/checker", []string{"integration/checker"}},
-	{"integration", []string{"proto", "fsm", "client", "agent", "server", "integration", "internal/freeport"}},
+
+	// The top-level folders, the lowest first.
+	{"proto", []string{"proto"}},
+	{"client", []string{"proto", "client"}},
+	{"internal", []string{"proto", "client", "internal"}},
+	{"fsm", append(shared, "internal/maintenance", "fsm/canonical")}, // what Apply may use
+	{"server", []string{"proto", "client", "internal", "fsm", "server"}},
+	{"agent", []string{"proto", "client", "internal", "agent"}},
+	{"cmd", []string{"proto", "client", "internal", "fsm", "server", "agent", "cmd"}},
+	{"integration", []string{"proto", "client", "internal", "fsm", "server", "agent", "integration"}},
+	{"scripts", nil},
 }
 
 var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", "integration", "cmd", "internal", "docs", "testdata"}
@@ -149,15 +154,51 @@ func TestImportsRunDownwards(t *testing.T) {
 			if !ours {
 				continue
 			}
-			ok := target == "internal/slice" && !within(s.dir, "proto") && !within(s.dir, "client")
-			for _, a := range allowed {
-				ok = ok || within(target, a)
-			}
-			if !ok {
+			if !slices.ContainsFunc(allowed, func(folder string) bool { return within(target, folder) }) {
 				t.Errorf("%s/%s imports %s, which lies above it", s.dir, s.name, target)
 			}
 		}
 	}
+}
+
+// This holds whatever mayImport allows, so a new entry there cannot close a circle.
+func TestTopLevelFoldersImportEachOtherInOneDirection(t *testing.T) {
+	imports := map[string]map[string]string{} // by two top-level folders: one import between them
+	for _, s := range sources(t) {
+		from, _, _ := strings.Cut(s.dir, "/")
+		if imports[from] == nil {
+			imports[from] = map[string]string{}
+		}
+		for _, imp := range s.file.Imports {
+			path, _ := strconv.Unquote(imp.Path.Value)
+			target, ours := strings.CutPrefix(path, "roster/")
+			if to, _, _ := strings.Cut(target, "/"); ours && to != from && !strings.HasSuffix(s.name, "_test.go") {
+				imports[from][to] = s.dir + "/" + s.name + " imports " + target
+			}
+		}
+	}
+	for _, folder := range topLevel {
+		if circle := importChain(imports, folder, folder, map[string]bool{}); circle != nil {
+			t.Errorf("%s depends on itself:\n  %s", folder, strings.Join(circle, "\n  "))
+		}
+	}
+}
+
+// importChain returns imports that lead from one top-level folder to another, or nil.
+func importChain(imports map[string]map[string]string, from, to string, seen map[string]bool) []string {
+	if direct, there := imports[from][to]; there {
+		return []string{direct}
+	}
+	seen[from] = true
+	for _, next := range slices.Sorted(maps.Keys(imports[from])) {
+		if seen[next] {
+			continue
+		}
+		if rest := importChain(imports, next, to, seen); rest != nil {
+			return append([]string{imports[from][next]}, rest...)
+		}
+	}
+	return nil
 }
 
 // Members of two versions apply the same log and must get the same state. A newer
