@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -69,8 +68,7 @@ func (d *daemonState) health() check.State {
 		if worst.Err == nil {
 			worst = s
 		}
-		// A check that waits after a refused login gives no newer result.
-		if s.Began.Before(oldest) && !errors.Is(s.Err, check.ErrLogin) {
+		if s.Began.Before(oldest) {
 			oldest = s.Began
 		}
 	}
