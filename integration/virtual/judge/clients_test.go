@@ -142,3 +142,15 @@ func TestAPoolFollowsItsRealLoad(t *testing.T) {
 	sizes(2, 4, 2).breaks(t)
 	sizes(4, 4, 2).breaks(t, "load/busy-pool-shrinks")
 }
+
+func TestAllPathsMustNameTheSameNodes(t *testing.T) {
+	listed := func(targets ...string) func(*Observation) {
+		return both(nodes([]State{Works, Works}, "n1", "n2"), func(l *Observation) {
+			l.Attempts = append(l.Attempts, Attempt{Client: Client{Service: "imap", Store: "a", Path: List}, Targets: targets})
+		})
+	}
+	newBuilder().looks(1, 60, 0, listed("n1", "n2")).breaks(t)
+	newBuilder().looks(1, 60, 0, listed("n1")).breaks(t, "clients/paths-differ/dns")
+	newBuilder().looks(1, 50, 0, listed("n1", "n2")).looks(51, 55, 0, listed("n1")).breaks(t)
+	newBuilder().looks(1, 60, 0, both(listed("n1"), host("n2", func(h *Host) { h.Heard = false }))).breaks(t)
+}

@@ -157,6 +157,7 @@ func (c *checker) looked(look *Observation) {
 	c.floors()
 	c.repair()
 	c.clients()
+	c.paths()
 	c.work()
 	c.maintenance()
 	c.down()
