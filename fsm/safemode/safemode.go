@@ -25,6 +25,8 @@ const (
 	// minLost is the lowest number of lost nodes that can begin safe mode.
 	// Fewer are normal machine failures.
 	minLost = 3
+	// emptyCounts is how long a node that is known to serve nothing counts after it went down.
+	emptyCounts = 10 * time.Second
 	// maxNamed limits how many nodes the safe mode record names.
 	maxNamed = 100
 )
@@ -112,8 +114,11 @@ func (v View) recent() []*v1.Node {
 			return true
 		}
 		if v.Silent(n.GetId()) {
-			return n.GetState() == v1.NodeState_NODE_STATE_DOWN && n.GetStateChangeTime() != nil &&
-				!at.Before(n.GetStateChangeTime().AsTime().Add(v.replaceAfter()))
+			counts := v.replaceAfter()
+			if len(n.GetAssignments()) == 0 && len(n.GetReports()) > 0 { // it may have been switched off while it was drained
+				counts = emptyCounts
+			}
+			return n.GetState() == v1.NodeState_NODE_STATE_DOWN && n.GetStateChangeTime() != nil && !at.Before(n.GetStateChangeTime().AsTime().Add(counts))
 		}
 		since, fails := record.ChecksFailSince(n)
 		return fails && !at.Before(since.Add(v.replaceAfter()))

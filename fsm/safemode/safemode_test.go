@@ -328,3 +328,14 @@ func TestNodesWithoutClientsDoNotCount(t *testing.T) {
 		})
 	}
 }
+
+func TestHostsThatAreUndrainedBeforeTheyRunDoNotCount(t *testing.T) {
+	ids := []string{"node-1", "node-4", "node-7", "node-10"}
+	for since, begins := range map[time.Duration]bool{time.Second: true, time.Minute: false} {
+		nodes := lostAt(threeRegions(10), noon.Add(-since), ids...)
+		for _, n := range nodes {
+			n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED}}
+		}
+		mustBegin(t, withSilent(nodes, ids...), begins)
+	}
+}
