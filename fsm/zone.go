@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/eligible"
 	"roster/fsm/record"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -39,25 +38,16 @@ func (d *draft) keepNames(before, after *v1.Node) {
 	if region := before.GetRegion(); region != "" && region != after.GetRegion() && d.effective.GetDns() != nil {
 		d.remember(&storev1.FormerPlace{Region: region})
 	}
-	if after == nil {
-		d.rememberStores(before)
-	}
-}
-
-// rememberStores remembers the stores from which a removed node served its pools.
-func (d *draft) rememberStores(n *v1.Node) {
-	for _, pool := range d.effective.GetPools() {
-		for _, service := range pool.GetServices() {
-			place := &storev1.FormerPlace{Service: service, Pool: pool.GetName(), Store: record.Store(n, service)}
-			if place.GetStore() == record.Local {
-				place.Node = n.GetId()
-			}
-			// A drained node has no assignments left.
-			served := record.Assignment(n, service).GetPool() == pool.GetName() || n.GetSettings().GetDrain() != nil && eligible.Selects(pool)(n)
-			if served && place.GetStore() != "" {
-				d.remember(place)
-			}
+	for _, a := range before.GetAssignments() {
+		store := record.Store(before, a.GetService())
+		if store == "" || record.Assignment(after, a.GetService()) != nil {
+			continue
 		}
+		place := &storev1.FormerPlace{Service: a.GetService(), Pool: a.GetPool(), Store: store}
+		if store == record.Local {
+			place.Node = before.GetId()
+		}
+		d.remember(place)
 	}
 }
 

@@ -189,3 +189,21 @@ func TestARegionKeepsItsNamesAfterItsLastNodeAndASnapshot(t *testing.T) {
 		t.Errorf("%d places are remembered", got)
 	}
 }
+
+func TestAStoreKeepsItsNameWhileNoNodeServesIt(t *testing.T) {
+	b := initialised(t)
+	b.topology(withZone(withFloor(&v1.Topology{Name: "two", Pools: []*v1.Pool{
+		{Name: "a", Services: []string{"imap"}, Size: &v1.Pool_Count{Count: 1}}, {Name: "b", Services: []string{"imap"}, Size: &v1.Pool_Count{Count: 1}},
+	}}, "imap", 0)))
+	for id, store := range map[string]string{"node-1": "a", "node-2": "b"} {
+		c := ownAddress(id, claims("imap"))
+		c.Services[0].Storage = store
+		b.register(id, c)
+		b.mustDo(b.wave(&v1.Move{Node: id, Service: "imap", Pool: store, Action: v1.Action_ACTION_START, Reason: reasons.Quote("test"), Cause: v1.Cause_CAUSE_REBALANCE}))
+	}
+	before := zoneOf(b.m.State()).Addresses
+	b.mustDo(b.wave(stop("node-2", "imap")))
+	if after := zoneOf(b.m.State()).Addresses; len(before["imap-a.z.test."]) != 1 || !reflect.DeepEqual(before, after) {
+		t.Errorf("the names were %v, and are %v", before, after)
+	}
+}

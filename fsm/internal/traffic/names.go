@@ -46,7 +46,7 @@ func (r *Rule) storesOfPools() map[string]poolStores {
 	return stores
 }
 
-// addFormerStores adds the stores whose last node was removed, so that the other backends keep
+// addFormerStores adds the stores that no node serves now, so that the other backends keep
 // their names. Such a store counts until its pool ends, or gets a node with another shared store.
 func (r *Rule) addFormerStores(stores map[string]poolStores) {
 	for _, place := range slices.Backward(r.Former) {
@@ -135,7 +135,8 @@ func drained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
 
 // drainedPools returns a function that finds the pool to which a drained node will bring a service
 // back, or nil. Its store still counts there. Otherwise a drain of the last node with one store
-// would rename the backends of the others, and give its clients to them.
+// would rename the backends of the others, and give its clients to them. A cluster with schema 2
+// has no former places for that.
 func drainedPools(c Cluster) func(n *v1.Node, service string) *v1.Pool {
 	type poolService struct{ pool, service string }
 	served := make(map[poolService]bool)
