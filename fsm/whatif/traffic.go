@@ -53,9 +53,10 @@ func (c *Cluster) nodesWith(counts func(*v1.Node) bool) []*v1.Node {
 }
 
 // asksFor reports whether a topology asks for an unplaced node, and not merely for some node: a pool
-// names it, or takes all nodes. The latter waits while the node's agent doubts that it works.
+// names it, or takes all nodes. The latter waits until all checks of the node have passed.
 func asksFor(effective *v1.Topology, n *v1.Node) bool {
-	works := !slices.ContainsFunc(record.Notices(n), record.Notice.MayHideFailure)
+	starts := func(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING }
+	works := !slices.ContainsFunc(n.GetReports(), starts) && !slices.ContainsFunc(record.Notices(n), record.Notice.MayHideFailure)
 	return slices.ContainsFunc(effective.GetPools(), func(p *v1.Pool) bool {
 		return (len(p.GetNodes()) > 0 || p.GetAll() && works) && eligible.Selects(p)(n)
 	})
