@@ -163,10 +163,13 @@ func (c *checker) anyHost(client Client, holds func(string, Host) bool) bool {
 // whyNoTarget returns the cause for which a path offers no node, or "" if the manual allows it.
 func (c *checker) whyNoTarget(a Attempt) string {
 	wrongCheck := func(_ string, h Host) bool { return h.Services[a.Service].WrongCheck }
+	servedBefore := func(node string, _ Host) bool { // a path may be one observation late
+		return c.before.works(a.Client, node) && c.before.Hosts[node].Services[a.Service].Wants == Serving
+	}
 	switch {
 	case a.NoName && a.Region != "" && !c.lacksName(Client{a.Service, a.Store, a.Path, ""}):
 		return "no-name/region"
-	case !c.anyWorks(a.Client):
+	case !c.anyWorks(a.Client), !c.anyHost(a.Client, servedBefore):
 		return c.whyNoNode(a)
 	case !c.anyUsable(a.Client):
 		return ""

@@ -13,7 +13,8 @@ func (c *checker) paths() {
 	}
 	for _, a := range c.look.Attempts {
 		list, tried := c.last[Client{a.Service, a.Store, List, ""}]
-		if !tried || a.Region != "" || a.Path == DNS && len(list.Targets) == 0 || !c.calm() { // a name is never empty
+		direct := func(node string) bool { return c.look.Hosts[node].Claim != "proxy" }
+		if !tried || a.Region != "" || !c.calm() || a.Path == DNS && !slices.ContainsFunc(list.Targets, direct) { // a name is never empty
 			continue
 		}
 		for node, h := range c.look.Hosts {
