@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"roster/proto/pause"
+	"roster/server/internal/channel"
 	"roster/server/raftnode"
 	"roster/server/rpc"
 	"roster/server/session"
@@ -42,10 +43,7 @@ func (m *Member) relay(ctx context.Context) error {
 		changed := m.raft.LeaderChanged()
 		leader, ok := m.raft.Leader()
 		if !ok || leader == m.identity.ID {
-			select {
-			case <-ctx.Done():
-			case <-changed:
-			}
+			channel.Wait(ctx, changed)
 			continue
 		}
 		if err := m.relayTo(ctx, leader); err != nil && ctx.Err() == nil {

@@ -10,6 +10,7 @@ import (
 
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
+	"roster/server/internal/channel"
 	"roster/server/rpc"
 )
 
@@ -51,10 +52,7 @@ func (m *Member) probeMembers(ctx context.Context) error {
 		}
 		rounds.Go(func() {
 			if led := m.probeOnce(ctx, others); m.mayHaveMoved(time.Now(), led) {
-				select {
-				case moved <- struct{}{}:
-				default: // locateOn is busy
-				}
+				channel.Offer(moved, struct{}{}) // locateOn may be busy
 			}
 		})
 		if len(others) == 0 {
@@ -71,15 +69,10 @@ func (m *Member) probeMembers(ctx context.Context) error {
 
 // locateOn calls locate for each signal, with a pause after each call.
 func (m *Member) locateOn(ctx context.Context, moved <-chan struct{}) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-moved:
-			next := time.Now().Add(locateEvery)
-			m.locate(ctx, m.otherMembers())
-			pause.For(ctx, time.Until(next))
-		}
+	for channel.Wait(ctx, moved) {
+		next := time.Now().Add(locateEvery)
+		m.locate(ctx, m.otherMembers())
+		pause.For(ctx, time.Until(next))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"roster/client/identity"
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
+	"roster/server/internal/channel"
 	"roster/server/loglimit"
 )
 
@@ -45,27 +46,19 @@ func (r *refusals) note(who identity.Identity, what, source string) {
 	if !who.IsZero() {
 		caller = who.URI()
 	}
-	select {
-	case r.next <- &storev1.Envelope{Caller: caller, Command: fsm.Command(&storev1.NoteAccess{
-		Kind: fsm.EventAccessRefused, Address: source, Subject: what,
-	})}:
-	default:
-	}
+	access := &storev1.NoteAccess{Kind: fsm.EventAccessRefused, Address: source, Subject: what}
+	channel.Offer(r.next, &storev1.Envelope{Caller: caller, Command: fsm.Command(access)})
 }
 
 // recordRefusals proposes the queued events until ctx ends. If a write fails, for example
 // without a leader, the event is dropped.
 func (m *Member) recordRefusals(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case e := <-m.refusals.next:
-			limited, cancel := context.WithTimeout(ctx, announceWithin)
-			if _, err := m.leader.Propose(limited, e.GetCaller(), "", e.GetCommand()); err != nil {
-				m.log.Debug("a refusal was not recorded as an event", "error", err)
-			}
-			cancel()
+	for e := range channel.Values(ctx, m.refusals.next) {
+		limited, cancel := context.WithTimeout(ctx, announceWithin)
+		if _, err := m.leader.Propose(limited, e.GetCaller(), "", e.GetCommand()); err != nil {
+			m.log.Debug("a refusal was not recorded as an event", "error", err)
 		}
+		cancel()
 	}
+	return nil
 }

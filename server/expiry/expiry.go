@@ -27,6 +27,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/channel"
 	"roster/server/internal/party"
 )
 
@@ -80,10 +81,7 @@ func (w *Watcher) See(c *x509.Certificate) {
 	}
 	w.mu.Unlock()
 	if newer {
-		select {
-		case w.wake <- struct{}{}:
-		default:
-		}
+		channel.Offer(w.wake, struct{}{})
 	}
 }
 

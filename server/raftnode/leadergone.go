@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"roster/proto/pause"
+	"roster/server/internal/channel"
 )
 
 // When the leader's process dies, its kernel closes its connections and its port. Followers
@@ -25,12 +26,7 @@ type quickElection struct {
 
 // watchLeader starts an election when the leader's process is gone.
 func (n *Node) watchLeader(ctx context.Context) error {
-	for n.stream != nil {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-n.stream.hungUp:
-		}
+	for n.stream != nil && channel.Wait(ctx, n.stream.hungUp) {
 		leader, known := n.Leader()
 		heard := n.raft().LastContact()
 		silent := func(wait time.Duration) bool { return pause.For(ctx, wait) && n.raft().LastContact().Equal(heard) }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"roster/server/internal/channel"
 )
 
 // leadership is one period in which this member is the leader.
@@ -158,9 +160,7 @@ func (n *Node) Lead(ctx context.Context, f func(ctx context.Context, term uint64
 		case <-ctx.Done():
 			return nil
 		}
-		select {
-		case <-current.ctx.Done():
-		case <-ctx.Done():
+		if !channel.Wait(ctx, current.ctx.Done()) {
 			return nil
 		}
 	}

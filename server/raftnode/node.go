@@ -8,9 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"roster/internal/slice"
-
 	"github.com/hashicorp/raft"
+
+	"roster/internal/slice"
+	"roster/server/internal/channel"
 )
 
 // Node is one member of the Raft group. Open creates it, and Run runs it.
@@ -116,12 +117,7 @@ func (n *Node) AppliedIndex() uint64 {
 func (n *Node) raft() *raft.Raft { return n.node.Load() }
 
 // stop makes Run end with err. Only the first call has an effect.
-func (n *Node) stop(err error) {
-	select {
-	case n.fatal <- err:
-	default:
-	}
-}
+func (n *Node) stop(err error) { channel.Offer(n.fatal, err) }
 
 func (n *Node) stopped() bool {
 	select {
@@ -205,16 +201,10 @@ func (n *Node) leaderlessTimeout() time.Duration {
 
 // every calls f at an interval, until ctx ends or f returns an error.
 func every(ctx context.Context, interval time.Duration, f func() error) error {
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-			if err := f(); err != nil {
-				return err
-			}
+	for range channel.Values(ctx, time.Tick(interval)) {
+		if err := f(); err != nil {
+			return err
 		}
 	}
+	return nil
 }

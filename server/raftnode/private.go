@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"roster/server/internal/channel"
 )
 
 // This file has all access to unexported fields of hashicorp/raft. Do not use more of them.
@@ -58,8 +60,5 @@ func expireHeartbeat(r *raft.Raft, heard time.Time, timeout time.Duration) {
 		*private.lastContact = heard.Add(-timeout)
 	}
 	private.lastContactLock.Unlock()
-	select {
-	case *private.followerNotifyCh <- struct{}{}:
-	default:
-	}
+	channel.Offer(*private.followerNotifyCh, struct{}{})
 }

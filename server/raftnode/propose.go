@@ -12,6 +12,7 @@ import (
 
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
+	"roster/server/internal/channel"
 )
 
 const (
@@ -99,12 +100,7 @@ func (n *Node) propose(ctx context.Context, r *leadership, envelopes []*storev1.
 // entries are being committed. So a single call is written at once, and many calls
 // share the next entry.
 func (n *Node) commitLoop(ctx context.Context) {
-	for {
-		select {
-		case <-n.queue.wake:
-		case <-ctx.Done():
-			return
-		}
+	for channel.Wait(ctx, n.queue.wake) {
 		for {
 			select {
 			case n.inFlight <- struct{}{}:

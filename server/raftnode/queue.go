@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	storev1 "roster/proto/roster/store/v1"
+	"roster/server/internal/channel"
 )
 
 // call is one Propose that waits for its results.
@@ -60,10 +61,7 @@ func (q *queue) put(c *call) bool {
 		return false
 	}
 	q.waiting = append(q.waiting, c)
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
+	channel.Offer(q.wake, struct{}{})
 	return true
 }
 

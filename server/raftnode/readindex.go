@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"roster/server/internal/channel"
 )
 
 // readAnswer is the result of one verification of leadership.
@@ -43,14 +45,8 @@ func (n *Node) ReadIndex(ctx context.Context) (index, term uint64, err error) {
 
 // readLoop answers ReadIndex calls in batches, with one verification per batch.
 func (n *Node) readLoop(ctx context.Context) {
-	for {
-		var waiting []chan readAnswer
-		select {
-		case first := <-n.reads:
-			waiting = append(waiting, first)
-		case <-ctx.Done():
-			return
-		}
+	for first := range channel.Values(ctx, n.reads) {
+		waiting := []chan readAnswer{first}
 	gather:
 		for {
 			select {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"roster/server/internal/channel"
 )
 
 const (
@@ -98,18 +100,13 @@ func (n *Node) startLoops(ctx context.Context, running *sync.WaitGroup) {
 	n.raft().RegisterObserver(observer)
 	running.Go(func() {
 		defer n.raft().DeregisterObserver(observer)
-		for {
-			select {
-			case <-observations:
-				n.applyTimeout()
-				leader, known := n.Leader()
-				if known {
-					n.transport.stability.recordLeader(n.Term(), time.Now())
-				}
-				n.leadership.announce(leader)
-			case <-ctx.Done():
-				return
+		for range channel.Values(ctx, observations) {
+			n.applyTimeout()
+			leader, known := n.Leader()
+			if known {
+				n.transport.stability.recordLeader(n.Term(), time.Now())
 			}
+			n.leadership.announce(leader)
 		}
 	})
 	running.Go(func() { n.commitLoop(ctx) })

@@ -16,6 +16,7 @@ import (
 	"roster/proto/loopback"
 	"roster/proto/pause"
 	"roster/server/accept"
+	"roster/server/internal/channel"
 	"roster/server/loglimit"
 )
 
@@ -233,10 +234,7 @@ func (c *trackedConn) Close() error {
 	delete(c.stream.conns, c.Conn)
 	c.stream.mu.Unlock()
 	if c.ofMember {
-		select {
-		case c.stream.hungUp <- struct{}{}:
-		default:
-		}
+		channel.Offer(c.stream.hungUp, struct{}{})
 	}
 	return c.Conn.Close()
 }

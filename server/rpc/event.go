@@ -12,9 +12,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/channel"
 	"roster/server/problem"
 )
 
@@ -99,13 +99,8 @@ func (e *Events) WatchEvents(r *v1.WatchEventsRequest, stream v1.EventService_Wa
 			}
 		}
 		after = upTo
-		if more {
-			continue
-		}
-		select {
-		case <-ctx.Done():
+		if !more && !channel.Wait(ctx, changed) {
 			return ctx.Err()
-		case <-changed:
 		}
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	peerv1 "roster/proto/roster/peer/v1"
-
 	"roster/client"
+	peerv1 "roster/proto/roster/peer/v1"
+	"roster/server/internal/channel"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )
@@ -129,10 +129,8 @@ func (l *LeaderClient) WaitForOtherLeader(ctx context.Context, leader string) bo
 		if now, ok := l.raft.Leader(); ok && now != leader {
 			return true
 		}
-		select {
-		case <-ctx.Done():
+		if !channel.Wait(ctx, changed) {
 			return false
-		case <-changed:
 		}
 	}
 }

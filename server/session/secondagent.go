@@ -12,6 +12,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
+	"roster/server/internal/channel"
 	"roster/server/problem"
 )
 
@@ -87,9 +88,7 @@ func (h *Hub) awaitSessionEnd(ctx context.Context, node string) bool {
 		if n.GetState() != v1.NodeState_NODE_STATE_UP {
 			return true
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !channel.Wait(ctx, changed) {
 			return false
 		}
 	}

@@ -3,6 +3,8 @@ package session
 import (
 	"context"
 	"sync"
+
+	"roster/server/internal/channel"
 )
 
 // serial runs a function after each request, never twice at the same time. Requests that arrive
@@ -98,12 +100,7 @@ func (s spareGoroutines) run(work func()) {
 
 // serve is one spare goroutine. It returns when ctx ends.
 func (s spareGoroutines) serve(ctx context.Context) {
-	for {
-		select {
-		case work := <-s:
-			work()
-		case <-ctx.Done():
-			return
-		}
+	for work := range channel.Values(ctx, s) {
+		work()
 	}
 }

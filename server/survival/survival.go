@@ -20,6 +20,7 @@ import (
 	"roster/fsm/record"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/channel"
 )
 
 const (
@@ -73,10 +74,7 @@ func (c *Cache) Run(ctx context.Context) error {
 		changed := c.machine.Changed()
 		key := c.key(c.machine.State())
 		if known := c.newest.Load(); known != nil && known.key == key {
-			select {
-			case <-ctx.Done():
-			case <-changed:
-			}
+			channel.Wait(ctx, changed)
 			// Pause, since thousands of changes per second must not each recompute the key.
 			pause.For(ctx, quietPeriod)
 			continue

@@ -12,6 +12,7 @@ import (
 
 	"roster/fsm/record"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/channel"
 )
 
 const (
@@ -112,10 +113,7 @@ func (s *Server) awaitReports(ctx context.Context) {
 			continue
 		}
 		for p := s.current.Load(); p.olderThan(state) && ctx.Err() == nil; p = s.current.Load() {
-			select {
-			case <-ctx.Done():
-			case <-p.replaced:
-			}
+			channel.Wait(ctx, p.replaced)
 		}
 		return
 	}

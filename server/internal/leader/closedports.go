@@ -9,6 +9,7 @@ import (
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/channel"
 )
 
 // withClosedPorts adds the services that ended with their agent to the changes of the nodes'
@@ -53,10 +54,7 @@ func (l *Liveness) RecordClosedPorts(c *peerv1.ClosedPorts) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed[c.GetNode()] = c
-	select {
-	case l.urgent <- struct{}{}:
-	default:
-	}
+	channel.Offer(l.urgent, struct{}{})
 }
 
 // Urgent returns a channel that gets an element when TakeClosedPorts may have a result.

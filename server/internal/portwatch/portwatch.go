@@ -23,6 +23,7 @@ import (
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/channel"
 )
 
 const (
@@ -92,13 +93,8 @@ func (w *Watcher) Run(ctx context.Context) error {
 	defer running.Wait()
 	for _, queue := range slices.Repeat([]chan func(context.Context){w.tries, w.tests}, workers) {
 		running.Go(func() {
-			for {
-				select {
-				case <-ctx.Done():
-					return
-				case work := <-queue:
-					work(ctx)
-				}
+			for work := range channel.Values(ctx, queue) {
+				work(ctx)
 			}
 		})
 	}
@@ -170,10 +166,7 @@ func (w *Watcher) Ended(session context.Context, id string, back func() bool) {
 		if !connection.hungUp.Load() || back() {
 			return
 		}
-		select {
-		case w.tests <- func(ctx context.Context) { w.test(ctx, before) }:
-		default:
-		}
+		channel.Offer(w.tests, func(ctx context.Context) { w.test(ctx, before) })
 	})
 }
 
@@ -190,10 +183,7 @@ func (w *Watcher) test(ctx context.Context, before *v1.Node) {
 		}
 	}
 	if len(found.Services) > 0 {
-		select {
-		case w.closed <- found:
-		default:
-		}
+		channel.Offer(w.closed, found)
 	}
 }
 
