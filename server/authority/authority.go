@@ -29,6 +29,7 @@ import (
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 )
 
 // Validity is the default lifetime of a certificate. `roster init` can override it.
@@ -154,16 +155,9 @@ func beginning(clusterTime time.Time, validity time.Duration) time.Time {
 	begin := now.Add(-min(mostBackdate, validity/10))
 	if clusterTime.Before(begin) {
 		// Limit the backdating: after a long downtime, the cluster's time is old.
-		begin = latest(clusterTime, now.Add(-validity/10))
+		begin = moment.Later(clusterTime, now.Add(-validity/10))
 	}
 	return begin
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // certify issues a certificate that is valid from begin or earliest, whichever is later.
@@ -173,7 +167,7 @@ func certify(a *storev1.Authorities, unsealKey []byte, r Request, begin, earlies
 		return nil, err
 	}
 	certificate, err := issuer.Certify(r.Identity.Role, r.Identity.Name, r.PublicKey, identity.Issue{
-		Validity: a.GetValidity().AsDuration(), NotBefore: latest(begin, earliest), Hosts: r.Hosts,
+		Validity: a.GetValidity().AsDuration(), NotBefore: moment.Later(begin, earliest), Hosts: r.Hosts,
 	})
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/internal/channel"
+	"roster/server/internal/moment"
 )
 
 const (
@@ -229,9 +230,7 @@ func (n *Node) Time() time.Time {
 		n.clock.last = last.Add(gone - gone/10)
 	}
 	n.clock.at = read
-	// Round(0) strips the monotonic reading, so that After compares wall clock times.
-	if own := read.Round(0); own.After(n.clock.last) {
-		n.clock.last = own
-	}
+	// Round(0) strips the monotonic reading, so that Later compares wall clock times.
+	n.clock.last = moment.Later(n.clock.last, read.Round(0))
 	return n.clock.last
 }

@@ -16,6 +16,7 @@ import (
 	clientidentity "roster/client/identity"
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 )
 
 // Survivor describes a stopped member and the data that it still has.
@@ -156,9 +157,7 @@ func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) 
 	}
 	self := identity.record(r.machine.State().Member(identity.ID).GetVersion())
 	clock := now
-	if now.Before(r.latest) {
-		now = r.latest
-	}
+	now = moment.Later(now, r.latest)
 	reason := fmt.Sprintf("the cluster lost its quorum and was recovered on member %s alone, from entry %d of term %d", identity.Name, before.LastIndex, before.LastTerm)
 	entry, err := beginHistory(r.machine, before.LastIndex, self, identity.Epoch, reason, now)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
+	"roster/server/internal/moment"
 )
 
 // replica connects the state machine to raft. Raft calls it from one goroutine.
@@ -163,9 +164,7 @@ func (r *replica) index() uint64 { return r.machine.State().Index() }
 func (r *replica) recordTime(t time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if t.After(r.newest) {
-		r.newest = t
-	}
+	r.newest = moment.Later(r.newest, t)
 }
 
 // latest returns the latest time in the applied entries. It is zero if there are

@@ -8,6 +8,8 @@ package reach
 import (
 	"sync"
 	"time"
+
+	"roster/server/internal/moment"
 )
 
 // reportLasts is how long a report stays valid. Members report every second.
@@ -87,10 +89,7 @@ func (t *Table) By(member string, now time.Time) map[string]time.Duration {
 	out := map[string]time.Duration{}
 	for by, r := range t.reports {
 		if since, ok := r.unreached[member]; ok && by != member && r.valid(now) {
-			if t.back[member].After(since) {
-				since = t.back[member]
-			}
-			out[by] = now.Sub(since)
+			out[by] = now.Sub(moment.Later(since, t.back[member]))
 		}
 	}
 	return out

@@ -12,6 +12,7 @@ import (
 	"roster/fsm/record"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 )
 
 // addDownNodes reports all nodes that are down in one sentence: what the operator can do, and what
@@ -98,9 +99,7 @@ func (t *sentenceWriter) atStake(lost []*v1.Node) (all []*v1.Reason) {
 				groups = append(groups, &group{first: at, why: why})
 			}
 			groups[i].add(n, pool)
-			if at.Before(groups[i].first) {
-				groups[i].first = at
-			}
+			groups[i].first = moment.Earlier(groups[i].first, at)
 		}
 	}
 	for _, g := range groups {

@@ -1,11 +1,13 @@
 package leader
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"roster/fsm"
 	"roster/fsm/placement"
+	"roster/server/internal/moment"
 )
 
 // The first placement waits until no new node has registered for Config.Quiet. The wait
@@ -28,12 +30,8 @@ func tooEarly(state *fsm.State, target *placement.Target, quiet time.Duration, n
 			return false
 		}
 		at := n.GetRegisterTime().AsTime()
-		if first.IsZero() || at.Before(first) {
-			first = at
-		}
-		if at.After(last) {
-			last = at
-		}
+		first = moment.Earlier(cmp.Or(first, at), at)
+		last = moment.Later(last, at)
 	}
 	return now.Sub(last) < quiet && now.Sub(first) < maxFirstWait
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/server/internal/moment"
 )
 
 // termHistory is what a new leader learns about the time before its term. Without it,
@@ -49,9 +50,7 @@ func (l *Liveness) RecordPast(member string, since time.Time, past []Seen) {
 		return
 	}
 	delete(l.awaited, member)
-	if since.After(l.listening) {
-		l.listening = since
-	}
+	l.listening = moment.Later(l.listening, since)
 	for _, s := range past {
 		if h := l.node(s.Node); s.Heard.After(h.past.Heard) {
 			h.past = s

@@ -12,6 +12,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/load"
+	"roster/server/internal/moment"
 )
 
 // DefaultHeartbeat is how often agents report if the configuration sets nothing else.
@@ -119,9 +120,7 @@ func (l *Liveness) Heard(source string, s Seen) {
 		v = &agentContact{instance: s.Instance, sources: map[string]bool{}}
 		h.agents = append(h.agents, v)
 	}
-	if s.Heard.After(v.at) {
-		v.at = s.Heard
-	}
+	v.at = moment.Later(v.at, s.Heard)
 	h.drop(source) // a source has a session with only one agent of a node
 	v.sources[source] = s.Unrecorded
 	l.recheck(h)
@@ -215,12 +214,7 @@ func (l *Liveness) Listened(now time.Time) bool {
 func (l *Liveness) ExcludePause(d time.Duration, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	shift := func(t time.Time) time.Time {
-		if t = t.Add(d); t.After(now) {
-			return now
-		}
-		return t
-	}
+	shift := func(t time.Time) time.Time { return moment.Earlier(t.Add(d), now) }
 	l.began, l.listening = shift(l.began), shift(l.listening)
 	for _, h := range l.nodes {
 		h.noticed, h.past.Heard = shift(h.noticed), shift(h.past.Heard)
@@ -296,10 +290,7 @@ func (l *Liveness) stateOf(n *v1.Node, down time.Duration, now time.Time) (v1.No
 func (l *Liveness) lastHeard(h *nodeContact, instance string, now time.Time) time.Time {
 	at := l.began
 	if l.awaited != nil && len(l.awaited) == 0 && now.Sub(l.began) > l.heartbeat && l.listening.Before(at) {
-		at = l.listening
-		if h.past.Heard.After(at) {
-			at = h.past.Heard
-		}
+		at = moment.Later(l.listening, h.past.Heard)
 	}
 	if v := h.agent(instance); v != nil && v.at.After(at) {
 		at = v.at

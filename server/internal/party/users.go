@@ -11,6 +11,7 @@ import (
 	"roster/client/identity"
 	"roster/fsm"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 )
 
 // user is what is known about the certificates of one name and role.
@@ -90,8 +91,8 @@ func usersOf(state *fsm.State, seen []*x509.Certificate) map[identity.Identity]*
 	}
 	for _, c := range state.NotedCertificates() {
 		u := of(c.GetIdentity())
-		if u.expires = later(u.expires, c.GetExpireTime().AsTime()); own {
-			u.issued = later(u.issued, u.expires.Add(-validity))
+		if u.expires = moment.Later(u.expires, c.GetExpireTime().AsTime()); own {
+			u.issued = moment.Later(u.issued, u.expires.Add(-validity))
 		}
 	}
 	eachEvent(state, func(e *v1.Event) {
@@ -101,10 +102,10 @@ func usersOf(state *fsm.State, seen []*x509.Certificate) map[identity.Identity]*
 			return // its actor has no access
 		case fsm.EventCertificateRenewed:
 			u := of(args["identity"])
-			u.issued = later(u.issued, at)
+			u.issued = moment.Later(u.issued, at)
 		case fsm.EventUserCreated:
 			u := of(args["subject"])
-			u.created, u.issued = cmp.Or(u.created, e), later(u.issued, at)
+			u.created, u.issued = cmp.Or(u.created, e), moment.Later(u.issued, at)
 			// Certificates are backdated by at most a tenth of their life. So one that expires
 			// much earlier is not the certificate of this event.
 			if u.expires.Before(at.Add(validity - validity/10 - time.Second)) {
@@ -112,14 +113,7 @@ func usersOf(state *fsm.State, seen []*x509.Certificate) map[identity.Identity]*
 			}
 		}
 		u := of(e.GetActor())
-		u.acted = later(u.acted, at)
+		u.acted = moment.Later(u.acted, at)
 	})
 	return users
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

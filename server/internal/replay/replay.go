@@ -18,6 +18,7 @@ import (
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 	"roster/server/internal/scale"
 )
 
@@ -80,22 +81,15 @@ func Run(c *whatif.Cluster, rows []loadfile.Row, progress func(done float64) err
 			}
 			decision = now.Add(scale.Every)
 		}
-		next := earlier(decision, end)
+		next := moment.Earlier(decision, end)
 		if len(rows) > 0 {
-			next = earlier(next, rows[0].Time)
+			next = moment.Earlier(next, rows[0].Time)
 		}
 		r.count(next.Sub(now), partOf(now), partOf(next.Add(-time.Millisecond)))
 		now = next
 	}
 	r.finish()
 	return r.result, nil
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
 }
 
 func newRun(c *cluster, start, end time.Time) *run {
