@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/freeze"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -22,8 +23,8 @@ type softwareState struct {
 // Neither degrades the cluster.
 func (t *sentenceWriter) addDaemonVersions() {
 	all := map[string]*softwareState{}
-	for _, n := range filter(t.f.nodes, record.Live) {
-		for _, d := range filter(n.GetDaemons(), (*v1.DaemonReport).GetRunning) {
+	for _, n := range slice.Filter(t.f.nodes, record.Live) {
+		for _, d := range slice.Filter(n.GetDaemons(), (*v1.DaemonReport).GetRunning) {
 			s := all[d.GetSoftware()]
 			if s == nil {
 				s = &softwareState{versions: map[string][]string{}, restarts: map[string][]string{}}
@@ -82,7 +83,7 @@ func seriesConflicts(nodes []*v1.Node) (all []*v1.Reason, danger bool) {
 	if len(users) == 0 {
 		return nil, false
 	}
-	for _, n := range filter(nodes, record.Live) {
+	for _, n := range slice.Filter(nodes, record.Live) {
 		for _, d := range n.GetDaemons() {
 			if conflict := users.Conflict(n.GetId(), d); conflict != nil {
 				all, danger = append(all, conflict), danger || d.GetRunning()
@@ -95,7 +96,7 @@ func seriesConflicts(nodes []*v1.Node) (all []*v1.Reason, danger bool) {
 // addQueues reports the queues that drains wait for, and the moves of queues.
 func (t *sentenceWriter) addQueues() {
 	var all []*v1.Reason
-	for _, n := range filter(t.f.nodes, record.Live) {
+	for _, n := range slice.Filter(t.f.nodes, record.Live) {
 		if record.Ending(n).Queued > 0 {
 			all = append(all, record.Queues(n, t.in.Now)...)
 		}

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/moment"
@@ -18,7 +19,7 @@ import (
 // addDownNodes reports all nodes that are down in one sentence: what the operator can do, and what
 // happens to their mailboxes and slots.
 func (t *sentenceWriter) addDownNodes() {
-	lost := filter(t.f.nodes, t.f.isLost)
+	lost := slice.Filter(t.f.nodes, t.f.isLost)
 	if len(lost) == 0 {
 		return
 	}
@@ -112,14 +113,13 @@ func (t *sentenceWriter) atStake(lost []*v1.Node) (all []*v1.Reason) {
 	return all
 }
 
-// poolsGone returns the pools in which a node that is down has lost its slot.
+// poolsGone returns the pools in which a node that is down has lost its slot. They may repeat.
 func poolsGone(n *v1.Node) (pools []string) {
 	for _, a := range n.GetAssignments() {
-		if a.GetStandIn() && a.GetPool() != "" && !slices.Contains(pools, a.GetPool()) {
+		if a.GetStandIn() && a.GetPool() != "" {
 			pools = append(pools, a.GetPool())
 		}
 	}
-	slices.SortFunc(pools, placement.Compare)
 	return pools
 }
 

@@ -1,9 +1,8 @@
 package status
 
 import (
-	"slices"
-
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -11,10 +10,9 @@ import (
 // addMissingFigures names the nodes that lack the metric by which their pool scales. That does not
 // degrade the cluster: the pool keeps its nodes.
 func (t *sentenceWriter) addMissingFigures() {
-	pools := t.in.effective().GetPools()
 	for _, missing := range t.in.MissingMetrics {
-		at := slices.IndexFunc(pools, func(p *v1.Pool) bool { return p.GetName() == missing.GetPool() && p.GetScale() != nil })
-		if at < 0 {
+		scale := slice.Find(t.in.effective().GetPools(), (*v1.Pool).GetName, missing.GetPool()).GetScale()
+		if scale == nil {
 			continue // the topology has changed since
 		}
 		var old, others []string
@@ -31,7 +29,7 @@ func (t *sentenceWriter) addMissingFigures() {
 			t.addNew(reasons.NoFigures, "pool", missing.GetPool(), "nodes", reasons.List(old))
 		}
 		if len(others) > 0 {
-			t.add(reasons.OfMissingMetric(missing.GetPool(), pools[at].GetScale().GetMetric(), others))
+			t.add(reasons.OfMissingMetric(missing.GetPool(), scale.GetMetric(), others))
 		}
 	}
 }

@@ -5,16 +5,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// filter returns a new slice with the items that match.
-func filter[T any](items []T, matches func(T) bool) (out []T) {
-	for _, item := range items {
-		if matches(item) {
-			out = append(out, item)
-		}
-	}
-	return out
-}
-
 func isDown(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_DOWN && !isRenamed(n) }
 
 func isFrozen(n *v1.Node) bool { return n.GetHostFreeze() != "" }

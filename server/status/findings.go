@@ -1,15 +1,15 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"time"
-
-	"roster/proto/reasons"
-	v1 "roster/proto/roster/v1"
 
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
 )
 
 // findings are the facts from which the overall state and the sentences are derived.
@@ -31,8 +31,8 @@ type findings struct {
 	refilled map[string]int
 	// short are the pools that have too few nodes.
 	short map[string]bool
-	// floorShort are the services that have too few slots for one of their floors.
-	floorShort map[string]bool
+	// floorShort says, by service, why it has too few slots for one of its floors.
+	floorShort map[string]*v1.Reason
 	// losses caches the result of findLosses.
 	losses *losses
 	// moves are Roster's next moves. held are the moves that a restraint delays.
@@ -81,13 +81,6 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 	return out
 }
 
-func notices(nodes []*v1.Node) (out []record.Notice) {
-	for _, n := range filter(nodes, record.Live) {
-		out = append(out, record.Notices(n)...)
-	}
-	return out
-}
-
 // addNextStep finds out what Roster would do next, and fills in everything that depends on it.
 func (f *findings) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 	if at.err != nil {
@@ -96,11 +89,11 @@ func (f *findings) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 		return
 	}
 	s.Shortages, s.Plans = at.target.Shortages, at.plans
-	f.short, f.floorShort = map[string]bool{}, map[string]bool{}
+	f.short, f.floorShort = map[string]bool{}, map[string]*v1.Reason{}
 	for _, short := range s.GetShortages() {
 		f.short[short.GetPool()] = true
 		if short.GetPool() == "" {
-			f.floorShort[short.GetService()] = true
+			f.floorShort[short.GetService()] = cmp.Or(f.floorShort[short.GetService()], short.GetReason())
 		}
 	}
 	f.standIns, f.refilled = at.target.StandInServices(), at.refilled

@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -17,7 +18,7 @@ func (t *sentenceWriter) addFixes() {
 		t.addNew(reasons.FixLeaderChanges, "flags", t.in.Pace.Flags)
 	}
 	t.addIdentityFixes()
-	addEach(t, filter(t.s.GetPlans(), isUndecided), func(p *v1.ProposedPlan) *v1.Reason {
+	addEach(t, slice.Filter(t.s.GetPlans(), isUndecided), func(p *v1.ProposedPlan) *v1.Reason {
 		code := reasons.FixDecidePlan
 		if p.GetState() == v1.PlanState_PLAN_STATE_OFF {
 			code = reasons.FixShowPlan
@@ -35,7 +36,7 @@ func (t *sentenceWriter) addFixes() {
 	})
 	t.addFirstNode(reasons.FixAdoptNode, isAhead)
 	t.addNodes(reasons.FixFreezeFile, isFrozen)
-	addEach(t, filter(t.f.nodes, t.withoutSlot), func(n *v1.Node) *v1.Reason { return reasons.New(reasons.FixAddToPool, "node", n.GetId()) })
+	addEach(t, slice.Filter(t.f.nodes, t.withoutSlot), func(n *v1.Node) *v1.Reason { return reasons.New(reasons.FixAddToPool, "node", n.GetId()) })
 	if t.s.GetTopology() != nil {
 		t.addFirstNode(reasons.FixActivateNode, func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) })
 	}

@@ -3,6 +3,7 @@ package status
 import (
 	"roster/fsm"
 	"roster/fsm/floor"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -20,18 +21,18 @@ func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
 
 // addIdentities reports nodes with two agents, duplicate endpoints, and renamed nodes.
 func (t *sentenceWriter) addIdentities() {
-	addEach(t, filter(t.f.nodes, t.f.hasSecondAgent), func(n *v1.Node) *v1.Reason {
+	addEach(t, slice.Filter(t.f.nodes, t.f.hasSecondAgent), func(n *v1.Node) *v1.Reason {
 		return reasons.New(reasons.TwoAgents, "node", n.GetId(), "address", n.GetAddress(), "second", n.GetSecondAgent().GetAddress())
 	})
 	addEach(t, t.f.claimedTwice, itself)
-	addEach(t, filter(t.f.nodes, isRenamed), func(n *v1.Node) *v1.Reason {
+	addEach(t, slice.Filter(t.f.nodes, isRenamed), func(n *v1.Node) *v1.Reason {
 		return reasons.New(reasons.NodeRenamed, "node", n.GetId(), "name", n.GetRenamedTo())
 	})
 }
 
 // addIdentityFixes reports how to give each host its own identity.
 func (t *sentenceWriter) addIdentityFixes() {
-	if nodes := filter(t.f.nodes, t.f.hasSecondAgent); len(nodes) > 0 {
+	if nodes := slice.Filter(t.f.nodes, t.f.hasSecondAgent); len(nodes) > 0 {
 		t.addNew(reasons.FixTwoAgents, "node", nodes[0].GetId(), "second", nodes[0].GetSecondAgent().GetAddress())
 	}
 	if len(t.f.claimedTwice) > 0 {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -51,12 +52,7 @@ type Input struct {
 // does not say which agents the leader hears.
 func (in Input) cluster() *whatif.Cluster { return planner.Cluster(in.State, in.effective(), in.Now) }
 
-func (in Input) effective() *v1.Topology {
-	if in.Effective != nil {
-		return in.Effective
-	}
-	return in.State.Effective()
-}
+func (in Input) effective() *v1.Topology { return cmp.Or(in.Effective, in.State.Effective()) }
 
 // SilentAfter is how long a member may send nothing before it counts as silent. A start
 // or an election takes less time.

@@ -1,11 +1,13 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"roster/fsm"
 	"roster/fsm/whatif"
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"
@@ -18,7 +20,7 @@ const keepsLeading = 10 * time.Second
 
 // membersIn returns the members in a state.
 func membersIn(s *v1.Status, state v1.MemberState) []*v1.StatusMember {
-	return filter(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetState() == state })
+	return slice.Filter(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetState() == state })
 }
 
 // voteMissing reports whether any voter is unavailable.
@@ -28,7 +30,7 @@ func voteMissing(s *v1.Status) bool {
 
 // unreached returns the rows of members that run, but that others cannot reach.
 func unreached(s *v1.Status) []*v1.StatusMember {
-	return filter(s.GetMembers(), func(m *v1.StatusMember) bool {
+	return slice.Filter(s.GetMembers(), func(m *v1.StatusMember) bool {
 		// Raft shows that the leader is running, even if its API does not answer.
 		runs := m.GetState() != v1.MemberState_MEMBER_STATE_UNSPECIFIED || m.GetLeader()
 		return runs && m.GetState() != v1.MemberState_MEMBER_STATE_SILENT && len(m.GetUnreachedBy()) > 0
@@ -44,7 +46,7 @@ func runsUnheard(s *v1.Status, in Input) bool {
 // addUnreachable reports which members cannot be reached at their addresses, and by which
 // others.
 func (t *sentenceWriter) addUnreachable() {
-	voters := filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
+	voters := slice.Filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
 	for _, m := range unreached(t.s) {
 		var by []string
 		reaching := len(voters)
@@ -101,10 +103,10 @@ func (t *sentenceWriter) addMembers() {
 
 // addQuorum reports a quorum that is lost, or that the next failure would lose.
 func (t *sentenceWriter) addQuorum(silent int) {
-	rows := filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
+	rows := slice.Filter(t.s.GetMembers(), (*v1.StatusMember).GetVoter)
 	voters := len(rows)
-	asked := len(filter(rows, func(m *v1.StatusMember) bool { return m.GetState() != v1.MemberState_MEMBER_STATE_UNSPECIFIED }))
-	answering := len(filter(rows, func(m *v1.StatusMember) bool { return whatif.Available(m.GetState()) }))
+	asked := len(slice.Filter(rows, func(m *v1.StatusMember) bool { return m.GetState() != v1.MemberState_MEMBER_STATE_UNSPECIFIED }))
+	answering := len(slice.Filter(rows, func(m *v1.StatusMember) bool { return whatif.Available(m.GetState()) }))
 	switch {
 	case t.in.Leader != "":
 		if voteMissing(t.s) && answering == voters/2+1 {
@@ -142,20 +144,10 @@ func (t *sentenceWriter) addConflict(c *peerv1.Conflict) {
 // addressOf returns the address of a member. If the state has no record of the member
 // yet, only its Raft address is known.
 func (t *sentenceWriter) addressOf(m *v1.StatusMember) string {
-	for _, unrecorded := range t.in.Unrecorded {
-		if unrecorded.GetId() == m.GetId() {
-			return unrecorded.GetRaftAddress()
-		}
-	}
-	return m.GetAddress()
+	return cmp.Or(slice.Find(t.in.Unrecorded, (*v1.Member).GetId, m.GetId()).GetRaftAddress(), m.GetAddress())
 }
 
 // nameOf returns a member's name, or its id if the name is unknown.
 func nameOf(s *v1.Status, id string) string {
-	for _, m := range s.GetMembers() {
-		if m.GetId() == id && m.GetName() != "" {
-			return m.GetName()
-		}
-	}
-	return id
+	return cmp.Or(slice.Find(s.GetMembers(), (*v1.StatusMember).GetId, id).GetName(), id)
 }

@@ -8,6 +8,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/whatif"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -101,11 +102,8 @@ func (t *sentenceWriter) addPlannedWork() {
 		}
 	}
 	t.addNodes(reasons.PlannedOutage, func(n *v1.Node) bool { return t.f.away[n.GetId()] })
-	var names []string
-	for _, m := range filter(t.s.GetMembers(), (*v1.StatusMember).GetPlannedOutage) {
-		names = append(names, nameOf(t.s, m.GetId()))
-	}
-	if len(names) > 0 {
+	away := slice.Filter(t.s.GetMembers(), (*v1.StatusMember).GetPlannedOutage)
+	if names := slice.Map(away, func(m *v1.StatusMember) string { return nameOf(t.s, m.GetId()) }); len(names) > 0 {
 		t.addNew(reasons.PlannedMemberOutage, "members", reasons.List(names))
 	}
 }

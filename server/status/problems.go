@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -16,21 +17,21 @@ func (t *sentenceWriter) addProblems() {
 	addEach(t, t.f.seriesConflicts, itself)
 	t.addMembers()
 	t.addDownNodes()
-	addEach(t, filter(filter(t.f.nodes, t.f.isLost), hasStrandedMail), record.Stranded)
+	addEach(t, slice.Filter(slice.Filter(t.f.nodes, t.f.isLost), hasStrandedMail), record.Stranded)
 	t.addNodes(reasons.NodeSuspect, func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT && !t.f.away[n.GetId()] })
 	t.addNodes(reasons.NodeAhead, isAhead)
-	addEach(t, filter(t.f.nodes, isFrozen), func(n *v1.Node) *v1.Reason {
+	addEach(t, slice.Filter(t.f.nodes, isFrozen), func(n *v1.Node) *v1.Reason {
 		return reasons.With(reasons.New(reasons.NodeFrozenByHost, "node", n.GetId()), reasons.Quote(n.GetHostFreeze()))
 	})
 	t.addIdentities()
-	t.addInvalidValues()
+	addEach(t, invalidValues(t.f.nodes), itself)
 	addEach(t, t.s.GetExpiringCertificates(), t.certificate)
 	t.addNodes(reasons.NodeUnconfirmed, (*v1.Node).GetUnconfirmed)
 	for _, name := range slices.SortedFunc(maps.Keys(t.s.GetServices()), placement.Compare) {
 		row := t.s.GetServices()[name]
 		switch ready := reasons.Number(row.GetReady()); {
 		case row.GetReady() < row.GetFloorInForce():
-			t.add(reasons.With(reasons.New(reasons.FloorBroken, "service", name, "ready", ready, "floor", reasons.Number(row.GetFloorInForce())), t.floorShort(name)))
+			t.add(reasons.With(reasons.New(reasons.FloorBroken, "service", name, "ready", ready, "floor", reasons.Number(row.GetFloorInForce())), t.f.floorShort[name]))
 		case row.GetReady() < row.GetFloor():
 			t.addNew(reasons.FloorNotReached, "service", name, "ready", ready, "floor", reasons.Number(row.GetFloor()))
 		}
@@ -38,7 +39,7 @@ func (t *sentenceWriter) addProblems() {
 	addEach(t, t.f.failing, t.failureReason)
 	t.addTraffic()
 	addEach(t, t.f.notices, record.Notice.Reason)
-	addEach(t, slices.Concat(t.f.dnsFaults, t.f.dnsWarnings), func(r *v1.Reason) *v1.Reason { return r })
+	addEach(t, slices.Concat(t.f.dnsFaults, t.f.dnsWarnings), itself)
 	for _, short := range t.s.GetShortages() {
 		if row := t.s.GetServices()[short.GetService()]; short.GetPool() != "" || row.GetReady() >= row.GetFloorInForce() {
 			t.add(short.GetReason())
@@ -56,21 +57,11 @@ func (t *sentenceWriter) addTraffic() {
 	closed := func(x serviceFailure) bool {
 		return record.Fails(x.report) && !t.f.traffic.GetsClients(node(x.node), x.service)
 	}
-	addEach(t, filter(t.f.failing, closed), func(x serviceFailure) *v1.Reason {
+	addEach(t, slice.Filter(t.f.failing, closed), func(x serviceFailure) *v1.Reason {
 		return reasons.New(reasons.GetsNoClients, "service", x.service, "node", x.node,
 			"check", reasons.Flag(record.CheckFailed(x.report)), "gone", reasons.Flag(record.Gone(node(x.node), x.service)))
 	})
 	addEach(t, t.f.traffic.Odd(), itself)
-}
-
-// floorShort returns why too few nodes are available for a service's floor, or nil.
-func (t *sentenceWriter) floorShort(service string) *v1.Reason {
-	for _, short := range t.s.GetShortages() {
-		if short.GetPool() == "" && short.GetService() == service {
-			return short.GetReason()
-		}
-	}
-	return nil
 }
 
 // failureReason returns what is wrong with a service, and when its agent tries to start it

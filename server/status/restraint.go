@@ -9,13 +9,14 @@ import (
 
 	"roster/fsm/freeze"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 // freezesInForce returns the freezes that have not ended, oldest first.
 func freezesInForce(all []*v1.Freeze, now time.Time) []*v1.Freeze {
-	in := filter(all, func(f *v1.Freeze) bool { return freeze.InForce(f, now) })
+	in := slice.Filter(all, func(f *v1.Freeze) bool { return freeze.InForce(f, now) })
 	slices.SortStableFunc(in, func(a, b *v1.Freeze) int { return a.GetCreateTime().AsTime().Compare(b.GetCreateTime().AsTime()) })
 	return in
 }

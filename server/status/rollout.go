@@ -15,8 +15,7 @@ import (
 // state, so every member returns the same.
 func Rollout(in Input) *v1.Rollout {
 	state, top := in.State, in.effective()
-	order := state.RolloutOrder()
-	if !order.GetOpen() || top == nil {
+	if !state.RolloutOrder().GetOpen() || top == nil {
 		return rolloutOf(in, nil, nil)
 	}
 	in.Now = state.Later(in.Now)

@@ -3,6 +3,7 @@ package status
 import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -31,14 +32,11 @@ func addEach[T any](t *sentenceWriter, all []T, sentence func(T) *v1.Reason) {
 
 // limitedReasons returns a reason for each of the first maxSimilar elements. If there are
 // more elements, a final reason says how many were left out.
-func limitedReasons[T any](all []T, sentence func(T) *v1.Reason) (out []*v1.Reason) {
-	for i, one := range all {
-		if i == maxSimilar {
-			return append(out, reasons.New(reasons.MoreLikeThis, "more", reasons.Number(len(all)-i)))
-		}
-		out = append(out, sentence(one))
+func limitedReasons[T any](all []T, sentence func(T) *v1.Reason) []*v1.Reason {
+	if len(all) <= maxSimilar {
+		return slice.Map(all, sentence)
 	}
-	return out
+	return append(slice.Map(all[:maxSimilar], sentence), reasons.New(reasons.MoreLikeThis, "more", reasons.Number(len(all)-maxSimilar)))
 }
 
 func itself(r *v1.Reason) *v1.Reason { return r }
@@ -64,11 +62,8 @@ func (t *sentenceWriter) until(at *timestamppb.Timestamp, args ...string) []stri
 }
 
 // nodeIDs returns the ids of the nodes that match.
-func (t *sentenceWriter) nodeIDs(matches func(*v1.Node) bool) (ids []string) {
-	for _, n := range filter(t.f.nodes, matches) {
-		ids = append(ids, n.GetId())
-	}
-	return ids
+func (t *sentenceWriter) nodeIDs(matches func(*v1.Node) bool) []string {
+	return slice.Map(slice.Filter(t.f.nodes, matches), (*v1.Node).GetId)
 }
 
 // addNodes adds one sentence about all nodes that match.

@@ -29,7 +29,7 @@ func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 	}
 	for _, n := range f.nodes {
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
-			if len(f.slotsAtStake(n, in)) > 0 {
+			if f.slotAtStake(n) {
 				return false
 			}
 			continue
@@ -68,10 +68,9 @@ func setPending(n *v1.Node) bool {
 	})
 }
 
-// slotsAtStake returns the pools in which a node that is down still has a slot, which
-// it loses after replace_after.
-func (f *findings) slotsAtStake(n *v1.Node, in Input) []string {
-	return slices.DeleteFunc(f.slotsOf(n), func(pool string) bool { return record.SlotGone(n, f.pools[pool], f.policy, in.Now) })
+// slotAtStake reports whether a node that is down still has a slot, which it loses after replace_after.
+func (f *findings) slotAtStake(n *v1.Node) bool {
+	return slices.ContainsFunc(f.slotsOf(n), func(pool string) bool { return !record.SlotGone(n, f.pools[pool], f.policy, f.now) })
 }
 
 // slotsOf returns the pools in which the record of a node has a slot.

@@ -141,7 +141,7 @@ func (f *findings) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
 		return false
 	}
 	lost := f.findLosses().slots[poolService{a.GetPool(), a.GetService()}]
-	return f.short[a.GetPool()] || f.floorShort[a.GetService()] || slices.ContainsFunc(lost, func(other *v1.Node) bool { return other != n })
+	return f.short[a.GetPool()] || f.floorShort[a.GetService()] != nil || slices.ContainsFunc(lost, func(other *v1.Node) bool { return other != n })
 }
 
 // kept reports whether a stand-in stays only until a returned node is stable.

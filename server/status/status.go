@@ -10,6 +10,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/expiry"
 )
@@ -58,13 +59,13 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		away: map[string]bool{},
 		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		claimedTwice: claimedTwice(nodes),
-		notices:      notices(nodes),
+		notices:      slices.Concat(slice.Map(slice.Filter(nodes, record.Live), record.Notices)...),
 		traffic:      c.backends.Rule(in.State),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
 	found.seriesConflicts, found.mixesSeries = seriesConflicts(nodes)
 	found.dnsFaults, found.dnsWarnings = c.dnsProblems(in.State)
-	for _, row := range filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {
+	for _, row := range slice.Filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {
 		found.away[row.GetId()] = true
 	}
 	var at cachedPlacement

@@ -8,10 +8,8 @@ import (
 	"roster/server/internal/values"
 )
 
-// addInvalidValues names the stored values of nodes that today's rules refuse. They stay in
+// invalidValues names the stored values of nodes that today's rules refuse. They stay in
 // force, so they do not degrade the cluster.
-func (t *sentenceWriter) addInvalidValues() { addEach(t, invalidValues(t.f.nodes), itself) }
-
 func invalidValues(nodes []*v1.Node) (all []*v1.Reason) {
 	for _, n := range nodes {
 		add := func(faults []values.Fault, byOperator bool) {

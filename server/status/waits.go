@@ -7,10 +7,10 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
-
-	"roster/fsm/record"
 )
 
 // addWaits reports what Roster waits for: a condition of the next step, a time, or the
@@ -19,7 +19,7 @@ func (t *sentenceWriter) addWaits() {
 	t.addRolloutWaits()
 	t.add(t.f.waiting...)
 	// The sentence about an empty node says that it can be stopped, which only a grant may say in a maintenance.
-	addEach(t, filter(t.f.nodes, func(n *v1.Node) bool { return isDrained(n) && !(record.Drained(n) && t.inMaintenance(n)) }), t.drain)
+	addEach(t, slice.Filter(t.f.nodes, func(n *v1.Node) bool { return isDrained(n) && !(record.Drained(n) && t.inMaintenance(n)) }), t.drain)
 	t.addQueues()
 	addEach(t, t.mailboxes(record.Drained), itself)
 	for _, r := range limitedReasons(t.backoffs(), t.inBackoff) {
@@ -35,7 +35,7 @@ func (t *sentenceWriter) addWaits() {
 // mailboxes returns a reason for each matching node whose local mailboxes are not served.
 func (t *sentenceWriter) mailboxes(on func(*v1.Node) bool) (away []*v1.Reason) {
 	placed := slices.Concat(slices.Collect(maps.Values(t.f.pools))...)
-	for _, n := range filter(t.f.nodes, on) {
+	for _, n := range slice.Filter(t.f.nodes, on) {
 		if services := unreadable(n, placed); len(services) > 0 {
 			away = append(away, reasons.New(reasons.MailboxesAway, "node", n.GetId(), "services", reasons.List(services)))
 		}
@@ -46,7 +46,7 @@ func (t *sentenceWriter) mailboxes(on func(*v1.Node) bool) (away []*v1.Reason) {
 // unreadable returns the services whose mailboxes are on the node's own disk while the
 // node does not serve them. No other node can serve these mailboxes.
 func unreadable(n *v1.Node, services []string) []string {
-	return filter(n.GetLocalData(), func(service string) bool {
+	return slice.Filter(n.GetLocalData(), func(service string) bool {
 		return slices.Contains(services, service) && record.HasMailboxes(n, service) && !record.Ready(n, service)
 	})
 }
