@@ -160,10 +160,6 @@ func (c *batchingClient) sendBatch(batch []*pendingProposal) {
 // refusedWhole reports whether the member refused a call before it executed any part
 // of it.
 func refusedWhole(err error) bool {
-	switch status.Code(err) {
-	case codes.InvalidArgument, codes.FailedPrecondition, codes.ResourceExhausted:
-		return true
-	default:
-		return false
-	}
+	code := status.Code(err)
+	return code == codes.InvalidArgument || code == codes.FailedPrecondition || code == codes.ResourceExhausted
 }

@@ -79,10 +79,8 @@ func (c *Certificates) sign(ctx context.Context, r authority.Request) (*v1.Certi
 		return nil, errExternalAuthority
 	case errors.Is(err, identity.ErrRevoked):
 		return nil, problem.New(codes.Unauthenticated, problem.Revoked, "%s", err)
-	case err != nil:
-		return nil, toStatus(err)
 	}
-	return certificate, nil
+	return certificate, toStatus(err)
 }
 
 // ExportAuthority implements CertificateService. It writes the audit event first, so that

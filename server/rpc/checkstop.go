@@ -50,7 +50,7 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.CheckStopResponse{Ready: check.Ready, Index: state.Index(), Members: memberNames(stopping)}
+	answer := &v1.CheckStopResponse{Ready: check.Ready, Index: state.Index(), Members: slice.Map(stopping, memberName)}
 	answer.Warnings = scale.StopWarnings(state.Effective(), state.Nodes(), n.figuresFor(ctx, state.PoolSizes()), r.GetNodes())
 	// against are objections to the stop. known are notes, shown only without objections.
 	var against, known []*v1.Reason
@@ -69,12 +69,9 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 		add(ok, why)
 	}
 	cut, left := remainingSessions(state, r.GetNodes())
-	add(true, cut...)
-	add(false, left...)
-	if answer.Ok = len(against) == 0; answer.Ok {
-		answer.Reasons = known
-	} else {
-		answer.Reasons = against
+	answer.Reasons = append(against, left...)
+	if answer.Ok = len(answer.GetReasons()) == 0; answer.Ok {
+		answer.Reasons = append(known, cut...)
 	}
 	return answer, nil
 }
@@ -106,7 +103,7 @@ func (n *Nodes) quorumWithout(ctx context.Context, state *fsm.State, stopping []
 	for _, m := range stopping {
 		if i := slices.Index(left, m.GetId()); i >= 0 {
 			left = slices.Delete(left, i, i+1)
-			stopped = append(stopped, cmp.Or(m.GetName(), m.GetId()))
+			stopped = append(stopped, memberName(m))
 		}
 	}
 	if len(stopped) == 0 {
@@ -134,8 +131,6 @@ func membersStopping(ctx context.Context, state *fsm.State, nodes, named []strin
 		stopping = append(stopping, state.Members()[i])
 	}
 	stopping = append(stopping, membersOn(ctx, state, slice.Map(nodes, state.Node)...)...)
-	slices.SortFunc(stopping, func(a, b *v1.Member) int {
-		return placement.Compare(cmp.Or(a.GetName(), a.GetId()), cmp.Or(b.GetName(), b.GetId()))
-	})
+	slices.SortFunc(stopping, func(a, b *v1.Member) int { return placement.Compare(memberName(a), memberName(b)) })
 	return slices.CompactFunc(stopping, func(a, b *v1.Member) bool { return a.GetId() == b.GetId() }), nil
 }

@@ -106,10 +106,7 @@ func (c *Cluster) ListMembers(ctx context.Context, r *v1.ListMembersRequest) (*v
 // SnapshotMember implements ClusterService.
 func (c *Cluster) SnapshotMember(ctx context.Context, _ *v1.SnapshotMemberRequest) (*v1.SnapshotMemberResponse, error) {
 	index, size, err := c.Raft.Snapshot(ctx)
-	if err != nil {
-		return nil, toStatus(err)
-	}
-	return &v1.SnapshotMemberResponse{Index: index, SizeBytes: uint64(size)}, nil
+	return &v1.SnapshotMemberResponse{Index: index, SizeBytes: uint64(size)}, toStatus(err)
 }
 
 // PaceOf returns a member's recent measurements of leader changes and response times.

@@ -32,11 +32,10 @@ func (p *Peer) Contacts(context.Context, *peerv1.ContactsRequest) (*peerv1.Conta
 }
 
 // conflictsOf returns the processes that a member refused lately.
-func conflictsOf(raft *raftnode.Node) (out []*peerv1.Conflict) {
-	for _, c := range raft.Conflicts() {
-		out = append(out, &peerv1.Conflict{Member: c.Member, Address: c.Address, Epoch: c.Epoch, LostEntries: c.Lost})
-	}
-	return out
+func conflictsOf(raft *raftnode.Node) []*peerv1.Conflict {
+	return slice.Map(raft.Conflicts(), func(c raftnode.Conflict) *peerv1.Conflict {
+		return &peerv1.Conflict{Member: c.Member, Address: c.Address, Epoch: c.Epoch, LostEntries: c.Lost}
+	})
 }
 
 // contacts returns which members the leader hears, which of them lack committed

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -38,10 +39,7 @@ func (g *Freezes) CreateFreeze(ctx context.Context, r *v1.CreateFreezeRequest) (
 	if r.GetDuration() == nil {
 		return nil, problem.Invalid("duration is missing: say how long, from 1s to %s, as `--for 2h`", duration.Text(longestFreeze))
 	}
-	if err := checkDuration("duration", r.GetDuration(), longestFreeze); err != nil {
-		return nil, err
-	}
-	if err := requireReason(r.GetReason(), "storage is moved"); err != nil {
+	if err := cmp.Or(checkDuration("duration", r.GetDuration(), longestFreeze), requireReason(r.GetReason(), "storage is moved")); err != nil {
 		return nil, err
 	}
 	id := freezeID(auth.Caller(ctx).URI(), r.GetRequestId())

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"net/netip"
 	"slices"
-	"sync"
 
 	"google.golang.org/grpc/codes"
 
@@ -15,6 +15,7 @@ import (
 	"roster/proto/hostport"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/parallel"
 	"roster/server/problem"
 )
 
@@ -34,11 +35,7 @@ func membersOn(ctx context.Context, state *fsm.State, nodes ...*v1.Node) []*v1.M
 	}
 	var machines map[string][]string
 	if len(hosts) > 0 {
-		all := slices.Clone(hosts)
-		for _, m := range state.Members() {
-			all = append(all, memberHosts(m)...)
-		}
-		machines = machinesOf(ctx, all)
+		machines = machinesOf(ctx, slices.Concat(append(slice.Map(state.Members(), memberHosts), hosts)...))
 	}
 	stopping := map[string]bool{}
 	for _, host := range hosts {
@@ -49,32 +46,24 @@ func membersOn(ctx context.Context, state *fsm.State, nodes ...*v1.Node) []*v1.M
 	stops := func(host string) bool {
 		return slices.ContainsFunc(machines[host], func(machine string) bool { return stopping[machine] })
 	}
-	return slices.DeleteFunc(slices.Clone(state.Members()), func(m *v1.Member) bool {
-		return !slices.Contains(reported, m.GetId()) && !slices.ContainsFunc(memberHosts(m), stops)
+	return slice.Filter(state.Members(), func(m *v1.Member) bool {
+		return slices.Contains(reported, m.GetId()) || slices.ContainsFunc(memberHosts(m), stops)
 	})
 }
 
 // machinesOf returns each host's name and addresses, in a uniform spelling. A name that DNS
 // does not know still equals itself.
 func machinesOf(ctx context.Context, hosts []string) map[string][]string {
-	machines := map[string][]string{}
-	var mu sync.Mutex
-	var lookups sync.WaitGroup
-	for _, host := range slices.Compact(slices.Sorted(slices.Values(hosts))) {
-		if hostport.Machine(host) == "" {
-			continue
-		}
-		lookups.Go(func() {
-			found, _ := samehost.Resolve(ctx, host)
-			mu.Lock()
-			defer mu.Unlock()
-			machines[host] = []string{hostport.Machine(host)}
-			for _, ip := range found {
-				machines[host] = append(machines[host], ip.String())
-			}
-		})
+	hosts = slices.Compact(slices.Sorted(slices.Values(hosts)))
+	hosts = slices.DeleteFunc(hosts, func(host string) bool { return hostport.Machine(host) == "" })
+	resolve := func(host string) []string {
+		found, _ := samehost.Resolve(ctx, host)
+		return append(slice.Map(found, netip.Addr.String), hostport.Machine(host))
 	}
-	lookups.Wait()
+	machines := map[string][]string{}
+	for i, spellings := range parallel.Ask(hosts, resolve) {
+		machines[hosts[i]] = spellings
+	}
 	return machines
 }
 
@@ -93,9 +82,7 @@ func memberHosts(m *v1.Member) []string {
 	return []string{api, raft}
 }
 
-func memberNames(members []*v1.Member) []string {
-	return slice.Map(members, func(m *v1.Member) string { return cmp.Or(m.GetName(), m.GetId()) })
-}
+func memberName(m *v1.Member) string { return cmp.Or(m.GetName(), m.GetId()) }
 
 // drainNotices says what a stop of the node's host would do to the quorum, since such a stop
 // usually follows a drain. It refuses the drain if that stop would lose a quorum that all
@@ -110,7 +97,7 @@ func (n *Nodes) drainNotices(ctx context.Context, r *v1.DrainNodeRequest) ([]*v1
 	if len(beside) == 0 {
 		return nil, nil
 	}
-	here := reasons.New(reasons.MemberOnHost, "node", r.GetId(), "members", reasons.List(memberNames(beside)))
+	here := reasons.New(reasons.MemberOnHost, "node", r.GetId(), "members", reasons.List(slice.Map(beside, memberName)))
 	why, ok := n.quorumWithout(ctx, state, beside)
 	if why == nil {
 		return []*v1.Reason{here}, nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,7 +32,7 @@ func TestAddressesFindTheMemberWhereNoAgentReportsIt(t *testing.T) {
 		"an agent that ended before the member came":        {&v1.Node{State: down, Address: "10.0.0.1", AgentCapability: reportsHostMembers}, []string{"m1"}},
 		"the last report of an agent that ended":            {&v1.Node{State: down, HostMembers: []string{"id-2"}, AgentCapability: reportsHostMembers}, []string{"m2"}},
 	} {
-		if got := memberNames(membersOn(t.Context(), state, c.node)); !slices.Equal(got, c.want) {
+		if got := slice.Map(membersOn(t.Context(), state, c.node), memberName); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

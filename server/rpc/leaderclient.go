@@ -86,14 +86,11 @@ func (l *LeaderClient) ProposeAll(ctx context.Context, envelopes []*storev1.Enve
 		}
 	}
 	policy := repeatable
-	for _, e := range envelopes {
-		if e.GetRequestId() == "" {
-			policy = once
-		}
+	if slices.ContainsFunc(envelopes, func(e *storev1.Envelope) bool { return e.GetRequestId() == "" }) {
+		policy = once
 	}
 	var results []*storev1.Result
-	err := l.withLeader(ctx, policy, func(ctx context.Context, leader peerv1.PeerServiceClient) error {
-		var err error
+	err := l.withLeader(ctx, policy, func(ctx context.Context, leader peerv1.PeerServiceClient) (err error) {
 		if leader == nil {
 			results, err = l.ProposeHere(ctx, envelopes)
 			return err
@@ -183,8 +180,7 @@ func (l *LeaderClient) planAndPropose(ctx context.Context, env *storev1.Envelope
 // before the call, so that a read of its state is linearizable.
 func (l *LeaderClient) Fresh(ctx context.Context) error {
 	var index uint64
-	err := l.withLeader(ctx, reads, func(ctx context.Context, leader peerv1.PeerServiceClient) error {
-		var err error
+	err := l.withLeader(ctx, reads, func(ctx context.Context, leader peerv1.PeerServiceClient) (err error) {
 		if leader == nil {
 			index, _, err = l.raft.ReadIndex(ctx)
 			return err

@@ -51,10 +51,10 @@ func (c *Cluster) JoinMember(ctx context.Context, r *v1.JoinMemberRequest) (*v1.
 	}}); err != nil {
 		return nil, err
 	}
-	if err := c.Leader.Fresh(ctx); err != nil {
-		return nil, toStatus(err)
+	state, err := c.read(ctx, false)
+	if err != nil {
+		return nil, err
 	}
-	state := c.Machine.State()
 	return &v1.JoinMemberResponse{Cluster: state.Cluster(), Members: state.Members()}, nil
 }
 

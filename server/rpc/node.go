@@ -140,15 +140,15 @@ func (n *Nodes) RemoveNode(ctx context.Context, r *v1.RemoveNodeRequest) (*v1.Re
 	return &v1.RemoveNodeResponse{Index: result.GetIndex()}, err
 }
 
-// write proposes the command of a request that changes one node.
-func (n *Nodes) write(ctx context.Context, r interface {
+// writeNode proposes the command of a request that changes one node.
+func (m *Member) writeNode(ctx context.Context, r interface {
 	GetId() string
 	GetRequestId() string
 }, command proto.Message) (*storev1.Result, error) {
 	if err := requireID("node", r.GetId()); err != nil {
 		return nil, err
 	}
-	return n.Leader.write(ctx, r.GetRequestId(), command)
+	return m.Leader.write(ctx, r.GetRequestId(), command)
 }
 
 // longestDrain is the longest timeout that DrainNode accepts. A longer one is
@@ -165,7 +165,7 @@ func (n *Nodes) DrainNode(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Drai
 	if err != nil {
 		return nil, err
 	}
-	result, err := n.write(ctx, r, &storev1.DrainNode{
+	result, err := n.writeNode(ctx, r, &storev1.DrainNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Drained: true, Timeout: r.GetTimeout(), Reason: r.GetReason(), AllowStop: r.GetAllowStop(),
 	})
 	return &v1.DrainNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration(), Notices: notices}, err
@@ -173,7 +173,7 @@ func (n *Nodes) DrainNode(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Drai
 
 // UndrainNode implements NodeService.
 func (n *Nodes) UndrainNode(ctx context.Context, r *v1.UndrainNodeRequest) (*v1.UndrainNodeResponse, error) {
-	result, err := n.write(ctx, r, &storev1.DrainNode{
+	result, err := n.writeNode(ctx, r, &storev1.DrainNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration,
 	})
 	return &v1.UndrainNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
@@ -181,7 +181,7 @@ func (n *Nodes) UndrainNode(ctx context.Context, r *v1.UndrainNodeRequest) (*v1.
 
 // ActivateNode implements NodeService.
 func (n *Nodes) ActivateNode(ctx context.Context, r *v1.ActivateNodeRequest) (*v1.ActivateNodeResponse, error) {
-	result, err := n.write(ctx, r, &storev1.ActivateNode{
+	result, err := n.writeNode(ctx, r, &storev1.ActivateNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, AllowStop: r.GetAllowStop(),
 	})
 	return &v1.ActivateNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
@@ -189,7 +189,7 @@ func (n *Nodes) ActivateNode(ctx context.Context, r *v1.ActivateNodeRequest) (*v
 
 // DeactivateNode implements NodeService.
 func (n *Nodes) DeactivateNode(ctx context.Context, r *v1.DeactivateNodeRequest) (*v1.DeactivateNodeResponse, error) {
-	result, err := n.write(ctx, r, &storev1.ActivateNode{
+	result, err := n.writeNode(ctx, r, &storev1.ActivateNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Observe: true,
 	})
 	return &v1.DeactivateNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
@@ -197,7 +197,7 @@ func (n *Nodes) DeactivateNode(ctx context.Context, r *v1.DeactivateNodeRequest)
 
 // AdoptNode implements NodeService.
 func (n *Nodes) AdoptNode(ctx context.Context, r *v1.AdoptNodeRequest) (*v1.AdoptNodeResponse, error) {
-	result, err := n.write(ctx, r, &storev1.AdoptNode{
+	result, err := n.writeNode(ctx, r, &storev1.AdoptNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration,
 	})
 	return &v1.AdoptNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
@@ -205,7 +205,7 @@ func (n *Nodes) AdoptNode(ctx context.Context, r *v1.AdoptNodeRequest) (*v1.Adop
 
 // RetryNode implements NodeService.
 func (n *Nodes) RetryNode(ctx context.Context, r *v1.RetryNodeRequest) (*v1.RetryNodeResponse, error) {
-	result, err := n.write(ctx, r, &storev1.RetryNode{
+	result, err := n.writeNode(ctx, r, &storev1.RetryNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Service: r.GetService(),
 	})
 	return &v1.RetryNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err
@@ -213,7 +213,7 @@ func (n *Nodes) RetryNode(ctx context.Context, r *v1.RetryNodeRequest) (*v1.Retr
 
 // ReplaceNode implements NodeService.
 func (n *Nodes) ReplaceNode(ctx context.Context, r *v1.ReplaceNodeRequest) (*v1.ReplaceNodeResponse, error) {
-	result, err := n.write(ctx, r, &storev1.ReplaceNode{
+	result, err := n.writeNode(ctx, r, &storev1.ReplaceNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Force: r.GetForce(),
 	})
 	return &v1.ReplaceNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration()}, err

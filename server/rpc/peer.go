@@ -57,19 +57,13 @@ func (p *Peer) Propose(ctx context.Context, r *peerv1.ProposeRequest) (*peerv1.P
 		return nil, err
 	}
 	results, err := p.Leader.ProposeHere(ctx, r.GetEnvelopes())
-	if err != nil {
-		return nil, toStatus(err)
-	}
-	return &peerv1.ProposeResponse{Results: results}, nil
+	return &peerv1.ProposeResponse{Results: results}, toStatus(err)
 }
 
 // ReadIndex implements PeerService.
 func (p *Peer) ReadIndex(ctx context.Context, _ *peerv1.ReadIndexRequest) (*peerv1.ReadIndexResponse, error) {
 	index, term, err := p.Raft.ReadIndex(ctx)
-	if err != nil {
-		return nil, toStatus(err)
-	}
-	return &peerv1.ReadIndexResponse{Index: index, Term: term}, nil
+	return &peerv1.ReadIndexResponse{Index: index, Term: term}, toStatus(err)
 }
 
 // Membership implements PeerService.
@@ -77,10 +71,7 @@ func (p *Peer) Membership(ctx context.Context, r *peerv1.MembershipRequest) (*pe
 	if err := p.requireCurrentMember(ctx); err != nil {
 		return nil, err
 	}
-	if err := changeHere(ctx, p.Raft, r); err != nil {
-		return nil, toStatus(err)
-	}
-	return &peerv1.MembershipResponse{}, nil
+	return &peerv1.MembershipResponse{}, toStatus(changeHere(ctx, p.Raft, r))
 }
 
 // Promote implements PeerService. It gives a member its vote if the member is at most

@@ -25,9 +25,6 @@ func (s *Queues) MoveQueue(ctx context.Context, r *v1.MoveQueueRequest) (*v1.Mov
 
 // CancelQueueMove implements QueueService.
 func (s *Queues) CancelQueueMove(ctx context.Context, r *v1.CancelQueueMoveRequest) (*v1.CancelQueueMoveResponse, error) {
-	if err := requireID("node", r.GetId()); err != nil {
-		return nil, err
-	}
-	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.MoveQueue{Id: r.GetId(), Cancel: true})
+	result, err := s.writeNode(ctx, r, &storev1.MoveQueue{Id: r.GetId(), Cancel: true})
 	return &v1.CancelQueueMoveResponse{Index: result.GetIndex()}, err
 }

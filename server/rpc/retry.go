@@ -151,12 +151,12 @@ func (l *LeaderClient) noLeader() error {
 }
 
 func unknownOutcome(policy retryPolicy, err error) error {
+	advice := "the same request id is safe to send again"
 	if policy == once {
-		return problem.New(codes.Unavailable, problem.UnknownOutcome,
-			"the leader was lost in the middle: the change may or may not have happened; look before you ask for it again (%v)", err)
+		advice = "look before you ask for it again"
 	}
 	return problem.New(codes.Unavailable, problem.UnknownOutcome,
-		"the leader was lost in the middle: the change may or may not have happened; the same request id is safe to send again (%v)", err)
+		"the leader was lost in the middle: the change may or may not have happened; %s (%v)", advice, err)
 }
 
 // leader returns the leader's client and its id. The client is nil if this member

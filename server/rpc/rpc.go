@@ -133,19 +133,12 @@ type healthServer struct {
 func (h healthServer) Check(ctx context.Context, r *healthv1.HealthCheckRequest) (*healthv1.HealthCheckResponse, error) {
 	switch {
 	case h.raft == nil:
-	case h.raft.DiskSlow():
+	case h.raft.DiskSlow(), r.GetService() == client.LeaderHealthService && !h.raft.HearsLeader():
 		return &healthv1.HealthCheckResponse{Status: healthv1.HealthCheckResponse_NOT_SERVING}, nil
 	case r.GetService() == client.LeaderHealthService:
-		return &healthv1.HealthCheckResponse{Status: leaderHealth(h.raft)}, nil
+		return &healthv1.HealthCheckResponse{Status: healthv1.HealthCheckResponse_SERVING}, nil
 	}
 	return h.Server.Check(ctx, r)
-}
-
-func leaderHealth(raft *raftnode.Node) healthv1.HealthCheckResponse_ServingStatus {
-	if raft.HearsLeader() {
-		return healthv1.HealthCheckResponse_SERVING
-	}
-	return healthv1.HealthCheckResponse_NOT_SERVING
 }
 
 // knownFields is a codec that discards unknown protobuf fields in requests. Otherwise the

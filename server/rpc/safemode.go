@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -32,10 +33,7 @@ func (s *SafeMode) GetSafeMode(ctx context.Context, r *v1.GetSafeModeRequest) (*
 
 // ExitSafeMode implements SafeModeService.
 func (s *SafeMode) ExitSafeMode(ctx context.Context, r *v1.ExitSafeModeRequest) (*v1.ExitSafeModeResponse, error) {
-	if err := checkDuration("duration", r.GetDuration(), longestOverride); err != nil {
-		return nil, err
-	}
-	if err := requireReason(r.GetReason(), "the switch to rack 4 is dead"); err != nil {
+	if err := cmp.Or(checkDuration("duration", r.GetDuration(), longestOverride), requireReason(r.GetReason(), "the switch to rack 4 is dead")); err != nil {
 		return nil, err
 	}
 	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.ExitSafeMode{

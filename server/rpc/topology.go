@@ -123,8 +123,9 @@ func (t *Topology) RollbackTopology(ctx context.Context, r *v1.RollbackTopologyR
 	if err := requireRequestID(r.GetRequestId()); err != nil {
 		return nil, err
 	}
-	if err := t.Leader.Fresh(ctx); err != nil {
-		return nil, toStatus(err)
+	state, err := t.read(ctx, false)
+	if err != nil {
+		return nil, err
 	}
 	command := &storev1.ApplyTopology{
 		RollbackTo: r.GetRevision(), ExpectedRevision: r.ExpectedRevision,
@@ -132,8 +133,7 @@ func (t *Topology) RollbackTopology(ctx context.Context, r *v1.RollbackTopologyR
 	}
 	// A missing revision is not an error here. The request may be a retry of a rollback
 	// that succeeded before the revision was deleted, so the state machine decides.
-	if kept := t.Machine.State().Revision(r.GetRevision()); kept != nil {
-		var err error
+	if kept := state.Revision(r.GetRevision()); kept != nil {
 		if command.Basis, err = basisIndex(r.GetBasis(), kept.GetTopology()); err != nil {
 			return nil, err
 		}

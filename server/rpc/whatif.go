@@ -126,13 +126,10 @@ func (w *WhatIf) Simulate(ctx context.Context, r *v1.SimulateRequest) (*v1.Simul
 	}
 	return simulate(ctx, w, r, func(c *whatif.Cluster) (*v1.SimulateResponse, error) {
 		answer, err := c.Simulate(r.GetFail(), r.GetWithReturn())
-		switch {
-		case errors.Is(err, placement.ErrImpossible):
-			return nil, planError(err)
-		case err != nil:
+		if err != nil && !errors.Is(err, placement.ErrImpossible) {
 			return nil, problem.Invalid("%s", err.Error())
 		}
-		return answer, nil
+		return answer, planError(err)
 	})
 }
 
