@@ -4,9 +4,8 @@ import (
 	"context"
 	"crypto/tls"
 	"slices"
+	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"roster/client/identity"
 	"roster/fsm"
@@ -43,9 +42,9 @@ func (m *Member) watchExpiry(ctx context.Context) error {
 	if !m.cfg.secure() {
 		return nil
 	}
-	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return m.expiry.Run(ctx) })
-	group.Go(func() error {
+	var files sync.WaitGroup
+	defer files.Wait()
+	files.Go(func() {
 		var exposed []string
 		for ok := true; ok; ok = pause.For(ctx, time.Minute) {
 			exposed = m.warnOfExposedKeys(exposed)
@@ -53,9 +52,8 @@ func (m *Member) watchExpiry(ctx context.Context) error {
 				m.expiry.See(c)
 			}
 		}
-		return nil
 	})
-	return group.Wait()
+	return m.expiry.Run(ctx)
 }
 
 // warnOfExposedKeys logs the key files that all users of the host may read, except those

@@ -22,11 +22,10 @@ func (m *Member) listenAddress(given, address string) string {
 	if !m.cfg.secure() || m.cfg.Network.Listen != nil {
 		return given
 	}
-	ip, is := samehost.LoopbackName(context.Background(), given)
-	if !is {
-		return given
+	if ip, is := samehost.LoopbackName(context.Background(), given); is {
+		return m.widen(given, ip)
 	}
-	return m.widen(given, ip)
+	return given
 }
 
 // widen returns the port of given on all addresses. If another program has that port at one

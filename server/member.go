@@ -93,9 +93,7 @@ func (m *Member) party() identity.Identity {
 	return identity.Identity{Cluster: m.identity.ClusterName, Role: identity.Member, Name: m.identity.Name}
 }
 
-func (m *Member) uri() string {
-	return m.party().URI()
-}
+func (m *Member) uri() string { return m.party().URI() }
 
 // raftAddress is the newest known Raft address of a member.
 func (m *Member) raftAddress(id string) string {
@@ -106,12 +104,8 @@ func (m *Member) raftAddress(id string) string {
 func (m *Member) otherMembers() map[string]string {
 	out := map[string]string{}
 	for _, s := range m.raft.Servers() {
-		if s.ID == m.identity.ID {
-			continue
-		}
-		address := m.machine.State().Member(s.ID).GetAddress()
-		address = cmp.Or(address, m.storedPeers[s.ID])
-		if address != "" {
+		address := cmp.Or(m.machine.State().Member(s.ID).GetAddress(), m.storedPeers[s.ID])
+		if s.ID != m.identity.ID && address != "" {
 			out[s.ID] = address
 		}
 	}

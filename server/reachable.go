@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"sync"
@@ -122,14 +123,11 @@ func (m *Member) stayReachable(ctx context.Context) error {
 	for ; ctx.Err() == nil; pause.For(ctx, reachEvery) {
 		m.readdress(ctx)
 		now := time.Now()
-		switch {
-		case !m.unreached():
+		if !m.unreached() {
 			since = time.Time{}
 			continue
-		case since.IsZero():
-			since = now
-			continue
-		case now.Sub(since) < unreachedFor:
+		}
+		if since = cmp.Or(since, now); now.Sub(since) < unreachedFor {
 			continue
 		}
 		since = now // wait another unreachedFor before the next attempt

@@ -29,9 +29,8 @@ func (m *Member) replaceMember(ctx context.Context, old string) error {
 	}
 	cluster := &rpc.Cluster{Member: m.services}
 	logged := ""
-	for ctx.Err() == nil {
+	for ; ctx.Err() == nil; pause.For(ctx, replaceEvery) {
 		if !slices.Contains(m.raft.Voters(), m.identity.ID) {
-			pause.For(ctx, replaceEvery)
 			continue
 		}
 		name := m.machine.State().Member(old).GetName()
@@ -48,7 +47,6 @@ func (m *Member) replaceMember(ctx context.Context, old string) error {
 			logged = err.Error()
 			m.log.Warn("cannot remove the replaced member yet; retrying", "replaced", old, "name", name, "error", err)
 		}
-		pause.For(ctx, replaceEvery)
 	}
 	return nil
 }

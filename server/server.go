@@ -179,13 +179,18 @@ func (m *Member) closeOpened() {
 // Run serves until ctx ends or the member must stop. If the member leads, it hands over
 // leadership first.
 func (m *Member) Run(ctx context.Context) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	group, ctx := errgroup.WithContext(ctx)
 	// Raft stops last, so that it can still write what the other parts propose while they
 	// stop.
 	raftCtx, stopRaft := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopRaft()
 	raftDone := make(chan error, 1)
-	go func() { raftDone <- m.raft.Run(raftCtx) }()
+	go func() {
+		raftDone <- m.raft.Run(raftCtx)
+		stop() // no other part can work without Raft
+	}()
 
 	for _, run := range []func(context.Context) error{
 		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
@@ -195,18 +200,6 @@ func (m *Member) Run(ctx context.Context) error {
 		group.Go(func() error { return run(ctx) })
 	}
 	group.Go(func() error { return m.raft.Lead(ctx, m.lead) })
-	group.Go(func() error {
-		select {
-		case <-ctx.Done():
-			return nil
-		case err := <-raftDone:
-			raftDone <- err
-			if err == nil {
-				err = errors.New("raft stopped unexpectedly")
-			}
-			return err
-		}
-	})
 	err := group.Wait()
 	stopRaft()
 	raftErr := <-raftDone
@@ -224,20 +217,14 @@ func (m *Member) Run(ctx context.Context) error {
 
 // serve answers on the API port until ctx ends.
 func (m *Member) serve(ctx context.Context) error {
-	failed := make(chan error, 1)
-	go func() { failed <- m.grpc.Serve(m.listener) }()
-	select {
-	case <-ctx.Done():
-		// Sessions do not end by themselves, so do not wait for them.
-		m.grpc.Stop()
-		if err := <-failed; err != nil {
-			m.log.Debug("serving ended", "error", err)
-		}
+	// Sessions do not end by themselves, so do not wait for them.
+	defer context.AfterFunc(ctx, m.grpc.Stop)()
+	switch err := m.grpc.Serve(m.listener); {
+	case ctx.Err() != nil:
 		return nil
-	case err := <-failed:
-		if err == nil || errors.Is(err, grpc.ErrServerStopped) { // stopped by Abandon
-			return context.Canceled
-		}
+	case err == nil || errors.Is(err, grpc.ErrServerStopped): // stopped by Abandon
+		return context.Canceled
+	default:
 		return fmt.Errorf("serve on %s: %w", m.listener.Addr(), err)
 	}
 }

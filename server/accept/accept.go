@@ -16,8 +16,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -122,10 +124,7 @@ func Proven(conn net.Conn, caller string, chain []*x509.Certificate) {
 // Recheck closes the connections whose certificates are no longer accepted.
 func (l *Listener) Recheck(check func(chain []*x509.Certificate) error) {
 	l.mu.Lock()
-	var open []*Conn
-	for _, conns := range l.byCaller.open {
-		open = append(open, conns...)
-	}
+	open := slices.Concat(slices.Collect(maps.Values(l.byCaller.open))...)
 	l.mu.Unlock()
 	for _, c := range open {
 		if len(c.chain) == 0 {
@@ -156,9 +155,7 @@ func Source(address net.Addr) string {
 	}
 	ip := port.Addr().Unmap().WithZone("")
 	if ip.Is6() {
-		if network, err := ip.Prefix(64); err == nil {
-			return network.String()
-		}
+		return netip.PrefixFrom(ip, 64).Masked().String()
 	}
 	return ip.String()
 }

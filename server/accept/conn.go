@@ -93,13 +93,8 @@ func (p *connLimit) add(key string, c *Conn) (excess *Conn) {
 }
 
 func (p *connLimit) remove(key string, c *Conn) {
-	taken := p.open[key]
-	i := slices.Index(taken, c)
-	switch {
-	case i < 0:
-	case len(taken) == 1:
+	p.open[key] = slices.DeleteFunc(p.open[key], func(other *Conn) bool { return other == c })
+	if len(p.open[key]) == 0 {
 		delete(p.open, key)
-	default:
-		p.open[key] = slices.Delete(taken, i, i+1)
 	}
 }

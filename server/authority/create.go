@@ -83,11 +83,10 @@ func (f *First) writeCertificate(dir string, who identity.Identity, hosts []stri
 		return err
 	}
 	earliest := firstAfter(revoked)
-	if wait := time.Until(earliest); wait > time.Minute {
+	if time.Until(earliest) > time.Minute {
 		return fmt.Errorf("the certificates of %s were revoked at %s, which is in the future; fix: set this host's clock", who.Party(), revoked.UTC().Format(time.RFC3339))
-	} else if wait > 0 {
-		time.Sleep(wait) // the certificate must be valid when the command ends
 	}
+	time.Sleep(time.Until(earliest)) // the certificate must be valid when the command ends
 	begin := beginning(time.Now(), f.authorities.GetValidity().AsDuration())
 	issued, err := certify(f.authorities, f.unsealKey, Request{Identity: who, PublicKey: public, Hosts: hosts}, begin, earliest)
 	if err != nil {

@@ -37,13 +37,10 @@ const newestFile = "authorities"
 func (s *Signer) Newest() (*storev1.Authorities, error) {
 	now := s.Machine.State().Authorities()
 	kept, err := readRecord(filepath.Join(s.Dir, newestFile))
-	if err != nil {
-		return now, err
-	}
 	if kept.GetIndex() > now.GetIndex() {
 		return kept, nil
 	}
-	return now, nil
+	return now, err
 }
 
 // Keep writes the authorities to disk, so that Newest finds them after a restart.

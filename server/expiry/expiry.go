@@ -74,13 +74,10 @@ func (w *Watcher) See(c *x509.Certificate) {
 		name = who.URI()
 	}
 	w.mu.Lock()
+	defer w.mu.Unlock()
 	before := w.seen[name]
-	newer := before == nil && len(w.seen) < maxCertificates || before != nil && c.NotAfter.After(before.NotAfter)
-	if newer {
+	if before == nil && len(w.seen) < maxCertificates || before != nil && c.NotAfter.After(before.NotAfter) {
 		w.seen[name] = c
-	}
-	w.mu.Unlock()
-	if newer {
 		channel.Offer(w.wake, struct{}{})
 	}
 }
@@ -151,8 +148,7 @@ func record(name string, c *x509.Certificate, own []*x509.Certificate) *v1.Expir
 
 // Run records certificates that expire soon, until ctx is done.
 func (w *Watcher) Run(ctx context.Context) error {
-	ticker := time.NewTicker(checkInterval)
-	defer ticker.Stop()
+	tick := time.Tick(checkInterval)
 	for {
 		for _, c := range w.due(time.Now()) {
 			if err := w.Note(ctx, c); err != nil {
@@ -166,7 +162,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-tick:
 		case <-w.wake:
 			// Thousands of agents may connect at once. Look at their certificates together.
 			pause.For(ctx, time.Second)

@@ -5,6 +5,7 @@ package loglimit
 
 import (
 	"cmp"
+	"maps"
 	"sync"
 	"time"
 )
@@ -36,11 +37,7 @@ func (l *Limiter) Allow(subject string, now time.Time) bool {
 		return false
 	}
 	if len(l.last) >= subjects {
-		for other, at := range l.last {
-			if now.Sub(at) >= every {
-				delete(l.last, other)
-			}
-		}
+		maps.DeleteFunc(l.last, func(_ string, at time.Time) bool { return now.Sub(at) >= every })
 		if len(l.last) >= subjects {
 			return false
 		}

@@ -6,6 +6,7 @@
 package reach
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -44,12 +45,8 @@ func (t *Table) Tried(by string, reached map[string]bool, now time.Time) {
 	before := t.reports[by].unreached
 	unreached := map[string]time.Time{}
 	for member, ok := range reached {
-		if ok {
-			continue
-		}
-		unreached[member] = now
-		if since, known := before[member]; known {
-			unreached[member] = since
+		if !ok {
+			unreached[member] = cmp.Or(before[member], now)
 		}
 	}
 	t.reports[by] = report{at: now, unreached: unreached}

@@ -12,10 +12,6 @@ type sessionHistory struct {
 	since, lastCall time.Time
 }
 
-func newSessionHistory(now time.Time) sessionHistory {
-	return sessionHistory{past: map[string]Seen{}, since: now, lastCall: now}
-}
-
 // pastSessions returns the start of this member's uninterrupted listening, and the last
 // session of each disconnected agent. It is called several times per heartbeat while a
 // leader is known. A gap of more than two heartbeats counts as an interruption: the

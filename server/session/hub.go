@@ -116,6 +116,7 @@ func New(cfg Config) (*Hub, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+	now := time.Now()
 	return &Hub{
 		cfg:         cfg,
 		handshakes:  newRateLimiter(time.Second/handshakesPerSecond, handshakeBurst),
@@ -123,7 +124,7 @@ func New(cfg Config) (*Hub, error) {
 		registering: make(chan struct{}, 16),
 		spare:       make(spareGoroutines),
 		sessions:    map[string]*sessionEntry{},
-		history:     newSessionHistory(time.Now()),
+		history:     sessionHistory{past: map[string]Seen{}, since: now, lastCall: now},
 		changes:     changeList{byNode: map[string]*list.Element{}},
 	}, nil
 }

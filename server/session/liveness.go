@@ -3,6 +3,7 @@ package session
 import (
 	"time"
 
+	"roster/internal/slice"
 	"roster/server/internal/leader"
 )
 
@@ -22,9 +23,5 @@ func (l *Liveness) Heard(source string, s Seen) { l.Liveness.Heard(source, leade
 
 // RecordPast stores when a member began to listen for agents, and its ended sessions.
 func (l *Liveness) RecordPast(member string, since time.Time, past []Seen) {
-	converted := make([]leader.Seen, len(past))
-	for i, s := range past {
-		converted[i] = leader.Seen(s)
-	}
-	l.Liveness.RecordPast(member, since, converted)
+	l.Liveness.RecordPast(member, since, slice.Map(past, func(s Seen) leader.Seen { return leader.Seen(s) }))
 }

@@ -132,9 +132,6 @@ func callerHost(ctx context.Context) string {
 	if !ok || p.Addr == nil {
 		return ""
 	}
-	host, _, err := net.SplitHostPort(p.Addr.String())
-	if err != nil {
-		return ""
-	}
+	host, _, _ := net.SplitHostPort(p.Addr.String()) // it is empty after an error
 	return host
 }

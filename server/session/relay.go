@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
 )
 
@@ -91,11 +92,10 @@ func (h *Hub) relayMessages(ctx context.Context, member string, every time.Durat
 
 // toRelay converts sessions for the leader. It sends how long ago an agent was heard,
 // not when, since clocks differ.
-func toRelay(seen []Seen, now time.Time) (sessions []*peerv1.RelaySession) {
-	for _, s := range seen {
-		sessions = append(sessions, &peerv1.RelaySession{
+func toRelay(seen []Seen, now time.Time) []*peerv1.RelaySession {
+	return slice.Map(seen, func(s Seen) *peerv1.RelaySession {
+		return &peerv1.RelaySession{
 			Node: s.Node, Instance: s.Instance, SilentDuration: durationpb.New(max(0, now.Sub(s.Heard))), Unrecorded: s.Unrecorded,
-		})
-	}
-	return sessions
+		}
+	})
 }

@@ -1,7 +1,9 @@
 package session
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"sync"
 	"time"
 
@@ -41,22 +43,14 @@ type refusalPeriod struct{ first, last time.Time }
 func (t *refusedAgents) lasts(c *storev1.RegisterNode, d time.Duration, now time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for other, r := range t.periods {
-		if now.Sub(r.last) >= time.Minute {
-			delete(t.periods, other)
-		}
-	}
+	maps.DeleteFunc(t.periods, func(_ agentKey, r refusalPeriod) bool { return now.Sub(r.last) >= time.Minute })
 	if t.periods == nil {
 		t.periods = map[agentKey]refusalPeriod{}
 	}
 	key := agentKey{c.GetId(), c.GetInstance(), c.GetProcess()}
-	r, known := t.periods[key]
-	if !known {
-		r.first = now
-	}
-	r.last = now
-	t.periods[key] = r
-	return now.Sub(r.first) >= d
+	first := cmp.Or(t.periods[key].first, now)
+	t.periods[key] = refusalPeriod{first, now}
+	return now.Sub(first) >= d
 }
 
 // recordSecondAgent records in the state that a node has a second running agent. An agent

@@ -9,6 +9,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync/atomic"
@@ -174,10 +175,7 @@ func (c *agentSession) receive() error {
 	if err != nil {
 		return err
 	}
-	if err := checkHello(first); err != nil {
-		return err
-	}
-	if err := sanitize(first); err != nil {
+	if err := cmp.Or(checkHello(first), sanitize(first)); err != nil {
 		return err
 	}
 	c.hellos <- first.GetHello()

@@ -94,18 +94,17 @@ func (c *Cache) Run(ctx context.Context) error {
 func (c *Cache) refresh(ctx context.Context, state *fsm.State, key string) {
 	found := make(chan *v1.Survival, 1)
 	go func() {
+		var survival *v1.Survival
 		defer func() {
 			if p := recover(); p != nil {
 				// The answer is only displayed, so a panic must not stop the member.
 				c.log.Error("cannot compute which losses the cluster survives", "panic", p)
-				found <- nil
 			}
+			found <- survival
 		}()
-		if state.Effective() == nil {
-			found <- nil
-			return
+		if state.Effective() != nil {
+			survival = c.compute(state)
 		}
-		found <- c.compute(state)
 	}()
 	select {
 	case <-ctx.Done():

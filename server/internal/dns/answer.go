@@ -8,6 +8,7 @@ import (
 
 	miekg "github.com/miekg/dns"
 
+	"roster/internal/slice"
 	"roster/server/accept"
 )
 
@@ -21,12 +22,8 @@ func (s *Server) answer(w miekg.ResponseWriter, query *miekg.Msg) {
 		s.send(w, query, reply.SetRcode(query, miekg.RcodeFormatError))
 		return
 	}
-	q, options := query.Question[0], 0
-	for _, r := range query.Extra {
-		if r.Header().Rrtype == miekg.TypeOPT {
-			options++
-		}
-	}
+	q := query.Question[0]
+	options := len(slice.Filter(query.Extra, func(r miekg.RR) bool { return r.Header().Rrtype == miekg.TypeOPT }))
 	switch {
 	case query.IsTsig() != nil && w.TsigStatus() != nil:
 		s.refuseSignature(w, query, reply)

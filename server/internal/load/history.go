@@ -110,12 +110,8 @@ func (h *history) putNode(n *v1.Node, figures []*v1.Figure, now time.Time) {
 }
 
 func indexOf(all []nodeSeries, f *v1.Figure) int {
-	for i := range all {
-		if n := all[i].name.Value(); n.metric == f.GetMetric() && n.service == f.GetService() {
-			return i
-		}
-	}
-	return -1
+	wanted := name{service: f.GetService(), metric: f.GetMetric()}
+	return slices.IndexFunc(all, func(s nodeSeries) bool { return s.name.Value() == wanted })
 }
 
 // sweep drops the series that have no value left.

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"time"
 
 	"roster/internal/metric"
@@ -38,10 +39,7 @@ func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Loa
 	for _, p := range load.GetPools() {
 		missing := &peerv1.MissingMetric{Pool: p.GetPool()}
 		for _, node := range p.GetNodesWithoutMetric() {
-			since, lacked := before[poolNode{p.GetPool(), node}]
-			if !lacked {
-				since = now
-			}
+			since := cmp.Or(before[poolNode{p.GetPool(), node}], now)
 			if s.lacksSince[poolNode{p.GetPool(), node}] = since; now.Sub(since) >= grace {
 				missing.Nodes = append(missing.Nodes, node)
 			}

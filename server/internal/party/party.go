@@ -7,12 +7,14 @@
 package party
 
 import (
+	"cmp"
 	"crypto/x509"
 	"maps"
 	"slices"
 
 	"roster/client/identity"
 	"roster/fsm"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -58,7 +60,7 @@ func KnowsAll(state *fsm.State) bool {
 
 // IsMember reports whether the cluster has a member with this name.
 func IsMember(state *fsm.State, name string) bool {
-	return slices.ContainsFunc(state.Members(), func(m *v1.Member) bool { return m.GetName() == name })
+	return slice.Find(state.Members(), (*v1.Member).GetName, name) != nil
 }
 
 // Former reports whether a member certificate of the cluster's own authority must be from
@@ -98,10 +100,7 @@ func usedToken(e *v1.Event, role identity.Role, name string) bool {
 // lastEvent returns the newest stored event that matches, or nil.
 func lastEvent(state *fsm.State, matches func(*v1.Event) bool) *v1.Event {
 	found, _, _ := state.LastEvents(0, 1, matches) // without an index, it cannot fail
-	if len(found) == 0 {
-		return nil
-	}
-	return found[0]
+	return cmp.Or(found...)
 }
 
 // eachEvent visits all stored events, newest first.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/location"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -19,9 +20,9 @@ type loaded struct {
 func loadedPools(top *v1.Topology, nodes []*v1.Node, figures Figures) (all []loaded) {
 	for _, rule := range top.GetPools() {
 		if rule.GetScale() != nil {
-			ready := slices.DeleteFunc(slices.Clone(nodes), func(n *v1.Node) bool {
+			ready := slice.Filter(nodes, func(n *v1.Node) bool {
 				services, _ := servicesIn(n, rule.GetName())
-				return len(services) == 0
+				return len(services) > 0
 			})
 			all = append(all, loaded{pool{Pool: rule}, DemandOf(rule, ready, figures), ready})
 		}
