@@ -59,20 +59,17 @@ func (a *deadlineWriter) Unwrap() http.ResponseWriter { return a.ResponseWriter 
 func readBodyFirst(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
-		var late net.Error
-		switch {
-		case errors.As(err, &late) && late.Timeout():
+		switch late, is := errors.AsType[net.Error](err); {
+		case is && late.Timeout():
 			refuse(w, http.StatusRequestTimeout, "deadline_exceeded", "DEADLINE", "the body took longer than "+readTimeout.String()+": send it at once")
-			return
 		case errors.As(err, new(*http.MaxBytesError)):
 			refuse(w, http.StatusBadRequest, "invalid_argument", "INVALID", fmt.Sprintf("the body is too large, over %d MiB; fix: send less in each call", maxBody>>20))
-			return
 		case err != nil:
 			refuse(w, http.StatusBadRequest, "invalid_argument", "INVALID", "read the body: "+err.Error())
-			return
+		default:
+			_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // as in withDeadlines
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			next.ServeHTTP(w, r)
 		}
-		_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // as in withDeadlines
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		next.ServeHTTP(w, r)
 	})
 }

@@ -1,7 +1,9 @@
 package http
 
 import (
+	"cmp"
 	_ "embed"
+	"fmt"
 	"net/http"
 )
 
@@ -20,6 +22,8 @@ var alertRules []byte
 //go:embed grafana.json
 var grafanaDashboard []byte
 
+const plainText = "text/plain; charset=utf-8"
+
 // document serves a static file. The file must contain no cluster data.
 func document(contentType string, content []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
@@ -28,22 +32,14 @@ func document(contentType string, content []byte) http.HandlerFunc {
 	}
 }
 
-// healthz reports that the process answers.
-func healthz(w http.ResponseWriter, _ *http.Request) { writeText(w, http.StatusOK, "ok") }
-
 // readyz reports whether the member knows a leader. It is meant for load balancers in
 // front of the HTTP port. Never restart a member because readyz fails: a member without a
 // leader is still needed for the election.
 func (c Config) readyz(w http.ResponseWriter, _ *http.Request) {
-	if why := c.Ready(); why != "" {
-		writeText(w, http.StatusServiceUnavailable, why)
-		return
+	why := c.Ready()
+	w.Header().Set("Content-Type", plainText)
+	if why != "" {
+		w.WriteHeader(http.StatusServiceUnavailable)
 	}
-	writeText(w, http.StatusOK, "ok")
-}
-
-func writeText(w http.ResponseWriter, status int, text string) {
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.WriteHeader(status)
-	_, _ = w.Write([]byte(text + "\n")) // it fails only if the caller has gone
+	_, _ = fmt.Fprintln(w, cmp.Or(why, "ok")) // it fails only if the caller has gone
 }

@@ -142,7 +142,7 @@ func (s *Server) Run(ctx context.Context) error {
 // routes returns the handler for all paths of the port.
 func (c Config) routes() (http.Handler, error) {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", healthz)
+	mux.HandleFunc("GET /healthz", document(plainText, []byte("ok\n")))
 	mux.HandleFunc("GET /readyz", c.readyz)
 	mux.Handle("GET /metrics", c.requireClusterCaller(requireRole(v1.ClusterService_GetStatus_FullMethodName, c.metrics())))
 	mux.HandleFunc("GET /openapi.json", document("application/json", openAPIDocument))

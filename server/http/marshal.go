@@ -14,41 +14,33 @@ import (
 	"roster/client/jsonform"
 )
 
-// marshaler writes the same JSON as the CLI. It reads the JSON of protobuf, and
-// refuses unknown fields. Otherwise a misspelt field would be ignored without an
-// error.
+// marshaler is a runtime.Marshaler that writes the same JSON as the CLI. It reads the JSON of protobuf,
+// and refuses unknown fields. Otherwise a misspelt field would be ignored without an error.
 type marshaler struct{}
 
-var _ runtime.Marshaler = marshaler{}
-
-// ContentType implements runtime.Marshaler.
 func (marshaler) ContentType(any) string { return "application/json" }
 
-// Marshal implements runtime.Marshaler.
 func (marshaler) Marshal(v any) ([]byte, error) {
 	if m, ok := v.(proto.Message); ok {
 		b, err := jsonform.Marshal(m)
 		return append(b, '\n'), err
 	}
 	// The gateway wraps each stream message as {"result": message}. Unwrap it.
-	if wrapped, ok := v.(map[string]any); ok {
-		if m, ok := wrapped["result"].(proto.Message); ok {
-			return jsonform.MarshalCompact(m)
-		}
+	message, _ := v.(map[string]any)
+	if m, ok := message["result"].(proto.Message); ok {
+		return jsonform.MarshalCompact(m)
 	}
 	// The error of a stream has the keys of every other error, and gRPC's own form.
-	if wrapped, ok := v.(map[string]proto.Message); ok {
-		if s, ok := wrapped["error"].(*statuspb.Status); ok {
-			return json.Marshal(struct {
-				problemBody
-				Error *statuspb.Status `json:"error"`
-			}{bodyOf(status.FromProto(s)), s})
-		}
+	failure, _ := v.(map[string]proto.Message)
+	if s, ok := failure["error"].(*statuspb.Status); ok {
+		return json.Marshal(struct {
+			problemBody
+			Error *statuspb.Status `json:"error"`
+		}{bodyOf(status.FromProto(s)), s})
 	}
 	return json.Marshal(v)
 }
 
-// Unmarshal implements runtime.Marshaler.
 func (marshaler) Unmarshal(data []byte, v any) error {
 	m, ok := v.(proto.Message)
 	if !ok {
@@ -60,7 +52,7 @@ func (marshaler) Unmarshal(data []byte, v any) error {
 	return nil
 }
 
-// NewDecoder implements runtime.Marshaler. A body has exactly one object.
+// NewDecoder reads a body, which has exactly one object.
 func (m marshaler) NewDecoder(r io.Reader) runtime.Decoder {
 	return runtime.DecoderFunc(func(v any) error {
 		data, err := io.ReadAll(r)
@@ -71,7 +63,6 @@ func (m marshaler) NewDecoder(r io.Reader) runtime.Decoder {
 	})
 }
 
-// NewEncoder implements runtime.Marshaler.
 func (m marshaler) NewEncoder(w io.Writer) runtime.Encoder {
 	return runtime.EncoderFunc(func(v any) error {
 		data, err := m.Marshal(v)

@@ -98,21 +98,19 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 		g.put("service_floor_in_force", "Fewest ready nodes that are kept at the moment.", float64(row.GetFloorInForce()), "service", name)
 		g.put("service_stand_in_nodes", "Nodes that stand in for others with it.", float64(len(row.GetStandIns())), "service", name)
 	}
-	nodes, drained, stranded, uncounted := map[string]int{}, 0, 0.0, 0.0
+	nodes, drained, stranded, uncounted := map[string]int{}, 0.0, 0.0, 0.0
 	for _, n := range s.GetNodes() {
 		nodes[enum.Word(n.GetState())]++
 		if n.GetState() == v1.NodeState_NODE_STATE_DOWN && !n.GetPlannedOutage() {
 			stranded += float64(n.GetQueuedMessages())
 			uncounted += flag(n.GetQueueUnknown())
 		}
-		if n.GetDrained() || n.GetBeingDrained() {
-			drained++
-		}
+		drained += flag(n.GetDrained() || n.GetBeingDrained())
 	}
 	for _, state := range enum.Words(v1.NodeState(0).Descriptor()) {
 		g.put("nodes", "Registered nodes by state.", float64(nodes[state]), "state", state)
 	}
-	g.put("nodes_drained", "Nodes that are drained, or on the way.", float64(drained))
+	g.put("nodes_drained", "Nodes that are drained, or on the way.", drained)
 	g.put("stranded_messages", "Messages that are queued only on nodes that are down, as last reported.", stranded)
 	g.put("stranded_unknown_nodes", "Nodes that are down and have a queue of unknown length.", uncounted)
 	for _, pool := range s.GetScaledPools() {
@@ -131,13 +129,11 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	g.plannedWork(s)
 	g.put("safe_mode", "1 in safe mode: many nodes went silent at once.", flag(s.GetSafeMode() != nil))
 	g.put("freezes", "Freezes in force.", float64(len(s.GetFreezes())))
-	pending := 0
+	pending := 0.0
 	for _, p := range s.GetPlans() {
-		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING {
-			pending++
-		}
+		pending += flag(p.GetState() == v1.PlanState_PLAN_STATE_PENDING)
 	}
-	g.put("plans_pending", "Plans that wait for the operator's word.", float64(pending))
+	g.put("plans_pending", "Plans that wait for the operator's word.", pending)
 	rollout := s.GetRollout().GetState()
 	for _, state := range enum.Words(rollout.Descriptor()) {
 		g.put("rollout", "1 for what the operator's last order does, 0 for the others.", flag(enum.Word(rollout) == state), "state", state)
@@ -145,13 +141,11 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	g.put("canary_failed", "1 where a rollout waits because the nodes that went first are not well.", flag(status.CanaryFailed(s.GetRollout())))
 	g.put("certificates_expiring", "Certificates that end soon or have ended.", float64(len(s.GetExpiringCertificates())))
 	ends := map[string]time.Time{}
+	for _, c := range s.GetExpiringCertificates() {
+		ends[c.GetIdentity()] = c.GetExpireTime().AsTime()
+	}
 	if !f.CertificateEnd.IsZero() {
 		ends[f.Identity] = f.CertificateEnd
-	}
-	for _, c := range s.GetExpiringCertificates() {
-		if _, own := ends[c.GetIdentity()]; !own {
-			ends[c.GetIdentity()] = c.GetExpireTime().AsTime()
-		}
 	}
 	for name, end := range ends {
 		g.put("certificate_expire_time_seconds", "When a certificate ends, in seconds since 1970: this member's own, and those that end soon.", float64(end.Unix()), "identity", name)

@@ -31,14 +31,9 @@ func routePage(mux *http.ServeMux, api grpc.ClientConnInterface, allow func(http
 	if err != nil {
 		return err
 	}
-	files, err := fs.Sub(pageFiles, "page")
-	if err != nil {
-		return err
-	}
-	names, err := fs.Glob(files, "*")
-	if err != nil {
-		return err
-	}
+	// The folder is part of the program, so it can be read.
+	files, _ := fs.Sub(pageFiles, "page")
+	names, _ := fs.Glob(files, "*")
 	serve := withPolicy(http.FileServerFS(files))
 	for _, name := range names {
 		mux.Handle("GET /"+name, serve)

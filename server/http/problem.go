@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -50,7 +51,7 @@ func writeError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w h
 }
 
 func bodyOf(s *status.Status) problemBody {
-	code := snakeCase(s.Code().String())
+	code := strings.ToLower(laterWord.ReplaceAllString(s.Code().String(), "_$0")) // NotFound gives not_found
 	body := problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
 	if body.Reason == reasons.RequestIDInvalid {
 		// A caller with curl has no library that makes one.
@@ -59,18 +60,8 @@ func bodyOf(s *status.Status) problemBody {
 	return body
 }
 
-// snakeCase returns a gRPC code in the form of JSON enums, for example not_found for
-// NotFound.
-func snakeCase(code string) string {
-	var b strings.Builder
-	for i, r := range code {
-		if i > 0 && r >= 'A' && r <= 'Z' {
-			b.WriteByte('_')
-		}
-		b.WriteRune(r)
-	}
-	return strings.ToLower(b.String())
-}
+// laterWord matches the first letter of each word but the first in a gRPC code.
+var laterWord = regexp.MustCompile(`\B[A-Z]`)
 
 // writeRoutingError answers a request that matches no API method.
 func writeRoutingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {

@@ -21,6 +21,7 @@ import (
 	"roster/fsm"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 // Proposer writes the loop's commands to the Raft log. If this member has lost the
@@ -80,7 +81,8 @@ type Loop struct {
 	held map[heldMove]bool
 	// settled is the loop index of the last state that settleRollout has handled.
 	settled uint64
-	cached  topologyCache
+	// withTimings caches the result of Timings.Over for effective.
+	effective, withTimings *v1.Topology
 	// returns is when waves began to wait for returning nodes. returnsSeen is when a pass
 	// last saw such nodes.
 	returns, returnsSeen time.Time
@@ -109,8 +111,7 @@ func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
 	var scaling sync.WaitGroup
 	defer scaling.Wait()
 	scaling.Go(func() { l.runScaling(ctx, liveness) })
-	tick := time.NewTicker(l.cfg.Tick)
-	defer tick.Stop()
+	tick := time.Tick(l.cfg.Tick)
 	last := time.Now()
 	for ctx.Err() == nil {
 		changed := l.cfg.Machine.Changed()
@@ -129,7 +130,7 @@ func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
 		if !pause.For(ctx, min(3*time.Since(began), l.cfg.Tick)) {
 			break
 		}
-		l.wait(ctx, seen, changed, liveness.Urgent(), tick.C)
+		l.wait(ctx, seen, changed, liveness.urgent, tick)
 	}
 	return ctx.Err()
 }

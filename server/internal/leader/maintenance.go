@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -107,13 +108,13 @@ func (v *maintenanceView) entry(c *storev1.AdvanceMaintenance) *v1.MaintenanceNo
 }
 
 // nodes returns the records of those ids that are registered.
-func (v *maintenanceView) nodes(ids []string) (nodes []*v1.Node) {
-	for _, id := range ids {
-		if n := v.state.Node(id); n != nil {
-			nodes = append(nodes, n)
-		}
-	}
-	return nodes
+func (v *maintenanceView) nodes(ids []string) []*v1.Node {
+	return slice.Filter(slice.Map(ids, v.state.Node), func(n *v1.Node) bool { return n != nil })
+}
+
+// memberName returns the name of a member, or its id if it has no name.
+func (v *maintenanceView) memberName(id string) string {
+	return cmp.Or(v.state.Member(id).GetName(), id)
 }
 
 // drained returns the drained nodes other than n.

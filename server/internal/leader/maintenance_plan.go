@@ -17,6 +17,7 @@ import (
 	"roster/fsm/rollout"
 	"roster/fsm/whatif"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -56,11 +57,8 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 		if why := judge.obstacles(n); len(why) > 0 {
 			plan.Obstacles = append(plan.Obstacles, reasons.With(reasons.New(reasons.NodeNotTaken, "node", n.GetId()), why...))
 		}
-		var names []string
-		for _, id := range slices.Compact(slices.Sorted(slices.Values(v.facts(n).GetOnHost()))) {
-			names = append(names, cmp.Or(state.Member(id).GetName(), id))
-		}
-		if len(names) > 0 {
+		onHost := slices.Compact(slices.Sorted(slices.Values(v.facts(n).GetOnHost())))
+		if names := slice.Map(onHost, v.memberName); len(names) > 0 {
 			plan.Notices = append(plan.Notices, reasons.New(reasons.MemberOnHost, "node", n.GetId(), "members", reasons.List(names)))
 		}
 		if why := v.hold(n); why != nil && !slices.Contains(reasons.Keys(plan.GetNotices()), reasons.Key(why)) {
@@ -142,10 +140,8 @@ func (v *maintenanceView) unsuited(n *v1.Node) *v1.Reason {
 	case work == maintenance.Restart && !record.KnowsMaintenance(n):
 		return reasons.New(reasons.AgentsTooOld, "nodes", n.GetId(), "capability", "3")
 	case work == maintenance.Restart:
-		for _, c := range n.GetClaims().GetServices() {
-			if c.GetDriver() == externalDriver {
-				return reasons.New(reasons.DaemonIsExternal, "service", c.GetName())
-			}
+		if c := slice.Find(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetDriver, externalDriver); c != nil {
+			return reasons.New(reasons.DaemonIsExternal, "service", c.GetName())
 		}
 	}
 	for _, a := range n.GetAssignments() {

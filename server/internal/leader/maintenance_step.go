@@ -11,6 +11,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -40,19 +41,17 @@ type verdict struct {
 
 // next returns the next change of the maintenance, or nil. Nodes that are taken come first.
 func (v *maintenanceView) next() *storev1.AdvanceMaintenance {
-	var pending []*v1.MaintenanceNode
+	var taken, pending []*v1.MaintenanceNode
 	for _, e := range v.m.GetNodes() {
 		switch {
 		case e.GetPhase() == maintenance.Done, e.GetFailure() != nil:
 		case e.GetPhase() == maintenance.Pending:
 			pending = append(pending, e)
 		default:
-			if c := v.change(e); c != nil {
-				return c
-			}
+			taken = append(taken, e)
 		}
 	}
-	for _, e := range pending[:min(len(pending), lookAhead)] {
+	for _, e := range append(taken, pending[:min(len(pending), lookAhead)]...) {
 		if c := v.change(e); c != nil {
 			return c
 		}
@@ -193,13 +192,8 @@ func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	case slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetDaemonStopped):
 		why = reasons.New(reasons.AgentLags)
 	case len(e.GetMembers()) > 0:
-		var names []string
-		for _, id := range v.unavailable() {
-			if slices.Contains(e.GetMembers(), id) {
-				names = append(names, cmp.Or(v.state.Member(id).GetName(), id))
-			}
-		}
-		if len(names) > 0 {
+		away := slice.Filter(v.unavailable(), func(id string) bool { return slices.Contains(e.GetMembers(), id) })
+		if names := slice.Map(away, v.memberName); len(names) > 0 {
 			why = reasons.New(reasons.MemberNotBack, "members", reasons.List(names))
 		}
 	}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
-	v1 "roster/proto/roster/v1"
 	"roster/server/internal/load"
 )
 
@@ -45,20 +45,13 @@ func (l *Liveness) Record(source string, m *peerv1.RelayRequest, now time.Time) 
 	}
 }
 
-// Figures returns the newest figures of a node, or nil if they are older than about 15 s. They may
-// include services that are not ready. Callers must not change them.
-func (l *Liveness) Figures(node string, now time.Time) []*v1.Figure {
-	return l.board.Figures(node, now)
-}
-
 // Board returns the figures of this term, with their totals and history.
 func (l *Liveness) Board() *load.Board { return l.board }
 
 // fromRelay converts the sessions of a relay message.
-func fromRelay(sessions []*peerv1.RelaySession, now time.Time) (seen []Seen) {
-	for _, s := range sessions {
+func fromRelay(sessions []*peerv1.RelaySession, now time.Time) []Seen {
+	return slice.Map(sessions, func(s *peerv1.RelaySession) Seen {
 		heard := now.Add(-max(0, s.GetSilentDuration().AsDuration()))
-		seen = append(seen, Seen{Node: s.GetNode(), Instance: s.GetInstance(), Heard: heard, Unrecorded: s.GetUnrecorded()})
-	}
-	return seen
+		return Seen{Node: s.GetNode(), Instance: s.GetInstance(), Heard: heard, Unrecorded: s.GetUnrecorded()}
+	})
 }

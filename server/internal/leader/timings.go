@@ -19,19 +19,14 @@ type Timings struct {
 	ReturnAfter  time.Duration
 }
 
-// topologyCache caches the result of Timings.Over: topology is Over(of).
-type topologyCache struct {
-	of, topology *v1.Topology
-}
-
 // topology returns the topology in force with the loop's own timings, or nil if there
 // is none.
 func (l *Loop) topology(state *fsm.State) *v1.Topology {
 	effective := state.Effective()
-	if l.cached.of != effective {
-		l.cached = topologyCache{of: effective, topology: l.cfg.Timings.Over(effective)}
+	if l.effective != effective {
+		l.effective, l.withTimings = effective, l.cfg.Timings.Over(effective)
 	}
-	return l.cached.topology
+	return l.withTimings
 }
 
 // Over returns a copy of effective in which the non-zero timings override the policy. If

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"roster/fsm"
 	"roster/fsm/rollout"
 	v1 "roster/proto/roster/v1"
@@ -41,12 +39,10 @@ func (l *Loop) waitsForUnheard(state *fsm.State, view rollout.View, step rollout
 	view.Heard = func(node string) bool { return heard(node) || late(state.Node(node)) }
 	repairs := slices.ContainsFunc(step.Moves, func(m *v1.Move) bool { return m.GetCause() == v1.Cause_CAUSE_REPAIR })
 	if repairs || len(step.Moves) == 0 || !slices.ContainsFunc(view.Nodes, late) ||
-		slices.EqualFunc(step.Moves, rollout.Next(view).Moves, func(a, b *v1.Move) bool { return proto.Equal(a, b) }) {
+		slices.EqualFunc(step.Moves, rollout.Next(view).Moves, equal) {
 		l.unheard = time.Time{}
 		return false
 	}
-	if l.unheard.IsZero() {
-		l.unheard = clock
-	}
+	l.unheard = cmp.Or(l.unheard, clock)
 	return clock.Sub(l.unheard) < longestUnheard
 }

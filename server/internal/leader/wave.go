@@ -56,18 +56,12 @@ func counted(state *fsm.State, moves []*storev1.NodeMoves, ofWave map[string]*st
 		return nil
 	}
 	for _, n := range state.Nodes() {
-		if ofWave[n.GetId()] == nil && readyForAny(n, lowered) {
+		ready := func(a *v1.Assignment) bool { return lowered[a.GetService()] && record.Ready(n, a.GetService()) }
+		if ofWave[n.GetId()] == nil && slices.ContainsFunc(n.GetAssignments(), ready) {
 			all = append(all, basis(n))
 		}
 	}
 	return all
-}
-
-// readyForAny reports whether a node is ready for one of the services.
-func readyForAny(n *v1.Node, services map[string]bool) bool {
-	return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
-		return services[a.GetService()] && record.Ready(n, a.GetService())
-	})
 }
 
 func basis(n *v1.Node) *storev1.NodeBasis {
