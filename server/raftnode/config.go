@@ -117,10 +117,8 @@ func (c Config) Validate() error {
 	if c.Machine == nil {
 		fault("no state machine is given")
 	}
-	faults = append(faults, c.Identity.Validate())
-	if _, err := timingOf(c.Profile, c.RoundTripMS); err != nil {
-		faults = append(faults, err)
-	}
+	_, timingErr := timingOf(c.Profile, c.RoundTripMS)
+	faults = append(faults, c.Identity.Validate(), timingErr)
 	if c.DiskBound < 0 || c.StopBound < 0 {
 		fault("a bound is negative")
 	}

@@ -1,7 +1,9 @@
 package raftnode
 
 import (
+	"maps"
 	"net"
+	"slices"
 	"time"
 )
 
@@ -47,17 +49,11 @@ func (n *Node) recordConflict(c Conflict) {
 }
 
 // Conflicts returns the conflicts that this member has seen recently.
-func (n *Node) Conflicts() (all []Conflict) {
+func (n *Node) Conflicts() []Conflict {
 	n.conflicts.Lock()
 	defer n.conflicts.Unlock()
-	for c, last := range n.conflicts.seen {
-		if time.Since(last) > c.retention() {
-			delete(n.conflicts.seen, c)
-			continue
-		}
-		all = append(all, c)
-	}
-	return all
+	maps.DeleteFunc(n.conflicts.seen, func(c Conflict, last time.Time) bool { return time.Since(last) > c.retention() })
+	return slices.Collect(maps.Keys(n.conflicts.seen))
 }
 
 func hostOf(a net.Addr) string {

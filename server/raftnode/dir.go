@@ -1,6 +1,7 @@
 package raftnode
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -88,13 +89,9 @@ func refuseFull(dir string) error {
 		return fmt.Errorf("look into data directory: %w", err)
 	}
 	for _, entry := range entries {
-		if entry.Name() == lockName {
-			continue
+		if entry.Name() != lockName {
+			return cmp.Or(CheckUnused(dir), fmt.Errorf("%s: %w: %s is in it; name a new or an empty one", dir, ErrDirNotEmpty, entry.Name()))
 		}
-		if err := CheckUnused(dir); err != nil {
-			return err
-		}
-		return fmt.Errorf("%s: %w: %s is in it; name a new or an empty one", dir, ErrDirNotEmpty, entry.Name())
 	}
 	return nil
 }

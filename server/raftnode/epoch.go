@@ -1,6 +1,7 @@
 package raftnode
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -34,13 +35,11 @@ func (n *Node) handleOlderHistory(peer greeting, from net.Addr) {
 func (n *Node) oldLeaderConfirmed(worked bool, now time.Time) bool {
 	n.conflicts.Lock()
 	defer n.conflicts.Unlock()
-	switch {
-	case !worked:
+	if !worked {
 		n.conflicts.worked = time.Time{}
 		return false
-	case n.conflicts.worked.IsZero():
-		n.conflicts.worked = now
 	}
+	n.conflicts.worked = cmp.Or(n.conflicts.worked, now)
 	return now.Sub(n.began) < 2*n.leaderlessTimeout() || now.Sub(n.conflicts.worked) >= 2*n.leaderlessTimeout()
 }
 

@@ -65,11 +65,8 @@ func (i Identity) Validate() error {
 			faults = append(faults, fmt.Errorf("%s is empty", field.name))
 		}
 	}
-	faults = append(faults,
-		checkAddress("raft address", i.RaftAddress), checkAddress("address", i.Address))
-	if _, err := timingOf(i.Profile, i.RoundTripMS); err != nil {
-		faults = append(faults, err)
-	}
+	_, timingErr := timingOf(i.Profile, i.RoundTripMS)
+	faults = append(faults, checkAddress("raft address", i.RaftAddress), checkAddress("address", i.Address), timingErr)
 	return errors.Join(faults...)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"roster/server/internal/channel"
+	"roster/server/internal/moment"
 )
 
 // leadership is one period in which this member is the leader.
@@ -233,8 +234,8 @@ func (n *Node) mayRequestVotes() bool {
 		return true
 	}
 	heard := n.began
-	if r := n.raft(); r != nil && r.LastContact().After(heard) {
-		heard = r.LastContact()
+	if r := n.raft(); r != nil {
+		heard = moment.Later(heard, r.LastContact())
 	}
 	return time.Since(heard) >= n.leaderlessTimeout()
 }

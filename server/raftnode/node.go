@@ -183,8 +183,7 @@ func (n *Node) Servers() []Server {
 }
 
 // Voters returns the ids of the members that have a vote.
-func (n *Node) Voters() []string {
-	var ids []string
+func (n *Node) Voters() (ids []string) {
 	for _, s := range n.Servers() {
 		if s.Voter {
 			ids = append(ids, s.ID)

@@ -12,12 +12,7 @@ type ack struct{ term, sent uint64 }
 
 // now advances the logical clock and returns its value. The value is greater than that
 // of all messages sent so far, and less than that of all later messages.
-func (w *ackTrackingTransport) now() uint64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.clock++
-	return w.clock
-}
+func (w *ackTrackingTransport) now() uint64 { return w.clock.Add(1) }
 
 func (w *ackTrackingTransport) recordAck(id raft.ServerID, a ack) {
 	w.mu.Lock()

@@ -26,6 +26,7 @@
 package raftnode
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -155,10 +156,7 @@ func (n *Node) Run(ctx context.Context) error {
 	if !ended {
 		// Something hangs, for example because of a dead disk. Closing the files would
 		// hang too. The kernel closes them when the process ends.
-		if reason == nil {
-			reason = fmt.Errorf("%w: this member could not stop in time: end the process", ErrDisk)
-		}
-		return reason
+		return cmp.Or(reason, fmt.Errorf("%w: this member could not stop in time: end the process", ErrDisk))
 	}
 	return errors.Join(reason, n.closeFiles())
 }

@@ -22,10 +22,11 @@ type ackTrackingTransport struct {
 	stability stability
 	halfOpen  halfOpenGuard
 
-	mu sync.Mutex
 	// clock is a logical clock that orders the sent messages, see now.
-	clock uint64
-	acks  map[raft.ServerID]ack
+	clock atomic.Uint64
+
+	mu   sync.Mutex
+	acks map[raft.ServerID]ack
 	// committed holds each peer's commit index, derived from the messages it accepted.
 	committed map[raft.ServerID]uint64
 	// contacts holds when each member last answered.

@@ -1,6 +1,7 @@
 package raftnode
 
 import (
+	"cmp"
 	"crypto/tls"
 	"net"
 	"slices"
@@ -59,10 +60,7 @@ func (n *Node) withVotes(server *tls.Config) *tls.Config {
 		if err != nil || !slices.Contains(hello.SupportedProtos, votesWord+"0") {
 			return config, err
 		}
-		if config == nil {
-			config = server
-		}
-		config = config.Clone()
+		config = cmp.Or(config, server).Clone()
 		config.NextProtos = []string{n.votes()}
 		return config, nil
 	}
