@@ -37,14 +37,13 @@ one. Those members and agents must join again. For those users, run "roster user
 	}
 	cmd.Flags().BoolVar(&skip, "skip-waiting", false, "start the next step of the replacement immediately")
 	write.addYesTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if skip {
 			return sh.skipWaiting(ctx, link, &write)
 		}
 		response, err := call(ctx, sh, v1.NewAuthorityServiceClient(link).RotateAuthority, &v1.RotateAuthorityRequest{})
 		return write.printResult(sh, err, response, beingReplaced)
 	})
-	return cmd
 }
 
 const beingReplaced = "The certificate authority is being replaced. `roster ca status` shows the progress."

@@ -43,8 +43,7 @@ and exits with 3.`,
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "do not fail if the cluster does not know the name")
 	write.addYesTo(cmd)
-	write.addTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		if err := write.confirm(ctx, sh, fmt.Sprintf("Refuse the present certificates of %s?", args[0]), "fix: add --yes to revoke without a question"); err != nil {
 			return err
 		}
@@ -64,7 +63,6 @@ and exits with 3.`,
 			}
 		}
 	})
-	return cmd
 }
 
 func newCertsRevocations(sh *shell) *cobra.Command {

@@ -83,7 +83,7 @@ repeat an event.`,
 	cmd.Flags().Uint64Var(&request.AfterIndex, "after", 0, "first print the stored events after the one with this `index`; 0: all stored events (default: none)")
 	cmd.Flags().StringVar(&request.Node, "node", "", "only events of this `node`")
 	cmd.Flags().StringVar(&request.Kind, "kind", "", "only events whose kind starts with this `prefix`, such as \"node.\"")
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if sh.format == output.YAML {
 			return fmt.Errorf("a watch prints tables or JSON, not YAML\n  fix: use -o json")
 		}
@@ -107,7 +107,6 @@ repeat an event.`,
 		}
 		return err
 	})
-	return cmd
 }
 
 // printEvents prints the events of a watch, one per line.

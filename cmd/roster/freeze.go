@@ -38,14 +38,13 @@ even on nodes that cannot reach a member.`,
 	flags := cmd.Flags()
 	flags.StringVar(&request.Scope, "scope", "all", "`scope` of the freeze")
 	flags.DurationVar(&lasts, "for", 0, "how long the freeze lasts: a `duration` such as 30m")
-	addReasonFlag(cmd, &request.Reason)
+	write.addReasonTo(cmd)
 	flags.BoolVar(&request.NoRestart, "no-restart", false, "also do not restart a daemon that crashes")
 	must(cmd.RegisterFlagCompletionFunc("scope", cobra.FixedCompletions(scopes, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)))
-	write.addTo(cmd)
 	cmd.AddCommand(newFreezeList(sh))
-	validate := func() error { return checkReason(lasts, request.GetReason()) }
-	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, _ []string) error {
-		request.RequestId, request.Duration = write.id(link), durationpb.New(lasts)
+	checkFirst(cmd, func() error { return checkReason(lasts, write.reason) })
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
+		request.RequestId, request.Duration, request.Reason = write.id(link), durationpb.New(lasts), write.reason
 		response, err := call(ctx, sh, v1.NewFreezeServiceClient(link).CreateFreeze, request)
 		if err != nil {
 			return write.outcome(err)
@@ -57,7 +56,6 @@ even on nodes that cannot reach a member.`,
 		return sh.printResult(response, "%s.\nRoster does not start, drain, stop or move any service there. %s\nTo end the freeze, run `roster unfreeze %s`.",
 			reasons.Text(freeze.Reason(f)), crashed, f.GetId())
 	})
-	return cmd
 }
 
 // checkReason checks the flags of commands that change what Roster does for a while.

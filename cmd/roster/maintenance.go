@@ -35,7 +35,6 @@ func newMaintenanceStatus(sh *shell) *cobra.Command {
 
 func newMaintenanceAbort(sh *shell) *cobra.Command {
 	var write writeFlags
-	var reason string
 	cmd := &cobra.Command{
 		Use:   "abort",
 		Short: "End the maintenance",
@@ -44,12 +43,11 @@ which the work has begun, stays drained until you run "roster node undrain". A c
 runs is not stopped.`,
 		Example: `  roster maintenance abort --reason "the new kernel does not boot"`,
 	}
-	addReasonFlag(cmd, &reason)
-	write.addTo(cmd)
+	write.addReasonTo(cmd)
 	write.acceptYes(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		api := v1.NewMaintenanceServiceClient(link)
-		response, err := call(ctx, sh, api.AbortMaintenance, &v1.AbortMaintenanceRequest{RequestId: write.id(link), Reason: reason})
+		response, err := call(ctx, sh, api.AbortMaintenance, &v1.AbortMaintenanceRequest{RequestId: write.id(link), Reason: write.reason})
 		if err := write.printResult(sh, explainUnsupported(err), response, "The maintenance is aborted."); err != nil {
 			return err
 		}
@@ -58,7 +56,6 @@ runs is not stopped.`,
 		}
 		return nil
 	})
-	return cmd
 }
 
 // acceptYes lets scripts pass --yes to every maintenance command, also to one that asks nothing.

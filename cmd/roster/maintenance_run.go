@@ -31,7 +31,6 @@ import (
 func newMaintenanceRun(sh *shell) *cobra.Command {
 	var write writeFlags
 	var nodes []string
-	var reason string
 	var most uint32
 	var bake, deadline, back time.Duration
 	var reboot bool
@@ -61,10 +60,9 @@ If this command ends early, no further work begins until "roster maintenance res
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "the command reboots the host")
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if mail is still queued then (default the topology's drain_timeout)")
 	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "stop if a node is not back this `duration` after the command")
-	addReasonFlag(cmd, &reason)
-	write.addTo(cmd)
+	write.addReasonTo(cmd)
 	write.addYesTo(cmd)
-	validate := func() error {
+	checkFirst(cmd, func() error {
 		switch {
 		case most == 0:
 			return errors.New("--max must be at least 1")
@@ -76,8 +74,8 @@ If this command ends early, no further work begins until "roster maintenance res
 			return errors.New("--reboot needs a command, since agents do not reboot hosts; fix: add -- ssh {node} systemctl reboot")
 		}
 		return maintain.Check(cmd.Flags().Args())
-	}
-	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, command []string) error {
+	})
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, command []string) error {
 		settings := &v1.MaintenanceSettings{Work: workOf(command, reboot), MaxNodes: most, BakeDuration: durationpb.New(bake), ReturnTimeout: durationpb.New(back)}
 		if deadline > 0 {
 			settings.DrainTimeout = durationpb.New(deadline)
@@ -93,13 +91,12 @@ If this command ends early, no further work begins until "roster maintenance res
 			}
 			nodes = plan.GetNodes()
 		}
-		started, err := callLong(ctx, sh, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: write.id(link), Nodes: nodes, Settings: settings, Reason: reason})
+		started, err := callLong(ctx, sh, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: write.id(link), Nodes: nodes, Settings: settings, Reason: write.reason})
 		if err != nil {
 			return write.outcome(err)
 		}
 		return sh.followMaintenance(ctx, link, started.GetRun(), command, most)
 	})
-	return cmd
 }
 
 // commandAfterDash refuses arguments before `--`, so that no flag of the command is taken for one of Roster.
@@ -152,9 +149,9 @@ interrupted. A node that only came back late continues without it.`,
 		Args:    commandAfterDash,
 	}
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "fail unless the maintenance was started with --reboot")
-	write.addTo(cmd)
 	write.acceptYes(cmd)
-	cmd.RunE = sh.withValidatedLink(func() error { return maintain.Check(cmd.Flags().Args()) }, func(ctx context.Context, link *connect.Link, command []string) error {
+	checkFirst(cmd, func() error { return maintain.Check(cmd.Flags().Args()) })
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, command []string) error {
 		api := v1.NewMaintenanceServiceClient(link)
 		m, err := sh.awaitCallerGone(ctx, api)
 		switch work := m.GetSettings().GetWork(); {
@@ -173,7 +170,6 @@ interrupted. A node that only came back late continues without it.`,
 		}
 		return sh.followMaintenance(ctx, link, resumed.GetRun(), command, m.GetSettings().GetMaxNodes())
 	})
-	return cmd
 }
 
 // awaitCallerGone reads the maintenance. A caller that was killed counts as connected for some

@@ -75,8 +75,7 @@ To use the host for a member again, move the data folder away and run "roster jo
 		ValidArgsFunction: sh.complete(memberNames),
 	}
 	write.addYesTo(cmd)
-	write.addTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		member, err := sh.member(ctx, link, args[0])
 		if err != nil {
 			return err
@@ -89,7 +88,6 @@ To use the host for a member again, move the data folder away and run "roster jo
 		})
 		return write.printResult(sh, err, response, "Member %s is removed. Stop it, and move its data folder away.", memberLabel(member))
 	})
-	return cmd
 }
 
 func newMemberTransfer(sh *shell) *cobra.Command {
@@ -101,7 +99,7 @@ leader.`,
 		Args:              arguments(0, 1),
 		ValidArgsFunction: sh.complete(memberNames),
 	}
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		request := &v1.TransferLeadershipRequest{}
 		if len(args) == 1 {
 			member, err := sh.member(ctx, link, args[0])
@@ -120,5 +118,4 @@ leader.`,
 		}
 		return sh.printResult(response, "Member %s leads.", leads)
 	})
-	return cmd
 }

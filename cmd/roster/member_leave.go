@@ -26,8 +26,7 @@ other members would not have a quorum.`,
 		ValidArgsFunction: sh.complete(memberNames),
 	}
 	write.addYesTo(cmd)
-	write.addTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		var named string
 		switch {
 		case len(args) == 1:
@@ -57,5 +56,4 @@ other members would not have a quorum.`,
 		response, err := call(ctx, sh, cluster.RemoveMember, &v1.RemoveMemberRequest{RequestId: write.id(link), Id: member.GetId()})
 		return write.printResult(sh, err, response, "Member %s is removed. When its process has ended, move its data folder away.", memberLabel(member))
 	})
-	return cmd
 }

@@ -26,7 +26,7 @@ To make a backup, use "roster member snapshot save".`,
 		ValidArgsFunction: sh.complete(memberNames),
 	}
 	cmd.AddCommand(newSnapshotSave(sh), newSnapshotInspect(sh))
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		cluster := v1.NewClusterServiceClient(link)
 		if len(args) == 1 {
 			member, err := sh.member(ctx, link, args[0])
@@ -45,7 +45,6 @@ To make a backup, use "roster member snapshot save".`,
 		}
 		return sh.printResult(response, "Snapshot of index %d written, %d bytes.", response.GetIndex(), response.GetSizeBytes())
 	})
-	return cmd
 }
 
 func newSnapshotSave(sh *shell) *cobra.Command {
@@ -61,7 +60,7 @@ file contains no private keys and no mail. If the command fails, it writes no fi
 	}
 	cmd.Flags().BoolVar(&request.Stale, "stale", false, "accept a state that may be out of date; this also works without a leader")
 	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite an existing file")
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		ctx, cancel := sh.connect.Long(ctx, waitTimeout)
 		defer cancel()
 		var stream v1.ClusterService_SaveSnapshotClient
@@ -88,7 +87,6 @@ file contains no private keys and no mail. If the command fails, it writes no fi
 			return fmt.Sprintf("%s has the state of index %d, %d bytes.\n\n", args[0], summary.GetIndex(), summary.GetSizeBytes()) + view.Snapshot(look, summary)
 		})
 	})
-	return cmd
 }
 
 // progress returns a function that shows the received size on a terminal.

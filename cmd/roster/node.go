@@ -51,15 +51,9 @@ type nodeWrite struct {
 	expected optionalNumber
 }
 
-func (n *nodeWrite) addTo(cmd *cobra.Command) {
-	n.writeFlags.addTo(cmd)
-	n.expected.addTo(cmd, "expected-generation", "fail if the node's assignments have changed since this `generation`, which \"roster node get\" shows")
-}
-
 // command completes a command that changes one node.
-func (n *nodeWrite) command(sh *shell, cmd *cobra.Command, do func(ctx context.Context, link *connect.Link, args []string) error) *cobra.Command {
+func (n *nodeWrite) command(sh *shell, cmd *cobra.Command, do action) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1), sh.complete(nodeIDs)
-	n.addTo(cmd)
-	cmd.RunE = sh.withLink(do)
-	return cmd
+	n.expected.addTo(cmd, "expected-generation", "fail if the node's assignments have changed since this `generation`, which \"roster node get\" shows")
+	return n.writeFlags.command(sh, cmd, do)
 }

@@ -11,17 +11,16 @@ import (
 
 func newNodeCordon(sh *shell) *cobra.Command {
 	var write nodeWrite
-	var reason string
 	cmd := &cobra.Command{
 		Use:     "cordon NODE",
 		Short:   "Stop placing new services on a node",
 		Long:    "Stop placing new services on a node. The node keeps its slots and its services.",
 		Example: `  roster node cordon mail-3 --reason "disk is slow"`,
 	}
-	addReasonFlag(cmd, &reason)
+	write.addReasonTo(cmd)
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).CordonNode, &v1.CordonNodeRequest{
-			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Reason: reason,
+			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Reason: write.reason,
 		})
 		return write.printResult(sh, err, response, "%s is cordoned. It keeps its services and gets no new ones.", args[0])
 	})

@@ -28,8 +28,7 @@ const drainTimeout = time.Hour
 func newNodeDrain(sh *shell) *cobra.Command {
 	var write nodeWrite
 	var deadline time.Duration
-	var reason string
-	var wait, allowStop bool
+	var allowStop bool
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
 		Short: "Move all services away from a node",
@@ -50,24 +49,21 @@ answer, also at the end of --wait. To accept this, add --allow-stop.
 With --wait, the command shows what is left on the node. It exits with 3 if the time limit
 passes, and with 5 if the drain needs an operator, for example because the node is down. If
 you press Ctrl-C, the drain continues.`,
-		Example:           `  roster node drain node-3 --deadline 30m --reason "new disk" --wait && ssh node-3 poweroff`,
-		Args:              arguments(1, 1),
-		ValidArgsFunction: sh.complete(nodeIDs),
+		Example: `  roster node drain node-3 --deadline 30m --reason "new disk" --wait && ssh node-3 poweroff`,
 	}
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions after this `duration` at the latest, such as 30m, even if the topology gives them more time")
-	addReasonFlag(cmd, &reason)
-	cmd.Flags().BoolVarP(&wait, "wait", "w", false, "wait until the node is empty; the time limit is --timeout, or --deadline plus 5m, or 1h")
+	write.addReasonTo(cmd)
+	cmd.Flags().BoolVarP(&write.wait, "wait", "w", false, "wait until the node is empty; the time limit is --timeout, or --deadline plus 5m, or 1h")
 	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "accept that users cannot read the mailboxes that exist only on this node, and that the quorum needs its host")
-	write.addTo(cmd)
-	validate := func() error {
+	checkFirst(cmd, func() error {
 		if deadline < 0 || deadline == 0 && cmd.Flags().Changed("deadline") {
 			return errors.New("--deadline must be a duration such as 30m")
 		}
 		return nil
-	}
-	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, args []string) error {
+	})
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		request := &v1.DrainNodeRequest{
-			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Reason: reason, AllowStop: allowStop,
+			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Reason: write.reason, AllowStop: allowStop,
 		}
 		bound := drainTimeout
 		if deadline > 0 {
@@ -83,7 +79,7 @@ you press Ctrl-C, the drain continues.`,
 		if notices := response.GetNotices(); len(notices) > 0 {
 			sh.printLine("Before you stop the host: %s.", strings.Join(reasons.Texts(notices), "; "))
 		}
-		if !wait {
+		if !write.wait {
 			if found, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]}); err == nil {
 				sh.warnOfMailboxes(found.GetNode())
 			}
@@ -94,7 +90,6 @@ you press Ctrl-C, the drain continues.`,
 		}
 		return sh.checkQuorumAfterDrain(ctx, link, args[0])
 	})
-	return cmd
 }
 
 // warnOfMailboxes names the mailboxes that clients cannot reach while the node is

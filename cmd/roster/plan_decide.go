@@ -27,7 +27,6 @@ func planGone(err error) error {
 
 func newPlanApprove(sh *shell) *cobra.Command {
 	var write writeFlags
-	var reason string
 	cmd := &cobra.Command{
 		Use:   "approve ID",
 		Short: "Approve a proposed plan",
@@ -39,10 +38,9 @@ The command fails if the cluster has changed and the plan is no longer the same.
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(planIDs),
 	}
-	addReasonFlag(cmd, &reason)
+	write.addReasonTo(cmd)
 	write.addYesTo(cmd)
-	write.addTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		plans := v1.NewPlanServiceClient(link)
 		shown, err := call(ctx, sh, plans.GetPlan, &v1.GetPlanRequest{Id: args[0]})
 		if err != nil {
@@ -54,15 +52,13 @@ The command fails if the cluster has changed and the plan is no longer the same.
 		if err := write.confirm(ctx, sh, "Carry this out?", "fix: add --yes to approve it without a question"); err != nil {
 			return err
 		}
-		response, err := call(ctx, sh, plans.ApprovePlan, &v1.ApprovePlanRequest{RequestId: write.id(link), Id: args[0], Reason: reason})
+		response, err := call(ctx, sh, plans.ApprovePlan, &v1.ApprovePlanRequest{RequestId: write.id(link), Id: args[0], Reason: write.reason})
 		return planGone(write.printResult(sh, err, response, "Plan %s is approved: Roster carries it out.", args[0]))
 	})
-	return cmd
 }
 
 func newPlanReject(sh *shell) *cobra.Command {
 	var write writeFlags
-	var reason string
 	cmd := &cobra.Command{
 		Use:   "reject ID",
 		Short: "Reject a proposed plan",
@@ -71,13 +67,11 @@ can propose another plan.`,
 		Args:              arguments(1, 1),
 		ValidArgsFunction: sh.complete(planIDs),
 	}
-	addReasonFlag(cmd, &reason)
-	write.addTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	write.addReasonTo(cmd)
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewPlanServiceClient(link).RejectPlan, &v1.RejectPlanRequest{
-			RequestId: write.id(link), Id: args[0], Reason: reason,
+			RequestId: write.id(link), Id: args[0], Reason: write.reason,
 		})
 		return planGone(write.printResult(sh, err, response, "Plan %s is rejected: Roster does none of it.", args[0]))
 	})
-	return cmd
 }

@@ -62,15 +62,14 @@ The move continues if this command ends. The same command then shows its progres
 	cmd.Flags().StringVar(&request.Daemon, "daemon", "", "the `name` of the daemon, if several daemons of the node have messages")
 	cmd.Flags().BoolVar(&request.KeepHeld, "keep-held", false, "leave held messages on the node")
 	cmd.Flags().BoolVar(&cancel, "cancel", false, "end the running move; the messages that are left stay on the node")
-	write.addTo(cmd)
 	exclude(cmd, "cancel", "to")
-	validate := func() error {
+	checkFirst(cmd, func() error {
 		if request.GetTo() == "" && !cancel {
 			return errors.New("the target is missing; fix: add --to NODE")
 		}
 		return nil
-	}
-	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, args []string) error {
+	})
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		if cancel {
 			response, err := call(ctx, sh, v1.NewQueueServiceClient(link).CancelQueueMove, &v1.CancelQueueMoveRequest{RequestId: write.id(link), Id: args[0]})
 			return write.printResult(sh, explainUnsupported(err), response, "The move is cancelled. The messages that are left stay on %s.", args[0])
@@ -94,7 +93,6 @@ The move continues if this command ends. The same command then shows its progres
 		}
 		return sh.printQueueMove(node)
 	})
-	return cmd
 }
 
 // printQueueMove prints how a move has ended. It returns an error unless the move is done.

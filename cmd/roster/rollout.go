@@ -32,24 +32,8 @@ func newRolloutStatus(sh *shell) *cobra.Command {
 	})
 }
 
-// rolloutFlags has the flags of all commands that control a rollout.
-type rolloutFlags struct {
-	writeFlags
-	reason string
-	wait   bool
-}
-
-func (s *rolloutFlags) addTo(cmd *cobra.Command) {
-	addReasonFlag(cmd, &s.reason)
-	s.writeFlags.addTo(cmd)
-}
-
-func (s *rolloutFlags) addWaitTo(cmd *cobra.Command) {
-	cmd.Flags().BoolVarP(&s.wait, "wait", "w", false, waitUsage)
-}
-
 func newRolloutPause(sh *shell) *cobra.Command {
-	var with rolloutFlags
+	var write writeFlags
 	cmd := &cobra.Command{
 		Use:   "pause",
 		Short: "Pause the rollout",
@@ -58,28 +42,27 @@ you run "roster rollout resume" or apply a new topology. It still repairs servic
 below their floors.`,
 		Example: `  roster rollout pause --reason "look at imap first"`,
 	}
-	with.addTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	write.addReasonTo(cmd)
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewRolloutServiceClient(link).PauseRollout,
-			&v1.PauseRolloutRequest{RequestId: with.id(link), Reason: with.reason})
-		return with.printResult(sh, explainUnsupported(err), response, "The rollout is paused. Roster finishes the moves that it has begun, and starts no others. It still repairs.\nTo continue, run `roster rollout resume`. To go back to the topology before, run `roster rollout abort`.")
+			&v1.PauseRolloutRequest{RequestId: write.id(link), Reason: write.reason})
+		return write.printResult(sh, explainUnsupported(err), response, "The rollout is paused. Roster finishes the moves that it has begun, and starts no others. It still repairs.\nTo continue, run `roster rollout resume`. To go back to the topology before, run `roster rollout abort`.")
 	})
-	return cmd
 }
 
 func newRolloutResume(sh *shell) *cobra.Command {
-	var with rolloutFlags
+	var write writeFlags
 	cmd := &cobra.Command{
 		Use:     "resume",
 		Short:   "Continue a paused rollout",
 		Example: "  roster rollout resume --wait",
 	}
-	with.addTo(cmd)
-	with.addWaitTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	write.addReasonTo(cmd)
+	write.addWaitTo(cmd)
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		rollout := v1.NewRolloutServiceClient(link)
-		response, err := call(ctx, sh, rollout.ResumeRollout, &v1.ResumeRolloutRequest{RequestId: with.id(link), Reason: with.reason})
-		if err := with.printResult(sh, explainUnsupported(err), response, "The rollout continues."); err != nil || !with.wait {
+		response, err := call(ctx, sh, rollout.ResumeRollout, &v1.ResumeRolloutRequest{RequestId: write.id(link), Reason: write.reason})
+		if err := write.printResult(sh, explainUnsupported(err), response, "The rollout continues."); err != nil || !write.wait {
 			return err
 		}
 		now, err := call(ctx, sh, rollout.GetRollout, &v1.GetRolloutRequest{})
@@ -88,11 +71,10 @@ func newRolloutResume(sh *shell) *cobra.Command {
 		}
 		return sh.follow(ctx, link, now.GetRollout().GetRevision())
 	})
-	return cmd
 }
 
 func newRolloutAbort(sh *shell) *cobra.Command {
-	var with rolloutFlags
+	var write writeFlags
 	cmd := &cobra.Command{
 		Use:   "abort",
 		Short: "Undo the rollout",
@@ -102,12 +84,12 @@ their old nodes. This is also possible if the rollout is paused.
 To cancel a drain, run "roster node undrain" instead.`,
 		Example: `  roster rollout abort --reason "jmap is slow there" --wait`,
 	}
-	with.addTo(cmd)
-	with.addYesTo(cmd)
-	with.addWaitTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	write.addReasonTo(cmd)
+	write.addYesTo(cmd)
+	write.addWaitTo(cmd)
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		rollout := v1.NewRolloutServiceClient(link)
-		if !with.yes {
+		if !write.yes {
 			now, err := call(ctx, sh, rollout.GetRollout, &v1.GetRolloutRequest{})
 			if err != nil {
 				return explainUnsupported(err)
@@ -115,15 +97,14 @@ To cancel a drain, run "roster node undrain" instead.`,
 			if err := sh.printPreview(func(look view.Look) string { return view.Rollout(look, now.GetRollout()) }); err != nil {
 				return err
 			}
-			if err := with.confirm(ctx, sh, "Go back to the topology before?", "fix: add --yes to go back without a question"); err != nil {
+			if err := write.confirm(ctx, sh, "Go back to the topology before?", "fix: add --yes to go back without a question"); err != nil {
 				return err
 			}
 		}
-		response, err := call(ctx, sh, rollout.AbortRollout, &v1.AbortRolloutRequest{RequestId: with.id(link), Reason: with.reason})
-		if err := with.printResult(sh, explainUnsupported(err), response, "Roster goes back to the topology before, which is now revision %d.", response.GetRevision()); err != nil || !with.wait {
+		response, err := call(ctx, sh, rollout.AbortRollout, &v1.AbortRolloutRequest{RequestId: write.id(link), Reason: write.reason})
+		if err := write.printResult(sh, explainUnsupported(err), response, "Roster goes back to the topology before, which is now revision %d.", response.GetRevision()); err != nil || !write.wait {
 			return err
 		}
 		return sh.follow(ctx, link, response.GetRevision())
 	})
-	return cmd
 }

@@ -108,8 +108,8 @@ func arguments(least, most int) cobra.PositionalArgs {
 	}
 }
 
-// exclude makes a command fail if more than one of these flags is given.
-func exclude(cmd *cobra.Command, names ...string) {
+// checkFirst makes a command call check before it does anything, after its earlier checks.
+func checkFirst(cmd *cobra.Command, check func() error) {
 	before := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if before != nil {
@@ -117,11 +117,18 @@ func exclude(cmd *cobra.Command, names ...string) {
 				return err
 			}
 		}
+		return check()
+	}
+}
+
+// exclude makes a command fail if more than one of these flags is given.
+func exclude(cmd *cobra.Command, names ...string) {
+	checkFirst(cmd, func() error {
 		if given := givenFlags(cmd, names...); len(given) > 1 {
 			return fmt.Errorf("%s exclude each other: leave one out", strings.Join(given, " and "))
 		}
 		return nil
-	}
+	})
 }
 
 // givenFlags returns those of the flags that the user gave, each with its dashes.

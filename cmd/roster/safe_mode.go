@@ -37,7 +37,6 @@ func newSafeModeStatus(sh *shell) *cobra.Command {
 func newSafeModeExit(sh *shell) *cobra.Command {
 	var write writeFlags
 	var lasts time.Duration
-	var reason string
 	cmd := &cobra.Command{
 		Use:   "exit --reason TEXT [--for DURATION]",
 		Short: "End safe mode and prevent it for some time",
@@ -46,14 +45,12 @@ Roster then replaces them.`,
 		Example: `  roster safe-mode exit --for 1h --reason "room 2 has no power"`,
 	}
 	cmd.Flags().DurationVar(&lasts, "for", time.Hour, "how long Roster does not enter safe mode again: a `duration` of at most 24h")
-	addReasonFlag(cmd, &reason)
-	write.addTo(cmd)
-	validate := func() error { return checkReason(lasts, reason) }
-	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, _ []string) error {
+	write.addReasonTo(cmd)
+	checkFirst(cmd, func() error { return checkReason(lasts, write.reason) })
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewSafeModeServiceClient(link).ExitSafeMode, &v1.ExitSafeModeRequest{
-			RequestId: write.id(link), Duration: durationpb.New(lasts), Reason: reason,
+			RequestId: write.id(link), Duration: durationpb.New(lasts), Reason: write.reason,
 		})
 		return write.printResult(sh, err, response, "Roster is not in safe mode, and does not enter it for %s.", duration.Text(lasts))
 	})
-	return cmd
 }

@@ -86,8 +86,11 @@ func (sh *shell) messageStream() io.Writer {
 	return sh.err
 }
 
+// action is the work of a command that has a connection to the cluster.
+type action func(ctx context.Context, link *connect.Link, args []string) error
+
 // withLink runs a command with a connection to the cluster.
-func (sh *shell) withLink(do func(ctx context.Context, link *connect.Link, args []string) error) func(*cobra.Command, []string) error {
+func (sh *shell) withLink(do action) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		link, err := sh.connect.Open()
 		if err != nil {
@@ -98,26 +101,20 @@ func (sh *shell) withLink(do func(ctx context.Context, link *connect.Link, args 
 	}
 }
 
-// readCommand completes a command that reads from the cluster, and adds --stale.
-func (sh *shell) readCommand(cmd *cobra.Command, stale *bool, do func(ctx context.Context, link *connect.Link, args []string) error) *cobra.Command {
-	addStaleFlag(cmd, stale)
+// linkCommand completes a command that needs a connection to the cluster.
+func (sh *shell) linkCommand(cmd *cobra.Command, do action) *cobra.Command {
 	cmd.RunE = sh.withLink(do)
 	return cmd
 }
 
-func addStaleFlag(cmd *cobra.Command, stale *bool) {
-	cmd.Flags().BoolVar(stale, "stale", false, "accept an answer that may be out of date, for example if there is no leader")
+// readCommand completes a command that reads from the cluster, and adds --stale.
+func (sh *shell) readCommand(cmd *cobra.Command, stale *bool, do action) *cobra.Command {
+	addStaleFlag(cmd, stale)
+	return sh.linkCommand(cmd, do)
 }
 
-// withValidatedLink is like withLink, but calls validate before it connects.
-func (sh *shell) withValidatedLink(validate func() error, do func(ctx context.Context, link *connect.Link, args []string) error) func(*cobra.Command, []string) error {
-	run := sh.withLink(do)
-	return func(cmd *cobra.Command, args []string) error {
-		if err := validate(); err != nil {
-			return err
-		}
-		return run(cmd, args)
-	}
+func addStaleFlag(cmd *cobra.Command, stale *bool) {
+	cmd.Flags().BoolVar(stale, "stale", false, "accept an answer that may be out of date, for example if there is no leader")
 }
 
 // printResult prints the answer to a write: a sentence for the table format, or else

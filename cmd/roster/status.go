@@ -45,10 +45,9 @@ Without a leader, the command still works, but the answer may be out of date. Wi
 	cmd.Flags().BoolVar(&check, "check", false, "print only the first line, and use the exit codes for monitoring")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update the output until you press Ctrl-C; with -o json, print one line for each change")
 	cmd.Flags().StringVar(&at, "at", "", "show which nodes served what at this `time`: 8h for 8 hours ago, or 2026-05-04T03:00:00Z")
-	addStaleFlag(cmd, &stale)
 	exclude(cmd, "check", "watch", "at")
 
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.readCommand(cmd, &stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		switch {
 		case at != "":
 			return sh.showPast(ctx, link, at, stale)
@@ -71,7 +70,6 @@ Without a leader, the command still works, but the answer may be out of date. Wi
 		}
 		return nil
 	})
-	return cmd
 }
 
 // showStatus prints a status in the chosen format.

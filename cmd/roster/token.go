@@ -42,7 +42,7 @@ token.`,
 	}
 	cmd.Flags().Uint32Var(&request.Uses, "uses", 1, "`number` of times that the token can be used")
 	cmd.Flags().DurationVar(&lasts, "expires", time.Hour, "how long the token can be used: a `duration` such as 24h")
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		role := identity.Role(args[0])
 		switch role {
 		case identity.Agent:
@@ -75,7 +75,6 @@ token.`,
 			map[identity.Role]string{identity.Agent: "roster agent join", identity.Member: "roster join"}[role])
 		return nil
 	})
-	return cmd
 }
 
 func newTokenList(sh *shell) *cobra.Command {
@@ -99,10 +98,8 @@ func newTokenRevoke(sh *shell) *cobra.Command {
 		Example: "  roster token revoke 5f0c2a91b7e4",
 		Args:    arguments(1, 1),
 	}
-	write.addTo(cmd)
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewAuthorityServiceClient(link).RevokeToken, &v1.RevokeTokenRequest{RequestId: write.id(link), Id: args[0]})
 		return write.printResult(sh, err, response, "Token %s was revoked.", args[0])
 	})
-	return cmd
 }

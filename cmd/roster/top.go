@@ -48,7 +48,7 @@ begins a new history. With -o json or yaml, --since adds the history.`,
 	addFormatFlag(cmd, cmd.Flags(), &sh.format, append(output.Formats(), string(csvFormat)))
 	offer(cmd, "metric", metric.Builtin()...)
 
-	validate := func() error {
+	checkFirst(cmd, func() error {
 		now := time.Now()
 		from, err := pastTime("--since", since, now)
 		if err != nil {
@@ -61,8 +61,8 @@ begins a new history. With -o json or yaml, --since adds the history.`,
 			return fmt.Errorf("--metric: %s\n  fix: %s", message, fix)
 		}
 		return nil
-	}
-	cmd.RunE = sh.withValidatedLink(validate, func(ctx context.Context, link *connect.Link, _ []string) error {
+	})
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if live := screen.New(sh.out); sh.format == output.Table && live.InPlace() {
 			return sh.watchLoad(ctx, link, live, chart)
 		}
@@ -86,7 +86,6 @@ begins a new history. With -o json or yaml, --since adds the history.`,
 		}
 		return sh.print(load, func(look view.Look) string { return view.Top(look, load, chart) })
 	})
-	return cmd
 }
 
 // chartRequest asks for no more values than the charts need.

@@ -35,7 +35,7 @@ in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
 	change.addTo(cmd)
 	cmd.Flags().BoolVar(&change.detailed, "detailed-exitcode", false, "exit with 2 if the command changed the topology, and with 0 if it was already the same")
 
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	return change.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if path == "" {
 			return errors.New("the file is missing: name it with -f")
 		}
@@ -62,5 +62,4 @@ in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
 		}
 		return change.run(ctx, link)
 	})
-	return cmd
 }

@@ -30,7 +30,6 @@ type topologyChange struct {
 	allowShortage   bool
 	allowBelowFloor bool
 	wide            bool
-	wait            bool
 	detailed        bool
 	changed         bool
 	expected        optionalNumber
@@ -42,14 +41,13 @@ type topologyChange struct {
 }
 
 func (c *topologyChange) addTo(cmd *cobra.Command) {
-	c.writeFlags.addTo(cmd)
 	c.addYesTo(cmd)
 	cmd.Flags().StringVar(&c.basis, "plan", "", "do not ask you to confirm; apply the plan with this `basis`, and fail if the plan has changed")
 	cmd.Flags().BoolVar(&c.allowStop, "allow-stop", false, "allow the change to remove a service, to stop more than 20 % of the assignments, or to leave mailboxes that users cannot read")
 	cmd.Flags().BoolVar(&c.allowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
 	cmd.Flags().BoolVar(&c.allowBelowFloor, "allow-below-floor", false, "allow services to fall below their floors for a short time, if the plan says that this is necessary")
 	addWideFlag(cmd, &c.wide)
-	cmd.Flags().BoolVarP(&c.wait, "wait", "w", false, waitUsage)
+	c.addWaitTo(cmd)
 	c.expected.addTo(cmd, "expected-revision", "fail if the current topology does not have this `revision`; 0: fail if there is a topology")
 	exclude(cmd, "yes", "plan")
 }

@@ -38,7 +38,7 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 	cmd.Flags().StringVar(&name, "name", "imported", "`name` of the topology")
 	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite an existing file")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan is not empty")
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		if path == "" && sh.format != output.Table {
 			return fmt.Errorf("-o %s prints the plan, not the topology\n  fix: add -f FILE for the topology", sh.format)
 		}
@@ -62,7 +62,6 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 		}
 		return nil
 	})
-	return cmd
 }
 
 // draft reads what the nodes serve, and creates a matching topology.

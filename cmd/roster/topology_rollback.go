@@ -22,7 +22,7 @@ command shows the plan and asks you to confirm it.`,
 	}
 	change.addTo(cmd)
 
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return change.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		number, err := revision(args[0])
 		if err != nil {
 			return err
@@ -43,5 +43,4 @@ command shows the plan and asks you to confirm it.`,
 		}
 		return change.run(ctx, link)
 	})
-	return cmd
 }

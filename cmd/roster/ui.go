@@ -30,7 +30,7 @@ Ctrl-C, or 30 minutes after you close the page.`,
   roster ui --no-browser`,
 	}
 	cmd.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the link to the page")
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, _ []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		// Without this call, a wrong address or certificate would only be seen in the browser.
 		if _, err := sh.status(ctx, link, true); err != nil {
 			return err
@@ -53,5 +53,4 @@ Ctrl-C, or 30 minutes after you close the page.`,
 		}
 		return err
 	})
-	return cmd
 }

@@ -31,10 +31,9 @@ the freeze has prevented. "roster freeze list" shows the ids.`,
 	}
 	cmd.Flags().StringVar(&scope, "scope", "", "end only the freezes with exactly this `scope`, such as node:ID; \"all\" is the whole cluster")
 	cmd.Flags().BoolVar(&every, "all", false, "end all freezes")
-	write.addTo(cmd)
 	exclude(cmd, "scope", "all")
 	exclude(cmd, "request-id", "all")
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		if len(args) == 1 && (scope != "" || every) {
 			return errors.New("an id and --scope or --all exclude each other: leave one out")
 		}
@@ -54,7 +53,6 @@ the freeze has prevented. "roster freeze list" shows the ids.`,
 		response, err := call(ctx, sh, v1.NewFreezeServiceClient(link).DeleteFreeze, request)
 		return write.printResult(sh, err, response, "%s ended.", english.Count(response.GetEnded(), "freeze"))
 	})
-	return cmd
 }
 
 func isScope(text string) bool {

@@ -39,7 +39,7 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 	role.addTo(cmd)
 	cmd.Flags().StringVar(&dir, "out", "", "`folder` to create (default: NAME)")
 	must(cmd.MarkFlagDirname("out"))
-	cmd.RunE = sh.withLink(func(ctx context.Context, link *connect.Link, args []string) error {
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		name := args[0]
 		chosen, err := role.get()
 		if err != nil {
@@ -67,7 +67,6 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 		sh.printLine("%s is %s of cluster %s. Copy the content of %s to ~/.config/roster of that user, and delete the folder here.", name, article(string(chosen)), response.GetCluster(), dir)
 		return sh.printData(writtenCertificate(files, config))
 	})
-	return cmd
 }
 
 // writeUserFolder creates the folder of a new user. If that fails, it removes the folder.

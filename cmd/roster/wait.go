@@ -16,9 +16,6 @@ import (
 // waitTimeout is the default timeout of --wait.
 const waitTimeout = 10 * time.Minute
 
-// waitUsage describes --wait for all commands that wait for a rollout.
-const waitUsage = "wait until the rollout is finished or needs an operator, at most --timeout (default 10m)"
-
 // follow shows the cluster's progress until it has settled.
 func (sh *shell) follow(ctx context.Context, link *connect.Link, revision uint64) error {
 	read := func(ctx context.Context) (*v1.Status, error) { return sh.status(ctx, link, false) }

@@ -21,19 +21,27 @@ import (
 // writeFlags has the flags of all commands that write.
 type writeFlags struct {
 	requestID string
-	yes       bool
+	// Only some commands have the flags for these.
+	yes, wait bool
+	reason    string
 	// again has the additional flags that are needed to repeat the same
 	// request.
 	again string
 }
 
-func (f *writeFlags) addTo(cmd *cobra.Command) {
+// command completes a command that writes, and adds --request-id.
+func (f *writeFlags) command(sh *shell, cmd *cobra.Command, do action) *cobra.Command {
 	cmd.Flags().StringVar(&f.requestID, "request-id", "", "to repeat a command whose result is unknown, give the `id` from its error message; the change is then made only once")
+	return sh.linkCommand(cmd, do)
 }
 
-// addReasonFlag adds --reason.
-func addReasonFlag(cmd *cobra.Command, reason *string) {
-	cmd.Flags().StringVar(reason, "reason", "", "`text` that tells other operators why")
+func (f *writeFlags) addReasonTo(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.reason, "reason", "", "`text` that tells other operators why")
+}
+
+// addWaitTo adds --wait, for commands that begin a rollout.
+func (f *writeFlags) addWaitTo(cmd *cobra.Command) {
+	cmd.Flags().BoolVarP(&f.wait, "wait", "w", false, "wait until the rollout is finished or needs an operator, at most --timeout (default 10m)")
 }
 
 // addYesTo adds --yes, for commands that ask first.
