@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
 )
@@ -50,9 +49,6 @@ away first, run "roster node drain".`,
 		err = sh.print(response, func(look view.Look) string {
 			return view.StopCheck(look, append(slices.Clone(request.GetNodes()), request.GetMembers()...), response)
 		})
-		if err == nil && !response.GetOk() {
-			return exit.Quiet(exit.Changes)
-		}
-		return err
+		return exitIfChanged(err, !response.GetOk())
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/paint"
 	"roster/cmd/internal/terminal"
@@ -70,6 +71,14 @@ func show[Part any](sh *shell, response proto.Message, err error, table func(vie
 		return err
 	}
 	return sh.print(response, func(look view.Look) string { return table(look, part) })
+}
+
+// exitIfChanged returns err. Without an error, it returns the exit code for changes if changed is true.
+func exitIfChanged(err error, changed bool) error {
+	if err == nil && changed {
+		return exit.Quiet(exit.Changes)
+	}
+	return err
 }
 
 // printLine writes a sentence for the user. It goes to stdout, or to stderr if stdout

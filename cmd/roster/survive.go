@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/exit"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/fsm/whatif"
@@ -65,16 +64,8 @@ failure if Roster found one. The command changes nothing.` + offlineHelp,
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
-		if err != nil {
-			return explainUnsupported(err)
-		}
-		if err := sh.print(response, func(look view.Look) string { return view.Survive(look, response) }); err != nil {
-			return err
-		}
-		if detailed && len(response.GetUnkept()) > 0 {
-			return exit.Quiet(exit.Changes)
-		}
-		return nil
+		err = show(sh, response, explainUnsupported(err), view.Survive, response)
+		return exitIfChanged(err, detailed && len(response.GetUnkept()) > 0)
 	}
 	return cmd
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -54,11 +53,11 @@ in the topology. Some dangerous changes need --allow-stop, --allow-shortage or
 			if err != nil {
 				return 0, err
 			}
-			done := fmt.Sprintf("Revision %d is now the current topology.", response.GetRevision())
-			if !response.GetChanged() {
-				done = fmt.Sprintf("Nothing changed: revision %d is already the same.", response.GetRevision())
+			done := "Revision %d is now the current topology."
+			if change.changed = response.GetChanged(); !change.changed {
+				done = "Nothing changed: revision %d is already the same."
 			}
-			return response.GetRevision(), change.done(response, response.GetChanged(), done)
+			return response.GetRevision(), sh.printResult(response, done, response.GetRevision())
 		}
 		return change.run(ctx, link)
 	})

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 
 	"roster/client"
 	"roster/cmd/internal/connect"
@@ -30,9 +29,9 @@ type topologyChange struct {
 	allowShortage   bool
 	allowBelowFloor bool
 	wide            bool
-	detailed        bool
-	changed         bool
-	expected        optionalNumber
+	// Only apply has --detailed-exitcode, and notes whether the topology changed.
+	detailed, changed bool
+	expected          optionalNumber
 
 	// plan is the request for the plan to show.
 	plan *v1.PlanTopologyRequest
@@ -56,18 +55,10 @@ func (c *topologyChange) addTo(cmd *cobra.Command) {
 // --wait is given.
 func (c *topologyChange) run(ctx context.Context, link *connect.Link) error {
 	revision, err := c.change(ctx, link)
-	if err != nil {
-		return err
+	if err == nil && c.wait {
+		err = c.sh.follow(ctx, link, revision)
 	}
-	if c.wait {
-		if err := c.sh.follow(ctx, link, revision); err != nil {
-			return err
-		}
-	}
-	if c.detailed && c.changed {
-		return exit.Quiet(exit.Changes)
-	}
-	return nil
+	return exitIfChanged(err, c.detailed && c.changed)
 }
 
 func (c *topologyChange) change(ctx context.Context, link *connect.Link) (uint64, error) {
@@ -135,10 +126,4 @@ func refuseNeeds(plan *v1.Plan) error {
 // noTerminal returns a fix for the case that no question can be asked.
 func noTerminal(basis string) string {
 	return fmt.Sprintf("fix: add --yes to apply the topology without a question, or --plan %s to apply exactly this plan or nothing", basis)
-}
-
-// done records and prints the result of the change.
-func (c *topologyChange) done(response proto.Message, changed bool, sentence string) error {
-	c.changed = changed
-	return c.sh.printResult(response, "%s", sentence)
 }

@@ -14,7 +14,6 @@ import (
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/draft"
-	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
@@ -54,13 +53,8 @@ matches what runs. If it is not empty, find the reason before you apply the topo
 		if err != nil {
 			return fmt.Errorf("plan what was drafted: %w", err)
 		}
-		if err := sh.writeDraft(path, replace, made, planned); err != nil {
-			return err
-		}
-		if detailed && !isEmpty(planned.GetPlan()) {
-			return exit.Quiet(exit.Changes)
-		}
-		return nil
+		err = sh.writeDraft(path, replace, made, planned)
+		return exitIfChanged(err, detailed && !isEmpty(planned.GetPlan()))
 	})
 }
 

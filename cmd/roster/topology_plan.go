@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
@@ -49,13 +48,8 @@ the moves of a wave:
 		if err != nil {
 			return err
 		}
-		if err := sh.print(response, func(look view.Look) string { return view.Plan(look, response, wide) }); err != nil {
-			return err
-		}
-		if detailed && (len(response.GetChanges()) > 0 || len(response.GetPlan().GetWaves()) > 0) {
-			return exit.Quiet(exit.Changes)
-		}
-		return nil
+		err = sh.print(response, func(look view.Look) string { return view.Plan(look, response, wide) })
+		return exitIfChanged(err, detailed && (len(response.GetChanges()) > 0 || len(response.GetPlan().GetWaves()) > 0))
 	}
 	return cmd
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	v1 "roster/proto/roster/v1"
 )
@@ -80,13 +79,7 @@ them, the command compares it with the current topology.`,
 			return err
 		}
 		response, err := call(ctx, sh, v1.NewTopologyServiceClient(link).DiffTopology, request)
-		if err != nil {
-			return err
-		}
-		err = sh.print(response, func(look view.Look) string { return view.Changes(look, response.GetChanges()) })
-		if err == nil && detailed && len(response.GetChanges()) > 0 {
-			return exit.Quiet(exit.Changes)
-		}
-		return err
+		err = show(sh, response, err, view.Changes, response.GetChanges())
+		return exitIfChanged(err, detailed && len(response.GetChanges()) > 0)
 	})
 }

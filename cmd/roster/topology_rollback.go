@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -38,8 +37,8 @@ command shows the plan and asks you to confirm it.`,
 			if err != nil {
 				return 0, err
 			}
-			return response.GetRevision(), change.done(response, true,
-				fmt.Sprintf("Revision %d is now the current topology. It is the same as revision %d.", response.GetRevision(), number))
+			return response.GetRevision(), sh.printResult(response,
+				"Revision %d is now the current topology. It is the same as revision %d.", response.GetRevision(), number)
 		}
 		return change.run(ctx, link)
 	})
