@@ -20,7 +20,6 @@ import (
 	"roster/cmd/internal/output"
 	"roster/fsm/topology"
 	v1 "roster/proto/roster/v1"
-	"roster/server"
 )
 
 // devZone is the DNS zone of a model.
@@ -29,12 +28,9 @@ const devZone = "cluster.example.org"
 func devModels() string { return strings.Join(topology.Examples(), ", ") + ", elastic" }
 
 type devFlags struct {
-	model, file, nodes, dir      string
-	daemon, changeMode           string
-	members                      int
-	once, verbose, allowShortage bool
-	settle, startDelay           time.Duration
-	dns                          server.DNSConfig
+	dev.Session
+	model, file, nodes string
+	verbose            bool
 }
 
 func newDev(sh *shell) *cobra.Command {
@@ -66,16 +62,16 @@ With -o json, the command prints one JSON object for each change.`,
 	flags.StringVar(&f.model, "model", "", "`model` of the topology: "+devModels()+" (default service-specific)")
 	flags.StringVarP(&f.file, "file", "f", "", "topology `file`, instead of a model; - reads standard input")
 	flags.StringVar(&f.nodes, "nodes", "", "`number` of nodes, or a file that lists them (default: 10 nodes in three regions)")
-	flags.BoolVar(&f.allowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
-	flags.IntVar(&f.members, "members", 3, "`number` of members")
-	flags.BoolVar(&f.once, "once", false, "wait until the topology is applied, print the status, and exit")
-	flags.DurationVar(&f.settle, "settle", 2*time.Minute, "longest `duration` to wait until the topology is applied")
-	flags.StringVar(&f.daemon, "daemon", dev.Separate, "`kind` of daemons: separate (one for each service) or shared (one for all services of a node)")
-	flags.StringVar(&f.changeMode, "change-mode", "restart", "`mode` in which a shared daemon changes its services: live, overlap or restart")
-	flags.DurationVar(&f.startDelay, "start-delay", time.Second, "`duration` from the start of a daemon until it answers")
-	flags.StringVar(&f.dir, "dir", "", "`folder` for data (default: a temporary folder)")
+	flags.BoolVar(&f.AllowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
+	flags.IntVar(&f.Options.Members, "members", 3, "`number` of members")
+	flags.BoolVar(&f.Once, "once", false, "wait until the topology is applied, print the status, and exit")
+	flags.DurationVar(&f.Timeout, "settle", 2*time.Minute, "longest `duration` to wait until the topology is applied")
+	flags.StringVar(&f.Options.Daemon, "daemon", dev.Separate, "`kind` of daemons: separate (one for each service) or shared (one for all services of a node)")
+	flags.StringVar(&f.Options.ChangeMode, "change-mode", "restart", "`mode` in which a shared daemon changes its services: live, overlap or restart")
+	flags.DurationVar(&f.Options.StartDelay, "start-delay", time.Second, "`duration` from the start of a daemon until it answers")
+	flags.StringVar(&f.Options.Dir, "dir", "", "`folder` for data (default: a temporary folder)")
 	flags.BoolVar(&f.verbose, "verbose", false, "write logs to stderr")
-	addDNSFlags(cmd, &f.dns)
+	addDNSFlags(cmd, &f.Options.DNS)
 	exclude(cmd, "model", "file")
 	cmd.AddCommand(newDevControl(sh, "kill", "Stop a node or a member of `roster dev` suddenly, as in a crash"),
 		newDevControl(sh, "revive", "Restart a node or a member that `roster dev kill` stopped"), newDevLoad(sh))
@@ -87,27 +83,25 @@ func runDev(ctx context.Context, sh *shell, f devFlags) error {
 	if err != nil {
 		return err
 	}
-	source, name, err := f.topology(sh.in, nodes)
+	if f.Source, f.FileName, err = f.topology(sh.in, nodes); err != nil {
+		return err
+	}
+	if f.Options.Dir != "" {
+		err = os.MkdirAll(f.Options.Dir, 0o700)
+	} else if f.Options.Dir, err = os.MkdirTemp("", "roster-dev-"); err == nil {
+		defer func() { _ = os.RemoveAll(f.Options.Dir) }() // the system cleans its temporary folder
+	}
 	if err != nil {
 		return err
 	}
-	dir, cleanUp, err := f.folder()
-	if err != nil {
-		return err
-	}
-	defer cleanUp()
 	level := slog.LevelError + 4
 	if f.verbose {
 		level = slog.LevelDebug
 	}
-	err = dev.Session{
-		Options: dev.Options{
-			Members: f.members, Nodes: nodes, Daemon: f.daemon, ChangeMode: f.changeMode, StartDelay: f.startDelay, Dir: dir, Version: buildVersion(), DNS: f.dns,
-			Logger: slog.New(slog.NewTextHandler(sh.err, &slog.HandlerOptions{Level: level})),
-		},
-		Source: source, FileName: name, AllowShortage: f.allowShortage, Once: f.once, Picture: sh.format == output.Table, Timeout: f.settle,
-		Out: sh.out, Notes: sh.err, Show: sh.showStatus,
-	}.Run(ctx)
+	f.Options.Nodes, f.Options.Version = nodes, buildVersion()
+	f.Options.Logger = slog.New(slog.NewTextHandler(sh.err, &slog.HandlerOptions{Level: level}))
+	f.Picture, f.Out, f.Notes, f.Show = sh.format == output.Table, sh.out, sh.err, sh.showStatus
+	err = f.Run(ctx)
 	if errors.Is(err, dev.ErrNotSettled) {
 		return exit.With(exit.Deadline, err)
 	}
@@ -146,18 +140,10 @@ func (f devFlags) topology(in io.Reader, nodes []*v1.Node) (source []byte, name 
 	if f.nodes != "" && slices.Contains(topology.Models(), model) {
 		source, err = topology.PresetSource(model, nodes, false)
 	}
-	if f.dns.Listen != "" {
+	if f.Options.DNS.Listen != "" {
 		source = slices.Concat(source, []byte("dns: {zone: "+devZone+", ttl: 2s}\n"))
 	}
 	return source, model + ".yaml", err
-}
-
-func (f devFlags) folder() (dir string, cleanUp func(), err error) {
-	if f.dir != "" {
-		return f.dir, func() {}, os.MkdirAll(f.dir, 0o700)
-	}
-	dir, err = os.MkdirTemp("", "roster-dev-")
-	return dir, func() { _ = os.RemoveAll(dir) }, err // the system cleans its temporary folder
 }
 
 func newDevControl(sh *shell, verb, short string) *cobra.Command {

@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -194,8 +191,7 @@ func (sh *shell) awaitCallerGone(ctx context.Context, api v1.MaintenanceServiceC
 
 // followMaintenance does the work of a run, and prints a line for each change.
 func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, number uint64, command []string, most uint32) error {
-	var mu sync.Mutex
-	out, shown := serial(&mu, sh.messageStream()), map[string]string{}
+	out, shown := sh.messageStream(), map[string]string{}
 	say := func(key, line string) {
 		if line != shown[key] && line != "" {
 			fmt.Fprintf(out, "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), line)
@@ -204,7 +200,7 @@ func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, numb
 	}
 	run := maintain.Run{
 		API: v1.NewMaintenanceServiceClient(link), Number: number, Command: command, RequestID: link.RequestID, Limit: sh.connect.Call,
-		Out: out, Err: serial(&mu, sh.err),
+		Out: out, Err: sh.err,
 		Show: func(m *v1.Maintenance, err error) {
 			say("", exit.Sentence(err))
 			for _, e := range m.GetNodes() {
@@ -236,24 +232,4 @@ func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, numb
 	}
 	sh.printRest(m)
 	return exit.With(exit.Blocked, errors.New("the maintenance was aborted"))
-}
-
-// serial returns a writer that commands and this program may use at the same time. A file stays
-// itself, so that a command sees a terminal.
-func serial(mu *sync.Mutex, w io.Writer) io.Writer {
-	if _, file := w.(*os.File); file {
-		return w
-	}
-	return lockedWriter{mu, w}
-}
-
-type lockedWriter struct {
-	mu *sync.Mutex
-	w  io.Writer
-}
-
-func (l lockedWriter) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.w.Write(p)
 }

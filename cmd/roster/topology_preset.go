@@ -12,7 +12,7 @@ import (
 )
 
 func newTopologyPreset(sh *shell) *cobra.Command {
-	var nodes string
+	var input offlineFlags
 	var with topology.PresetOptions
 	cmd := &cobra.Command{
 		Use:   "preset MODEL --nodes FILE|NUMBER",
@@ -32,22 +32,21 @@ can run all services. With a file, it uses the regions and services in the file.
 		Args:      arguments(1, 1),
 		ValidArgs: topology.Models(),
 	}
-	cmd.Flags().StringVar(&nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes")
+	cmd.Flags().StringVar(&input.nodes, "nodes", "", "`file` that lists the nodes, or a number of nodes")
 	cmd.Flags().BoolVar(&with.Submission, "submission", false, "add submission to the pools that have smtp-outbound")
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml"))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		o := offlineFlags{nodes: nodes}
-		if !o.enabled(cmd) {
+		if !input.enabled(cmd) {
 			return errors.New("--nodes is missing\n  fix: add a number, such as --nodes 10, or a file that lists the nodes")
 		}
-		if err := o.validate(cmd); err != nil {
+		if err := input.validate(cmd); err != nil {
 			return err
 		}
 		if !slices.Contains(topology.Models(), args[0]) {
 			_, err := topology.Preset(args[0], nil)
 			return err
 		}
-		on, generated, err := readNodes(sh.in, nodes)
+		on, generated, err := readNodes(sh.in, input.nodes)
 		if err != nil {
 			return err
 		}

@@ -64,7 +64,7 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 		if err := writeUserFolder(dir, config, response, private); err != nil {
 			return err
 		}
-		sh.printLine("%s is %s of cluster %s. Copy the content of %s to ~/.config/roster of that user, and delete the folder here.", name, article(string(chosen)), response.GetCluster(), dir)
+		sh.printLine("%s is %s of cluster %s. Copy the content of %s to ~/.config/roster of that user, and delete the folder here.", name, withArticle[chosen], response.GetCluster(), dir)
 		return sh.printData(writtenCertificate(files, config))
 	})
 }
@@ -88,10 +88,4 @@ func writeUserFolder(dir, config string, user *v1.CreateUserResponse, private []
 	return nil
 }
 
-// article returns a word with "a" or "an".
-func article(word string) string {
-	if word != "" && (word[0] == 'a' || word[0] == 'o') {
-		return "an " + word
-	}
-	return "a " + word
-}
+var withArticle = map[identity.Role]string{identity.Viewer: "a viewer", identity.Operator: "an operator", identity.Admin: "an admin"}
