@@ -2,11 +2,15 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/cobra/doc"
+	"github.com/spf13/pflag"
 
 	"roster/cmd/internal/output"
+	"roster/proto/english"
 )
 
 // newRoot returns the command tree.
@@ -146,4 +150,47 @@ func must(err error) {
 	if err != nil {
 		panic(err)
 	}
+}
+
+// newMan returns the command that writes the manual pages for packages.
+func newMan() *cobra.Command {
+	return &cobra.Command{
+		Use:    "man DIR",
+		Short:  "Write the manual pages to a folder",
+		Args:   arguments(1, 1),
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			root := cmd.Root()
+			root.DisableAutoGenTag = true // it would add the date of the build
+			return doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "Roster " + buildVersion(), Manual: "Roster"}, args[0])
+		},
+	}
+}
+
+// choice is a flag with a few valid values.
+type choice struct {
+	value *string
+	words []string
+}
+
+func (c choice) String() string { return *c.value }
+func (c choice) Type() string   { return "form" }
+
+func (c choice) Set(text string) error {
+	if !slices.Contains(c.words, text) {
+		return fmt.Errorf("it is one of %s", strings.Join(c.words, ", "))
+	}
+	*c.value = text
+	return nil
+}
+
+// addFormatFlag adds --output to flags, which belong to cmd.
+func addFormatFlag(cmd *cobra.Command, flags *pflag.FlagSet, format *output.Format, words []string) {
+	flags.VarP(choice{(*string)(format), words}, "output", "o", "output `format`: "+english.Or(words))
+	offer(cmd, "output", words...)
+}
+
+// offer makes the shell complete a flag with these words.
+func offer(cmd *cobra.Command, flag string, words ...string) {
+	must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)))
 }

@@ -11,6 +11,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/exit"
+	v1 "roster/proto/roster/v1"
 	"roster/server"
 	"roster/server/raftnode"
 )
@@ -99,3 +100,35 @@ func withPermanentExitCode(err error) error {
 // thousand agents connect. Each time, all threads stop for a moment. On a busy
 // host, this delayed heartbeats between members by hundreds of milliseconds.
 func heapFloor() []byte { return make([]byte, 64<<20) }
+
+// addDNSFlags adds the flags of a member's DNS port.
+func addDNSFlags(cmd *cobra.Command, config *server.DNSConfig) {
+	flags := cmd.Flags()
+	flags.StringVar(&config.Listen, "dns-listen", "", "`address` to listen on for DNS, over UDP and TCP (default: none)")
+	flags.StringSliceVar(&config.AllowTransfer, "dns-allow-transfer", nil, "IP addresses or `networks` that may transfer the zone (default: any that has the key, or none)")
+	flags.StringVar(&config.KeyFile, "dns-tsig-key", "", "`file` with the TSIG key that a zone transfer needs, as tsig-keygen writes it")
+	flags.StringSliceVar(&config.Notify, "dns-notify", nil, "IP `addresses` of the name servers to tell when the zone changes")
+}
+
+// timingFlags choose the timeouts between members.
+type timingFlags struct {
+	profile   string
+	roundTrip uint32
+}
+
+func (f *timingFlags) addTo(cmd *cobra.Command, profile, usage string) {
+	cmd.Flags().StringVar(&f.profile, "profile", profile, usage)
+	cmd.Flags().Uint32Var(&f.roundTrip, "round-trip", 0, "longest round trip between two members in `milliseconds`; only for the profile wan")
+	offer(cmd, "profile", "lan", "wan", "relaxed")
+}
+
+// parse returns the profile. It is unspecified if the flags name none.
+func (f *timingFlags) parse(cmd *cobra.Command) (profile v1.TimingProfile, err error) {
+	if f.profile != "" {
+		profile, err = raftnode.ParseProfile(f.profile)
+	}
+	if f.profile != "wan" && cmd.Flags().Changed("round-trip") {
+		err = errors.Join(err, errors.New("--round-trip is for --profile wan alone"))
+	}
+	return profile, err
+}

@@ -8,13 +8,17 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/paint"
 	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
+	filev1 "roster/proto/roster/file/v1"
+	"roster/server/raftnode"
 )
 
 // shell has the input and output of a command, and the flags that all commands
@@ -130,4 +134,28 @@ func addStaleFlag(cmd *cobra.Command, stale *bool) {
 // the response.
 func (sh *shell) printResult(response proto.Message, format string, a ...any) error {
 	return sh.printPlain(response, func(view.Look) string { return fmt.Sprintf(format+"\n", a...) })
+}
+
+// printData prints the result of a command as JSON or YAML. In the table format it prints
+// nothing, because the command says the same with printLine.
+func (sh *shell) printData(result proto.Message) error {
+	return sh.printPlain(result, func(view.Look) string { return "" })
+}
+
+// memberFolder returns the result of a command that writes a member's data folder.
+func memberFolder(dir string, made raftnode.Identity) *filev1.MemberFolder {
+	return &filev1.MemberFolder{
+		Data: dir, Cluster: made.ClusterName, ClusterId: made.ClusterID, Epoch: made.Epoch,
+		Id: made.ID, Name: made.Name, Address: made.Address, RaftAddress: made.RaftAddress,
+	}
+}
+
+// writtenCertificate returns the result of a command that has written a certificate of the
+// cluster's own authority, and other files.
+func writtenCertificate(files identity.Files, others ...string) *filev1.WrittenFiles {
+	written := &filev1.WrittenFiles{Files: append([]string{files.CA, files.Cert}, others...)}
+	if leaf, err := files.Leaf(); err == nil {
+		written.Identity, written.ExpireTime = leaf.URIs[0].String(), timestamppb.New(leaf.NotAfter)
+	}
+	return written
 }

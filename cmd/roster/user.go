@@ -1,12 +1,22 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
+	"roster/client/identity"
 	"roster/cmd/internal/connect"
+	"roster/cmd/internal/contexts"
 	"roster/cmd/internal/view"
+	"roster/proto/english"
+	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -30,4 +40,98 @@ after the snapshot.`,
 		response, err := list(ctx, sh, v1.NewUserServiceClient(link).ListUsers, request)
 		return show(sh, response, explainUnsupported(err), view.Users, response.GetUsers())
 	})
+}
+
+func newUserCreate(sh *shell) *cobra.Command {
+	var role userRole
+	var dir string
+	cmd := &cobra.Command{
+		Use:   "create NAME --role ROLE",
+		Short: "Create a certificate and a config file for a user",
+		Long: `Create a certificate and a config file for a user. A user is a person or a script.
+
+` + rolesHelp + `
+
+The command creates a folder with the certificate, its private key and the config file. The
+user copies these files to ~/.config/roster. To end the user's access, run
+"roster certs revoke user/NAME".
+
+If the cluster uses an external certificate authority, use "roster certs user" instead.`,
+		Example: "  roster user create anna --role operator",
+		Args:    arguments(1, 1),
+	}
+	role.addTo(cmd)
+	cmd.Flags().StringVar(&dir, "out", "", "`folder` to create (default: NAME)")
+	must(cmd.MarkFlagDirname("out"))
+	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		name := args[0]
+		chosen, err := role.get()
+		if err != nil {
+			return err
+		}
+		dir = cmp.Or(dir, name)
+		if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%s exists already\n  fix: choose another folder with --out", dir)
+		}
+		files, config := identity.In(dir), filepath.Join(dir, "config.yaml")
+		if err := errors.Join(identity.ValidateName(name), files.CheckReplace()); err != nil {
+			return err
+		}
+		private, public, err := identity.NewKey()
+		if err != nil {
+			return err
+		}
+		response, err := call(ctx, sh, v1.NewCertificateServiceClient(link).CreateUser, &v1.CreateUserRequest{Name: name, Role: string(chosen), PublicKey: public})
+		if err != nil {
+			return err
+		}
+		if err := writeUserFolder(dir, config, response, private); err != nil {
+			return err
+		}
+		sh.printLine("%s is %s of cluster %s. Copy the content of %s to ~/.config/roster of that user, and delete the folder here.", name, withArticle[chosen], response.GetCluster(), dir)
+		return sh.printData(writtenCertificate(files, config))
+	})
+}
+
+// writeUserFolder creates the folder of a new user. If that fails, it removes the folder.
+func writeUserFolder(dir, config string, user *v1.CreateUserResponse, private []byte) error {
+	err := os.MkdirAll(filepath.Dir(filepath.Clean(dir)), 0o700)
+	if err == nil {
+		err = os.Mkdir(dir, 0o700)
+	}
+	if err != nil {
+		return fmt.Errorf("make folder for the certificate: %w", err)
+	}
+	err = identity.In(dir).Replace(user.GetCertificate().GetAuthorities(), user.GetCertificate().GetCertificate(), private)
+	if own := identity.In(""); err == nil {
+		err = contexts.Save(config, &filev1.Context{Name: user.GetCluster(), Members: user.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(dir))
+	}
+	return nil
+}
+
+var withArticle = map[identity.Role]string{identity.Viewer: "a viewer", identity.Operator: "an operator", identity.Admin: "an admin"}
+
+// rolesHelp is the part of the help text that explains the roles.
+const rolesHelp = `The role says what the user may do:
+
+    viewer    read everything; enough for Prometheus
+    operator  also do the daily work, such as drains, freezes and approvals
+    admin     also change the topology and the members, and save snapshots`
+
+// userRole is the flag --role of commands that issue a user's certificate.
+type userRole struct{ word string }
+
+func (r *userRole) addTo(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&r.word, "role", "", "`role` of the user: viewer, operator or admin")
+	offer(cmd, "role", string(identity.Viewer), string(identity.Operator), string(identity.Admin))
+}
+
+func (r *userRole) get() (identity.Role, error) {
+	if role := identity.Role(r.word); role.IsUser() {
+		return role, nil
+	}
+	return "", fmt.Errorf("--role is %q\n  fix: choose %s", r.word, english.Or(identity.UserRoles()))
 }

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"roster/cmd/internal/connect"
+	v1 "roster/proto/roster/v1"
+)
+
+func newNodeActivate(sh *shell) *cobra.Command {
+	var write nodeWrite
+	var allowStop bool
+	cmd := &cobra.Command{
+		Use:   "activate NODE",
+		Short: "Let Roster manage a node's services",
+		Long: `Let Roster manage a node's services. Until now, the node's agent only reported. It takes
+control of the services that already run, without a restart.
+
+The command fails if the node runs a service that the topology does not place there, because
+Roster would stop this service. To allow this, add --allow-stop.`,
+	}
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "allow Roster to stop services that the topology does not place on this node")
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).ActivateNode, &v1.ActivateNodeRequest{
+			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), AllowStop: allowStop,
+		})
+		return write.printResult(sh, err, response, "Roster now manages %s. Its agent starts and stops services from now on. Those that run continue without a restart.", args[0])
+	})
+}
+
+func newNodeDeactivate(sh *shell) *cobra.Command {
+	var write nodeWrite
+	cmd := &cobra.Command{
+		Use:   "deactivate NODE",
+		Short: "Stop managing a node's services",
+		Long: `Stop managing a node's services. The services continue to run. From now on, the node's agent
+only reports.`,
+		Example: "  roster node deactivate mail-3",
+	}
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).DeactivateNode, &v1.DeactivateNodeRequest{
+			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(),
+		})
+		return write.printResult(sh, err, response, "%s only reports now. Its services continue to run.", args[0])
+	})
+}
+
+func newNodeAdopt(sh *shell) *cobra.Command {
+	var write nodeWrite
+	cmd := &cobra.Command{
+		Use:   "adopt NODE",
+		Short: "Make an agent follow the cluster again after a restore",
+		Long: `Make an agent follow the cluster again after a restore. If the cluster was restored from an
+old snapshot, an agent can have newer assignments than the cluster. The agent then ignores
+the cluster, and its services continue to run.
+
+After this command, the agent accepts the cluster's assignments. If a service should not run
+there, Roster stops it after its replacement is ready.`,
+	}
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).AdoptNode, &v1.AdoptNodeRequest{
+			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(),
+		})
+		return write.printResult(sh, err, response, "%s follows the cluster again, from generation %d on.", args[0], response.GetGeneration())
+	})
+}
+
+func newNodeReplace(sh *shell) *cobra.Command {
+	var write nodeWrite
+	var force bool
+	cmd := &cobra.Command{
+		Use:   "replace NODE",
+		Short: "Let an agent on a new host take over a node",
+		Long: `Let an agent on a new host take over a node, with its slots and settings. After this
+command, write the old node id into the agent's config on the new host. Run "roster agent
+join" there with a new token, and start the agent. The old agent cannot connect again. The
+services on the old host continue to run.
+
+The command fails if the old agent is up. To replace it anyway, add --force.`,
+	}
+	cmd.Flags().BoolVar(&force, "force", false, "replace the agent even if it is up")
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).ReplaceNode, &v1.ReplaceNodeRequest{
+			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), Force: force,
+		})
+		return write.printResult(sh, err, response, "Now start the new agent with the node id %s. The old agent cannot connect again. Its services continue to run.", args[0])
+	})
+}
+
+func newNodeRetry(sh *shell) *cobra.Command {
+	var write nodeWrite
+	cmd := &cobra.Command{
+		Use:   "retry NODE [SERVICE]",
+		Short: "Retry the failed services of a node now",
+		Long: `Retry all failed services of a node now, or only SERVICE. Without this command, Roster and
+the node's agent wait longer after each failure before they try again.`,
+		Example: "  roster node retry mail-3 imap",
+	}
+	cmd = write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		request := &v1.RetryNodeRequest{RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get()}
+		what := "What failed on " + args[0]
+		if len(args) > 1 {
+			request.Service = args[1]
+			what = args[1] + " on " + args[0]
+		}
+		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).RetryNode, request)
+		return write.printResult(sh, err, response, "%s is tried again now.", what)
+	})
+	cmd.Args = arguments(1, 2)
+	return cmd
+}
