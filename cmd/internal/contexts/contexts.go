@@ -17,6 +17,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -84,15 +85,11 @@ func (k Set) Find(name string) (*filev1.Context, error) {
 	if name == "" {
 		return nil, nil
 	}
-	var names []string
-	for _, c := range k.GetContexts() {
-		if c.GetName() == name {
-			return c, nil
-		}
-		names = append(names, c.GetName())
+	if c := slice.Find(k.GetContexts(), (*filev1.Context).GetName, name); c != nil {
+		return c, nil
 	}
 	known := "no file has any"
-	if len(names) > 0 {
+	if names := slice.Map(k.GetContexts(), (*filev1.Context).GetName); len(names) > 0 {
 		slices.Sort(names)
 		known = "known are " + strings.Join(names, ", ")
 	}

@@ -14,6 +14,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -64,7 +65,6 @@ func (c *Cluster) newNodes() error {
 // daemons returns the daemons of one node. The options or the file of nodes say
 // which services share a daemon. Each other service has its own.
 func (c *Cluster) daemons(services []*v1.ServiceClaim) ([]*filev1.DaemonConfig, error) {
-	byName := make(map[string]*filev1.DaemonConfig)
 	var daemons []*filev1.DaemonConfig
 	for _, s := range services {
 		port, err := c.ports.take()
@@ -78,10 +78,9 @@ func (c *Cluster) daemons(services []*v1.ServiceClaim) ([]*filev1.DaemonConfig, 
 		case name == "":
 			name, mode = s.GetName(), v1.ChangeMode_CHANGE_MODE_LIVE
 		}
-		d := byName[name]
+		d := slice.Find(daemons, (*filev1.DaemonConfig).GetName, name)
 		if d == nil {
 			d = &filev1.DaemonConfig{Name: name, Driver: agent.DriverBuiltin, ChangeMode: mode}
-			byName[name] = d
 			daemons = append(daemons, d)
 		}
 		d.Services = append(d.Services, &filev1.ServiceConfig{

@@ -5,6 +5,7 @@
 package mermaid
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -120,10 +121,7 @@ func region(n *v1.NodeStatus) string {
 }
 
 func role(n *v1.NodeStatus) string {
-	if pools := n.GetPools(); len(pools) > 0 {
-		return strings.Join(pools, " + ")
-	}
-	return "no pool"
+	return cmp.Or(strings.Join(n.GetPools(), " + "), "no pool")
 }
 
 // boxes returns one box per node, or one box for many equal nodes.

@@ -9,6 +9,7 @@ import (
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/view"
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 )
@@ -46,11 +47,9 @@ func (m mark) draw(look view.Look) table.Styled {
 // legend returns the explanation of the marks.
 func legend(look view.Look) string {
 	var parts []string
-	for _, m := range []struct {
-		mark mark
-		name string
-	}{{serving, "ready"}, {starting, "starting"}, {standIn, "stand-in"}, {draining, "draining"}, {unknown, "unknown"}} {
-		parts = append(parts, m.mark.draw(look).String()+" "+look.Paint.Dim(m.name))
+	names := map[mark]string{serving: "ready", starting: "starting", standIn: "stand-in", draining: "draining", unknown: "unknown"}
+	for _, m := range []mark{serving, starting, standIn, draining, unknown} {
+		parts = append(parts, m.draw(look).String()+" "+look.Paint.Dim(names[m]))
 	}
 	return " " + strings.Join(parts, "  ")
 }
@@ -177,12 +176,7 @@ func zoneOf(n *v1.NodeStatus) [2]string { return [2]string{n.GetRegion(), n.GetZ
 
 // nodesUp returns how many nodes are up, if not all are.
 func nodesUp(look view.Look, nodes []*v1.NodeStatus) table.Styled {
-	up := 0
-	for _, node := range nodes {
-		if node.GetState() == v1.NodeState_NODE_STATE_UP {
-			up++
-		}
-	}
+	up := len(slice.Filter(nodes, func(n *v1.NodeStatus) bool { return n.GetState() == v1.NodeState_NODE_STATE_UP }))
 	if up < len(nodes) {
 		return table.Paint(look.Paint.Bad, fmt.Sprintf("%d up", up))
 	}

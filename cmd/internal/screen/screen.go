@@ -67,7 +67,12 @@ func (s *Screen) replace(lines []string) error {
 	// With these sequences, terminals show the whole frame at once. Terminals
 	// that do not support them ignore them.
 	out.WriteString(beginUpdate)
-	s.back(&out)
+	if s.drawn > 0 { // the cursor moves to the beginning of the last frame
+		out.WriteByte('\r')
+	}
+	if s.drawn > 1 {
+		fmt.Fprintf(&out, "\x1b[%dA", s.drawn-1)
+	}
 	for i, line := range lines {
 		if i > 0 {
 			out.WriteString("\r\n")
@@ -86,17 +91,6 @@ func (s *Screen) Close() error {
 	}
 	s.hidden, s.drawn = false, 0
 	return s.write("\r\n" + showCursor)
-}
-
-// back moves the cursor to the beginning of the last frame.
-func (s *Screen) back(out *strings.Builder) {
-	if s.drawn == 0 {
-		return
-	}
-	out.WriteByte('\r')
-	if s.drawn > 1 {
-		fmt.Fprintf(out, "\x1b[%dA", s.drawn-1)
-	}
 }
 
 func (s *Screen) write(text string) error {

@@ -4,6 +4,7 @@ package table
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -150,17 +151,7 @@ func (t *Table) pad(line *strings.Builder, c Styled, width int, right bool) {
 // Width returns how many columns a text needs on a terminal. It counts each
 // rune as one, and escape sequences as zero.
 func Width(text string) int {
-	width := 0
-	for i := 0; i < len(text); {
-		if end := escape(text[i:]); end > 0 {
-			i += end
-			continue
-		}
-		_, size := utf8.DecodeRuneInString(text[i:])
-		i += size
-		width++
-	}
-	return width
+	return utf8.RuneCountInString(escape.ReplaceAllString(text, ""))
 }
 
 // Cut shortens a text to a width. It does not break escape sequences.
@@ -170,20 +161,13 @@ func Cut(text string, width int) string {
 	}
 	var out strings.Builder
 	room, styled := width-1, false
-	for i := 0; i < len(text); {
-		if end := escape(text[i:]); end > 0 {
-			out.WriteString(text[i : i+end])
-			styled = text[i:i+end] != reset
-			i += end
-			continue
-		}
-		r, size := utf8.DecodeRuneInString(text[i:])
-		i += size
-		if room <= 0 {
+	for _, next := range piece.FindAllString(text, -1) {
+		if escape.MatchString(next) {
+			styled = next != reset
+		} else if room--; room < 0 {
 			break
 		}
-		out.WriteRune(r)
-		room--
+		out.WriteString(next)
 	}
 	if width > 0 {
 		out.WriteString("…")
@@ -196,17 +180,11 @@ func Cut(text string, width int) string {
 
 const reset = "\x1b[0m"
 
-// escape returns the length of the escape sequence at the beginning of a text,
-// or 0.
-func escape(text string) int {
-	if !strings.HasPrefix(text, "\x1b[") {
-		return 0
-	}
-	if end := strings.IndexByte(text, 'm'); end > 0 {
-		return end + 1
-	}
-	return 0
-}
+var (
+	escape = regexp.MustCompile(`\x1b\[[^m]*m`)
+	// piece matches an escape sequence, or else one character.
+	piece = regexp.MustCompile(escape.String() + `|(?s:.)`)
+)
 
 // Wrap breaks a text at spaces into lines of a width. Longer words are not
 // broken.

@@ -18,6 +18,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"roster/proto/pause"
 	web "roster/server/http"
 )
 
@@ -82,15 +83,10 @@ func (p *Proxy) Run(ctx context.Context, idle time.Duration) error {
 	if idle > 0 {
 		go p.endWhenIdle(ctx, idle, cancel)
 	}
-	stopped := make(chan struct{})
-	go func() {
-		defer close(stopped)
-		<-ctx.Done()
-		_ = server.Close() // this ends Serve
-	}()
+	context.AfterFunc(ctx, func() { _ = server.Close() }) // this ends Serve
 	err := server.Serve(p.listener)
 	cancel(err)
-	<-stopped
+	_ = server.Close() // no connection outlives Run
 	if cause := context.Cause(ctx); errors.Is(cause, ErrIdle) {
 		return cause
 	}
@@ -101,21 +97,12 @@ func (p *Proxy) Run(ctx context.Context, idle time.Duration) error {
 }
 
 func (p *Proxy) endWhenIdle(ctx context.Context, idle time.Duration, end func(error)) {
-	tick := time.NewTicker(idle / 60)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-tick.C:
-			p.mu.Lock()
-			over := p.open == 0 && now.Sub(p.idleSince) >= idle
-			p.mu.Unlock()
-			if over {
-				end(ErrIdle)
-				return
-			}
+	for pause.For(ctx, idle/60) {
+		p.mu.Lock()
+		if p.open == 0 && time.Since(p.idleSince) >= idle {
+			end(ErrIdle)
 		}
+		p.mu.Unlock()
 	}
 }
 

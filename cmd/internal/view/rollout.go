@@ -83,7 +83,6 @@ func rolloutHead(look Look, r *v1.Rollout) string {
 		if until := r.GetCanary().GetPromoteTime(); until != nil {
 			text += " until " + word.Time(until)
 		}
-	default:
 	}
 	text = style(text) + fmt.Sprintf(" · revision %d", r.GetRevision())
 	if r.GetStarts()+r.GetStops() > 0 {
