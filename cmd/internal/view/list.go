@@ -3,12 +3,14 @@ package view
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
 	"roster/fsm/placement"
 	"roster/proto/hostport"
 	"roster/proto/reasons"
+	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -80,4 +82,18 @@ func Revisions(look Look, revisions []*v1.TopologyRevision) string {
 			word.Or(revision.GetActor()), note)
 	}
 	return orNone(t, "No topology was applied yet.")
+}
+
+// Contexts returns the clusters that the command line knows. files has the file
+// of each context, by its name.
+func Contexts(look Look, config *filev1.ClientConfig, files map[string]string) string {
+	t := look.table("", "CONTEXT", "MEMBERS", "CERTIFICATE", "FILE")
+	for _, c := range config.GetContexts() {
+		current := ""
+		if c.GetName() == config.GetCurrent() {
+			current = "*"
+		}
+		t.Row(current, c.GetName(), strings.Join(c.GetMembers(), " "), word.Or(c.GetCert()), files[c.GetName()])
+	}
+	return orNone(t, "No context yet: `roster context --help` shows how a file looks.")
 }

@@ -10,6 +10,8 @@ import (
 
 	"roster/cmd/internal/table"
 	"roster/cmd/internal/word"
+	"roster/fsm/whatif"
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/english"
 	"roster/proto/reasons"
@@ -143,4 +145,65 @@ func Changes(look Look, all []*v1.TopologyChange) string {
 		}
 	}
 	return out.String()
+}
+
+// belowFloors writes the floors that a plan would break. They come first
+// because they matter most.
+func belowFloors(out *strings.Builder, look Look, all []*v1.BelowFloor) {
+	if len(all) == 0 {
+		return
+	}
+	out.WriteString(look.Paint.Bad("The rollout breaks these floors:") + "\n")
+	for _, g := range all {
+		text := fmt.Sprintf("wave %d leaves %s with %d of %d ready", g.GetWave(), Where(g.GetService(), g.GetPart()), g.GetReady(), g.GetFloor())
+		if g.GetReason() != nil {
+			text += ": " + reasons.Text(g.GetReason())
+		}
+		look.sentences(out, "  ", []string{text})
+	}
+	out.WriteString("  Add a node that can run it meanwhile, or lower the floor for the change, or accept it with " + NeedFlag(whatif.NeedAllowBelowFloor) + ".\n\n")
+}
+
+// conflicts writes why the current nodes cannot fill a topology, with the lines
+// of the file that contradict each other.
+func conflicts(out *strings.Builder, look Look, all []*v1.Conflict) {
+	for _, c := range all {
+		out.WriteString(look.Paint.Bad("Conflict: ") + reasons.Text(c.GetReason()) + "\n")
+		t := look.table("LINE", "RULE", "SAYS")
+		t.Indent = "  "
+		for _, r := range c.GetRules() {
+			t.Row(word.Or(reasons.NumberOrEmpty(r.GetLine())), r.GetPath(), reasons.Text(r.GetText()))
+		}
+		out.WriteString(t.String())
+		if len(c.GetRules()) > 1 {
+			out.WriteString("  Change any one of them, and the others can be kept.\n")
+		}
+		out.WriteByte('\n')
+	}
+}
+
+// NeedFlag returns the flag of `topology apply` that accepts a need of a plan.
+func NeedFlag(need string) string { return "--" + strings.ReplaceAll(need, "_", "-") }
+
+// NeedWhy returns why a plan has a need.
+func NeedWhy(plan *v1.Plan, need string) string {
+	switch need {
+	case whatif.NeedAllowStop:
+		if ended := endedServices(plan); len(ended) > 0 {
+			return "it ends " + english.And(ended)
+		}
+		return fmt.Sprintf("it stops %s: more than %d %% of all, or the last ones for some mailboxes", english.Count(plan.GetSummary().GetStops(), "assignment"), whatif.MostStops)
+	case whatif.NeedAllowShortage:
+		return "the registered nodes cannot fill this topology"
+	case whatif.NeedAllowBelowFloor:
+		return "every order of its moves takes a service below its floor"
+	default:
+		return "the members ask for it"
+	}
+}
+
+// endedServices returns the services that no node serves after a plan.
+func endedServices(plan *v1.Plan) []string {
+	ends := slice.Filter(plan.GetNotices(), func(r *v1.Reason) bool { return r.GetCode() == reasons.ServiceEnds })
+	return slice.Map(ends, func(r *v1.Reason) string { return r.GetArgs()["service"] })
 }
