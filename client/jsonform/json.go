@@ -11,11 +11,13 @@ import (
 
 // Marshal writes a message as JSON, indented by two spaces, without a line end.
 func Marshal(m proto.Message) ([]byte, error) {
-	t, err := treeOf(m)
+	compact, err := MarshalCompact(m)
 	if err != nil {
 		return nil, err
 	}
-	return appendJSON(nil, t, "\n"), nil
+	var indented bytes.Buffer
+	err = json.Indent(&indented, compact, "", "  ")
+	return indented.Bytes(), err
 }
 
 // MarshalCompact writes a message as JSON on one line, without a line end. Streams use
@@ -25,7 +27,7 @@ func MarshalCompact(m proto.Message) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return appendJSON(nil, t, ""), nil
+	return appendJSON(nil, t), nil
 }
 
 func treeOf(m proto.Message) (any, error) {
@@ -40,9 +42,8 @@ func treeOf(m proto.Message) (any, error) {
 	return t, nil
 }
 
-// appendJSON writes a tree. newline is a line end and the present indent. If newline is
-// empty, everything is on one line.
-func appendJSON(b []byte, v any, newline string) []byte {
+// appendJSON writes a tree on one line.
+func appendJSON(b []byte, v any) []byte {
 	switch v := v.(type) {
 	case nil:
 		return append(b, "null"...)
@@ -53,37 +54,26 @@ func appendJSON(b []byte, v any, newline string) []byte {
 	case string:
 		return appendString(b, v)
 	case []any:
-		return appendGroup(b, '[', ']', len(v), newline, func(b []byte, i int, inner string) []byte {
-			return appendJSON(b, v[i], inner)
-		})
+		return appendGroup(b, '[', ']', v, appendJSON)
 	case object:
-		return appendGroup(b, '{', '}', len(v), newline, func(b []byte, i int, inner string) []byte {
-			b = append(appendString(b, v[i].key), ':')
-			if inner != "" {
-				b = append(b, ' ')
-			}
-			return appendJSON(b, v[i].value, inner)
-		})
+		return appendGroup(b, '{', '}', v, appendField)
 	}
 	panic(fmt.Sprintf("jsonform: %T in a tree", v))
 }
 
-func appendGroup(b []byte, opening, closing byte, n int, newline string, element func([]byte, int, string) []byte) []byte {
+func appendField(b []byte, f field) []byte {
+	return appendJSON(append(appendString(b, f.key), ':'), f.value)
+}
+
+func appendGroup[T any](b []byte, opening, closing byte, items []T, appendItem func([]byte, T) []byte) []byte {
 	b = append(b, opening)
-	if n == 0 {
-		return append(b, closing)
-	}
-	inner := newline
-	if newline != "" {
-		inner += "  "
-	}
-	for i := range n {
+	for i, item := range items {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = element(append(b, inner...), i, inner)
+		b = appendItem(b, item)
 	}
-	return append(append(b, newline...), closing)
+	return append(b, closing)
 }
 
 // appendString writes a string in quotes. It does not escape <, > and &, since the

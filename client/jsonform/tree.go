@@ -86,10 +86,9 @@ func fieldTree(m protoreflect.Message, fd protoreflect.FieldDescriptor) (any, er
 
 func mapTree(m protoreflect.Map, value protoreflect.FieldDescriptor) (any, error) {
 	keys := make([]protoreflect.MapKey, 0, m.Len())
-	m.Range(func(k protoreflect.MapKey, _ protoreflect.Value) bool {
+	for k := range m.Range {
 		keys = append(keys, k)
-		return true
-	})
+	}
 	slices.SortFunc(keys, func(a, b protoreflect.MapKey) int { return strings.Compare(a.String(), b.String()) })
 	out := make(object, 0, len(keys))
 	for _, k := range keys {

@@ -78,7 +78,7 @@ func appendInline(b []byte, v any, indent string) []byte {
 		return appendText(b, s, indent+"  ")
 	}
 	// All other values are written as in JSON, which is valid YAML.
-	return appendJSON(b, v, "")
+	return appendJSON(b, v)
 }
 
 var (
