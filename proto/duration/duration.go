@@ -6,6 +6,7 @@ package duration
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -41,36 +42,12 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Message + ": " + e.Fix }
 
+// form matches whole numbers without leading zeros, with each unit at most once and in order.
+var form = regexp.MustCompile(`^((0|[1-9]\d*)h)?((0|[1-9]\d*)m)?((0|[1-9]\d*)s)?((0|[1-9]\d*)ms)?$`)
+
 func parse(text string) (time.Duration, bool) {
-	var total time.Duration
-	next := 0 // index of the first unit that may still follow
-	if text == "" {
-		return 0, false
-	}
-	for text != "" {
-		digits := len(text) - len(strings.TrimLeft(text, "0123456789"))
-		value, err := strconv.ParseInt(text[:digits], 10, 64)
-		if err != nil || (digits > 1 && text[0] == '0') {
-			return 0, false
-		}
-		text = text[digits:]
-		letters := len(text) - len(strings.TrimLeft(text, "hms"))
-		found := false
-		for i := next; i < len(units) && !found; i++ {
-			if units[i].name == text[:letters] {
-				if value > int64(Max/units[i].of) {
-					return 0, false
-				}
-				total += time.Duration(value) * units[i].of
-				next, found = i+1, true
-			}
-		}
-		if !found || total > Max {
-			return 0, false
-		}
-		text = text[letters:]
-	}
-	return total, true
+	d, err := time.ParseDuration(text)
+	return d, err == nil && d <= Max && form.MatchString(text)
 }
 
 func explain(text string) *Error {

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -152,15 +153,12 @@ func Title(name string) (message, fix string) {
 	return textFault(name)
 }
 
+var labelKey = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9_./-]*$`)
+
 // LabelKey is the rule for the key of a label.
 func LabelKey(key string) (message, fix string) {
 	const rule = "a label has letters, digits, `-`, `_`, `.` and `/`, begins with a letter, and has at most 63 characters"
-	ok := key != "" && len(key) <= maxLabelKey
-	for i, r := range key {
-		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
-		ok = ok && (letter || i > 0 && (r >= '0' && r <= '9' || strings.ContainsRune("-_./", r)))
-	}
-	if !ok {
+	if len(key) > maxLabelKey || !labelKey.MatchString(key) {
 		return fmt.Sprintf("%s is not a valid label", english.Quote(key)), rule
 	}
 	switch lower := strings.ToLower(key); lower {

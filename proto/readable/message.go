@@ -9,7 +9,7 @@ import (
 func Message(m proto.Message) { message(m.ProtoReflect()) }
 
 func message(m protoreflect.Message) {
-	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+	for f, v := range m.Range {
 		switch {
 		case f.IsMap():
 			entries(f, v.Map())
@@ -24,8 +24,7 @@ func message(m protoreflect.Message) {
 				m.Set(f, changed)
 			}
 		}
-		return true
-	})
+	}
 }
 
 func entries(f protoreflect.FieldDescriptor, m protoreflect.Map) {
@@ -34,14 +33,13 @@ func entries(f protoreflect.FieldDescriptor, m protoreflect.Map) {
 		value   protoreflect.Value
 	}
 	var changed []entry
-	m.Range(func(k protoreflect.MapKey, v protoreflect.Value) bool {
+	for k, v := range m.Range {
 		v, other := value(f.MapValue(), v)
 		key, renamed := value(f.MapKey(), k.Value())
 		if other || renamed {
 			changed = append(changed, entry{k, key.MapKey(), v})
 		}
-		return true
-	})
+	}
 	for _, e := range changed {
 		m.Clear(e.was)
 		m.Set(e.is, e.value)
@@ -57,7 +55,6 @@ func value(f protoreflect.FieldDescriptor, v protoreflect.Value) (clean protoref
 		if text := Text(v.String()); text != v.String() {
 			return protoreflect.ValueOfString(text), true
 		}
-	default:
 	}
 	return v, false
 }

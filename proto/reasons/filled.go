@@ -93,10 +93,9 @@ func (f filler) list(of protoreflect.Message, field protoreflect.FieldDescriptor
 // shallow returns a copy of a message that shares the values of its fields.
 func shallow(m protoreflect.Message) protoreflect.Message {
 	result := m.New()
-	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+	for field, value := range m.Range {
 		result.Set(field, value)
-		return true
-	})
+	}
 	result.SetUnknown(m.GetUnknown())
 	return result
 }

@@ -49,7 +49,7 @@ func (c *Schema) checkText(s source) *Error {
 		if forbidden(r) {
 			return s.fault(RuleCharacters, at, fmt.Sprintf("the character U+%04X cannot be seen or changes how the line is shown", r), "remove the character")
 		}
-		if isSign(r) {
+		if strings.ContainsRune(yamlSigns, r) {
 			if signs++; signs > MaxParts {
 				return s.fault(RuleParts, at, fmt.Sprintf("the file has more than %d parts", MaxParts), c.Shorten)
 			}
@@ -61,14 +61,8 @@ func (c *Schema) checkText(s source) *Error {
 	return nil
 }
 
-// isSign reports whether a character can have a meaning in YAML.
-func isSign(r rune) bool {
-	switch r {
-	case ',', ':', '-', '[', ']', '{', '}', '&', '*', '!', '?', '|', '>', '"', '\'', '#', '\n':
-		return true
-	}
-	return false
-}
+// yamlSigns has the characters that can have a meaning in YAML.
+const yamlSigns = ",:-[]{}&*!?|>\"'#\n"
 
 // forbidden reports whether a character must not be in a file: control
 // characters, invisible characters, and characters that change the direction of
