@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"roster/proto/naming"
-	"roster/proto/pause"
 	"strconv"
 	"time"
 
@@ -11,6 +9,11 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"roster/proto/naming"
+	"roster/proto/pause"
 )
 
 // ClusterIDKey is the metadata key of the cluster id that a call is meant for.
@@ -193,4 +196,28 @@ func contextEnd(ctx context.Context) error {
 func endsBeforeSearch(ctx context.Context, search time.Duration) bool {
 	deadline, ok := ctx.Deadline()
 	return ok && time.Until(deadline) < search+search/2
+}
+
+// ListAll calls a list method until it has all pages, and returns them as one answer.
+// It changes the request.
+func ListAll[Request, Response proto.Message](ctx context.Context, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) (Response, error) {
+	all, err := method(ctx, request)
+	for err == nil {
+		next := field(all, "next_page_token")
+		token := all.ProtoReflect().Get(next)
+		all.ProtoReflect().Clear(next)
+		if token.String() == "" {
+			return all, nil
+		}
+		request.ProtoReflect().Set(field(request, "page_token"), token)
+		var page Response
+		if page, err = method(ctx, request); err == nil {
+			proto.Merge(all, page)
+		}
+	}
+	return all, err
+}
+
+func field(m proto.Message, name protoreflect.Name) protoreflect.FieldDescriptor {
+	return m.ProtoReflect().Descriptor().Fields().ByName(name)
 }

@@ -1,15 +1,18 @@
 package client
 
 import (
+	"context"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
 )
 
 // MaxMessage bounds a message in either direction. The records of ten thousand nodes
@@ -96,4 +99,70 @@ func (c *Client) dialOptions() []grpc.DialOption {
 		options = append(options, grpc.WithContextDialer(c.config.Dial))
 	}
 	return options
+}
+
+// On returns a connection to the one member at an address. It tries no other member,
+// and repeats no call. Closing the client closes the connection.
+func (c *Client) On(address string) (grpc.ClientConnInterface, error) {
+	if err := c.config.checkMember(address); err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return nil, ErrClosed
+	}
+	if c.byAddress[address] == nil {
+		c.byAddress[address] = &member{address: address, client: c}
+	}
+	return c.byAddress[address], nil
+}
+
+// Invoke calls this member once.
+func (m *member) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
+	_, err := m.client.invoke(m.client.outgoing(ctx), m, method, args, reply, opts)
+	return err
+}
+
+// NewStream opens a stream on this member.
+func (m *member) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	return m.client.open(m.client.outgoing(ctx), m, desc, method, opts)
+}
+
+// stream is a stream on one member. It also stores the cluster's time from the reply.
+type stream struct {
+	grpc.ClientStream
+	client *Client
+	member *member
+	// answered means that a message has arrived.
+	answered bool
+}
+
+func (c *Client) open(ctx context.Context, m *member, desc *grpc.StreamDesc, method string, opts []grpc.CallOption) (grpc.ClientStream, error) {
+	conn, err := m.acquire()
+	if err != nil {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
+	s := &stream{client: c, member: m}
+	s.ClientStream, err = conn.NewStream(ctx, desc, method, opts...)
+	if err != nil {
+		return nil, DiagnoseDial(ctx, m.address, c.config.TLS != nil, err, nil)
+	}
+	return s, nil
+}
+
+// RecvMsg receives the next message.
+func (s *stream) RecvMsg(m any) error {
+	err := s.ClientStream.RecvMsg(m)
+	switch {
+	case unavailable(err), ended(err) && !s.answered:
+		s.client.avoid(s.member)
+	case err == nil && !s.answered:
+		s.answered = true
+		// A message has arrived, so the header has arrived too, and Header does not block.
+		if header, err := s.Header(); err == nil {
+			s.client.storeClusterTime(header)
+		}
+	}
+	return err
 }
