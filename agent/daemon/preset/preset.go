@@ -14,6 +14,7 @@ package preset
 import (
 	"embed"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
@@ -39,11 +41,7 @@ func Names() []string {
 	if err != nil {
 		panic(err) // embedded files can always be read
 	}
-	var names []string
-	for _, e := range entries {
-		names = append(names, strings.TrimSuffix(e.Name(), ".yaml"))
-	}
-	return names
+	return slice.Map(entries, func(e fs.DirEntry) string { return strings.TrimSuffix(e.Name(), ".yaml") })
 }
 
 // Apply adds the settings of the named preset to a daemon's config, and reports whether
@@ -99,13 +97,12 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 // fill sets each unset field of `to` to its value in `from`. It merges nested messages,
 // but not lists or maps.
 func fill(to, from protoreflect.Message) {
-	from.Range(func(f protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+	for f, value := range from.Range {
 		switch {
 		case !to.Has(f):
 			to.Set(f, value)
 		case f.Message() != nil && !f.IsList() && !f.IsMap():
 			fill(to.Mutable(f).Message(), value.Message())
 		}
-		return true
-	})
+	}
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"roster/internal/slice"
 )
 
 // ID identifies one process permanently. The kernel reuses pids, but the combination of
@@ -51,11 +53,8 @@ func (id ID) Began() time.Time {
 // Family returns the process itself, then its descendants and the other processes in its
 // Unix session. It omits processes that have ended. The rest of the family may outlive
 // the process.
-func (id ID) Family() (family []ID) {
-	for _, s := range id.family() {
-		family = append(family, s.id())
-	}
-	return family
+func (id ID) Family() []ID {
+	return slice.Map(id.family(), stat.id)
 }
 
 func (id ID) family() []stat {
@@ -99,11 +98,7 @@ func (id ID) family() []stat {
 
 // All returns all visible processes.
 func All() []ID {
-	var found []ID
-	for _, s := range processes() {
-		found = append(found, s.id())
-	}
-	return found
+	return slice.Map(processes(), stat.id)
 }
 
 // Parent returns the parent process.

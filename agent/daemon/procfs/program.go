@@ -78,10 +78,7 @@ func sameFile(x, y string) bool {
 // Program returns the path of the process's executable, even if the file was replaced
 // since. It returns "" if the caller may not inspect the process.
 func (id ID) Program() string {
-	path, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", id.PID))
-	if err != nil {
-		return ""
-	}
+	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", id.PID)) // after an error, it is empty
 	return strings.TrimSuffix(path, " (deleted)")
 }
 

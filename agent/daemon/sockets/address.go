@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"roster/internal/slice"
 	"roster/proto/loopback"
 	v1 "roster/proto/roster/v1"
 )
@@ -51,14 +52,7 @@ func localAddresses() (all []netip.Addr) {
 // Among returns the sockets that are at one of the endpoints. It lets callers reuse one
 // socket list, which is expensive to get on a busy host.
 func Among(all []Socket, endpoints []*v1.Endpoint) []Socket {
-	var found []Socket
-	at := matcher(endpoints)
-	for _, s := range all {
-		if at(s) {
-			found = append(found, s)
-		}
-	}
-	return found
+	return slice.Filter(all, matcher(endpoints))
 }
 
 // matcher returns a function that reports whether a socket is at one of the endpoints.

@@ -7,16 +7,14 @@ import (
 
 	"roster/agent/daemon/procfs"
 	"roster/internal/service"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
 // Ports returns the ports at which a daemon may serve s, which is one of its services: those of
 // its endpoints, and its usual ports unless another service has them.
 func Ports(s *v1.ServiceClaim, services []*v1.ServiceClaim) []uint32 {
-	var ports []uint32
-	for _, e := range s.GetEndpoints() {
-		ports = append(ports, e.GetPort())
-	}
+	ports := slice.Map(s.GetEndpoints(), (*v1.Endpoint).GetPort)
 	for _, port := range service.Of(s.GetName()).OwnPorts() {
 		if len(ports) > 0 && !slices.ContainsFunc(endpointsOf(services), func(e *v1.Endpoint) bool { return e.GetPort() == port }) {
 			ports = append(ports, port)

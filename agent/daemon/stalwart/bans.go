@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"roster/internal/samehost"
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -53,9 +54,7 @@ func (d *Driver) Bans(ctx context.Context) (Bans, error) {
 		}
 	}
 	if len(found.Exposed) > 0 {
-		for _, r := range v.exempt(found.Exposed) {
-			found.Fix = append(found.Fix, a.command(r))
-		}
+		found.Fix = slice.Map(v.exempt(found.Exposed), a.command)
 	}
 	return found, nil
 }
@@ -66,14 +65,8 @@ func (d *Driver) Inspect(ctx context.Context, c *filev1.DaemonCheck) {
 	if err != nil {
 		c.Faults = append(c.Faults, err.Error())
 	}
-	c.Banned, c.Bannable, c.Exempt = texts(bans.Banned), texts(bans.Exposed), bans.Fix
-}
-
-func texts(addresses []netip.Addr) (all []string) {
-	for _, a := range addresses {
-		all = append(all, a.String())
-	}
-	return all
+	c.Banned, c.Bannable = slice.Map(bans.Banned, netip.Addr.String), slice.Map(bans.Exposed, netip.Addr.String)
+	c.Exempt = bans.Fix
 }
 
 // command returns a request as a shell command. curl asks for the password.

@@ -195,7 +195,7 @@ func (v v016) switchPaths(ctx context.Context, a api) error {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx)
-	if err := a.update(ctx, "x:Http", object{"allowedEndpoints": object{"match": next, "else": otherwise}}); err != nil {
+	if err := a.change(ctx, "x:Http", "singleton", object{"allowedEndpoints": object{"match": next, "else": otherwise}}); err != nil {
 		return err
 	}
 	return a.applySettings(ctx)

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"roster/agent/daemon/process"
+	"roster/internal/slice"
 )
 
 // v015 implements version for Stalwart 0.15. That version has a config file for
@@ -154,10 +155,7 @@ func (v v015) allowed(ctx context.Context, a api) (allowed, blocked []netip.Pref
 }
 
 func (v v015) exempt(addresses []netip.Addr) []request {
-	var values [][2]string
-	for _, ip := range addresses {
-		values = append(values, [2]string{ip.String(), ""})
-	}
+	values := slice.Map(addresses, func(ip netip.Addr) [2]string { return [2]string{ip.String(), ""} })
 	return []request{
 		{http.MethodPost, "/api/settings", []any{insertion("server.allowed-ip", values)}},
 		{http.MethodGet, "/api/reload", nil},

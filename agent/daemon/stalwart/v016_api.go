@@ -126,11 +126,6 @@ func (a api) create(ctx context.Context, kind string, o object) (string, error) 
 	return answer.Created["n"].text("id"), nil
 }
 
-// update changes the only object of a kind.
-func (a api) update(ctx context.Context, kind string, changes object) error {
-	return a.change(ctx, kind, "singleton", changes)
-}
-
 // change changes one object.
 func (a api) change(ctx context.Context, kind, id string, changes object) error {
 	var answer struct {

@@ -132,7 +132,7 @@ func (v v016) separatePaths(ctx context.Context, a api, all []listener) error {
 	for i, r := range wanted {
 		match[strconv.Itoa(i)] = object{"if": fmt.Sprintf("listener == '%s' && starts_with(path, '%s')", r.listener, r.path), "then": r.status}
 	}
-	if err := a.update(ctx, "x:Http", object{"allowedEndpoints": object{"match": match, "else": "200"}}); err != nil {
+	if err := a.change(ctx, "x:Http", "singleton", object{"allowedEndpoints": object{"match": match, "else": "200"}}); err != nil {
 		return err
 	}
 	// An error can be ignored, because each process reads the settings when it

@@ -15,6 +15,7 @@ import (
 	"roster/agent/daemon/preset"
 	"roster/agent/daemon/sockets"
 	"roster/internal/samehost"
+	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -118,10 +119,7 @@ func Find(ctx context.Context, hosts []string) (found []*Daemon, notes []string,
 
 // addNeeds writes down what each daemon needs of the others.
 func addNeeds(all []*Daemon) {
-	var configs []*filev1.DaemonConfig
-	for _, d := range all {
-		configs = append(configs, d.Config)
-	}
+	configs := slice.Map(all, func(d *Daemon) *filev1.DaemonConfig { return d.Config })
 	for _, d := range all {
 		for _, needed := range preset.Needs(d.Config, configs) {
 			d.Config.Needs = append(d.Config.Needs, (&Daemon{Config: needed}).Name())
