@@ -2,11 +2,16 @@ package sockets
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"net/netip"
+	"os"
 	"strconv"
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
+
+	"roster/agent/daemon/procfs"
 )
 
 // Sizes of inet_diag_req_v2, inet_diag_sockid and inet_diag_msg, of linux/inet_diag.h.
@@ -76,4 +81,74 @@ func (s Socket) connection() connection {
 		netip.AddrPortFrom(s.IP, binary.BigEndian.Uint16(s.id[:])),
 		netip.AddrPortFrom(address(s.family, s.id[20:]), binary.BigEndian.Uint16(s.id[2:])),
 	}
+}
+
+func namespacePath(pid int) string { return fmt.Sprintf("/proc/%d/ns/net", pid) }
+
+// eachNamespace calls visit for each network namespace of this host, with a process in it. It
+// stops at the first error.
+func eachNamespace(visit func(pid int, in *netlink.Config) error) error {
+	searched := make(map[string]bool)
+	for _, pid := range procfs.PIDs() {
+		name, err := os.Readlink(namespacePath(pid))
+		if err != nil || searched[name] {
+			continue
+		}
+		err = inNamespace(pid, func(pid int, in *netlink.Config) error {
+			searched[name] = true
+			return visit(pid, in)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inNamespace calls visit with the network namespace of a process, unless that has ended. The
+// pid 0 is the caller.
+func inNamespace(pid int, visit func(pid int, in *netlink.Config) error) error {
+	if pid == 0 {
+		return visit(0, nil)
+	}
+	namespace, err := os.Open(namespacePath(pid))
+	if err != nil {
+		return nil
+	}
+	return errors.Join(visit(pid, &netlink.Config{NetNS: int(namespace.Fd())}), namespace.Close())
+}
+
+// Of linux/unix_diag.h: the sizes of unix_diag_req and unix_diag_msg, UDIAG_SHOW_PEER and
+// UNIX_DIAG_PEER.
+const (
+	unixRequestSize, unixRowSize = 24, 16
+	showPeer, peerAttribute      = 4, 2
+)
+
+// UnixPeers maps the inode of each connected Unix socket to the inode of its other end.
+func UnixPeers() (map[string]string, error) {
+	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
+	if err != nil {
+		return nil, fmt.Errorf("listing Unix sockets: %w", err)
+	}
+	defer func() { _ = conn.Close() }()
+	data := make([]byte, unixRequestSize)
+	data[0] = unix.AF_UNIX
+	binary.NativeEndian.PutUint32(data[4:], 1<<Established)
+	binary.NativeEndian.PutUint32(data[12:], showPeer)
+	rows, err := conn.Execute(netlink.Message{Header: netlink.Header{Type: unix.SOCK_DIAG_BY_FAMILY, Flags: netlink.Request | netlink.Dump}, Data: data})
+	if err != nil {
+		return nil, fmt.Errorf("listing Unix sockets: %w", err)
+	}
+	inode := func(b []byte) string { return strconv.FormatUint(uint64(binary.NativeEndian.Uint32(b)), 10) }
+	peers := make(map[string]string)
+	for _, row := range rows {
+		if len(row.Data) < unixRowSize {
+			continue
+		}
+		if peer := attribute(row.Data[unixRowSize:], peerAttribute); len(peer) == 4 {
+			peers[inode(row.Data[4:])] = inode(peer)
+		}
+	}
+	return peers, nil
 }

@@ -2,6 +2,7 @@ package stalwart
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"strings"
 
+	"roster/agent/daemon"
 	"roster/agent/daemon/process"
 )
 
@@ -103,4 +105,20 @@ func (d *Driver) versionAt(ctx context.Context, a api) (version, error) {
 		a.version.Store(&v)
 	}
 	return v, nil
+}
+
+// Software implements daemon.Describer.
+func (f *Foreign) Software() daemon.Software {
+	return daemon.Software{
+		Name: "stalwart", Program: cmp.Or(f.d.config.GetProgram(), "stalwart"), VersionFlag: "--version", ConfigFile: f.d.config.GetConfig(),
+		NeedsPermit: true, GoodbyeAtStop: "imap",
+	}
+}
+
+// Software implements daemon.Describer. Unlike a Foreign, the driver has read Stalwart's config.
+func (d *Driver) Software() daemon.Software {
+	s := (&Foreign{d: d}).Software()
+	s.Own, s.Env, s.KeepsBans = true, d.config.GetEnv(), true
+	s.NeedsPermit, s.ConfigSeries = d.facts.SharedStore, d.facts.Series()
+	return s
 }
