@@ -9,7 +9,6 @@ import (
 
 	"roster/agent/check"
 	"roster/internal/slice"
-	"roster/proto/pause"
 )
 
 // quickCheck is how long a round that ends sessions waits for a new check. A check that takes longer
@@ -94,11 +93,17 @@ func (d *daemonState) awaitCheck(service string) {
 // failsAgain checks again, and reports whether the newest result is a failure of a check that began
 // after the order to end sessions.
 func (d *daemonState) failsAgain(ctx context.Context, ordered time.Time) bool {
+	ctx, cancel := context.WithTimeout(ctx, quickCheck)
+	defer cancel()
 	asked := time.Now()
-	d.hurry()
-	for wait := time.Millisecond; d.health().Began.Before(asked) && time.Since(asked) < quickCheck && pause.For(ctx, wait); {
-		wait *= 2
+	for d.hurry(); ; {
+		updated, s := d.a.reports.updates(), d.health()
+		if ctx.Err() != nil || !s.Began.Before(asked) {
+			return s.Status == check.Fails && !s.Held && !s.Began.Before(ordered)
+		}
+		select {
+		case <-updated:
+		case <-ctx.Done():
+		}
 	}
-	s := d.health()
-	return s.Status == check.Fails && !s.Held && !s.Began.Before(ordered)
 }

@@ -135,7 +135,8 @@ func (w *worker) endDrainSessions(ctx context.Context, s *service, seen daemon.O
 func (w *worker) endSickSessions(ctx context.Context, s *service) {
 	var ender *sessions.Ender
 	var ordered time.Time
-	for wait := decide.CountEvery; pause.For(ctx, wait); {
+	// The jitter keeps the nodes of a store from checking it at the same moment.
+	for wait := pause.Jitter(decide.CountEvery); pause.For(ctx, wait); {
 		t, _ := w.a.held.taskOf(w.name)
 		all := w.a.reports.standings(w.watch.spec.Names())
 		is := all[slices.Index(w.services, s)]
