@@ -181,3 +181,68 @@ var raftSeries = sync.OnceValue(func() *prometheus.Registry {
 	}
 	return registry
 })
+
+// plannedWork adds the series that tell drains and a maintenance from failures.
+func (g gauges) plannedWork(s *v1.Status) {
+	var nodes, members, overdue float64
+	for _, n := range s.GetNodes() {
+		nodes += flag(n.GetPlannedOutage())
+	}
+	for _, m := range s.GetMembers() {
+		members += flag(m.GetPlannedOutage() && m.GetState() == v1.MemberState_MEMBER_STATE_SILENT)
+	}
+	m, phases := s.GetMaintenance(), map[string]float64{}
+	for _, e := range m.GetNodes() {
+		phases[enum.Word(e.GetPhase())]++
+		overdue += flag(e.GetOverdue())
+	}
+	g.put("planned_work", "1 where a node is drained or a maintenance runs, and nothing else is wrong.", flag(s.GetPlannedWork()))
+	g.put("planned_outage_nodes", "Nodes that are suspect or down for planned work, and not overdue.", nodes)
+	g.put("planned_outage_members", "Members that are silent for planned work, and not overdue.", members)
+	g.put("maintenance_running", "1 where a maintenance runs and its caller is connected.", flag(m.GetState() == v1.MaintenanceState_MAINTENANCE_STATE_RUNNING && m.GetConnected()))
+	g.put("maintenance_stopped", "1 where a maintenance has stopped after a failure.", flag(m.GetState() == v1.MaintenanceState_MAINTENANCE_STATE_STOPPED))
+	g.put("maintenance_unattended", "1 where a maintenance runs, and no caller is connected.", flag(m.GetState() == v1.MaintenanceState_MAINTENANCE_STATE_RUNNING && !m.GetConnected()))
+	g.put("maintenance_overdue_nodes", "Nodes of the maintenance whose host or member did not come back in time.", overdue)
+	for _, phase := range enum.Words(v1.MaintenancePhase(0).Descriptor()) {
+		g.put("maintenance_nodes", "Nodes of the maintenance by phase.", phases[phase], "phase", phase)
+	}
+}
+
+// leads reports whether the member that gave a status is the leader.
+func leads(s *v1.Status) bool {
+	return slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool { return m.GetLeader() && m.GetId() == s.GetAnsweredBy() })
+}
+
+// loadOf returns the load if this member leads, and otherwise nil. So a sum over all members counts
+// it once.
+func (c Config) loadOf(ctx context.Context, s *v1.Status) *v1.Load {
+	if !leads(s) {
+		return nil
+	}
+	answer, _ := v1.NewLoadServiceClient(c.API).ListLoad(ctx, &v1.ListLoadRequest{}) // without it, the load has no series
+	return answer.GetLoad()
+}
+
+// collectLoad adds the totals. No series has a node as its label, and an unknown value has none.
+func (g gauges) collectLoad(load *v1.Load) {
+	if load == nil {
+		return
+	}
+	for _, service := range load.GetServices() {
+		for _, s := range service.GetSeries() {
+			g.put("service_load", "Total of a metric over the ready nodes of a service.", s.GetValue(), "service", service.GetService(), "metric", s.GetMetric())
+		}
+	}
+	for _, p := range load.GetPools() {
+		for _, s := range p.GetSeries() {
+			g.put("pool_load", "Total of a metric over the ready services of a pool.", s.GetValue(), "pool", p.GetPool(), "metric", s.GetMetric())
+		}
+		g.put("pool_size", "Size of a pool in nodes.", float64(p.GetSize()), "pool", p.GetPool())
+		g.put("pool_ready_nodes", "Nodes of a pool with a ready service.", float64(p.GetReadyNodes()), "pool", p.GetPool())
+		if p.GetScale() != nil {
+			g.put("pool_load_target", "Target of all ready nodes of a pool with scale.", p.GetTotalTarget(), "pool", p.GetPool(), "metric", p.GetScale().GetMetric())
+			g.put("pool_nodes_without_metric", "Ready nodes of a pool with scale that send no figure for its metric.", float64(len(p.GetNodesWithoutMetric())), "pool", p.GetPool())
+		}
+	}
+	g.put("nodes_without_figures", "Nodes with a ready service that send no figures.", float64(len(load.GetNodesWithoutFigures())))
+}

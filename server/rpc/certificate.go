@@ -13,6 +13,7 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
 	"roster/server/authority"
+	"roster/server/internal/party"
 	"roster/server/loglimit"
 	"roster/server/problem"
 )
@@ -123,4 +124,20 @@ func (c *Certificates) CreateUser(ctx context.Context, r *v1.CreateUserRequest) 
 		c.Expiry.Issued(ctx, certificate, false)
 	}
 	return &v1.CreateUserResponse{Certificate: certificate, Cluster: who.Cluster, Members: state.MemberAddresses()}, err
+}
+
+// users implements UserService.
+type users struct {
+	v1.UnimplementedUserServiceServer
+	Member
+}
+
+// ListUsers implements UserService.
+func (s *users) ListUsers(ctx context.Context, r *v1.ListUsersRequest) (*v1.ListUsersResponse, error) {
+	state, err := s.read(ctx, r.GetStale())
+	if err != nil {
+		return nil, err
+	}
+	page, next, err := pageOf(party.Users(state, s.Expiry.Seen()), party.Key, r)
+	return &v1.ListUsersResponse{Users: page, Index: state.Index(), NextPageToken: next}, err
 }

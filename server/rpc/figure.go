@@ -12,6 +12,7 @@ import (
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/load"
+	"roster/server/internal/scale"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )
@@ -112,4 +113,19 @@ func (f *figures) ReadLoad(ctx context.Context, read *peerv1.ReadLoadRequest) (*
 		answer.Load.Nodes = slices.Collect(board.Nodes([]*v1.Node{n}, r, now))
 	}
 	return &peerv1.ReadLoadResponse{Response: answer}, err
+}
+
+// figuresTimeout is how long a warning waits for the leader's figures.
+const figuresTimeout = 2 * time.Second
+
+// figuresFor returns the figures for warnings about pools with these sizes. If the leader does not
+// answer, there are none, and the warnings say that the load is unknown.
+func (m *Member) figuresFor(ctx context.Context, sizes []*v1.PoolSize) scale.Figures {
+	var all map[string][]*v1.Figure
+	if len(sizes) > 0 {
+		ctx, cancel := context.WithTimeout(ctx, figuresTimeout)
+		defer cancel()
+		all, _ = m.Figures(ctx)
+	}
+	return func(node string) []*v1.Figure { return all[node] }
 }

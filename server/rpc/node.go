@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -8,13 +9,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/record"
-	storev1 "roster/proto/roster/store/v1"
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm"
+	"roster/fsm/record"
 	"roster/proto/readable"
 	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 	"roster/server/auth"
 	"roster/server/internal/values"
 	"roster/server/problem"
@@ -224,4 +224,25 @@ func (n *Nodes) WatchNodes(r *v1.WatchNodesRequest, stream v1.NodeService_WatchN
 	return watchNodes(stream.Context(), n.Machine, r.GetAfterIndex(), r.GetEpoch(), func(c change) error {
 		return stream.Send(&v1.WatchNodesResponse{Index: c.index, Epoch: c.epoch, Nodes: c.nodes, Removed: c.removed, Reset_: c.reset})
 	})
+}
+
+// Queues implements QueueService.
+type Queues struct {
+	v1.UnimplementedQueueServiceServer
+	Member
+}
+
+// MoveQueue implements QueueService.
+func (s *Queues) MoveQueue(ctx context.Context, r *v1.MoveQueueRequest) (*v1.MoveQueueResponse, error) {
+	if err := cmp.Or(requireID("node", r.GetId()), requireID("target node", r.GetTo())); err != nil {
+		return nil, err
+	}
+	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.MoveQueue{Id: r.GetId(), To: r.GetTo(), Daemon: r.GetDaemon(), KeepHeld: r.GetKeepHeld()})
+	return &v1.MoveQueueResponse{Index: result.GetIndex()}, err
+}
+
+// CancelQueueMove implements QueueService.
+func (s *Queues) CancelQueueMove(ctx context.Context, r *v1.CancelQueueMoveRequest) (*v1.CancelQueueMoveResponse, error) {
+	result, err := s.writeNode(ctx, r, &storev1.MoveQueue{Id: r.GetId(), Cancel: true})
+	return &v1.CancelQueueMoveResponse{Index: result.GetIndex()}, err
 }

@@ -5,7 +5,7 @@
 // The package must not decide placements, or whether a node is alive. It owns the
 // connections to other members, but no cluster state.
 //
-// Start reading at NewServer and Register. Each service has its own file. All writes go
+// Start reading at NewServer and Register. The files are named after the services. All writes go
 // through LeaderClient.ProposeAll. Everything exported is safe for concurrent use.
 package rpc
 

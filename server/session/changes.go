@@ -1,6 +1,9 @@
 package session
 
-import "container/list"
+import (
+	"container/list"
+	"time"
+)
 
 // changeList has the nodes whose sessions have changed, each once, with the newest change last.
 // Any number of readers can ask what has changed since they last asked.
@@ -40,4 +43,37 @@ func (c *changeList) after(number uint64) (nodes []string) {
 		nodes = append(nodes, e.Value.(*change).node)
 	}
 	return nodes
+}
+
+// sessionHistory is what a member remembers about ended sessions. The member sends it to
+// each new leader, so that an election does not reset the silence of a node.
+type sessionHistory struct {
+	// past is the last session of each node that has no session here now.
+	past map[string]Seen
+	// since is when the member began to listen for agents, or resumed after an
+	// interruption. lastCall is the time of the last call of pastSessions.
+	since, lastCall time.Time
+}
+
+// pastSessions returns the start of this member's uninterrupted listening, and the last
+// session of each disconnected agent. It is called several times per heartbeat while a
+// leader is known. A gap of more than two heartbeats counts as an interruption: the
+// process was suspended, or agents were looking for another member.
+func (h *Hub) pastSessions(now time.Time) (since time.Time, past []Seen) {
+	state := h.cfg.Machine.State()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if now.Sub(h.history.lastCall) > 2*h.cfg.Heartbeat {
+		h.history.since = now
+	}
+	h.history.lastCall = now
+	for node, s := range h.history.past {
+		if state.Node(node).GetInstance() != s.Instance {
+			delete(h.history.past, node) // the node was removed, or has a new agent
+			h.changes.forget(node)
+			continue
+		}
+		past = append(past, s)
+	}
+	return h.history.since, past
 }

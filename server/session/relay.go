@@ -10,6 +10,7 @@ import (
 
 	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
+	"roster/server/internal/leader"
 )
 
 // Feed regularly updates the leader's Liveness with the leader's own sessions, until
@@ -98,4 +99,48 @@ func toRelay(seen []Seen, now time.Time) []*peerv1.RelaySession {
 			Node: s.Node, Instance: s.Instance, SilentDuration: durationpb.New(max(0, now.Sub(s.Heard))), Unrecorded: s.Unrecorded,
 		}
 	})
+}
+
+// PortWatcher finds the services that ended together with their agent. Its methods must not block.
+type PortWatcher interface {
+	// Heard is called after each heartbeat that could be recorded. session is the
+	// context of the agent's stream.
+	Heard(session context.Context, node string)
+	// Ended is called when a session ends. back reports whether the node has a new one here.
+	Ended(session context.Context, node string, back func() bool)
+	// Closed returns a channel that gets what the leader must be told.
+	Closed() <-chan *peerv1.ClosedPorts
+}
+
+// noPorts is the PortWatcher that finds nothing.
+type noPorts struct{}
+
+func (noPorts) Heard(context.Context, string)              {}
+func (noPorts) Ended(context.Context, string, func() bool) {}
+func (noPorts) Closed() <-chan *peerv1.ClosedPorts         { return nil }
+
+// hasSession reports whether a node's agent has a session with this member.
+func (h *Hub) hasSession(node string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.sessions[node] != nil
+}
+
+// Seen is an agent that has, or had, a session with this member.
+type Seen leader.Seen
+
+// Liveness is the leader's view of which agents are heard by any member.
+type Liveness struct{ *leader.Liveness }
+
+// NewLiveness makes the view of a term that begins now.
+func NewLiveness(heartbeat time.Duration, now time.Time) *Liveness {
+	return &Liveness{leader.NewLiveness(heartbeat, now)}
+}
+
+// Heard records that a source heard a node's agent.
+func (l *Liveness) Heard(source string, s Seen) { l.Liveness.Heard(source, leader.Seen(s)) }
+
+// RecordPast stores when a member began to listen for agents, and its ended sessions.
+func (l *Liveness) RecordPast(member string, since time.Time, past []Seen) {
+	l.Liveness.RecordPast(member, since, slice.Map(past, func(s Seen) leader.Seen { return leader.Seen(s) }))
 }

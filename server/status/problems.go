@@ -3,12 +3,16 @@ package status
 import (
 	"maps"
 	"slices"
+	"strconv"
 
+	"roster/fsm"
+	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/values"
 )
 
 // addProblems reports what is wrong with members, nodes, floors and services, and which slots
@@ -85,4 +89,55 @@ func (t *sentenceWriter) certificate(c *v1.ExpiringCertificate) *v1.Reason {
 		code = reasons.CertificateEnded
 	}
 	return reasons.New(code, t.until(c.GetExpireTime(), "identity", c.GetIdentity(), "renews", reasons.Flag(c.GetRenews()))...)
+}
+
+// claimedTwice returns one reason for each set of nodes that claim the same endpoint.
+func claimedTwice(nodes []*v1.Node) (all []*v1.Reason) {
+	reported := map[string]bool{}
+	for _, server := range floor.FindShared(nodes) {
+		if r := server.Reason(); !reported[r.GetArgs()["nodes"]] {
+			reported[r.GetArgs()["nodes"]], all = true, append(all, r)
+		}
+	}
+	return all
+}
+
+// addIdentities reports nodes with two agents, duplicate endpoints, and renamed nodes.
+func (t *sentenceWriter) addIdentities() {
+	addEach(t, slice.Filter(t.f.nodes, t.f.hasSecondAgent), func(n *v1.Node) *v1.Reason {
+		return reasons.New(reasons.TwoAgents, "node", n.GetId(), "address", n.GetAddress(), "second", n.GetSecondAgent().GetAddress())
+	})
+	addEach(t, t.f.claimedTwice, itself)
+	addEach(t, slice.Filter(t.f.nodes, isRenamed), func(n *v1.Node) *v1.Reason {
+		return reasons.New(reasons.NodeRenamed, "node", n.GetId(), "name", n.GetRenamedTo())
+	})
+}
+
+// addIdentityFixes reports how to give each host its own identity.
+func (t *sentenceWriter) addIdentityFixes() {
+	if nodes := slice.Filter(t.f.nodes, t.f.hasSecondAgent); len(nodes) > 0 {
+		t.addNew(reasons.FixTwoAgents, "node", nodes[0].GetId(), "second", nodes[0].GetSecondAgent().GetAddress())
+	}
+	if len(t.f.claimedTwice) > 0 {
+		t.addNew(reasons.FixSameEndpoint)
+	}
+	t.addFirstNode(reasons.FixForgetName, isRenamed)
+}
+
+func (f *findings) hasSecondAgent(n *v1.Node) bool { return fsm.SecondAgent(n, f.now) != nil }
+
+// invalidValues names the stored values of nodes that today's rules refuse. They stay in
+// force, so they do not degrade the cluster.
+func invalidValues(nodes []*v1.Node) (all []*v1.Reason) {
+	for _, n := range nodes {
+		add := func(faults []values.Fault, byOperator bool) {
+			for _, f := range faults {
+				all = append(all, reasons.With(reasons.New(reasons.InvalidValue,
+					"node", n.GetId(), "key", f.Key, "value", strconv.Quote(f.Value), "setting", reasons.Flag(byOperator)), reasons.Quote(f.Message+"; "+f.Fix)))
+			}
+		}
+		add(values.OfSettings(n.GetSettings()), true)
+		add(values.OfClaims(n.GetClaims()), false)
+	}
+	return all
 }

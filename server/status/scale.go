@@ -3,6 +3,8 @@ package status
 import (
 	"time"
 
+	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -23,4 +25,31 @@ func (t *sentenceWriter) addSizes() {
 		}
 	}
 	addEach(t, all, itself)
+}
+
+// addMissingFigures names the nodes that lack the metric by which their pool scales. That does not
+// degrade the cluster: the pool keeps its nodes.
+func (t *sentenceWriter) addMissingFigures() {
+	for _, missing := range t.in.MissingMetrics {
+		scale := slice.Find(t.in.effective().GetPools(), (*v1.Pool).GetName, missing.GetPool()).GetScale()
+		if scale == nil {
+			continue // the topology has changed since
+		}
+		var old, others []string
+		for _, id := range missing.GetNodes() {
+			if n := t.in.State.Node(id); !record.Live(n) {
+				continue
+			} else if record.SendsFigures(n) {
+				others = append(others, id)
+			} else {
+				old = append(old, id)
+			}
+		}
+		if len(old) > 0 {
+			t.addNew(reasons.NoFigures, "pool", missing.GetPool(), "nodes", reasons.List(old))
+		}
+		if len(others) > 0 {
+			t.add(reasons.OfMissingMetric(missing.GetPool(), scale.GetMetric(), others))
+		}
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -82,4 +83,37 @@ func moving(view rollout.View) bool {
 		}
 	}
 	return false
+}
+
+// settleCanary records the progress of a rollout's canary nodes: they have begun to
+// work, have passed the bake time, or have failed. It reports whether the state changed.
+func (l *Loop) settleCanary(ctx context.Context, state *fsm.State, view rollout.View) bool {
+	order := state.RolloutOrder()
+	if !order.GetOpen() || order.GetCanary() == nil || order.GetPause() != nil || l.canaries.waiting(time.Now()) {
+		return false
+	}
+	result := rollout.EvaluateCanary(view)
+	if result == nil {
+		return false
+	}
+	result.Revision, result.Order = state.Topology().GetRevision(), order.GetOrder()
+	done := l.propose(ctx, &l.canaries, fsm.Command(result))
+	switch {
+	case !done:
+	case result.GetFailure() != nil:
+		l.cfg.Logger.Warn("the canary failed", "rev", result.GetRevision(), "reason", reasons.Text(result.GetFailure()))
+	case result.GetPassed():
+		l.cfg.Logger.Info("the canary passed; the other nodes follow", "rev", result.GetRevision())
+	}
+	return done
+}
+
+// expireFreezes deletes expired freezes. Only agents depend on the deletion, which tells
+// them that a freeze has ended. All other code checks the freeze's end time.
+func (l *Loop) expireFreezes(ctx context.Context) {
+	now := l.cfg.Now()
+	expired := func(f *v1.Freeze) bool { return !freeze.InForce(f, now) }
+	if !l.freezes.waiting(time.Now()) && slices.ContainsFunc(l.cfg.Machine.State().Freezes(), expired) {
+		l.propose(ctx, &l.freezes, fsm.Command(&storev1.DeleteFreezes{Expired: true}))
+	}
 }
