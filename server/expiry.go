@@ -78,9 +78,6 @@ func (m *Member) noteCertificate(ctx context.Context, c *v1.ExpiringCertificate)
 // certificateEnd returns when this member's certificate expires, or the zero time if the
 // member has no certificate.
 func (m *Member) certificateEnd() time.Time {
-	if !m.cfg.secure() {
-		return time.Time{}
-	}
 	leaf, err := m.cfg.TLS.Leaf()
 	if err != nil {
 		return time.Time{}

@@ -60,10 +60,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 // forwardedHeader passes only the cluster id header to the gRPC server. With other
 // headers, a client could forge gRPC metadata such as the caller's identity.
 func forwardedHeader(header string) (string, bool) {
-	if strings.EqualFold(header, client.ClusterIDKey) {
-		return client.ClusterIDKey, true
-	}
-	return "", false
+	return client.ClusterIDKey, strings.EqualFold(header, client.ClusterIDKey)
 }
 
 // callPrefix begins the path of every call.

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -51,12 +52,7 @@ func (c *Cluster) contacts(ctx context.Context, leader string) (map[string]statu
 			}
 		}
 	}
-	var heard []string
-	for id, contact := range contacts {
-		if !contact.Silent {
-			heard = append(heard, id)
-		}
-	}
+	heard := slices.DeleteFunc(slices.Collect(maps.Keys(contacts)), func(id string) bool { return contacts[id].Silent })
 	for id, applied := range c.haveApplied(ctx, c.Raft.AppliedIndex(), heard) {
 		if !applied {
 			contacts[id] = status.Contact{Behind: true}

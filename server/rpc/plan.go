@@ -135,10 +135,7 @@ func decided(state *fsm.State, caller, requestID, id string, rejected bool) (ind
 	if rejected {
 		kind = fsm.EventPlanRejected
 	}
-	events, _, err := state.Events(result.GetIndex()-1, 1) // it returns all events of one entry
-	if err != nil {
-		return 0, false
-	}
+	events, _, _ := state.Events(result.GetIndex()-1, 1) // it returns all events of one entry, or none if they were deleted
 	for _, e := range events {
 		if e.GetIndex() == result.GetIndex() && e.GetKind() == kind && e.GetActor() == caller && e.GetMessage().GetArgs()["plan"] == id {
 			return result.GetIndex(), true

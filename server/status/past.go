@@ -7,10 +7,10 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	v1 "roster/proto/roster/v1"
-
 	"roster/fsm"
 	"roster/fsm/topology"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 )
 
 const (
@@ -28,10 +28,7 @@ func Past(state *fsm.State, r *v1.GetPastStatusRequest, now time.Time) *v1.GetPa
 	answer := &v1.GetPastStatusResponse{Status: pastStatus(state, past), OldestTime: past.Oldest, Changes: slices.Clone(past.Changes)}
 	slices.Reverse(answer.Changes)
 	answer.Changes = answer.Changes[:min(len(answer.Changes), mostChanges)]
-	from := past.Oldest.AsTime()
-	if r.GetStartTime() != nil && r.GetStartTime().AsTime().After(from) {
-		from = r.GetStartTime().AsTime()
-	}
+	from := moment.Later(past.Oldest.AsTime(), r.GetStartTime().AsTime())
 	for _, change := range slices.Backward(past.ChangeTimes) {
 		switch t := change.AsTime(); {
 		case t.Before(past.Time):

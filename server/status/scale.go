@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"time"
 
 	"roster/fsm/record"
@@ -35,20 +36,12 @@ func (t *sentenceWriter) addMissingFigures() {
 		if scale == nil {
 			continue // the topology has changed since
 		}
-		var old, others []string
-		for _, id := range missing.GetNodes() {
-			if n := t.in.State.Node(id); !record.Live(n) {
-				continue
-			} else if record.SendsFigures(n) {
-				others = append(others, id)
-			} else {
-				old = append(old, id)
-			}
-		}
-		if len(old) > 0 {
+		live := slice.Filter(missing.GetNodes(), func(id string) bool { return record.Live(t.in.State.Node(id)) })
+		sends := func(id string) bool { return record.SendsFigures(t.in.State.Node(id)) }
+		if old := slices.DeleteFunc(slices.Clone(live), sends); len(old) > 0 {
 			t.addNew(reasons.NoFigures, "pool", missing.GetPool(), "nodes", reasons.List(old))
 		}
-		if len(others) > 0 {
+		if others := slice.Filter(live, sends); len(others) > 0 {
 			t.add(reasons.OfMissingMetric(missing.GetPool(), scale.GetMetric(), others))
 		}
 	}

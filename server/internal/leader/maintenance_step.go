@@ -130,12 +130,8 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		if why := v.hold(n); why != nil {
 			return verdict{waiting: why}
 		}
-		var serving []string
-		for _, a := range n.GetAssignments() {
-			if a.GetWanted() == v1.Wanted_WANTED_SERVING {
-				serving = append(serving, a.GetService())
-			}
-		}
+		serves := func(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
+		serving := slice.Map(slice.Filter(n.GetAssignments(), serves), (*v1.Assignment).GetService)
 		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
 		return verdict{timed: true, late: reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))}
 	}
@@ -167,12 +163,8 @@ func (v *maintenanceView) working(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	if v.m.GetSettings().GetWork() != maintenance.Restart {
 		return verdict{waiting: e.GetWaiting()}
 	}
-	var running []string
-	for _, c := range n.GetClaims().GetServices() {
-		if !record.Report(n, c.GetName()).GetDaemonStopped() {
-			running = append(running, c.GetName())
-		}
-	}
+	claimed := slice.Map(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetName)
+	running := slices.DeleteFunc(claimed, func(service string) bool { return record.Report(n, service).GetDaemonStopped() })
 	why := v.lags(n)
 	if why == nil && len(running) > 0 {
 		why = reasons.New(reasons.DaemonsStillRun, "services", reasons.List(running))
