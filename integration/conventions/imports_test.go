@@ -49,7 +49,7 @@ var mayImport = []struct {
 	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/internal/traffic", "internal/zone")},
 	{"fsm/planner", []string{"proto", "fsm"}},
 	{"server/internal/scale", []string{"proto", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
-	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/scale")},
+	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/moment", "server/internal/scale")},
 	{"agent/daemon/conformance", []string{"proto", "agent/daemon", "integration"}}, // it is only for tests
 	{"integration/checker", []string{"integration/checker"}},
 
@@ -69,7 +69,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/slice", "agent/internal/decide", "internal/service", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "fsm/internal/traffic", "internal/maintenance"}
+var pure = []string{"internal/slice", "agent/internal/decide", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "fsm/internal/traffic", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",
