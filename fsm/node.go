@@ -56,7 +56,7 @@ func takeEffect(n *v1.Node) {
 	if settings.GetActivated() && n.Mode == v1.AgentMode_AGENT_MODE_OBSERVE {
 		n.Mode = v1.AgentMode_AGENT_MODE_ACT
 	}
-	n.Unplaced = record.Unplaced(n)
+	n.NeedsPool = n.GetNeedsPool() && record.Observes(n)
 	n.Labels = nil
 	if size := len(claims.GetLabels()) + len(settings.GetLabels()); size > 0 {
 		n.Labels = make(map[string]string, size)

@@ -61,14 +61,11 @@ func (d *draft) mirror(n *v1.Node) {
 		}
 	}
 	// Put the services into the pool that a topology import would create for this node.
-	// Services that already have a slot in another pool stay there. An unplaced node gets its
-	// pool by a move.
+	// Services that already have a slot in another pool stay there. A node that needs a pool
+	// gets it only by a move.
 	old, now := poolNameOf(n.GetAssignments()), poolNameOf(kept)
-	if n.GetUnplaced() {
-		now = ""
-	}
 	for i, a := range kept {
-		if a.GetPool() != now && (a.GetPool() == "" || a.GetPool() == old) {
+		if !n.GetNeedsPool() && a.GetPool() != now && (a.GetPool() == "" || a.GetPool() == old) {
 			kept[i] = record.CopyAssignment(a)
 			kept[i].Pool = now
 		}

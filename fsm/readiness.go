@@ -52,7 +52,7 @@ func samePlace(a, b *v1.Node) bool {
 // sameReadiness reports whether the state, assignments and reports are the same
 // objects as before. It is a fast check that compares pointers.
 func sameReadiness(a, b *v1.Node) bool {
-	return a != nil && b != nil && a.GetState() == b.GetState() && a.GetUnplaced() == b.GetUnplaced() &&
+	return a != nil && b != nil && a.GetState() == b.GetState() && a.GetNeedsPool() == b.GetNeedsPool() &&
 		sameSlice(a.GetAssignments(), b.GetAssignments()) && sameSlice(a.GetReports(), b.GetReports())
 }
 

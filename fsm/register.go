@@ -96,7 +96,7 @@ func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *sto
 	// restored from an older one. The agent must not get an empty set.
 	n.Unconfirmed = c.GetReportedGeneration() > 0
 	// After a restore, a node that registers may have had clients before.
-	n.Unplaced = d.since(schema3) && d.effective != nil && record.Observes(n) && !n.GetUnconfirmed()
+	n.NeedsPool = d.since(schema3) && d.effective != nil && record.Observes(n) && !n.GetUnconfirmed()
 	d.emit(&v1.Event{Kind: EventNodeRegistered, Node: n.GetId()})
 	return d.putNode(nil, n)
 }

@@ -32,7 +32,7 @@ func (s *State) FormerPlaces() []*storev1.FormerPlace { return s.former }
 
 // keepNames remembers the places that a node leaves. after is nil for a removed node.
 func (d *draft) keepNames(before, after *v1.Node) {
-	if before == nil || record.Unplaced(before) || !d.since(schema3) {
+	if before == nil || !d.since(schema3) {
 		return
 	}
 	if region := before.GetRegion(); region != "" && region != after.GetRegion() && d.effective.GetDns() != nil {
@@ -40,7 +40,7 @@ func (d *draft) keepNames(before, after *v1.Node) {
 	}
 	for _, a := range before.GetAssignments() {
 		store := record.Store(before, a.GetService())
-		if store == "" || record.Assignment(after, a.GetService()) != nil {
+		if store == "" || a.GetPool() == "" || record.Assignment(after, a.GetService()) != nil {
 			continue
 		}
 		place := &storev1.FormerPlace{Service: a.GetService(), Pool: a.GetPool(), Store: store}
@@ -110,7 +110,7 @@ func sameForZone(a, b *v1.Node) bool {
 // sameVerdicts compares what the rule of traffic reads beyond sameForZone, which has compared the
 // services.
 func sameVerdicts(a, b *v1.Node) bool {
-	return a.GetUnplaced() == b.GetUnplaced() && slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
+	return a.GetNeedsPool() == b.GetNeedsPool() && slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
 		service := x.GetService()
 		return record.Report(a, service).GetState() == record.Report(b, service).GetState() && record.Gone(a, service) == record.Gone(b, service) &&
 			proto.Equal(x.GetUnreadyTime(), y.GetUnreadyTime()) && proto.Equal(x.GetRestartTime(), y.GetRestartTime())

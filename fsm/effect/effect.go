@@ -75,7 +75,6 @@ func Moves(n *v1.Node, moves []*v1.Move, at At) (*v1.Node, []Moved) {
 	}
 	slices.SortFunc(after.Assignments, func(a, b *v1.Assignment) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	after.Generation++
-	after.Unplaced = false // a pool has taken it
 	after.Reports = MarkStarting(after.GetReports(), func(s string) bool { return started[s] || restarted[s] }, at.Now)
 	for _, a := range after.GetAssignments() {
 		if restarted[a.GetService()] && serves(a) {

@@ -123,7 +123,7 @@ func Services(f *v1.Freeze, n *v1.Node) []string {
 // agent carries out no assignments, or the move would end a service that must never
 // stop.
 func ForbiddenByNode(n *v1.Node, m *v1.Move) *v1.Reason {
-	if record.Unplaced(n) && m.GetAction() == v1.Action_ACTION_CHANGE_POOL {
+	if record.Unplaced(n, m.GetService()) && m.GetAction() == v1.Action_ACTION_CHANGE_POOL {
 		return nil // it asks nothing of the agent
 	}
 	if why := eligible.AgentBlocks(n); why != eligible.Yes {

@@ -18,7 +18,7 @@ func Copy(n *v1.Node) *v1.Node {
 		Mode: n.GetMode(), ReturnTime: n.GetReturnTime(), Flaps: n.GetFlaps(), Backoffs: n.GetBackoffs(),
 		Ahead: n.GetAhead(), HostFreeze: n.GetHostFreeze(), Supersedes: n.GetSupersedes(), Unconfirmed: n.GetUnconfirmed(), LocalData: n.GetLocalData(),
 		Process: n.GetProcess(), Address: n.GetAddress(), SecondAgent: n.GetSecondAgent(), RenamedTo: n.GetRenamedTo(), Trust: n.GetTrust(),
-		HostMembers: n.GetHostMembers(), BootId: n.GetBootId(), Daemons: n.GetDaemons(), QueueMove: n.GetQueueMove(), Unplaced: n.GetUnplaced(),
+		HostMembers: n.GetHostMembers(), BootId: n.GetBootId(), Daemons: n.GetDaemons(), QueueMove: n.GetQueueMove(), NeedsPool: n.GetNeedsPool(),
 	}
 }
 

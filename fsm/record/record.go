@@ -15,9 +15,9 @@ import (
 
 // Ready reports whether a node counts for the floor of a service. The service must be
 // assigned to serve there, its last report must pass [Serves], and the node must be up or
-// suspect, and not [Unplaced]. All packages use this definition of ready.
+// suspect. The service must not be [Unplaced]. All packages use this definition of ready.
 func Ready(n *v1.Node, service string) bool {
-	return Verdict(n, service) == v1.Verdict_VERDICT_READY && !Unplaced(n)
+	return Verdict(n, service) == v1.Verdict_VERDICT_READY && !Unplaced(n, service)
 }
 
 // Live reports whether a node is up or suspect, so that its last reports still count.

@@ -1,6 +1,9 @@
 package record
 
-import v1 "roster/proto/roster/v1"
+import (
+	"roster/internal/slice"
+	v1 "roster/proto/roster/v1"
+)
 
 // Verdict returns what is known about a service that should serve on a node. A service that drains
 // or is not assigned has no verdict.
@@ -28,6 +31,13 @@ func Gone(n *v1.Node, service string) bool {
 	return r.GetGone() || r.GetPortClosed() || r.GetRetryTime() != nil || !WasReady(n, service)
 }
 
-// Unplaced reports whether a node joined a cluster with a topology, only observes, and never had
-// a slot. It gets no clients, and counts for no floor.
-func Unplaced(n *v1.Node) bool { return n.GetUnplaced() && Observes(n) }
+// Unplaced reports whether a service is in no pool, on a node that joined a cluster with a topology
+// and only observes. It gets no clients, and counts for no floor.
+func Unplaced(n *v1.Node, service string) bool {
+	return n.GetNeedsPool() && Observes(n) && Assignment(n, service).GetPool() == ""
+}
+
+// UnplacedServices returns the unplaced services that run on a node.
+func UnplacedServices(n *v1.Node) []string {
+	return slice.Filter(slice.Map(n.GetAssignments(), (*v1.Assignment).GetService), func(service string) bool { return Unplaced(n, service) })
+}

@@ -64,7 +64,7 @@ type View struct {
 // database fails, the checks fail on one node after another.
 //
 // Nodes that have been lost for replace_after do not count, because other nodes
-// already have their slots. Neither do nodes that are drained and empty, or unplaced.
+// already have their slots. Neither do nodes that are drained and empty, or still wait for a pool.
 func Decide(v View) *storev1.SafeModeChange {
 	if v.SafeMode == nil && v.fewLost() {
 		return nil
@@ -110,7 +110,7 @@ func (v View) recent() []*v1.Node {
 		at = v.SafeMode.GetStartTime().AsTime()
 	}
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n *v1.Node) bool {
-		if record.Drained(n) || record.Unplaced(n) {
+		if record.Drained(n) || n.GetNeedsPool() && len(record.UnplacedServices(n)) == len(n.GetAssignments()) {
 			return true
 		}
 		if v.Silent(n.GetId()) {

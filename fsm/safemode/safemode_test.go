@@ -315,7 +315,7 @@ func TestSafeModeNamesTheNodesWhoseChecksFailApartFromTheSilent(t *testing.T) {
 func TestNodesWithoutClientsDoNotCount(t *testing.T) {
 	for name, change := range map[string]func(*v1.Node){
 		"drained":  func(n *v1.Node) { n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{}} },
-		"unplaced": func(n *v1.Node) { n.Unplaced, n.Mode = true, v1.AgentMode_AGENT_MODE_OBSERVE },
+		"unplaced": func(n *v1.Node) { n.NeedsPool, n.Mode = true, v1.AgentMode_AGENT_MODE_OBSERVE },
 	} {
 		t.Run(name, func(t *testing.T) {
 			nodes := threeRegions(10)

@@ -31,7 +31,6 @@ func (c *Cluster) checkDNS(effective *v1.Topology, target *placement.Target) ([]
 	for i, n := range after.Nodes {
 		n = record.Copy(n)
 		after.Nodes[i], n.Assignments = n, nil
-		n.Unplaced = n.GetUnplaced() && len(slots[n.GetId()]) == 0
 		for _, service := range slices.Sorted(maps.Keys(slots[n.GetId()])) {
 			n.Assignments = append(n.Assignments, &v1.Assignment{Service: service, Pool: slots[n.GetId()][service], Wanted: v1.Wanted_WANTED_SERVING})
 		}

@@ -7,6 +7,7 @@ import (
 	"roster/fsm/internal/traffic"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -38,26 +39,26 @@ func DrainsOf(plan *v1.Plan) Drains {
 	return all
 }
 
-// nodesWith returns the nodes. An unplaced one has no assignments, unless counts is true for it.
-func (c *Cluster) nodesWith(counts func(*v1.Node) bool) []*v1.Node {
-	hidden := map[string]bool{}
-	for _, n := range c.Nodes {
-		if record.Unplaced(n) && !counts(n) {
-			hidden[n.GetId()] = true
-		}
-	}
-	if len(hidden) == 0 {
+// nodesWith returns the nodes without the assignments of unplaced services, unless counts is true for them.
+func (c *Cluster) nodesWith(counts func(n *v1.Node, service string) bool) []*v1.Node {
+	if !slices.ContainsFunc(c.Nodes, (*v1.Node).GetNeedsPool) {
 		return c.Nodes
 	}
-	return c.editNodes(hidden, func(n *v1.Node) { n.Assignments = nil }).Nodes
+	return slice.Map(c.Nodes, func(n *v1.Node) *v1.Node {
+		if !n.GetNeedsPool() {
+			return n
+		}
+		seen := record.Copy(n)
+		seen.Assignments = slice.Filter(n.GetAssignments(), func(a *v1.Assignment) bool { return !record.Unplaced(n, a.GetService()) || counts(n, a.GetService()) })
+		return seen
+	})
 }
 
-// asksFor reports whether a topology asks for an unplaced node, and not merely for some node: a pool
-// names it, or takes all nodes. The latter waits until all checks of the node have passed.
-func asksFor(effective *v1.Topology, n *v1.Node) bool {
-	starts := func(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING }
-	works := !slices.ContainsFunc(n.GetReports(), starts) && !slices.ContainsFunc(record.Notices(n), record.Notice.MayHideFailure)
+// asksFor reports whether a topology asks for an unplaced service on this node, and not merely on some
+// node: a pool names the node, or takes all nodes. The latter waits until the service is known to work.
+func asksFor(effective *v1.Topology, n *v1.Node, service string) bool {
+	works := record.Serving(n, service) && !record.IsUnknown(record.Report(n, service), v1.Observed_OBSERVED_HEALTH)
 	return slices.ContainsFunc(effective.GetPools(), func(p *v1.Pool) bool {
-		return (len(p.GetNodes()) > 0 || p.GetAll() && works) && eligible.Selects(p)(n)
+		return slices.Contains(p.GetServices(), service) && (len(p.GetNodes()) > 0 || p.GetAll() && works) && eligible.Selects(p)(n)
 	})
 }

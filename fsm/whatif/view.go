@@ -14,7 +14,7 @@ import (
 // Placement returns the input for placement.Place. If the topology is not in force yet, the
 // view has the floors that would be in force right after applying it.
 func (c *Cluster) Placement(effective *v1.Topology) placement.View {
-	nodes := c.nodesWith(func(n *v1.Node) bool { return asksFor(effective, n) })
+	nodes := c.nodesWith(func(n *v1.Node, service string) bool { return asksFor(effective, n, service) })
 	v := placement.View{
 		Topology: effective, Nodes: nodes, Now: c.Now, Floors: map[string]uint32{}, Frozen: freeze.FrozenPlaces(c.Restraints.Freezes, c.Now),
 		Sizes: c.SizesUnder(effective),
@@ -47,7 +47,7 @@ func (c *Cluster) place(effective *v1.Topology) (*placement.Target, error) {
 // previous rollout. It begins with a canary if the policy asks for one, except for the
 // cluster's first topology.
 func (c *Cluster) Rollout(effective *v1.Topology, target *placement.Target) rollout.View {
-	nodes := c.nodesWith(func(n *v1.Node) bool { return len(target.Wanted(effective)[n.GetId()]) > 0 })
+	nodes := c.nodesWith(func(n *v1.Node, service string) bool { return target.Wanted(effective)[n.GetId()][service] != "" })
 	v := rollout.View{
 		Now: c.Now, Topology: effective, Target: target, Nodes: nodes, Floors: c.floorsUnder(effective), Restraints: c.Restraints,
 	}

@@ -264,7 +264,7 @@ func FuzzTextFromNodesStaysText(f *testing.F) {
 			node("10.0.0.1", region, serving("webdav", &v1.Endpoint{Port: 443, Path: path})),
 			node("10.0.0.2", "", stored("one", store)), node(host, region, stored("one", store+"2")),
 		}
-		z, want := zone.Build(answer(in, host + ":1")), 1
+		z, want := zone.Build(answer(in, host+":1")), 1
 		for name, addresses := range z.Addresses {
 			if fault, _ := naming.Domain(name); fault != "" || !z.Has(name) || len(addresses) == 0 {
 				t.Errorf("%q has %v: %s", name, addresses, fault)

@@ -47,7 +47,7 @@ var nodeTexts = map[string]string{
 	NodeAlsoRuns:        `{{nodes . "does" "do"}} not match "requires" of {{or .also "a service"}}, which runs wherever the daemon of {{or .service "its services"}} does` + wants,
 	NodeMayNotStandIn:   `{{nodes . "is" "are"}} in a pool with "stand_in: false"`,
 	NodeDrained:         `{{nodes . "is" "are"}} drained`,
-	NodeUnplaced:        `{{nodes . "is" "are"}} in no pool yet, so no client is sent there`,
+	NodeUnplaced:        `{{.node}} is in no pool for {{list .services}}, so no client is sent there`,
 	NodeObserves:        `{{nodes . "only observes" "only observe"}}`,
 	NodeCordoned:        `{{nodes . "is" "are"}} cordoned`,
 	NodeDown:            `{{if .place}}all of {{part .place}} is down ({{list .nodes}}){{else if .duration}}{{nodes . "has" "have"}} been down for at least {{.duration}}{{else}}{{nodes . "is" "are"}} down{{end}}`,

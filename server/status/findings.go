@@ -66,11 +66,11 @@ type serviceFailure struct {
 // time allowed for a start.
 func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceFailure) {
 	for _, n := range nodes {
-		if n.GetState() == v1.NodeState_NODE_STATE_DOWN || record.Unplaced(n) {
+		if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 			continue
 		}
 		for _, a := range n.GetAssignments() {
-			if a.GetWanted() != v1.Wanted_WANTED_SERVING || record.Ready(n, a.GetService()) {
+			if a.GetWanted() != v1.Wanted_WANTED_SERVING || record.Ready(n, a.GetService()) || record.Unplaced(n, a.GetService()) {
 				continue
 			}
 			r := record.Report(n, a.GetService())

@@ -62,8 +62,8 @@ func isUndecided(p *v1.ProposedPlan) bool {
 // withoutSlot reports whether a node is in observe mode and runs a service that Roster
 // would drain or stop after activation.
 func (t *sentenceWriter) withoutSlot(n *v1.Node) bool {
-	if record.Unplaced(n) {
-		return len(n.GetAssignments()) > 0 && !slices.ContainsFunc(t.f.moves, func(m *v1.Move) bool { return m.GetNode() == n.GetId() })
+	if len(record.UnplacedServices(n)) > 0 {
+		return !slices.ContainsFunc(t.f.moves, func(m *v1.Move) bool { return m.GetNode() == n.GetId() })
 	}
 	return record.Observes(n) && slices.ContainsFunc(t.f.held, func(h rollout.Held) bool {
 		ends := h.Move.GetAction() == v1.Action_ACTION_DRAIN || h.Move.GetAction() == v1.Action_ACTION_STOP

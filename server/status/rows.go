@@ -79,7 +79,7 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 	var unknown []**uint32 // the sums to which an unknown count belongs
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
-			if record.Unplaced(n) {
+			if record.Unplaced(n, a.GetService()) {
 				continue
 			}
 			row := of(a.GetService())

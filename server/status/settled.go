@@ -34,14 +34,11 @@ func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 			}
 			continue
 		}
-		if record.Unplaced(n) {
-			continue
-		}
 		if setPending(n) {
 			return false
 		}
 		for _, a := range n.GetAssignments() {
-			if !record.Ready(n, a.GetService()) || f.kept(n, a) {
+			if !record.Unplaced(n, a.GetService()) && (!record.Ready(n, a.GetService()) || f.kept(n, a)) {
 				return false
 			}
 		}

@@ -105,7 +105,7 @@ func TestANodeThatObservesWithoutASlotKeepsNothingFromSettling(t *testing.T) {
 	report(log, "n-3", func(r *storev1.ReportNode) {
 		r.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}}
 	})
-	s, want := of(log.Machine.State()), []string{"NODE_OBSERVES nodes=n-3", "NODE_UNPLACED nodes=n-3", "FIX_ADD_TO_POOL node=n-3"}
+	s, want := of(log.Machine.State()), []string{"NODE_OBSERVES nodes=n-3", "NODE_UNPLACED node=n-3 services=imap", "FIX_ADD_TO_POOL node=n-3"}
 	if reported := reasons.Keys(s.GetSentences()); !s.GetSettled() || !slices.Equal(reported, want) {
 		t.Errorf("settled is %v, with %q", s.GetSettled(), reported)
 	}

@@ -60,7 +60,7 @@ func wantPlaced(t *testing.T, state *fsm.State, want bool) {
 	t.Helper()
 	s, n := of(state), state.Node("n-3")
 	gets := planner.Cluster(state, state.Effective(), state.Time()).Traffic(nil).GetsClients(n, "imap")
-	named := slices.Contains(reasons.Keys(s.GetSentences()), "NODE_UNPLACED nodes=n-3")
+	named := slices.Contains(reasons.Keys(s.GetSentences()), "NODE_UNPLACED node=n-3 services=imap")
 	if gets != want || record.Ready(n, "imap") != want || (s.GetServices()["imap"].GetReady() == 3) != want || named == want {
 		t.Errorf("want placed %v; it gets clients: %v, status: %v", want, gets, reasons.Keys(s.GetSentences()))
 	}

@@ -31,7 +31,9 @@ func (t *sentenceWriter) addWaits() {
 		}
 	}
 	t.addNodes(reasons.NodeObserves, record.Observes)
-	t.addNodes(reasons.NodeUnplaced, func(n *v1.Node) bool { return record.Unplaced(n) && len(n.GetAssignments()) > 0 })
+	addEach(t, slice.Filter(t.f.nodes, func(n *v1.Node) bool { return len(record.UnplacedServices(n)) > 0 }), func(n *v1.Node) *v1.Reason {
+		return reasons.New(reasons.NodeUnplaced, "node", n.GetId(), "services", reasons.List(record.UnplacedServices(n)))
+	})
 	t.addNodes(reasons.NodeCordoned, isCordoned)
 }
 

@@ -43,14 +43,15 @@ func drawNode(t *rapid.T, id string) *v1.Node {
 	case 8:
 		n.State = v1.NodeState_NODE_STATE_DOWN
 	case 9:
-		n.Mode, n.Unplaced, r.State, r.Gone, r.CheckFailed = v1.AgentMode_AGENT_MODE_OBSERVE, true, serving, false, false
+		n.Mode, n.NeedsPool, r.State, r.Gone, r.CheckFailed = v1.AgentMode_AGENT_MODE_OBSERVE, true, serving, false, false
+		a.Pool = ""
 	}
 	return n
 }
 
 // agentAnswer returns what the agent of a node decides after a member's acknowledgement.
 func agentAnswer(n *v1.Node, rule *whatif.Traffic, now time.Time) Answer {
-	asked := Request{Blocked: Restraint{Observe: n.GetUnplaced()}}
+	asked := Request{Blocked: Restraint{Observe: n.GetNeedsPool()}}
 	for _, a := range n.GetAssignments() {
 		asked.Wanted = a.GetWanted()
 	}
@@ -120,7 +121,7 @@ func TestAllPathsNameTheSameNodes(t *testing.T) {
 			those(func(n *v1.Node) bool { return heard(n) && gets(n) }))
 		// An observer has no gate, and a drain closes the ports only after drain_delay.
 		gated := func(n *v1.Node) bool {
-			return heard(n) && !n.GetUnplaced() && len(n.GetAssignments()) > 0 && n.GetAssignments()[0].GetWanted() == v1.Wanted_WANTED_SERVING
+			return heard(n) && !n.GetNeedsPool() && len(n.GetAssignments()) > 0 && n.GetAssignments()[0].GetWanted() == v1.Wanted_WANTED_SERVING
 		}
 		same("the gate", those(func(n *v1.Node) bool { return gated(n) && agentAnswer(n, rule, now).Gate == 0 }),
 			those(func(n *v1.Node) bool { return gated(n) && gets(n) }))

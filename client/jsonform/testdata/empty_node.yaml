@@ -35,4 +35,4 @@ trust: 0
 daemons: []
 queue_move: null
 boot_id: ""
-unplaced: false
+needs_pool: false

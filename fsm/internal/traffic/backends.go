@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"roster/fsm/record"
+	"roster/internal/slice"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -14,7 +16,7 @@ func (r *Rule) Answer() *v1.Traffic {
 	nodes := make(map[group][]*v1.Node)
 	for _, n := range r.Nodes {
 		for _, claim := range n.GetClaims().GetServices() {
-			if g := groupOf(n, claim.GetName()); !record.Unplaced(n) {
+			if g := groupOf(n, claim.GetName()); !record.Unplaced(n, g.service) {
 				nodes[g] = append(nodes[g], n)
 			}
 		}
@@ -44,15 +46,8 @@ func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {
 
 // regions returns the regions that have names in DNS, sorted.
 func (r *Rule) regions() []string {
-	all := slices.Collect(maps.Keys(r.Topology.GetDns().GetBalancers()))
-	for _, n := range r.Nodes {
-		if !record.Unplaced(n) {
-			all = append(all, n.GetRegion())
-		}
-	}
-	for _, place := range r.Former {
-		all = append(all, place.GetRegion())
-	}
+	all := slices.Concat(slice.Map(r.Nodes, (*v1.Node).GetRegion), slice.Map(r.Former, (*storev1.FormerPlace).GetRegion))
+	all = slices.AppendSeq(all, maps.Keys(r.Topology.GetDns().GetBalancers()))
 	for _, pool := range r.Topology.GetPools() {
 		all = append(all, pool.GetWhere()["region"].GetValues()...)
 	}

@@ -47,7 +47,7 @@ func TestABackendNeverMixesStores(t *testing.T) {
 		{"ready@a ready@b", "all -", "imap-all=0 imap-b=1"},
 		{"ready@a ready@b", "all all", "imap-a=0 imap-b=1"},
 		{"ready@local ready@local", "all all", "imap-0=0 imap-1=1"},
-		{"ready@a unplaced@b unplaced@a", "all new all", "imap=0"},
+		{"ready@a unplaced@b unplaced@a", "all - -", "imap=0"},
 		{"ready@local free@local", "all -", "imap=0"},
 		{"ready@new ready@b ready@c", "all all new", "imap-new=2 imap-new-2=0 imap-b=1"},
 		{"free@a free@a", "- -", "imap=01"},

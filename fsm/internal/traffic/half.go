@@ -32,8 +32,8 @@ func serving(nodes []*v1.Node) iter.Seq2[*v1.Node, *v1.Assignment] {
 		for _, n := range nodes {
 			for _, a := range n.GetAssignments() {
 				// A node that is down and has the flag of a stand-in has lost its slot.
-				counts := a.GetWanted() == v1.Wanted_WANTED_SERVING && (record.Live(n) || !a.GetStandIn()) && !record.Unplaced(n)
-				if counts && !yield(n, a) {
+				counts := a.GetWanted() == v1.Wanted_WANTED_SERVING && (record.Live(n) || !a.GetStandIn())
+				if counts && !record.Unplaced(n, a.GetService()) && !yield(n, a) {
 					return
 				}
 			}

@@ -35,7 +35,10 @@ func (r *Rule) storesOfPools() map[string]poolStores {
 	for _, n := range r.Nodes {
 		for _, claim := range n.GetClaims().GetServices() {
 			service := claim.GetName()
-			if a := record.Assignment(n, service); a != nil && !record.Unplaced(n) {
+			if record.Unplaced(n, service) {
+				continue
+			}
+			if a := record.Assignment(n, service); a != nil {
 				stores[service] = stores[service].with(a.GetPool(), groupOf(n, service))
 			} else if pool := poolOfDrained(n, service); pool != nil {
 				stores[service] = stores[service].with(pool.GetName(), groupOf(n, service))
@@ -152,7 +155,7 @@ func drainedPools(c Cluster) func(n *v1.Node, service string) *v1.Pool {
 		}
 	}
 	return func(n *v1.Node, service string) *v1.Pool {
-		if !drained(n) || record.Unplaced(n) {
+		if !drained(n) {
 			return nil
 		}
 		for i, p := range c.Topology.GetPools() {

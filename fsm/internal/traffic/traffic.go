@@ -43,7 +43,7 @@ func New(c Cluster) *Rule { return &Rule{c, CountHalf(c.Nodes), sharesOf(c)} }
 func (r *Rule) GetsClients(n *v1.Node, service string) bool {
 	h := r.half[groupOf(n, service)]
 	switch verdict := record.Verdict(n, service); {
-	case record.Unplaced(n):
+	case record.Unplaced(n, service):
 		return false
 	case verdict == v1.Verdict_VERDICT_SICK:
 		return !h.closes(n, service) || r.keepsClients(n, service)
@@ -74,7 +74,7 @@ func (r *Rule) Refused(n *v1.Node, now time.Time) (all []*v1.RefusedService) {
 		service := claim.GetName()
 		a := record.Assignment(n, service)
 		fails := a.GetWanted() == v1.Wanted_WANTED_SERVING && record.Fails(record.Report(n, service))
-		if (fails || record.Unplaced(n)) && !r.GetsClients(n, service) {
+		if (fails || record.Unplaced(n, service)) && !r.GetsClients(n, service) {
 			lasts := a.GetUnreadyTime() != nil && now.Sub(a.GetUnreadyTime().AsTime()) >= downAfter
 			ends := lasts && r.half[groupOf(n, service)].closes(n, service) && !r.keepsClients(n, service)
 			all = append(all, &v1.RefusedService{Service: service, EndSessions: ends})

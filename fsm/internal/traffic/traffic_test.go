@@ -38,7 +38,7 @@ func nodesOf(words string) (nodes []*v1.Node) {
 		case "down", "replaced":
 			n.State, a.StandIn = v1.NodeState_NODE_STATE_DOWN, state == "replaced"
 		case "unplaced":
-			n.Unplaced, n.Mode = true, v1.AgentMode_AGENT_MODE_OBSERVE
+			n.NeedsPool, n.Mode = true, v1.AgentMode_AGENT_MODE_OBSERVE
 		}
 		switch state {
 		case "ready", "unplaced", "starting", "broken", "born-sick": // they are ready, or never were

@@ -66,8 +66,6 @@ func (c *checker) noteOverload() {
 			cause += "/maintenance"
 		} else if c.said != nil && (len(c.said.Waiting) > 0 || !c.said.RolloutDone) {
 			cause += "/held-moves"
-		} else if c.anyHost(Client{}, func(_ string, h Host) bool { return h.Drain != "" }) {
-			cause += "/drained-node"
 		}
 		c.noteFailure(overloaded(p.Name), cause, fmt.Sprintf("pool %s has %d nodes for the load of %d", p.Name, working, p.Needed))
 	}

@@ -765,8 +765,8 @@ type HeartbeatAck struct {
 	// that issues certificates. An agent whose files have another hash renews its
 	// certificate. 0 if the authority is external.
 	Trust uint32 `protobuf:"varint,4,opt,name=trust,proto3" json:"trust,omitempty"`
-	// The services that get no clients because they fail, or because the node is
-	// unplaced. The agent refuses their new clients until the next
+	// The services that get no clients because they fail, or because they are
+	// in no pool. The agent refuses their new clients until the next
 	// acknowledgement, and for at most 10 s. If this list grows or shrinks, the
 	// member repeats its last acknowledgement at once.
 	Refused []*RefusedService `protobuf:"bytes,6,rep,name=refused,proto3" json:"refused,omitempty"`

@@ -886,9 +886,9 @@ type Node struct {
 	// The kernel's id of the host's current boot. Agents report it from
 	// capability 3.
 	BootId string `protobuf:"bytes,60,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
-	// The node joined a cluster with a topology, only observes, and never had a
-	// slot in a pool. It gets no clients, and counts for no floor.
-	Unplaced      bool `protobuf:"varint,61,opt,name=unplaced,proto3" json:"unplaced,omitempty"`
+	// The node joined a cluster with a topology, and has only observed since. Its
+	// services get clients, and count for floors, only once they are in a pool.
+	NeedsPool     bool `protobuf:"varint,61,opt,name=needs_pool,json=needsPool,proto3" json:"needs_pool,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1182,9 +1182,9 @@ func (x *Node) GetBootId() string {
 	return ""
 }
 
-func (x *Node) GetUnplaced() bool {
+func (x *Node) GetNeedsPool() bool {
 	if x != nil {
-		return x.Unplaced
+		return x.NeedsPool
 	}
 	return false
 }
@@ -3324,7 +3324,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\xa9\f\n" +
+	"refuseTime\"\xac\f\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3372,8 +3372,9 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\adaemons\x18F \x03(\v2\x17.roster.v1.DaemonReportR\adaemons\x123\n" +
 	"\n" +
 	"queue_move\x18G \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x12\x17\n" +
-	"\aboot_id\x18< \x01(\tR\x06bootId\x12\x1a\n" +
-	"\bunplaced\x18= \x01(\bR\bunplaced\x1a9\n" +
+	"\aboot_id\x18< \x01(\tR\x06bootId\x12\x1d\n" +
+	"\n" +
+	"needs_pool\x18= \x01(\bR\tneedsPool\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"d\n" +

@@ -1,5 +1,5 @@
 # A pool is far above its target, and the only other node is drained. Status calls that planned work.
-breaks status/overload/drained-node
+breaks status/overload
 cluster imap webdav seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
