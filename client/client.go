@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+
+	"roster/internal/slice"
 )
 
 // ErrClosed means that the client was closed.
@@ -77,10 +79,7 @@ func (c *Client) Close() error {
 	c.closed = true
 	members := slices.Collect(maps.Values(c.byAddress))
 	c.mu.Unlock()
-	var errs []error
-	for _, m := range members {
-		errs = append(errs, m.close())
-	}
+	errs := slice.Map(members, (*member).close)
 	return errors.Join(errs...)
 }
 

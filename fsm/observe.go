@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -82,10 +83,7 @@ func (d *draft) mirror(n *v1.Node) {
 }
 
 func poolNameOf(set []*v1.Assignment) string {
-	var services []string
-	for _, a := range set {
-		services = append(services, a.GetService())
-	}
+	services := slice.Map(set, (*v1.Assignment).GetService)
 	return topology.PoolName(services)
 }
 

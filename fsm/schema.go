@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/internal/schema"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -60,11 +61,7 @@ func (s *State) RefuseNewerSchema(c *storev1.Command) *storev1.Result {
 
 // MembersBelow returns the names of the members that keep the cluster below a schema.
 func (s *State) MembersBelow(n uint32) (names []string) {
-	for _, m := range s.Members() {
-		if m.GetMaxSchema() < n {
-			names = append(names, m.GetName())
-		}
-	}
+	names = slice.Map(slice.Filter(s.Members(), func(m *v1.Member) bool { return m.GetMaxSchema() < n }), (*v1.Member).GetName)
 	slices.Sort(names)
 	return names
 }

@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -87,10 +88,7 @@ func (m *fixer) down(g *lossGroup, keys []int) (ids []string) {
 // sharedStore returns the fix for mailboxes that only one node can serve: a store
 // that other nodes can reach.
 func sharedStore(gone []mailboxes) *v1.Reason {
-	var services []string
-	for _, m := range gone {
-		services = append(services, m.service)
-	}
+	services := slice.Map(gone, func(m mailboxes) string { return m.service })
 	slices.Sort(services)
 	return reasons.New(reasons.FixStorage, "services", reasons.List(slices.Compact(services)))
 }

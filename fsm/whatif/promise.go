@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -120,10 +121,7 @@ func (s *lossAnalysis) lossReason(g *lossGroup, lost []string) *v1.Reason {
 	if label := labelOf[g.kind]; label != "" {
 		r = reasons.New(reasons.LossNotSurvived, "place", label+"="+g.name)
 	}
-	var gone []string
-	for _, i := range g.atOnce {
-		gone = append(gone, s.keys[i])
-	}
+	gone := slice.Map(g.atOnce, func(i int) string { return s.keys[i] })
 	if len(gone) > 0 {
 		reasons.With(r, reasons.New(reasons.ServiceLost, "services", reasons.List(gone)))
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"roster/internal/slice"
 	"roster/internal/zone"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -36,8 +37,5 @@ func recordsFile(in *v1.Traffic, o Options) (File, error) {
 }
 
 func zoneNotes(in *v1.Traffic) (notes []Note) {
-	for _, text := range reasons.Texts(slices.Concat(zone.Check(in))) {
-		notes = append(notes, Note{NotPublished, text})
-	}
-	return notes
+	return slice.Map(reasons.Texts(slices.Concat(zone.Check(in))), func(text string) Note { return Note{NotPublished, text} })
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"roster/internal/slice"
 )
 
 // ports has the listeners by their ports.
@@ -93,10 +95,7 @@ func (c *Config) addListeners(o Options) error {
 }
 
 func (c *Config) names() (all []string) {
-	for _, b := range c.Backends {
-		all = append(all, b.Name)
-	}
-	return all
+	return slice.Map(c.Backends, func(b *Backend) string { return b.Name })
 }
 
 // share adds a second web service to a port. JMAP gets the requests that have no path of WebDAV,

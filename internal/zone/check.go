@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"roster/internal/slice"
 	"roster/proto/duration"
 	"roster/proto/naming"
 	"roster/proto/reasons"
@@ -103,10 +104,7 @@ func changedStores(before, after *v1.Traffic) (warnings []*v1.Reason) {
 		i := slices.IndexFunc(was.backends, func(old backend) bool { return old.isMain() && old.GetService() == b.GetService() })
 		several, had := b.GetName() != b.GetService(), i >= 0 && was.dns != nil && was.backends[i].GetName() != b.GetService()
 		if b.isMain() && (several && !had || had && !sameStore(b, was.backends[i])) {
-			var nodes []string
-			for _, s := range b.GetServers() {
-				nodes = append(nodes, s.GetNode())
-			}
+			nodes := slice.Map(b.GetServers(), (*v1.BackendServer).GetNode)
 			warnings = append(warnings, reasons.New(reasons.DNSOneStore, "name", label(b.GetService())+"."+p.origin, "nodes", reasons.List(nodes)))
 		}
 	}
@@ -121,9 +119,7 @@ func sameStore(a, b backend) bool {
 // names returns the names of the backends, sorted.
 func names(c *v1.Traffic) (all []string) {
 	p := newPublisher(c)
-	for _, b := range slices.Concat(p.backends, p.aliases) {
-		all = append(all, p.name(b))
-	}
+	all = slice.Map(slices.Concat(p.backends, p.aliases), p.name)
 	slices.Sort(all)
 	return all
 }

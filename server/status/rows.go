@@ -109,6 +109,11 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 	for _, sum := range unknown {
 		*sum = nil
 	}
+	countSharedOnce(s, nodes)
+}
+
+// countSharedOnce corrects the ready counts of the services with a server that several nodes claim.
+func countSharedOnce(s *v1.Status, nodes []*v1.Node) {
 	if shared := floor.FindShared(nodes); len(shared) > 0 {
 		ready := floor.CountServers(nodes, nil)
 		for _, server := range shared {

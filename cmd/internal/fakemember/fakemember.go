@@ -120,10 +120,7 @@ func (m *Member) Calls(method string) []Call {
 func (m *Member) AllCalls() (methods []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, call := range m.calls {
-		methods = append(methods, call.Method)
-	}
-	return methods
+	return slice.Map(m.calls, func(call Call) string { return call.Method })
 }
 
 func (m *Member) next(ctx context.Context, method string, request proto.Message) (proto.Message, error) {

@@ -136,10 +136,7 @@ func withLastError(lines []string, frame Frame, look view.Look) []string {
 
 // wrapped returns a text in a colour, as lines that fit the screen.
 func wrapped(look view.Look, style func(string) string, text string) (lines []string) {
-	for _, part := range table.Wrap(text, max(look.Width-2, 20)) {
-		lines = append(lines, " "+style(part))
-	}
-	return lines
+	return slice.Map(table.Wrap(text, max(look.Width-2, 20)), func(part string) string { return " " + style(part) })
 }
 
 // firstFew limits the number of sentences, so that they do not fill the screen.
