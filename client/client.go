@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-
-	"roster/internal/slice"
 )
 
 // ErrClosed means that the client was closed.
@@ -79,7 +77,10 @@ func (c *Client) Close() error {
 	c.closed = true
 	members := slices.Collect(maps.Values(c.byAddress))
 	c.mu.Unlock()
-	errs := slice.Map(members, (*member).close)
+	var errs []error
+	for _, m := range members {
+		errs = append(errs, m.close())
+	}
 	return errors.Join(errs...)
 }
 
