@@ -26,6 +26,8 @@ func TestAProbeWithoutAResultMakesHealthUnknown(t *testing.T) {
 		"wrong setting":                {[2]error{nil, wrongTLS}, isServing, true},
 		"all ports are for a balancer": {[2]error{probe.ErrDistrusted, probe.ErrDistrusted}, isServing, true},
 		"another port has the proof":   {[2]error{probe.ErrDistrusted, nil}, isServing, false},
+		"all ports refuse":             {[2]error{probe.ErrRefused, probe.ErrRefused}, v1.ServiceState_SERVICE_STATE_FAILING, false},
+		"the first port refuses":       {[2]error{probe.ErrRefused, nil}, v1.ServiceState_SERVICE_STATE_FAILING, false},
 		"another port fails":           {[2]error{wrongTLS, probe.ErrRefused}, v1.ServiceState_SERVICE_STATE_FAILING, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -46,7 +48,7 @@ func TestAProbeWithoutAResultMakesHealthUnknown(t *testing.T) {
 				advance(time.Minute)
 				got := r.report("imap")
 				unknown := slices.ContainsFunc(got.GetNotices(), func(n *v1.Notice) bool { return n.GetUnknown() == v1.Observed_OBSERVED_HEALTH })
-				if got.GetState() != c.state || unknown != c.unknown {
+				if got.GetState() != c.state || unknown != c.unknown || got.GetGone() != (name == "all ports refuse") {
 					t.Errorf("reported %v", got)
 				}
 				broken.Store(false)

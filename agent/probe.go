@@ -113,12 +113,23 @@ func (s *service) probeEndpoints(ctx context.Context) error {
 		if err == nil {
 			s.slowest = max(s.slowest, time.Since(began))
 		}
+		if errors.Is(err, probe.ErrRefused) && s.acceptsBeside(ctx, e) {
+			// The service is sick and not gone. So one wrong port in all configs closes no node.
+			return errors.New(err.Error())
+		}
 		if err != nil && !errors.Is(err, probe.ErrUnknown) {
 			return err
 		}
 		results = append(results, err)
 	}
 	return cmp.Or(withoutExcused(results)...)
+}
+
+// acceptsBeside reports whether another endpoint of the service accepts connections.
+func (s *service) acceptsBeside(ctx context.Context, refused *v1.Endpoint) bool {
+	return slices.ContainsFunc(s.claim.GetEndpoints(), func(e *v1.Endpoint) bool {
+		return e != refused && !errors.Is(s.probeOnce(ctx, e), probe.ErrRefused)
+	})
 }
 
 func (s *service) probeOnce(ctx context.Context, e *v1.Endpoint) error {

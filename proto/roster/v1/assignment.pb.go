@@ -403,7 +403,7 @@ type ServiceReport struct {
 	// The agent is gone, and the service's port refuses a member. Members set it.
 	// The service is lost at once, without down_after.
 	PortClosed bool `protobuf:"varint,12,opt,name=port_closed,json=portClosed,proto3" json:"port_closed,omitempty"`
-	// The failure is certain: there is no process, a port refuses connections, or
+	// The failure is certain: there is no process, all ports refuse connections, or
 	// no probe has passed since the start. Only the state `failing` has it.
 	Gone bool `protobuf:"varint,13,opt,name=gone,proto3" json:"gone,omitempty"`
 	// The set has stop_daemons, and no process that the agent manages is left of

@@ -197,7 +197,7 @@ const (
 	Verdict_VERDICT_UNSPECIFIED Verdict = 0
 	// Its probe and its check pass.
 	Verdict_VERDICT_READY Verdict = 1
-	// It has no process, its port refuses connections, or no probe has passed
+	// It has no process, its ports refuse connections, or no probe has passed
 	// since its start.
 	Verdict_VERDICT_GONE Verdict = 2
 	// It accepts connections, but its probe or its check fails or hangs.
