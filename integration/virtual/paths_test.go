@@ -23,8 +23,8 @@ type paths struct {
 	answers map[judge.Start]answer
 	// endpoints are those of the watch, by node.
 	endpoints map[string][]*v1.Endpoint
-	files map[judge.Path]*file
-	zone  zone
+	files     map[judge.Path]*file
+	zone      zone
 	// known has the clients that have once found a node. Before that, nobody uses their path.
 	known map[judge.Client]bool
 	// shown is what the timeline has said last of each service and store.
