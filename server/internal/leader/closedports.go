@@ -57,6 +57,9 @@ func (l *Liveness) RecordClosedPorts(c *peerv1.ClosedPorts) {
 	channel.Offer(l.urgent, struct{}{})
 }
 
+// Urgent returns a channel that gets an element when TakeClosedPorts may have a result.
+func (l *Liveness) Urgent() <-chan struct{} { return l.urgent }
+
 // TakeClosedPorts returns and forgets what RecordClosedPorts got, sorted by node. It leaves out
 // the agents that have a session with any member.
 func (l *Liveness) TakeClosedPorts() (all []*peerv1.ClosedPorts) {

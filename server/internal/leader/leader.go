@@ -133,7 +133,7 @@ func (l *Loop) Run(ctx context.Context, liveness *Liveness) error {
 		if !pause.For(ctx, min(3*time.Since(began), l.cfg.Tick)) {
 			break
 		}
-		l.wait(ctx, seen, changed, liveness.urgent, tick)
+		l.wait(ctx, seen, changed, liveness.Urgent(), tick)
 	}
 	return ctx.Err()
 }

@@ -6,6 +6,7 @@ import (
 
 	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
+	v1 "roster/proto/roster/v1"
 	"roster/server/internal/load"
 )
 
@@ -43,6 +44,12 @@ func (l *Liveness) Record(source string, m *peerv1.RelayRequest, now time.Time) 
 	if m.GetFull() {
 		l.RecordPast(m.GetMember(), now.Add(-m.GetListeningDuration().AsDuration()), fromRelay(m.GetPast(), now))
 	}
+}
+
+// Figures returns the newest figures of a node, or nil if they are older than about 15 s. They may
+// include services that are not ready. Callers must not change them.
+func (l *Liveness) Figures(node string, now time.Time) []*v1.Figure {
+	return l.board.Figures(node, now)
 }
 
 // Board returns the figures of this term, with their totals and history.
