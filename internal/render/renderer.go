@@ -37,7 +37,7 @@ type Renderer struct {
 func (r Renderer) Render(ctx context.Context, conn grpc.ClientConnInterface) (File, error) {
 	limited, cancel := r.Limit(ctx)
 	defer cancel()
-	answer, err := v1.NewEndpointServiceClient(conn).GetBackends(limited, &v1.GetBackendsRequest{Stale: r.Stale})
+	answer, err := v1.NewBackendServiceClient(conn).GetBackends(limited, &v1.GetBackendsRequest{Stale: r.Stale})
 	traffic := answer.GetTraffic()
 	if status.Code(err) == codes.Unimplemented && r.Compute != nil {
 		traffic, err = r.Compute(ctx, conn)

@@ -14,23 +14,29 @@ import (
 // backendsPause is the shortest time between two answers of a watch.
 const backendsPause = 100 * time.Millisecond
 
-// GetBackends implements EndpointService.
-func (e *Endpoints) GetBackends(ctx context.Context, r *v1.GetBackendsRequest) (*v1.GetBackendsResponse, error) {
-	state, err := e.read(ctx, r.GetStale())
+// backendServer implements BackendService.
+type backendServer struct {
+	v1.UnimplementedBackendServiceServer
+	Member
+}
+
+// GetBackends implements BackendService.
+func (b *backendServer) GetBackends(ctx context.Context, r *v1.GetBackendsRequest) (*v1.GetBackendsResponse, error) {
+	state, err := b.read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
 	}
-	return &v1.GetBackendsResponse{Traffic: e.backends().Answer(state), Index: state.Index()}, nil
+	return &v1.GetBackendsResponse{Traffic: b.backends().Answer(state), Index: state.Index()}, nil
 }
 
-// WatchBackends implements EndpointService. It looks after each pause, because weights also change
+// WatchBackends implements BackendService. It looks after each pause, because weights also change
 // when a plan is ready, without a new state.
-func (e *Endpoints) WatchBackends(r *v1.WatchBackendsRequest, stream v1.EndpointService_WatchBackendsServer) error {
-	ctx, source := stream.Context(), e.backends()
+func (b *backendServer) WatchBackends(r *v1.WatchBackendsRequest, stream v1.BackendService_WatchBackendsServer) error {
+	ctx, source := stream.Context(), b.backends()
 	var rule *whatif.Traffic
 	var sent *v1.Traffic
 	for began := time.Now(); ctx.Err() == nil; began = time.Now() {
-		state := e.Machine.State()
+		state := b.Machine.State()
 		epoch := state.Cluster().GetEpoch()
 		lags := state.Cluster() == nil || epoch == r.GetEpoch() && state.Index() < r.GetAfterIndex()
 		if next := source.Rule(state); !lags && next != rule {

@@ -78,7 +78,9 @@ func TestAWatchOfBackendsSendsEachNewAnswerAndNoOlderOne(t *testing.T) {
 		e, log := threeServe(t)
 		state := log.Machine.State()
 		from := &v1.WatchBackendsRequest{AfterIndex: state.Index() + 1, Epoch: state.Cluster().GetEpoch()}
-		watch := func(s grpc.ServerStreamingServer[v1.WatchBackendsResponse]) error { return e.WatchBackends(from, s) }
+		watch := func(s grpc.ServerStreamingServer[v1.WatchBackendsResponse]) error {
+			return (&backendServer{Member: e.Member}).WatchBackends(from, s)
+		}
 		_ = watching(t, watch, func(next func() []*v1.WatchBackendsResponse) { // it ends with its context
 			for i, step := range []struct {
 				do   func()

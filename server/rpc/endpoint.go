@@ -37,7 +37,7 @@ func (e *Endpoints) ListEndpoints(ctx context.Context, r *v1.ListEndpointsReques
 }
 
 // backends returns the source of the rule of who gets clients.
-func (e *Endpoints) backends() *backends.Source { return cmp.Or(e.Backends, new(backends.Source)) }
+func (m *Member) backends() *backends.Source { return cmp.Or(m.Backends, new(backends.Source)) }
 
 func (e *Endpoints) markClients(state *fsm.State, endpoints []*v1.Endpoint) {
 	rule := e.backends().Rule(state)

@@ -376,493 +376,6 @@ func (x *Endpoint) GetGetsClients() bool {
 	return false
 }
 
-// Traffic says which nodes get new clients. It is computed from one state.
-type Traffic struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Sorted by service, then by the order of the pools.
-	Backends []*Backend `protobuf:"bytes,1,rep,name=backends,proto3" json:"backends,omitempty"`
-	// The topology's `dns`. Null if it has none.
-	Dns *Dns `protobuf:"bytes,2,opt,name=dns,proto3" json:"dns,omitempty"`
-	// The regions that have names in the zone, sorted.
-	Regions []string `protobuf:"bytes,3,rep,name=regions,proto3" json:"regions,omitempty"`
-	// API addresses of the members.
-	Members       []string `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
-	DnsSerial     uint32   `protobuf:"varint,5,opt,name=dns_serial,json=dnsSerial,proto3" json:"dns_serial,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Traffic) Reset() {
-	*x = Traffic{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[1]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Traffic) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Traffic) ProtoMessage() {}
-
-func (x *Traffic) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[1]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Traffic.ProtoReflect.Descriptor instead.
-func (*Traffic) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{1}
-}
-
-func (x *Traffic) GetBackends() []*Backend {
-	if x != nil {
-		return x.Backends
-	}
-	return nil
-}
-
-func (x *Traffic) GetDns() *Dns {
-	if x != nil {
-		return x.Dns
-	}
-	return nil
-}
-
-func (x *Traffic) GetRegions() []string {
-	if x != nil {
-		return x.Regions
-	}
-	return nil
-}
-
-func (x *Traffic) GetMembers() []string {
-	if x != nil {
-		return x.Members
-	}
-	return nil
-}
-
-func (x *Traffic) GetDnsSerial() uint32 {
-	if x != nil {
-		return x.DnsSerial
-	}
-	return 0
-}
-
-// Backend has the nodes that can take each other's clients: those with one
-// service and store.
-type Backend struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The service. If that has several stores: SERVICE-POOL. If the pool has
-	// several too: SERVICE-STORE, or SERVICE-NODE for local mailboxes.
-	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The shorter of these names that lead to this backend too.
-	Aliases []string `protobuf:"bytes,2,rep,name=aliases,proto3" json:"aliases,omitempty"`
-	Service string   `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
-	Store   string   `protobuf:"bytes,4,opt,name=store,proto3" json:"store,omitempty"`
-	// Every node that can serve it, assigned or not, sorted by id.
-	Servers       []*BackendServer `protobuf:"bytes,5,rep,name=servers,proto3" json:"servers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Backend) Reset() {
-	*x = Backend{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[2]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Backend) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Backend) ProtoMessage() {}
-
-func (x *Backend) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[2]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Backend.ProtoReflect.Descriptor instead.
-func (*Backend) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{2}
-}
-
-func (x *Backend) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *Backend) GetAliases() []string {
-	if x != nil {
-		return x.Aliases
-	}
-	return nil
-}
-
-func (x *Backend) GetService() string {
-	if x != nil {
-		return x.Service
-	}
-	return ""
-}
-
-func (x *Backend) GetStore() string {
-	if x != nil {
-		return x.Store
-	}
-	return ""
-}
-
-func (x *Backend) GetServers() []*BackendServer {
-	if x != nil {
-		return x.Servers
-	}
-	return nil
-}
-
-// BackendServer is one service on one node.
-type BackendServer struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Node      string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Region    string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
-	Daemon    string                 `protobuf:"bytes,3,opt,name=daemon,proto3" json:"daemon,omitempty"`
-	Endpoints []*Endpoint            `protobuf:"bytes,4,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
-	// The address of the agent's port for balancers, as its config has it.
-	BalancerAddress string `protobuf:"bytes,5,opt,name=balancer_address,json=balancerAddress,proto3" json:"balancer_address,omitempty"`
-	// The service serves or drains there.
-	Assigned    bool    `protobuf:"varint,6,opt,name=assigned,proto3" json:"assigned,omitempty"`
-	Verdict     Verdict `protobuf:"varint,7,opt,name=verdict,proto3,enum=roster.v1.Verdict" json:"verdict,omitempty"`
-	GetsClients bool    `protobuf:"varint,8,opt,name=gets_clients,json=getsClients,proto3" json:"gets_clients,omitempty"`
-	// Its share of new clients, from 1 to 100.
-	Weight        uint32 `protobuf:"varint,9,opt,name=weight,proto3" json:"weight,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *BackendServer) Reset() {
-	*x = BackendServer{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[3]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *BackendServer) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*BackendServer) ProtoMessage() {}
-
-func (x *BackendServer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[3]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use BackendServer.ProtoReflect.Descriptor instead.
-func (*BackendServer) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{3}
-}
-
-func (x *BackendServer) GetNode() string {
-	if x != nil {
-		return x.Node
-	}
-	return ""
-}
-
-func (x *BackendServer) GetRegion() string {
-	if x != nil {
-		return x.Region
-	}
-	return ""
-}
-
-func (x *BackendServer) GetDaemon() string {
-	if x != nil {
-		return x.Daemon
-	}
-	return ""
-}
-
-func (x *BackendServer) GetEndpoints() []*Endpoint {
-	if x != nil {
-		return x.Endpoints
-	}
-	return nil
-}
-
-func (x *BackendServer) GetBalancerAddress() string {
-	if x != nil {
-		return x.BalancerAddress
-	}
-	return ""
-}
-
-func (x *BackendServer) GetAssigned() bool {
-	if x != nil {
-		return x.Assigned
-	}
-	return false
-}
-
-func (x *BackendServer) GetVerdict() Verdict {
-	if x != nil {
-		return x.Verdict
-	}
-	return Verdict_VERDICT_UNSPECIFIED
-}
-
-func (x *BackendServer) GetGetsClients() bool {
-	if x != nil {
-		return x.GetsClients
-	}
-	return false
-}
-
-func (x *BackendServer) GetWeight() uint32 {
-	if x != nil {
-		return x.Weight
-	}
-	return 0
-}
-
-// Which member may answer.
-type GetBackendsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetBackendsRequest) Reset() {
-	*x = GetBackendsRequest{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[4]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetBackendsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetBackendsRequest) ProtoMessage() {}
-
-func (x *GetBackendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[4]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetBackendsRequest.ProtoReflect.Descriptor instead.
-func (*GetBackendsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{4}
-}
-
-func (x *GetBackendsRequest) GetStale() bool {
-	if x != nil {
-		return x.Stale
-	}
-	return false
-}
-
-// The backends at one index.
-type GetBackendsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Traffic       *Traffic               `protobuf:"bytes,1,opt,name=traffic,proto3" json:"traffic,omitempty"`
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetBackendsResponse) Reset() {
-	*x = GetBackendsResponse{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetBackendsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetBackendsResponse) ProtoMessage() {}
-
-func (x *GetBackendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetBackendsResponse.ProtoReflect.Descriptor instead.
-func (*GetBackendsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *GetBackendsResponse) GetTraffic() *Traffic {
-	if x != nil {
-		return x.Traffic
-	}
-	return nil
-}
-
-func (x *GetBackendsResponse) GetIndex() uint64 {
-	if x != nil {
-		return x.Index
-	}
-	return 0
-}
-
-// The oldest state that the watch may send.
-type WatchBackendsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AfterIndex    uint64                 `protobuf:"varint,1,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *WatchBackendsRequest) Reset() {
-	*x = WatchBackendsRequest{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *WatchBackendsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*WatchBackendsRequest) ProtoMessage() {}
-
-func (x *WatchBackendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use WatchBackendsRequest.ProtoReflect.Descriptor instead.
-func (*WatchBackendsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *WatchBackendsRequest) GetAfterIndex() uint64 {
-	if x != nil {
-		return x.AfterIndex
-	}
-	return 0
-}
-
-func (x *WatchBackendsRequest) GetEpoch() uint64 {
-	if x != nil {
-		return x.Epoch
-	}
-	return 0
-}
-
-// The backends at one index. They replace all earlier ones.
-type WatchBackendsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Traffic       *Traffic               `protobuf:"bytes,3,opt,name=traffic,proto3" json:"traffic,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *WatchBackendsResponse) Reset() {
-	*x = WatchBackendsResponse{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *WatchBackendsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*WatchBackendsResponse) ProtoMessage() {}
-
-func (x *WatchBackendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use WatchBackendsResponse.ProtoReflect.Descriptor instead.
-func (*WatchBackendsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *WatchBackendsResponse) GetIndex() uint64 {
-	if x != nil {
-		return x.Index
-	}
-	return 0
-}
-
-func (x *WatchBackendsResponse) GetEpoch() uint64 {
-	if x != nil {
-		return x.Epoch
-	}
-	return 0
-}
-
-func (x *WatchBackendsResponse) GetTraffic() *Traffic {
-	if x != nil {
-		return x.Traffic
-	}
-	return nil
-}
-
 // The endpoints to list.
 type ListEndpointsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -880,7 +393,7 @@ type ListEndpointsRequest struct {
 
 func (x *ListEndpointsRequest) Reset() {
 	*x = ListEndpointsRequest{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[8]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +405,7 @@ func (x *ListEndpointsRequest) String() string {
 func (*ListEndpointsRequest) ProtoMessage() {}
 
 func (x *ListEndpointsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[8]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +418,7 @@ func (x *ListEndpointsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEndpointsRequest.ProtoReflect.Descriptor instead.
 func (*ListEndpointsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *ListEndpointsRequest) GetStale() bool {
@@ -949,7 +462,7 @@ type ListEndpointsResponse struct {
 
 func (x *ListEndpointsResponse) Reset() {
 	*x = ListEndpointsResponse{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[9]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +474,7 @@ func (x *ListEndpointsResponse) String() string {
 func (*ListEndpointsResponse) ProtoMessage() {}
 
 func (x *ListEndpointsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[9]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +487,7 @@ func (x *ListEndpointsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEndpointsResponse.ProtoReflect.Descriptor instead.
 func (*ListEndpointsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ListEndpointsResponse) GetEndpoints() []*Endpoint {
@@ -1009,7 +522,7 @@ type WatchEndpointsRequest struct {
 
 func (x *WatchEndpointsRequest) Reset() {
 	*x = WatchEndpointsRequest{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[10]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1021,7 +534,7 @@ func (x *WatchEndpointsRequest) String() string {
 func (*WatchEndpointsRequest) ProtoMessage() {}
 
 func (x *WatchEndpointsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[10]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1034,7 +547,7 @@ func (x *WatchEndpointsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEndpointsRequest.ProtoReflect.Descriptor instead.
 func (*WatchEndpointsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WatchEndpointsRequest) GetAfterIndex() uint64 {
@@ -1065,7 +578,7 @@ type WatchEndpointsResponse struct {
 
 func (x *WatchEndpointsResponse) Reset() {
 	*x = WatchEndpointsResponse{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[11]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1077,7 +590,7 @@ func (x *WatchEndpointsResponse) String() string {
 func (*WatchEndpointsResponse) ProtoMessage() {}
 
 func (x *WatchEndpointsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[11]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1090,7 +603,7 @@ func (x *WatchEndpointsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEndpointsResponse.ProtoReflect.Descriptor instead.
 func (*WatchEndpointsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WatchEndpointsResponse) GetIndex() uint64 {
@@ -1140,7 +653,7 @@ type NodeEndpoints struct {
 
 func (x *NodeEndpoints) Reset() {
 	*x = NodeEndpoints{}
-	mi := &file_roster_v1_endpoint_proto_msgTypes[12]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1152,7 +665,7 @@ func (x *NodeEndpoints) String() string {
 func (*NodeEndpoints) ProtoMessage() {}
 
 func (x *NodeEndpoints) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_endpoint_proto_msgTypes[12]
+	mi := &file_roster_v1_endpoint_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1165,7 +678,7 @@ func (x *NodeEndpoints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeEndpoints.ProtoReflect.Descriptor instead.
 func (*NodeEndpoints) Descriptor() ([]byte, []int) {
-	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_endpoint_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *NodeEndpoints) GetNode() string {
@@ -1193,7 +706,7 @@ var File_roster_v1_endpoint_proto protoreflect.FileDescriptor
 
 const file_roster_v1_endpoint_proto_rawDesc = "" +
 	"\n" +
-	"\x18roster/v1/endpoint.proto\x12\troster.v1\x1a\x18roster/v1/topology.proto\"\xd8\x02\n" +
+	"\x18roster/v1/endpoint.proto\x12\troster.v1\"\xd8\x02\n" +
 	"\bEndpoint\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -1205,43 +718,7 @@ const file_roster_v1_endpoint_proto_rawDesc = "" +
 	"\x0eproxy_protocol\x18\b \x01(\x0e2\x18.roster.v1.ProxyProtocolR\rproxyProtocol\x12,\n" +
 	"\averdict\x18\t \x01(\x0e2\x12.roster.v1.VerdictR\averdict\x12!\n" +
 	"\fgets_clients\x18\n" +
-	" \x01(\bR\vgetsClients\"\xae\x01\n" +
-	"\aTraffic\x12.\n" +
-	"\bbackends\x18\x01 \x03(\v2\x12.roster.v1.BackendR\bbackends\x12 \n" +
-	"\x03dns\x18\x02 \x01(\v2\x0e.roster.v1.DnsR\x03dns\x12\x18\n" +
-	"\aregions\x18\x03 \x03(\tR\aregions\x12\x18\n" +
-	"\amembers\x18\x04 \x03(\tR\amembers\x12\x1d\n" +
-	"\n" +
-	"dns_serial\x18\x05 \x01(\rR\tdnsSerial\"\x9b\x01\n" +
-	"\aBackend\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aaliases\x18\x02 \x03(\tR\aaliases\x12\x18\n" +
-	"\aservice\x18\x03 \x01(\tR\aservice\x12\x14\n" +
-	"\x05store\x18\x04 \x01(\tR\x05store\x122\n" +
-	"\aservers\x18\x05 \x03(\v2\x18.roster.v1.BackendServerR\aservers\"\xb6\x02\n" +
-	"\rBackendServer\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
-	"\x06region\x18\x02 \x01(\tR\x06region\x12\x16\n" +
-	"\x06daemon\x18\x03 \x01(\tR\x06daemon\x121\n" +
-	"\tendpoints\x18\x04 \x03(\v2\x13.roster.v1.EndpointR\tendpoints\x12)\n" +
-	"\x10balancer_address\x18\x05 \x01(\tR\x0fbalancerAddress\x12\x1a\n" +
-	"\bassigned\x18\x06 \x01(\bR\bassigned\x12,\n" +
-	"\averdict\x18\a \x01(\x0e2\x12.roster.v1.VerdictR\averdict\x12!\n" +
-	"\fgets_clients\x18\b \x01(\bR\vgetsClients\x12\x16\n" +
-	"\x06weight\x18\t \x01(\rR\x06weight\"*\n" +
-	"\x12GetBackendsRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"Y\n" +
-	"\x13GetBackendsResponse\x12,\n" +
-	"\atraffic\x18\x01 \x01(\v2\x12.roster.v1.TrafficR\atraffic\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"M\n" +
-	"\x14WatchBackendsRequest\x12\x1f\n" +
-	"\vafter_index\x18\x01 \x01(\x04R\n" +
-	"afterIndex\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\"q\n" +
-	"\x15WatchBackendsResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12,\n" +
-	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\x82\x01\n" +
+	" \x01(\bR\vgetsClients\"\x82\x01\n" +
 	"\x14ListEndpointsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x1b\n" +
@@ -1286,12 +763,10 @@ const file_roster_v1_endpoint_proto_rawDesc = "" +
 	"\rVERDICT_READY\x10\x01\x12\x10\n" +
 	"\fVERDICT_GONE\x10\x02\x12\x10\n" +
 	"\fVERDICT_SICK\x10\x03\x12\x12\n" +
-	"\x0eVERDICT_SILENT\x10\x042\xf6\x02\n" +
+	"\x0eVERDICT_SILENT\x10\x042\xc8\x01\n" +
 	"\x0fEndpointService\x12W\n" +
 	"\rListEndpoints\x12\x1f.roster.v1.ListEndpointsRequest\x1a .roster.v1.ListEndpointsResponse\"\x03\x90\x02\x01\x12\\\n" +
-	"\x0eWatchEndpoints\x12 .roster.v1.WatchEndpointsRequest\x1a!.roster.v1.WatchEndpointsResponse\"\x03\x90\x02\x010\x01\x12Q\n" +
-	"\vGetBackends\x12\x1d.roster.v1.GetBackendsRequest\x1a\x1e.roster.v1.GetBackendsResponse\"\x03\x90\x02\x01\x12Y\n" +
-	"\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x010\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
+	"\x0eWatchEndpoints\x12 .roster.v1.WatchEndpointsRequest\x1a!.roster.v1.WatchEndpointsResponse\"\x03\x90\x02\x010\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
 var (
 	file_roster_v1_endpoint_proto_rawDescOnce sync.Once
@@ -1306,55 +781,36 @@ func file_roster_v1_endpoint_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_endpoint_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_roster_v1_endpoint_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_roster_v1_endpoint_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_roster_v1_endpoint_proto_goTypes = []any{
 	(Tls)(0),                       // 0: roster.v1.Tls
 	(ProxyProtocol)(0),             // 1: roster.v1.ProxyProtocol
 	(EndpointState)(0),             // 2: roster.v1.EndpointState
 	(Verdict)(0),                   // 3: roster.v1.Verdict
 	(*Endpoint)(nil),               // 4: roster.v1.Endpoint
-	(*Traffic)(nil),                // 5: roster.v1.Traffic
-	(*Backend)(nil),                // 6: roster.v1.Backend
-	(*BackendServer)(nil),          // 7: roster.v1.BackendServer
-	(*GetBackendsRequest)(nil),     // 8: roster.v1.GetBackendsRequest
-	(*GetBackendsResponse)(nil),    // 9: roster.v1.GetBackendsResponse
-	(*WatchBackendsRequest)(nil),   // 10: roster.v1.WatchBackendsRequest
-	(*WatchBackendsResponse)(nil),  // 11: roster.v1.WatchBackendsResponse
-	(*ListEndpointsRequest)(nil),   // 12: roster.v1.ListEndpointsRequest
-	(*ListEndpointsResponse)(nil),  // 13: roster.v1.ListEndpointsResponse
-	(*WatchEndpointsRequest)(nil),  // 14: roster.v1.WatchEndpointsRequest
-	(*WatchEndpointsResponse)(nil), // 15: roster.v1.WatchEndpointsResponse
-	(*NodeEndpoints)(nil),          // 16: roster.v1.NodeEndpoints
-	(*Dns)(nil),                    // 17: roster.v1.Dns
+	(*ListEndpointsRequest)(nil),   // 5: roster.v1.ListEndpointsRequest
+	(*ListEndpointsResponse)(nil),  // 6: roster.v1.ListEndpointsResponse
+	(*WatchEndpointsRequest)(nil),  // 7: roster.v1.WatchEndpointsRequest
+	(*WatchEndpointsResponse)(nil), // 8: roster.v1.WatchEndpointsResponse
+	(*NodeEndpoints)(nil),          // 9: roster.v1.NodeEndpoints
 }
 var file_roster_v1_endpoint_proto_depIdxs = []int32{
-	0,  // 0: roster.v1.Endpoint.tls:type_name -> roster.v1.Tls
-	2,  // 1: roster.v1.Endpoint.state:type_name -> roster.v1.EndpointState
-	1,  // 2: roster.v1.Endpoint.proxy_protocol:type_name -> roster.v1.ProxyProtocol
-	3,  // 3: roster.v1.Endpoint.verdict:type_name -> roster.v1.Verdict
-	6,  // 4: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
-	17, // 5: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
-	7,  // 6: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
-	4,  // 7: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
-	3,  // 8: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
-	5,  // 9: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	5,  // 10: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	4,  // 11: roster.v1.ListEndpointsResponse.endpoints:type_name -> roster.v1.Endpoint
-	16, // 12: roster.v1.WatchEndpointsResponse.nodes:type_name -> roster.v1.NodeEndpoints
-	4,  // 13: roster.v1.NodeEndpoints.endpoints:type_name -> roster.v1.Endpoint
-	12, // 14: roster.v1.EndpointService.ListEndpoints:input_type -> roster.v1.ListEndpointsRequest
-	14, // 15: roster.v1.EndpointService.WatchEndpoints:input_type -> roster.v1.WatchEndpointsRequest
-	8,  // 16: roster.v1.EndpointService.GetBackends:input_type -> roster.v1.GetBackendsRequest
-	10, // 17: roster.v1.EndpointService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
-	13, // 18: roster.v1.EndpointService.ListEndpoints:output_type -> roster.v1.ListEndpointsResponse
-	15, // 19: roster.v1.EndpointService.WatchEndpoints:output_type -> roster.v1.WatchEndpointsResponse
-	9,  // 20: roster.v1.EndpointService.GetBackends:output_type -> roster.v1.GetBackendsResponse
-	11, // 21: roster.v1.EndpointService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
-	18, // [18:22] is the sub-list for method output_type
-	14, // [14:18] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	0, // 0: roster.v1.Endpoint.tls:type_name -> roster.v1.Tls
+	2, // 1: roster.v1.Endpoint.state:type_name -> roster.v1.EndpointState
+	1, // 2: roster.v1.Endpoint.proxy_protocol:type_name -> roster.v1.ProxyProtocol
+	3, // 3: roster.v1.Endpoint.verdict:type_name -> roster.v1.Verdict
+	4, // 4: roster.v1.ListEndpointsResponse.endpoints:type_name -> roster.v1.Endpoint
+	9, // 5: roster.v1.WatchEndpointsResponse.nodes:type_name -> roster.v1.NodeEndpoints
+	4, // 6: roster.v1.NodeEndpoints.endpoints:type_name -> roster.v1.Endpoint
+	5, // 7: roster.v1.EndpointService.ListEndpoints:input_type -> roster.v1.ListEndpointsRequest
+	7, // 8: roster.v1.EndpointService.WatchEndpoints:input_type -> roster.v1.WatchEndpointsRequest
+	6, // 9: roster.v1.EndpointService.ListEndpoints:output_type -> roster.v1.ListEndpointsResponse
+	8, // 10: roster.v1.EndpointService.WatchEndpoints:output_type -> roster.v1.WatchEndpointsResponse
+	9, // [9:11] is the sub-list for method output_type
+	7, // [7:9] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_endpoint_proto_init() }
@@ -1362,14 +818,13 @@ func file_roster_v1_endpoint_proto_init() {
 	if File_roster_v1_endpoint_proto != nil {
 		return
 	}
-	file_roster_v1_topology_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_endpoint_proto_rawDesc), len(file_roster_v1_endpoint_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   13,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,8 +23,6 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	EndpointService_ListEndpoints_FullMethodName  = "/roster.v1.EndpointService/ListEndpoints"
 	EndpointService_WatchEndpoints_FullMethodName = "/roster.v1.EndpointService/WatchEndpoints"
-	EndpointService_GetBackends_FullMethodName    = "/roster.v1.EndpointService/GetBackends"
-	EndpointService_WatchBackends_FullMethodName  = "/roster.v1.EndpointService/WatchBackends"
 )
 
 // EndpointServiceClient is the client API for EndpointService service.
@@ -38,10 +36,6 @@ type EndpointServiceClient interface {
 	// WatchEndpoints sends the endpoints of all nodes that changed after an
 	// index, then each change. Each message has all endpoints of a changed node.
 	WatchEndpoints(ctx context.Context, in *WatchEndpointsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchEndpointsResponse], error)
-	// GetBackends returns all backends with their verdicts and weights.
-	GetBackends(ctx context.Context, in *GetBackendsRequest, opts ...grpc.CallOption) (*GetBackendsResponse, error)
-	// WatchBackends sends all backends at once, and again after each change.
-	WatchBackends(ctx context.Context, in *WatchBackendsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchBackendsResponse], error)
 }
 
 type endpointServiceClient struct {
@@ -81,35 +75,6 @@ func (c *endpointServiceClient) WatchEndpoints(ctx context.Context, in *WatchEnd
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type EndpointService_WatchEndpointsClient = grpc.ServerStreamingClient[WatchEndpointsResponse]
 
-func (c *endpointServiceClient) GetBackends(ctx context.Context, in *GetBackendsRequest, opts ...grpc.CallOption) (*GetBackendsResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(GetBackendsResponse)
-	err := c.cc.Invoke(ctx, EndpointService_GetBackends_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *endpointServiceClient) WatchBackends(ctx context.Context, in *WatchBackendsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchBackendsResponse], error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &EndpointService_ServiceDesc.Streams[1], EndpointService_WatchBackends_FullMethodName, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &grpc.GenericClientStream[WatchBackendsRequest, WatchBackendsResponse]{ClientStream: stream}
-	if err := x.ClientStream.SendMsg(in); err != nil {
-		return nil, err
-	}
-	if err := x.ClientStream.CloseSend(); err != nil {
-		return nil, err
-	}
-	return x, nil
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type EndpointService_WatchBackendsClient = grpc.ServerStreamingClient[WatchBackendsResponse]
-
 // EndpointServiceServer is the server API for EndpointService service.
 // All implementations must embed UnimplementedEndpointServiceServer
 // for forward compatibility.
@@ -121,10 +86,6 @@ type EndpointServiceServer interface {
 	// WatchEndpoints sends the endpoints of all nodes that changed after an
 	// index, then each change. Each message has all endpoints of a changed node.
 	WatchEndpoints(*WatchEndpointsRequest, grpc.ServerStreamingServer[WatchEndpointsResponse]) error
-	// GetBackends returns all backends with their verdicts and weights.
-	GetBackends(context.Context, *GetBackendsRequest) (*GetBackendsResponse, error)
-	// WatchBackends sends all backends at once, and again after each change.
-	WatchBackends(*WatchBackendsRequest, grpc.ServerStreamingServer[WatchBackendsResponse]) error
 	mustEmbedUnimplementedEndpointServiceServer()
 }
 
@@ -140,12 +101,6 @@ func (UnimplementedEndpointServiceServer) ListEndpoints(context.Context, *ListEn
 }
 func (UnimplementedEndpointServiceServer) WatchEndpoints(*WatchEndpointsRequest, grpc.ServerStreamingServer[WatchEndpointsResponse]) error {
 	return status.Error(codes.Unimplemented, "method WatchEndpoints not implemented")
-}
-func (UnimplementedEndpointServiceServer) GetBackends(context.Context, *GetBackendsRequest) (*GetBackendsResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method GetBackends not implemented")
-}
-func (UnimplementedEndpointServiceServer) WatchBackends(*WatchBackendsRequest, grpc.ServerStreamingServer[WatchBackendsResponse]) error {
-	return status.Error(codes.Unimplemented, "method WatchBackends not implemented")
 }
 func (UnimplementedEndpointServiceServer) mustEmbedUnimplementedEndpointServiceServer() {}
 func (UnimplementedEndpointServiceServer) testEmbeddedByValue()                         {}
@@ -197,35 +152,6 @@ func _EndpointService_WatchEndpoints_Handler(srv interface{}, stream grpc.Server
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type EndpointService_WatchEndpointsServer = grpc.ServerStreamingServer[WatchEndpointsResponse]
 
-func _EndpointService_GetBackends_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GetBackendsRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(EndpointServiceServer).GetBackends(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: EndpointService_GetBackends_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(EndpointServiceServer).GetBackends(ctx, req.(*GetBackendsRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _EndpointService_WatchBackends_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(WatchBackendsRequest)
-	if err := stream.RecvMsg(m); err != nil {
-		return err
-	}
-	return srv.(EndpointServiceServer).WatchBackends(m, &grpc.GenericServerStream[WatchBackendsRequest, WatchBackendsResponse]{ServerStream: stream})
-}
-
-// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type EndpointService_WatchBackendsServer = grpc.ServerStreamingServer[WatchBackendsResponse]
-
 // EndpointService_ServiceDesc is the grpc.ServiceDesc for EndpointService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -237,20 +163,11 @@ var EndpointService_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "ListEndpoints",
 			Handler:    _EndpointService_ListEndpoints_Handler,
 		},
-		{
-			MethodName: "GetBackends",
-			Handler:    _EndpointService_GetBackends_Handler,
-		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
 			StreamName:    "WatchEndpoints",
 			Handler:       _EndpointService_WatchEndpoints_Handler,
-			ServerStreams: true,
-		},
-		{
-			StreamName:    "WatchBackends",
-			Handler:       _EndpointService_WatchBackends_Handler,
 			ServerStreams: true,
 		},
 	},
