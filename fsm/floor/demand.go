@@ -45,10 +45,8 @@ func (a Demands) Of(service string, where map[string]*v1.LabelValues) uint32 {
 // partOf reports whether where is one of the parts that a floor defines. For example, a
 // floor with `per: region` and `where: {disk: ssd}` defines `disk=ssd,region=eu`.
 func partOf(floor *v1.Floor, where map[string]*v1.LabelValues) bool {
-	part := maps.Clone(floor.GetWhere())
-	if part == nil {
-		part = map[string]*v1.LabelValues{}
-	}
+	part := map[string]*v1.LabelValues{}
+	maps.Copy(part, floor.GetWhere())
 	for _, key := range placeKeys(floor, where) {
 		value := where[key].GetValues()
 		if own, ok := floor.GetWhere()[key]; len(value) != 1 || ok && !slices.Contains(own.GetValues(), value[0]) {
@@ -134,10 +132,8 @@ func PartFloors(top *v1.Topology, slots map[string]map[string]string, nodes []*v
 					if _, hasSlot := slots[n.GetId()][s.GetName()]; !hasSlot || !there || !location.Matches(n, f.GetWhere()) {
 						continue
 					}
-					where := maps.Clone(f.GetWhere())
-					if where == nil {
-						where = map[string]*v1.LabelValues{}
-					}
+					where := map[string]*v1.LabelValues{}
+					maps.Copy(where, f.GetWhere())
 					for _, key := range location.Keys(per) {
 						if value, there := location.Label(n, key); there {
 							where[key] = &v1.LabelValues{Values: []string{value}}

@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -28,16 +29,12 @@ func KeyOf(f *storev1.FloorInForce) string {
 // PartName returns a unique name for the nodes that match a `where`, such as
 // `region=a,zone=a1|a2`. It is empty if the `where` is empty, which means all nodes.
 func PartName(where map[string]*v1.LabelValues) string {
-	var b strings.Builder
+	var labels []string
 	for _, key := range slices.Sorted(maps.Keys(where)) {
-		if b.Len() > 0 {
-			b.WriteByte(',')
-		}
-		values := slices.Clone(where[key].GetValues())
-		slices.Sort(values)
-		b.WriteString(key + "=" + strings.Join(slices.Compact(values), "|"))
+		values := slices.Sorted(slices.Values(where[key].GetValues()))
+		labels = append(labels, key+"="+strings.Join(slices.Compact(values), "|"))
 	}
-	return b.String()
+	return strings.Join(labels, ",")
 }
 
 // Parts finds the floors over parts for which a service on a node counts. It must be built
@@ -73,13 +70,7 @@ func (p Parts) Keys(n *v1.Node, service string) []string {
 
 // PartsOf returns the floors that cover only a part of the nodes.
 func PartsOf(floors map[string]*storev1.FloorInForce) []*storev1.FloorInForce {
-	var parts []*storev1.FloorInForce
-	for _, f := range floors {
-		if len(f.GetWhere()) > 0 {
-			parts = append(parts, f)
-		}
-	}
-	return parts
+	return slice.Filter(slices.Collect(maps.Values(floors)), func(f *storev1.FloorInForce) bool { return len(f.GetWhere()) > 0 })
 }
 
 // Count returns the number of ready nodes for each service and for each part that a

@@ -19,6 +19,7 @@ import (
 	"roster/fsm/eligible"
 	"roster/fsm/location"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -94,21 +95,17 @@ func Covers(scope string, n *v1.Node, m *v1.Move) bool {
 func Services(f *v1.Freeze, n *v1.Node) []string {
 	var services, others []string
 	daemons := map[string]bool{}
-	add := func(service string) {
+	claimed := slice.Map(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetName)
+	assigned := slice.Map(n.GetAssignments(), (*v1.Assignment).GetService)
+	for _, service := range append(claimed, assigned...) {
 		if !Covers(f.GetScope(), n, &v1.Move{Service: service}) {
 			others = append(others, service)
-			return
+			continue
 		}
 		services = append(services, service)
 		if daemon := record.Claim(n, service).GetDaemon(); daemon != "" && f.GetNoRestart() {
 			daemons[daemon] = true
 		}
-	}
-	for _, claim := range n.GetClaims().GetServices() {
-		add(claim.GetName())
-	}
-	for _, a := range n.GetAssignments() {
-		add(a.GetService())
 	}
 	for _, service := range others {
 		if daemons[record.Claim(n, service).GetDaemon()] {
