@@ -3,6 +3,7 @@ package placement
 import (
 	"roster/fsm/eligible"
 	"roster/fsm/solver"
+	"roster/internal/slice"
 )
 
 // choice is the input for choosing the members of a group of pools. It has everything
@@ -49,10 +50,7 @@ func (x *choice) cheapest() (members []int, ok bool) {
 // the same cost in each pool. The result `of` has the class of each node.
 func (x *choice) classify() (classes []solver.Class, of []int32) {
 	p := partitionBy(len(x.nodes), x.signature)
-	for _, i := range p.samples {
-		classes = append(classes, x.class(i))
-	}
-	return classes, p.of
+	return slice.Map(p.samples, x.class), p.of
 }
 
 // class returns the class of a node. It numbers the pools by their index in x.group.

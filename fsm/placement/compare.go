@@ -25,10 +25,7 @@ func Compare(a, b string) int {
 		}
 		x, y = x[1:], y[1:]
 	}
-	if len(x) != len(y) {
-		return cmp.Compare(len(x), len(y))
-	}
-	return strings.Compare(a, b)
+	return cmp.Or(cmp.Compare(len(x), len(y)), strings.Compare(a, b))
 }
 
 func digit(c byte) bool { return c >= '0' && c <= '9' }
@@ -44,10 +41,7 @@ func number(s string) int {
 
 func compareNumbers(a, b string) int {
 	a, b = strings.TrimLeft(a, "0"), strings.TrimLeft(b, "0")
-	if len(a) != len(b) {
-		return cmp.Compare(len(a), len(b))
-	}
-	return strings.Compare(a, b)
+	return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b))
 }
 
 // sorted sorts ids in place by Compare, and returns them.
@@ -57,12 +51,4 @@ func sorted(ids []string) []string {
 }
 
 // falseFirst sorts false before true.
-func falseFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
-}
+func falseFirst(a, b bool) int { return cmp.Compare(oneIf(a), oneIf(b)) }

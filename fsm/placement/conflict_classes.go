@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/internal/slice"
 )
 
 // ruleSet has a flag for each rule of a ruleSystem.
@@ -41,9 +42,7 @@ func (r *ruleSystem) classify() []nodeClass {
 	})
 	classes := make([]nodeClass, len(p.samples))
 	for class, i := range p.samples {
-		for _, k := range r.group {
-			classes[class].against = append(classes[class].against, against(i, k))
-		}
+		classes[class].against = slice.Map(r.group, func(k int) []int { return against(i, k) })
 	}
 	for _, class := range p.of {
 		classes[class].nodes++

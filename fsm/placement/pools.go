@@ -42,9 +42,7 @@ func readPools(all []*eligible.Pool) (pools []poolFacts, byName map[string]int, 
 				ErrImpossible, pool.GetName(), len(pool.GetSpread()), maxSpread)
 		}
 		pools[k], byName[pool.GetName()] = poolFacts{Pool: pool.Pool, rules: pool}, k
-		for _, s := range pool.Services {
-			pools[k].services = append(pools[k].services, s.Number)
-		}
+		pools[k].services = slice.Map(pool.Services, func(s *eligible.Service) int { return s.Number })
 	}
 	return pools, byName, nil
 }

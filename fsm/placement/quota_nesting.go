@@ -80,10 +80,8 @@ func (x *choice) divide(k int, q *quota, p partition, spread []solver.Areas) []q
 			if least[place] == room[place] {
 				continue
 			}
-			price = append(price[:0], 0)
-			if least[place] >= present[place] {
-				price[0] = 1
-			}
+			needsNew := least[place] >= present[place]
+			price = append(price[:0], int(oneIf(needsNew)))
 			for level, areas := range spread {
 				price = append(price, crowded[areas.Of[place]][level])
 			}

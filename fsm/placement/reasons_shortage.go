@@ -58,11 +58,10 @@ func (c *cluster) similarNames(k int) []*v1.Reason {
 		if len(wanted) == 0 {
 			return
 		}
-		var values []string
-		for i := range c.nodes {
-			value, _ := location.Label(c.nodes[i].Node, label)
-			values = append(values, value)
-		}
+		values := slice.Map(c.nodes, func(n nodeFacts) string {
+			value, _ := location.Label(n.Node, label)
+			return value
+		})
 		values = slices.Compact(sorted(values))
 		var similar []string
 		for _, word := range wanted {

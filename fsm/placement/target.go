@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -100,11 +101,9 @@ func (c *cluster) standInMessages(list []standIn) []*v1.StandIn {
 		return cmp.Or(Compare(c.nodes[a.node].GetId(), c.nodes[b.node].GetId()),
 			cmp.Compare(c.services[a.service].GetName(), c.services[b.service].GetName()))
 	})
-	var out []*v1.StandIn
-	for _, x := range sorted {
-		out = append(out, &v1.StandIn{
+	return slice.Map(sorted, func(x standIn) *v1.StandIn {
+		return &v1.StandIn{
 			Pool: c.pools[x.pool].GetName(), Service: c.services[x.service].GetName(), Node: c.nodes[x.node].GetId(), Reason: x.reason,
-		})
-	}
-	return out
+		}
+	})
 }

@@ -50,8 +50,7 @@ func UnregisteredIDs(patterns []string, nodes []*v1.Node) []string {
 // NotRegistered returns a reason that lists the unregistered nodes in a pool's setting,
 // such as `nodes`. It suggests similar ids.
 func NotRegistered(pool, key string, unknown []string, nodes []*v1.Node) *v1.Reason {
-	ids := slice.Map(nodes, (*v1.Node).GetId)
-	sorted(ids)
+	ids := sorted(slice.Map(nodes, (*v1.Node).GetId))
 	var similar []string
 	for _, id := range unknown[:min(len(unknown), maxListedNodes)] {
 		if near, ok := spelling.Nearest(id, ids); ok && !slices.Contains(similar, near) {
