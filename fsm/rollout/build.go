@@ -20,7 +20,8 @@ func build(f *facts) *wave {
 	if len(b.moves) == 0 && f.Restraints.AllowBelowFloor {
 		b.brokenFloor = b.breakFloor()
 	}
-	return b.finish()
+	b.summaries = append(b.conditions.summaries(), b.restraints.summaries()...)
+	return b.wave
 }
 
 // tryAll tries all actions of one kind.

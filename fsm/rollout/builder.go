@@ -92,9 +92,3 @@ func (b *builder) addUnlessHeld(m move) outcome {
 	b.restraints.notify(m, result)
 	return result
 }
-
-// finish returns the complete wave.
-func (b *builder) finish() *wave {
-	b.summaries = append(b.conditions.summaries(), b.restraints.summaries()...)
-	return b.wave
-}

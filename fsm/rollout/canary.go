@@ -81,10 +81,8 @@ func (w *wave) canaryFails() *v1.Reason {
 // should, and need no more moves. The parameter `was` is true if the canary was already
 // healthy. In that case, moves in progress on other nodes do not matter.
 func (w *wave) canaryHealthy(was bool) bool {
-	for _, m := range w.moves {
-		if m.GetCause() != v1.Cause_CAUSE_REPAIR {
-			return false
-		}
+	if slices.ContainsFunc(w.moves, func(m *v1.Move) bool { return m.GetCause() != v1.Cause_CAUSE_REPAIR }) {
+		return false
 	}
 	empty := len(w.Restraints.Canary.GetNodes()) == 0
 	for _, h := range w.held {

@@ -34,7 +34,7 @@ type unfinished struct {
 	everything bool
 	// Otherwise, a change waits only if its service is in the same group (see ties) as a
 	// long drain. busy has the root of each such group.
-	ties *ties
+	ties ties
 	busy map[tie]bool
 }
 
@@ -76,15 +76,13 @@ func findUnfinished(w *wave) unfinished {
 // other. A pool is tied to each service that it has in the target or in a record.
 // Services of one daemon are tied if the daemon restarts when one of them changes.
 // Different groups share no floor, no max_moving and no process.
-type ties struct {
-	parent map[tie]tie
-}
+type ties map[tie]tie // the value is the parent
 
 // tie is a service or a pool.
 type tie struct{ service, pool string }
 
-func newTies(tasks []*task) *ties {
-	all := &ties{parent: map[tie]tie{}}
+func newTies(tasks []*task) ties {
+	all := ties{}
 	for _, t := range tasks {
 		own := tie{service: t.service}
 		if t.wantedHere() {
@@ -101,22 +99,22 @@ func newTies(tasks []*task) *ties {
 	return all
 }
 
-func (t *ties) root(of tie) tie {
+func (t ties) root(of tie) tie {
 	for {
-		up, known := t.parent[of]
+		up, known := t[of]
 		if !known {
 			return of
 		}
-		if further, known := t.parent[up]; known {
-			t.parent[of] = further
+		if further, known := t[up]; known {
+			t[of] = further
 		}
 		of = up
 	}
 }
 
-func (t *ties) join(a, b tie) {
+func (t ties) join(a, b tie) {
 	if a, b = t.root(a), t.root(b); a != b {
-		t.parent[a] = b
+		t[a] = b
 	}
 }
 

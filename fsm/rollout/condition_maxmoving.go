@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -192,10 +193,8 @@ func (m *movingPools) pool(name string) *movingNodes {
 	if p == nil {
 		percent := int(m.policy.GetMaxMoving().GetValue())
 		p = &movingNodes{nodes: map[string]movement{}, limit: max(1, (m.sizes[name]*percent+99)/100)}
-		for _, pool := range m.Topology.GetPools() {
-			if pool.GetName() == name {
-				p.unlimited = !slices.ContainsFunc(pool.GetServices(), func(service string) bool { return m.ready[service] > 0 })
-			}
+		if pool := slice.Find(m.Topology.GetPools(), (*v1.Pool).GetName, name); pool != nil {
+			p.unlimited = !slices.ContainsFunc(pool.GetServices(), func(service string) bool { return m.ready[service] > 0 })
 		}
 		m.pools[name] = p
 	}

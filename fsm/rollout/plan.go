@@ -10,6 +10,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -71,15 +72,9 @@ func Forward(v View) (*v1.Plan, View) {
 // addTarget adds the slots, stand-ins and shortages that remain when the plan is
 // done.
 func addTarget(p *v1.Plan, target *placement.Target) {
-	for _, s := range target.Slots {
-		p.Slots = append(p.Slots, proto.CloneOf(s))
-	}
-	for _, l := range target.StandIns {
-		p.StandIns = append(p.StandIns, proto.CloneOf(l))
-	}
-	for _, s := range target.Shortages {
-		p.Shortages = append(p.Shortages, proto.CloneOf(s))
-	}
+	p.Slots = slice.Map(target.Slots, proto.CloneOf)
+	p.StandIns = slice.Map(target.StandIns, proto.CloneOf)
+	p.Shortages = slice.Map(target.Shortages, proto.CloneOf)
 }
 
 // addWave carries out a wave in the simulation and adds it to the plan, with the
@@ -180,10 +175,4 @@ func waveOf(moves []*v1.Move) *v1.Wave {
 func WaveMoves(w *v1.Wave) []*v1.Move { return slices.Concat(w.GetPoolChanges(), w.GetMoves()) }
 
 // PlanMoves returns all moves of a plan, wave by wave.
-func PlanMoves(p *v1.Plan) []*v1.Move {
-	var moves []*v1.Move
-	for _, w := range p.GetWaves() {
-		moves = append(moves, WaveMoves(w)...)
-	}
-	return moves
-}
+func PlanMoves(p *v1.Plan) []*v1.Move { return slices.Concat(slice.Map(p.GetWaves(), WaveMoves)...) }

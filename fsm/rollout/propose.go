@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -68,10 +69,9 @@ func coversAll(a *v1.Approval, moves []*v1.Move) bool {
 
 // planID returns an id for these moves, independent of their order.
 func planID(moves []*v1.Move) string {
-	lines := make([]string, 0, len(moves))
-	for _, m := range moves {
-		lines = append(lines, fmt.Sprintf("%q %q %d %q %t\n", m.GetNode(), m.GetService(), m.GetAction(), m.GetPool(), m.GetStandIn()))
-	}
+	lines := slice.Map(moves, func(m *v1.Move) string {
+		return fmt.Sprintf("%q %q %d %q %t\n", m.GetNode(), m.GetService(), m.GetAction(), m.GetPool(), m.GetStandIn())
+	})
 	slices.Sort(lines)
 	sum := sha256.Sum256([]byte(strings.Join(lines, "")))
 	return hex.EncodeToString(sum[:8])
