@@ -37,9 +37,6 @@ func Model(t *v1.Topology) string {
 	}
 	shape := shapeOf(pools)
 	for _, b := range modelTemplates {
-		if b.model == geographic {
-			continue
-		}
 		like := slice.Map(b.pools, func(m poolTemplate) *v1.Pool { return &v1.Pool{Services: m.services} })
 		if slices.Equal(shape, shapeOf(like)) {
 			return b.model
@@ -51,11 +48,10 @@ func Model(t *v1.Topology) string {
 // shapeOf returns the services of each pool, sorted, so that equal structures
 // give equal results.
 func shapeOf(pools []*v1.Pool) []string {
-	shape := make([]string, len(pools))
-	for i, p := range pools {
+	shape := slice.Map(pools, func(p *v1.Pool) string {
 		names, _ := expandNames(p.GetServices(), nil)
-		shape[i] = strings.Join(slices.Sorted(slices.Values(names)), " ")
-	}
+		return strings.Join(slices.Sorted(slices.Values(names)), " ")
+	})
 	slices.Sort(shape)
 	return shape
 }

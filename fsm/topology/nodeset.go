@@ -21,14 +21,13 @@ type nodeSet struct {
 // nodeSet checks and expands a pool's lists of ids.
 func (f *findings) nodeSet(pool *v1.Pool, at path, budget *int) nodeSet {
 	set := nodeSet{where: pool.GetWhere()}
-	singly := make(map[string]bool)
-	set.ids = f.ids(pool.GetNodes(), at.To("nodes"), budget, singly)
+	set.ids = f.ids(pool.GetNodes(), at.To("nodes"), budget)
 	set.listed = len(pool.GetNodes()) > 0
-	set.excluded = f.ids(pool.GetExclude(), at.To("exclude"), budget, nil)
+	set.excluded = f.ids(pool.GetExclude(), at.To("exclude"), budget)
 	for i, pattern := range pool.GetNodes() {
 		// A pool may exclude some ids of a range. But it must not exclude an id that has its
 		// own entry under `nodes`.
-		if singly[pattern] && set.excluded[pattern] {
+		if set.ids[pattern] && set.excluded[pattern] {
 			f.Add(ruleExcluded, at.To("nodes").Item(i), fmt.Sprintf("%s names %s under nodes and under exclude", poolTitle(pool), pattern), "keep one of them")
 		}
 	}
@@ -47,9 +46,8 @@ func (f *findings) nodeSet(pool *v1.Pool, at path, budget *int) nodeSet {
 	return set
 }
 
-// ids expands patterns, and subtracts the number of ids from budget. Patterns without a
-// range are also added to singly, unless singly is nil.
-func (f *findings) ids(patterns []string, at path, budget *int, singly map[string]bool) map[string]bool {
+// ids expands patterns, and subtracts the number of ids from budget.
+func (f *findings) ids(patterns []string, at path, budget *int) map[string]bool {
 	if f.tooMany(len(patterns), maxIDPatterns, "entries", at) {
 		return nil
 	}
@@ -62,9 +60,6 @@ func (f *findings) ids(patterns []string, at path, budget *int, singly map[strin
 		if *budget -= parsed.count(); *budget < 0 {
 			f.Add(ruleTooMany, at.Item(i), fmt.Sprintf("the pools name more than %d node ids altogether", maxAllExpanded), "name nodes by label, with where")
 			return all
-		}
-		if singly != nil && !isRange(pattern) {
-			singly[pattern] = true
 		}
 		for _, id := range parsed.ids() {
 			if all[id] {

@@ -79,8 +79,9 @@ func smallestShortage(m *solver.Matching, pools int) (smallest *shortage) {
 // services they must run.
 func (s *shortage) explain(where string, pools []poolTemplate, nodes []*v1.Node) error {
 	if len(nodes) < len(pools) {
+		all := slice.Map(pools, func(p poolTemplate) string { return p.name })
 		return fmt.Errorf("%w: it needs %s%s, one for each of its pools %s, and there %s %d",
-			ErrTooFewNodes, english.Count(len(pools), "node"), where, poolNames(pools), english.Form(len(nodes), "is", "are"), len(nodes))
+			ErrTooFewNodes, english.Count(len(pools), "node"), where, strings.Join(all, ", "), english.Form(len(nodes), "is", "are"), len(nodes))
 	}
 	var names, services []string
 	for _, i := range s.pools {
@@ -92,8 +93,4 @@ func (s *shortage) explain(where string, pools []poolTemplate, nodes []*v1.Node)
 		english.Form(len(names), "needs", "need"),
 		english.Count(len(names), "node"), english.Form(len(names), "runs", "run"),
 		strings.Join(services, ", or "), len(nodes), where, s.have)
-}
-
-func poolNames(pools []poolTemplate) string {
-	return strings.Join(slice.Map(pools, func(p poolTemplate) string { return p.name }), ", ")
 }

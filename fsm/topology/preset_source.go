@@ -23,10 +23,7 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 	if err != nil {
 		return nil, err
 	}
-	b, err := templateOf(model)
-	if err != nil {
-		return nil, err
-	}
+	b, _ := templateOf(model) // Preset has found the model.
 	b.pools = o.extend(b.pools)
 	var out strings.Builder
 	comment := func(format string, a ...any) {

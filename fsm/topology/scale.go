@@ -50,10 +50,7 @@ func (f *findings) metric(name string, at path) {
 		f.Add(ruleScale, at, "scale needs a metric", "write "+english.Or(metric.Builtin())+", or a name from the agents' configs")
 		return
 	}
-	if slices.Contains(metric.Builtin(), name) {
-		return
-	}
-	if message, fix := metric.Check(name); message != "" {
-		f.Add(ruleScale, at, message, fix)
+	if !slices.Contains(metric.Builtin(), name) {
+		f.check(ruleScale, at, name, metric.Check)
 	}
 }

@@ -87,17 +87,12 @@ func (f *findings) parts(s *v1.Service, at path) {
 		if floor.GetPer() == "" && len(floor.GetWhere()) == 0 {
 			f.Add(ruleFloors, below, "the floor says neither per nor where", "name a label with per, or nodes with where; a floor over all nodes is the service's own `floor`")
 		}
-		if floor.GetPer() != "" {
-			if f.check(ruleLabelKey, below.To("per"), floor.GetPer(), naming.LabelKey) && floor.GetPer() == "id" {
-				f.Add(ruleFloors, below.To("per"), "a floor for each id would never let the service leave a node", "name a label that several nodes share, as zone")
-			}
+		if per := floor.GetPer(); per != "" && f.check(ruleLabelKey, below.To("per"), per, naming.LabelKey) && per == "id" {
+			f.Add(ruleFloors, below.To("per"), "a floor for each id would never let the service leave a node", "name a label that several nodes share, as zone")
 		}
 		f.labels(floor.GetWhere(), below.To("where"))
-		for _, before := range s.GetFloors()[:i] {
-			if samePart(before, floor) {
-				f.Add(rulePartOnce, below, fmt.Sprintf("a floor for %s%s is repeated", s.GetName(), inPart(floor)), "keep one of them, the higher if both are meant")
-				break
-			}
+		if slices.ContainsFunc(s.GetFloors()[:i], func(before *v1.Floor) bool { return samePart(before, floor) }) {
+			f.Add(rulePartOnce, below, fmt.Sprintf("a floor for %s%s is repeated", s.GetName(), inPart(floor)), "keep one of them, the higher if both are meant")
 		}
 	}
 }
