@@ -11,6 +11,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -89,28 +90,22 @@ func (m *fixer) enlarge(services []string) []candidate {
 	var all []candidate
 	for more := uint32(1); more <= maxPoolGrowth; more++ {
 		for i, p := range m.pools(services) {
+			add := func(code string, before uint32, resize func(p *v1.Pool, n uint32)) {
+				all = append(all, candidate{
+					fix:    reasons.New(code, "pool", p.GetName(), "count", reasons.Number(before+more), "before", reasons.Number(before)),
+					change: func(top *v1.Topology) { resize(top.Pools[i], before+more) },
+				})
+			}
 			switch size := p.GetSize().(type) {
 			case *v1.Pool_Count:
-				n := size.Count + more
-				all = append(all, candidate{
-					fix:    reasons.New(reasons.FixCount, "pool", p.GetName(), "count", reasons.Number(n), "before", reasons.Number(size.Count)),
-					change: func(top *v1.Topology) { top.Pools[i].Size = &v1.Pool_Count{Count: n} },
-				})
+				add(reasons.FixCount, size.Count, func(p *v1.Pool, n uint32) { p.Size = &v1.Pool_Count{Count: n} })
 			case *v1.Pool_Scale:
-				n := size.Scale.GetMin() + more
-				all = append(all, candidate{
-					fix: reasons.New(reasons.FixScale, "pool", p.GetName(), "count", reasons.Number(n), "before", reasons.Number(size.Scale.GetMin())),
-					change: func(top *v1.Topology) {
-						s := top.Pools[i].GetScale()
-						s.Min, s.Max = &n, max(s.GetMax(), n)
-					},
+				add(reasons.FixScale, size.Scale.GetMin(), func(p *v1.Pool, n uint32) {
+					s := p.GetScale()
+					s.Min, s.Max = &n, max(s.GetMax(), n)
 				})
 			case *v1.Pool_Weight:
-				n := size.Weight + more
-				all = append(all, candidate{
-					fix:    reasons.New(reasons.FixWeight, "pool", p.GetName(), "count", reasons.Number(n), "before", reasons.Number(size.Weight)),
-					change: func(top *v1.Topology) { top.Pools[i].Size = &v1.Pool_Weight{Weight: n} },
-				})
+				add(reasons.FixWeight, size.Weight, func(p *v1.Pool, n uint32) { p.Size = &v1.Pool_Weight{Weight: n} })
 			}
 		}
 	}
@@ -203,13 +198,9 @@ func (m *fixer) values(label string, servers map[string]*v1.Node) (taken, free [
 			all[value] = all[value] || servers[n.GetId()] != nil
 		}
 	}
-	for _, value := range slices.SortedFunc(maps.Keys(all), placement.Compare) {
-		if all[value] {
-			taken = append(taken, value)
-		} else {
-			free = append(free, value)
-		}
-	}
+	values := slices.SortedFunc(maps.Keys(all), placement.Compare)
+	taken = slice.Filter(values, func(value string) bool { return all[value] })
+	free = slice.Filter(values, func(value string) bool { return !all[value] })
 	return taken, free
 }
 

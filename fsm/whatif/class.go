@@ -11,7 +11,7 @@ import (
 	"roster/fsm/freeze"
 	"roster/fsm/location"
 	"roster/fsm/record"
-	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -40,8 +40,8 @@ func (c *Cluster) classes(nodes []*v1.Node) (of []int, members [][]int) {
 type rules struct {
 	labels    []string // labels whose values matter
 	wheres    []map[string]*v1.LabelValues
-	lists     []map[string]bool // ids that a pool lists or excludes
-	scopes    []string          // scopes of freezes
+	lists     []func(*v1.Node) bool // each reports whether a node is in one `nodes` or `exclude` of a pool
+	scopes    []string              // scopes of freezes
 	policy    *v1.Policy
 	now       time.Time
 	preferred map[string]string // by node id: the pools that the node returns to after an abort
@@ -61,7 +61,7 @@ func (c *Cluster) rules() *rules {
 		r.wheres = append(r.wheres, p.GetWhere(), eligible.Properties(p.GetWhere()))
 		for _, patterns := range [][]string{p.GetNodes(), p.GetExclude()} {
 			if len(patterns) > 0 {
-				r.lists = append(r.lists, listOf(patterns))
+				r.lists = append(r.lists, eligible.Selects(&v1.Pool{Nodes: patterns}))
 			}
 		}
 	}
@@ -74,27 +74,13 @@ func (c *Cluster) rules() *rules {
 			}
 		}
 	}
-	for _, f := range c.Restraints.Freezes {
-		r.scopes = append(r.scopes, f.GetScope())
-	}
+	r.scopes = slice.Map(c.Restraints.Freezes, (*v1.Freeze).GetScope)
 	for _, s := range c.Prefer {
 		r.preferred[s.GetNode()] += s.GetPool() + ","
 	}
 	slices.Sort(r.labels)
 	r.labels = slices.Compact(r.labels)
 	return r
-}
-
-// listOf expands a list of ids and ranges of ids.
-func listOf(patterns []string) map[string]bool {
-	list := map[string]bool{}
-	for _, pattern := range patterns {
-		ids, _ := topology.ExpandIDs(pattern) // the topology is valid, so its ranges are too
-		for _, id := range ids {
-			list[id] = true
-		}
-	}
-	return list
 }
 
 // key returns the same string for nodes that all rules treat alike. The key must contain
@@ -125,8 +111,8 @@ func (r *rules) key(n *v1.Node) string {
 			write(location.Matches(n, where))
 		}
 	}
-	for _, list := range r.lists {
-		write(list[n.GetId()])
+	for _, has := range r.lists {
+		write(has(n))
 	}
 	if servers := r.servers[n.GetId()]; len(servers) > 0 {
 		write(servers)

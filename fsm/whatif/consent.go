@@ -8,6 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,7 +30,9 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	if effective == c.Topology {
 		return nil
 	}
-	if len(c.shortages(effective, target)) > 0 {
+	// Shortages are slots that the current nodes cannot fill, and unregistered nodes that the
+	// topology names. An operator may apply the topology before the first node registers.
+	if len(c.Nodes) > 0 && len(target.Shortages)+len(placement.Unknown(effective, c.Nodes)) > 0 {
 		needs = append(needs, NeedAllowShortage)
 	}
 	if c.StopsMuch(effective, target) || len(c.AbandonedMailboxes(effective, target)) > 0 {
@@ -39,16 +42,6 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 		needs = append(needs, NeedAllowBelowFloor)
 	}
 	return needs
-}
-
-// shortages returns the slots that the current nodes cannot fill, and the unregistered
-// nodes that a topology names. It returns nil for a cluster without nodes, because an
-// operator may apply the topology before the first node registers.
-func (c *Cluster) shortages(effective *v1.Topology, target *placement.Target) []*v1.Shortage {
-	if len(c.Nodes) == 0 {
-		return nil
-	}
-	return slices.Concat(target.Shortages, placement.Unknown(effective, c.Nodes))
 }
 
 // Removes lists the services that a topology no longer places, sorted.
@@ -103,34 +96,25 @@ func (c *Cluster) StoppedBy(activated string) (services []string) {
 	if err != nil {
 		return nil // nothing can be placed, so nothing is moved
 	}
-	for _, a := range stops(c.Nodes[at], target.Wanted(c.Topology)[activated], target.StandInServices()[activated]) {
-		services = append(services, a.GetService())
-	}
-	return services
+	stopped := stops(c.Nodes[at], target.Wanted(c.Topology)[activated], target.StandInServices()[activated])
+	return slice.Map(stopped, (*v1.Assignment).GetService)
 }
 
 // stops lists the assignments that serve on a node although the target wants
 // neither a slot nor a stand-in for them there.
-func stops(n *v1.Node, slots, standIns map[string]string) (stopped []*v1.Assignment) {
-	for _, a := range n.GetAssignments() {
-		if a.GetWanted() == v1.Wanted_WANTED_SERVING && slots[a.GetService()] == "" && standIns[a.GetService()] == "" {
-			stopped = append(stopped, a)
-		}
-	}
-	return stopped
+func stops(n *v1.Node, slots, standIns map[string]string) []*v1.Assignment {
+	return slice.Filter(n.GetAssignments(), func(a *v1.Assignment) bool {
+		return a.GetWanted() == v1.Wanted_WANTED_SERVING && slots[a.GetService()] == "" && standIns[a.GetService()] == ""
+	})
 }
 
 // Blockers lists the drained nodes that cause shortages. Without its drain, each of these
 // nodes would have a slot in a pool that lacks nodes.
 func (c *Cluster) Blockers(effective *v1.Topology) (blockers []string) {
-	then, drained := *c, map[string]bool{}
-	then.Nodes = slices.Clone(c.Nodes)
-	for i, n := range c.Nodes {
+	drained := map[string]bool{}
+	for _, n := range c.Nodes {
 		if n.GetSettings().GetDrain() != nil {
 			drained[n.GetId()] = true
-			n = proto.CloneOf(n)
-			n.Settings.Drain = nil
-			then.Nodes[i] = n
 		}
 	}
 	if len(drained) == 0 {
@@ -140,16 +124,17 @@ func (c *Cluster) Blockers(effective *v1.Topology) (blockers []string) {
 	if err != nil {
 		return nil
 	}
+	then := c.editNodes(drained, func(n *v1.Node) {
+		n.Settings = proto.CloneOf(n.GetSettings())
+		n.Settings.Drain = nil
+	})
 	without, err := then.place(effective)
 	if err != nil {
 		return nil
 	}
-	short := map[string]bool{}
-	for _, s := range target.Shortages {
-		short[s.GetPool()] = true
-	}
+	short := slice.Map(target.Shortages, (*v1.Shortage).GetPool)
 	for _, s := range without.Slots {
-		if short[s.GetPool()] && drained[s.GetNode()] && !slices.Contains(blockers, s.GetNode()) {
+		if slices.Contains(short, s.GetPool()) && drained[s.GetNode()] && !slices.Contains(blockers, s.GetNode()) {
 			blockers = append(blockers, s.GetNode())
 		}
 	}

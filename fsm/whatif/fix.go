@@ -144,13 +144,10 @@ func validWithoutPolicy(top *v1.Topology) bool {
 // protects reports whether a change protects the floors in keys from every loss of one
 // kind. The change must not put another service at risk; see fragile.
 func (m *fixer) protects(after *lossAnalysis, of v1.LossKind, keys []int) bool {
-	saved := map[string]bool{}
-	for _, key := range keys {
-		saved[m.s.keys[key]] = true
-	}
+	saved := slice.Map(keys, func(key int) string { return m.s.keys[key] })
 	was := m.s.fragile(of)
 	for key := range after.fragile(of) {
-		if saved[key] || !was[key] {
+		if slices.Contains(saved, key) || !was[key] {
 			return false
 		}
 	}
@@ -163,7 +160,7 @@ func (m *fixer) protects(after *lossAnalysis, of v1.LossKind, keys []int) bool {
 			return false
 		}
 		_, broken := after.broken(after.outcome(g.nodes))
-		if slices.ContainsFunc(broken, func(key int) bool { return saved[after.keys[key]] }) {
+		if slices.ContainsFunc(broken, func(key int) bool { return slices.Contains(saved, after.keys[key]) }) {
 			return false
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/location"
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -13,7 +14,7 @@ import (
 type lossAnalysis struct {
 	c      *Cluster
 	nodes  []*v1.Node // sorted by id
-	keys   []string   // keys of the floors
+	keys   []string   // keys of the floors, sorted
 	floors []uint32
 	serves [][]int  // by node: indexes of the floors for which the node is ready
 	ready  []uint32 // by floor, before anything is lost
@@ -36,17 +37,13 @@ func (c *Cluster) newLossAnalysis() *lossAnalysis {
 	s.shared = floor.FindShared(s.nodes)
 	s.serversOf = serversByNode(s.shared)
 	s.group()
-	place := map[string]int{}
-	for i, key := range s.keys {
-		place[key] = i
-		s.floors = append(s.floors, c.Floors[key].GetFloor())
-	}
+	s.floors = slice.Map(s.keys, func(key string) uint32 { return c.Floors[key].GetFloor() })
 	s.ready, s.served = readyCounts(c.Nodes, c.Floors, s.keys), served(c.Nodes)
 	s.serves = make([][]int, len(s.nodes))
 	for _, members := range s.members {
 		var serves []int // the same for all nodes of the group
 		for key := range floor.Count(s.nodes[members[0]:members[0]+1], c.Floors) {
-			if i, there := place[key]; there {
+			if i, there := slices.BinarySearch(s.keys, key); there {
 				serves = append(serves, i)
 			}
 		}
@@ -57,15 +54,15 @@ func (c *Cluster) newLossAnalysis() *lossAnalysis {
 	return s
 }
 
+func (s *lossAnalysis) node(i int) *v1.Node { return s.nodes[i] }
+
 // group decides which nodes are examined together. In a large cluster, a group is a class:
 // all nodes that the rules treat alike. This is an approximation, because node ids break
 // ties between replacements, which may be in different zones or regions. So in a small
 // cluster, each node is its own group.
 func (s *lossAnalysis) group() {
 	of, members := s.c.classes(s.nodes)
-	for _, m := range members {
-		s.sizes = append(s.sizes, len(m))
-	}
+	s.sizes = slice.Map(members, func(m []int) int { return len(m) })
 	if len(s.nodes) > maxConcrete {
 		s.of, s.members = of, members
 		for class := range members {
@@ -204,12 +201,8 @@ func (s *lossAnalysis) gone(lost []int) []mailboxes {
 		names := s.idsOf(lost)
 		return missing(s.served, served(without(s.hit(names).Nodes, names)))
 	}
-	nodes := make([]*v1.Node, len(lost))
-	for at, i := range lost {
-		nodes[at] = s.nodes[i]
-	}
 	var gone []mailboxes
-	for m, count := range served(nodes) {
+	for m, count := range served(slice.Map(lost, s.node)) {
 		if count == s.served[m] {
 			gone = append(gone, m)
 		}

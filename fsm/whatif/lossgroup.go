@@ -7,6 +7,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -192,15 +193,9 @@ func (s *lossAnalysis) each(g *lossGroup, concrete bool, write func(lost ...stri
 func (s *lossAnalysis) unreachable(g *lossGroup, lost []string) []*v1.Reason {
 	var nodes []*v1.Node
 	if len(g.nodeGroups) == 0 {
-		for _, i := range g.nodes {
-			nodes = append(nodes, s.nodes[i])
-		}
+		nodes = slice.Map(g.nodes, s.node)
 	} else {
-		for _, n := range s.nodes {
-			if slices.Contains(lost, n.GetId()) {
-				nodes = append(nodes, n)
-			}
-		}
+		nodes = slice.Filter(s.nodes, func(n *v1.Node) bool { return slices.Contains(lost, n.GetId()) })
 	}
 	gone := slices.DeleteFunc(slices.Clone(g.gone), func(m mailboxes) bool { return m.store == record.Local })
 	for m := range served(nodes) {

@@ -8,6 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -73,27 +74,13 @@ func regionsWith(zone string, nodes []*v1.Node) (regions []string) {
 // pool, or it has a floor of 0.
 func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*v1.Reason {
 	slots, standIns := target.Wanted(effective), target.StandInServices()
-	wants := func(n *v1.Node, service string) bool {
-		return slots[n.GetId()][service]+standIns[n.GetId()][service] != ""
-	}
-	runs := c.runsAlways(wants)
-	if len(runs) == 0 {
-		return nil
-	}
-	placed := topology.Placed(effective)
+	wants := func(node, service string) bool { return slots[node][service]+standIns[node][service] != "" }
+	runs, placed := c.runsAlways(wants), topology.Placed(effective)
 	var notices []*v1.Reason
 	for _, service := range slices.Sorted(maps.Keys(runs)) {
-		var also, all []string
-		for _, n := range runs[service] {
-			id := n.GetId()
-			all = append(all, id)
-			if !wants(n, service) && slices.Contains(placed, service) {
-				also = append(also, id)
-			}
-		}
-		slices.SortFunc(also, placement.Compare)
-		slices.SortFunc(all, placement.Compare)
-		if len(also) > 0 {
+		all := slices.SortedFunc(slices.Values(runs[service]), placement.Compare)
+		also := slice.Filter(all, func(node string) bool { return !wants(node, service) })
+		if len(also) > 0 && slices.Contains(placed, service) {
 			notices = append(notices, reasons.New(reasons.AlsoSends, "service", service, "nodes", reasons.List(also)))
 		}
 		needs := reasons.AlwaysOnNeedsPool
@@ -110,14 +97,14 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 
 // runsAlways maps each always-on service to the nodes where it runs. It runs on a node if
 // wants is true for any service of the same daemon.
-func (c *Cluster) runsAlways(wants func(n *v1.Node, service string) bool) map[string][]*v1.Node {
-	runs := map[string][]*v1.Node{}
+func (c *Cluster) runsAlways(wants func(node, service string) bool) map[string][]string {
+	runs := map[string][]string{}
 	for _, n := range c.Nodes {
 		for _, always := range n.GetClaims().GetServices() {
 			if always.GetAlwaysOn() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-				return (c == always || c.GetDaemon() != "" && c.GetDaemon() == always.GetDaemon()) && wants(n, c.GetName())
+				return (c == always || c.GetDaemon() != "" && c.GetDaemon() == always.GetDaemon()) && wants(n.GetId(), c.GetName())
 			}) {
-				runs[always.GetName()] = append(runs[always.GetName()], n)
+				runs[always.GetName()] = append(runs[always.GetName()], n.GetId())
 			}
 		}
 	}

@@ -184,7 +184,8 @@ func TestWhatIsRecoveredIsWhatASimulationReaches(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			worked := &v1.Loss{Services: s.services(s.outcome(k.nodes))}
+			end := s.outcome(k.nodes)
+			worked := &v1.Loss{Services: s.c.serviceLosses(s.keys, s.ready, end.ready, end.recovered)}
 			if shown := (&v1.Loss{Services: result.GetLoss().GetServices()}); !proto.Equal(worked, shown) {
 				t.Fatalf("without %v: worked out %v, simulated %v, of\n%s", lost, worked, result, c.print())
 			}

@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm/location"
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
@@ -58,12 +59,10 @@ func (c *Cluster) resolve(fail []string) (lossSet, error) {
 		if err != nil {
 			return lossSet{}, fmt.Errorf("lose %q: %w", word, err)
 		}
-		switch {
-		case i == 0:
-			s.kind = kind
-		case s.kind != kind:
-			s.kind = v1.LossKind_LOSS_KIND_UNSPECIFIED
+		if i > 0 && kind != s.kind {
+			kind = v1.LossKind_LOSS_KIND_UNSPECIFIED
 		}
+		s.kind = kind
 	}
 	slices.SortFunc(s.lost, func(a, b lostItem) int {
 		return cmp.Or(slices.Index(kindWords, a.kind)-slices.Index(kindWords, b.kind), placement.Compare(a.name, b.name))
@@ -85,10 +84,7 @@ func (s *lossSet) add(c *Cluster, word string) (v1.LossKind, error) {
 	}
 	switch kind {
 	case "node":
-		ids := make([]string, len(c.Nodes))
-		for i, n := range c.Nodes {
-			ids[i] = n.GetId()
-		}
+		ids := slice.Map(c.Nodes, (*v1.Node).GetId)
 		if !slices.Contains(ids, name) {
 			return 0, unknown(ErrUnknownNode, "nodes", name, ids)
 		}
@@ -120,10 +116,7 @@ func (s *lossSet) addPlace(nodes []*v1.Node, word string, known []location.Place
 	case errors.Is(err, location.ErrAmbiguous):
 		return err
 	case err != nil:
-		all := make([]string, len(known))
-		for i, p := range known {
-			all[i] = names[p]
-		}
+		all := slice.Map(known, func(p location.Place) string { return names[p] })
 		return unknown(sentinel, kind+"s", name, all)
 	}
 	for _, n := range nodes {

@@ -10,6 +10,7 @@ import (
 	"roster/fsm/internal/poolsize"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -157,19 +158,17 @@ func (c *Cluster) scaleNotices(effective *v1.Topology, target *placement.Target)
 	if err != nil {
 		return nil // target could not have been placed
 	}
+	scaled := slice.Filter(effective.GetPools(), func(p *v1.Pool) bool { return p.GetScale() != nil })
 	// smallest has every such pool at its smallest size. From there, they grow one after the other.
-	var smallest []*v1.PoolSize
-	for _, pool := range effective.GetPools() {
-		if pool.GetScale() != nil {
-			smallest = append(smallest, &v1.PoolSize{Pool: pool.GetName(), Size: r.Now.Pools[pool.GetName()].Wanted})
-		}
-	}
-	for at, s := range smallest {
-		smallest = r.furthest(smallest, at, poolsize.Within(effective, poolNamed(effective, s.GetPool()), 0))
+	smallest := slice.Map(scaled, func(p *v1.Pool) *v1.PoolSize {
+		return &v1.PoolSize{Pool: p.GetName(), Size: r.Now.Pools[p.GetName()].Wanted}
+	})
+	for at := range scaled {
+		smallest = r.furthest(smallest, at, poolsize.Within(effective, scaled[at], 0))
 	}
 	largest := smallest
 	for at, s := range smallest {
-		most := poolNamed(effective, s.GetPool()).GetScale().GetMax()
+		most := scaled[at].GetScale().GetMax()
 		largest = r.furthest(largest, at, most)
 		reached := r.furthest(smallest, at, most)[at].GetSize()
 		if reached == most {
@@ -199,8 +198,4 @@ func (r *Resizer) furthest(sizes []*v1.PoolSize, at int, goal uint32) []*v1.Pool
 		return next
 	}
 	return after(sort.Search(min(direction*(int(goal)-from), len(r.nodes)), func(steps int) bool { return r.Try(after(steps+1)).Refusal != nil }))
-}
-
-func poolNamed(top *v1.Topology, name string) *v1.Pool {
-	return top.GetPools()[slices.IndexFunc(top.GetPools(), func(p *v1.Pool) bool { return p.GetName() == name })]
 }

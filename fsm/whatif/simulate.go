@@ -101,9 +101,7 @@ func (s *simulation) addStagesWithoutQuorum(why *v1.Reason) {
 // the failover, and the unavailable mailboxes and messages.
 func (s *simulation) conclude() {
 	recovered := readyCounts(s.now.Nodes, s.begin.Floors, s.keys)
-	for i, key := range s.keys {
-		s.answer.Loss.Services = append(s.answer.Loss.Services, s.begin.serviceLoss(key, s.before[i], s.ready[i], recovered[i]))
-	}
+	s.answer.Loss.Services = s.begin.serviceLosses(s.keys, s.before, s.ready, recovered)
 	lost := slices.DeleteFunc(slices.Clone(s.begin.Nodes), func(n *v1.Node) bool { return !s.subject.nodes[n.GetId()] })
 	s.answer.Loss.Unreachable = append(unreachable(missing(served(s.begin.Nodes), served(s.now.Nodes))), undelivered(lost)...)
 }
@@ -166,8 +164,6 @@ func (s *simulation) stage(title string, at *Cluster, done actions) {
 		stage.MaxDuration = durationpb.New(done.longest)
 	}
 	ready := readyCounts(at.Nodes, s.begin.Floors, s.keys)
-	for i, key := range s.keys {
-		stage.Services = append(stage.Services, s.begin.serviceLoss(key, s.before[i], ready[i], ready[i]))
-	}
+	stage.Services = s.begin.serviceLosses(s.keys, s.before, ready, ready)
 	s.answer.Stages = append(s.answer.Stages, stage)
 }

@@ -2,6 +2,7 @@ package whatif
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/fsm/safemode"
+	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -95,10 +97,7 @@ func (c *Cluster) act() (*Cluster, actions, error) {
 		plan, end := rollout.Forward(after.Rollout(after.Topology, target))
 		done.waves = append(done.waves, plan.GetWaves()...)
 		done.longest += plan.GetMaxDuration().AsDuration()
-		done.waiting = nil
-		for _, s := range plan.GetShortages() {
-			done.waiting = append(done.waiting, s.GetReason())
-		}
+		done.waiting = slice.Map(plan.GetShortages(), (*v1.Shortage).GetReason)
 		after.Nodes, after.Floors = end.Nodes, end.Floors
 		if len(plan.GetWaves()) == 0 {
 			break
@@ -110,31 +109,25 @@ func (c *Cluster) act() (*Cluster, actions, error) {
 // readyCounts returns the number of ready nodes for each floor, in the order of keys.
 func readyCounts(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, keys []string) []uint32 {
 	counts := floor.CountServers(nodes, floors)
-	out := make([]uint32, len(keys))
-	for i, key := range keys {
-		out[i] = counts[key]
-	}
-	return out
+	return slice.Map(keys, func(key string) uint32 { return counts[key] })
 }
 
 // floorKeys returns the keys of all floors that are in force or asked for,
 // sorted.
 func (c *Cluster) floorKeys() []string {
-	var keys []string
-	for key, f := range c.Floors {
-		if f.GetFloor() > 0 || f.GetTarget() > 0 {
-			keys = append(keys, key)
-		}
-	}
-	slices.Sort(keys)
-	return keys
+	return slice.Filter(slices.Sorted(maps.Keys(c.Floors)), func(key string) bool {
+		return c.Floors[key].GetFloor() > 0 || c.Floors[key].GetTarget() > 0
+	})
 }
 
-// serviceLoss returns the effect of a loss on the floor with this key.
-func (c *Cluster) serviceLoss(key string, before, ready, recovered uint32) *v1.ServiceLoss {
-	f := c.Floors[key]
-	return &v1.ServiceLoss{
-		Service: f.GetService(), Part: floor.PartName(f.GetWhere()),
-		Before: before, Ready: ready, Recovered: recovered, Floor: f.GetFloor(),
+// serviceLosses returns the effect of a loss on each floor. The counts are in the order of keys.
+func (c *Cluster) serviceLosses(keys []string, before, ready, recovered []uint32) (losses []*v1.ServiceLoss) {
+	for i, key := range keys {
+		f := c.Floors[key]
+		losses = append(losses, &v1.ServiceLoss{
+			Service: f.GetService(), Part: floor.PartName(f.GetWhere()),
+			Before: before[i], Ready: ready[i], Recovered: recovered[i], Floor: f.GetFloor(),
+		})
 	}
+	return losses
 }

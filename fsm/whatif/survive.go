@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm/placement"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -60,14 +61,7 @@ func (c *Cluster) survive(o SurviveOptions) *v1.SurviveResponse {
 	}
 	answer.Unkept = s.brokenPromises(examined, promised)
 	m := s.fixer()
-	var fatalAtOnce, fatal []*lossGroup
 	for _, g := range groups {
-		if len(g.atOnce) > 0 {
-			fatalAtOnce = append(fatalAtOnce, g)
-		}
-		if len(g.after)+len(g.gone) > 0 {
-			fatal = append(fatal, g)
-		}
 		if g.fatal() {
 			if o.stopped() {
 				return nil
@@ -75,6 +69,8 @@ func (c *Cluster) survive(o SurviveOptions) *v1.SurviveResponse {
 			g.fixes = m.fixes(g)
 		}
 	}
+	fatalAtOnce := slice.Filter(groups, func(g *lossGroup) bool { return len(g.atOnce) > 0 })
+	fatal := slice.Filter(groups, func(g *lossGroup) bool { return len(g.after)+len(g.gone) > 0 })
 	answer.Losses = append(s.listLosses(groups, len(s.nodes) <= maxConcrete), s.lostMembers()...)
 	answer.FatalAtOnce = s.listLosses(fatalAtOnce, fewEnoughToList(fatalAtOnce))
 	answer.Fatal = s.listLosses(fatal, fewEnoughToList(fatal))
@@ -106,7 +102,7 @@ func fewEnoughToList(groups []*lossGroup) bool {
 func (s *lossAnalysis) listLosses(groups []*lossGroup, concrete bool) []*v1.Loss {
 	var losses []*v1.Loss
 	for _, g := range groups {
-		services := s.services(g.outcome)
+		services := s.c.serviceLosses(s.keys, s.ready, g.ready, g.recovered)
 		write := func(lost ...string) {
 			losses = append(losses, &v1.Loss{Kind: g.kind, Lost: lost, Services: services, Fixes: g.fixes, Shortages: g.shortages, Unreachable: s.unreachable(g, lost), Alike: uint32(g.alike), Quorum: true})
 		}
@@ -116,14 +112,6 @@ func (s *lossAnalysis) listLosses(groups []*lossGroup, concrete bool) []*v1.Loss
 		return cmp.Or(cmp.Compare(a.GetKind(), b.GetKind()), slices.CompareFunc(a.GetLost(), b.GetLost(), placement.Compare))
 	})
 	return losses
-}
-
-func (s *lossAnalysis) services(o outcome) []*v1.ServiceLoss {
-	var services []*v1.ServiceLoss
-	for i, key := range s.keys {
-		services = append(services, s.c.serviceLoss(key, s.ready[i], o.ready[i], o.recovered[i]))
-	}
-	return services
 }
 
 // lostMembers returns the losses of one voter, two voters, and so on. The nodes continue to
@@ -137,7 +125,7 @@ func (s *lossAnalysis) lostMembers() []*v1.Loss {
 			lost[m.GetId()], loss.Lost = true, append(loss.Lost, memberName(m))
 		}
 		_, loss.Quorum = e.without(lost)
-		loss.Services = s.services(outcome{ready: s.ready, recovered: s.ready})
+		loss.Services = s.c.serviceLosses(s.keys, s.ready, s.ready, s.ready)
 		losses = append(losses, loss)
 	}
 	return losses

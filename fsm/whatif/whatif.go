@@ -149,9 +149,7 @@ func (c *Cluster) Proposed(target *placement.Target) []*v1.ProposedPlan {
 		if plan == nil {
 			continue
 		}
-		if plan.GetPlan() != nil {
-			plan.Plan.Basis, plan.Plan.Revision = c.basis(c.Topology), c.Revision
-		}
+		plan.Plan.Basis, plan.Plan.Revision = c.basis(c.Topology), c.Revision
 		plans = append(plans, plan)
 	}
 	return plans
