@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/service"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -19,22 +20,28 @@ type offer struct {
 	service, label string
 	// implicit is true if a connection begins with TLS.
 	implicit bool
-	// port is the usual one.
-	port uint32
 }
 
 // offers has the records of RFC 6186, 8314, 5804, 8620 and 6764.
 var offers = []offer{
-	{"imap", "imaps", true, 993}, {"imap", "imap", false, 143},
-	{"pop3", "pop3s", true, 995}, {"pop3", "pop3", false, 110},
-	{"submission", "submissions", true, 465}, {"submission", "submission", false, 587},
-	{"managesieve", "sieve", false, 4190},
-	{"jmap", "jmap", true, 443},
-	{"webdav", "caldavs", true, 443}, {"webdav", "carddavs", true, 443},
+	{"imap", "imaps", true}, {"imap", "imap", false},
+	{"pop3", "pop3s", true}, {"pop3", "pop3", false},
+	{"submission", "submissions", true}, {"submission", "submission", false},
+	{"managesieve", "sieve", false},
+	{"jmap", "jmap", true},
+	{"webdav", "caldavs", true}, {"webdav", "carddavs", true},
+}
+
+// port returns the usual port.
+func (o offer) port() uint32 {
+	if o.implicit {
+		return uint32(service.Of(o.service).TLSPort)
+	}
+	return uint32(service.Of(o.service).Port)
 }
 
 // web reports whether the service uses HTTP. Clients are never told to use that without TLS.
-func (o offer) web() bool { return o.port == 443 }
+func (o offer) web() bool { return service.Of(o.service).Web }
 
 // priority makes clients prefer IMAP to POP3, and then TLS from the start to STARTTLS.
 func (o offer) priority() (n int) {
@@ -88,10 +95,10 @@ func (p *publisher) offer(o offer, b backend, domain string) (lines []string) {
 		for _, e := range s.GetEndpoints() {
 			implicit := e.GetTls() == v1.Tls_TLS_IMPLICIT
 			switch _, whyNot := p.address(e); {
-			case !o.web() && implicit != o.implicit, o.service != b.GetService() && e.GetPort() != o.port:
+			case !o.web() && implicit != o.implicit, o.service != b.GetService() && e.GetPort() != o.port():
 				continue
 			case len(p.balancers(s)) > 0:
-				own[o.port] = true
+				own[o.port()] = true
 			case whyNot != "":
 				continue
 			case implicit == o.implicit:
@@ -113,7 +120,7 @@ func (p *publisher) offer(o offer, b backend, domain string) (lines []string) {
 	}
 	// A record names one port for all nodes.
 	maps.DeleteFunc(ports, func(_ uint32, count int) bool { return count < servers })
-	port := o.port
+	port := o.port()
 	if len(ports) == 0 {
 		lines = append(lines, fmt.Sprintf("; the nodes of %s have no common port for %s; make all of them answer on %d", p.name(b), o.label, port))
 	} else if ports[port] == 0 {
