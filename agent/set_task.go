@@ -36,7 +36,7 @@ func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]de
 		if decide.ReplacesProcess(t.mode) {
 			affected = t.claims // a freeze of one service applies to the whole process
 		}
-		asked[c.GetName()] = decide.Request{Blocked: r.of(affected)}
+		asked[c.GetName()] = decide.Request{Blocked: r.of(affected), Unplaced: set.GetNeedsPool()}
 	}
 	for _, a := range set.GetAssignments() {
 		next, ok := asked[a.GetService()]
@@ -49,6 +49,7 @@ func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]de
 			next.Since, next.Delay, next.Timeout = a.GetChangeTime().AsTime(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration()
 			next.Idle = a.GetDrainIdle().AsDuration()
 		}
+		next.Unplaced = next.Unplaced && a.GetPool() == ""
 		if a.GetRetryTime() != nil {
 			next.Retry = a.GetRetryTime().AsTime()
 		}

@@ -131,7 +131,7 @@ func (r *reports) standings(services []string) (all []decide.Standing) {
 
 func (r *reports) standing(s *serviceReport) decide.Standing {
 	return decide.Standing{
-		Claim: s.claim, Report: s.judged, ReadySince: s.ready, Closed: s.closed, ClosedAlone: s.closedAlone,
+		Claim: s.claim, Report: s.judged, Closed: s.closed, ClosedAlone: s.closedAlone,
 		Refusal: slice.Find(r.ack.GetRefused(), (*v1.RefusedService).GetService, s.claim.GetName()), Confirmed: r.acked,
 	}
 }

@@ -377,3 +377,24 @@ func TestAServiceThatNoDaemonServesIsGone(t *testing.T) {
 		t.Error(r.peek())
 	}
 }
+
+func TestANewObserverWaitsForItsCheckAndItsPool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "imap")
+		h.cfg.Claims.Mode = observes
+		h.driver.change("imap", func(s *fakeService) { s.foreign = true })
+		h.checks("imap", errHangs)
+		next := set(7, "imap", serving)
+		next.Observe, next.NeedsPool = true, true
+		h.member.sendSet(next)
+		h.start()
+		h.stays("imap", 5*time.Second, standing{state: isStarting})
+		h.checks("imap", nil)
+		h.becomes("imap", standing{state: isServing})
+		if !h.report("imap").GetUnplaced() {
+			t.Errorf("it reports %v", h.report("imap"))
+		}
+		h.restart(h.member.stop)
+		h.stays("imap", time.Minute, standing{state: isServing})
+	})
+}

@@ -108,7 +108,10 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 // start starts the goroutines of the daemon. They end with ctx.
 func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
 	for _, s := range w.services {
-		s.resetProbes(decide.HadAnswered(w.a.reports.last(s.name)))
+		last := w.a.reports.last(s.name)
+		// An observer's new service has no clients to keep, and a pool may take it once it is ready.
+		isNew := w.a.observes() && last.GetState() == v1.ServiceState_SERVICE_STATE_UNSPECIFIED
+		s.resetProbes(decide.HadAnswered(last) && !isNew)
 		wait.Go(func() { w.endSickSessions(ctx, s) })
 	}
 	for _, run := range []func(context.Context){w.run, w.meter.run, w.state.runCheck, w.gate.run, w.watch.run} {

@@ -131,6 +131,7 @@ func (w *worker) report(ctx context.Context, t task, d decide.Daemon, all decide
 				return
 			}
 			s.probes.Answered = s.probes.Answered && r.GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
+			r.Unplaced = d.Services[i].Asked.Unplaced
 			r.DaemonStopped, r.Detail = t.StopsDaemon && !d.Seen.Running, decide.Join(d.Seen.Detail, r.GetDetail())
 			if w.a.reports.state(s.name) != r.GetState() {
 				w.a.log.Info("service", "service", s.name, "state", enum.Word(r.GetState()), "detail", r.GetDetail())

@@ -73,6 +73,8 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 // Assigned services that the node does not serve stay assigned.
 func (d *draft) confirm(n *v1.Node) {
 	n.Unconfirmed = false
+	// The restored state may be older than the node's join, or than its activation.
+	n.NeedsPool = record.Observes(n) && slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetUnplaced)
 	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
 	// Generations never decrease, even when the epoch changes.
 	n.Generation = max(n.GetGeneration(), n.GetReportedGeneration()) + 1

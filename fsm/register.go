@@ -95,7 +95,6 @@ func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *sto
 	// The agent holds a set that this state does not know, so the state was
 	// restored from an older one. The agent must not get an empty set.
 	n.Unconfirmed = c.GetReportedGeneration() > 0
-	// After a restore, a node that registers may have had clients before.
 	n.NeedsPool = d.since(schema3) && d.effective != nil && record.Observes(n) && !n.GetUnconfirmed()
 	d.emit(&v1.Event{Kind: EventNodeRegistered, Node: n.GetId()})
 	return d.putNode(nil, n)

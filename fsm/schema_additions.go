@@ -51,6 +51,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Topology.dns":                          {schema: schema2},
 	"roster.store.v1.SnapshotHeader.zone_version":     {schema: schema2},
 	"roster.v1.ServiceReport.gone":                    {schema: schema3},
+	"roster.v1.ServiceReport.unplaced":                {schema: schema3},
 	"roster.v1.Node.needs_pool":                       {schema: schema3},
 	"roster.store.v1.SnapshotHeader.former_places":    {schema: schema3},
 	"roster.v1.Endpoint.verdict":                      {schema: schema3},

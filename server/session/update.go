@@ -53,6 +53,7 @@ func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 		Epoch: w.epoch, Generation: w.generation, Assignments: knownAssignments(node),
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
 		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
+		NeedsPool:   node.GetNeedsPool() && node.GetAgentCapability() > 0,
 	}}}
 }
 

@@ -51,7 +51,7 @@ func drawNode(t *rapid.T, id string) *v1.Node {
 
 // agentAnswer returns what the agent of a node decides after a member's acknowledgement.
 func agentAnswer(n *v1.Node, rule *whatif.Traffic, now time.Time) Answer {
-	asked := Request{Blocked: Restraint{Observe: n.GetNeedsPool()}}
+	asked := Request{Unplaced: n.GetNeedsPool(), Blocked: Restraint{Observe: n.GetNeedsPool()}}
 	for _, a := range n.GetAssignments() {
 		asked.Wanted = a.GetWanted()
 	}

@@ -36,8 +36,6 @@ const (
 type Standing struct {
 	Claim  *v1.ServiceClaim
 	Report *v1.ServiceReport
-	// ReadySince is when the service last became ready. It is zero if it was at its first report.
-	ReadySince time.Time
 	// Refusal is from a member's last acknowledgement, or nil. Confirmed is when that arrived.
 	Refusal   *v1.RefusedService
 	Confirmed time.Time
@@ -72,7 +70,7 @@ func Clients(t Task, s Standing, now time.Time) Answer {
 func admit(known bool, asked Request, s Standing, confirmed bool) Admission {
 	follows, state := known && !asked.Blocked.Observe, s.Report.GetState()
 	switch {
-	case follows && asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED, s.unplaced(asked):
+	case follows && asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED, asked.Unplaced:
 		return NotServed
 	case follows && asked.Wanted == v1.Wanted_WANTED_DRAINING, state == draining:
 		return Leaves
@@ -92,14 +90,6 @@ func (s Standing) confirmedFor(now time.Time) time.Duration {
 		return 0
 	}
 	return s.Confirmed.Add(ConfirmedFor).Sub(now)
-}
-
-// unplaced reports whether members keep clients from an observed service, because the topology has
-// not placed it. That has no time limit. They refuse a sick service in the same way, so this is
-// certain only for one that is not assigned, or that was ready when they answered.
-func (s Standing) unplaced(asked Request) bool {
-	wasReady := !Fails(s.Report) && !s.ReadySince.After(s.Confirmed)
-	return asked.Blocked.Observe && s.Refusal != nil && (asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED || wasReady)
 }
 
 // Fails reports whether the probe or the check of a service fails.

@@ -37,41 +37,38 @@ func TestWhoTakesNewClients(t *testing.T) {
 		recovered = refusedAgo(ready, lapsed)
 		justNow   = now.Add(-time.Second)
 	)
-	neverStop.Claim, recovered.ReadySince = &v1.ServiceClaim{NeverStop: true}, now
+	neverStop.Claim = &v1.ServiceClaim{NeverStop: true}
 	for name, c := range map[string]struct {
 		asked Request
 		is    Standing
 		want  Answer
 	}{
-		"ready":                          {serve, Standing{Report: ready}, Answer{Takes, 0}},
-		"ready again":                    {serve, refusedAgo(ready, fresh), Answer{Takes, 0}},
-		"nothing is known":               {serve, Standing{}, Answer{NotServed, 0}},
-		"not assigned":                   {Request{}, Standing{Report: ready}, Answer{NotServed, 0}},
-		"starting":                       {serve, Standing{Report: starts}, Answer{Gone, ConfirmedFor}},
-		"sick since its start":           {serve, Standing{Report: sick, ClosedAlone: justNow}, Answer{Refused, handover - time.Second}},
-		"sick, and no member confirms":   {serve, Standing{Report: sick, ClosedAlone: now.Add(-handover)}, Answer{Takes, 0}},
-		"sick, confirmation taken back":  {serve, Standing{Report: sick, Closed: justNow}, Answer{Takes, 0}},
-		"hung without a member":          {serve, Standing{Report: hung}, Answer{Takes, 0}},
-		"sick and confirmed":             {serve, refusedAgo(sick, fresh), Answer{Refused, remains}},
-		"hung and confirmed":             {serve, refusedAgo(hung, fresh), Answer{Refused, remains}},
-		"sick after the confirmation":    {serve, refusedAgo(sick, lapsed), Answer{Takes, 0}},
-		"sick and frozen":                {restarts, refusedAgo(sick, fresh), Answer{Refused, remains}},
-		"sick, frozen without restarts":  {frozen, refusedAgo(sick, fresh), Answer{Refused, 0}},
-		"sick with never_stop":           {serve, neverStop, Answer{Refused, 0}},
-		"gone without a member":          {serve, Standing{Report: gone}, Answer{Gone, ConfirmedFor}},
-		"gone and frozen":                {frozen, Standing{Report: gone}, Answer{Gone, 0}},
-		"draining":                       {leave, Standing{Report: ready}, Answer{Leaves, 0}},
-		"draining, sick with clients":    {leave, Standing{Report: sick}, Answer{Leaves, 0}},
-		"draining after a refusal":       {leave, Standing{Report: drains, Closed: justNow}, Answer{Leaves, ConfirmedFor}},
-		"that drain is taken back":       {serve, Standing{Report: drains, Closed: justNow}, Answer{Leaves, ConfirmedFor}},
-		"observed":                       {watch, Standing{Report: ready}, Answer{Takes, 0}},
-		"observed and not placed":        {watch, refusedAgo(ready, fresh), Answer{NotServed, 0}},
-		"not placed, and no member":      {watch, refusedAgo(ready, lapsed), Answer{NotServed, 0}},
-		"not placed and sick, no member": {watch, refusedAgo(sick, lapsed), Answer{NotServed, 0}},
-		"assigned, but not placed":       {placed, refusedAgo(ready, lapsed), Answer{NotServed, 0}},
-		"observed and sick":              {placed, refusedAgo(sick, fresh), Answer{Refused, 0}},
-		"observed and sick, no member":   {placed, refusedAgo(sick, lapsed), Answer{Takes, 0}},
-		"observed, ready again since":    {placed, recovered, Answer{Takes, 0}},
+		"ready":                         {serve, Standing{Report: ready}, Answer{Takes, 0}},
+		"ready again":                   {serve, refusedAgo(ready, fresh), Answer{Takes, 0}},
+		"nothing is known":              {serve, Standing{}, Answer{NotServed, 0}},
+		"not assigned":                  {Request{}, Standing{Report: ready}, Answer{NotServed, 0}},
+		"starting":                      {serve, Standing{Report: starts}, Answer{Gone, ConfirmedFor}},
+		"sick since its start":          {serve, Standing{Report: sick, ClosedAlone: justNow}, Answer{Refused, handover - time.Second}},
+		"sick, and no member confirms":  {serve, Standing{Report: sick, ClosedAlone: now.Add(-handover)}, Answer{Takes, 0}},
+		"sick, confirmation taken back": {serve, Standing{Report: sick, Closed: justNow}, Answer{Takes, 0}},
+		"hung without a member":         {serve, Standing{Report: hung}, Answer{Takes, 0}},
+		"sick and confirmed":            {serve, refusedAgo(sick, fresh), Answer{Refused, remains}},
+		"hung and confirmed":            {serve, refusedAgo(hung, fresh), Answer{Refused, remains}},
+		"sick after the confirmation":   {serve, refusedAgo(sick, lapsed), Answer{Takes, 0}},
+		"sick and frozen":               {restarts, refusedAgo(sick, fresh), Answer{Refused, remains}},
+		"sick, frozen without restarts": {frozen, refusedAgo(sick, fresh), Answer{Refused, 0}},
+		"sick with never_stop":          {serve, neverStop, Answer{Refused, 0}},
+		"gone without a member":         {serve, Standing{Report: gone}, Answer{Gone, ConfirmedFor}},
+		"gone and frozen":               {frozen, Standing{Report: gone}, Answer{Gone, 0}},
+		"draining":                      {leave, Standing{Report: ready}, Answer{Leaves, 0}},
+		"draining, sick with clients":   {leave, Standing{Report: sick}, Answer{Leaves, 0}},
+		"draining after a refusal":      {leave, Standing{Report: drains, Closed: justNow}, Answer{Leaves, ConfirmedFor}},
+		"that drain is taken back":      {serve, Standing{Report: drains, Closed: justNow}, Answer{Leaves, ConfirmedFor}},
+		"observed":                      {watch, Standing{Report: ready}, Answer{Takes, 0}},
+		"observed and not placed":       {Request{Unplaced: true, Blocked: watch.Blocked}, Standing{Report: ready}, Answer{NotServed, 0}},
+		"observed and sick":             {placed, refusedAgo(sick, fresh), Answer{Refused, 0}},
+		"observed and sick, no member":  {placed, refusedAgo(sick, lapsed), Answer{Takes, 0}},
+		"observed, ready again since":   {placed, recovered, Answer{Takes, 0}},
 	} {
 		if got := Clients(Task{Known: true, Services: map[string]Request{"": c.asked}}, c.is, now); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)

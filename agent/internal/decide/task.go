@@ -33,6 +33,8 @@ type Request struct {
 	// Retry is when an operator last asked for an immediate retry, by the
 	// leader's clock.
 	Retry time.Time
+	// Unplaced is true if the agent observes the service, and it gets no clients until a pool has it.
+	Unplaced bool
 	// Blocked is the reason why the agent may not change the service.
 	Blocked Restraint
 }

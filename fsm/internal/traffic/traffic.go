@@ -70,11 +70,9 @@ func (r *Rule) doubtsSilence() bool {
 // when a service has failed for down_after, and enough other nodes can take them.
 func (r *Rule) Refused(n *v1.Node, now time.Time) (all []*v1.RefusedService) {
 	downAfter := r.Topology.GetPolicy().GetDownAfter().AsDuration()
-	for _, claim := range n.GetClaims().GetServices() {
-		service := claim.GetName()
-		a := record.Assignment(n, service)
-		fails := a.GetWanted() == v1.Wanted_WANTED_SERVING && record.Fails(record.Report(n, service))
-		if (fails || record.Unplaced(n, service)) && !r.GetsClients(n, service) {
+	for _, a := range n.GetAssignments() {
+		service := a.GetService()
+		if a.GetWanted() == v1.Wanted_WANTED_SERVING && record.Fails(record.Report(n, service)) && !r.GetsClients(n, service) {
 			lasts := a.GetUnreadyTime() != nil && now.Sub(a.GetUnreadyTime().AsTime()) >= downAfter
 			ends := lasts && r.half[groupOf(n, service)].closes(n, service) && !r.keepsClients(n, service)
 			all = append(all, &v1.RefusedService{Service: service, EndSessions: ends})

@@ -89,7 +89,7 @@ func TestWhoGetsClients(t *testing.T) {
 		{"down ready", checks, ".+"},
 		{"down ready", nil, ".+"},
 		{"down dead", nil, "+-"},
-		{"unplaced sick", nil, "-+"},
+		{"unplaced sick", nil, ".+"},
 	} {
 		nodes, got := nodesOf(c.words), ""
 		rule := New(Cluster{Nodes: nodes, SafeMode: c.mode})

@@ -567,7 +567,9 @@ type AssignmentSet struct {
 	Supersedes *SetVersion `protobuf:"bytes,7,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
 	// A maintenance replaces the daemons. So the agent also stops those that have
 	// `keep_running` or that others need. Only agents with capability 3 get it.
-	StopDaemons   bool `protobuf:"varint,60,opt,name=stop_daemons,json=stopDaemons,proto3" json:"stop_daemons,omitempty"`
+	StopDaemons bool `protobuf:"varint,60,opt,name=stop_daemons,json=stopDaemons,proto3" json:"stop_daemons,omitempty"`
+	// As Node.needs_pool. Agents without a capability do not get it.
+	NeedsPool     bool `protobuf:"varint,61,opt,name=needs_pool,json=needsPool,proto3" json:"needs_pool,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -654,6 +656,13 @@ func (x *AssignmentSet) GetSupersedes() *SetVersion {
 func (x *AssignmentSet) GetStopDaemons() bool {
 	if x != nil {
 		return x.StopDaemons
+	}
+	return false
+}
+
+func (x *AssignmentSet) GetNeedsPool() bool {
+	if x != nil {
+		return x.NeedsPool
 	}
 	return false
 }
@@ -765,10 +774,10 @@ type HeartbeatAck struct {
 	// that issues certificates. An agent whose files have another hash renews its
 	// certificate. 0 if the authority is external.
 	Trust uint32 `protobuf:"varint,4,opt,name=trust,proto3" json:"trust,omitempty"`
-	// The services that get no clients because they fail, or because they are
-	// in no pool. The agent refuses their new clients until the next
-	// acknowledgement, and for at most 10 s. If this list grows or shrinks, the
-	// member repeats its last acknowledgement at once.
+	// The services that get no clients because they fail. The agent refuses
+	// their new clients until the next acknowledgement, and for at most 10 s. If
+	// this list grows or shrinks, the member repeats its last acknowledgement at
+	// once.
 	Refused []*RefusedService `protobuf:"bytes,6,rep,name=refused,proto3" json:"refused,omitempty"`
 	// The number of failed checks among the nodes that share a service and its
 	// store with this node. When it leaves 0, the agent runs its checks at once.
@@ -1001,7 +1010,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12H\n" +
 	"\x12heartbeat_interval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x11heartbeatInterval\x12\x18\n" +
 	"\amembers\x18\x05 \x03(\tR\amembers\x12>\n" +
-	"\x0frevoked_members\x18\x06 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\"\xbd\x02\n" +
+	"\x0frevoked_members\x18\x06 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\"\xdc\x02\n" +
 	"\rAssignmentSet\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1e\n" +
 	"\n" +
@@ -1014,7 +1023,9 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"supersedes\x18\a \x01(\v2\x15.roster.v1.SetVersionR\n" +
 	"supersedes\x12!\n" +
-	"\fstop_daemons\x18< \x01(\bR\vstopDaemons\"\x80\x02\n" +
+	"\fstop_daemons\x18< \x01(\bR\vstopDaemons\x12\x1d\n" +
+	"\n" +
+	"needs_pool\x18= \x01(\bR\tneedsPool\"\x80\x02\n" +
 	"\x0eFrozenServices\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +

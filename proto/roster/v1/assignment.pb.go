@@ -406,6 +406,9 @@ type ServiceReport struct {
 	// The failure is certain: there is no process, all ports refuse connections, or
 	// no probe has passed since the start. Only the state `failing` has it.
 	Gone bool `protobuf:"varint,13,opt,name=gone,proto3" json:"gone,omitempty"`
+	// The agent's set gives it no clients, since it is in no pool. A restored
+	// cluster learns Node.needs_pool from it.
+	Unplaced bool `protobuf:"varint,14,opt,name=unplaced,proto3" json:"unplaced,omitempty"`
 	// The set has stop_daemons, and no process that the agent manages is left of
 	// the service's daemon.
 	DaemonStopped bool `protobuf:"varint,60,opt,name=daemon_stopped,json=daemonStopped,proto3" json:"daemon_stopped,omitempty"`
@@ -530,6 +533,13 @@ func (x *ServiceReport) GetPortClosed() bool {
 func (x *ServiceReport) GetGone() bool {
 	if x != nil {
 		return x.Gone
+	}
+	return false
+}
+
+func (x *ServiceReport) GetUnplaced() bool {
+	if x != nil {
+		return x.Unplaced
 	}
 	return false
 }
@@ -1012,7 +1022,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x128\n" +
 	"\n" +
-	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\xbf\x04\n" +
+	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\xdb\x04\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1030,7 +1040,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\x0frefuses_clients\x18\v \x01(\bR\x0erefusesClients\x12\x1f\n" +
 	"\vport_closed\x18\f \x01(\bR\n" +
 	"portClosed\x12\x12\n" +
-	"\x04gone\x18\r \x01(\bR\x04gone\x12%\n" +
+	"\x04gone\x18\r \x01(\bR\x04gone\x12\x1a\n" +
+	"\bunplaced\x18\x0e \x01(\bR\bunplaced\x12%\n" +
 	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStoppedB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +
