@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/agent/check"
 	"roster/agent/internal/decide"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
@@ -185,15 +186,20 @@ func (r *reports) last(service string) *v1.ServiceReport {
 	return r.services[service].probed
 }
 
-// answers reports whether a service of a daemon passes its probe.
+// answers reports whether a service of a daemon passes its probe, or drains while it is sick.
 func (r *reports) answers(daemon string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.configured(), func(s *serviceReport) bool { return s.claim.GetDaemon() == daemon && s.answers() })
+	return slices.ContainsFunc(r.configured(), func(s *serviceReport) bool { return s.claim.GetDaemon() == daemon && (s.answers() || s.drainsSick()) })
 }
 
 func (s *serviceReport) answers() bool {
 	return s.seen && s.probed.GetState() == v1.ServiceState_SERVICE_STATE_SERVING
+}
+
+// drainsSick reports whether the service drains, and has refused its clients since before that.
+func (s *serviceReport) drainsSick() bool {
+	return s.refuses && s.probed.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING
 }
 
 // put replaces the report of a service. t is the task that was current when the
@@ -273,10 +279,13 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 		s.answered = time.Time{}
 	}
 	judged := withHealth(probed, health, !s.answered.IsZero())
+	if s.probed = probed; s.drainsSick() {
+		judged.CheckFailed = health.Status == check.Fails
+	}
 	if differs(s.judged, judged) {
 		r.broadcast()
 	}
-	if s.probed, s.judged = probed, judged; isReady(judged) {
+	if s.judged = judged; isReady(judged) {
 		s.closed, s.closedAlone = time.Time{}, time.Time{}
 	}
 	// Members hear that a service is ready only after its gate has opened.

@@ -275,9 +275,13 @@ func TestADrainDoesNotOpenTheGateOfASickService(t *testing.T) {
 		h.member.with(func() { h.member.refused = nil })
 		h.member.sendSet(next)
 		h.waitFor("it drains", h.hasState("imap", isDraining))
-		h.stays("imap", time.Minute, standing{state: isDraining, closed: true})
+		h.stays("imap", time.Minute, standing{state: isDraining, sick: true, closed: true})
 		h.restart(func() {})
-		h.stays("imap", time.Minute, standing{state: isDraining, closed: true})
+		h.stays("imap", time.Minute, standing{state: isDraining, sick: true, closed: true})
+
+		h.driver.change("imap", func(s *fakeService) { s.sessions = 30 })
+		h.refuse(true)
+		h.waitFor("its sessions end before drain_timeout", func() bool { return h.driver.state("imap").sessions < 30 })
 	})
 }
 

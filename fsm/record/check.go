@@ -23,6 +23,9 @@ func Fails(r *v1.ServiceReport) bool {
 	return r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING || CheckFailed(r)
 }
 
+// FailsOrDrainsSick is like Fails, and also holds for a service whose check fails while it drains.
+func FailsOrDrainsSick(r *v1.ServiceReport) bool { return Fails(r) || r.GetCheckFailed() }
+
 // checkFailedSince returns when the check first failed, by the leader's clock.
 func checkFailedSince(a *v1.Assignment) time.Time {
 	if a.GetUnreadyTime() != nil {

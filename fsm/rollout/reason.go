@@ -70,7 +70,7 @@ func phaseReason(t *task, now time.Time) *v1.Reason {
 		return t.is(reasons.ServiceDrained)
 	case t.phase == queued:
 		return t.is(reasons.ServiceQueued, "messages", messages)
-	case now.Before(closes):
+	case now.Before(closes) && !t.report.GetRefusesClients():
 		return t.is(reasons.ServiceDrainBegins, "until", reasons.Time(closes))
 	}
 	return t.is(reasons.ServiceDraining, "sessions", reasons.NumberOrEmpty(t.report.GetSessions()), "messages", messages,

@@ -131,7 +131,7 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 // refusedServices returns the services for which a node must refuse new clients now. A member without
 // a leader may have an old state, so it confirms no failure.
 func (h *Hub) refusedServices(state *fsm.State, n *v1.Node) []*v1.RefusedService {
-	if !slices.ContainsFunc(n.GetReports(), record.Fails) || !h.cfg.HasLeader() {
+	if !slices.ContainsFunc(n.GetReports(), record.FailsOrDrainsSick) || !h.cfg.HasLeader() {
 		return nil
 	}
 	return h.cfg.Backends.Recent(state).Refused(n, state.Later(h.cfg.Clock()))

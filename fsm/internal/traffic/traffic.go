@@ -71,11 +71,15 @@ func (r *Rule) doubtsSilence() bool {
 func (r *Rule) Refused(n *v1.Node, now time.Time) (all []*v1.RefusedService) {
 	downAfter := r.Topology.GetPolicy().GetDownAfter().AsDuration()
 	for _, a := range n.GetAssignments() {
-		service := a.GetService()
-		if a.GetWanted() == v1.Wanted_WANTED_SERVING && record.Fails(record.Report(n, service)) && !r.GetsClients(n, service) {
-			lasts := a.GetUnreadyTime() != nil && now.Sub(a.GetUnreadyTime().AsTime()) >= downAfter
-			ends := lasts && r.half[groupOf(n, service)].closes(n, service) && !r.keepsClients(n, service)
-			all = append(all, &v1.RefusedService{Service: service, EndSessions: ends})
+		service, since := a.GetService(), a.GetUnreadyTime()
+		h := r.half[groupOf(n, service)]
+		closes := h.closes(n, service)
+		if a.GetWanted() == v1.Wanted_WANTED_DRAINING { // its sessions must not wait for drain_timeout
+			since, closes = a.GetChangeTime(), h.holds()
+		}
+		if record.FailsOrDrainsSick(record.Report(n, service)) && !r.GetsClients(n, service) {
+			lasts := since != nil && now.Sub(since.AsTime()) >= downAfter
+			all = append(all, &v1.RefusedService{Service: service, EndSessions: lasts && closes && !r.keepsClients(n, service)})
 		}
 	}
 	return all

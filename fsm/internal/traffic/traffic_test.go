@@ -35,6 +35,8 @@ func nodesOf(words string) (nodes []*v1.Node) {
 			n.Assignments = nil
 		case "draining":
 			a.Wanted = v1.Wanted_WANTED_DRAINING
+		case "drains-sick":
+			a.Wanted, a.ChangeTime, r.State, r.CheckFailed = v1.Wanted_WANTED_DRAINING, timestamppb.New(began), v1.ServiceState_SERVICE_STATE_DRAINING, true
 		case "down", "replaced":
 			n.State, a.StandIn = v1.NodeState_NODE_STATE_DOWN, state == "replaced"
 		case "unplaced":
@@ -139,7 +141,8 @@ func TestSessionsEndOnlyAfterDownAfterAndWhileOthersCanTakeThem(t *testing.T) {
 		words string
 		age   time.Duration
 		want  bool
-	}{{"sick ready", 59 * time.Second, false}, {"sick ready", time.Minute, true}, {"dead dead ready", time.Minute, false}} {
+	}{{"sick ready", 59 * time.Second, false}, {"sick ready", time.Minute, true}, {"dead dead ready", time.Minute, false},
+		{"drains-sick ready", time.Minute, true}, {"drains-sick ready", time.Second, false}, {"drains-sick sick sick ready", time.Minute, false}} {
 		nodes := nodesOf(c.words)
 		rule := New(Cluster{Nodes: nodes, Topology: &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(time.Minute)}}})
 		if got := rule.Refused(nodes[0], began.Add(c.age)); got[0].GetEndSessions() != c.want {
