@@ -42,7 +42,7 @@ func (m *Member) backends() *backends.Source { return cmp.Or(m.Backends, new(bac
 func (e *Endpoints) markClients(state *fsm.State, endpoints []*v1.Endpoint) {
 	rule := e.backends().Rule(state)
 	for _, at := range endpoints {
-		at.GetsClients = rule.GetsClients(state.Node(at.GetNode()), at.GetService())
+		at.GetsClients = new(rule.GetsClients(state.Node(at.GetNode()), at.GetService()))
 	}
 }
 

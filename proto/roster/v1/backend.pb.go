@@ -188,11 +188,12 @@ func (x *Backend) GetServers() []*BackendServer {
 
 // BackendServer is one service on one node.
 type BackendServer struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Node      string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Region    string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
-	Daemon    string                 `protobuf:"bytes,3,opt,name=daemon,proto3" json:"daemon,omitempty"`
-	Endpoints []*Endpoint            `protobuf:"bytes,4,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Node   string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Region string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
+	Daemon string                 `protobuf:"bytes,3,opt,name=daemon,proto3" json:"daemon,omitempty"`
+	// The addresses, as the agent names them. They have no state or verdict.
+	Endpoints []*Endpoint `protobuf:"bytes,4,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
 	// The address of the agent's port for balancers, as its config has it.
 	BalancerAddress string `protobuf:"bytes,5,opt,name=balancer_address,json=balancerAddress,proto3" json:"balancer_address,omitempty"`
 	// The service serves or drains there.

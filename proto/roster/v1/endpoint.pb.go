@@ -270,8 +270,9 @@ type Endpoint struct {
 	ProxyProtocol ProxyProtocol `protobuf:"varint,8,opt,name=proxy_protocol,json=proxyProtocol,proto3,enum=roster.v1.ProxyProtocol" json:"proxy_protocol,omitempty"`
 	// Computed for each answer, never stored.
 	Verdict Verdict `protobuf:"varint,9,opt,name=verdict,proto3,enum=roster.v1.Verdict" json:"verdict,omitempty"`
-	// Send new connections to it. Computed for each answer, never stored.
-	GetsClients   bool `protobuf:"varint,10,opt,name=gets_clients,json=getsClients,proto3" json:"gets_clients,omitempty"`
+	// Send new connections to it. Only EndpointService sets it, and members
+	// before 0.3.0 do not.
+	GetsClients   *bool `protobuf:"varint,10,opt,name=gets_clients,json=getsClients,proto3,oneof" json:"gets_clients,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -370,8 +371,8 @@ func (x *Endpoint) GetVerdict() Verdict {
 }
 
 func (x *Endpoint) GetGetsClients() bool {
-	if x != nil {
-		return x.GetsClients
+	if x != nil && x.GetsClients != nil {
+		return *x.GetsClients
 	}
 	return false
 }
@@ -706,7 +707,7 @@ var File_roster_v1_endpoint_proto protoreflect.FileDescriptor
 
 const file_roster_v1_endpoint_proto_rawDesc = "" +
 	"\n" +
-	"\x18roster/v1/endpoint.proto\x12\troster.v1\"\xd8\x02\n" +
+	"\x18roster/v1/endpoint.proto\x12\troster.v1\"\xee\x02\n" +
 	"\bEndpoint\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -716,9 +717,10 @@ const file_roster_v1_endpoint_proto_rawDesc = "" +
 	"\x04path\x18\x06 \x01(\tR\x04path\x12.\n" +
 	"\x05state\x18\a \x01(\x0e2\x18.roster.v1.EndpointStateR\x05state\x12?\n" +
 	"\x0eproxy_protocol\x18\b \x01(\x0e2\x18.roster.v1.ProxyProtocolR\rproxyProtocol\x12,\n" +
-	"\averdict\x18\t \x01(\x0e2\x12.roster.v1.VerdictR\averdict\x12!\n" +
+	"\averdict\x18\t \x01(\x0e2\x12.roster.v1.VerdictR\averdict\x12&\n" +
 	"\fgets_clients\x18\n" +
-	" \x01(\bR\vgetsClients\"\x82\x01\n" +
+	" \x01(\bH\x00R\vgetsClients\x88\x01\x01B\x0f\n" +
+	"\r_gets_clients\"\x82\x01\n" +
 	"\x14ListEndpointsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x1b\n" +
@@ -818,6 +820,7 @@ func file_roster_v1_endpoint_proto_init() {
 	if File_roster_v1_endpoint_proto != nil {
 		return
 	}
+	file_roster_v1_endpoint_proto_msgTypes[0].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
