@@ -100,6 +100,11 @@ func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 	if row != nil && slices.Contains(row.GetNodes(), node.GetId()) && row.GetReady() <= row.GetFloorInForce() {
 		return fmt.Sprintf("%s ready, and its floor is %d: another node must be ready first", english.Count(row.GetReady(), "node"), row.GetFloorInForce())
 	}
+	for _, why := range s.GetRollout().GetWaiting() {
+		if why.GetCode() == reasons.SickNodesNeedIt && why.GetArgs()["node"] == node.GetId() {
+			return reasons.Text(why)
+		}
+	}
 	return "it waits for its turn, or for its replacement"
 }
 
