@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/fsm/record"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	v1 "roster/proto/roster/v1"
@@ -102,7 +103,7 @@ func (w *world) weightOf(h *host, c judge.Client) int {
 	switch last := w.paths.answers[judge.Start{Node: h.ID, Service: c.Service}]; {
 	case c.Path == judge.Agent && time.Since(last.at) <= answerLasts:
 		return last.weight
-	case c.Path == judge.Gate && !h.observes && h.daemon(c.Service).accepts():
+	case c.Path == judge.Gate && w.inPool(h, c.Service) && h.daemon(c.Service).accepts():
 		return 1
 	case c.Path == judge.List && slices.ContainsFunc(w.paths.endpoints[h.ID], func(e *v1.Endpoint) bool {
 		return e.GetService() == c.Service && e.GetGetsClients()
@@ -110,6 +111,11 @@ func (w *world) weightOf(h *host, c judge.Client) int {
 		return 1
 	}
 	return 0
+}
+
+// inPool reports whether an operator would list a host in a balancer: it acts, or a pool has taken it.
+func (w *world) inPool(h *host, service string) bool {
+	return !h.observes || record.Assignment(w.state().Node(h.ID), service).GetPool() != ""
 }
 
 // weightInFile returns the weight of a server. HAProxy ignores an agent that does not answer.

@@ -66,6 +66,8 @@ type Instance struct {
 	NeverPassed bool
 	// WrongCheck is true if its check fails although its users can work.
 	WrongCheck bool
+	// Hangs is true if it accepts connections and does not greet.
+	Hangs bool
 	// Flaps is true while it must stay sick because its check has failed again and again.
 	Flaps bool
 }

@@ -40,5 +40,5 @@ func mayDiffer(h Host, c Client) bool {
 	case c.Path == Gate && (h.Observes || i.Wants != Serving): // it closes only after drain_delay
 		return true
 	}
-	return ownCheck && i.State == Silent // a hung daemon fails the balancer's own check
+	return ownCheck && (i.State == Silent || i.Hangs) // a hung daemon fails the balancer's own check
 }
