@@ -104,15 +104,19 @@ func (w *world) removeNode(h *host, force bool) bool {
 
 // join starts the agent of a new host. A host that only observes is switched off after the step.
 func (w *world) join(s story.Step, h *host) {
+	how := s.How()
+	if w.story.Cluster.Schema != 0 { // an older schema cannot keep clients from an observer
+		how = "ready"
+	}
 	w.change(func() {
-		h.joined, h.observes = true, s.How() != "ready"
-		if s.How() == "half-built" {
+		h.joined, h.observes = true, how != "ready"
+		if how == "half-built" {
 			h.faults[storeLost]++
-		} else if s.How() == "other-store" {
+		} else if how == "other-store" {
 			h.Store = "old"
 		}
 	})
-	if w.lasts(s); s.How() == "ready" {
+	if w.lasts(s); how == "ready" {
 		return
 	}
 	w.change(func() {

@@ -66,7 +66,7 @@ func newWorld(s story.Story, dir string) *world {
 	w.ctx, w.end = context.WithCancel(context.Background())
 	w.outside, w.colleague = w.net.Host("outside"), w.net.Host("colleague")
 	w.log = newJournal(judge.History{
-		Heartbeat: 2 * time.Second, DownAfter: story.DownAfter, CheckWithin: checkInterval + check.Timeout, Stores: s.Stores(),
+		Heartbeat: 2 * time.Second, DownAfter: story.DownAfter, CheckWithin: checkInterval + check.Timeout, Stores: s.Stores(), OldSchema: s.Cluster.Schema != 0,
 		DrainDelay: topology.Effective(w.topology(s.Topologies[0].Name)).GetPolicy().GetDrainDelay().AsDuration(),
 	})
 	for _, name := range story.Members {

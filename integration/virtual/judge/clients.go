@@ -167,6 +167,8 @@ func (c *checker) whyNoTarget(a Attempt) string {
 		return c.before.works(a.Client, node) && c.before.Hosts[node].Services[a.Service].Wants == Serving
 	}
 	switch {
+	case a.NoName && c.h.OldSchema:
+		return ""
 	case a.NoName && a.Region != "" && !c.lacksName(Client{a.Service, a.Store, a.Path, ""}):
 		return "no-name/region"
 	case !c.anyWorks(a.Client), !c.anyHost(a.Client, servedBefore):

@@ -9,6 +9,8 @@ import "time"
 // History has everything that happened, in any order.
 type History struct {
 	Heartbeat, DownAfter, DrainDelay time.Duration
+	// OldSchema is true if the cluster begins with a schema that remembers no names.
+	OldSchema bool
 	// CheckWithin is the interval of a check plus its time limit.
 	CheckWithin time.Duration
 	// Stores are the stores that have users.

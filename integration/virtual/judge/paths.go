@@ -14,7 +14,7 @@ func (c *checker) paths() {
 	for _, a := range c.look.Attempts {
 		list, tried := c.last[Client{a.Service, a.Store, List, ""}]
 		direct := func(node string) bool { return c.look.Hosts[node].Claim != "proxy" }
-		if !tried || a.Region != "" || !c.calm() || a.Path == DNS && !slices.ContainsFunc(list.Targets, direct) { // a name is never empty
+		if !tried || a.Region != "" || a.NoName && c.h.OldSchema || !c.calm() || a.Path == DNS && !slices.ContainsFunc(list.Targets, direct) { // a name is never empty
 			continue
 		}
 		for node, h := range c.look.Hosts {
