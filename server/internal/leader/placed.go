@@ -106,7 +106,7 @@ func (p *placed) ofNode(after *v1.Node, now time.Time) impact {
 		return noImpact
 	case same:
 		return newWave
-	case !p.steady(), !p.movedCloser(before, after), placement.FailsOrDrainsSick(after, p.view.Topology.GetPolicy(), now):
+	case !p.steady(), !p.movedCloser(before, after), placement.Troubled(after, p.view.Topology.GetPolicy(), now):
 		return newTarget
 	}
 	p.noteUnready(after)
@@ -181,7 +181,7 @@ func (p *placed) ofTime(now time.Time) (impact, int) {
 		return newTarget, len(p.timeDependent)
 	}
 	for _, n := range p.unready {
-		if placement.FailsOrDrainsSick(n, policy, now) {
+		if placement.Troubled(n, policy, now) {
 			return newTarget, len(p.unready)
 		}
 	}
