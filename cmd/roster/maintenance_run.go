@@ -25,12 +25,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+const takeOverUsage = "also take nodes on which another user's command has no result; first make sure that it has ended"
+
 func newMaintenanceRun(sh *shell) *cobra.Command {
 	var write writeFlags
 	var nodes []string
 	var most uint32
 	var bake, deadline, back time.Duration
-	var reboot bool
+	var reboot, takeOver bool
 	cmd := &cobra.Command{
 		Use:   "run [-- COMMAND...]",
 		Short: "Drain each node in turn, and run a command for it",
@@ -57,6 +59,7 @@ If this command ends early, no further work begins until "roster maintenance res
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "the command reboots the host")
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if mail is still queued then (default the topology's drain_timeout)")
 	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "stop if a node is not back this `duration` after the command")
+	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
 	write.addReasonTo(cmd)
 	write.addYesTo(cmd)
 	checkFirst(cmd, func() error {
@@ -88,7 +91,7 @@ If this command ends early, no further work begins until "roster maintenance res
 			}
 			nodes = plan.GetNodes()
 		}
-		started, err := callLong(ctx, sh, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: write.id(link), Nodes: nodes, Settings: settings, Reason: write.reason})
+		started, err := callLong(ctx, sh, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: write.id(link), Nodes: nodes, Settings: settings, Reason: write.reason, TakeOver: takeOver})
 		if err != nil {
 			return write.outcome(err)
 		}
@@ -133,7 +136,7 @@ func (sh *shell) confirmMaintenance(ctx context.Context, write *writeFlags, plan
 
 func newMaintenanceResume(sh *shell) *cobra.Command {
 	var write writeFlags
-	var reboot bool
+	var reboot, takeOver bool
 	cmd := &cobra.Command{
 		Use:   "resume [-- COMMAND...]",
 		Short: "Continue a maintenance that stopped or lost its terminal",
@@ -141,11 +144,14 @@ func newMaintenanceResume(sh *shell) *cobra.Command {
 does not store it. The other settings stay as they were.
 
 Finished nodes are not repeated. The command runs again for a node on which it failed or was
-interrupted. A node that only came back late continues without it.`,
+interrupted. A node that only came back late continues without it.
+
+If another user's command has no result, it may still run. Then you need --take-over.`,
 		Example: `  roster maintenance resume -- ssh {node} 'apt-get -y upgrade && systemctl reboot'`,
 		Args:    commandAfterDash,
 	}
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "fail unless the maintenance was started with --reboot")
+	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
 	write.acceptYes(cmd)
 	checkFirst(cmd, func() error { return maintain.Check(cmd.Flags().Args()) })
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, command []string) error {
@@ -161,7 +167,7 @@ interrupted. A node that only came back late continues without it.`,
 		case work == maintenance.Restart && len(command) > 0, reboot && work != maintenance.Reboot:
 			return errors.New("this maintenance was started without a command or without --reboot; fix: resume it the same way, or abort it and start another")
 		}
-		resumed, err := call(ctx, sh, api.ResumeMaintenance, &v1.ResumeMaintenanceRequest{RequestId: write.id(link), Id: m.GetId()})
+		resumed, err := call(ctx, sh, api.ResumeMaintenance, &v1.ResumeMaintenanceRequest{RequestId: write.id(link), Id: m.GetId(), TakeOver: takeOver})
 		if err != nil {
 			return write.outcome(err)
 		}

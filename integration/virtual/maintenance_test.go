@@ -196,25 +196,26 @@ func (w *world) vanish(s story.Step) {
 	w.lasts(s)
 }
 
-// resume does what status advises. The owner first ends the commands that still run. Another user
-// does not know of them.
+// resume resumes a maintenance that does not go on by itself. The owner first ends the commands that
+// still run, and so does a user who takes them over. Another user does not know of them.
 func (w *world) resume(s story.Step) {
 	if !w.whenActive(func(*v1.Maintenance) bool { return w.said.GetMaintenance() != nil && !runs(w.said.GetMaintenance()) }) {
 		return
 	}
-	api := w.api
+	api, takeOver := w.api, s.How() == "take-over"
 	w.locked(func() {
-		if other := s.How() == "other-user"; other == (w.crew.owner == w.api) {
+		if other := s.How() != "same-user"; other == (w.crew.owner == w.api) {
 			api = w.colleagueAPI
 		}
-		if api == w.crew.owner {
+		if api == w.crew.owner || takeOver {
 			w.crew.leave()
 		}
 		for _, j := range w.crew.jobs {
 			j.takenOver = true
 		}
 	})
-	if resumed, ok := order(w, judge.Other, patience, v1.NewMaintenanceServiceClient(api).ResumeMaintenance, &v1.ResumeMaintenanceRequest{RequestId: api.RequestID()}); ok {
+	request := &v1.ResumeMaintenanceRequest{RequestId: api.RequestID(), TakeOver: takeOver}
+	if resumed, ok := order(w, judge.Other, patience, v1.NewMaintenanceServiceClient(api).ResumeMaintenance, request); ok {
 		w.runScript(api, resumed.GetRun())
 		defer w.log.inEffect(s.Verb)()
 		time.Sleep(4 * aftermath)

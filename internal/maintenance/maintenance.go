@@ -140,7 +140,7 @@ func Shown(m *v1.Maintenance, node func(id string) *v1.Node, now time.Time) *v1.
 // Summary returns how far an active maintenance is, and what it waits for or why it has stopped.
 func Summary(m *v1.Maintenance) *v1.Reason {
 	r := reasons.New(reasons.MaintenanceRuns, "actor", m.GetActor(), "done", reasons.Number(len(In(m, Done))), "total", reasons.Number(len(m.GetNodes())),
-		"nodes", reasons.List(In(m, Draining, Working, Returning, Baking)), "reason", m.GetReason().GetArgs()["text"])
+		"nodes", reasons.List(In(m, Draining, Working, Returning, Baking)), "reason", m.GetReason().GetArgs()["text"], "granted", reasons.List(OpenGrants(m)))
 	if m.GetState() == Stopped {
 		r.Code = reasons.MaintenanceStopped
 	}

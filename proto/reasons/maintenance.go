@@ -9,6 +9,7 @@ const (
 	MaintenanceConnected  = "MAINTENANCE_CONNECTED"
 	MaintenanceNotGranted = "MAINTENANCE_NOT_GRANTED"
 	MaintenanceHasNode    = "MAINTENANCE_HAS_NODE"
+	GrantOfOtherUser      = "GRANT_OF_OTHER_USER"
 	DrainBesideGrant      = "DRAIN_BESIDE_GRANT"
 )
 
@@ -39,23 +40,26 @@ const (
 	MaintenanceRuns     = "MAINTENANCE_RUNS"
 	MaintenanceStopped  = "MAINTENANCE_STOPPED"
 	MaintenanceNoCaller = "MAINTENANCE_NO_CALLER"
+	GrantLeftOpen       = "GRANT_LEFT_OPEN"
 	MaintenanceOverdue  = "MAINTENANCE_OVERDUE"
 )
 
 const (
 	afterColon     = `{{with .details}}: {{join . "; "}}{{end}}`
 	resumeOrAbort  = "`roster maintenance resume` or `roster maintenance abort`"
+	mayStillRun    = `the command of {{.actor}} may still run on {{list .granted}}`
 	maintenanceFar = `{{.done}} of {{plural .total "node"}} done`
 )
 
 var maintenanceTexts = map[string]string{
-	MaintenanceActive:     "the maintenance of {{.actor}} has not ended; fix: see `roster maintenance status`, then wait, or use " + resumeOrAbort,
+	MaintenanceActive:     "the maintenance of {{.actor}} has not ended; fix: `roster maintenance status` says what it waits for",
 	MaintenanceBlocked:    `the maintenance cannot start` + afterColon,
 	NoMaintenance:         "no maintenance is in progress; `roster maintenance status` shows the last one",
 	MaintenanceResumed:    "the maintenance belongs to another run now, which {{.actor}} began; `roster maintenance status` shows it",
 	MaintenanceConnected:  "the maintenance is still connected to the run of {{.actor}}; fix: end that command first, or use `roster maintenance abort`",
 	MaintenanceNotGranted: `{{.node}} has no grant that waits for this result`,
 	MaintenanceHasNode:    "a maintenance works on {{.node}}, and undrains it afterwards; fix: wait, or use `roster maintenance abort` first",
+	GrantOfOtherUser:      mayStillRun + `; fix: ask {{.actor}}, or make sure on the host that it has ended, then add --take-over`,
 	DrainBesideGrant:      `a maintenance may stop the host of another member now` + afterColon + `; fix: wait for that node, or use --allow-stop`,
 
 	NodeNotTaken: `{{.node}} cannot be taken` + afterColon,
@@ -80,7 +84,10 @@ var maintenanceTexts = map[string]string{
 	PlannedMemberOutage: `member {{list .members}} is away for planned work`,
 	MaintenanceRuns: `a maintenance of {{.actor}} runs{{with .reason}} ({{.}}){{end}}: ` + maintenanceFar +
 		`{{with .nodes}}, now on {{list .}}{{end}}{{with .details}}; {{join . "; "}}{{end}}`,
-	MaintenanceStopped:  `the maintenance of {{.actor}} has stopped with ` + maintenanceFar + afterColon + `; fix: repair that, then use ` + resumeOrAbort,
-	MaintenanceNoCaller: "no `roster maintenance run` is connected, so no work begins; fix: use " + resumeOrAbort,
-	MaintenanceOverdue:  `{{nodes . "has" "have"}} not come back from the maintenance; fix: check the host, its agent and its member`,
+	MaintenanceStopped: `the maintenance of {{.actor}} has stopped with ` + maintenanceFar + afterColon +
+		`{{if .granted}}; ` + mayStillRun + `; fix: repair that, then ask {{.actor}} to resume{{else}}; fix: repair that, then use ` + resumeOrAbort + `{{end}}`,
+	MaintenanceNoCaller: `{{if .granted}}` + mayStillRun + `, and no other work begins; fix: wait for its result, or ask {{.actor}} to resume` +
+		"{{else}}no `roster maintenance run` is connected, so no work begins; fix: use " + resumeOrAbort + `{{end}}`,
+	GrantLeftOpen:      `the maintenance was aborted, and ` + mayStillRun + `; fix: ask {{.actor}}, or check the host, before you undrain it`,
+	MaintenanceOverdue: `{{nodes . "has" "have"}} not come back from the maintenance; fix: check the host, its agent and its member`,
 }

@@ -43,6 +43,8 @@ var samples = map[string]string{
 	"QUEUE_MOVING to": "mail-1", "QUEUE_RELAY_REFUSED to": "mail-1", "QUEUE_MOVE_RUNS to": "mail-1", "EVENT_QUEUE_MOVE to": "mail-1", "EVENT_QUEUE_MOVED to": "mail-1",
 	"EVENT_QUEUE_MOVE_FAILED to": "mail-1", "EVENT_QUEUE_MOVE_CANCELLED to": "mail-1",
 
+	"granted": "mail-3",
+
 	"INVALID_VALUE key": "zone", "INVALID_VALUE value": `"z1 "`,
 	"also": "smtp-outbound", "store": "files-b", "stores": "files-a", "placed": "true", "ALSO_SENDS service": "smtp-outbound", "ALWAYS_ON_NEEDS_FLOOR service": "smtp-outbound",
 	"OTHER_NODE_FIRST by": "capacity", "SERVICE_ON_NODE state": "serving", "REVERT_LATE_START timeout": "1m",

@@ -135,7 +135,7 @@ groups:
         labels: {severity: ticket, state: ok}
         annotations:
           summary: a maintenance has had no caller for an hour
-          description: No work begins until `roster maintenance resume` or `roster maintenance abort`.
+          description: No work begins. `roster maintenance status` says who must act.
       - alert: RosterPlannedWorkLasts
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_planned_work and on(job, instance) roster_leads == 1) == 1 unless on(job, cluster) max by (job, cluster) (roster_info * on(job, instance) group_left() (roster_status{state="degraded"} + on(job, instance) roster_survives_unkept)) == 0
         for: 24h

@@ -103,6 +103,7 @@ func serve(t *testing.T) *testAPI {
 	v1.RegisterTopologyServiceServer(server, &Topology{Member: m})
 	v1.RegisterRolloutServiceServer(server, &Rollouts{Member: m})
 	v1.RegisterWhatIfServiceServer(server, &WhatIf{Member: m, Members: l.members})
+	v1.RegisterMaintenanceServiceServer(server, &maintenances{Member: m, members: noHostMembers{}})
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -73,6 +73,10 @@ func (s *maintenances) StartMaintenance(ctx context.Context, r *v1.StartMaintena
 		}
 		return nil, precondition(why)
 	}
+	open := slice.Filter(plan.GetNodes(), func(id string) bool { return maintenance.LeftOpen(state.Maintenance(), state.Node(id)) })
+	if why := maintenance.AgainstTakeOver(state.Maintenance(), auth.Caller(ctx).URI(), open); why != nil && !r.GetTakeOver() {
+		return nil, precondition(why)
+	}
 	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: plan.GetSettings(), Reason: r.GetReason()})
 	return &v1.StartMaintenanceResponse{Run: result.GetIndex()}, err
 }
@@ -112,12 +116,7 @@ func (s *maintenances) NextMaintenanceNodes(ctx context.Context, r *v1.NextMaint
 	}
 	answer := &v1.NextMaintenanceNodesResponse{Maintenance: maintenance.Shown(state.Maintenance(), state.Node, now)}
 	if maintenance.Active(m) {
-		answer.Maintenance.Connected = !r.GetLeave()
-	}
-	for _, e := range m.GetNodes() {
-		if maintenance.Active(m) && e.GetPhase() == maintenance.Working && e.GetFailure() == nil && m.GetSettings().GetWork() != maintenance.Restart {
-			answer.Nodes = append(answer.Nodes, e.GetNode())
-		}
+		answer.Maintenance.Connected, answer.Nodes = !r.GetLeave(), maintenance.OpenGrants(m)
 	}
 	return answer, nil
 }
@@ -132,6 +131,19 @@ func (s *maintenances) ReportMaintenanceNode(ctx context.Context, r *v1.ReportMa
 
 // ResumeMaintenance implements MaintenanceService.
 func (s *maintenances) ResumeMaintenance(ctx context.Context, r *v1.ResumeMaintenanceRequest) (*v1.ResumeMaintenanceResponse, error) {
+	state, err := s.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	// The owner learns of a later grant only by asking, and Apply refuses a resume beside a caller who asks.
+	m, user := state.Maintenance(), auth.Caller(ctx).URI()
+	why := maintenance.AgainstTakeOver(m, user, maintenance.OpenGrants(m))
+	if why != nil && !r.GetTakeOver() && maintenance.Active(m) && state.StoredResult(user, r.GetRequestId()) == nil {
+		if maintenance.Connected(m, s.Leader.timeOf(state)) {
+			why = reasons.New(reasons.MaintenanceConnected, "actor", m.GetActor())
+		}
+		return nil, precondition(why)
+	}
 	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.ResumeMaintenance{Id: r.GetId()})
 	return &v1.ResumeMaintenanceResponse{Run: result.GetIndex()}, err
 }

@@ -40,7 +40,7 @@ func (t *sentenceWriter) addFixes() {
 	if t.s.GetTopology() != nil {
 		t.addFirstNode(reasons.FixActivateNode, func(n *v1.Node) bool { return record.Observes(n) && !t.withoutSlot(n) })
 	}
-	t.addFirstNode(reasons.FixUndrainNode, func(n *v1.Node) bool { return isDrained(n) && !t.inMaintenance(n) })
+	t.addFirstNode(reasons.FixUndrainNode, func(n *v1.Node) bool { return isDrained(n) && !t.inMaintenance(n) && !t.leftOpen(n) })
 	t.addFirstNode(reasons.FixUncordonNode, isCordoned)
 	if backoffs := t.backoffs(); len(backoffs) > 0 {
 		t.addNew(reasons.FixRetryService, "node", backoffs[0].node)

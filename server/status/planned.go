@@ -97,9 +97,12 @@ func (t *sentenceWriter) addPlannedWork() {
 	if m := t.s.GetMaintenance(); m != nil {
 		t.addNodes(reasons.MaintenanceOverdue, func(n *v1.Node) bool { return maintenance.Find(m, n.GetId()).GetOverdue() })
 		t.add(maintenance.Summary(m))
-		if m.GetState() == maintenance.Running && !m.GetConnected() {
-			t.addNew(reasons.MaintenanceNoCaller)
+		if why := maintenance.NoCaller(m); why != nil {
+			t.add(why)
 		}
+	}
+	if open := slice.Map(slice.Filter(t.f.nodes, t.leftOpen), (*v1.Node).GetId); len(open) > 0 {
+		t.addNew(reasons.GrantLeftOpen, "actor", t.in.State.Maintenance().GetActor(), "granted", reasons.List(open))
 	}
 	t.addNodes(reasons.PlannedOutage, func(n *v1.Node) bool { return t.f.away[n.GetId()] })
 	away := slice.Filter(t.s.GetMembers(), (*v1.StatusMember).GetPlannedOutage)
@@ -115,4 +118,9 @@ func (f *findings) isLost(n *v1.Node) bool { return isDown(n) && !f.away[n.GetId
 func (t *sentenceWriter) inMaintenance(n *v1.Node) bool {
 	e := maintenance.Find(t.s.GetMaintenance(), n.GetId())
 	return e.GetPhase() == maintenance.Draining || maintenance.Granted(e) || e.GetFailure() != nil
+}
+
+// leftOpen reports whether the command of an aborted maintenance may still run on a node.
+func (t *sentenceWriter) leftOpen(n *v1.Node) bool {
+	return maintenance.LeftOpen(t.in.State.Maintenance(), n)
 }

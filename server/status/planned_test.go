@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm"
 	"roster/internal/maintenance"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -77,5 +78,24 @@ func TestADrainThatLeavesAPoolShortIsPlannedWork(t *testing.T) {
 	log.Must(fsm.Command(&storev1.DrainNode{Id: "n-3", Drained: true}))
 	if s := of(log.Machine.State()); s.GetState() != degraded || !s.GetPlannedWork() {
 		t.Error(s)
+	}
+}
+
+func TestStatusLeavesACommandThatMayStillRunToItsOwner(t *testing.T) {
+	log := rebooting(t)
+	said := func(code string) *v1.Reason {
+		s := new(Cache).Compute(Input{State: log.Machine.State(), Now: time.Now().Add(time.Minute), Leader: "m1", AnsweredBy: "m1"})
+		return slice.Find(s.GetSentences(), (*v1.Reason).GetCode, code)
+	}
+	if r := said(reasons.MaintenanceNoCaller); r.GetArgs()["granted"] != "n-3" || strings.Contains(reasons.Text(r), "roster maintenance") {
+		t.Errorf("without a caller: %s", reasons.Text(r))
+	}
+	log.Must(fsm.Command(&storev1.AbortMaintenance{}))
+	if said(reasons.GrantLeftOpen) == nil || said(reasons.FixUndrainNode) != nil {
+		t.Error("after an abort, status advises to undrain")
+	}
+	log.Must(fsm.Command(&storev1.DrainNode{Id: "n-3"}))
+	if r := said(reasons.GrantLeftOpen); r != nil {
+		t.Errorf("after the undrain: %v", r)
 	}
 }

@@ -49,11 +49,10 @@ func Maintenance(look Look, m *v1.Maintenance) string {
 	if m.GetReason() != nil {
 		notes = append(notes, "Reason: "+reasons.Text(m.GetReason()))
 	}
-	switch {
-	case m.GetState() == maintenance.Stopped:
-		notes = append(notes, "No work begins until `roster maintenance resume` or `roster maintenance abort`.")
-	case m.GetState() == maintenance.Running && !m.GetConnected():
-		notes = append(notes, reasons.Text(reasons.New(reasons.MaintenanceNoCaller)))
+	if m.GetState() == maintenance.Stopped {
+		notes = append(notes, reasons.Text(maintenance.Summary(m)))
+	} else if why := maintenance.NoCaller(m); why != nil {
+		notes = append(notes, reasons.Text(why))
 	}
 	look.sentences(&out, "", notes)
 	t := look.table("NODE", "PHASE", "SINCE", "DETAIL")

@@ -783,9 +783,11 @@ type StartMaintenanceRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// As in PlanMaintenanceRequest.
-	Nodes         []string             `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Settings      *MaintenanceSettings `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
-	Reason        string               `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Nodes    []string             `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Settings *MaintenanceSettings `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	Reason   string               `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// As in ResumeMaintenanceRequest, for the grants of an aborted maintenance.
+	TakeOver      bool `protobuf:"varint,5,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -846,6 +848,13 @@ func (x *StartMaintenanceRequest) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *StartMaintenanceRequest) GetTakeOver() bool {
+	if x != nil {
+		return x.TakeOver
+	}
+	return false
 }
 
 // The result of the change.
@@ -1231,7 +1240,10 @@ type ResumeMaintenanceRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// See Maintenance.id. 0: the current one.
-	Id            uint64 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	Id uint64 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Take the grants of another user that have no result. The caller has made sure
+	// that the work on these nodes has ended.
+	TakeOver      bool `protobuf:"varint,3,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1278,6 +1290,13 @@ func (x *ResumeMaintenanceRequest) GetId() uint64 {
 		return x.Id
 	}
 	return 0
+}
+
+func (x *ResumeMaintenanceRequest) GetTakeOver() bool {
+	if x != nil {
+		return x.TakeOver
+	}
+	return false
 }
 
 // The result of the change.
@@ -1475,13 +1494,14 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x10longest_duration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x0flongestDuration\x12/\n" +
 	"\tobstacles\x18\x04 \x03(\v2\x11.roster.v1.ReasonR\tobstacles\x12+\n" +
 	"\anotices\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\anotices\x12\x14\n" +
-	"\x05index\x18\x06 \x01(\x04R\x05index\"\xa2\x01\n" +
+	"\x05index\x18\x06 \x01(\x04R\x05index\"\xbf\x01\n" +
 	"\x17StartMaintenanceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x03 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\",\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1b\n" +
+	"\ttake_over\x18\x05 \x01(\bR\btakeOver\",\n" +
 	"\x18StartMaintenanceResponse\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\"-\n" +
 	"\x15GetMaintenanceRequest\x12\x14\n" +
@@ -1503,11 +1523,12 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\aoutcome\x18\x04 \x01(\x0e2\x1d.roster.v1.MaintenanceOutcomeR\aoutcome\x12\x16\n" +
 	"\x06detail\x18\x05 \x01(\tR\x06detail\"5\n" +
 	"\x1dReportMaintenanceNodeResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"I\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"f\n" +
 	"\x18ResumeMaintenanceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\x04R\x02id\"-\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1b\n" +
+	"\ttake_over\x18\x03 \x01(\bR\btakeOver\"-\n" +
 	"\x19ResumeMaintenanceResponse\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\"P\n" +
 	"\x17AbortMaintenanceRequest\x12\x1d\n" +

@@ -53,7 +53,8 @@ type MaintenanceServiceClient interface {
 	// ReportMaintenanceNode ends the caller's work on a node.
 	ReportMaintenanceNode(ctx context.Context, in *ReportMaintenanceNodeRequest, opts ...grpc.CallOption) (*ReportMaintenanceNodeResponse, error)
 	// ResumeMaintenance continues a maintenance that stopped or lost its caller.
-	// FAILED_PRECONDITION: its caller is still connected.
+	// FAILED_PRECONDITION: its caller is still connected, or another user has a
+	// grant without a result.
 	ResumeMaintenance(ctx context.Context, in *ResumeMaintenanceRequest, opts ...grpc.CallOption) (*ResumeMaintenanceResponse, error)
 	// AbortMaintenance ends a maintenance. Nodes that failed or whose work was
 	// granted stay drained.
@@ -160,7 +161,8 @@ type MaintenanceServiceServer interface {
 	// ReportMaintenanceNode ends the caller's work on a node.
 	ReportMaintenanceNode(context.Context, *ReportMaintenanceNodeRequest) (*ReportMaintenanceNodeResponse, error)
 	// ResumeMaintenance continues a maintenance that stopped or lost its caller.
-	// FAILED_PRECONDITION: its caller is still connected.
+	// FAILED_PRECONDITION: its caller is still connected, or another user has a
+	// grant without a result.
 	ResumeMaintenance(context.Context, *ResumeMaintenanceRequest) (*ResumeMaintenanceResponse, error)
 	// AbortMaintenance ends a maintenance. Nodes that failed or whose work was
 	// granted stay drained.

@@ -25,9 +25,16 @@ export function maintenance(now) {
     h("h2", { class: now.state === "stopped" && "bad" }, `Maintenance with ${works[settings.work] ?? settings.work}: ${now.state}`),
     h("progress", { value: done.length, max: Math.max(1, nodes.length), "aria-label": "nodes that are done" }),
     h("p", null, `${done.length} of ${count(nodes.length, "node")} done. ${who(now.actor) || "An operator"} began it at ${clock(now.create_time)} UTC`, now.reason?.text && `: ${now.reason.text}`),
-    (now.state === "stopped" || !now.connected) && h("p", { class: "warn" }, "No further node begins until ", h("code", null, "roster maintenance resume"), "."),
+    (now.state === "stopped" || !now.connected) && h("p", { class: "warn" }, advice(now)),
     h("ol", { class: "waves" }, wave("Now", taken), next.map((some, i) => wave(i === 0 ? "Next wave" : "Then", some))),
     later > 0 && h("p", { class: "dim" }, `${count(later, "node")} after these.`)));
+}
+
+// advice says who must act. A command that may still run is left to its owner.
+function advice({ settings, nodes, actor }) {
+  const open = settings.work !== "restart" && nodes.some((node) => node.phase === "working" && !node.failure);
+  if (open) return `The command of ${who(actor) || "an operator"} may still run. No further node begins before its result.`;
+  return ["No further node begins until ", h("code", null, "roster maintenance resume"), "."];
 }
 
 function line(node) {

@@ -119,7 +119,7 @@ var (
 		Maintain:     {targets: hosts, most: 4, needs: []string{"max", "bake", "deadline", "takes"}, ways: []string{"command", "reboot", "restart"}},
 		FailWork:     {ways: []string{"exit", "power-off"}},
 		Vanish:       {ways: []string{"work-ends", "work-goes-on"}},
-		Resume:       {ways: []string{"same-user", "other-user"}},
+		Resume:       {ways: []string{"same-user", "other-user", "take-over"}},
 		Abort:        {},
 	}
 )

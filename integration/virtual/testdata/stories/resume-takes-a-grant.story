@@ -1,11 +1,11 @@
-# A second user resumes a maintenance while the command of the first one still runs.
-breaks consent/clients-during-work/other-user-resumed
+# A second user cannot resume while the command of the first one still runs. A take-over works.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
 1s maintain mail-1 max=1 bake=2s deadline=30s takes=3s
-2s vanish how=work-goes-on for=40s
+2s vanish how=work-goes-on for=1m
 20s resume how=other-user
+50s resume how=take-over
 -- t1 --
 name: t1
 pools: [{name: all, services: [imap], all: true}]

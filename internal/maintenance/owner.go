@@ -1,0 +1,43 @@
+package maintenance
+
+import (
+	"slices"
+
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// A grant belongs to the actor of the maintenance: a resume changes the actor, and ends all grants.
+
+// OpenGrants returns the nodes on which the caller's command may still run: they have a grant and
+// no result. An abort stops no command, so it leaves them open. m may be nil.
+func OpenGrants(m *v1.Maintenance) (ids []string) {
+	for _, e := range m.GetNodes() {
+		if e.GetPhase() == Working && e.GetFailure() == nil && m.GetSettings().GetWork() != Restart {
+			ids = append(ids, e.GetNode())
+		}
+	}
+	return ids
+}
+
+// LeftOpen reports whether an abort has left the grant of n open, and nobody has undrained n since.
+func LeftOpen(m *v1.Maintenance, n *v1.Node) bool {
+	return !Active(m) && n.GetSettings().GetDrain().GetMaintenance() != 0 && slices.Contains(OpenGrants(m), n.GetId())
+}
+
+// AgainstTakeOver returns why a user may not take these open grants unasked, or nil.
+func AgainstTakeOver(m *v1.Maintenance, user string, grants []string) *v1.Reason {
+	if len(grants) == 0 || user == m.GetActor() {
+		return nil
+	}
+	return reasons.New(reasons.GrantOfOtherUser, "actor", m.GetActor(), "granted", reasons.List(grants))
+}
+
+// NoCaller returns who must act if nobody asks a running maintenance for nodes, or nil. m is a
+// result of [Shown].
+func NoCaller(m *v1.Maintenance) *v1.Reason {
+	if m.GetState() != Running || m.GetConnected() {
+		return nil
+	}
+	return reasons.New(reasons.MaintenanceNoCaller, "actor", m.GetActor(), "granted", reasons.List(OpenGrants(m)))
+}
