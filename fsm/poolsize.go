@@ -17,12 +17,13 @@ import (
 // change the slice.
 func (s *State) PoolSizes() []*v1.PoolSize { return s.sizes }
 
-// KeepsSizes returns why no pool may give up a node now, or nil.
+// KeepsSizes returns why no pool may give up a node now, or nil. Since schema 3, a maintenance holds
+// the sizes only while services move for it. So one that waits for its operator holds nothing.
 func (c *core) KeepsSizes() *v1.Reason {
 	switch {
 	case c.safeMode != nil:
 		return reasons.New(reasons.SizesKept)
-	case maintenance.Active(c.maintenance):
+	case maintenance.Active(c.maintenance) && (c.order.GetOpen() || c.cluster.GetSchema() < schema3):
 		return reasons.New(reasons.SizesKept, "during", "maintenance")
 	case c.order.GetOpen():
 		return reasons.New(reasons.SizesKept, "during", "rollout")
@@ -88,7 +89,17 @@ func (d *draft) resize(old, wanted *v1.PoolSize) *v1.PoolSize {
 func (d *draft) sizeForOrder(effective *v1.Topology) {
 	sizes := poolsize.ForOrder(d.sizes, d.effective, effective, d.order.GetOpen(), d.nodes.list)
 	for i, s := range sizes {
-		sizes[i] = d.resize(poolsize.Find(d.sizes, s.GetPool()), s)
+		sizes[i] = d.setSize(s)
 	}
 	d.sizes = sizes
+}
+
+// setSize is like resize, for a size that does not come from the load. Since schema 3 the limit
+// stays, because only the leader can tell that it has ended.
+func (d *draft) setSize(wanted *v1.PoolSize) *v1.PoolSize {
+	old := poolsize.Find(d.sizes, wanted.GetPool())
+	if wanted != old && d.since(schema3) {
+		wanted.Limit, wanted.Needed, wanted.Missing = old.GetLimit(), old.GetNeeded(), old.GetMissing()
+	}
+	return d.resize(old, wanted)
 }

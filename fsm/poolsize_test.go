@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -84,6 +85,23 @@ func TestAnOrderDoesNotCarryOutASizeThatWaitsForApproval(t *testing.T) {
 	b.mustDo(b.resize(5))
 	b.mustDo(&storev1.DrainNode{Id: "node-1", Drained: true, Reason: "new disk"})
 	b.wantSize(t, 1)
+}
+
+func TestAMaintenanceKeepsSizesOnlyWhileItsServicesMove(t *testing.T) {
+	b := initialised(t)
+	b.mustDo(&storev1.PutMember{Member: member("m1")})
+	b.register("node-1", claims("imap"))
+	b.topology(scaled(1, 6))
+	b.settleOrder()
+	b.mustDo(b.resize(5))
+	run := b.mustDo(&storev1.StartMaintenance{Nodes: []string{"node-1"}, Settings: &v1.MaintenanceSettings{Work: maintenance.Command}}).GetIndex()
+	b.mustDo(b.resize(4))
+	b.mustDo(&storev1.AdvanceMaintenance{Run: run, Node: "node-1", Phase: maintenance.Pending, NextPhase: maintenance.Draining})
+	if b.do(b.resize(3)).GetRefusal() == nil {
+		t.Error("the pool shrank during the drain")
+	}
+	b.settleOrder()
+	b.mustDo(b.resize(3))
 }
 
 // goldenSizes adds a pool with `scale` to the golden log.

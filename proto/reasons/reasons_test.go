@@ -36,6 +36,8 @@ var samples = map[string]string{
 	"weights": "6", "before": "3", "missing": "m3", "promise": "zones", "yaml": "{name: imap-elsewhere, services: [imap], count: 1}", "detail": "address in use",
 
 	"load": "9100", "metric": "sessions", "target": "2000", "max": "6", "during": "rollout", "window": "10m", "POOL_LACKS_NODES missing": "2", "POOL_LACKS_NODES needed": "5",
+	"capped": "mail-3", "FIGURE_CAPPED reported": "50000", "POOL_AT_MAX reported": "50000", "POOL_LACKS_NODES reported": "50000", "POOL_WAITS reported": "50000", "POOL_OVERLOADED reported": "50000",
+	"SIZE_FOLLOWS_LOAD reported": "50000", "SIZE_GIVEN_AWAY reported": "50000", "ABOVE_TARGET reported": "50000", "POOL_OVERLOADED needed": "5",
 	"POOL_AT_MAX needed": "7", "POOL_SCALES most": "5", "POOL_MAY_SHRINK least": "2", "ABOVE_TARGET percent": "152", "ABOVE_TARGET ready": "3", "SIZE_GIVEN_AWAY to": "mx",
 
 	"software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "0.16", "SERIES_CONFLICT other": "0.15", "SERIES_CONFLICT nodes": "mail-1,mail-2",

@@ -19,6 +19,8 @@ const (
 	PoolAtMax        = "POOL_AT_MAX"
 	PoolLacksNodes   = "POOL_LACKS_NODES"
 	PoolWaits        = "POOL_WAITS"
+	PoolOverloaded   = "POOL_OVERLOADED"
+	FigureCapped     = "FIGURE_CAPPED"
 	PoolKeepsNodes   = "POOL_KEEPS_NODES"
 	PoolNeedsStandIn = "POOL_NEEDS_STAND_IN"
 	LoadUnconfirmed  = "LOAD_UNCONFIRMED"
@@ -32,11 +34,14 @@ const (
 	ReplayRowsUnused = "REPLAY_ROWS_UNUSED"
 )
 
-const needsNodes = `pool {{.pool}} needs {{plural .needed "node"}} for {{load .load .metric}}`
+const (
+	poolLoad   = `{{load .load .metric}}{{if .capped}} (capped: only {{.capped}} reports {{amount .reported}}){{end}}`
+	needsNodes = `pool {{.pool}} needs {{plural .needed "node"}} for ` + poolLoad
+)
 
 var scaleTexts = map[string]string{
-	SizeFollowsLoad:  `{{if .window}}at most {{end}}{{load .load .metric}}{{with .window}} for {{.}}{{end}}, target {{amount .target}} a node`,
-	SizeGivenAway:    `pool {{.to}} needs the nodes more; this one has {{load .load .metric}}, target {{amount .target}} a node`,
+	SizeFollowsLoad:  `{{if .window}}at most {{end}}` + poolLoad + `{{with .window}} for {{.}}{{end}}, target {{amount .target}} a node`,
+	SizeGivenAway:    `pool {{.to}} needs the nodes more; this one has ` + poolLoad + `, target {{amount .target}} a node`,
 	SizeAsBefore:     `it had these nodes when the last rollout began`,
 	SizeFromTopology: `that is the {{if .largest}}largest{{else}}smallest{{end}} size that the topology allows`,
 	SizeDoesNotFit:   `the other pools leave no more nodes for it`,
@@ -46,7 +51,10 @@ var scaleTexts = map[string]string{
 	PoolAtMax: needsNodes + `, but its max is {{.max}}; fix: raise scale.max`,
 	PoolLacksNodes: needsNodes + `, and cannot grow{{with .details}} ({{join . "; "}}){{end}}; ` +
 		`fix: add {{plural .missing "node"}} for {{list .services}}{{with .part}} with {{part .}}{{end}}`,
-	PoolWaits:        needsNodes + `, and waits`,
+	PoolWaits:      needsNodes + `, and waits`,
+	PoolOverloaded: needsNodes + `, and has {{plural .ready "ready node"}}`,
+	FigureCapped: `{{.node}} reports {{load .reported .metric}}, which no other node confirms, so the load of pool {{.pool}} is capped at {{amount .load}}; ` +
+		"fix: if the figure is wrong, run `roster agent check` there",
 	PoolKeepsNodes:   `{{if .pool}}pool {{.pool}} keeps its last {{plural .size "node"}}{{else}}no other node is free for it{{end}}`,
 	PoolNeedsStandIn: `a floor or local mailboxes would need a stand-in`,
 	LoadUnconfirmed:  `one node reports most of this load, and no other node confirms it`,
@@ -54,7 +62,7 @@ var scaleTexts = map[string]string{
 	PoolScales:       `pool {{.pool}} begins with {{plural .size "node"}}, and follows its load up to {{.most}}{{with .max}}; the other pools leave too few nodes for its max of {{.}}{{end}}`,
 	PoolMayShrink:    `if the pools with scale grow as far as they can, pool {{.pool}} keeps {{.least}} of its {{plural .size "node"}}`,
 	AboveTarget: `without {{with .place}}{{part .}}{{end}}{{with .nodes}}{{list .}}{{end}}, the {{plural .ready "remaining node"}} of pool {{.pool}} would carry {{.percent}} % of the target: ` +
-		`{{load .load .metric}}, target {{amount .target}} a node`,
+		poolLoad + `, target {{amount .target}} a node`,
 	LoadUnknown:      `the load of pool {{.pool}} is not fully known, so its remaining nodes may be above their target`,
 	FixScale:         `give pool {{.pool}} a scale.min of {{.count}} instead of {{.before}}`,
 	ReplayNoRows:     `pool {{.pool}} keeps its smallest size: the file has no rows with {{.metric}} of {{either .services}}`,

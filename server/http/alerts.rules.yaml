@@ -115,6 +115,13 @@ groups:
         annotations:
           summary: the cluster is too small for its load
           description: Pool {{ $labels.pool }} lacks {{ $value }} nodes. `roster explain {{ $labels.pool }}` says which kind. Add them.
+      - alert: RosterPoolOverloaded
+        expr: max by (job, cluster, pool) (roster_pool_limited * on(job, instance) group_left(cluster) roster_info and on(job, instance) roster_leads == 1 unless on(job, instance, pool) roster_pool_missing_nodes > 0) == 1
+        for: 10m
+        labels: {severity: ticket, state: degraded}
+        annotations:
+          summary: a pool does not get the nodes that its load needs
+          description: The nodes of pool {{ $labels.pool }} are above their target. `roster status` says what holds the pool back.
       - alert: RosterHostNotBack
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_overdue_nodes and on(job, instance) roster_leads == 1) > 0
         for: 30s

@@ -48,6 +48,7 @@ var troubles = map[string]map[string]int{
 	"RosterPromiseBroken":  {"roster_survives_unkept{": 1},
 	"RosterMemberSilent":   {`roster_members{state="silent",`: 1},
 	"RosterMemberDiverged": {`roster_members{state="diverged",`: 1},
+	"RosterPoolOverloaded": {"roster_pool_limited{": 1},
 	"RosterNodesMissing":   {"roster_pool_missing_nodes{": 2},
 }
 

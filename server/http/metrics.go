@@ -115,6 +115,7 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	g.put("stranded_unknown_nodes", "Nodes that are down and have a queue of unknown length.", uncounted)
 	for _, pool := range s.GetScaledPools() {
 		g.put("pool_missing_nodes", "Nodes that the cluster lacks for the load of a pool with scale.", float64(pool.GetMissing()), "pool", pool.GetPool())
+		g.put("pool_limited", "1 if a pool with scale does not get the nodes that its load needs.", flag(pool.GetLimit() != nil), "pool", pool.GetPool())
 		g.put("pool_needed_nodes", "Nodes that the load of a pool with scale asks for: its size, or more if it cannot grow.", float64(max(pool.GetSize(), pool.GetNeeded())), "pool", pool.GetPool())
 	}
 	g.put("shortages", "Pools and services that today's nodes cannot fill.", float64(len(s.GetShortages())))

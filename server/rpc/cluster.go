@@ -64,6 +64,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(),
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
 		MissingMetrics: c.Hub.MissingMetrics(),
+		Capped:         c.Hub.CappedFigures(),
 	})}, nil
 }
 

@@ -70,13 +70,14 @@ type nodeService struct{ node, service string }
 type scaled struct {
 	percents map[nodeService]uint32
 	missing  []*peerv1.MissingMetric
+	capped   []*v1.Reason
 	until    time.Time
 }
 
 // SetScaled stores what the leader says about the pools with `scale`. It is valid as long as
 // figures are. So without a leader, weights soon follow from capacity alone.
 func (h *Hub) SetScaled(from *peerv1.GetScaledResponse) {
-	next := &scaled{make(map[nodeService]uint32), from.GetMissing(), time.Now().Add(load.MaxAge(h.cfg.Heartbeat))}
+	next := &scaled{make(map[nodeService]uint32), from.GetMissing(), from.GetCapped(), time.Now().Add(load.MaxAge(h.cfg.Heartbeat))}
 	for _, w := range from.GetWeights() {
 		next.percents[nodeService{w.GetNode(), w.GetService()}] = w.GetPercent()
 	}
@@ -92,3 +93,6 @@ func (h *Hub) scaledNow() scaled {
 
 // MissingMetrics returns the nodes that have lacked the metric of their pool for some time.
 func (h *Hub) MissingMetrics() []*peerv1.MissingMetric { return h.scaledNow().missing }
+
+// CappedFigures names the figures that do not count in full for their pool.
+func (h *Hub) CappedFigures() []*v1.Reason { return h.scaledNow().capped }

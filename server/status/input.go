@@ -46,6 +46,8 @@ type Input struct {
 	Pace Pace
 	// MissingMetrics are the nodes that lack the metric of their pool, as the leader last said.
 	MissingMetrics []*peerv1.MissingMetric
+	// Capped names the figures that do not count in full, as the leader last said.
+	Capped []*v1.Reason
 }
 
 // cluster returns the planner's input. Unlike the input in the leader's control loop, it

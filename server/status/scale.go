@@ -13,12 +13,15 @@ import (
 // resizeShown is how long status names a change of a pool's size.
 const resizeShown = 10 * time.Minute
 
-// addSizes reports the pools that cannot grow, and those that their load has just resized.
+// lacksNodes reports whether a pool does not get the nodes that its load needs.
+func lacksNodes(s *v1.PoolSize) bool { return s.GetLimit() != nil }
+
+// addSizes reports the pools that lack nodes, those that their load has just resized, and capped figures.
 func (t *sentenceWriter) addSizes() {
 	var all []*v1.Reason
 	for _, s := range t.s.GetScaledPools() {
 		byLoad := s.GetReason().GetArgs()["load"] != ""
-		if s.GetLimit() != nil {
+		if lacksNodes(s) {
 			all = append(all, s.GetLimit())
 		} else if byLoad && t.in.Now.Sub(s.GetChangeTime().AsTime()) < resizeShown {
 			size := reasons.New(reasons.PoolHasSize, t.since(s.GetChangeTime(), "pool", s.GetPool(), "size", reasons.Number(s.GetSize()))...)
@@ -26,6 +29,7 @@ func (t *sentenceWriter) addSizes() {
 		}
 	}
 	addEach(t, all, itself)
+	addEach(t, t.in.Capped, itself)
 }
 
 // addMissingFigures names the nodes that lack the metric by which their pool scales. That does not

@@ -114,11 +114,11 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 	return v1.StatusState_STATUS_STATE_OK
 }
 
-// faulty reports whether the cluster is degraded by something that planned work does not cause.
+// faulty reports whether the cluster is degraded by something that planned work does not excuse.
 func faulty(s *v1.Status, in Input, f findings) bool {
 	return f.impossible != nil || len(f.failing) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
 		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 ||
-		len(f.dnsFaults) > 0 || f.mixesSeries || len(s.GetExpiringCertificates()) > 0
+		len(f.dnsFaults) > 0 || f.mixesSeries || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
 }
 
 // unwell reports whether a node or its agent makes the cluster degraded.

@@ -58,7 +58,7 @@ func Top(look Look, load *v1.Load, chart Chart) string {
 	return out.String()
 }
 
-// unknown returns sentences about the nodes whose load is not in the totals.
+// unknown returns sentences about the nodes whose load is not in the totals, or is not confirmed.
 func (t top) unknown() (all []string) {
 	silent := t.load.GetNodesWithoutFigures()
 	if len(silent) > 0 {
@@ -71,6 +71,9 @@ func (t top) unknown() (all []string) {
 		})
 		if len(lack) > 0 {
 			all = append(all, reasons.Text(reasons.OfMissingMetric(p.GetPool(), p.GetScale().GetMetric(), lack)))
+		}
+		if p.GetCapped() != nil {
+			all = append(all, reasons.Text(p.GetCapped()))
 		}
 	}
 	return all

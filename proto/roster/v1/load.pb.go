@@ -579,8 +579,11 @@ type PoolLoad struct {
 	SizeHistory []*Span `protobuf:"bytes,8,rep,name=size_history,json=sizeHistory,proto3" json:"size_history,omitempty"`
 	// With `scale`, the ready nodes that lack a figure for its metric, sorted.
 	NodesWithoutMetric []string `protobuf:"bytes,9,rep,name=nodes_without_metric,json=nodesWithoutMetric,proto3" json:"nodes_without_metric,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// With `scale`, names a figure that does not count in full for the size.
+	// Otherwise null. The series have the figures as they were reported.
+	Capped        *Reason `protobuf:"bytes,10,opt,name=capped,proto3" json:"capped,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PoolLoad) Reset() {
@@ -672,6 +675,13 @@ func (x *PoolLoad) GetSizeHistory() []*Span {
 func (x *PoolLoad) GetNodesWithoutMetric() []string {
 	if x != nil {
 		return x.NodesWithoutMetric
+	}
+	return nil
+}
+
+func (x *PoolLoad) GetCapped() *Reason {
+	if x != nil {
+		return x.Capped
 	}
 	return nil
 }
@@ -901,7 +911,7 @@ var File_roster_v1_load_proto protoreflect.FileDescriptor
 
 const file_roster_v1_load_proto_rawDesc = "" +
 	"\n" +
-	"\x14roster/v1/load.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15roster/v1/scale.proto\"f\n" +
+	"\x14roster/v1/load.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\x1a\x15roster/v1/scale.proto\"f\n" +
 	"\x06Figure\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x16\n" +
 	"\x06metric\x18\x02 \x01(\tR\x06metric\x12\x14\n" +
@@ -938,7 +948,7 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x1f\n" +
 	"\vready_nodes\x18\x02 \x01(\rR\n" +
 	"readyNodes\x12)\n" +
-	"\x06series\x18\x03 \x03(\v2\x11.roster.v1.SeriesR\x06series\"\xcb\x02\n" +
+	"\x06series\x18\x03 \x03(\v2\x11.roster.v1.SeriesR\x06series\"\xf6\x02\n" +
 	"\bPoolLoad\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x1a\n" +
 	"\bservices\x18\x02 \x03(\tR\bservices\x12\x12\n" +
@@ -949,7 +959,9 @@ const file_roster_v1_load_proto_rawDesc = "" +
 	"\x05scale\x18\x06 \x01(\v2\x10.roster.v1.ScaleR\x05scale\x12!\n" +
 	"\ftotal_target\x18\a \x01(\x01R\vtotalTarget\x122\n" +
 	"\fsize_history\x18\b \x03(\v2\x0f.roster.v1.SpanR\vsizeHistory\x120\n" +
-	"\x14nodes_without_metric\x18\t \x03(\tR\x12nodesWithoutMetric\"e\n" +
+	"\x14nodes_without_metric\x18\t \x03(\tR\x12nodesWithoutMetric\x12)\n" +
+	"\x06capped\x18\n" +
+	" \x01(\v2\x11.roster.v1.ReasonR\x06capped\"e\n" +
 	"\bNodeLoad\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\bcapacity\x18\x02 \x01(\rR\bcapacity\x12)\n" +
@@ -1001,6 +1013,7 @@ var file_roster_v1_load_proto_goTypes = []any{
 	(*durationpb.Duration)(nil),   // 12: google.protobuf.Duration
 	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
 	(*Scale)(nil),                 // 14: roster.v1.Scale
+	(*Reason)(nil),                // 15: roster.v1.Reason
 }
 var file_roster_v1_load_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Figures.figures:type_name -> roster.v1.Figure
@@ -1019,19 +1032,20 @@ var file_roster_v1_load_proto_depIdxs = []int32{
 	10, // 13: roster.v1.PoolLoad.series:type_name -> roster.v1.Series
 	14, // 14: roster.v1.PoolLoad.scale:type_name -> roster.v1.Scale
 	11, // 15: roster.v1.PoolLoad.size_history:type_name -> roster.v1.Span
-	10, // 16: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
-	11, // 17: roster.v1.Series.history:type_name -> roster.v1.Span
-	13, // 18: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
-	12, // 19: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
-	2,  // 20: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
-	4,  // 21: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
-	3,  // 22: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
-	5,  // 23: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
-	22, // [22:24] is the sub-list for method output_type
-	20, // [20:22] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	15, // 16: roster.v1.PoolLoad.capped:type_name -> roster.v1.Reason
+	10, // 17: roster.v1.NodeLoad.series:type_name -> roster.v1.Series
+	11, // 18: roster.v1.Series.history:type_name -> roster.v1.Span
+	13, // 19: roster.v1.Span.start_time:type_name -> google.protobuf.Timestamp
+	12, // 20: roster.v1.Span.step_duration:type_name -> google.protobuf.Duration
+	2,  // 21: roster.v1.LoadService.ListLoad:input_type -> roster.v1.ListLoadRequest
+	4,  // 22: roster.v1.LoadService.WatchLoad:input_type -> roster.v1.WatchLoadRequest
+	3,  // 23: roster.v1.LoadService.ListLoad:output_type -> roster.v1.ListLoadResponse
+	5,  // 24: roster.v1.LoadService.WatchLoad:output_type -> roster.v1.WatchLoadResponse
+	23, // [23:25] is the sub-list for method output_type
+	21, // [21:23] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_load_proto_init() }
@@ -1039,6 +1053,7 @@ func file_roster_v1_load_proto_init() {
 	if File_roster_v1_load_proto != nil {
 		return
 	}
+	file_roster_v1_reason_proto_init()
 	file_roster_v1_scale_proto_init()
 	file_roster_v1_load_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}

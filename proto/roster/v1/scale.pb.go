@@ -116,9 +116,9 @@ type PoolSize struct {
 	// When the pool got this size, and why.
 	ChangeTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=change_time,json=changeTime,proto3" json:"change_time,omitempty"`
 	Reason     *Reason                `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Why the pool does not grow although its load asks for it. Otherwise null.
+	// Why the pool does not get the nodes that its load needs. Otherwise null.
 	Limit *Reason `protobuf:"bytes,5,opt,name=limit,proto3" json:"limit,omitempty"`
-	// With a limit, the size that the load asks for. Otherwise 0.
+	// With a limit, the nodes that the load asks for. Otherwise 0.
 	Needed uint32 `protobuf:"varint,6,opt,name=needed,proto3" json:"needed,omitempty"`
 	// How many nodes the cluster lacks for this pool.
 	Missing uint32 `protobuf:"varint,7,opt,name=missing,proto3" json:"missing,omitempty"`

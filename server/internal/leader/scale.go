@@ -7,6 +7,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/whatif"
+	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/pause"
 	"roster/proto/reasons"
@@ -42,6 +43,8 @@ func (l *Loop) runScaling(ctx context.Context, liveness *Liveness) {
 func (l *Loop) scalingInput(state *fsm.State, clock time.Time, figures scale.Figures) scale.Input {
 	in := scale.Input{
 		Now: clock, Topology: state.Effective(), Sizes: state.PoolSizes(), Keeps: state.KeepsSizes(),
+		// The next drain of a maintenance needs the reserve.
+		Reserve: maintenance.Connected(state.Maintenance(), state.Later(l.cfg.Now())),
 		Cluster: func() *whatif.Cluster {
 			return planner.Cluster(state, l.cfg.Timings.Over(state.Effective()), l.cfg.Now())
 		},

@@ -161,6 +161,9 @@ func (s *scaled) update(c Cluster, figures map[string][]*v1.Figure, load *v1.Loa
 	before := s.lacksSince
 	s.lacksSince = make(map[poolNode]time.Time)
 	for _, p := range load.GetPools() {
+		if p.GetCapped() != nil {
+			s.answer.Capped = append(s.answer.Capped, p.GetCapped())
+		}
 		missing := &peerv1.MissingMetric{Pool: p.GetPool()}
 		for _, node := range p.GetNodesWithoutMetric() {
 			since := cmp.Or(before[poolNode{p.GetPool(), node}], now)

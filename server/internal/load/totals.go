@@ -8,7 +8,9 @@ import (
 	"roster/fsm"
 	"roster/fsm/record"
 	"roster/internal/metric"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/scale"
 )
 
 // maxOwnMetrics is the number of the operator's own metrics that have totals, besides those that
@@ -111,12 +113,19 @@ func totals(c Cluster, figures map[string][]*v1.Figure) *v1.Load {
 		p.Size, p.ReadyNodes, p.Series = t.assigned, t.ready, t.series()
 		p.TotalTarget = p.GetScale().GetTarget() * float64(t.capacity) / 100
 	}
+	addScaled(load, c, figures)
+	return load
+}
+
+// addScaled adds what only the pools with `scale` have.
+func addScaled(load *v1.Load, c Cluster, figures map[string][]*v1.Figure) {
 	for _, size := range c.Sizes {
-		if p := byName[size.GetPool()]; p != nil {
+		if p := slice.Find(load.GetPools(), (*v1.PoolLoad).GetPool, size.GetPool()); p != nil {
+			rule := slice.Find(c.Pools, (*v1.Pool).GetName, size.GetPool())
 			p.Size = size.GetSize()
+			p.Capped = scale.DemandOf(rule, c.Nodes, func(node string) []*v1.Figure { return figures[node] }).CappedReason(rule)
 		}
 	}
-	return load
 }
 
 // addToPool adds a node of a pool. ready are the pool's services that are ready on it.

@@ -6,7 +6,6 @@ import (
 	"sort"
 	"time"
 
-	"roster/fsm/floor"
 	"roster/fsm/whatif"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -52,9 +51,13 @@ func (p *pool) nodesFor(load float64) uint32 {
 	return uint32(min(math.Ceil(load*rounding/p.perNode()), math.MaxInt32))
 }
 
-func (p *pool) figures(code string, load float64, args ...string) *v1.Reason {
+// figures returns a reason that shows a load. It names a figure that the load has only in part.
+func (p *pool) figures(code string, load Demand, args ...string) *v1.Reason {
 	s := p.GetScale()
-	return reasons.New(code, append(args, "load", reasons.Decimal(load), "metric", s.GetMetric(), "target", reasons.Exact(s.GetTarget()))...)
+	if load.Capped.Node != "" {
+		args = append(args, "capped", load.Capped.Node, "reported", reasons.Decimal(load.Capped.Load))
+	}
+	return reasons.New(code, append(args, "load", reasons.Decimal(load.Likely), "metric", s.GetMetric(), "target", reasons.Exact(s.GetTarget()))...)
 }
 
 // decision has the sizes while they are decided. k is the number of a pool.
@@ -67,9 +70,9 @@ type decision struct {
 	why, refusals []*v1.Reason
 }
 
-// decide returns the records that change. keeps says why no pool may give up a node, or is nil.
-// try places the pools with other sizes.
-func decide(pools []pool, keeps *v1.Reason, try func([]uint32) whatif.Resized) (changed []*v1.PoolSize) {
+// decide returns the records that change. keeps and reserve are those of Input. try places the
+// pools with other sizes.
+func decide(pools []pool, keeps *v1.Reason, reserve bool, try func([]uint32) whatif.Resized) (changed []*v1.PoolSize) {
 	d := &decision{pools: pools, keeps: keeps, try: try, sizes: make([]uint32, len(pools)), why: make([]*v1.Reason, len(pools)), refusals: make([]*v1.Reason, len(pools))}
 	for k := range pools {
 		// Placement gives a pool less than its size after nodes were removed.
@@ -79,7 +82,7 @@ func decide(pools []pool, keeps *v1.Reason, try func([]uint32) whatif.Resized) (
 	}
 	goals := make([]uint32, len(pools))
 	for k := range pools {
-		if goals[k] = d.goal(k); keeps == nil && goals[k] == 0 {
+		if goals[k] = d.goal(k); keeps == nil && !reserve && goals[k] == 0 {
 			d.shrink(k)
 		}
 	}
@@ -120,51 +123,19 @@ func (d *decision) shrink(k int) {
 	})
 	if steps > 0 {
 		window := reasons.Duration(time.Duration(h.wait()) * h.width)
-		d.sizes[k], d.why[k] = sizeAfter(steps), p.figures(reasons.SizeFollowsLoad, h.over(h.wait()).highMost, "window", window)
+		d.sizes[k], d.why[k] = sizeAfter(steps), p.figures(reasons.SizeFollowsLoad, Demand{Likely: h.over(h.wait()).highMost}, "window", window)
 	}
 }
 
 // record returns the new record of a pool, or nil if the old one holds.
 func (d *decision) record(k int, goal uint32) *v1.PoolSize {
 	p, size := &d.pools[k], d.sizes[k]
-	old, most := p.record, p.GetScale().GetMax()
 	if d.keeps != nil {
-		size = max(size, old.GetSize())
+		size = max(size, p.record.GetSize())
 	}
-	needed, load := size, p.history.last.Likely
-	if goal > 0 {
-		needed = max(size, p.nodesFor(p.steadyLoad().Likely))
-	}
-	if old.GetLimit() != nil { // a noisy load must not write the record again and again
-		load = max(load, p.history.over(bucketsPerWait/2).highLikely)
-		needed = max(needed, min(old.GetNeeded(), p.nodesFor(load)))
-	}
-	if size == old.GetSize() && needed <= size && old.GetLimit() == nil {
+	l := d.limitOf(k, size, goal)
+	if size == p.record.GetSize() && l.same(p.recordedLimit()) {
 		return nil
 	}
-	next := &v1.PoolSize{Pool: p.GetName(), Size: size, Reason: d.why[k]}
-	if needed > size {
-		next.Needed = needed
-		args := []string{"pool", p.GetName(), "needed", reasons.Number(needed)}
-		switch refusal := d.refusals[k]; {
-		case size == most:
-			next.Limit = p.figures(reasons.PoolAtMax, load, append(args, "max", reasons.Number(most))...)
-		case goal == 0 && old.GetLimit().GetCode() != reasons.PoolAtMax:
-			next.Limit, next.Needed, next.Missing = old.GetLimit(), old.GetNeeded(), old.GetMissing()
-		case goal == 0:
-			next.Needed = 0 // its max was raised
-		case refusal == nil:
-			next.Limit = reasons.With(p.figures(reasons.PoolWaits, load, args...), reasons.New(reasons.LoadUnconfirmed))
-		case refusal == d.keeps:
-			next.Limit = reasons.With(p.figures(reasons.PoolWaits, load, args...), refusal)
-		default:
-			next.Missing = min(needed, most) - size
-			args = append(args, "missing", reasons.Number(next.Missing), "services", reasons.List(p.GetServices()), "part", floor.PartName(p.GetWhere()))
-			next.Limit = reasons.With(p.figures(reasons.PoolLacksNodes, load, args...), refusal)
-		}
-	}
-	if size == old.GetSize() && next.GetNeeded() == old.GetNeeded() && next.GetLimit().GetCode() == old.GetLimit().GetCode() {
-		return nil
-	}
-	return next
+	return &v1.PoolSize{Pool: p.GetName(), Size: size, Reason: d.why[k], Limit: l.reason, Needed: l.needed, Missing: l.missing}
 }

@@ -9,6 +9,7 @@ import (
 	"roster/fsm/record"
 	"roster/internal/metric"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -21,12 +22,33 @@ type Demand struct {
 	// Likely decides how far the pool grows. In it, the highest figure is limited.
 	Likely float64
 	// Confirmed decides whether the pool reaches its max, or takes nodes from other pools with
-	// `scale`. In it, the highest figure counts like the next one.
+	// `scale`. In it, the highest figure counts like the next one, and an only figure not at all.
 	Confirmed float64
 	// Most decides how far the pool shrinks. In it, the lowest figure counts like the next one.
 	Most float64
 	// Complete is true if each node of the pool is ready and has a figure.
 	Complete bool
+	// Capped is the highest figure that Likely has only in part, or not at all.
+	Capped Report
+	// Ready is the number of ready nodes. Weight is the sum over those that have a figure.
+	Ready  uint32
+	Weight float64
+}
+
+// Report is the figure of one node. Its zero value is no figure.
+type Report struct {
+	Node string
+	Load float64
+}
+
+// above reports whether the nodes with a figure carry more than a load for each node.
+func (d Demand) above(perNode float64) bool { return d.Likely*rounding > perNode*d.Weight }
+
+// noteCapped keeps the higher one of the capped figures.
+func (d *Demand) noteCapped(s Share) {
+	if s.Load > d.Capped.Load {
+		d.Capped = Report{s.Node, s.Load}
+	}
 }
 
 const (
@@ -40,6 +62,7 @@ const (
 
 // Share is the load on one ready node.
 type Share struct {
+	Node string
 	Load float64
 	// Weight is the node's capacity divided by 100.
 	Weight float64
@@ -49,63 +72,114 @@ func weightOf(n *v1.Node) float64 { return float64(max(1, n.GetCapacity())) / 10
 
 // DemandOf adds up the figures of a pool's ready nodes, stand-ins included.
 func DemandOf(pool *v1.Pool, nodes []*v1.Node, figures Figures) Demand {
-	var shares []Share
-	stores, complete, name := map[string][]float64{}, true, pool.GetScale().GetMetric()
+	target := pool.GetScale().GetTarget()
+	got := collect(pool, nodes, figures)
+	var shared [][]Share
+	for _, store := range slices.Sorted(maps.Keys(got.stores)) {
+		if seen := got.stores[store]; len(seen) > 1 {
+			shared = append(shared, seen)
+		} else { // the name of a store confirms nothing
+			got.own = append(got.own, seen...)
+		}
+	}
+	d := Sum(got.own, target)
+	for _, seen := range shared {
+		d.addStore(seen, target)
+	}
+	for _, s := range got.absurd {
+		d.noteCapped(s)
+	}
+	d.Ready, d.Complete = got.ready, got.complete && d.Weight > 0
+	return d
+}
+
+// collected has the figures of a pool's ready nodes.
+type collected struct {
+	// own are the loads of single nodes. In stores, each node reports the load of the whole store.
+	own, absurd []Share
+	stores      map[string][]Share
+	ready       uint32
+	complete    bool
+}
+
+func collect(pool *v1.Pool, nodes []*v1.Node, figures Figures) collected {
+	got := collected{stores: map[string][]Share{}, complete: true}
 	for _, n := range nodes {
 		ready, all := servicesIn(n, pool.GetName())
-		complete = complete && len(ready) == all
+		got.complete = got.complete && len(ready) == all
 		if len(ready) == 0 {
 			continue
 		}
-		load := loadOf(n, figures(n.GetId()), name, ready)
-		complete = complete && load.whole
-		switch limit := absurdTargets * pool.GetScale().GetTarget() * weightOf(n); {
-		case !load.known || !(load.value >= 0 && load.value <= limit):
-			complete = false
+		got.ready++
+		load := loadOf(n, figures(n.GetId()), pool.GetScale().GetMetric(), ready)
+		got.complete = got.complete && load.whole
+		switch share := (Share{n.GetId(), load.value, weightOf(n)}); {
+		case !load.known || !(load.value >= 0):
+			got.complete = false
+		case load.value > absurdTargets*pool.GetScale().GetTarget()*share.Weight:
+			got.complete, got.absurd = false, append(got.absurd, share)
 		case load.store != "":
-			stores[load.store] = append(stores[load.store], load.value)
+			got.stores[load.store] = append(got.stores[load.store], share)
 		default:
-			shares = append(shares, Share{load.value, weightOf(n)})
+			got.own = append(got.own, share)
 		}
 	}
-	d := Sum(shares, pool.GetScale().GetTarget())
-	for _, store := range slices.Sorted(maps.Keys(stores)) {
-		seen := stores[store] // each node reports the whole store
-		slices.Sort(seen)
-		low, high := seen[(len(seen)-1)/2], seen[len(seen)/2]
-		d.Likely, d.Confirmed, d.Most = d.Likely+low, d.Confirmed+low, d.Most+high
+	return got
+}
+
+// addStore adds the median of what two or more nodes report for one store. It sorts seen.
+func (d *Demand) addStore(seen []Share, target float64) {
+	slices.SortStableFunc(seen, func(a, b Share) int { return cmp.Compare(a.Load, b.Load) })
+	low, high := seen[(len(seen)-1)/2], seen[len(seen)/2]
+	d.Likely, d.Confirmed, d.Most = d.Likely+low.Load, d.Confirmed+low.Load, d.Most+high.Load
+	if high.Load > max(farFactor*low.Load, target) {
+		d.noteCapped(high)
 	}
-	d.Complete = complete && len(shares)+len(stores) > 0
-	return d
+	for _, s := range seen {
+		d.Weight += s.Weight
+	}
 }
 
 // Sum adds up the loads of nodes. It sorts shares.
 func Sum(shares []Share, target float64) Demand {
 	relative := func(s Share) float64 { return s.Load / s.Weight }
 	slices.SortFunc(shares, func(a, b Share) int { return cmp.Compare(relative(a), relative(b)) })
-	total := 0.0
+	total, weight := 0.0, 0.0
 	for _, s := range shares {
-		total += s.Load
+		total, weight = total+s.Load, weight+s.Weight
 	}
-	d := Demand{Likely: total, Confirmed: total, Most: total, Complete: len(shares) > 0}
+	d := Demand{Likely: total, Confirmed: total, Most: total, Complete: len(shares) > 0, Ready: uint32(len(shares)), Weight: weight}
 	if len(shares) == 0 {
 		return d
 	}
-	highest := shares[len(shares)-1]
-	if len(shares) == 1 { // no other node could confirm it
-		d.Likely = min(total, farTargets*target*highest.Weight)
-		d.Confirmed = d.Likely
-		return d
+	highest, next := shares[len(shares)-1], 0.0
+	if len(shares) > 1 {
+		next = relative(shares[len(shares)-2])
 	}
-	if next := relative(shares[len(shares)-2]); relative(highest) > farFactor*next {
+	if relative(highest) > farFactor*next {
 		others := total - highest.Load
-		d.Likely = others + min(highest.Load, max(farFactor*next, farTargets*target)*highest.Weight)
 		d.Confirmed = others + next*highest.Weight
+		if most := max(farFactor*next, farTargets*target) * highest.Weight; highest.Load > most {
+			d.Likely = others + most
+			d.noteCapped(highest)
+		}
+	}
+	if len(shares) == 1 {
+		return d
 	}
 	if lowest, next := shares[0], relative(shares[1]); farFactor*relative(lowest) < next {
 		d.Most += next*lowest.Weight - lowest.Load
 	}
 	return d
+}
+
+// CappedReason names the node whose figure does not count in full. It returns nil if there is none.
+func (d Demand) CappedReason(pool *v1.Pool) *v1.Reason {
+	if d.Capped.Node == "" {
+		return nil
+	}
+	return reasons.New(reasons.FigureCapped, "node", d.Capped.Node, "reported", reasons.Decimal(d.Capped.Load),
+		"pool", pool.GetName(), "load", reasons.Decimal(d.Likely), "metric", pool.GetScale().GetMetric())
 }
 
 // servicesIn returns the ready services that a node has for a pool, and the number of all of them.

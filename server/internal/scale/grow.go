@@ -19,8 +19,17 @@ const (
 // steadyLoad returns the lower one of the last two demands, so that one wrong figure changes nothing.
 func (p *pool) steadyLoad() Demand {
 	last, before := p.history.last, p.history.before
-	return Demand{Likely: min(last.Likely, before.Likely), Confirmed: min(last.Confirmed, before.Confirmed)}
+	steady := last
+	if before.Likely < last.Likely {
+		steady = before
+	}
+	steady.Confirmed = min(last.Confirmed, before.Confirmed)
+	return steady
 }
+
+// confirmedNodes returns the size for the load that no single figure causes. That is at least two,
+// because only a second node can confirm the figure of the first.
+func (p *pool) confirmedNodes() uint32 { return max(2, p.nodesFor(p.steadyLoad().Confirmed)) }
 
 // goal returns the size to which a pool should grow, or 0 if its load asks for no more nodes.
 func (d *decision) goal(k int) uint32 {
@@ -33,7 +42,7 @@ func (d *decision) goal(k int) uint32 {
 		return 0
 	}
 	most := p.GetScale().GetMax()
-	if p.nodesFor(load.Confirmed) < most {
+	if p.confirmedNodes() < most {
 		most--
 	}
 	return max(size, min(p.nodesFor(load.Likely), most))
@@ -61,7 +70,7 @@ func (d *decision) grow(goals []uint32) {
 	}
 	for k := range d.pools {
 		if p := &d.pools[k]; d.sizes[k] > p.placed.Wanted {
-			d.why[k] = p.figures(reasons.SizeFollowsLoad, p.steadyLoad().Likely)
+			d.why[k] = p.figures(reasons.SizeFollowsLoad, p.steadyLoad())
 		}
 	}
 }
@@ -111,7 +120,7 @@ func (d *decision) add(k int, step uint32) *v1.Reason {
 		sizes[j] -= step
 		if d.refusal(sizes) == nil {
 			p := &d.pools[j]
-			d.sizes, d.why[j] = sizes, p.figures(reasons.SizeGivenAway, p.history.last.Likely, "to", d.pools[k].GetName())
+			d.sizes, d.why[j] = sizes, p.figures(reasons.SizeGivenAway, p.history.last, "to", d.pools[k].GetName())
 			return nil
 		}
 		sizes[j] += step
@@ -130,7 +139,7 @@ func (d *decision) gives(j, k int, step uint32) bool {
 	expected := h.expected()
 	if left >= from.placed.Wanted { // it got them in this decision
 		expected = from.steadyLoad().Likely
-	} else if d.keeps != nil || !h.passed(h.complete, 1) || to.nodesFor(to.steadyLoad().Confirmed) < d.sizes[k]+step {
+	} else if d.keeps != nil || !h.passed(h.complete, 1) || to.confirmedNodes() < d.sizes[k]+step {
 		return false
 	}
 	switch {

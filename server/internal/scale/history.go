@@ -1,6 +1,7 @@
 package scale
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -22,9 +23,18 @@ const (
 
 // bucket has the extremes of the load in one part of the time.
 type bucket struct {
-	number                int64
-	lowLikely, highLikely float64
-	lowMost, highMost     float64
+	number            int64
+	lowLikely         float64
+	lowMost, highMost float64
+	// peak is the demand with the highest Likely.
+	peak Demand
+}
+
+func higher(a, b Demand) Demand {
+	if b.Likely > a.Likely {
+		return b
+	}
+	return a
 }
 
 // history is the recent load of one pool.
@@ -38,6 +48,8 @@ type history struct {
 	// began is the time of the first figures. complete is since when all of them were complete.
 	began, complete time.Time
 	size            uint32
+	// overloaded is since when the ready nodes have been overloaded, or zero.
+	overloaded time.Time
 	// The times of the last growth, the last shrinking, and the last growth that undid a shrinking.
 	grown, shrunk, reversed time.Time
 	doublings               int
@@ -57,7 +69,7 @@ func (h *history) isFor(rule *v1.Pool) bool {
 // longestGap is the longest time between two decisions that loses no history.
 const longestGap = 6 * Every
 
-func (h *history) add(now time.Time, size uint32, d Demand) {
+func (h *history) add(now time.Time, size uint32, target float64, d Demand) {
 	if gap := now.Sub(h.now); gap < 0 || gap > longestGap {
 		h.buckets, h.last, h.began, h.complete = nil, Demand{}, now, now
 	}
@@ -66,12 +78,15 @@ func (h *history) add(now time.Time, size uint32, d Demand) {
 	}
 	h.now, h.before, h.last = now, h.last, d
 	h.noteSize(size)
+	if h.overloaded = cmp.Or(h.overloaded, now); !d.above(Overloaded * target) {
+		h.overloaded = time.Time{}
+	}
 	number := int64(now.Sub(h.began) / h.width)
 	if n := len(h.buckets); n == 0 || h.buckets[n-1].number != number {
 		h.buckets = append(h.buckets[max(0, n-keptBuckets):], bucket{number: number, lowLikely: math.Inf(1), lowMost: math.Inf(1)})
 	}
 	b := &h.buckets[len(h.buckets)-1]
-	b.lowLikely, b.highLikely = min(b.lowLikely, d.Likely), max(b.highLikely, d.Likely)
+	b.lowLikely, b.peak = min(b.lowLikely, d.Likely), higher(b.peak, d)
 	b.lowMost, b.highMost = min(b.lowMost, d.Most), max(b.highMost, d.Most)
 }
 
@@ -108,7 +123,7 @@ func (h *history) over(buckets int64) bucket {
 		if b.number < all.number-buckets {
 			break
 		}
-		all.lowLikely, all.highLikely = min(all.lowLikely, b.lowLikely), max(all.highLikely, b.highLikely)
+		all.lowLikely, all.peak = min(all.lowLikely, b.lowLikely), higher(all.peak, b.peak)
 		all.lowMost, all.highMost = min(all.lowMost, b.lowMost), max(all.highMost, b.highMost)
 	}
 	return all

@@ -46,7 +46,7 @@ func (p *loaded) warning(lost func(*v1.Node) bool, args ...string) *v1.Reason {
 	if percent <= 100 {
 		return nil
 	}
-	return p.figures(reasons.AboveTarget, p.demand.Likely, append(args, "pool", p.GetName(), "ready", reasons.Number(left), "percent", reasons.Decimal(percent))...)
+	return p.figures(reasons.AboveTarget, p.demand, append(args, "pool", p.GetName(), "ready", reasons.Number(left), "percent", reasons.Decimal(percent))...)
 }
 
 // unknown returns a reason if some ready nodes have no figure.

@@ -4,7 +4,8 @@
 //
 // A pool's size follows its total load divided by its target. demand.go adds up the figures, and
 // history.go remembers them. decision.go shrinks pools, and grow.go shares the nodes among those
-// that grow. Package whatif says which sizes keep floors, stores and `survives`.
+// that grow. limit.go says why a pool lacks nodes. Package whatif says which sizes keep floors,
+// stores and `survives`.
 //
 // The package is pure: it must not know a clock, Raft, or where figures come from.
 package scale
@@ -31,6 +32,8 @@ type Input struct {
 	Demands []Demand
 	// Keeps says why no pool may give up a node now; nil if they may.
 	Keeps *v1.Reason
+	// Reserve means that no pool shrinks for its low load. Pools may still take nodes from each other.
+	Reserve bool
 	// Cluster returns the cluster with this topology and these sizes. Emptiest returns the nodes of a
 	// pool, those with the fewest sessions first. Their results are used until Version changes.
 	Cluster  func() *whatif.Cluster
@@ -64,12 +67,12 @@ func (s *Scaler) Decide(in Input) ([]*v1.PoolSize, error) {
 			h = newHistory(rule)
 			s.histories[record.GetPool()] = h
 		}
-		h.add(in.Now, record.GetSize(), in.Demands[k])
+		h.add(in.Now, record.GetSize(), rule.GetScale().GetTarget(), in.Demands[k])
 		pools[k] = pool{Pool: rule, record: record, history: h, placed: s.trials.resizer.Now.Pools[record.GetPool()]}
 	}
 	// While an order is open, moves need no approval. So growth that needs one must wait.
 	frozen := in.Keeps != nil && in.Topology.GetPolicy().GetRebalance() != v1.Automation_AUTOMATION_AUTO
-	changed := decide(pools, in.Keeps, func(sizes []uint32) whatif.Resized {
+	changed := decide(pools, in.Keeps, in.Reserve, func(sizes []uint32) whatif.Resized {
 		if frozen {
 			return whatif.Resized{Takes: true}
 		}

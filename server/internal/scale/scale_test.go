@@ -210,7 +210,7 @@ func TestSharedStoresAndDaemonsCountOnce(t *testing.T) {
 		d := DemandOf(w.Topology.GetPools()[0], w.Nodes, func(string) []*v1.Figure {
 			return []*v1.Figure{{Service: "smtp-inbound", Metric: metric, Value: 30, Store: c.store}, {Service: "smtp-outbound", Metric: metric, Value: 30, Store: c.store}}
 		})
-		if d != (Demand{c.total, c.total, c.total, true}) {
+		if d != (Demand{Likely: c.total, Confirmed: c.total, Most: c.total, Complete: true, Ready: 2, Weight: 2}) {
 			t.Errorf("%s: %+v", metric, d)
 		}
 	}

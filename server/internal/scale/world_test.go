@@ -23,6 +23,9 @@ type world struct {
 	scaler  Scaler
 	version int64
 	keeps   *v1.Reason
+	reserve bool
+	// held means that the moves for a new size are not made.
+	held bool
 	// load has the sessions of each service, which spread over its ready nodes by capacity.
 	load map[string]float64
 	// wrong replaces the figures of a node.
@@ -99,7 +102,7 @@ func (w *world) run(length time.Duration, check ...func()) []change {
 func (w *world) input() Input {
 	figures := w.figures()
 	in := Input{
-		Topology: w.Topology, Keeps: w.keeps, Version: [2]int64{w.version},
+		Topology: w.Topology, Keeps: w.keeps, Reserve: w.reserve, Version: [2]int64{w.version},
 		Cluster:  func() *whatif.Cluster { return new(*w.Cluster) },
 		Emptiest: func(pool string) []string { return Emptiest(pool, w.Nodes, figures) },
 	}
@@ -118,7 +121,9 @@ func (w *world) put(changed []*v1.PoolSize) (resized bool) {
 			w.changes, resized = append(w.changes, change{next.GetPool(), old.GetSize(), next.GetSize()}), true
 		}
 	}
-	if resized {
+	if resized && w.held {
+		w.version++
+	} else if resized {
 		settled, err := w.Under(w.Topology)
 		if err != nil {
 			w.t.Fatalf("%v", err)

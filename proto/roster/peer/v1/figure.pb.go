@@ -302,7 +302,9 @@ type GetScaledResponse struct {
 	// The weights that load lowers.
 	Weights []*LoadWeight `protobuf:"bytes,1,rep,name=weights,proto3" json:"weights,omitempty"`
 	// The pools with nodes that lack their metric.
-	Missing       []*MissingMetric `protobuf:"bytes,2,rep,name=missing,proto3" json:"missing,omitempty"`
+	Missing []*MissingMetric `protobuf:"bytes,2,rep,name=missing,proto3" json:"missing,omitempty"`
+	// PoolLoad.capped of the pools that have it.
+	Capped        []*v1.Reason `protobuf:"bytes,3,rep,name=capped,proto3" json:"capped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -347,6 +349,13 @@ func (x *GetScaledResponse) GetWeights() []*LoadWeight {
 func (x *GetScaledResponse) GetMissing() []*MissingMetric {
 	if x != nil {
 		return x.Missing
+	}
+	return nil
+}
+
+func (x *GetScaledResponse) GetCapped() []*v1.Reason {
+	if x != nil {
+		return x.Capped
 	}
 	return nil
 }
@@ -470,7 +479,7 @@ var File_roster_peer_v1_figure_proto protoreflect.FileDescriptor
 
 const file_roster_peer_v1_figure_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/peer/v1/figure.proto\x12\x0eroster.peer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x14roster/v1/load.proto\"\x8c\x01\n" +
+	"\x1broster/peer/v1/figure.proto\x12\x0eroster.peer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x14roster/v1/load.proto\x1a\x16roster/v1/reason.proto\"\x8c\x01\n" +
 	"\vNodeFigures\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12+\n" +
 	"\afigures\x18\x02 \x03(\v2\x11.roster.v1.FigureR\afigures\x12<\n" +
@@ -482,10 +491,11 @@ const file_roster_peer_v1_figure_proto_rawDesc = "" +
 	"\arequest\x18\x01 \x01(\v2\x1a.roster.v1.ListLoadRequestR\arequest\"K\n" +
 	"\x10ReadLoadResponse\x127\n" +
 	"\bresponse\x18\x01 \x01(\v2\x1b.roster.v1.ListLoadResponseR\bresponse\"\x12\n" +
-	"\x10GetScaledRequest\"\x82\x01\n" +
+	"\x10GetScaledRequest\"\xad\x01\n" +
 	"\x11GetScaledResponse\x124\n" +
 	"\aweights\x18\x01 \x03(\v2\x1a.roster.peer.v1.LoadWeightR\aweights\x127\n" +
-	"\amissing\x18\x02 \x03(\v2\x1d.roster.peer.v1.MissingMetricR\amissing\"T\n" +
+	"\amissing\x18\x02 \x03(\v2\x1d.roster.peer.v1.MissingMetricR\amissing\x12)\n" +
+	"\x06capped\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\x06capped\"T\n" +
 	"\n" +
 	"LoadWeight\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
@@ -526,6 +536,7 @@ var file_roster_peer_v1_figure_proto_goTypes = []any{
 	(*durationpb.Duration)(nil), // 10: google.protobuf.Duration
 	(*v1.ListLoadRequest)(nil),  // 11: roster.v1.ListLoadRequest
 	(*v1.ListLoadResponse)(nil), // 12: roster.v1.ListLoadResponse
+	(*v1.Reason)(nil),           // 13: roster.v1.Reason
 }
 var file_roster_peer_v1_figure_proto_depIdxs = []int32{
 	9,  // 0: roster.peer.v1.NodeFigures.figures:type_name -> roster.v1.Figure
@@ -535,17 +546,18 @@ var file_roster_peer_v1_figure_proto_depIdxs = []int32{
 	12, // 4: roster.peer.v1.ReadLoadResponse.response:type_name -> roster.v1.ListLoadResponse
 	7,  // 5: roster.peer.v1.GetScaledResponse.weights:type_name -> roster.peer.v1.LoadWeight
 	8,  // 6: roster.peer.v1.GetScaledResponse.missing:type_name -> roster.peer.v1.MissingMetric
-	1,  // 7: roster.peer.v1.FigureService.ListFigures:input_type -> roster.peer.v1.ListFiguresRequest
-	3,  // 8: roster.peer.v1.FigureService.ReadLoad:input_type -> roster.peer.v1.ReadLoadRequest
-	5,  // 9: roster.peer.v1.FigureService.GetScaled:input_type -> roster.peer.v1.GetScaledRequest
-	2,  // 10: roster.peer.v1.FigureService.ListFigures:output_type -> roster.peer.v1.ListFiguresResponse
-	4,  // 11: roster.peer.v1.FigureService.ReadLoad:output_type -> roster.peer.v1.ReadLoadResponse
-	6,  // 12: roster.peer.v1.FigureService.GetScaled:output_type -> roster.peer.v1.GetScaledResponse
-	10, // [10:13] is the sub-list for method output_type
-	7,  // [7:10] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	13, // 7: roster.peer.v1.GetScaledResponse.capped:type_name -> roster.v1.Reason
+	1,  // 8: roster.peer.v1.FigureService.ListFigures:input_type -> roster.peer.v1.ListFiguresRequest
+	3,  // 9: roster.peer.v1.FigureService.ReadLoad:input_type -> roster.peer.v1.ReadLoadRequest
+	5,  // 10: roster.peer.v1.FigureService.GetScaled:input_type -> roster.peer.v1.GetScaledRequest
+	2,  // 11: roster.peer.v1.FigureService.ListFigures:output_type -> roster.peer.v1.ListFiguresResponse
+	4,  // 12: roster.peer.v1.FigureService.ReadLoad:output_type -> roster.peer.v1.ReadLoadResponse
+	6,  // 13: roster.peer.v1.FigureService.GetScaled:output_type -> roster.peer.v1.GetScaledResponse
+	11, // [11:14] is the sub-list for method output_type
+	8,  // [8:11] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_roster_peer_v1_figure_proto_init() }
