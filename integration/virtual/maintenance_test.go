@@ -35,6 +35,8 @@ type job struct {
 	until time.Time
 	// orphan is true if its script is gone, so that nobody reports its result.
 	orphan, takenOver bool
+	// off is true while its host has no power since its end.
+	off bool
 }
 
 func (c *crew) worksOn(node string) (works, takenOver bool) {
@@ -44,6 +46,10 @@ func (c *crew) worksOn(node string) (works, takenOver bool) {
 		}
 	}
 	return works, takenOver
+}
+
+func (c *crew) leftOff(node string) bool {
+	return slices.ContainsFunc(c.jobs, func(j *job) bool { return j.node == node && j.off })
 }
 
 func (c *crew) busy() bool {
@@ -150,14 +156,23 @@ func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, 
 	case failure == "exit":
 		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED
 	case failure == "power-off":
-		w.running.Go(func() { w.powerOff(h, func() { pause.For(w.ctx, 2*time.Minute) }) })
+		w.running.Go(func() { w.offAfter(j, 2*time.Minute) })
 	case began.How() == "reboot":
 		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
-		w.running.Go(func() { w.powerOff(h, func() { pause.For(w.ctx, began.Options.Duration("takes")) }) })
+		w.running.Go(func() { w.offAfter(j, began.Options.Duration("takes")) })
 	}
 	w.log.say("script", "the command ends on %s: %s", h.ID, enum.Word(outcome))
 	_, _ = call(ctx, insist, v1.NewMaintenanceServiceClient(api).ReportMaintenanceNode, &v1.ReportMaintenanceNodeRequest{ // the next question shows a refusal
 		RequestId: api.RequestID(), Run: run, Node: h.ID, Outcome: outcome,
+	})
+}
+
+// offAfter takes the power from the host of a command that has ended.
+func (w *world) offAfter(j *job, d time.Duration) {
+	w.powerOff(w.host(j.node), func() {
+		w.locked(func() { j.off = true })
+		pause.For(w.ctx, d)
+		w.locked(func() { j.off = false })
 	})
 }
 

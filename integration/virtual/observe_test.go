@@ -69,6 +69,7 @@ func (w *world) pools() (all []judge.Pool) {
 
 func maintenanceOf(m *v1.Maintenance) judge.Maintenance {
 	seen := judge.Maintenance{ID: m.GetId(), Active: maintenance.Active(m)}
+	seen.Away, seen.Back = maintenance.In(m, maintenance.Working, maintenance.Returning), maintenance.In(m, maintenance.Baking)
 	for _, n := range m.GetNodes() {
 		if n.GetFailure() != nil && n.GetOutcome() != v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED {
 			seen.Failure, seen.TooSlow = n.GetFailure().GetCode(), n.GetFailure().GetCode() == reasons.DrainTookTooLong
@@ -98,6 +99,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
+	seen.Off = w.crew.leftOff(h.ID)
 	for _, d := range h.daemons {
 		a := record.Assignment(n, d.service)
 		seen.Services[d.service] = judge.Instance{

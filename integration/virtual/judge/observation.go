@@ -52,7 +52,9 @@ type Host struct {
 	// Work is true while an operator's command runs on it. TakenOver is true if another user has
 	// resumed the maintenance meanwhile.
 	Work, TakenOver bool
-	Services        map[string]Instance
+	// Off is true while it has no power since the end of such a command.
+	Off      bool
+	Services map[string]Instance
 }
 
 // Instance is one service on one host.
@@ -146,6 +148,8 @@ type Maintenance struct {
 	Failure string
 	// TooSlow is true if that is a deadline, which the operator may have set too short.
 	TooSlow bool
+	// Away has the nodes whose work was granted, and Back those that count as back from it.
+	Away, Back []string
 }
 
 // Status is what a member answered.

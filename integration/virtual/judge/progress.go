@@ -22,6 +22,7 @@ func (c *checker) maintenance() {
 		c.faultless, c.canary = true, false
 	}
 	c.faultless, c.canary = c.faultless && !c.look.Faults && c.calm(), c.canary || c.look.Canary
+	c.returned()
 	if m.Failure == "" || !c.faultless {
 		return
 	}
@@ -30,6 +31,15 @@ func (c *checker) maintenance() {
 		c.breaks(RuleProgress, "maintenance-fails/during-canary", text, m.Failure)
 	} else if !m.TooSlow {
 		c.breaks(RuleProgress, "maintenance-fails/"+m.Failure, text, m.Failure)
+	}
+}
+
+// returned judges the hosts that count as back since the last observation.
+func (c *checker) returned() {
+	for _, node := range c.look.Maintenance.Back {
+		if c.look.Hosts[node].Off && c.look.Epoch == c.before.Epoch && slices.Contains(c.before.Maintenance.Away, node) {
+			c.breaks(RuleProgress, "dead-host-is-back", "%s counts as back, and has been off since its command ended", node)
+		}
 	}
 }
 

@@ -157,6 +157,14 @@ func (l *Liveness) HeardRecently(node, instance string, now time.Time) bool {
 	return h != nil && l.heardRecently(h.agent(instance), now)
 }
 
+// heardWithin reports whether the last message of a node's agent is at most d old.
+func (l *Liveness) heardWithin(n *v1.Node, d time.Duration, now time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	v := l.node(n.GetId()).agent(n.GetInstance())
+	return v != nil && now.Sub(v.at) <= d
+}
+
 func (l *Liveness) heardRecently(v *agentContact, now time.Time) bool {
 	return v.recorded() && now.Sub(v.at) <= 2*l.heartbeat
 }

@@ -40,6 +40,7 @@ func (l *Loop) Maintain(ctx context.Context, liveness *Liveness, members Members
 		if state := l.cfg.Machine.State(); maintenance.Active(state.Maintenance()) && !retry.waiting(began) {
 			v := newMaintenanceView(ctx, state, l.cfg.Timings.Over(state.Effective()), members, l.cfg.Now())
 			v.heard = func(n *v1.Node) bool { return liveness.HeardRecently(n.GetId(), n.GetInstance(), time.Now()) }
+			v.heardSince = func(n *v1.Node, t time.Time) bool { return liveness.heardWithin(n, v.now.Sub(t), began) }
 			switch c := v.next(); {
 			case c == nil:
 			case c.GetWaiting().GetCode() == reasons.LeadershipMoves && v.entry(c).GetWaiting().GetCode() == reasons.LeadershipMoves:
@@ -88,6 +89,8 @@ type maintenanceView struct {
 	members Members
 	// heard reports whether the leader has heard the agent of a node just now.
 	heard func(*v1.Node) bool
+	// heardSince reports whether it has done so since a moment of the cluster's time. Only Maintain sets it.
+	heardSince func(*v1.Node, time.Time) bool
 	// unavailable asks the members at most once. on returns the members on the hosts of nodes.
 	unavailable func() []string
 	on          func(...*v1.Node) []string

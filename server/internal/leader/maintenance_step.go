@@ -24,6 +24,9 @@ const (
 	stopsWithin = 10 * time.Second
 	// goesDownWithin is how long a host may stay up after the caller lost its connection to it.
 	goesDownWithin = 2 * time.Minute
+	// outlivesBy is how long after the end of a command its host must be heard. A host that shuts
+	// down still sends heartbeats for a moment.
+	outlivesBy = 3 * time.Second
 	// keptDaemonDown is the code of an agent's notice that a daemon with `keep_running` does not start.
 	keptDaemonDown = "KEPT_DAEMON_DOWN"
 )
@@ -175,28 +178,37 @@ func (v *maintenanceView) working(e *v1.MaintenanceNode, n *v1.Node) verdict {
 // returning waits for the agent and the members of a host. Its time runs even during a freeze, so
 // that a host that stays away is noticed.
 func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) verdict {
-	why := v.lags(n)
-	stayed := why == nil && v.m.GetSettings().GetWork() == maintenance.Reboot && !maintenance.Rebooted(e, n)
-	switch {
-	case stayed:
-		why = reasons.New(reasons.NotRebooted)
-	case why != nil:
-	case slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetDaemonStopped):
-		why = reasons.New(reasons.AgentLags)
-	case len(e.GetMembers()) > 0:
-		away := slice.Filter(v.unavailable(), func(id string) bool { return slices.Contains(e.GetMembers(), id) })
-		if names := slice.Map(away, v.memberName); len(names) > 0 {
-			why = reasons.New(reasons.MemberNotBack, "members", reasons.List(names))
-		}
-	}
+	why, ended := v.notBack(e, n), e.GetChangeTime().AsTime()
 	late := reasons.With(reasons.New(reasons.NodeNotBack, "node", n.GetId()), why)
+	disconnected := e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
 	switch {
+	case why == nil && v.m.GetSettings().GetWork() != maintenance.Restart && !v.heardSince(n, ended.Add(outlivesBy)):
+		return verdict{} // soon the agent is heard again, or lags
 	case why == nil:
 		return verdict{advance: v.hold(n) == nil, waiting: v.hold(n)}
-	case stayed && e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED && v.now.After(e.GetChangeTime().AsTime().Add(goesDownWithin)):
+	case why.GetCode() == reasons.NotRebooted && disconnected && v.now.After(ended.Add(goesDownWithin)):
 		return verdict{failure: late}
 	}
 	return verdict{timed: true, waiting: why, late: late}
+}
+
+// notBack returns what a host still lacks after the work, or nil.
+func (v *maintenanceView) notBack(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason {
+	switch why := v.lags(n); {
+	case why != nil:
+		return why
+	case v.m.GetSettings().GetWork() == maintenance.Reboot && !maintenance.Rebooted(e, n):
+		return reasons.New(reasons.NotRebooted)
+	case slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetDaemonStopped):
+		return reasons.New(reasons.AgentLags)
+	case len(e.GetMembers()) == 0:
+		return nil
+	}
+	away := slice.Filter(v.unavailable(), func(id string) bool { return slices.Contains(e.GetMembers(), id) })
+	if len(away) == 0 {
+		return nil
+	}
+	return reasons.New(reasons.MemberNotBack, "members", reasons.List(slice.Map(away, v.memberName)))
 }
 
 // baking waits until everything that a node has or is about to get has been ready for the bake time.

@@ -169,6 +169,23 @@ func TestAHostWhoseMemberStaysAwayIsNotBack(t *testing.T) {
 	})
 }
 
+func TestAHostThatDiesAsItsCommandEndsIsNotBack(t *testing.T) {
+	for _, after := range []time.Duration{0, outlivesBy - time.Second} {
+		inSite(t, 5, 0, fiveOfWhichFour, func(s *site) {
+			s.leader, s.work = "", func(string) v1.MaintenanceOutcome { return succeeded }
+			s.start(settingsOf(maintenance.Command, 1))
+			s.await("the command ends", func() bool { return len(s.worked) > 0 })
+			s.pass(after)
+			s.kill("n1")
+			s.stopsAt("n1", reasons.NodeNotBack)
+			s.boot("n1")
+			s.resume()
+			s.awaitState(finished)
+			s.hasWorked("n1", "n2", "n3", "n4", "n5")
+		})
+	}
+}
+
 func TestAQueueThatOutlastsTheDeadlineStopsTheMaintenance(t *testing.T) {
 	inSite(t, 5, 3, fiveOfWhichFour, func(s *site) {
 		s.hosts["n2"].queued = 3
