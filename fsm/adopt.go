@@ -70,12 +70,15 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 
 // confirm handles the first report of an agent after a restore. Services that the node
 // serves without an assignment become stand-ins, so that Roster can drain them safely.
-// Assigned services that the node does not serve stay assigned.
+// Assigned services that the node does not serve stay assigned. rejoinScaled has the exceptions.
 func (d *draft) confirm(n *v1.Node) {
 	n.Unconfirmed = false
 	// The restored state may be older than the node's join, or than its activation.
 	n.NeedsPool = record.Observes(n) && slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetUnplaced)
 	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
+	if joined > 0 && d.since(schema3) {
+		d.rejoinScaled(n)
+	}
 	// Generations never decrease, even when the epoch changes.
 	n.Generation = max(n.GetGeneration(), n.GetReportedGeneration()) + 1
 	d.emit(&v1.Event{
@@ -104,9 +107,9 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 	}
 	for _, r := range n.GetReports() {
 		// A service that starts again after a crash may be the only one, so it must not be stopped.
-		runs := serves(r.GetService()) || d.since(schema3) && r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING
+		keeps := serves(r.GetService()) || d.since(schema3) && runs(n, r.GetService())
 		// For an agent in observe mode, draft.mirror adds the assignments.
-		if service := r.GetService(); runs && record.Assignment(n, service) == nil && !record.Observes(n) {
+		if service := r.GetService(); keeps && record.Assignment(n, service) == nil && !record.Observes(n) {
 			a := d.servingAssignment(n, service, "", reason)
 			a.StandIn = true
 			set = append(set, a)

@@ -100,7 +100,22 @@ func (b *testMachine) send(env *storev1.Envelope) *storev1.Result {
 	if len(results) != 1 {
 		b.t.Fatalf("%d results for one command", len(results))
 	}
+	b.checkTexts(results[0])
 	return results[0]
+}
+
+// checkTexts fails if the refusal or an event of the last entry lacks an argument of its text.
+func (b *testMachine) checkTexts(result *storev1.Result) {
+	b.t.Helper()
+	all, events := []*v1.Reason{result.GetRefusal().GetReason()}, &b.m.State().events
+	for i := events.len() - 1; i >= 0 && events.at(i).GetIndex() == b.index; i-- {
+		all = append(all, reasons.Event(events.at(i)))
+	}
+	for _, r := range all {
+		if r := (&v1.Reason{Code: r.GetCode(), Args: r.GetArgs()}); reasons.Lacking(r) != nil { // tests write their own details
+			b.t.Fatalf("%s lacks an argument: %s", reasons.Key(r), reasons.Text(r))
+		}
+	}
 }
 
 // mustDo applies a command that must succeed.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"roster/fsm/record"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -102,6 +103,38 @@ func TestAMaintenanceKeepsSizesOnlyWhileItsServicesMove(t *testing.T) {
 	}
 	b.settleOrder()
 	b.mustDo(b.resize(3))
+}
+
+func TestAfterARestoreAPoolBeginsWithTheNodesThatServe(t *testing.T) {
+	b := initialised(t)
+	b.mustDo(&storev1.PutMember{Member: member("m1")})
+	top := withFloor(withFloor(scaled(1, 3), "imap", 0), "jmap", 0)
+	pool := top.GetPools()[0].GetName()
+	top.Pools = append(top.Pools, &v1.Pool{Name: "web", Services: []string{"jmap"}, Size: &v1.Pool_All{All: true}})
+	b.topology(top)
+	for _, id := range []string{"node-1", "node-2", "node-3", "node-4", "node-5"} {
+		b.register(id, claims("imap", "jmap"))
+	}
+	b.serve("node-1", "imap")
+	b.serve("node-2", "imap")
+	b.mustDo(b.resize(2))
+	b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})
+	reports := func(id string, imap, jmap v1.ServiceState, size uint32, slot bool) {
+		t.Helper()
+		c := b.reports(id, imap, "imap")
+		c.Reports = append(c.Reports, b.reports(id, jmap, "jmap").GetReports()...)
+		b.mustDo(c)
+		b.wantSize(t, size)
+		if a := record.Assignment(b.m.State().Node(id), "imap"); (a.GetPool() == pool && !a.GetStandIn()) != slot {
+			t.Fatalf("%s has %v", id, a)
+		}
+	}
+	const stopped = v1.ServiceState_SERVICE_STATE_STOPPED
+	reports("node-1", stopped, stopped, 2, true) // its host may just have booted
+	reports("node-2", stopped, serving, 1, false)
+	reports("node-3", serving, stopped, 2, true)
+	reports("node-4", v1.ServiceState_SERVICE_STATE_STARTING, stopped, 3, true)
+	reports("node-5", serving, stopped, 3, true) // that is the max
 }
 
 // goldenSizes adds a pool with `scale` to the golden log.

@@ -116,7 +116,7 @@ func (w *world) learnEvents(state *fsm.State, after uint64) {
 			continue
 		}
 		text := reasons.Text(reasons.Event(e))
-		w.checkText(text + ": " + reasons.Text(e.GetReason()))
+		w.checkTexts(reasons.Event(e), e.GetReason())
 		if strings.HasPrefix(e.GetKind(), "maintenance.") && e.GetReason() != nil {
 			text += ": " + reasons.Text(e.GetReason())
 		}
@@ -124,10 +124,12 @@ func (w *world) learnEvents(state *fsm.State, after uint64) {
 	}
 }
 
-// checkText notes a sentence that lacks one of its values.
-func (w *world) checkText(text string) {
-	if strings.Contains(text, "<no value>") {
-		w.log.breaks("text/no-value", "%s", text)
+// checkTexts notes the sentences that lack one of their values.
+func (w *world) checkTexts(all ...*v1.Reason) {
+	for _, r := range all {
+		if lacking := reasons.Lacking(r); lacking != nil {
+			w.log.breaks("text/no-value", "%s: %s", reasons.Key(lacking), reasons.Text(r))
+		}
 	}
 }
 

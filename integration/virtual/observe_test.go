@@ -96,7 +96,8 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 	n := w.state().Node(h.ID)
 	seen := judge.Host{
 		Store: h.Store, Heard: n != nil && w.heard(h), Healthy: h.healthy(), Observes: h.observes, Claim: h.claim,
-		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
+		Unconfirmed: n == nil || n.GetUnconfirmed(),
+		Down:        n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
 	seen.Off = w.crew.leftOff(h.ID)
@@ -179,7 +180,7 @@ func (w *world) askStatus() {
 	s := answer.GetStatus()
 	said := statusOf(s)
 	said.Asked = asked
-	w.checkText(said.Text)
+	w.checkTexts(s.GetSentences()...)
 	w.locked(func() {
 		if s.GetState() != w.said.GetState() || s.GetPlannedWork() != w.said.GetPlannedWork() {
 			w.log.say("status", "%s%s", enum.Word(s.GetState()), map[bool]string{true: ", planned work"}[s.GetPlannedWork()])

@@ -1,7 +1,7 @@
 package reasons
 
 import (
-	"fmt"
+	"cmp"
 	"strconv"
 	"strings"
 	"text/template"
@@ -107,7 +107,8 @@ func either(values string) string { return english.Or(strings.Split(values, ",")
 // is", "mail-1 and mail-2 are" or "3 nodes are". The nodes are in the argument
 // node, nodes or count.
 func nodes(data map[string]any, verb ...string) string {
-	text, one := fmt.Sprint(data["node"]), true
+	node, _ := data["node"].(string)
+	text, one := cmp.Or(node, noValue), true
 	if all, several := data["nodes"].(string); several {
 		text, one = list(all), !strings.Contains(all, ",")
 	} else if count, counted := data["count"].(string); counted {

@@ -158,20 +158,47 @@ func Flag(is bool) string {
 	return ""
 }
 
-// Text returns the English text of a reason. The text of nil is empty.
+// noValue is what a template prints for an absent argument, and unknown is what a text has instead.
+const noValue, unknown = "<no value>", "(unknown)"
+
+// Text returns the English text of a reason. The text of nil is empty. A reason from another version
+// of Roster may lack an argument, and so may the text that it brings along.
 func Text(r *v1.Reason) string {
 	if r == nil {
 		return ""
 	}
-	if r.GetText() != "" {
-		return r.GetText()
-	}
-	if r.GetCode() == Quoted {
+	if r.GetCode() == Quoted && r.GetText() == "" {
 		return r.GetArgs()["text"]
 	}
+	text := r.GetText()
+	if text == "" {
+		text, _ = render(r)
+	}
+	return strings.ReplaceAll(text, noValue, unknown)
+}
+
+// Lacking returns the reason or detail that lacks an argument of its text, or nil. It is for tests,
+// since Text hides that.
+func Lacking(r *v1.Reason) *v1.Reason {
+	for _, detail := range r.GetDetails() {
+		if found := Lacking(detail); found != nil {
+			return found
+		}
+	}
+	if r == nil || r.GetCode() == Quoted {
+		return nil
+	}
+	if text, err := render(r); err != nil || strings.Contains(text, noValue) {
+		return r
+	}
+	return nil
+}
+
+// render fills in the template of a reason. If that is not possible, it returns the key.
+func render(r *v1.Reason) (string, error) {
 	t := templates()[r.GetCode()]
 	if t == nil {
-		return Key(r) // the code is from another version of Roster
+		return Key(r), nil // the code is from another version of Roster
 	}
 	data := make(map[string]any, len(r.GetArgs())+1)
 	for name := range r.GetArgs() {
@@ -182,9 +209,9 @@ func Text(r *v1.Reason) string {
 	}
 	var out strings.Builder
 	if err := t.Execute(&out, data); err != nil {
-		return Key(r)
+		return Key(r), err
 	}
-	return out.String()
+	return out.String(), nil
 }
 
 // Texts returns the text of each reason.

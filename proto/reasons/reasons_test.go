@@ -106,7 +106,7 @@ func write(t *testing.T) string {
 			texts = append(texts, full)
 		}
 		for _, text := range texts {
-			if text == Key(r) || text == Key(bare) || strings.Contains(text, "<no value>") || strings.HasSuffix(text, ".") {
+			if text == Key(r) || text == Key(bare) || Lacking(r) != nil || Lacking(bare) != nil || strings.HasSuffix(text, ".") {
 				t.Errorf("%s reads %q", code, text)
 			}
 		}

@@ -12,6 +12,7 @@ const (
 	SizeFollowsLoad  = "SIZE_FOLLOWS_LOAD"
 	SizeGivenAway    = "SIZE_GIVEN_AWAY"
 	SizeAsBefore     = "SIZE_AS_BEFORE"
+	SizeAtRestore    = "SIZE_AT_RESTORE"
 	SizeFromTopology = "SIZE_FROM_TOPOLOGY"
 	SizeDoesNotFit   = "SIZE_DOES_NOT_FIT"
 	SizesKept        = "SIZES_KEPT"
@@ -43,6 +44,7 @@ var scaleTexts = map[string]string{
 	SizeFollowsLoad:  `{{if .window}}at most {{end}}` + poolLoad + `{{with .window}} for {{.}}{{end}}, target {{amount .target}} a node`,
 	SizeGivenAway:    `pool {{.to}} needs the nodes more; this one has ` + poolLoad + `, target {{amount .target}} a node`,
 	SizeAsBefore:     `it had these nodes when the last rollout began`,
+	SizeAtRestore:    `these nodes served when the cluster was restored`,
 	SizeFromTopology: `that is the {{if .largest}}largest{{else}}smallest{{end}} size that the topology allows`,
 	SizeDoesNotFit:   `the other pools leave no more nodes for it`,
 	SizesKept:        `no pool gives up a node {{with .during}}during a {{.}}{{else}}in safe mode{{end}}`,

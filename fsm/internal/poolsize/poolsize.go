@@ -43,7 +43,7 @@ func ForOrder(before []*v1.PoolSize, was, top *v1.Topology, open bool, nodes fun
 		old := Find(before, pool.GetName())
 		has := old.GetSize()
 		if old == nil || mayWait {
-			has = members(nodes(), pool.GetName())
+			has = Members(nodes(), pool.GetName())
 		}
 		switch size := Within(top, pool, has); {
 		case size == old.GetSize():
@@ -58,8 +58,8 @@ func ForOrder(before []*v1.PoolSize, was, top *v1.Topology, open bool, nodes fun
 	return after
 }
 
-// members counts the nodes that have a slot in a pool.
-func members(nodes []*v1.Node, pool string) (count uint32) {
+// Members counts the nodes that have a slot in a pool.
+func Members(nodes []*v1.Node, pool string) (count uint32) {
 	for _, n := range nodes {
 		if slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
 			return a.GetPool() == pool && !a.GetStandIn() && a.GetWanted() == v1.Wanted_WANTED_SERVING

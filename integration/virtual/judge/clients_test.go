@@ -143,6 +143,19 @@ func TestAPoolFollowsItsRealLoad(t *testing.T) {
 	sizes(4, 4, 2).breaks(t, "load/busy-pool-shrinks")
 }
 
+func TestARestoredPoolMustCountEachNodeThatHasReported(t *testing.T) {
+	look := func(epoch uint64, size int, unconfirmed bool) func(*Observation) {
+		return both(both(nodes([]State{Works, Works, Works}, "n1"), host("n3", func(h *Host) { h.Unconfirmed = unconfirmed })), func(l *Observation) {
+			l.Epoch, l.Pools = epoch, []Pool{{Services: []string{"imap"}, Size: size, Max: 5, Needed: 3}}
+		})
+	}
+	restored := func() *builder {
+		return newBuilder().looks(1, 30, 0, look(1, 3, false)).looks(31, 35, 0, look(2, 2, true))
+	}
+	restored().look(36, 0, look(2, 3, false)).breaks(t)
+	restored().look(36, 0, look(2, 2, false)).breaks(t, "load/busy-pool-shrinks/restore")
+}
+
 func TestAllPathsMustNameTheSameNodes(t *testing.T) {
 	listed := func(targets ...string) func(*Observation) {
 		return both(nodes([]State{Works, Works}, "n1", "n2"), func(l *Observation) {

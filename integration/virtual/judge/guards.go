@@ -14,6 +14,15 @@ type guardState struct {
 	peak int
 	// figureWithStore is when a node last sent such a figure.
 	figureWithStore time.Time
+	// restored has what each pool with `scale` was at the last restore.
+	restored map[string]*restoredPool
+}
+
+type restoredPool struct {
+	at time.Time
+	// hosts worked for it. needed is the fewest nodes that its load has needed since.
+	hosts  []string
+	needed int
 }
 
 // down judges the nodes that the cluster takes for down.
@@ -81,15 +90,37 @@ func (c *checker) load() {
 		if p.Size != was {
 			c.tally[RuleLoad]++
 		}
+		c.afterRestore(p)
 		switch {
-		case c.look.Epoch != c.before.Epoch && p.Size < min(was, p.Needed):
-			c.breaks(RuleLoad, "busy-pool-shrinks/restore", "pool %s shrinks from %d to %d, although its load needs %d", p.Name, was, p.Size, p.Needed)
 		case c.look.Epoch != c.before.Epoch, c.anyClaim("capacity"):
 		case p.Size > was && p.Size == p.Max && 2*c.peak < p.Max:
 			c.breaks(RuleLoad, "grows-to-max/"+c.oddFigures(), "pool %s grows to its max of %d, although its load never needed more than %d", p.Name, p.Max, c.peak)
 		case p.Size < min(was, p.Needed, c.before.working(p)) && steady > 2*arrives:
 			c.breaks(RuleLoad, "busy-pool-shrinks", "pool %s shrinks from %d to %d, although its load needs %d", p.Name, was, p.Size, p.Needed)
 		}
+	}
+}
+
+// afterRestore judges the size of a restored pool. A snapshot cannot know of later growth, so each
+// host counts from its first report on, unless the snapshot has it drained or in another pool.
+func (c *checker) afterRestore(p Pool) {
+	if c.look.Epoch != c.before.Epoch {
+		c.restored[p.Name] = &restoredPool{at: c.now, hosts: c.before.workers(p), needed: p.Needed}
+	}
+	r := c.restored[p.Name]
+	if r == nil || c.now.Sub(r.at) > 2*arrives {
+		return
+	}
+	r.needed = min(r.needed, p.Needed)
+	serving := 0
+	for _, node := range r.hosts {
+		h := c.look.Hosts[node]
+		if i := h.Services[p.Services[0]]; !h.Unconfirmed && h.Drain == "" && i.State == Works && (i.Pool == p.Name || i.Pool == "") {
+			serving++
+		}
+	}
+	if p.Size < min(serving, r.needed, p.Max) {
+		c.breaks(RuleLoad, "busy-pool-shrinks/restore", "pool %s has the size %d, although %d nodes serve and its load needs %d", p.Name, p.Size, serving, p.Needed)
 	}
 }
 

@@ -41,6 +41,8 @@ type Host struct {
 	Heard bool
 	// Down is true if the cluster has marked it down.
 	Down bool
+	// Unconfirmed is true if the cluster does not know yet what it serves, as after a restore.
+	Unconfirmed bool
 	// Healthy is true if the host has no fault.
 	Healthy  bool
 	Observes bool
@@ -220,11 +222,13 @@ func (o *Observation) count(c Client) (ready, others int) {
 }
 
 // working returns how many nodes of a pool work.
-func (o *Observation) working(p Pool) (n int) {
-	for _, h := range o.Hosts {
+func (o *Observation) working(p Pool) int { return len(o.workers(p)) }
+
+func (o *Observation) workers(p Pool) (nodes []string) {
+	for node, h := range o.Hosts {
 		if i := h.Services[p.Services[0]]; i.State == Works && i.Pool == p.Name {
-			n++
+			nodes = append(nodes, node)
 		}
 	}
-	return n
+	return nodes
 }

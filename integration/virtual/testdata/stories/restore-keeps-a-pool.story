@@ -1,6 +1,4 @@
-# A restore shrinks a busy pool, and an event lacks the name of the pool.
-breaks load/busy-pool-shrinks/restore
-breaks text/no-value
+# After a restore, a busy pool keeps the nodes that it has got since the snapshot.
 cluster imap webdav seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2

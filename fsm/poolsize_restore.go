@@ -1,0 +1,84 @@
+package fsm
+
+import (
+	"slices"
+
+	"roster/fsm/eligible"
+	"roster/fsm/internal/poolsize"
+	"roster/fsm/record"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// rejoinScaled makes the pools with `scale` begin with the nodes that serve, since the sizes in a
+// snapshot belong to an earlier load. n is a node that was restored, and runs services that the
+// snapshot does not have for it. It gets a slot in the pool whose services it runs, and loses its
+// slot in one whose services it does not run. The caller stores n.
+func (d *draft) rejoinScaled(n *v1.Node) {
+	sizes := slices.Clone(d.sizes)
+	for i, old := range sizes {
+		pool, size := d.pool(old.GetPool()), old.GetSize()
+		others := func() uint32 {
+			return poolsize.Members(slices.DeleteFunc(slices.Clone(d.nodes.list()), func(o *v1.Node) bool { return o.GetId() == n.GetId() }), pool.GetName())
+		}
+		switch {
+		case hasLeft(n, pool):
+			d.takeSlot(n, pool)
+			size = min(size, others())
+		case hasJoined(n, pool):
+			giveSlot(n, pool)
+			size = max(size, others()+1)
+		}
+		if size = poolsize.Within(d.effective, pool, size); size != old.GetSize() {
+			sizes[i] = d.setSize(&v1.PoolSize{Pool: pool.GetName(), Size: size, Reason: reasons.New(reasons.SizeAtRestore)})
+		}
+	}
+	d.sizes = sizes
+}
+
+func runs(n *v1.Node, service string) bool {
+	state := record.Report(n, service).GetState()
+	return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_STARTING
+}
+
+// hasJoined reports whether a node runs all services of a pool that selects it, and one of them
+// has no pool yet.
+func hasJoined(n *v1.Node, pool *v1.Pool) (joined bool) {
+	for _, service := range pool.GetServices() {
+		a := record.Assignment(n, service)
+		if a.GetWanted() != v1.Wanted_WANTED_SERVING || !runs(n, service) {
+			return false
+		}
+		joined = joined || a.GetPool() == ""
+	}
+	return joined && n.GetSettings().GetDrain() == nil && eligible.Selects(pool)(n)
+}
+
+// hasLeft reports whether a node has a slot in a pool, and its agent has stopped all services of it.
+func hasLeft(n *v1.Node, pool *v1.Pool) bool {
+	return poolsize.Members([]*v1.Node{n}, pool.GetName()) > 0 && !slices.ContainsFunc(pool.GetServices(), func(service string) bool {
+		return record.Report(n, service).GetState() != v1.ServiceState_SERVICE_STATE_STOPPED
+	})
+}
+
+func giveSlot(n *v1.Node, pool *v1.Pool) {
+	for i, a := range n.GetAssignments() {
+		if slices.Contains(pool.GetServices(), a.GetService()) {
+			a = record.CopyAssignment(a)
+			a.Pool, a.StandIn = pool.GetName(), false
+			n.Assignments[i] = a
+		}
+	}
+}
+
+func (d *draft) takeSlot(n *v1.Node, pool *v1.Pool) {
+	var kept []*v1.Assignment
+	for _, a := range n.GetAssignments() {
+		if a.GetPool() == pool.GetName() {
+			d.emitMirrored(n, a, EventAssignmentStop)
+		} else {
+			kept = append(kept, a)
+		}
+	}
+	n.Assignments = kept
+}
