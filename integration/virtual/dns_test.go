@@ -45,6 +45,22 @@ func (w *world) transferZone() {
 	}
 }
 
+// retransfer is `rndc retransfer`. The manual asks for it if a wrong clock has left the secondary with
+// a later serial than the restored cluster. Without such a clock, that would be Roster's fault.
+func (w *world) retransfer(m *member) {
+	if !slices.ContainsFunc(w.story.Steps, func(s story.Step) bool { return s.Verb == story.JumpClock }) {
+		return
+	}
+	records := w.transfer(m)
+	w.locked(func() {
+		if z := &w.paths.zone; len(records) > 0 && int32(z.serial-records[0].(*dns.SOA).Serial) > 0 {
+			w.log.say("step", "the secondary has a later serial; retransfer")
+			z.names = nil
+			w.loadZone(records, 0)
+		}
+	})
+}
+
 // transfer returns the records of a member's zone, or nil.
 func (w *world) transfer(m *member) (records []dns.RR) {
 	conn, err := w.outside.Dial(w.ctx, m.dns)

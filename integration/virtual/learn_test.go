@@ -19,6 +19,8 @@ type learnt struct {
 	state  *fsm.State
 	sets   map[string]judge.Version
 	leader *member
+	// restores has the epoch of each restore so far. A wrong clock can make a later one lower.
+	restores []uint64
 	// writes counts the states of the moment at.
 	at     time.Time
 	writes int
@@ -29,6 +31,11 @@ type learnt struct {
 
 // state returns the newest state. The world is locked.
 func (w *world) state() *fsm.State { return w.learnt.state }
+
+// history numbers the epochs in the order in which they began, from 1. The world is locked.
+func (w *world) history(epoch uint64) uint64 {
+	return uint64(slices.Index(w.learnt.restores, epoch) + 2)
+}
 
 // record adds each new topology, set and event to the journal, as soon as one member has it.
 func (w *world) record(ctx context.Context, m *server.Member) {
@@ -49,7 +56,7 @@ func (w *world) learn(state *fsm.State) {
 		w.learnt.state, w.learnt.sets = state, map[string]judge.Version{}
 		return
 	}
-	epoch, was := state.Cluster().GetEpoch(), before.Cluster().GetEpoch()
+	epoch, was := w.history(state.Cluster().GetEpoch()), w.history(before.Cluster().GetEpoch())
 	if epoch < was || epoch == was && state.Index() <= before.Index() {
 		return
 	}
@@ -85,7 +92,7 @@ func (w *world) guardTime() {
 // learnSet notes the set of a node, if it is new. After a restore, a node has none until it has
 // reported.
 func (w *world) learnSet(state *fsm.State, n *v1.Node) {
-	v := judge.Version{Epoch: state.Cluster().GetEpoch(), Generation: n.GetGeneration()}
+	v := judge.Version{Epoch: w.history(state.Cluster().GetEpoch()), Generation: n.GetGeneration()}
 	if w.learnt.sets[n.GetId()] == v || n.GetUnconfirmed() {
 		return
 	}

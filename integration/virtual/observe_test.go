@@ -119,7 +119,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 	look.Hosts[h.ID] = seen
 	if h.agent != nil {
 		if epoch, generation := h.agent.Held(); epoch != 0 {
-			w.log.note(judge.Fact{Kind: judge.Held, Node: h.ID, Version: judge.Version{Epoch: epoch, Generation: generation}})
+			w.log.note(judge.Fact{Kind: judge.Held, Node: h.ID, Version: judge.Version{Epoch: w.history(epoch), Generation: generation}})
 		}
 	}
 }

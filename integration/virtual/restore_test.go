@@ -34,6 +34,7 @@ func (w *world) restore(s story.Step) {
 				must(m.join(w.ctx, insist))
 			}
 		}
+		w.retransfer(w.members[0])
 		time.Sleep(aftermath)
 	}, func(int) { w.disturb(0) })
 }
@@ -72,7 +73,7 @@ func (w *world) restoreFirst(snapshot []byte) {
 			m.id = ""
 			m.killed--
 		}
-		first.id = restored.ID
+		first.id, w.learnt.restores = restored.ID, append(w.learnt.restores, restored.Epoch)
 	})
 }
 

@@ -125,6 +125,14 @@ func TestInTheEndTheClusterIsAsItsTopologySays(t *testing.T) {
 	ends(1, Status{Settled: true, Floors: map[string]int{"imap": 2}}).breaks(t, "progress/never-settles/floor")
 	ends(2, Status{Settled: true}).breaks(t, "progress/never-settles/pool")
 	ends(2, Status{Settled: true, Short: []string{""}}).breaks(t)
+	twoForOne := func(floor int, short ...string) *builder {
+		look := &Observation{Leader: true, Sure: map[string]int{"imap": 2}, Pools: []Pool{{Services: []string{"imap"}, Size: 1}}}
+		nodes([]State{Works, Works}, "n1")(look)
+		return newBuilder().at(1, Fact{Kind: Ended, Look: look, Status: &Status{Settled: true, Floors: map[string]int{"imap": floor}, Short: short}})
+	}
+	twoForOne(2, "").breaks(t)
+	twoForOne(2).breaks(t, "progress/never-settles/pool")
+	twoForOne(1, "").breaks(t, "progress/never-settles/pool")
 }
 
 func TestAPoolFollowsItsRealLoad(t *testing.T) {

@@ -75,6 +75,13 @@ func Unsettled(look *Observation, said *Status) (cause, text string) {
 	return unfilled(look, said)
 }
 
+// fits reports whether a pool has its size, or a stated shortage. With a shortage, it may also have
+// more stand-ins than slots, as long as a floor needs each of them.
+func fits(look *Observation, said *Status, p Pool) bool {
+	working, service := look.working(p), p.Services[0]
+	return working == p.Size || slices.Contains(said.Short, p.Name) && (working < p.Size || look.Sure[service] <= said.Floors[service])
+}
+
 // unfilled returns the floor or pool that lacks nodes, or has stand-ins, without a stated shortage.
 func unfilled(look *Observation, said *Status) (cause, text string) {
 	for _, service := range sortedKeys(said.Floors) {
@@ -87,7 +94,7 @@ func unfilled(look *Observation, said *Status) (cause, text string) {
 		}
 	}
 	for _, p := range look.Pools {
-		if working := look.working(p); p.Size > 0 && working != p.Size && (working > p.Size || !slices.Contains(said.Short, p.Name)) {
+		if working := look.working(p); p.Size > 0 && !fits(look, said, p) {
 			cause, text = "pool", cmp.Or(text, fmt.Sprintf("pool %s has %d nodes that work, and its size is %d; %s", p.Name, working, p.Size, said.Text))
 		}
 	}
