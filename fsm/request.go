@@ -22,7 +22,7 @@ type requestKey struct {
 }
 
 func keyOf(r *storev1.RequestRecord) requestKey {
-	id, _ := parseRequestID(r.GetRequestId())
+	id, _ := parseRequestID(r.GetRequestId(), Schema)
 	return requestKey{r.GetCaller(), id}
 }
 
@@ -31,17 +31,21 @@ func keyOf(r *storev1.RequestRecord) requestKey {
 // ids of that caller would be refused as too old.
 const maxRequestIDAhead = 24 * time.Hour
 
-// parseRequestID reads a UUIDv7 (RFC 9562) in its usual form.
-func parseRequestID(s string) (uuid.UUID, error) {
+// parseRequestID reads a UUID (RFC 9562) in its usual form. Before schema 3 it must be a UUIDv7.
+func parseRequestID(s string, schema uint32) (uuid.UUID, error) {
 	id, err := uuid.Parse(s)
 	if err != nil || len(s) != 36 { // Parse also accepts forms of other lengths.
 		return id, fmt.Errorf("request id %.40q is not a UUID", s)
 	}
-	if id.Version() != 7 || id.Variant() != uuid.RFC4122 {
+	if schema < schema3 && !hasTime(id) {
 		return id, fmt.Errorf("request id %q is not a UUIDv7; let the client make it", s)
 	}
 	return id, nil
 }
+
+// hasTime reports whether an id begins with its time. Only then can the cluster tell a new id from
+// one whose result was deleted.
+func hasTime(id uuid.UUID) bool { return id.Version() == 7 && id.Variant() == uuid.RFC4122 }
 
 // lookupRequest finds the earlier result of a request. If it returns a result, the
 // command must not be applied. If it returns a zero key, the result must not be
@@ -50,7 +54,7 @@ func (d *draft) lookupRequest(env *storev1.Envelope) (requestKey, []byte, *store
 	if env.GetRequestId() == "" || d.cluster == nil {
 		return requestKey{}, nil, nil
 	}
-	id, err := parseRequestID(env.GetRequestId())
+	id, err := parseRequestID(env.GetRequestId(), env.GetSchema())
 	if err != nil {
 		return requestKey{}, nil, refused(codeInvalidArgument, reasons.RequestIDInvalid, "id", clip(env.GetRequestId()))
 	}
@@ -72,6 +76,9 @@ func (d *draft) lookupRequest(env *storev1.Envelope) (requestKey, []byte, *store
 // result may have been deleted, or if the id is from the far future. text is the id as the
 // caller wrote it.
 func refuseNewID(text string, id uuid.UUID, evicted *evictedID, now time.Time) *storev1.Result {
+	if !hasTime(id) {
+		return nil
+	}
 	if evicted != nil && id.String() <= evicted.id {
 		return refused(codeOutOfRange, reasons.RequestIDTooOld, "id", text)
 	}
@@ -87,13 +94,16 @@ func (d *draft) recordRequest(key requestKey, digest []byte, result *storev1.Res
 	d.requests.push(record)
 }
 
-// trimRequests deletes the oldest results. It remembers the newest deleted id
+// trimRequests deletes the oldest results. It remembers the newest deleted UUIDv7
 // of each caller, so that older requests are refused and not applied again.
 func (d *draft) trimRequests() {
 	for d.requests.len() > d.limits.requests {
 		oldest := d.requests.at(0)
 		d.requests.pop()
 		d.trimmed = append(d.trimmed, oldest)
+		if !hasTime(keyOf(oldest).id) {
+			continue
+		}
 		if e := d.evicted.get(oldest.GetCaller()); e == nil || oldest.GetRequestId() > e.id {
 			d.evicted.put(&evictedID{oldest.GetCaller(), oldest.GetRequestId()})
 		}
@@ -104,7 +114,7 @@ func (d *draft) trimRequests() {
 // request was never applied, or if its result is no longer stored. It searches
 // all stored results, newest first, so callers should use it rarely.
 func (s *State) StoredResult(caller, requestID string) *storev1.Result {
-	id, err := parseRequestID(requestID)
+	id, err := parseRequestID(requestID, s.cluster.GetSchema())
 	if err != nil {
 		return nil
 	}
@@ -124,7 +134,7 @@ func (s *State) findRequest(caller, id string) *storev1.RequestRecord {
 // request id, or nil. Callers use it before work that they cannot undo. Apply
 // makes the final decision, because the state may change in between.
 func (s *State) CheckRequestID(caller, requestID string, command *storev1.Command, now time.Time) *storev1.Refusal {
-	id, err := parseRequestID(requestID)
+	id, err := parseRequestID(requestID, s.cluster.GetSchema())
 	if err != nil {
 		return refused(codeInvalidArgument, reasons.RequestIDInvalid, "id", clip(requestID)).GetRefusal()
 	}

@@ -112,12 +112,11 @@ func TestARequestIDOlderThanWhatIsKeptIsRefused(t *testing.T) {
 	}
 }
 
-func TestRequestIDsAreUUIDv7(t *testing.T) {
+func TestRequestIDsAreUUIDs(t *testing.T) {
 	b := initialised(t)
 	b.nodes(1)
 	for _, id := range []string{
-		"1", "not-a-uuid", "019cbc9e-0000-4000-8000-000000000001", "019cbc9e-0000-7000-c000-000000000001",
-		"019cbc9e00007000800000000000000001", "019cbc9e-0000-7000-8000-00000000000g", "{19cbc9e-0000-7000-8000-000000000001",
+		"1", "not-a-uuid", "019cbc9e00007000800000000000000001", "019cbc9e-0000-7000-8000-00000000000g", "{19cbc9e-0000-7000-8000-000000000001",
 	} {
 		if r := b.send(b.request(id, operator, "7")); r.GetRefusal().GetReason().GetCode() != reasons.RequestIDInvalid {
 			t.Errorf("%q: %v", id, r)
@@ -127,6 +126,37 @@ func TestRequestIDsAreUUIDv7(t *testing.T) {
 	b.send(b.request(strings.ToUpper(id), operator, "7"))
 	if r := b.send(b.request(id, operator, "7")); !r.GetRepeated() {
 		t.Errorf("the same id in lower case is another one: %v", r)
+	}
+}
+
+// A random id may look like one from the far future. It must not make later ids too old.
+func TestAnyUUIDIsDoneOnceWhileItsResultIsKept(t *testing.T) {
+	const random = "ffffffff-ffff-4fff-bfff-ffffffffffff"
+	l := standardLimits
+	l.requests = 2
+	b := initialisedWith(t, l)
+	b.nodes(1)
+	b.send(b.request(random, operator, "7"))
+	restored := b.restoredFrom(b.m.Snapshot())
+	if r := restored.send(restored.request(random, operator, "7")); !r.GetRepeated() || r.GetRefusal() != nil {
+		t.Errorf("the repetition says %v", r)
+	}
+	for _, id := range []string{requestID(1), requestID(2), requestID(3), requestID(4), "00000000-0000-4000-8000-000000000001", random} {
+		if r := b.send(b.request(id, operator, "7")); r.GetRepeated() || r.GetRefusal() != nil {
+			t.Errorf("%s: %v", id, r)
+		}
+	}
+}
+
+func TestBeforeSchema3ARequestIDIsAUUIDv7(t *testing.T) {
+	b := blank(t, standardLimits)
+	b.schema = schema2
+	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: schema2}})
+	b.nodes(1)
+	for _, id := range []string{"019cbc9e-0000-4000-8000-000000000001", "019cbc9e-0000-7000-c000-000000000001"} {
+		if r := b.send(b.request(id, operator, "7")); r.GetRefusal().GetReason().GetCode() != reasons.RequestIDInvalid {
+			t.Errorf("%q: %v", id, r)
+		}
 	}
 }
 

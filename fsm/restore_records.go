@@ -32,7 +32,7 @@ func (l *loader) takeHeader(h *storev1.SnapshotHeader) error {
 		return errFuture
 	}
 	for _, caller := range sortedKeys(h.GetEvicted()) {
-		id, err := parseRequestID(h.GetEvicted()[caller])
+		id, err := parseRequestID(h.GetEvicted()[caller], schema1) // only a UUIDv7 is remembered
 		if err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ func (l *loader) takeFloor(f *storev1.FloorInForce) error {
 }
 
 func (l *loader) takeRequest(r *storev1.RequestRecord) error {
-	id, err := parseRequestID(r.GetRequestId())
+	id, err := parseRequestID(r.GetRequestId(), l.header.GetSchema())
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ func TestAWriteNamesTheGenerationThatItExpects(t *testing.T) {
 		if err != nil || len(many.GetResults()) != 2 || many.GetResults()[0].GetCode() != 0 || codes.Code(many.GetResults()[1].GetCode()) != codes.NotFound {
 			t.Errorf("many: %v, %v", many, err)
 		}
-		if _, err := nodes.UpdateNodes(g.within(), &v1.UpdateNodesRequest{Updates: []*v1.UpdateNodeRequest{{Id: "node-1"}}}); status.Code(err) != codes.InvalidArgument {
+		if _, err := nodes.UpdateNodes(g.within(), &v1.UpdateNodesRequest{Updates: []*v1.UpdateNodeRequest{{Id: "node-1", SetLabels: map[string]string{"row": "1"}}}}); err != nil {
 			t.Errorf("without a request id: %v", err)
 		}
 	})

@@ -110,7 +110,7 @@ func TestTheHTTPPortKnowsWhoCallsAndGivesNobodyMore(t *testing.T) {
 	if code != 200 || !strings.Contains(body, `"actor": "roster://test/admin/ann"`) || !strings.Contains(body, "a new disk") {
 		t.Errorf("the event: %d %s", code, body)
 	}
-	freeze := fmt.Sprintf(`{"request_id": %q, "scope": "all", "duration": "3600s", "reason": "storage is moved"}`, g.client("ann", follower.address).RequestID())
+	const freeze = `{"scope": "all", "duration": "3600s", "reason": "storage is moved"}` // it needs no request id
 	if code, body := b.as("ann", "POST", "/roster.v1.FreezeService/CreateFreeze", freeze); code != 200 {
 		t.Errorf("a freeze: %d %s", code, body)
 	}

@@ -126,7 +126,7 @@ func badRequestIDs(t *testing.T, c *cluster.Cluster) {
 	set("once").OK(t)
 	set("once").OK(t)
 	t.Run("same id with other content", func(t *testing.T) { refused(t, set("twice"), 1, id) })
-	t.Run("no UUIDv7", func(t *testing.T) {
+	t.Run("no UUID", func(t *testing.T) {
 		refused(t, c.CLI("node", "update", "node-1", "--label", "tried=thrice", "--request-id", "tuesday"), 1, "tuesday")
 	})
 	t.Run("id that is no longer kept", func(t *testing.T) {

@@ -110,7 +110,6 @@ func (s *fixture) refusedHTTP(t *testing.T) {
 		{nodes + "DrainNode", ask(`"id": "node-1", "timeout": "soon"`), 400, "", nil},
 		{nodes + "DrainNode", ask(`"id": "node-1", "expected_generation": 7777`), 409, "STALE_GENERATION", []string{"7777"}},
 		{nodes + "DrainNode", ask(`"id": "node-1", "reason": "` + long + `"`), 400, "INVALID", nil},
-		{nodes + "DrainNode", `{"id": "node-1"}`, 400, "INVALID", []string{"request_id"}},
 		{nodes + "DrainNode", `{"id": "node-1", "request_id": "tuesday"}`, 400, "REQUEST_ID_INVALID", nil},
 		{nodes + "DrainNode", ask(`"node": "node-1"`), 400, "", []string{"node"}},
 		{nodes + "DrainNode", ask(`"id": 7`), 400, "", nil},

@@ -62,7 +62,7 @@ var refusalTexts = map[string]string{
 	Internal:             `internal error in Roster`,
 	NotInitialised:       "the cluster is not initialised; run `roster init` on its first member",
 	AlreadyInitialised:   `the cluster is initialised already, as {{.name}}`,
-	RequestIDInvalid:     `request id {{.id}} is not a UUIDv7, which begins with the current time; a random UUID, as from uuidgen, does not work`,
+	RequestIDInvalid:     `request id {{.id}} is not a UUID, or not the UUIDv7 that schemas 1 and 2 need; fix: send one, or leave request_id out`,
 	RequestIDReused:      `request id {{.id}} was used before for another request; make a new id for each request`,
 	RequestIDTooOld:      `request id {{.id}} is older than the results that are kept, so the request may have been done; look at the state, then ask with a new id`,
 	RequestIDAhead:       `request id {{.id}} is more than a day ahead of the clock of the cluster, {{.time}}; set the clock of the host that made it`,

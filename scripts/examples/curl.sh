@@ -29,14 +29,6 @@ call() {
   printf '%s\n' "${answer%$'\n'*}"
 }
 
-# request_id prints a UUIDv7: milliseconds since 1970, then random digits.
-request_id() {
-  local time chance
-  time=$(printf '%012x' $(($(date +%s) * 1000)))
-  chance=$(od -An -N10 -tx1 /dev/urandom | tr -d ' \n')
-  printf '%s-%s-7%s-8%s-%s\n' "${time:0:8}" "${time:8:4}" "${chance:0:3}" "${chance:3:3}" "${chance:6:12}"
-}
-
 echo "== the first word of status"
 status=$(call ClusterService/GetStatus '{}') # stored first, since a closed pipe would end the script
 grep -m1 -o '"state": *"[a-z_]*"' <<<"$status"
@@ -45,7 +37,7 @@ echo "== what a node is wanted to serve, and why"
 call AssignmentService/ListAssignments "{\"node\": \"$node\"}"
 
 echo "== a write, twice under one request id: it is done once, and answers the same"
-id=$(request_id)
+id=$(cat /proc/sys/kernel/random/uuid)
 body="{\"request_id\": \"$id\", \"id\": \"$node\", \"reason\": \"an example\"}"
 first=$(call NodeService/CordonNode "$body")
 again=$(call NodeService/CordonNode "$body")
@@ -55,8 +47,8 @@ echo "$first"
   exit 1
 }
 
-echo "== and back"
-call NodeService/UncordonNode "{\"request_id\": \"$(request_id)\", \"id\": \"$node\"}"
+echo "== and back; a write that is not repeated needs no request id"
+call NodeService/UncordonNode "{\"id\": \"$node\"}"
 
 echo "== a misspelt key is refused, not left out"
 if call NodeService/GetNode "{\"nmae\": \"$node\"}"; then

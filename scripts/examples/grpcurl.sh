@@ -29,14 +29,6 @@ fi
 # call SERVICE/METHOD BODY prints the answer.
 call() { "${grpcurl[@]}" "${options[@]}" -max-time 30 -d "$2" "$member" "roster.v1.$1"; }
 
-# request_id prints a UUIDv7: milliseconds since 1970, then random digits.
-request_id() {
-  local time chance
-  time=$(printf '%012x' $(($(date +%s) * 1000)))
-  chance=$(od -An -N10 -tx1 /dev/urandom | tr -d ' \n')
-  printf '%s-%s-7%s-8%s-%s\n' "${time:0:8}" "${time:8:4}" "${chance:0:3}" "${chance:3:3}" "${chance:6:12}"
-}
-
 echo "== services"
 "${grpcurl[@]}" "${options[@]}" "$member" list
 
@@ -48,14 +40,14 @@ status=$(call ClusterService/GetStatus '{}') # stored first, since a closed pipe
 grep -m1 -o '"state": *"[A-Z_]*"' <<<"$status"
 
 echo "== freeze a node for a minute"
-call FreezeService/CreateFreeze "{\"request_id\": \"$(request_id)\", \"scope\": \"node:$node\", \"duration\": \"60s\", \"reason\": \"an example\"}"
+call FreezeService/CreateFreeze "{\"scope\": \"node:$node\", \"duration\": \"60s\", \"reason\": \"an example\"}"
 call FreezeService/ListFreezes '{}'
 
 echo "== end that freeze"
-call FreezeService/DeleteFreeze "{\"request_id\": \"$(request_id)\", \"scope\": \"node:$node\"}"
+call FreezeService/DeleteFreeze "{\"scope\": \"node:$node\"}"
 
 echo "== what is refused has a code and a sentence"
-if call FreezeService/CreateFreeze "{\"request_id\": \"$(request_id)\", \"scope\": \"node:there-is-none\", \"duration\": \"60s\", \"reason\": \"an example\"}"; then
+if call FreezeService/CreateFreeze "{\"scope\": \"node:there-is-none\", \"duration\": \"60s\", \"reason\": \"an example\"}"; then
   echo "it was not refused" >&2
   exit 1
 fi 2>&1

@@ -11,12 +11,10 @@ ROSTER_CERT and ROSTER_KEY are the files of an operator's certificate.
 """
 import os
 import pathlib
-import secrets
 import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import uuid
 
 import grpc
@@ -31,12 +29,6 @@ def make_stubs():
     plugin = "--plugin=protoc-gen-grpc_python=" + (shutil.which("grpc_python_plugin") or sys.exit("grpc_python_plugin is not installed"))
     subprocess.run(["protoc", plugin, f"-I{PROTO}", f"--python_out={out}", f"--grpc_python_out={out}", *files], check=True)
     sys.path.insert(0, out)
-
-
-def request_id():
-    """Returns a UUIDv7: milliseconds since 1970, then random bits."""
-    value = int(time.time() * 1000) << 80 | 7 << 76 | secrets.randbits(12) << 64 | 2 << 62 | secrets.randbits(62)
-    return str(uuid.UUID(int=value))
 
 
 def connect():
@@ -61,8 +53,8 @@ def main():
 
         # A write with the same request id is done once, however often it is sent.
         nodes = node_pb2_grpc.NodeServiceStub(channel)
-        nodes.CordonNode(node_pb2.CordonNodeRequest(id=node, reason="an example", request_id=request_id()), timeout=10)
-        nodes.UncordonNode(node_pb2.UncordonNodeRequest(id=node, request_id=request_id()), timeout=10)
+        nodes.CordonNode(node_pb2.CordonNodeRequest(id=node, reason="an example", request_id=str(uuid.uuid4())), timeout=10)
+        nodes.UncordonNode(node_pb2.UncordonNodeRequest(id=node, request_id=str(uuid.uuid4())), timeout=10)
 
         events = event_pb2_grpc.EventServiceStub(channel)
         for event in events.ListEvents(event_pb2.ListEventsRequest(node=node, page_size=5), timeout=10).events:

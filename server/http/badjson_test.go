@@ -5,15 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/uuid"
-	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"roster/client"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -63,17 +59,6 @@ func TestABadRequestIsAnsweredWithThePlaceAndTheFix(t *testing.T) {
 				t.Errorf("%d %s", code, problem.Message)
 			}
 		})
-	}
-}
-
-func TestAnOrdinaryUUIDIsAnsweredWithAnIDThatWorks(t *testing.T) {
-	s, err := status.New(codes.InvalidArgument, "no").WithDetails(&errdetails.ErrorInfo{Reason: reasons.RequestIDInvalid, Domain: client.Domain})
-	if err != nil {
-		t.Fatal(err)
-	}
-	words := strings.Fields(bodyOf(s).Message)
-	if id, err := uuid.Parse(words[len(words)-1]); err != nil || id.Version() != 7 {
-		t.Errorf("%v", words)
 	}
 }
 

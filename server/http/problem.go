@@ -10,13 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/uuid"
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
 	"google.golang.org/grpc/status"
 
 	"roster/client"
 	"roster/proto/readable"
-	"roster/proto/reasons"
 	"roster/proto/spelling"
 )
 
@@ -52,12 +50,7 @@ func writeError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w h
 
 func bodyOf(s *status.Status) problemBody {
 	code := strings.ToLower(laterWord.ReplaceAllString(s.Code().String(), "_$0")) // NotFound gives not_found
-	body := problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
-	if body.Reason == reasons.RequestIDInvalid {
-		// A caller with curl has no library that makes one.
-		body.Message += "; fix: send a new UUIDv7 as request_id, such as " + uuid.Must(uuid.NewV7()).String()
-	}
-	return body
+	return problemBody{Code: code, Reason: cmp.Or(client.Reason(s.Err()), strings.ToUpper(code)), Message: s.Message()}
 }
 
 // laterWord matches the first letter of each word but the first in a gRPC code.

@@ -137,6 +137,5 @@ func TestAFreezeThatWouldFreezeNothingOrForEverIsRefused(t *testing.T) {
 		}
 		l.refuse(call(func(r *v1.CreateFreezeRequest) { r.Duration = nil }), want{codes.InvalidArgument, "INVALID", "--for 2h"})
 		l.refuse(call(func(r *v1.CreateFreezeRequest) { r.Reason = " " }), want{codes.InvalidArgument, "INVALID", "--reason"})
-		l.refuse(call(func(r *v1.CreateFreezeRequest) { r.RequestId = "" }), want{codes.InvalidArgument, "INVALID", "request_id"})
 	})
 }

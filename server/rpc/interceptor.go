@@ -22,8 +22,8 @@ import (
 )
 
 // interceptor wraps every call that auth.Guard accepted. It sets the headers, recovers
-// from panics, and fills in the text of reasons. Reasons are stored without text. The
-// member renders the text, so that every client shows the same sentence.
+// from panics, and fills in request ids and the text of reasons. Reasons are stored without
+// text. The member renders the text, so that every client shows the same sentence.
 type interceptor struct {
 	machine *fsm.Machine
 	log     *slog.Logger
@@ -34,7 +34,11 @@ func (i interceptor) unary(ctx context.Context, request any, info *grpc.UnarySer
 		err = i.finish(ctx, info.FullMethod, recover(), err)
 		_ = grpc.SetHeader(ctx, i.headers()) // it fails only if the header was already sent; the next answer has one again
 	}()
+	filled := isPublicAPI(info.FullMethod) && fillRequestIDs(request, i.machine.State().Time())
 	answer, err = handler(ctx, request)
+	if filled {
+		err = withoutRequestID(err)
+	}
 	if message, ok := answer.(proto.Message); ok && err == nil && isPublicAPI(info.FullMethod) {
 		return reasons.Filled(message), nil
 	}

@@ -72,9 +72,6 @@ func joinRequest(cluster string, r *v1.JoinRequest) (authority.Request, error) {
 	if r.GetKind() == v1.TokenKind_TOKEN_KIND_MEMBER {
 		request.Identity.Role, request.Hosts = identity.Member, r.GetHosts()
 	}
-	if err := requireRequestID(r.GetRequestId()); err != nil {
-		return request, err
-	}
 	if err := request.Validate(); err != nil {
 		return request, problem.Invalid("%s", err)
 	}

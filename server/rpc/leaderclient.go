@@ -54,9 +54,6 @@ func NewLeaderClient(self string, raft *raftnode.Node, machine *fsm.Machine, pee
 // write proposes a command of the caller with its request id. If it returns no error,
 // the command was executed, now or at an earlier attempt with the same id.
 func (l *LeaderClient) write(ctx context.Context, requestID string, command proto.Message) (*storev1.Result, error) {
-	if err := requireRequestID(requestID); err != nil {
-		return nil, err
-	}
 	return Accepted(l.Propose(ctx, auth.Caller(ctx).URI(), requestID, fsm.Command(command)))
 }
 

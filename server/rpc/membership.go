@@ -61,9 +61,6 @@ func (c *Cluster) JoinMember(ctx context.Context, r *v1.JoinMemberRequest) (*v1.
 // RemoveMember implements ClusterService. It removes the vote first, and then the
 // record. It may be repeated if it was interrupted.
 func (c *Cluster) RemoveMember(ctx context.Context, r *v1.RemoveMemberRequest) (*v1.RemoveMemberResponse, error) {
-	if err := requireRequestID(r.GetRequestId()); err != nil {
-		return nil, err
-	}
 	result, err := c.Retire(ctx, auth.Caller(ctx).URI(), r.GetRequestId(), r.GetId())
 	return &v1.RemoveMemberResponse{Index: result.GetIndex()}, err
 }

@@ -85,9 +85,6 @@ func (n *Nodes) UpdateNodes(ctx context.Context, r *v1.UpdateNodesRequest) (*v1.
 	answer := &v1.UpdateNodesResponse{Results: make([]*v1.UpdateNodesResult, len(r.GetUpdates()))}
 	var proposed []int // for each envelope, the number of its update
 	for i, u := range r.GetUpdates() {
-		if err := requireRequestID(u.GetRequestId()); err != nil {
-			return nil, err
-		}
 		if why := faultOf(u); why != "" {
 			answer.Results[i] = &v1.UpdateNodesResult{Code: uint32(codes.InvalidArgument), Message: why}
 			continue

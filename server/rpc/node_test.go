@@ -120,7 +120,6 @@ func TestBadInputOnTheVerbsOfNodesChangesNothingAndNamesTheFix(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l.stays(func() {
 				l.refuse(c.call(l.RequestID(), "", nil), missing)
-				l.refuse(c.call("", "n-1", nil), want{codes.InvalidArgument, "INVALID", "request_id"})
 				l.refuse(c.call("seven", "n-1", nil), want{codes.InvalidArgument, "REQUEST_ID_INVALID", "UUID"})
 				l.refuse(c.call(l.RequestID(), "n-9", nil), unknown)
 				l.refuse(c.call(l.RequestID(), "n-1", &wrong), stale)

@@ -1,7 +1,6 @@
 package rpc
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -88,7 +87,7 @@ func (p *Plans) RejectPlan(ctx context.Context, r *v1.RejectPlanRequest) (*v1.Re
 // decide records an operator's approval or rejection of a plan. It fails if the plan is
 // no longer proposed, because Roster would now make moves that the operator has not seen.
 func (p *Plans) decide(ctx context.Context, requestID, id, reason string, rejected bool) (uint64, error) {
-	if err := cmp.Or(requireID("plan", id), requireRequestID(requestID)); err != nil {
+	if err := requireID("plan", id); err != nil {
 		return 0, err
 	}
 	if err := p.Leader.Fresh(ctx); err != nil {

@@ -90,8 +90,6 @@ func TestAPlanThatIsNotWhatIsProposedNowIsDecidedByNobody(t *testing.T) {
 			l.refuse(err, want{codes.Aborted, "STALE_PLAN", "now it is"})
 			_, err = l.decide(approve, l.RequestID(), "")
 			l.refuse(err, want{codes.InvalidArgument, "INVALID", "roster plan list"})
-			_, err = l.decide(approve, "", old.GetId())
-			l.refuse(err, want{codes.InvalidArgument, "INVALID", "request_id"})
 		})
 	}
 	_, err := l.plans().GetPlan(t.Context(), &v1.GetPlanRequest{Id: old.GetId()})

@@ -107,8 +107,6 @@ func TestWithoutARolloutThereIsNothingToSteer(t *testing.T) {
 		l.refuse(err, want{codes.FailedPrecondition, reason, "no rollout"})
 		_, err = l.rollouts().AbortRollout(t.Context(), &v1.AbortRolloutRequest{RequestId: l.RequestID()})
 		l.refuse(err, want{codes.FailedPrecondition, reason, "roster topology rollback"})
-		_, err = l.rollouts().AbortRollout(t.Context(), &v1.AbortRolloutRequest{})
-		l.refuse(err, want{codes.InvalidArgument, "INVALID", "request_id"})
 	}
 	if got := l.rollout(); got.GetState() != v1.RolloutState_ROLLOUT_STATE_UNSPECIFIED {
 		t.Errorf("nothing was ever ordered: %v", got)

@@ -30,8 +30,6 @@ func TestTheOperatorEndsSafeModeAndNoneBeginsForAWhile(t *testing.T) {
 		l.refuse(err, want{codes.InvalidArgument, "INVALID", "--reason"})
 		_, err = l.safeMode().ExitSafeMode(t.Context(), &v1.ExitSafeModeRequest{RequestId: l.RequestID(), Reason: "fire", Duration: durationpb.New(25 * time.Hour)})
 		l.refuse(err, want{codes.InvalidArgument, "INVALID", "from 1s to 24h"})
-		_, err = l.safeMode().ExitSafeMode(t.Context(), &v1.ExitSafeModeRequest{Reason: "fire"})
-		l.refuse(err, want{codes.InvalidArgument, "INVALID", "request_id"})
 	})
 	_, err := l.safeMode().ExitSafeMode(t.Context(), &v1.ExitSafeModeRequest{RequestId: l.RequestID(), Reason: "the rack burned"})
 	l.must(err)

@@ -79,9 +79,6 @@ func (t *Topology) ApplyTopology(ctx context.Context, r *v1.ApplyTopologyRequest
 	if len(r.GetSource()) == 0 {
 		return nil, problem.Invalid("source is empty: give the file")
 	}
-	if err := requireRequestID(r.GetRequestId()); err != nil {
-		return nil, err
-	}
 	state, err := t.read(ctx, false)
 	if err != nil {
 		return nil, err
@@ -119,9 +116,6 @@ func basisIndex(basis string, wanted *v1.Topology) (uint64, error) {
 func (t *Topology) RollbackTopology(ctx context.Context, r *v1.RollbackTopologyRequest) (*v1.RollbackTopologyResponse, error) {
 	if r.GetRevision() == 0 {
 		return nil, problem.Invalid("revision is missing: name the one to go back to (see `roster topology history`)")
-	}
-	if err := requireRequestID(r.GetRequestId()); err != nil {
-		return nil, err
 	}
 	state, err := t.read(ctx, false)
 	if err != nil {

@@ -14,16 +14,6 @@ import (
 	"roster/server/problem"
 )
 
-// requireRequestID returns an error if a write has no request id, since it could not
-// be repeated safely.
-func requireRequestID(id string) error {
-	if id == "" {
-		return problem.Invalid(
-			"request_id is missing: send a UUIDv7 of your own, and the same one when you try again")
-	}
-	return nil
-}
-
 // requireID returns an error if a request does not name its node or plan.
 func requireID(noun, id string) error {
 	if id == "" {

@@ -1306,7 +1306,7 @@ func (x *PlanTopologyResponse) GetChanges() []*TopologyChange {
 // The file to apply, and the consequences that the operator accepts.
 type ApplyTopologyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A UUIDv7. A request with the same id is applied only once.
+	// A UUID, or empty. A request with the same id is applied only once.
 	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The file as written.
 	Source []byte `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`

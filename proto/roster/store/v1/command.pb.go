@@ -134,7 +134,8 @@ type Envelope struct {
 	ClusterId string `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	// Identity of the caller. It was checked before the command was forwarded.
 	Caller string `protobuf:"bytes,3,opt,name=caller,proto3" json:"caller,omitempty"`
-	// A UUIDv7. Empty for commands that Roster itself creates.
+	// A UUID; before schema 3, a UUIDv7. Empty for commands that Roster itself
+	// creates.
 	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The leader's time.
 	Time    *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`
