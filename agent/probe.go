@@ -132,6 +132,13 @@ func (s *service) acceptsBeside(ctx context.Context, refused *v1.Endpoint) bool 
 	})
 }
 
+// answersNow reports whether all endpoints pass a probe within quickCheck.
+func (s *service) answersNow(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, quickCheck)
+	defer cancel()
+	return !slices.ContainsFunc(s.claim.GetEndpoints(), func(e *v1.Endpoint) bool { return s.probeOnce(ctx, e) != nil })
+}
+
 func (s *service) probeOnce(ctx context.Context, e *v1.Endpoint) error {
 	if s.a.cfg.Probe == nil {
 		return s.prober.Check(ctx, e)

@@ -154,7 +154,7 @@ func (w *worker) endSickSessions(ctx context.Context, s *service) {
 	}
 }
 
-// endSickShare ends one round's share of the sessions, unless the check passes again.
+// endSickShare ends one round's share of the sessions, unless the check or probe passes again.
 func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceReport, ender *sessions.Ender, ordered time.Time) error {
 	endpoints, count, simulated := w.endpointsOf(s, r.GetPid()), int(r.GetSessions()), w.a.cfg.Host != nil
 	if !simulated {
@@ -164,7 +164,7 @@ func (w *worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceRepo
 		}
 		count = len(sockets.Remote(open))
 	}
-	if count == 0 || r.GetCheckFailed() && !w.state.failsAgain(ctx, ordered) {
+	if count == 0 || r.GetCheckFailed() && !w.state.failsAgain(ctx, ordered) || !r.GetCheckFailed() && s.answersNow(ctx) {
 		return nil
 	}
 	return ender.EndAll(ctx, endpoints, count, decide.EndWithin, func(most int) error {
