@@ -9,6 +9,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -40,6 +41,12 @@ func (l *Loop) pass(ctx context.Context, liveness *Liveness) {
 	l.logHeld(step.Held)
 	if l.waitsForUnheard(state, view, step, clock) {
 		return
+	}
+	if drainsTooEarly(view, step.Moves) {
+		// Other moves wait too, so that the waves match the plan.
+		if step.Moves = slice.Filter(step.Moves, restoresService); len(step.Moves) == 0 {
+			return
+		}
 	}
 	if len(step.Moves) == 0 && !partsDiffer(state, step.Parts) {
 		l.done = step.Done

@@ -55,16 +55,27 @@ func TestWavesGoOnWithoutANodeThatStaysUnheard(t *testing.T) {
 	inWorld(t, example(t, "service-specific"), func(w *world) {
 		w.unconfirmed = "node-4"
 		first, began := len(w.history), time.Now()
+		drainDelay := w.Machine.State().Effective().GetPolicy().GetDrainDelay().AsDuration() // a drain follows a start after that time
 		w.Apply(example(t, "geographic"))
 		w.must("webdav has moved", time.Minute, func() bool { return slices.Equal(w.serving("webdav"), []string{"node-7", "node-8"}) })
 		for i := first + 1; i < len(w.history); i++ {
 			// Only the first of these waves waits for the node. The time is virtual.
-			if at := w.history[i].at; at.Sub(w.history[i-1].at) >= longestUnheard && at.Sub(began) > longestUnheard+time.Second {
+			if at := w.history[i].at; at.Sub(w.history[i-1].at) >= longestUnheard+drainDelay && at.Sub(began) > longestUnheard+time.Second {
 				t.Fatalf("a later wave waited for the same node again:\n%s", w.story())
 			}
 		}
 		if !slices.Contains(w.serving("imap"), "node-2") {
 			t.Errorf("imap left node-2 although its replacement was not heard:\n%s", w.story())
 		}
+	})
+}
+
+func TestADrainBeginsOnlyAfterBalancersHadTimeToUseTheNewNode(t *testing.T) {
+	const pool = "name: t\npools: [{name: read, services: [imap], nodes: [%s], all: true}]\npolicy: {drain_delay: 20s}\n"
+	inWorld(t, fmt.Sprintf(pool, "node-1"), func(w *world) {
+		w.Apply(fmt.Sprintf(pool, "node-2"))
+		w.must("both serve", time.Minute, func() bool { return len(w.serving("imap")) == 2 })
+		w.quiet("the balancers learn of node-2", 19*time.Second)
+		w.must("node-1 has left", time.Minute, func() bool { return slices.Equal(w.serving("imap"), []string{"node-2"}) })
 	})
 }

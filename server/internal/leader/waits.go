@@ -7,6 +7,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/placement"
+	"roster/fsm/record"
 	"roster/fsm/rollout"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/moment"
@@ -47,6 +48,33 @@ func (l *Loop) waitsForUnheard(state *fsm.State, view rollout.View, step rollout
 	}
 	l.unheard = cmp.Or(l.unheard, clock)
 	return clock.Sub(l.unheard) < longestUnheard
+}
+
+// drainsTooEarly reports whether a wave drains a service less than drain_delay after its start on
+// another node. Balancers and resolvers need that time to begin to use the new node.
+func drainsTooEarly(view rollout.View, moves []*v1.Move) bool {
+	leaving := map[string]bool{}
+	for _, m := range moves {
+		if m.GetAction() == v1.Action_ACTION_DRAIN {
+			leaving[m.GetService()] = true
+		}
+	}
+	delay := view.Topology.GetPolicy().GetDrainDelay().AsDuration()
+	return len(leaving) > 0 && slices.ContainsFunc(view.Nodes, func(n *v1.Node) bool {
+		return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+			if !leaving[a.GetService()] || !record.Ready(n, a.GetService()) {
+				return false
+			}
+			// The report has the agent's time, which may be wrong. The assignment's time bounds the wait.
+			ready := view.Now.Sub(record.Report(n, a.GetService()).GetChangeTime().AsTime())
+			return ready >= 0 && ready < delay && view.Now.Sub(a.GetChangeTime().AsTime()) < record.StartDeadline+delay
+		})
+	})
+}
+
+// restoresService reports whether a move gives clients a node that they lack.
+func restoresService(m *v1.Move) bool {
+	return m.GetAction() != v1.Action_ACTION_DRAIN && (m.GetCause() == v1.Cause_CAUSE_REPAIR || m.GetAction() == v1.Action_ACTION_UNDRAIN || m.GetStandIn())
 }
 
 // The first placement waits until no new node has registered for Config.Quiet. The wait
