@@ -58,7 +58,7 @@ func majorityStore(p *Pool, s *Service, voters []storeVoter) string {
 		if store == "" {
 			continue
 		}
-		member, serves := a != nil && a.GetPool() == p.GetName() && !a.GetStandIn(), a != nil || record.HasMailboxes(n.Node, s.GetName())
+		member, serves := a != nil && a.GetPool() == p.GetName() && !a.GetStandIn(), a != nil && !record.Unplaced(n.Node, s.GetName()) || record.HasMailboxes(n.Node, s.GetName())
 		for at, votes := range [...]bool{member, n.fits && serves, n.fits, serves, true} {
 			if votes {
 				count[at][store]++

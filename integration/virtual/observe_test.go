@@ -96,8 +96,8 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 	n := w.state().Node(h.ID)
 	seen := judge.Host{
 		Store: h.Store, Heard: n != nil && w.heard(h), Healthy: h.healthy(), Observes: h.observes, Claim: h.claim,
-		Unconfirmed: n == nil || n.GetUnconfirmed(),
-		Down:        n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
+		Registered: n != nil, Unconfirmed: n == nil || n.GetUnconfirmed(),
+		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
 	seen.Off = w.crew.leftOff(h.ID)

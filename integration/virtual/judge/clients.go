@@ -29,6 +29,9 @@ func (c *checker) clients() {
 	attempts := map[Client]Attempt{}
 	c.failing = nil
 	for _, a := range c.look.Attempts {
+		if c.givenUp(a.Client) {
+			continue
+		}
 		attempts[a.Client] = a
 		if before, tried := c.last[a.Client]; tried && c.calm() {
 			c.planned(before, a)
@@ -41,6 +44,19 @@ func (c *checker) clients() {
 	}
 	c.last = attempts
 	c.noteOverload()
+}
+
+// givenUp reports whether the operator has removed all nodes of a client's store, and none has worked
+// since, while a host with an unknown store is registered. The cluster then takes that store for the right one.
+func (c *checker) givenUp(client Client) bool {
+	type removed Client
+	_, was := c.periods[removed(client)]
+	unknown := func(_ string, h Host) bool { return h.Registered && !slices.Contains(c.h.Stores, h.Store) }
+	if client.Store == "" || c.anyWorks(client) || !was && c.anyHost(client, func(_ string, h Host) bool { return h.Registered }) {
+		return false
+	}
+	c.lasted(removed(client))
+	return c.anyHost(Client{}, unknown)
 }
 
 // planned judges two attempts between which only Roster has acted.

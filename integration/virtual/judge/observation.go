@@ -37,6 +37,8 @@ type Observation struct {
 // Host is what a mail host does.
 type Host struct {
 	Store string
+	// Registered is true if the cluster has a record of it.
+	Registered bool
 	// Heard is true if its agent runs and reaches the members.
 	Heard bool
 	// Down is true if the cluster has marked it down.
