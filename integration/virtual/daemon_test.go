@@ -47,8 +47,8 @@ type mailDaemon struct {
 	// assigned is when it was last asked to serve.
 	assigned time.Time
 	wants    judge.Want
-	// worked is true if it has greeted clients since it was assigned.
-	worked bool
+	// worked is true if it has greeted clients since it was assigned. greeted is true if it did at the last change.
+	worked, greeted bool
 	// passed is true if its check has ever passed. told is true if the last check or probe failed.
 	passed, told, checkFailed bool
 	// unchecked names what has started since the last check ended.
@@ -122,7 +122,13 @@ func (d *mailDaemon) refresh(how judge.Kind) {
 	d.worked = d.worked || d.greets()
 	answers := d.greets() && !(d.passed && d.checkFails()) && !d.flaps.holds()
 	f := judge.Fact{Node: d.h.ID, Service: d.service, Store: d.store()}
+	recovered := d.greets() && !d.greeted
+	d.greeted = d.greets()
 	switch {
+	case !answers && d.failed && recovered && d.unchecked == "" && !d.checkFailed && !d.flaps.holds():
+		// A hang has ended, and no check has told the agent of the fault that began meanwhile.
+		d.h.w.log.note(judge.Fact{Kind: judge.Answers, Node: f.Node, Service: f.Service, Store: f.Store, Unnoticed: recovers})
+		f.Kind, f.Unnoticed = judge.Fails, d.unnoticed()
 	case answers == d.answers:
 		d.failed = d.failed || d.listens() && !answers
 		return

@@ -19,7 +19,7 @@ func (c *checker) paths() {
 		}
 		for node, h := range c.look.Hosts {
 			listed := slices.Contains(list.Targets, node)
-			if listed == slices.Contains(a.Targets, node) || mayDiffer(h, a.Client) {
+			if listed == slices.Contains(a.Targets, node) || mayDiffer(h, a.Client) || a.Path == Nginx && c.claims("proxy") > 1 { // nginx follows the majority
 				continue
 			}
 			if c.lasted(differs{a.Client, node, listed}) > arrives {
@@ -28,6 +28,16 @@ func (c *checker) paths() {
 			}
 		}
 	}
+}
+
+// claims counts the hosts with an odd claim.
+func (c *checker) claims(claim string) (count int) {
+	for _, h := range c.look.Hosts {
+		if h.Claim == claim {
+			count++
+		}
+	}
+	return count
 }
 
 // mayDiffer reports whether the manual lets a path treat a host differently than the list does.
