@@ -96,7 +96,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 	n := w.state().Node(h.ID)
 	seen := judge.Host{
 		Store: h.Store, Heard: n != nil && w.heard(h), Healthy: h.healthy(), Observes: h.observes, Claim: h.claim,
-		Registered: n != nil, Unconfirmed: n == nil || n.GetUnconfirmed(),
+		Registered: n != nil, Unconfirmed: unconfirmed(n),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
@@ -123,6 +123,8 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		}
 	}
 }
+
+func unconfirmed(n *v1.Node) bool { return n == nil || n.GetUnconfirmed() }
 
 // observeSpare notes whether a node could take a service that it does not have.
 func (w *world) observeSpare(look *judge.Observation, n *v1.Node, d *mailDaemon) {

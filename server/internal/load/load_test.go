@@ -68,6 +68,18 @@ func TestNonsenseIsLeftOutAndTheRestIsKept(t *testing.T) {
 	}
 }
 
+func TestACappedFigureIsNamedAndCountsInTheTotals(t *testing.T) {
+	b, c := NewBoard(2*time.Second), clusterWith(2)
+	c.Sizes = []*v1.PoolSize{{Pool: "mailbox", Size: 2}}
+	put(b, c.Nodes[0], began, imap("sessions", 100))
+	put(b, c.Nodes[1], began, imap("sessions", 50000))
+	b.Sample(c, began)
+	pool, capped := b.Totals(c, last(0), began).GetPools()[0], b.Scaled().GetCapped()
+	if args := pool.GetCapped().GetArgs(); args["node"] != "n0001" || args["load"] != "6100" || pool.GetSeries()[0].GetValue() != 50100 || len(capped) != 1 {
+		t.Errorf("%v; for status: %v", pool, capped)
+	}
+}
+
 func TestOnlyFreshFiguresOfReadyServicesCount(t *testing.T) {
 	b, c := NewBoard(2*time.Second), clusterWith(5)
 	c.Nodes[1].Reports[0].CheckFailed = true
