@@ -230,7 +230,7 @@ func (s commandGenerator) maintenanceCommand(id string) proto.Message {
 	case 0, 1:
 		return &storev1.AskMaintenance{Run: m.GetRun(), Leave: !s.often()}
 	case 2:
-		return &storev1.ReportMaintenance{Run: m.GetRun(), Node: id, Outcome: v1.MaintenanceOutcome(rapid.Int32Range(0, 3).Draw(s.t, "outcome"))}
+		return &storev1.ReportMaintenance{Run: m.GetRun(), Node: id, Outcome: v1.MaintenanceOutcome(rapid.Int32Range(0, 3).Draw(s.t, "outcome")), NoReboot: !s.often()}
 	case 3:
 		return &storev1.ResumeMaintenance{}
 	case 4:

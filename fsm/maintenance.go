@@ -86,7 +86,7 @@ func (d *draft) reportMaintenance(c *storev1.ReportMaintenance) *storev1.Result 
 		return refused(codeFailedPrecondition, reasons.MaintenanceNotGranted, "node", clip(c.GetNode()))
 	}
 	e := maintenance.Find(d.editMaintenance(), c.GetNode())
-	e.Outcome = c.GetOutcome()
+	e.Outcome, e.NoReboot = c.GetOutcome(), c.GetNoReboot() && c.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED
 	if e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED ||
 		e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED && work == maintenance.Reboot {
 		d.enterPhase(e, maintenance.Returning)
@@ -110,7 +110,7 @@ func (d *draft) resumeMaintenance(c *storev1.ResumeMaintenance) *storev1.Result 
 	d.emit(&v1.Event{Kind: EventMaintenanceResumed})
 	for _, e := range m.GetNodes() {
 		n := d.nodes.get(e.GetNode())
-		notRebooted := m.GetSettings().GetWork() == maintenance.Reboot && n.GetState() == v1.NodeState_NODE_STATE_UP && !maintenance.Rebooted(e, n)
+		notRebooted := n.GetState() == v1.NodeState_NODE_STATE_UP && maintenance.LacksReboot(m, e, n)
 		switch {
 		case e.GetFailure() == nil && e.GetPhase() != maintenance.Working:
 		case e.GetPhase() == maintenance.Draining, e.GetPhase() == maintenance.Returning && !notRebooted:

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +31,7 @@ const takeOverUsage = "also take nodes on which another user's command has no re
 func newMaintenanceRun(sh *shell) *cobra.Command {
 	var write writeFlags
 	var nodes []string
-	var most uint32
+	var most, noRebootCode uint32
 	var bake, deadline, back time.Duration
 	var reboot, takeOver bool
 	cmd := &cobra.Command{
@@ -42,14 +43,16 @@ the node's daemons, for a new program or config.
 
 The command runs on this machine, without a shell. {node} in its arguments is replaced by the
 node's id. With --reboot, a node is back when its agent reports a new boot id, and the exit
-code 255 of a broken ssh connection is no failure.
+code 255 of a broken ssh connection is no failure. To reboot only some hosts, let the command
+exit with --no-reboot-code on the others.
 
 No node is taken if that would break a floor or the members' quorum. Nodes that cannot be
 drained are named before anything begins. Freezes and safe mode hold the maintenance.
 
 The first failure stops the maintenance and leaves that node drained; the exit code is then 5.
 If this command ends early, no further work begins until "roster maintenance resume".`,
-		Example: `  roster maintenance run --reboot -- ssh {node} 'apt-get -y upgrade && systemctl reboot'
+		Example: `  roster maintenance run --reboot -- ssh {node} \
+    'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'
   roster maintenance run --nodes pool:mailbox --bake 5m`,
 		Args: commandAfterDash,
 	}
@@ -57,6 +60,7 @@ If this command ends early, no further work begins until "roster maintenance res
 	cmd.Flags().Uint32Var(&most, "max", 1, "the largest `number` of nodes that are taken at once")
 	cmd.Flags().DurationVar(&bake, "bake", maintenance.DefaultBake, "the `duration` for which a node must be ready before it is finished")
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "the command reboots the host")
+	cmd.Flags().Uint32Var(&noRebootCode, "no-reboot-code", 0, "with --reboot: the exit `code` with which the command says that it succeeded, and that its host needs no reboot")
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if mail is still queued then (default the topology's drain_timeout)")
 	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "stop if a node is not back this `duration` after the command")
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
@@ -73,18 +77,19 @@ If this command ends early, no further work begins until "roster maintenance res
 		case reboot && cmd.Flags().NArg() == 0:
 			return errors.New("--reboot needs a command, since agents do not reboot hosts; fix: add -- ssh {node} systemctl reboot")
 		}
-		return maintain.Check(cmd.Flags().Args())
+		return cmp.Or(checkNoRebootCode(cmd, noRebootCode, reboot), maintain.Check(cmd.Flags().Args()))
 	})
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, command []string) error {
 		settings := &v1.MaintenanceSettings{Work: workOf(command, reboot), MaxNodes: most, BakeDuration: durationpb.New(bake), ReturnTimeout: durationpb.New(back)}
+		settings.NoRebootCode = noRebootCode
 		if deadline > 0 {
 			settings.DrainTimeout = durationpb.New(deadline)
 		}
 		api := v1.NewMaintenanceServiceClient(link)
 		if write.requestID == "" { // a repeated request would find its own maintenance in the way
-			plan, err := callLong(ctx, sh, api.PlanMaintenance, &v1.PlanMaintenanceRequest{Nodes: nodes, Settings: settings})
+			plan, err := sh.planMaintenance(ctx, api, &v1.PlanMaintenanceRequest{Nodes: nodes, Settings: settings})
 			if err != nil {
-				return explainUnsupported(err)
+				return err
 			}
 			if err := sh.confirmMaintenance(ctx, &write, plan, command); err != nil {
 				return err
@@ -97,6 +102,22 @@ If this command ends early, no further work begins until "roster maintenance res
 		}
 		return sh.followMaintenance(ctx, link, started.GetRun(), command, most)
 	})
+}
+
+func checkNoRebootCode(cmd *cobra.Command, code uint32, reboot bool) error {
+	if cmd.Flags().Changed("no-reboot-code") && (!reboot || code < 1 || code > 254) {
+		return errors.New("--no-reboot-code needs --reboot, and an exit code from 1 to 254")
+	}
+	return nil
+}
+
+// planMaintenance returns the plan, or an error if the member has ignored a setting that it does not know.
+func (sh *shell) planMaintenance(ctx context.Context, api v1.MaintenanceServiceClient, request *v1.PlanMaintenanceRequest) (*v1.PlanMaintenanceResponse, error) {
+	plan, err := callLong(ctx, sh, api.PlanMaintenance, request)
+	if err == nil && plan.GetSettings().GetNoRebootCode() != request.GetSettings().GetNoRebootCode() {
+		return nil, errors.New("the members do not know --no-reboot-code, and nothing was changed; fix: upgrade them")
+	}
+	return plan, explainUnsupported(err)
 }
 
 // commandAfterDash refuses arguments before `--`, so that no flag of the command is taken for one of Roster.
@@ -147,7 +168,8 @@ Finished nodes are not repeated. The command runs again for a node on which it f
 interrupted. A node that only came back late continues without it.
 
 If another user's command has no result, it may still run. Then you need --take-over.`,
-		Example: `  roster maintenance resume -- ssh {node} 'apt-get -y upgrade && systemctl reboot'`,
+		Example: `  roster maintenance resume -- ssh {node} \
+    'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'`,
 		Args:    commandAfterDash,
 	}
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "fail unless the maintenance was started with --reboot")

@@ -86,6 +86,7 @@ func granted(m *v1.Maintenance, n *v1.Node) bool {
 
 var works = map[string]v1.MaintenanceWork{
 	"command": v1.MaintenanceWork_MAINTENANCE_WORK_COMMAND, "reboot": maintenance.Reboot, "restart": maintenance.Restart,
+	"reboot-some": maintenance.Reboot,
 }
 
 func (w *world) maintain(s story.Step) {
@@ -151,20 +152,29 @@ func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, 
 	if !over {
 		return
 	}
-	outcome := v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED
+	result := w.endCommand(j, began, failure)
+	result.RequestId, result.Run = api.RequestID(), run
+	w.log.say("script", "the command ends on %s: %s%s", h.ID, enum.Word(result.GetOutcome()), map[bool]string{true: ", no reboot"}[result.GetNoReboot()])
+	_, _ = call(ctx, insist, v1.NewMaintenanceServiceClient(api).ReportMaintenanceNode, result) // the next question shows a refusal
+}
+
+// endCommand does to a host what the end of its command does, and returns the result.
+func (w *world) endCommand(j *job, began story.Step, failure string) *v1.ReportMaintenanceNodeRequest {
+	result := &v1.ReportMaintenanceNodeRequest{Node: j.node, Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED}
+	// Every second host needs no reboot. An older schema would refuse that result.
+	w.locked(func() {
+		result.NoReboot = began.How() == "reboot-some" && slices.Index(began.Targets, j.node)%2 == 0 && w.state().Cluster().GetSchema() >= 3
+	})
 	switch {
 	case failure == "exit":
-		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED
+		result.Outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED
 	case failure == "power-off":
 		w.running.Go(func() { w.offAfter(j, 2*time.Minute) })
-	case began.How() == "reboot":
-		outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
+	case works[began.How()] == maintenance.Reboot && !result.GetNoReboot():
+		result.Outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
 		w.running.Go(func() { w.offAfter(j, began.Options.Duration("takes")) })
 	}
-	w.log.say("script", "the command ends on %s: %s", h.ID, enum.Word(outcome))
-	_, _ = call(ctx, insist, v1.NewMaintenanceServiceClient(api).ReportMaintenanceNode, &v1.ReportMaintenanceNodeRequest{ // the next question shows a refusal
-		RequestId: api.RequestID(), Run: run, Node: h.ID, Outcome: outcome,
-	})
+	return result
 }
 
 // offAfter takes the power from the host of a command that has ended.

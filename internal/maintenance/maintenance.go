@@ -70,10 +70,14 @@ func Settings(s *v1.MaintenanceSettings) (*v1.MaintenanceSettings, error) {
 	if !slices.Contains([]v1.MaintenanceWork{Restart, Command, Reboot}, s.GetWork()) {
 		err = errors.New("settings.work is missing or unknown; fix: use restart, command or reboot")
 	}
+	if code := s.GetNoRebootCode(); code > 254 || code > 0 && s.GetWork() != Reboot {
+		err = fmt.Errorf("no_reboot_code is %d; fix: give one from 1 to 254, and only for a reboot", code)
+	}
 	return &v1.MaintenanceSettings{
 		Work: s.GetWork(), MaxNodes: max(1, s.GetMaxNodes()), DrainTimeout: s.GetDrainTimeout(),
 		BakeDuration:  cmp.Or(s.GetBakeDuration(), durationpb.New(DefaultBake)),
 		ReturnTimeout: cmp.Or(s.GetReturnTimeout(), durationpb.New(DefaultReturn)),
+		NoRebootCode:  s.GetNoRebootCode(),
 	}, err
 }
 
@@ -122,6 +126,11 @@ func Asked(m *v1.Maintenance, now time.Time) bool {
 // Rebooted reports whether the agent of n has reported another boot id since the grant.
 func Rebooted(e *v1.MaintenanceNode, n *v1.Node) bool {
 	return e.GetBootId() != "" && n.GetBootId() != "" && n.GetBootId() != e.GetBootId()
+}
+
+// LacksReboot reports whether the host of n must still reboot before it is back.
+func LacksReboot(m *v1.Maintenance, e *v1.MaintenanceNode, n *v1.Node) bool {
+	return m.GetSettings().GetWork() == Reboot && !e.GetNoReboot() && !Rebooted(e, n)
 }
 
 // Shown returns a copy of a maintenance with the fields that are computed for each answer. m may be nil.

@@ -35,7 +35,7 @@ func (s *maintenances) PlanMaintenance(ctx context.Context, r *v1.PlanMaintenanc
 }
 
 func (s *maintenances) plan(ctx context.Context, state *fsm.State, selectors []string, asked *v1.MaintenanceSettings) (*v1.PlanMaintenanceResponse, error) {
-	if refused := state.RefuseNewerSchema(fsm.Command(&storev1.StartMaintenance{})); refused != nil {
+	if refused := state.RefuseNewerSchema(fsm.Command(&storev1.StartMaintenance{Settings: asked})); refused != nil {
 		return nil, problem.FromRefusal(refused.GetRefusal())
 	}
 	settings, err := maintenance.Settings(asked)
@@ -124,7 +124,7 @@ func (s *maintenances) NextMaintenanceNodes(ctx context.Context, r *v1.NextMaint
 // ReportMaintenanceNode implements MaintenanceService.
 func (s *maintenances) ReportMaintenanceNode(ctx context.Context, r *v1.ReportMaintenanceNodeRequest) (*v1.ReportMaintenanceNodeResponse, error) {
 	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.ReportMaintenance{
-		Run: r.GetRun(), Node: r.GetNode(), Outcome: r.GetOutcome(), Detail: readable.Line(r.GetDetail(), fsm.MaxText),
+		Run: r.GetRun(), Node: r.GetNode(), Outcome: r.GetOutcome(), NoReboot: r.GetNoReboot(), Detail: readable.Line(r.GetDetail(), fsm.MaxText),
 	})
 	return &v1.ReportMaintenanceNodeResponse{Index: result.GetIndex()}, err
 }

@@ -52,20 +52,30 @@ func Check(command []string) error {
 
 // work runs the command for a node, and reports its result. An interrupted command has no result,
 // so its grant stays.
-func (r Run) work(ctx context.Context, j *job, work v1.MaintenanceWork) {
+func (r Run) work(ctx context.Context, j *job, settings *v1.MaintenanceSettings) {
 	defer close(j.ended)
-	result := &v1.ReportMaintenanceNodeRequest{Node: j.node, Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED}
-	err := r.execute(ctx, j, work == maintenance.Reboot)
+	err := r.execute(ctx, j, settings.GetWork() == maintenance.Reboot)
 	// Ctrl-C reaches the command too, and may end it before this process has seen the signal.
 	if err != nil && !pause.For(ctx, 200*time.Millisecond) {
 		return
 	}
-	if ended, _ := errors.AsType[*exec.ExitError](err); errors.Is(err, errHung) || work == maintenance.Reboot && ended != nil && ended.ExitCode() == sshBroke {
+	j.err = r.report(ctx, resultOf(j.node, err, settings))
+}
+
+// resultOf returns what the end of a command means. err is the error of execute.
+func resultOf(node string, err error, settings *v1.MaintenanceSettings) *v1.ReportMaintenanceNodeRequest {
+	result := &v1.ReportMaintenanceNodeRequest{Node: node, Outcome: v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED}
+	ended, exited := errors.AsType[*exec.ExitError](err)
+	switch {
+	case err == nil:
+	case exited && ended.ExitCode() == int(settings.GetNoRebootCode()):
+		result.NoReboot = true
+	case errors.Is(err, errHung), exited && ended.ExitCode() == sshBroke && settings.GetWork() == maintenance.Reboot:
 		result.Outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
-	} else if err != nil {
+	default:
 		result.Outcome, result.Detail = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED, "the command ended with "+err.Error()
 	}
-	j.err = r.report(ctx, result)
+	return result
 }
 
 // errHung means that ssh still waited for a host that had rebooted, and was ended.

@@ -77,7 +77,7 @@ func (r Run) Follow(ctx context.Context) (last *v1.Maintenance, err error) {
 				if jobs[node] == nil && !refused { // a run gets each node once
 					j := &job{node: node, ended: make(chan struct{}), rebooted: make(chan struct{})}
 					jobs[node], busy = j, true
-					commands.Go(func() { r.work(ctx, j, answer.GetMaintenance().GetSettings().GetWork()) })
+					commands.Go(func() { r.work(ctx, j, answer.GetMaintenance().GetSettings()) })
 				}
 			}
 			for node, j := range jobs {

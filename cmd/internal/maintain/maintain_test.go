@@ -3,6 +3,7 @@ package maintain
 import (
 	"context"
 	"io"
+	"slices"
 	"sync"
 	"testing"
 
@@ -31,7 +32,7 @@ func (c *oneNode) NextMaintenanceNodes(_ context.Context, r *v1.NextMaintenanceN
 		return &v1.NextMaintenanceNodesResponse{Maintenance: &v1.Maintenance{State: v1.MaintenanceState_MAINTENANCE_STATE_DONE}}, nil
 	}
 	return &v1.NextMaintenanceNodesResponse{
-		Nodes: []string{"n-1"}, Maintenance: &v1.Maintenance{State: maintenance.Running, Settings: &v1.MaintenanceSettings{Work: c.work}},
+		Nodes: []string{"n-1"}, Maintenance: &v1.Maintenance{State: maintenance.Running, Settings: &v1.MaintenanceSettings{Work: c.work, NoRebootCode: 99}},
 	}, nil
 }
 
@@ -54,6 +55,7 @@ func TestTheEndOfTheCommandBecomesTheOutcome(t *testing.T) {
 		"255 with a reboot":         {maintenance.Reboot, []string{"sh", "-c", "exit 255"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED},
 		"255 without a reboot":      {maintenance.Command, []string{"sh", "-c", "exit 255"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED},
 		"another code and a reboot": {maintenance.Reboot, []string{"sh", "-c", "exit 100"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED},
+		"the code for no reboot":    {maintenance.Reboot, []string{"sh", "-c", "exit 99"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_SUCCEEDED},
 		"a missing program":         {maintenance.Reboot, []string{"./{node}"}, v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,6 +67,8 @@ func TestTheEndOfTheCommandBecomesTheOutcome(t *testing.T) {
 			}.Follow(t.Context())
 			if err != nil || len(api.results) != 2 || api.results[1].GetOutcome() != c.want || !api.left {
 				t.Errorf("%v; results %v; left %v", err, api.results, api.left)
+			} else if got := api.results[1].GetNoReboot(); got != slices.Contains(c.command, "exit 99") {
+				t.Errorf("no_reboot is %v", got)
 			}
 		})
 	}

@@ -20,9 +20,15 @@ var workTexts = map[v1.MaintenanceWork]string{
 	maintenance.Reboot:  "run the command, wait for the reboot",
 }
 
+const noReboot = "needs no reboot"
+
 func maintenanceSteps(s *v1.MaintenanceSettings) string {
+	work := workTexts[s.GetWork()]
+	if code := s.GetNoRebootCode(); code > 0 {
+		work += fmt.Sprintf(" unless it exits with %d", code)
+	}
 	return fmt.Sprintf("For each node: drain, %s, undrain, wait until it has been ready for %s. At most %s at a time.",
-		workTexts[s.GetWork()], duration.Text(s.GetBakeDuration().AsDuration()), english.Count(s.GetMaxNodes(), "node"))
+		work, duration.Text(s.GetBakeDuration().AsDuration()), english.Count(s.GetMaxNodes(), "node"))
 }
 
 // MaintenancePlan returns the order of a maintenance, its steps and its longest time.
@@ -61,7 +67,11 @@ func Maintenance(look Look, m *v1.Maintenance) string {
 		if e.GetFailure() != nil {
 			phase = table.Paint(look.Paint.Warn, "failed")
 		}
-		t.Row(e.GetNode(), phase, word.Clock(e.GetChangeTime()), word.Or(reasons.Text(cmp.Or(e.GetFailure(), e.GetWaiting()))))
+		detail := reasons.Text(cmp.Or(e.GetFailure(), e.GetWaiting()))
+		if detail == "" && e.GetNoReboot() {
+			detail = noReboot
+		}
+		t.Row(e.GetNode(), phase, word.Clock(e.GetChangeTime()), word.Or(detail))
 	}
 	section(&out, t)
 	return out.String()
@@ -85,7 +95,9 @@ func MaintenanceLine(m *v1.Maintenance, e *v1.MaintenanceNode) string {
 			text = "its daemons stop"
 		}
 	case maintenance.Returning:
-		text = "waiting until it is back"
+		if text = "waiting until it is back"; e.GetNoReboot() {
+			text = noReboot
+		}
 	case maintenance.Baking:
 		if text = "undrained"; e.GetReadyTime() != nil {
 			text = "ready; baking for " + duration.Text(m.GetSettings().GetBakeDuration().AsDuration())

@@ -35,7 +35,8 @@ const (
 	MaintenanceWork_MAINTENANCE_WORK_RESTART MaintenanceWork = 1
 	// The caller works on the host. A member on it may stop.
 	MaintenanceWork_MAINTENANCE_WORK_COMMAND MaintenanceWork = 2
-	// Like command, and the node is back only with a new boot id.
+	// Like command, and the node is back only with a new boot id, unless the
+	// caller reports no_reboot.
 	MaintenanceWork_MAINTENANCE_WORK_REBOOT MaintenanceWork = 3
 )
 
@@ -275,6 +276,9 @@ type MaintenanceSettings struct {
 	DrainTimeout *durationpb.Duration `protobuf:"bytes,4,opt,name=drain_timeout,json=drainTimeout,proto3" json:"drain_timeout,omitempty"`
 	// How long a node may take to come back. Null: 15 min.
 	ReturnTimeout *durationpb.Duration `protobuf:"bytes,5,opt,name=return_timeout,json=returnTimeout,proto3" json:"return_timeout,omitempty"`
+	// Only for a reboot: the exit code with which the command says that its host
+	// needs none. The command line then reports no_reboot. 0: there is none.
+	NoRebootCode  uint32 `protobuf:"varint,7,opt,name=no_reboot_code,json=noRebootCode,proto3" json:"no_reboot_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -344,6 +348,13 @@ func (x *MaintenanceSettings) GetReturnTimeout() *durationpb.Duration {
 	return nil
 }
 
+func (x *MaintenanceSettings) GetNoRebootCode() uint32 {
+	if x != nil {
+		return x.NoRebootCode
+	}
+	return 0
+}
+
 // MaintenanceNode is one node of a maintenance.
 type MaintenanceNode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -371,7 +382,9 @@ type MaintenanceNode struct {
 	Rebooted bool `protobuf:"varint,11,opt,name=rebooted,proto3" json:"rebooted,omitempty"`
 	// Its host or a member on it did not come back in time. Computed for each
 	// answer of GetStatus.
-	Overdue       bool `protobuf:"varint,12,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	Overdue bool `protobuf:"varint,12,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	// The caller reported that its host needs no reboot.
+	NoReboot      bool `protobuf:"varint,13,opt,name=no_reboot,json=noReboot,proto3" json:"no_reboot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -486,6 +499,13 @@ func (x *MaintenanceNode) GetRebooted() bool {
 func (x *MaintenanceNode) GetOverdue() bool {
 	if x != nil {
 		return x.Overdue
+	}
+	return false
+}
+
+func (x *MaintenanceNode) GetNoReboot() bool {
+	if x != nil {
+		return x.NoReboot
 	}
 	return false
 }
@@ -1120,7 +1140,10 @@ type ReportMaintenanceNodeRequest struct {
 	Node    string             `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
 	Outcome MaintenanceOutcome `protobuf:"varint,4,opt,name=outcome,proto3,enum=roster.v1.MaintenanceOutcome" json:"outcome,omitempty"`
 	// What went wrong, for people.
-	Detail        string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
+	Detail string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
+	// The host needs no reboot, so it is back without a new boot id. It counts only
+	// if the work succeeded.
+	NoReboot      bool `protobuf:"varint,6,opt,name=no_reboot,json=noReboot,proto3" json:"no_reboot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1188,6 +1211,13 @@ func (x *ReportMaintenanceNodeRequest) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *ReportMaintenanceNodeRequest) GetNoReboot() bool {
+	if x != nil {
+		return x.NoReboot
+	}
+	return false
 }
 
 // The result of the change.
@@ -1447,13 +1477,14 @@ var File_roster_v1_maintenance_proto protoreflect.FileDescriptor
 
 const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xa4\x02\n" +
+	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xca\x02\n" +
 	"\x13MaintenanceSettings\x12.\n" +
 	"\x04work\x18\x01 \x01(\x0e2\x1a.roster.v1.MaintenanceWorkR\x04work\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12>\n" +
 	"\rbake_duration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\fbakeDuration\x12>\n" +
 	"\rdrain_timeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\fdrainTimeout\x12@\n" +
-	"\x0ereturn_timeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\rreturnTimeout\"\x8d\x04\n" +
+	"\x0ereturn_timeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\rreturnTimeout\x12$\n" +
+	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\"\xaa\x04\n" +
 	"\x0fMaintenanceNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\x05phase\x12;\n" +
@@ -1469,7 +1500,8 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\aoutcome\x18\n" +
 	" \x01(\x0e2\x1d.roster.v1.MaintenanceOutcomeR\aoutcome\x12\x1a\n" +
 	"\brebooted\x18\v \x01(\bR\brebooted\x12\x18\n" +
-	"\aoverdue\x18\f \x01(\bR\aoverdue\"\xf2\x03\n" +
+	"\aoverdue\x18\f \x01(\bR\aoverdue\x12\x1b\n" +
+	"\tno_reboot\x18\r \x01(\bR\bnoReboot\"\xf2\x03\n" +
 	"\vMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenanceStateR\x05state\x12:\n" +
@@ -1514,14 +1546,15 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x05leave\x18\x02 \x01(\bR\x05leave\"n\n" +
 	"\x1cNextMaintenanceNodesResponse\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x128\n" +
-	"\vmaintenance\x18\x02 \x01(\v2\x16.roster.v1.MaintenanceR\vmaintenance\"\xb4\x01\n" +
+	"\vmaintenance\x18\x02 \x01(\v2\x16.roster.v1.MaintenanceR\vmaintenance\"\xd1\x01\n" +
 	"\x1cReportMaintenanceNodeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\x04R\x03run\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x127\n" +
 	"\aoutcome\x18\x04 \x01(\x0e2\x1d.roster.v1.MaintenanceOutcomeR\aoutcome\x12\x16\n" +
-	"\x06detail\x18\x05 \x01(\tR\x06detail\"5\n" +
+	"\x06detail\x18\x05 \x01(\tR\x06detail\x12\x1b\n" +
+	"\tno_reboot\x18\x06 \x01(\bR\bnoReboot\"5\n" +
 	"\x1dReportMaintenanceNodeResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"f\n" +
 	"\x18ResumeMaintenanceRequest\x12\x1d\n" +

@@ -197,7 +197,7 @@ func (v *maintenanceView) notBack(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason 
 	switch why := v.lags(n); {
 	case why != nil:
 		return why
-	case v.m.GetSettings().GetWork() == maintenance.Reboot && !maintenance.Rebooted(e, n):
+	case maintenance.LacksReboot(v.m, e, n):
 		return reasons.New(reasons.NotRebooted)
 	case slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetDaemonStopped):
 		return reasons.New(reasons.AgentLags)

@@ -186,6 +186,31 @@ func TestAHostThatDiesAsItsCommandEndsIsNotBack(t *testing.T) {
 	}
 }
 
+func TestOnlyASuccessThatSaysSoNeedsNoReboot(t *testing.T) {
+	inSite(t, 5, 3, fiveOfWhichFour, func(s *site) {
+		outcomes := map[string]v1.MaintenanceOutcome{"n2": succeeded, "n3": disconnected, "n4": succeeded}
+		s.noReboot = []string{"n2", "n3"}
+		s.work = func(id string) v1.MaintenanceOutcome {
+			outcome, stays := outcomes[id]
+			if delete(outcomes, id); stays {
+				return outcome
+			}
+			return s.reboot(id)
+		}
+		// The member of n2 is late. That is no reason to run its command again.
+		s.start(settingsOf(maintenance.Reboot, 1))
+		s.await("the command of n2 ends", func() bool { return len(s.worked) > 0 })
+		s.stopMember("n2", time.Hour)
+		for _, id := range []string{"n2", "n3", "n4"} {
+			s.stopsAt(id, reasons.NodeNotBack)
+			s.stopMember("n2", 0)
+			s.resume()
+		}
+		s.awaitState(finished)
+		s.hasWorked("n2", "n3", "n3", "n4", "n4", "n5", "n1")
+	})
+}
+
 func TestAQueueThatOutlastsTheDeadlineStopsTheMaintenance(t *testing.T) {
 	inSite(t, 5, 3, fiveOfWhichFour, func(s *site) {
 		s.hosts["n2"].queued = 3

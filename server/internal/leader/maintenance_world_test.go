@@ -49,6 +49,8 @@ type site struct {
 	// worked has the nodes for which the command ran. boots has when each rebooting host is back.
 	worked []string
 	boots  map[string]time.Time
+	// noReboot has the nodes whose result says that they need no reboot.
+	noReboot []string
 	// each is called in every step. It may be nil.
 	each func()
 }
@@ -210,7 +212,7 @@ func (s *site) call() {
 		if s.entry(id).GetFailure() == nil && s.m().GetSettings().GetWork() != maintenance.Restart {
 			s.worked = append(s.worked, id)
 			if outcome := s.work(id); s.run != 0 {
-				s.try(&storev1.ReportMaintenance{Run: s.run, Node: id, Outcome: outcome})
+				s.try(&storev1.ReportMaintenance{Run: s.run, Node: id, Outcome: outcome, NoReboot: slices.Contains(s.noReboot, id)})
 			}
 		}
 	}

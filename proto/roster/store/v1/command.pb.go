@@ -4808,6 +4808,7 @@ type ReportMaintenance struct {
 	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	Outcome       v1.MaintenanceOutcome  `protobuf:"varint,3,opt,name=outcome,proto3,enum=roster.v1.MaintenanceOutcome" json:"outcome,omitempty"`
 	Detail        string                 `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	NoReboot      bool                   `protobuf:"varint,5,opt,name=no_reboot,json=noReboot,proto3" json:"no_reboot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4868,6 +4869,13 @@ func (x *ReportMaintenance) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *ReportMaintenance) GetNoReboot() bool {
+	if x != nil {
+		return x.NoReboot
+	}
+	return false
 }
 
 // ResumeMaintenance gives the maintenance to the envelope's caller.
@@ -5349,12 +5357,13 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\vunavailable\x18\x02 \x03(\tR\vunavailable\x12\x17\n" +
 	"\aon_host\x18\x03 \x03(\tR\x06onHost\x12\x1d\n" +
 	"\n" +
-	"on_drained\x18\x04 \x03(\tR\tonDrained\"\x8a\x01\n" +
+	"on_drained\x18\x04 \x03(\tR\tonDrained\"\xa7\x01\n" +
 	"\x11ReportMaintenance\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x127\n" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x1d.roster.v1.MaintenanceOutcomeR\aoutcome\x12\x16\n" +
-	"\x06detail\x18\x04 \x01(\tR\x06detail\"#\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\x12\x1b\n" +
+	"\tno_reboot\x18\x05 \x01(\bR\bnoReboot\"#\n" +
 	"\x11ResumeMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"*\n" +
 	"\x10AbortMaintenance\x12\x16\n" +
