@@ -47,6 +47,7 @@ func prepare(t *testing.T) string {
 			}
 		}
 	}
+	run(append([]string{"chroot", root, "apt-get", "install", "--yes", "--download-only", "--no-install-recommends"}, strings.Fields(operatorsTools)...)...)
 	run("chroot", root, "sh", "-ec", `cd /root
 		ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519
 		cp .ssh/id_ed25519.pub .ssh/authorized_keys

@@ -77,6 +77,7 @@ var guides = map[string]guide{
 	"Other":       preset("other", "exim4", 1, "25"),
 	"Postfix":     preset("postfix", "postfix@-", 4, "25", "587"),
 	"Adopting":    adopting,
+	"Maintenance": maintaining,
 	"Stalwart016": stalwartGuide("0.16"),
 	"Stalwart015": stalwartGuide("0.15"),
 }
