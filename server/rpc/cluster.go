@@ -60,7 +60,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	}
 	state := c.Machine.State()
 	return &v1.GetStatusResponse{AllowedCalls: auth.AllowedCalls(ctx), Status: c.status.Compute(status.Input{
-		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: c.Leader.now(), Leader: leader, AnsweredBy: c.Self,
+		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: c.Leader.timeOf(state), Leader: leader, AnsweredBy: c.Self,
 		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(),
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
 		MissingMetrics: c.Hub.MissingMetrics(),

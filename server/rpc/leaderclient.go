@@ -16,12 +16,15 @@ import (
 	"roster/proto/reasons"
 	"roster/server/auth"
 	"roster/server/internal/leader"
+	"roster/server/internal/moment"
 	"roster/server/problem"
 	"roster/server/raftnode"
 )
 
 // LeaderClient sends writes and linearizable reads to the leader, from any member.
 type LeaderClient struct {
+	written writtenTime
+
 	// Planner checks commands while this member leads. The leader's loop should use it too.
 	Planner leader.Planner
 	// Clock is the member's wall clock. Nil: time.Now.
@@ -221,8 +224,10 @@ func single(results []*storev1.Result, err error) (*storev1.Result, error) {
 	return results[0], nil
 }
 
-// timeOf returns the current time, or the time of the state if that is later.
-func (l *LeaderClient) timeOf(state *fsm.State) time.Time { return state.Later(l.now()) }
+// timeOf returns the current time, or that of the cluster if it is later.
+func (l *LeaderClient) timeOf(state *fsm.State) time.Time {
+	return moment.Later(l.now(), l.written.continued(state.Time()))
+}
 
 // now reads the member's wall clock.
 func (l *LeaderClient) now() time.Time {
