@@ -42,6 +42,9 @@ func (w *world) observe() {
 		Sure:          map[string]int{}, Eligible: map[string][]string{}, Starting: map[string]bool{}, Failed: map[string]string{},
 		Epoch: state.Cluster().GetEpoch(), Hosts: map[string]judge.Host{}, Pools: w.pools(), Maintenance: maintenanceOf(state.Maintenance()),
 	}
+	if look.Leader {
+		look.Leads = w.learnt.leader.name
+	}
 	for _, h := range w.hosts {
 		for _, d := range h.daemons {
 			d.work()

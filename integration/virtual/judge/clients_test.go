@@ -70,6 +70,11 @@ func TestStatusIsNotFineWhileClientsFail(t *testing.T) {
 	failing().says(40, Status{Fine: "planned-work"}).breaks(t, "status/no-node/floor-not-reached")
 	overloaded := both(nodes([]State{Works}, "n1"), func(l *Observation) { l.Pools = []Pool{{Services: []string{"imap"}, Needed: 3}} })
 	newBuilder().looks(1, 40, 0, overloaded).says(40, Status{Fine: "ok"}).breaks(t, "status/overload")
+	unheard := func() *builder {
+		return newBuilder().looks(1, 40, 0, both(overloaded, host("n1", func(h *Host) { h.Heard = false })))
+	}
+	unheard().looks(41, 55, 0, overloaded).says(55, Status{Fine: "ok"}).breaks(t)
+	unheard().looks(41, 75, 0, overloaded).says(75, Status{Fine: "ok"}).breaks(t, "status/overload")
 }
 
 func TestNoMessageIsLostOrDoubled(t *testing.T) {

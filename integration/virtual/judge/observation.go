@@ -6,6 +6,8 @@ import "time"
 type Observation struct {
 	// Leader is true if a member leads and reaches a majority.
 	Leader bool
+	// Leads is the name of that member.
+	Leads string
 	// RepairAllowed is true if repair is automatic, nothing is frozen, and the cluster is not in
 	// safe mode.
 	RepairAllowed bool

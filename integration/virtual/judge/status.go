@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -58,7 +59,7 @@ func (c *checker) noteOverload() {
 	type overloaded string
 	for _, p := range c.look.Pools {
 		working := c.look.working(p)
-		if working == 0 || p.Needed <= overload*working || c.anyClaim("capacity") {
+		if working == 0 || p.Needed <= overload*working || c.anyClaim("capacity") || c.lacksFigures(p) {
 			continue
 		}
 		cause := "overload"
@@ -69,6 +70,12 @@ func (c *checker) noteOverload() {
 		}
 		c.noteFailure(overloaded(p.Name), cause, fmt.Sprintf("pool %s has %d nodes for the load of %d", p.Name, working, p.Needed))
 	}
+}
+
+// lacksFigures reports whether the leader is new, or does not hear a node of a pool. It cannot know
+// the load then.
+func (c *checker) lacksFigures(p Pool) bool {
+	return c.look.Leads != c.before.Leads || slices.ContainsFunc(c.look.workers(p), func(node string) bool { return !c.look.Hosts[node].Heard })
 }
 
 // status judges the newest answer.

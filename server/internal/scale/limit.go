@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// startGrace is how long the ready nodes may be overloaded while the pool's other nodes start.
+	// startGrace is how long the ready nodes may be overloaded while a pool that has just grown
+	// starts its other nodes.
 	startGrace = 3 * Every
 	// firstFigures is how long a new history may wait for the figures of all nodes.
 	firstFigures = 6 * Every
@@ -81,7 +82,11 @@ func (d *decision) belowLoad(k int, size, goal uint32) limit {
 // The cause may be a drain, a failure, or moves that wait. The limit lasts until they are at their target.
 func (p *pool) belowSize(size uint32) limit {
 	h, target := p.history, p.GetScale().GetTarget()
-	begins := !h.overloaded.IsZero() && h.now.Sub(h.overloaded) >= startGrace
+	wait := Every // one odd demand changes nothing
+	if size > p.record.GetSize() || h.grown.Equal(h.now) {
+		wait = startGrace
+	}
+	begins := !h.overloaded.IsZero() && h.now.Sub(h.overloaded) >= wait
 	lasts := p.record.GetLimit() != nil && h.last.above(target)
 	if h.last.Ready >= size || !begins && !lasts {
 		return limit{}

@@ -30,6 +30,11 @@ func TestAPoolWhoseMovesWaitHasALimitUntilItsLoadFits(t *testing.T) {
 	w.load["imap"] = 4000
 	w.run(Every)
 	w.wantLimit("")
+	w.load["imap"] = 9100
+	w.run(Every)
+	w.wantLimit("")
+	w.run(Every)
+	w.wantLimit(reasons.PoolOverloaded)
 }
 
 func TestAPoolThatGetsItsNodesHasNoLimit(t *testing.T) {
