@@ -62,6 +62,9 @@ func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software) {
 			Report: func(s *v1.QueueSummary, p *v1.QueueMoveProgress) {
 				w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Queue, r.Move = s, p })
 			},
+			ReportEntry: func(h *v1.QueueHandover) {
+				w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Handover = h })
+			},
 		})
 	}
 	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) {
@@ -191,10 +194,7 @@ func (w *daemonWatch) hear(ack *v1.HeartbeatAck) {
 	if w.permit != nil {
 		w.permit.Hear(ack)
 	}
-	if order := ack.GetQueueMove(); w.queue != nil && ack.GetHasLeader() { // other members may have an old state
-		if order.GetDaemon() != w.spec.Name {
-			order = nil
-		}
-		w.queue.Follow(order)
+	if w.queue != nil {
+		w.queue.Hear(ack)
 	}
 }

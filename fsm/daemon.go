@@ -14,6 +14,13 @@ import (
 // maxDestinations is the maximum number of domains in the summary of a queue.
 const maxDestinations = 3
 
+// maxStays is the maximum number of causes for which messages stay on a node, and maxStayIDs that
+// of the queue ids for each cause.
+const (
+	maxStays   = 16
+	maxStayIDs = 5
+)
+
 // CleanDaemons bounds an agent's reports on its daemons, removes control characters from them,
 // and sorts them. It changes the reports that it gets.
 func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
@@ -30,10 +37,14 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 			short(&use.Store, &use.Series, &use.Ticket)
 		}
 		if m := r.GetMove(); m != nil {
-			m.LastError = clip(m.GetLastError())
+			m.LastError, m.Stays = clip(m.GetLastError()), cleanStays(m.GetStays())
+		}
+		if h := r.GetHandover(); h != nil {
+			h.Key, h.Error = readable.Line(h.GetKey(), maxIdentity), clip(h.GetError())
 		}
 		if q := r.GetQueue(); q != nil {
 			q.ListError, q.FlushError = clip(q.GetListError()), clip(q.GetFlushError())
+			q.InDoubt = cleanStays(q.GetInDoubt())
 			if q.GetOldestTime().CheckValid() != nil {
 				q.OldestTime = nil
 			}
@@ -46,6 +57,18 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 	}
 	slices.SortStableFunc(all, func(a, b *v1.DaemonReport) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	return slices.CompactFunc(all, func(a, b *v1.DaemonReport) bool { return a.GetName() == b.GetName() })
+}
+
+func cleanStays(all []*v1.QueueStay) []*v1.QueueStay {
+	all = all[:min(len(all), maxStays)]
+	for _, s := range all {
+		s.Cause, s.Detail = readable.Line(s.GetCause(), maxIdentity), clip(s.GetDetail())
+		s.Ids = s.GetIds()[:min(len(s.GetIds()), maxStayIDs)]
+		for i, id := range s.GetIds() {
+			s.Ids[i] = readable.Line(id, maxIdentity)
+		}
+	}
+	return all
 }
 
 // recordDaemons stores the reports on a node's daemons, and admits them to their stores. Entries

@@ -78,7 +78,7 @@ func TestAQueueMovesOnlyFromANodeWithoutServicesToOneThatSends(t *testing.T) {
 	const outbound = "smtp-outbound"
 	c := &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: outbound, Daemon: "postfix", LocalQueue: true, Endpoints: []*v1.Endpoint{{Host: "192.0.2.1", Port: 25}}}}}
 	b := served(t, c, outbound)
-	b.register("node-3", c)
+	b.register("node-3", &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: outbound, Daemon: "postfix", LocalQueue: true}}})
 	b.register("node-4", c)
 	report := func(id string, state v1.ServiceState, p *v1.QueueMoveProgress) {
 		r := b.reports(id, state, outbound)
@@ -125,6 +125,7 @@ func (b *testMachine) goldenQueueMove() {
 	c := &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: service, Daemon: "postfix", LocalQueue: true, Endpoints: []*v1.Endpoint{{Host: "192.0.2.1", Port: 25}}}}}
 	b.register("queue-1", c)
 	c = proto.CloneOf(c)
+	c.Services[0].Endpoints[0].Host = "192.0.2.2"
 	c.Mode = v1.AgentMode_AGENT_MODE_OBSERVE // so it is ready without a slot
 	b.register("queue-2", c)
 	b.mustDo(b.reports("queue-2", serving, service))

@@ -11,10 +11,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// smtpServices are the services that take mail, the best target of a queue first. Apply
-// depends on this list, so it must not follow internal/service.
-var smtpServices = []string{"smtp-outbound", "smtp-inbound", "submission"}
-
 // moveQueue begins or cancels the move of a node's queue.
 func (d *draft) moveQueue(c *storev1.MoveQueue) *storev1.Result {
 	before := d.nodes.get(c.GetId())
@@ -31,7 +27,7 @@ func (d *draft) moveQueue(c *storev1.MoveQueue) *storev1.Result {
 		d.emitQueueMove(EventQueueMoveCancelled, after)
 		return d.putNode(before, after)
 	case running == nil:
-	case running.GetTo() == c.GetTo() && running.GetKeepHeld() == c.GetKeepHeld() && (c.GetDaemon() == "" || c.GetDaemon() == running.GetDaemon()):
+	case repeatsMove(before, c):
 		return &storev1.Result{Generation: before.GetGeneration()}
 	default:
 		return refused(codeFailedPrecondition, reasons.QueueMoveRuns, "node", c.GetId(), "to", running.GetTo())
@@ -44,20 +40,31 @@ func (d *draft) moveQueue(c *storev1.MoveQueue) *storev1.Result {
 	if refusal != nil {
 		return refusal
 	}
-	port, why := d.relayOf(target)
-	if c.GetTo() == c.GetId() {
-		why = "same"
-	}
+	way, why := d.wayOfQueue(before, daemon, target)
 	if why != "" {
 		return refused(codeFailedPrecondition, reasons.QueueTargetUnfit, "node", c.GetTo(), "why", why)
 	}
 	after.QueueMove = &v1.QueueMove{
-		Id: d.index, Daemon: daemon, To: c.GetTo(), Host: port.GetHost(), Port: port.GetPort(), KeepHeld: c.GetKeepHeld(),
+		Id: d.index, Daemon: daemon, To: c.GetTo(), Host: way.host, Port: way.port, ToDaemon: way.daemon, KeepHeld: c.GetKeepHeld(),
+		StillHeld: stillHeld(before, daemon, c), SameStore: d.since(schema3) && sameStore(before, target),
 		Actor: d.env.GetCaller(), CreateTime: d.env.GetTime(),
 		Progress: &v1.QueueMoveProgress{Id: d.index, State: v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING},
 	}
 	d.emitQueueMove(EventQueueMove, after)
 	return d.putNode(before, after)
+}
+
+// repeatsMove reports whether a command orders the move that the node has already.
+func repeatsMove(n *v1.Node, c *storev1.MoveQueue) bool {
+	m := n.GetQueueMove()
+	return m.GetTo() == c.GetTo() && (c.GetDaemon() == "" || c.GetDaemon() == m.GetDaemon()) &&
+		m.GetKeepHeld() == c.GetKeepHeld() && m.GetStillHeld() == stillHeld(n, m.GetDaemon(), c)
+}
+
+// stillHeld reports whether held messages keep their hold. Only an agent with a handover is asked
+// for that.
+func stillHeld(n *v1.Node, daemon string, c *storev1.MoveQueue) bool {
+	return !c.GetReleaseHeld() && record.Daemon(n, daemon).GetHandover() != nil
 }
 
 // queueToMove returns the daemon whose queue moves, or a refusal. name may be empty.
@@ -94,27 +101,6 @@ func queueToMove(n *v1.Node, name string) (string, *storev1.Result) {
 	return name, nil
 }
 
-// relayOf returns the endpoint at which a node takes another node's queue, or why it has none.
-func (d *draft) relayOf(n *v1.Node) (*v1.Endpoint, string) {
-	const outbound = "smtp-outbound"
-	// Where the topology does not say who sends, every mail server does.
-	placed := slices.ContainsFunc(d.effective.GetPools(), func(p *v1.Pool) bool { return slices.Contains(p.GetServices(), outbound) })
-	switch {
-	case n.GetSettings().GetDrain() != nil || record.RunningQueueMove(n) != nil:
-		return nil, "drains"
-	case placed && !record.Ready(n, outbound):
-		return nil, "sends"
-	}
-	for _, service := range smtpServices {
-		for _, e := range record.Claim(n, service).GetEndpoints() {
-			if record.Ready(n, service) && e.GetTls() != v1.Tls_TLS_IMPLICIT && e.GetProxyProtocol() == v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED {
-				return e, ""
-			}
-		}
-	}
-	return nil, "port"
-}
-
 // recordQueueMove copies the progress that an agent reports into the running move of its node.
 func (d *draft) recordQueueMove(n *v1.Node) {
 	running := record.RunningQueueMove(n)
@@ -125,6 +111,7 @@ func (d *draft) recordQueueMove(n *v1.Node) {
 	was, now := running.GetProgress(), proto.CloneOf(reported)
 	// A restarted agent counts only what is left.
 	now.Total, now.Released = max(now.GetTotal(), was.GetTotal()), max(now.GetReleased(), was.GetReleased())
+	now.Held = max(now.GetHeld(), was.GetHeld())
 	n.QueueMove = proto.CloneOf(running)
 	n.QueueMove.Progress = now
 	switch now.GetState() {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,9 +50,9 @@ func newQueueMove(sh *shell) *cobra.Command {
 		Short: "Hand the queue of a drained node to another node",
 		Long: `Hand the queue of a drained node to another node, and wait until it is empty.
 
-The node's mail server delivers the messages to the target with SMTP. The target must be
-ready for smtp-outbound, and must relay mail for the node's address. Held messages move
-too, and the target delivers them, unless you add --keep-held.
+Each recipient gets the copies that it would have got without the move. Messages that
+cannot move unchanged are named first, and stay. The command then exits with 1. Held
+messages move too, and the target holds them. The target must be ready for smtp-outbound.
 
 The move continues if this command ends. The same command then shows its progress again.`,
 		Example:           "  roster queue move mail-3 --to mail-1",
@@ -61,8 +62,10 @@ The move continues if this command ends. The same command then shows its progres
 	cmd.Flags().StringVar(&request.To, "to", "", "the `node` that gets the messages")
 	cmd.Flags().StringVar(&request.Daemon, "daemon", "", "the `name` of the daemon, if several daemons of the node have messages")
 	cmd.Flags().BoolVar(&request.KeepHeld, "keep-held", false, "leave held messages on the node")
+	cmd.Flags().BoolVar(&request.ReleaseHeld, "release-held", false, "end the hold of the messages that move, so that the target delivers them")
 	cmd.Flags().BoolVar(&cancel, "cancel", false, "end the running move; the messages that are left stay on the node")
 	exclude(cmd, "cancel", "to")
+	exclude(cmd, "keep-held", "release-held")
 	checkFirst(cmd, func() error {
 		if request.GetTo() == "" && !cancel {
 			return errors.New("the target is missing; fix: add --to NODE")
@@ -102,11 +105,17 @@ func (sh *shell) printQueueMove(node *v1.Node) error {
 		return err
 	}
 	if move.GetProgress().GetState() != v1.QueueMoveState_QUEUE_MOVE_STATE_DONE {
-		return fmt.Errorf("%s: %s", node.GetId(), view.QueueMove(node))
+		return fmt.Errorf("%s: %s", node.GetId(), strings.Join(view.QueueMoveLines(node), "\n  "))
 	}
 	sh.printLine("%s: %s.", node.GetId(), view.QueueMove(node))
 	if released := move.GetProgress().GetReleased(); released > 0 {
 		sh.printLine("This includes %s, which %s does not hold.", english.Count(released, "held message"), move.GetTo())
+	}
+	if held := move.GetProgress().GetHeld(); held > 0 {
+		sh.printLine("This includes %s, which %s holds too.", english.Count(held, "held message"), move.GetTo())
+	}
+	if move.GetToDaemon() == "" && move.GetProgress().GetTotal() > 0 {
+		sh.printLine("%s got them at its SMTP port, and applies its aliases and filters as for new mail.", move.GetTo())
 	}
 	if move.GetKeepHeld() {
 		sh.printLine("Held messages stay on %s.", node.GetId())

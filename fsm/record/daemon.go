@@ -52,6 +52,29 @@ func Queues(n *v1.Node, now time.Time) (all []*v1.Reason) {
 		if q.GetMessages() > 0 {
 			all = append(all, queueLeft(q, now, args))
 		}
+		all = append(all, QueueStays(n, q.GetInDoubt())...)
+	}
+	return all
+}
+
+// QueueStays says why messages cannot move from a node.
+func QueueStays(n *v1.Node, stays []*v1.QueueStay) (all []*v1.Reason) {
+	for _, s := range stays {
+		all = append(all, reasons.New(reasons.QueueStays, "node", n.GetId(), "why", s.GetCause(), "detail", s.GetDetail(),
+			"messages", reasons.Number(s.GetMessages()), "ids", reasons.List(s.GetIds())))
+	}
+	return all
+}
+
+// AwaitedQueues says what a drain of a node waits for in its queues, and names the command that
+// moves them.
+func AwaitedQueues(n *v1.Node, now time.Time) []*v1.Reason {
+	if Ending(n).Queued == 0 {
+		return nil
+	}
+	all := Queues(n, now)
+	if RunningQueueMove(n) == nil && slices.ContainsFunc(n.GetDaemons(), (*v1.DaemonReport).GetMovesQueue) {
+		all = append(all, reasons.New(reasons.QueueMayMove, "node", n.GetId()))
 	}
 	return all
 }

@@ -1,7 +1,6 @@
 package drain
 
 import (
-	"encoding/json"
 	"fmt"
 	"net"
 	"os"
@@ -36,9 +35,8 @@ type nodeQueue struct {
 
 type queueMove struct {
 	Progress struct {
-		State                 string
-		Total, Left, Released int
-		RelayRefused          bool `json:"relay_refused"`
+		State                       string
+		Total, Left, Held, Released int
 	}
 }
 
@@ -83,9 +81,9 @@ func (s *senders) send(word, domain string, count int) (recipients []string) {
 	return recipients
 }
 
-// settings returns the names and the contents of the config files of out-1.
+// settings returns the names and the contents of the config files of all nodes.
 func (s *senders) settings() (all string) {
-	names, _ := filepath.Glob(filepath.Join(s.postfix["out-1"].Dir, "*.*"))
+	names, _ := filepath.Glob(filepath.Join(s.Dir, "out-*", "*.cf"))
 	for _, name := range names {
 		text, _ := os.ReadFile(name)
 		all += name + "\n" + string(text)
@@ -94,8 +92,8 @@ func (s *senders) settings() (all string) {
 }
 
 // newMovers returns two nodes with the preset postfix and the same name. out-1 never tries a message
-// again by itself, and the server of slow.test never answers it. out-2 takes a second for each
-// message.
+// again by itself, and the server of slow.test never answers it. out-2 relays for nobody, and would
+// add a copy to each new message.
 func newMovers(t *testing.T, network *netns.Network) *senders {
 	tarpit, err := net.Listen("tcp", net.JoinHostPort(netns.Hub, "26"))
 	if err != nil {
@@ -103,7 +101,7 @@ func newMovers(t *testing.T, network *netns.Network) *senders {
 	}
 	t.Cleanup(func() { _ = tarpit.Close() })
 	return newSendersWith(t, network, 2, 25, func(id string, postfix *daemons.Instance, d *filev1.DaemonConfig) {
-		more := "smtpd_data_restrictions = sleep 1\n"
+		more := "mynetworks = 127.0.0.0/8\nalways_bcc = archive@remote.test\n"
 		if id == "out-1" {
 			more = "queue_run_delay = 1h\nminimal_backoff_time = 1h\nmaximal_backoff_time = 1h\nsmtp_helo_timeout = 20s\n" +
 				"transport_maps = inline:{slow.test=smtp:[" + netns.Hub + "]:26}" // no end of line
@@ -132,7 +130,7 @@ func TestAQueueMovesAndADrainDeliversIt(t *testing.T) {
 
 func TestAQueueMovesWhileTargetAndAgentAreKilled(t *testing.T) {
 	require.Slow(t)
-	moveQueue(t, 250, 50, 200)
+	moveQueue(t, 1750, 50, 200)
 }
 
 // moveQueue moves messages that are deferred, held, and waiting for a slow server. With the last
@@ -159,6 +157,9 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 	})
 	recovered := s.send("soon", "remote.test", 2)
 	recipients = slices.Concat(recipients, s.send("later", "remote.test", deferred), s.send("slow", "slow.test", slow))
+	listed := time.Now()
+	s.until("out-1", "the list is current", func(n nodeQueue) bool { return n.Daemons[0].Queue.Messages == total+len(recovered) })
+	t.Log("the list was current after", time.Since(listed))
 	if r := s.CLI("queue", "move", "out-1", "--to", "out-2"); r.Code != 1 {
 		t.Errorf("a node that takes mail moved its queue: %s", r)
 	}
@@ -171,7 +172,8 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 		return n.Daemons[0].Version != "" && q.Messages >= total && q.Held == held && strings.Contains(q.Destinations[0].LastError, "come back later")
 	})
 	s.Until(bound, "status names the queue as the cause", func(status *cluster.Status) error {
-		if !status.Sentences.Include("NODE_DRAINING", "out-1", "queue") || !status.Sentences.Include("QUEUE_LEFT", "out-1") {
+		if !status.Sentences.Include("NODE_DRAINING", "out-1", "queue") || !status.Sentences.Include("QUEUE_LEFT", "out-1") ||
+			!status.Sentences.Include("QUEUE_MAY_MOVE", "out-1") {
 			return fmt.Errorf("%v", status.Sentences)
 		}
 		return nil
@@ -179,44 +181,26 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 	t.Log(s.CLI("queue", "list").OK(t), s.CLI("status"), s.CLI("node", "get", "out-1"))
 
 	s.serves("out-2")
-	s.relayFor("127.0.0.0/8")
-	var move queueMove
-	r := s.CLI("queue", "move", "out-1", "--to", "out-2", "-o", "json")
-	if err := json.Unmarshal([]byte(r.Stdout), &move); err != nil || r.Code != 1 || !move.Progress.RelayRefused {
-		t.Fatalf("a target that does not relay: %s", r)
-	}
-	t.Log(r)
-	if n := strings.Count(s.tool("out-1", "postqueue", "-j"), `"hold"`); n != held || s.settings() != before {
-		t.Fatalf("after a failed move, %d are held:\n%s", n, s.settings())
-	}
-	s.left("out-1", total)
-
-	s.relayFor("static:all")
-	began, mayDouble := time.Now(), 0
+	began := time.Now()
 	if slow > 0 {
-		begin := func() {
-			if r := s.CLI("queue", "move", "out-1", "--to", "out-2", "--timeout", "5s"); r.Code != 3 {
-				t.Fatalf("a move that takes longer than its command waits: %s", r)
-			}
-		}
-		begin()
-		s.CLI("queue", "move", "out-1", "--cancel").OK(t)
-		s.until("out-1", "a cancelled move puts the settings back", func(n nodeQueue) bool {
-			return n.Move.Progress.State == "cancelled" && s.settings() == before
-		})
-		begin()
-		s.killTargetAndAgent(total)
-		mayDouble = 20 // the deliveries that Postfix makes at the same time
-	} else {
-		s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held").OK(t)
-		if list := s.tool("out-1", "postqueue", "-j"); strings.Count(list, `"hold"`) != held || strings.Count(list, "\n") != held {
-			t.Fatalf("after a move with --keep-held:\n%s", list)
-		}
+		s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held", "--timeout", "1s")
+		s.killTargetAndAgent(total - held)
 	}
-	t.Log(s.CLI("queue", "move", "out-1", "--to", "out-2").OK(t), time.Since(began))
+	t.Log(s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held").OK(t), time.Since(began))
+	if list := s.tool("out-1", "postqueue", "-j"); strings.Count(list, `"hold"`) != held || strings.Count(list, "\n") != held {
+		t.Fatalf("after a move with --keep-held:\n%s", list)
+	}
+	var move queueMove
+	if err := s.JSON(&move, "queue", "move", "out-1", "--to", "out-2"); err != nil || move.Progress.Held != held || move.Progress.Released != 0 {
+		t.Fatalf("a move of held messages: %+v, %v", move, err)
+	}
 	if list := s.tool("out-1", "postqueue", "-j"); list != "" || s.settings() != before {
 		t.Fatalf("after the move:\n%s\n%s", list, s.settings())
 	}
+	if n := strings.Count(s.tool("out-2", "postqueue", "-j"), `"hold"`); n != held {
+		t.Errorf("the target holds %d messages", n)
+	}
+	s.tool("out-2", "postsuper", "-H", "ALL")
 	s.CLI("node", "drain", "out-1", "--wait").OK(t)
 	s.inbox.accept("")
 	cluster.Until(t, bound, "the target delivers everything", func() error {
@@ -226,18 +210,9 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 		return s.inbox.missing(recipients)
 	})
 	twice := s.inbox.twice()
-	if t.Logf("%d messages, 0 lost, 0 left behind, %d twice", total, len(twice)); len(twice) > mayDouble {
-		t.Errorf("arrived twice: %q", twice)
+	if t.Logf("%d messages, 0 lost, 0 left behind, %d twice", total, len(twice)); len(twice) > 0 || s.inbox.missing([]string{"archive@remote.test"}) == nil {
+		t.Errorf("arrived twice: %q; or the target has added a copy", twice)
 	}
-}
-
-// relayFor sets mynetworks of out-2. Its agent must see the new file, and then the reload.
-func (s *senders) relayFor(networks string) {
-	s.t.Helper()
-	s.tool("out-2", "postconf", "-e", "mynetworks="+networks)
-	s.until("out-2", "the config is newer", func(n nodeQueue) bool { return n.Daemons[0].ChangedConfig != "" })
-	s.tool("out-2", "postfix", "reload")
-	s.until("out-2", "the reload took it up", func(n nodeQueue) bool { return n.Daemons[0].ChangedConfig == "" })
 }
 
 // killTargetAndAgent kills all processes of out-2, and later the agent of out-1, while messages move.

@@ -13,6 +13,8 @@ const (
 	QueueNotFlushed   = "QUEUE_NOT_FLUSHED"
 	QueueMoving       = "QUEUE_MOVING"
 	QueueRelayRefused = "QUEUE_RELAY_REFUSED"
+	QueueStays        = "QUEUE_STAYS"
+	QueueMayMove      = "QUEUE_MAY_MOVE"
 )
 
 var daemonTexts = map[string]string{
@@ -32,7 +34,25 @@ var daemonTexts = map[string]string{
 	QueueMoving:      `the queue of {{.node}} moves to {{.to}}{{with .messages}}, {{plural . "message"}} left{{end}}`,
 	QueueRelayRefused: `{{.to}} refuses to relay mail for {{.node}}{{with .details}} ({{join . "; "}}){{end}}; ` +
 		`fix: let {{.to}} relay for the address of {{.node}}, in Postfix with mynetworks, and move the queue again`,
+	QueueMayMove: "to hand the queue of {{.node}} to another node, run `roster queue move {{.node}} --to NODE`",
+	QueueStays:   `{{plural .messages "message"}}{{with .ids}} ({{list .}}){{end}} cannot move from {{.node}}: ` + staysBecause,
 }
+
+// staysBecause is the part of QueueStays that has the cause and its fix.
+const staysBecause = `{{if eq .why "filter"}}the mail waits for the content filter {{.detail}}, which the target does not have; ` +
+	`fix: repair the filter, or choose a target with the same content_filter` +
+	`{{else if eq .why "mailbox"}}the mail for {{.detail}} is delivered on this host, and the target does not have the same store; ` +
+	`fix: repair the delivery, or choose a target with the same storage` +
+	`{{else if eq .why "route"}}the target would deliver the mail for {{.detail}} to another place; fix: choose a target with the same domains and transports` +
+	`{{else if eq .why "requiretls"}}the sender asked for REQUIRETLS, which a move would drop; fix: let this node deliver the mail` +
+	`{{else if eq .why "option"}}the mail has a property that a move would drop ({{.detail}}); fix: let this node deliver the mail` +
+	`{{else if eq .why "pickup"}}Postfix has not taken the mail from sendmail yet; fix: repair the milter in non_smtpd_milters, or see the log of pickup` +
+	`{{else if eq .why "held"}}the mail is held, and the target cannot hold it; fix: add --keep-held or --release-held` +
+	`{{else if eq .why "expanded"}}aliases or automatic copies were applied, and the target could apply them again; ` +
+	`fix: choose a target with the preset postfix and a current agent` +
+	"{{else if eq .why \"doubt\"}}{{.detail}} may have the mail already, so it is held; fix: move the queue to {{.detail}} again. " +
+	"If the mail still stays, read the log there, and run `postsuper -d ID` if it arrived, or else `postsuper -H ID`" +
+	`{{else}}the target refuses the mail{{with .detail}} ({{.}}){{end}}; fix: correct the target, or choose another one{{end}}`
 
 // lateBecause is the part of NodeDraining that says why a drain has passed its deadline.
 const lateBecause = `{{with .why}}, but {{if eq . "floor"}}a floor would break{{else if eq . "queue"}}its queue is not empty` +

@@ -113,7 +113,7 @@ var refusalTexts = map[string]string{
 		"{{else if eq .why \"serves\"}}the node still serves {{or .service \"SMTP\"}}, and could get the messages back; fix: run `roster node drain {{.node}}` first" +
 		"{{else}}its agent knows no way to move {{with .daemon}}that of daemon {{.}}{{else}}it{{end}}; fix: upgrade the agent, and give the daemon the preset postfix or a command `move_queue`{{end}}",
 	QueueTargetUnfit: `{{.node}} cannot take the queue, because {{if eq .why "same"}}it has the queue{{else if eq .why "drains"}}it is drained, or its own queue moves` +
-		`{{else if eq .why "sends"}}it is not ready for smtp-outbound{{else}}it has no ready SMTP endpoint without implicit TLS and without a PROXY header{{end}}; fix: choose another node`,
+		`{{else if eq .why "sends"}}it is not ready for smtp-outbound{{else}}it has no ready SMTP endpoint that other hosts reach without implicit TLS and without a PROXY header{{end}}; fix: choose another node`,
 	QueueMoveRuns: "the queue of {{.node}} already moves to {{.to}}; fix: wait, or run `roster queue move {{.node}} --cancel`",
 	NoQueueMove:   `no queue of {{.node}} moves`,
 }

@@ -234,7 +234,9 @@ func (s *Queues) MoveQueue(ctx context.Context, r *v1.MoveQueueRequest) (*v1.Mov
 	if err := cmp.Or(requireID("node", r.GetId()), requireID("target node", r.GetTo())); err != nil {
 		return nil, err
 	}
-	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.MoveQueue{Id: r.GetId(), To: r.GetTo(), Daemon: r.GetDaemon(), KeepHeld: r.GetKeepHeld()})
+	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.MoveQueue{
+		Id: r.GetId(), To: r.GetTo(), Daemon: r.GetDaemon(), KeepHeld: r.GetKeepHeld(), ReleaseHeld: r.GetReleaseHeld(),
+	})
 	return &v1.MoveQueueResponse{Index: result.GetIndex()}, err
 }
 

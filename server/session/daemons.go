@@ -45,8 +45,8 @@ func daemonsDiffer(node *v1.Node, beat *v1.Heartbeat) (most difference) {
 		case !proto.Equal(known, rest):
 			return diffState
 		case proto.Equal(known.GetQueue(), r.GetQueue()):
-		case (known.GetQueue() == nil) != (r.GetQueue() == nil) && (drains || node.GetSettings().GetDrain() != nil):
-			return diffState // an operator waits for it
+		case countsOf(known.GetQueue()) != countsOf(r.GetQueue()):
+			return diffState // the agent limits how often it lists the queue
 		case drains:
 			most = max(most, diffTexts)
 		default:
@@ -54,6 +54,10 @@ func daemonsDiffer(node *v1.Node, beat *v1.Heartbeat) (most difference) {
 		}
 	}
 	return most
+}
+
+func countsOf(q *v1.QueueSummary) [3]uint32 {
+	return [3]uint32{q.GetMessages(), q.GetDeferred(), q.GetHeld()}
 }
 
 // mayAdmit reports whether a daemon of a node waits for its store, and nothing is in its way any

@@ -75,6 +75,7 @@ type Hub struct {
 	sets       setRate
 	spare      spareGoroutines
 	common     atomic.Pointer[common]
+	moves      atomic.Pointer[queueMoves]
 	scaled     atomic.Pointer[scaled]
 
 	mu       sync.Mutex

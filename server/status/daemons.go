@@ -98,8 +98,12 @@ func seriesConflicts(nodes []*v1.Node) (all []*v1.Reason, danger bool) {
 func (t *sentenceWriter) addQueues() {
 	var all []*v1.Reason
 	for _, n := range slice.Filter(t.f.nodes, record.Live) {
-		if record.Ending(n).Queued > 0 {
-			all = append(all, record.Queues(n, t.in.Now)...)
+		if awaited := record.AwaitedQueues(n, t.in.Now); len(awaited) > 0 {
+			all = append(all, awaited...)
+		} else {
+			for _, d := range n.GetDaemons() { // such messages wait for an operator, also without a drain
+				all = append(all, record.QueueStays(n, d.GetQueue().GetInDoubt())...)
+			}
 		}
 		if m := record.RunningQueueMove(n); m != nil {
 			all = append(all, reasons.With(reasons.New(reasons.QueueMoving, "node", n.GetId(), "to", m.GetTo(),

@@ -33,6 +33,7 @@ type message struct {
 	Queue      string `json:"queue_name"`
 	ID         string `json:"queue_id"`
 	Arrival    int64  `json:"arrival_time"`
+	Expired    bool   `json:"forced_expire"`
 	Recipients []struct {
 		Address string `json:"address"`
 		Reason  string `json:"delay_reason"`
@@ -45,6 +46,8 @@ type entry struct {
 	arrival int64
 	// A message that is neither held nor deferred is being delivered, or soon will be.
 	held, deferred bool
+	// Postfix is delivering it, has yet to take it from sendmail, or must return it to its sender.
+	delivering, submitted, expired bool
 	// reasons has the last error for each domain of its recipients. It may be empty.
 	reasons map[string]string
 }
@@ -83,7 +86,10 @@ func readListing(r io.Reader) (l listing, err error) {
 			continue // it went to another folder meanwhile
 		}
 		seen[m.ID] = m.ID != ""
-		e := entry{id: m.ID, arrival: m.Arrival, held: m.Queue == "hold", deferred: m.Queue == "deferred", reasons: make(map[string]string)}
+		e := entry{
+			id: m.ID, arrival: m.Arrival, held: m.Queue == "hold", deferred: m.Queue == "deferred", reasons: make(map[string]string),
+			delivering: m.Queue == "active", submitted: m.Queue == "maildrop", expired: m.Expired,
+		}
 		for _, to := range m.Recipients {
 			domain := ""
 			if at := strings.LastIndex(to.Address, "@"); at >= 0 {

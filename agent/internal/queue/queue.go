@@ -1,8 +1,7 @@
 // Package queue looks after the queue that a daemon has on this host's disk. It says what waits
-// there, asks the daemon to deliver it during a drain, and moves it to another node when an
-// operator orders that. It runs only commands from the agent's config, and Postfix's own tools. It
-// must not know members, or how a daemon is started. Begin reading at Keeper.Run. All methods are
-// safe for concurrent use.
+// there, asks the daemon to deliver it during a drain, and decides when messages move to or
+// from another node. Package handover or a command moves them. It must not know members, or how a
+// daemon is started. Begin reading at Keeper.Run. All methods are safe for concurrent use.
 package queue
 
 import (
@@ -10,11 +9,14 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/daemon/command"
+	"roster/agent/internal/handover"
+	"roster/internal/slice"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -22,11 +24,14 @@ import (
 const (
 	// roundEvery is the pause between two rounds of work.
 	roundEvery = time.Second
-	// listEvery and listDrainEvery are the shortest pauses between two listings. A listing takes at
-	// most one part in listShare of the time.
+	// listEvery and listDrainEvery are the usual pauses between two listings; see listIsDue. A listing
+	// takes at most one part in listShare of the time.
 	listEvery      = 15 * time.Second
 	listDrainEvery = 3 * time.Second
 	listShare      = 10
+	earlyListings  = 20
+	// passesWithin is the age from which a message that is being delivered counts as waiting.
+	passesWithin = 5 * time.Second
 	// The pause between two flushes is flushEvery, and flushEach for each message, up to
 	// flushAtLeast. Each flush tries every deferred message, and remote servers limit attempts.
 	flushEvery   = 30 * time.Second
@@ -43,7 +48,9 @@ type Config struct {
 	Postfix string
 	// Report gets each summary and each progress of a move. Both may be nil.
 	Report func(*v1.QueueSummary, *v1.QueueMoveProgress)
-	Logger *slog.Logger
+	// ReportEntry gets the state of the entry for other nodes' messages, if the daemon has one.
+	ReportEntry func(*v1.QueueHandover)
+	Logger      *slog.Logger
 }
 
 // State is what the daemon's worker knows.
@@ -62,49 +69,56 @@ type State struct {
 // Keeper looks after one queue.
 type Keeper struct {
 	c       Config
-	carrier carrier // nil if the queue cannot move
+	postfix handover.Postfix
+	// key is nil unless the agent hands messages over itself.
+	key *handover.Key
+	// changing is true while the daemon's settings may be those of a move by an agent of 0.2.0.
+	changing atomic.Bool
 
 	mu    sync.Mutex
 	state State
-	order *v1.QueueMove
-	// changing is true while the daemon's settings may be those of a move.
-	changing bool
+	heard heard
 
 	// Only Run uses the other fields.
 	summary             *v1.QueueSummary
 	listedAt, flushedAt time.Time
 	listTook            time.Duration
-	flushError          string
-	move                *move
+	// listedAs is State.Queued at the last listing. From earlyAt, all early listings are available again.
+	listedAs   *uint32
+	earlyAt    time.Time
+	flushError string
+	move       *move
+	// doubts has the messages that another node may have, by id. settledAt is when they were found.
+	doubts    map[string]*handover.Stay
+	settledAt time.Time
+}
+
+// heard is what a member with a leader has last said about the daemon's queue.
+type heard struct {
+	time    time.Time
+	order   *v1.QueueMove
+	target  *v1.QueueHandover
+	sources []*v1.QueueSource
 }
 
 // New returns a keeper. It starts nothing.
 func New(c Config) *Keeper {
-	k := &Keeper{c: c}
-	if len(c.Move) > 0 {
-		k.carrier = commandCarrier{c.Runner, c.Move}
-	} else if c.Postfix != "" {
-		k.carrier = &postfix{runner: c.Runner, folder: c.Postfix}
+	k := &Keeper{c: c, postfix: handover.Postfix{Runner: c.Runner, Folder: c.Postfix}}
+	if c.Postfix != "" && len(c.Move) == 0 {
+		var err error
+		if k.key, err = handover.NewKey(); err != nil {
+			c.Logger.Error("cannot make a key; the queue cannot move", "error", err)
+		}
 	}
-	k.changing = k.carrier != nil && k.carrier.begun()
+	k.changing.Store(leftover{k.postfix}.exists())
 	return k
 }
 
 // Moves reports whether the queue can move to another node.
-func (k *Keeper) Moves() bool { return k.carrier != nil }
+func (k *Keeper) Moves() bool { return len(k.c.Move) > 0 || k.key != nil }
 
 // Changing reports whether the daemon's config files may have the settings of a move.
-func (k *Keeper) Changing() bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.changing
-}
-
-func (k *Keeper) setChanging(is bool) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.changing = is
-}
+func (k *Keeper) Changing() bool { return k.changing.Load() }
 
 // Observe tells the keeper the state of the daemon.
 func (k *Keeper) Observe(s State) {
@@ -113,22 +127,45 @@ func (k *Keeper) Observe(s State) {
 	k.state = s
 }
 
-// Follow tells the keeper which move must run. Nil ends a move.
-func (k *Keeper) Follow(order *v1.QueueMove) {
+// Hear tells the keeper which queues must move from and to its daemon.
+func (k *Keeper) Hear(ack *v1.HeartbeatAck) {
+	if !ack.GetHasLeader() { // such a member may have an old state
+		return
+	}
+	name := k.c.Runner.Spec.Name
+	h := heard{time: time.Now(), sources: slice.Filter(ack.GetQueueSources(), func(s *v1.QueueSource) bool { return s.GetToDaemon() == name })}
+	if ack.GetQueueMove().GetDaemon() == name {
+		h.order, h.target = ack.GetQueueMove(), ack.GetQueueTarget()
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.order = order
+	k.heard = h
 }
 
-// Run works until ctx ends. It first takes back the settings of a move that an earlier agent
-// process has left, and takes back its own before it returns.
+func (k *Keeper) stateNow() State {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.state
+}
+
+func (k *Keeper) heardNow() heard {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.heard
+}
+
+// Run works until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
-	defer k.restore(ctx)
-	for k.restore(ctx); pause.For(ctx, roundEvery); {
-		k.mu.Lock()
-		s, order := k.state, k.order
-		k.mu.Unlock()
-		if !k.followOrder(ctx, s, order) {
+	var entry sync.WaitGroup
+	defer entry.Wait()
+	if k.key != nil {
+		entry.Go(func() { k.keepEntry(ctx) })
+	}
+	defer k.dropMove()
+	for k.settle(ctx); pause.For(ctx, roundEvery); {
+		s := k.stateNow()
+		if k.removeLeftover(ctx); !k.followOrder(ctx, s, k.heardNow().order) {
+			k.settle(ctx)
 			k.flush(ctx, s)
 			k.summarize(ctx, s)
 		}
@@ -136,6 +173,30 @@ func (k *Keeper) Run(ctx context.Context) {
 			k.c.Report(k.summary, k.move.reported())
 		}
 	}
+}
+
+func (k *Keeper) removeLeftover(ctx context.Context) {
+	if !k.Changing() {
+		return
+	}
+	old := leftover{k.postfix}
+	if err := old.remove(ctx); err != nil {
+		k.c.Logger.Error("cannot take back the settings of a queue's move; retrying", "error", err)
+	}
+	k.changing.Store(old.exists())
+}
+
+// settle finishes the handovers that an ended move or an earlier agent process has left.
+func (k *Keeper) settle(ctx context.Context) {
+	if k.key == nil || !k.listedAt.IsZero() && time.Since(k.settledAt) < listEvery {
+		return
+	}
+	doubts, err := k.postfix.Settle(ctx, nil)
+	if k.settledAt = time.Now(); err != nil {
+		k.c.Logger.Error("cannot finish the handover of a message; retrying", "error", err)
+		return
+	}
+	k.doubts = doubts
 }
 
 // flush asks the daemon to deliver its queue, at the start of a drain and then from time to time.
@@ -160,26 +221,48 @@ func (k *Keeper) flush(ctx context.Context, s State) {
 
 // summarize updates k.summary if that is due.
 func (k *Keeper) summarize(ctx context.Context, s State) {
-	every := listEvery
-	if s.Drains {
-		every = listDrainEvery
-	}
-	switch {
+	switch now := time.Now(); {
 	case isZero(s.Queued) || s.Queued == nil && !s.Running:
-		k.summary, k.listedAt = nil, time.Time{}
+		k.summary, k.listedAs = nil, nil
 		return
 	case len(k.c.List) == 0:
 		k.summary = &v1.QueueSummary{}
-	case !k.listedAt.IsZero() && time.Since(k.listedAt) < max(every, listShare*k.listTook):
+	case !k.listIsDue(s, now):
 		return
 	default:
-		if l, err := k.list(ctx); err == nil && !s.Drains && l.count(isDeferred)+l.count(isHeld) == 0 {
+		l, err := k.list(ctx)
+		waits := func(e entry) bool { return !isActive(e) || now.Sub(time.Unix(e.arrival, 0)) > passesWithin }
+		if err == nil && !s.Drains && l.count(waits) == 0 {
 			k.summary = &v1.QueueSummary{} // mail that only passes through is not worth an entry of the log
 		}
+		if k.listedAs = s.Queued; l.count(isActive) > 0 {
+			k.listedAs = nil // these messages change their state without a new count
+		}
+		k.summary.InDoubt = countStays(l.entries, func(e entry) *handover.Stay { return k.doubts[e.id] })
 	}
 	if k.summary.FlushError = k.flushError; proto.Size(k.summary) == 0 {
 		k.summary = nil
 	}
+}
+
+// listIsDue reports whether the queue must be listed now. A queue that has changed is listed at
+// once. Each listing can become an entry of the log, so that happens only earlyListings times in a
+// row, and once more for each listEvery without it.
+func (k *Keeper) listIsDue(s State, now time.Time) bool {
+	every, since := listEvery, now.Sub(k.listedAt)
+	if s.Drains {
+		every = listDrainEvery
+	}
+	changed := s.Queued != nil && (k.listedAs == nil || *k.listedAs != *s.Queued)
+	owed := max(0, k.earlyAt.Sub(now))
+	early := changed && owed <= (earlyListings-1)*listEvery
+	if since < listShare*k.listTook || since < every && !early {
+		return false
+	}
+	if changed {
+		k.earlyAt = now.Add(min(owed+listEvery, earlyListings*listEvery))
+	}
+	return true
 }
 
 // list lists the queue, and updates k.summary.

@@ -11,6 +11,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
+	"roster/agent/internal/handover"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -48,20 +49,69 @@ func TestOnlyTheTargetsOwnRefusalEndsAMove(t *testing.T) {
 	}
 }
 
-func TestABlockLeavesTheRestOfAFileAsItIs(t *testing.T) {
-	for _, c := range []struct{ before, added, after string }{{"a = 1\n", "", "a = 1\n"}, {"a = 1", "", "a = 1"}, {"a = 1", "b = 2\n", "a = 1\nb = 2\n"}} {
-		if got := withoutBlock(c.before + blockBegin + "x = 1\n" + blockEnd + c.added); got != c.after {
+func TestTheLinesOfAnOldMoveLeaveTheRestOfAFileAsItIs(t *testing.T) {
+	for _, c := range []struct{ before, added, after string }{
+		{"a = 1\n", "", "a = 1\n"}, {"a = 1", "", "a = 1"}, {"a = 1", "b = 2\n", "a = 1\nb = 2\n"},
+		{"#roster-move# x=0,\n# note\n#roster-move#   more\n", "", "x=0,\n# note\n  more\n"},
+	} {
+		if got := withoutOldBlock(c.before + oldBlockBegin + "x = 1\n" + oldBlockEnd + c.added); got != c.after {
 			t.Errorf("%q, want %q", got, c.after)
 		}
 	}
-	const own = "x=0,\n# note\n\n  more\nxy = 2\n  less\nx = 3"
-	with := withBlock(own, "x = 1\n")
-	if want := aside + "x=0,\n# note\n\n" + aside + "  more\nxy = 2\n  less\n" + aside + "x = 3" + blockBegin; !strings.HasPrefix(with, want) || withoutBlock(with) != own {
-		t.Errorf("a setting that is replaced: %q", with)
+}
+
+func TestAQueueThatHasChangedIsListedAtOnceButNotWithoutEnd(t *testing.T) {
+	now := time.Now()
+	k := &Keeper{listedAt: now, listedAs: new(uint32(1))}
+	if now = now.Add(time.Second); k.listIsDue(State{Queued: new(uint32(1))}, now) {
+		t.Error("the same count is listed again")
 	}
-	for _, host := range []string{"", "a\nmynetworks = static:all", "$myhostname", "a]:25 b"} {
-		if _, err := settingsFor(&v1.QueueMove{Host: host, Port: 25}, "t", []string{"h", "d", "", "h"}, ""); err == nil {
-			t.Errorf("%q is used as a host", host)
+	listings := 0
+	for i := range 3600 {
+		if now = now.Add(time.Second); k.listIsDue(State{Queued: new(uint32(50 + i))}, now) {
+			k.listedAt, listings = now, listings+1
+		} else if i < earlyListings {
+			t.Fatalf("change %d is not listed", i)
+		}
+	}
+	if most := earlyListings + int(time.Hour/listEvery) + 1; listings > most {
+		t.Errorf("%d listings in an hour, want at most %d", listings, most)
+	}
+}
+
+func TestTheEntryIsOpenOnlyWhileMembersAskForIt(t *testing.T) {
+	now, serving := time.Now(), State{Running: true, Open: true}
+	asked := heard{time: now, sources: []*v1.QueueSource{{Node: "mail-3"}}}
+	for name, c := range map[string]struct {
+		state State
+		heard heard
+		later time.Duration
+		want  int
+	}{
+		"asked":           {serving, asked, time.Second, 1},
+		"not asked":       {serving, heard{time: now}, 0, 0},
+		"without members": {serving, asked, entryLease + time.Second, 0},
+		"in a drain":      {State{Running: true, Open: true, Drains: true}, asked, 0, 0},
+		"stopped":         {State{Open: true}, asked, 0, 0},
+	} {
+		if got, _ := admitted(c.state, c.heard, now.Add(c.later)); len(got) != c.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestAMoveFailsWhenOnlyMessagesAreLeftThatStay(t *testing.T) {
+	now := time.Now()
+	l, _ := readListing(strings.NewReader(line(1, "maildrop", "a@b", "") + line(2, "deferred", "a@b", "") +
+		`{"queue_name":"hold","queue_id":"3","forced_expire":true}` + fmt.Sprintf(`{"queue_name":"maildrop","queue_id":"4","arrival_time":%d}`, now.Unix())))
+	stays := countStays(l.entries, func(e entry) *handover.Stay { return e.stuck(now) })
+	if len(stays) != 2 || stays[0].GetCause() != handover.Option || stays[1].GetCause() != handover.Pickup || stays[1].GetIds()[0] != "1" {
+		t.Fatal(stays)
+	}
+	for left, want := range map[uint32]v1.QueueMoveState{2: failed, 3: running} {
+		m := &move{progress: &v1.QueueMoveProgress{Left: left, Stays: stays}, advanced: now, stuck: sureAfter}
+		if got := m.judge(l); got != want {
+			t.Errorf("with %d left: %v", left, got)
 		}
 	}
 }

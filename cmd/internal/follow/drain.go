@@ -114,7 +114,7 @@ func QueueMoved(ctx context.Context, id string, read ReadNode, progress Progress
 		case err == nil && record.RunningQueueMove(node) == nil:
 			return node, nil
 		case err == nil:
-			left = []string{view.QueueMove(node)}
+			left = view.QueueMoveLines(node)
 			progress(s, left, nil)
 		case ctx.Err() != nil:
 		case Temporary(err):

@@ -99,7 +99,12 @@ func queueDetail(node *v1.Node, daemon string) string {
 	if m := node.GetQueueMove(); m.GetDaemon() == daemon && (record.RunningQueueMove(node) != nil || q != nil && m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED) {
 		return QueueMove(node)
 	}
-	return cmp.Or(q.GetListError(), q.GetFlushError())
+	return cmp.Or(q.GetListError(), q.GetFlushError(), strings.Join(reasons.Texts(record.QueueStays(node, q.GetInDoubt())), "; "))
+}
+
+// QueueMoveLines says how far the last move of a node's queue is, and which messages stay.
+func QueueMoveLines(node *v1.Node) []string {
+	return append([]string{QueueMove(node)}, reasons.Texts(record.QueueStays(node, node.GetQueueMove().GetProgress().GetStays()))...)
 }
 
 // QueueMove says how far the last move of a node's queue is.

@@ -40,10 +40,7 @@ func Left(node *v1.Node, s *v1.Status) (left []string) {
 			left = append(left, reasons.Text(why))
 		}
 	}
-	if record.Ending(node).Queued > 0 {
-		left = append(left, reasons.Texts(record.Queues(node, time.Time{}))...) // an age would change the line all the time
-	}
-	return left
+	return append(left, reasons.Texts(record.AwaitedQueues(node, time.Time{}))...) // an age would change the line all the time
 }
 
 // Runs reports whether a service still runs.

@@ -139,7 +139,7 @@ func nodeSentences(node *v1.Node, settings *v1.NodeSettings) (all []string) {
 	}
 	all = append(all, reasons.Texts(record.Queues(node, time.Now()))...)
 	if record.RunningQueueMove(node) != nil {
-		say("%s", QueueMove(node))
+		all = append(all, QueueMoveLines(node)...)
 	}
 	if node.GetFlaps() > 1 {
 		say("came back %d times lately, last at %s", node.GetFlaps(), word.Time(node.GetReturnTime()))

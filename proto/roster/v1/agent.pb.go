@@ -791,7 +791,11 @@ type HeartbeatAck struct {
 	// The answers to the daemons' store_use, as far as they are stored.
 	StoreAnswers []*StoreAnswer `protobuf:"bytes,71,rep,name=store_answers,json=storeAnswers,proto3" json:"store_answers,omitempty"`
 	// The move of a queue that the agent must work on. Null if none runs.
-	QueueMove     *QueueMove `protobuf:"bytes,72,opt,name=queue_move,json=queueMove,proto3" json:"queue_move,omitempty"`
+	QueueMove *QueueMove `protobuf:"bytes,72,opt,name=queue_move,json=queueMove,proto3" json:"queue_move,omitempty"`
+	// What the target of that move reports, if the move has a to_daemon.
+	QueueTarget *QueueHandover `protobuf:"bytes,73,opt,name=queue_target,json=queueTarget,proto3" json:"queue_target,omitempty"`
+	// The nodes whose messages the agent must take. It takes those of no other.
+	QueueSources  []*QueueSource `protobuf:"bytes,74,rep,name=queue_sources,json=queueSources,proto3" json:"queue_sources,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -899,6 +903,20 @@ func (x *HeartbeatAck) GetStoreAnswers() []*StoreAnswer {
 func (x *HeartbeatAck) GetQueueMove() *QueueMove {
 	if x != nil {
 		return x.QueueMove
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetQueueTarget() *QueueHandover {
+	if x != nil {
+		return x.QueueTarget
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetQueueSources() []*QueueSource {
+	if x != nil {
+		return x.QueueSources
 	}
 	return nil
 }
@@ -1034,7 +1052,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xa6\x04\n" +
+	"expireTime\"\xa0\x05\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1048,7 +1066,9 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\rguards_stores\x18F \x01(\bR\fguardsStores\x12;\n" +
 	"\rstore_answers\x18G \x03(\v2\x16.roster.v1.StoreAnswerR\fstoreAnswers\x123\n" +
 	"\n" +
-	"queue_move\x18H \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x1a:\n" +
+	"queue_move\x18H \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x12;\n" +
+	"\fqueue_target\x18I \x01(\v2\x18.roster.v1.QueueHandoverR\vqueueTarget\x12;\n" +
+	"\rqueue_sources\x18J \x03(\v2\x16.roster.v1.QueueSourceR\fqueueSources\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
@@ -1093,6 +1113,8 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
 	(*StoreAnswer)(nil),           // 19: roster.v1.StoreAnswer
 	(*QueueMove)(nil),             // 20: roster.v1.QueueMove
+	(*QueueHandover)(nil),         // 21: roster.v1.QueueHandover
+	(*QueueSource)(nil),           // 22: roster.v1.QueueSource
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
@@ -1116,13 +1138,15 @@ var file_roster_v1_agent_proto_depIdxs = []int32{
 	9,  // 18: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
 	19, // 19: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
 	20, // 20: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
-	0,  // 21: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 22: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	22, // [22:23] is the sub-list for method output_type
-	21, // [21:22] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	21, // 21: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
+	22, // 22: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
+	0,  // 23: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 24: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	24, // [24:25] is the sub-list for method output_type
+	23, // [23:24] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }

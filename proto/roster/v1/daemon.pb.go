@@ -50,7 +50,10 @@ type DaemonReport struct {
 	// The last move that this agent process worked on. See Node.queue_move.
 	Move *QueueMoveProgress `protobuf:"bytes,11,opt,name=move,proto3" json:"move,omitempty"`
 	// Null unless the daemon is a Stalwart that uses a shared store, or asks to.
-	StoreUse      *StoreUse `protobuf:"bytes,12,opt,name=store_use,json=storeUse,proto3" json:"store_use,omitempty"`
+	StoreUse *StoreUse `protobuf:"bytes,12,opt,name=store_use,json=storeUse,proto3" json:"store_use,omitempty"`
+	// Null unless the daemon is a Postfix whose messages the agent can hand to
+	// another agent.
+	Handover      *QueueHandover `protobuf:"bytes,13,opt,name=handover,proto3" json:"handover,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -165,6 +168,13 @@ func (x *DaemonReport) GetMove() *QueueMoveProgress {
 func (x *DaemonReport) GetStoreUse() *StoreUse {
 	if x != nil {
 		return x.StoreUse
+	}
+	return nil
+}
+
+func (x *DaemonReport) GetHandover() *QueueHandover {
+	if x != nil {
+		return x.Handover
 	}
 	return nil
 }
@@ -303,7 +313,7 @@ var File_roster_v1_daemon_proto protoreflect.FileDescriptor
 
 const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a\x15roster/v1/queue.proto\"\xbe\x03\n" +
+	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a\x15roster/v1/queue.proto\"\xf4\x03\n" +
 	"\fDaemonReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x18\n" +
@@ -318,7 +328,8 @@ const file_roster_v1_daemon_proto_rawDesc = "" +
 	" \x01(\bR\n" +
 	"movesQueue\x120\n" +
 	"\x04move\x18\v \x01(\v2\x1c.roster.v1.QueueMoveProgressR\x04move\x120\n" +
-	"\tstore_use\x18\f \x01(\v2\x13.roster.v1.StoreUseR\bstoreUse\"l\n" +
+	"\tstore_use\x18\f \x01(\v2\x13.roster.v1.StoreUseR\bstoreUse\x124\n" +
+	"\bhandover\x18\r \x01(\v2\x18.roster.v1.QueueHandoverR\bhandover\"l\n" +
 	"\bStoreUse\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
 	"\x06series\x18\x02 \x01(\tR\x06series\x12\x16\n" +
@@ -347,16 +358,18 @@ var file_roster_v1_daemon_proto_goTypes = []any{
 	(*StoreAnswer)(nil),       // 2: roster.v1.StoreAnswer
 	(*QueueSummary)(nil),      // 3: roster.v1.QueueSummary
 	(*QueueMoveProgress)(nil), // 4: roster.v1.QueueMoveProgress
+	(*QueueHandover)(nil),     // 5: roster.v1.QueueHandover
 }
 var file_roster_v1_daemon_proto_depIdxs = []int32{
 	3, // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
 	4, // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
 	1, // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	5, // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_daemon_proto_init() }

@@ -99,7 +99,10 @@ type QueueSummary struct {
 	// Why the queue could not be listed. The other fields are empty then.
 	ListError string `protobuf:"bytes,7,opt,name=list_error,json=listError,proto3" json:"list_error,omitempty"`
 	// Why the daemon could not be asked to deliver its queue.
-	FlushError    string `protobuf:"bytes,8,opt,name=flush_error,json=flushError,proto3" json:"flush_error,omitempty"`
+	FlushError string `protobuf:"bytes,8,opt,name=flush_error,json=flushError,proto3" json:"flush_error,omitempty"`
+	// Held messages that another node may have already, because a move was
+	// interrupted.
+	InDoubt       []*QueueStay `protobuf:"bytes,9,rep,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -190,6 +193,13 @@ func (x *QueueSummary) GetFlushError() string {
 	return ""
 }
 
+func (x *QueueSummary) GetInDoubt() []*QueueStay {
+	if x != nil {
+		return x.InDoubt
+	}
+	return nil
+}
+
 // QueueDestination is a domain for which messages wait.
 type QueueDestination struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -260,16 +270,24 @@ type QueueMove struct {
 	// Raft index of the order.
 	Id     uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Daemon string `protobuf:"bytes,2,opt,name=daemon,proto3" json:"daemon,omitempty"`
-	// The node that gets the messages, and the address of its SMTP port.
+	// The node that gets the messages, and the address of its SMTP port. With
+	// to_daemon, the host is where its agent listens, and the port is 0.
 	To   string `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
 	Host string `protobuf:"bytes,4,opt,name=host,proto3" json:"host,omitempty"`
 	Port uint32 `protobuf:"varint,5,opt,name=port,proto3" json:"port,omitempty"`
 	// Held messages stay on the node.
 	KeepHeld bool `protobuf:"varint,6,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
 	// Identity of the operator.
-	Actor         string                 `protobuf:"bytes,7,opt,name=actor,proto3" json:"actor,omitempty"`
-	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	Progress      *QueueMoveProgress     `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
+	Actor      string                 `protobuf:"bytes,7,opt,name=actor,proto3" json:"actor,omitempty"`
+	CreateTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	Progress   *QueueMoveProgress     `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
+	// The Postfix of the target to which its agent gives the messages. Empty: they
+	// go to the SMTP port, and the target treats them as new mail.
+	ToDaemon string `protobuf:"bytes,10,opt,name=to_daemon,json=toDaemon,proto3" json:"to_daemon,omitempty"`
+	// A held message moves only if the target holds it too.
+	StillHeld bool `protobuf:"varint,11,opt,name=still_held,json=stillHeld,proto3" json:"still_held,omitempty"`
+	// Both nodes have their mailboxes in one shared store.
+	SameStore     bool `protobuf:"varint,12,opt,name=same_store,json=sameStore,proto3" json:"same_store,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -367,6 +385,237 @@ func (x *QueueMove) GetProgress() *QueueMoveProgress {
 	return nil
 }
 
+func (x *QueueMove) GetToDaemon() string {
+	if x != nil {
+		return x.ToDaemon
+	}
+	return ""
+}
+
+func (x *QueueMove) GetStillHeld() bool {
+	if x != nil {
+		return x.StillHeld
+	}
+	return false
+}
+
+func (x *QueueMove) GetSameStore() bool {
+	if x != nil {
+		return x.SameStore
+	}
+	return false
+}
+
+// QueueHandover says how an agent hands messages to another agent, and takes
+// theirs.
+type QueueHandover struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// SHA-256 of the public key of this agent process, in hexadecimal.
+	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// The TCP port at which it takes messages. 0 unless a queue moves to it.
+	Port uint32 `protobuf:"varint,2,opt,name=port,proto3" json:"port,omitempty"`
+	// Why it takes no messages although a queue moves to it.
+	Error         string `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueHandover) Reset() {
+	*x = QueueHandover{}
+	mi := &file_roster_v1_queue_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueHandover) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueHandover) ProtoMessage() {}
+
+func (x *QueueHandover) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_queue_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueHandover.ProtoReflect.Descriptor instead.
+func (*QueueHandover) Descriptor() ([]byte, []int) {
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *QueueHandover) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *QueueHandover) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *QueueHandover) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+// QueueSource is a node whose queue moves to the agent that gets this message.
+type QueueSource struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The source's QueueHandover.key.
+	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	// As in QueueMove.
+	ToDaemon      string `protobuf:"bytes,3,opt,name=to_daemon,json=toDaemon,proto3" json:"to_daemon,omitempty"`
+	Host          string `protobuf:"bytes,4,opt,name=host,proto3" json:"host,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueSource) Reset() {
+	*x = QueueSource{}
+	mi := &file_roster_v1_queue_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueSource) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueSource) ProtoMessage() {}
+
+func (x *QueueSource) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_queue_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueSource.ProtoReflect.Descriptor instead.
+func (*QueueSource) Descriptor() ([]byte, []int) {
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *QueueSource) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *QueueSource) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *QueueSource) GetToDaemon() string {
+	if x != nil {
+		return x.ToDaemon
+	}
+	return ""
+}
+
+func (x *QueueSource) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+// QueueStay counts the messages that cannot move unchanged for one cause.
+type QueueStay struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `filter`, `mailbox`, `route`, `requiretls`, `option`, `pickup`, `held`,
+	// `expanded`, `refused` or `doubt`. The manual describes them.
+	Cause    string `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"`
+	Messages uint32 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"`
+	// The queue ids of up to five of them.
+	Ids []string `protobuf:"bytes,3,rep,name=ids,proto3" json:"ids,omitempty"`
+	// For the first of them: the filter, the domain, the option, the other node or
+	// the target's answer.
+	Detail        string `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueStay) Reset() {
+	*x = QueueStay{}
+	mi := &file_roster_v1_queue_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueStay) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueStay) ProtoMessage() {}
+
+func (x *QueueStay) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_queue_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueStay.ProtoReflect.Descriptor instead.
+func (*QueueStay) Descriptor() ([]byte, []int) {
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *QueueStay) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *QueueStay) GetMessages() uint32 {
+	if x != nil {
+		return x.Messages
+	}
+	return 0
+}
+
+func (x *QueueStay) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *QueueStay) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
 // QueueMoveProgress is what an agent reports about a move.
 type QueueMoveProgress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -376,19 +625,24 @@ type QueueMoveProgress struct {
 	// The largest number of messages that had to move, and how many still have to.
 	Total uint32 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
 	Left  uint32 `protobuf:"varint,4,opt,name=left,proto3" json:"left,omitempty"`
-	// The held messages among total. The target does not hold them.
+	// The held messages among total that the target does not hold.
 	Released uint32 `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"`
 	// Why the move waits or has failed. The target may have written this text.
 	LastError string `protobuf:"bytes,6,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
 	// The move failed because the target does not relay mail for this node.
-	RelayRefused  bool `protobuf:"varint,7,opt,name=relay_refused,json=relayRefused,proto3" json:"relay_refused,omitempty"`
+	RelayRefused bool `protobuf:"varint,7,opt,name=relay_refused,json=relayRefused,proto3" json:"relay_refused,omitempty"`
+	// The messages among left that cannot move unchanged. They are reported before
+	// the first message moves. The move fails when only they are left.
+	Stays []*QueueStay `protobuf:"bytes,8,rep,name=stays,proto3" json:"stays,omitempty"`
+	// The held messages among total that the target holds too.
+	Held          uint32 `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueMoveProgress) Reset() {
 	*x = QueueMoveProgress{}
-	mi := &file_roster_v1_queue_proto_msgTypes[3]
+	mi := &file_roster_v1_queue_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -400,7 +654,7 @@ func (x *QueueMoveProgress) String() string {
 func (*QueueMoveProgress) ProtoMessage() {}
 
 func (x *QueueMoveProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_queue_proto_msgTypes[3]
+	mi := &file_roster_v1_queue_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -413,7 +667,7 @@ func (x *QueueMoveProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueMoveProgress.ProtoReflect.Descriptor instead.
 func (*QueueMoveProgress) Descriptor() ([]byte, []int) {
-	return file_roster_v1_queue_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *QueueMoveProgress) GetId() uint64 {
@@ -465,6 +719,20 @@ func (x *QueueMoveProgress) GetRelayRefused() bool {
 	return false
 }
 
+func (x *QueueMoveProgress) GetStays() []*QueueStay {
+	if x != nil {
+		return x.Stays
+	}
+	return nil
+}
+
+func (x *QueueMoveProgress) GetHeld() uint32 {
+	if x != nil {
+		return x.Held
+	}
+	return 0
+}
+
 // The queue to move, and its target.
 type MoveQueueRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -475,15 +743,19 @@ type MoveQueueRequest struct {
 	To string `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
 	// Needed only if several daemons of the node have messages.
 	Daemon string `protobuf:"bytes,4,opt,name=daemon,proto3" json:"daemon,omitempty"`
-	// Leave held messages on the node. Otherwise they move, and their hold ends.
-	KeepHeld      bool `protobuf:"varint,5,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
+	// Leave held messages on the node. Otherwise they move, and the target holds
+	// them. Their hold ends with an agent of 0.2.0, with schema 2, and as a command
+	// `move_queue` decides.
+	KeepHeld bool `protobuf:"varint,5,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
+	// End the hold of the messages that move, so that the target delivers them.
+	ReleaseHeld   bool `protobuf:"varint,6,opt,name=release_held,json=releaseHeld,proto3" json:"release_held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MoveQueueRequest) Reset() {
 	*x = MoveQueueRequest{}
-	mi := &file_roster_v1_queue_proto_msgTypes[4]
+	mi := &file_roster_v1_queue_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -495,7 +767,7 @@ func (x *MoveQueueRequest) String() string {
 func (*MoveQueueRequest) ProtoMessage() {}
 
 func (x *MoveQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_queue_proto_msgTypes[4]
+	mi := &file_roster_v1_queue_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -508,7 +780,7 @@ func (x *MoveQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQueueRequest.ProtoReflect.Descriptor instead.
 func (*MoveQueueRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_queue_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MoveQueueRequest) GetRequestId() string {
@@ -546,6 +818,13 @@ func (x *MoveQueueRequest) GetKeepHeld() bool {
 	return false
 }
 
+func (x *MoveQueueRequest) GetReleaseHeld() bool {
+	if x != nil {
+		return x.ReleaseHeld
+	}
+	return false
+}
+
 // The result of the change.
 type MoveQueueResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -556,7 +835,7 @@ type MoveQueueResponse struct {
 
 func (x *MoveQueueResponse) Reset() {
 	*x = MoveQueueResponse{}
-	mi := &file_roster_v1_queue_proto_msgTypes[5]
+	mi := &file_roster_v1_queue_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -568,7 +847,7 @@ func (x *MoveQueueResponse) String() string {
 func (*MoveQueueResponse) ProtoMessage() {}
 
 func (x *MoveQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_queue_proto_msgTypes[5]
+	mi := &file_roster_v1_queue_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -581,7 +860,7 @@ func (x *MoveQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQueueResponse.ProtoReflect.Descriptor instead.
 func (*MoveQueueResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_queue_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MoveQueueResponse) GetIndex() uint64 {
@@ -602,7 +881,7 @@ type CancelQueueMoveRequest struct {
 
 func (x *CancelQueueMoveRequest) Reset() {
 	*x = CancelQueueMoveRequest{}
-	mi := &file_roster_v1_queue_proto_msgTypes[6]
+	mi := &file_roster_v1_queue_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -614,7 +893,7 @@ func (x *CancelQueueMoveRequest) String() string {
 func (*CancelQueueMoveRequest) ProtoMessage() {}
 
 func (x *CancelQueueMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_queue_proto_msgTypes[6]
+	mi := &file_roster_v1_queue_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -627,7 +906,7 @@ func (x *CancelQueueMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelQueueMoveRequest.ProtoReflect.Descriptor instead.
 func (*CancelQueueMoveRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_queue_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CancelQueueMoveRequest) GetRequestId() string {
@@ -654,7 +933,7 @@ type CancelQueueMoveResponse struct {
 
 func (x *CancelQueueMoveResponse) Reset() {
 	*x = CancelQueueMoveResponse{}
-	mi := &file_roster_v1_queue_proto_msgTypes[7]
+	mi := &file_roster_v1_queue_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -666,7 +945,7 @@ func (x *CancelQueueMoveResponse) String() string {
 func (*CancelQueueMoveResponse) ProtoMessage() {}
 
 func (x *CancelQueueMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_queue_proto_msgTypes[7]
+	mi := &file_roster_v1_queue_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -679,7 +958,7 @@ func (x *CancelQueueMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelQueueMoveResponse.ProtoReflect.Descriptor instead.
 func (*CancelQueueMoveResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_queue_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_queue_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CancelQueueMoveResponse) GetIndex() uint64 {
@@ -693,7 +972,7 @@ var File_roster_v1_queue_proto protoreflect.FileDescriptor
 
 const file_roster_v1_queue_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/queue.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x02\n" +
+	"\x15roster/v1/queue.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe3\x02\n" +
 	"\fQueueSummary\x12\x1a\n" +
 	"\bmessages\x18\x01 \x01(\rR\bmessages\x12\x1a\n" +
 	"\bdeferred\x18\x02 \x01(\rR\bdeferred\x12\x12\n" +
@@ -705,12 +984,13 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\n" +
 	"list_error\x18\a \x01(\tR\tlistError\x12\x1f\n" +
 	"\vflush_error\x18\b \x01(\tR\n" +
-	"flushError\"e\n" +
+	"flushError\x12/\n" +
+	"\bin_doubt\x18\t \x03(\v2\x14.roster.v1.QueueStayR\ainDoubt\"e\n" +
 	"\x10QueueDestination\x12\x16\n" +
 	"\x06domain\x18\x01 \x01(\tR\x06domain\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x1d\n" +
 	"\n" +
-	"last_error\x18\x03 \x01(\tR\tlastError\"\x95\x02\n" +
+	"last_error\x18\x03 \x01(\tR\tlastError\"\xf0\x02\n" +
 	"\tQueueMove\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06daemon\x18\x02 \x01(\tR\x06daemon\x12\x0e\n" +
@@ -721,7 +1001,27 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\x05actor\x18\a \x01(\tR\x05actor\x12;\n" +
 	"\vcreate_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x128\n" +
-	"\bprogress\x18\t \x01(\v2\x1c.roster.v1.QueueMoveProgressR\bprogress\"\xde\x01\n" +
+	"\bprogress\x18\t \x01(\v2\x1c.roster.v1.QueueMoveProgressR\bprogress\x12\x1b\n" +
+	"\tto_daemon\x18\n" +
+	" \x01(\tR\btoDaemon\x12\x1d\n" +
+	"\n" +
+	"still_held\x18\v \x01(\bR\tstillHeld\x12\x1d\n" +
+	"\n" +
+	"same_store\x18\f \x01(\bR\tsameStore\"K\n" +
+	"\rQueueHandover\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
+	"\x04port\x18\x02 \x01(\rR\x04port\x12\x14\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"d\n" +
+	"\vQueueSource\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x1b\n" +
+	"\tto_daemon\x18\x03 \x01(\tR\btoDaemon\x12\x12\n" +
+	"\x04host\x18\x04 \x01(\tR\x04host\"g\n" +
+	"\tQueueStay\x12\x14\n" +
+	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x1a\n" +
+	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x10\n" +
+	"\x03ids\x18\x03 \x03(\tR\x03ids\x12\x16\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\"\x9e\x02\n" +
 	"\x11QueueMoveProgress\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12/\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x19.roster.v1.QueueMoveStateR\x05state\x12\x14\n" +
@@ -730,14 +1030,17 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\breleased\x18\x05 \x01(\rR\breleased\x12\x1d\n" +
 	"\n" +
 	"last_error\x18\x06 \x01(\tR\tlastError\x12#\n" +
-	"\rrelay_refused\x18\a \x01(\bR\frelayRefused\"\x86\x01\n" +
+	"\rrelay_refused\x18\a \x01(\bR\frelayRefused\x12*\n" +
+	"\x05stays\x18\b \x03(\v2\x14.roster.v1.QueueStayR\x05stays\x12\x12\n" +
+	"\x04held\x18\t \x01(\rR\x04held\"\xa9\x01\n" +
 	"\x10MoveQueueRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x0e\n" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x12\x16\n" +
 	"\x06daemon\x18\x04 \x01(\tR\x06daemon\x12\x1b\n" +
-	"\tkeep_held\x18\x05 \x01(\bR\bkeepHeld\")\n" +
+	"\tkeep_held\x18\x05 \x01(\bR\bkeepHeld\x12!\n" +
+	"\frelease_held\x18\x06 \x01(\bR\vreleaseHeld\")\n" +
 	"\x11MoveQueueResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"G\n" +
 	"\x16CancelQueueMoveRequest\x12\x1d\n" +
@@ -769,34 +1072,39 @@ func file_roster_v1_queue_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_queue_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_roster_v1_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_roster_v1_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_roster_v1_queue_proto_goTypes = []any{
 	(QueueMoveState)(0),             // 0: roster.v1.QueueMoveState
 	(*QueueSummary)(nil),            // 1: roster.v1.QueueSummary
 	(*QueueDestination)(nil),        // 2: roster.v1.QueueDestination
 	(*QueueMove)(nil),               // 3: roster.v1.QueueMove
-	(*QueueMoveProgress)(nil),       // 4: roster.v1.QueueMoveProgress
-	(*MoveQueueRequest)(nil),        // 5: roster.v1.MoveQueueRequest
-	(*MoveQueueResponse)(nil),       // 6: roster.v1.MoveQueueResponse
-	(*CancelQueueMoveRequest)(nil),  // 7: roster.v1.CancelQueueMoveRequest
-	(*CancelQueueMoveResponse)(nil), // 8: roster.v1.CancelQueueMoveResponse
-	(*timestamppb.Timestamp)(nil),   // 9: google.protobuf.Timestamp
+	(*QueueHandover)(nil),           // 4: roster.v1.QueueHandover
+	(*QueueSource)(nil),             // 5: roster.v1.QueueSource
+	(*QueueStay)(nil),               // 6: roster.v1.QueueStay
+	(*QueueMoveProgress)(nil),       // 7: roster.v1.QueueMoveProgress
+	(*MoveQueueRequest)(nil),        // 8: roster.v1.MoveQueueRequest
+	(*MoveQueueResponse)(nil),       // 9: roster.v1.MoveQueueResponse
+	(*CancelQueueMoveRequest)(nil),  // 10: roster.v1.CancelQueueMoveRequest
+	(*CancelQueueMoveResponse)(nil), // 11: roster.v1.CancelQueueMoveResponse
+	(*timestamppb.Timestamp)(nil),   // 12: google.protobuf.Timestamp
 }
 var file_roster_v1_queue_proto_depIdxs = []int32{
-	9, // 0: roster.v1.QueueSummary.oldest_time:type_name -> google.protobuf.Timestamp
-	2, // 1: roster.v1.QueueSummary.destinations:type_name -> roster.v1.QueueDestination
-	9, // 2: roster.v1.QueueMove.create_time:type_name -> google.protobuf.Timestamp
-	4, // 3: roster.v1.QueueMove.progress:type_name -> roster.v1.QueueMoveProgress
-	0, // 4: roster.v1.QueueMoveProgress.state:type_name -> roster.v1.QueueMoveState
-	5, // 5: roster.v1.QueueService.MoveQueue:input_type -> roster.v1.MoveQueueRequest
-	7, // 6: roster.v1.QueueService.CancelQueueMove:input_type -> roster.v1.CancelQueueMoveRequest
-	6, // 7: roster.v1.QueueService.MoveQueue:output_type -> roster.v1.MoveQueueResponse
-	8, // 8: roster.v1.QueueService.CancelQueueMove:output_type -> roster.v1.CancelQueueMoveResponse
-	7, // [7:9] is the sub-list for method output_type
-	5, // [5:7] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	12, // 0: roster.v1.QueueSummary.oldest_time:type_name -> google.protobuf.Timestamp
+	2,  // 1: roster.v1.QueueSummary.destinations:type_name -> roster.v1.QueueDestination
+	6,  // 2: roster.v1.QueueSummary.in_doubt:type_name -> roster.v1.QueueStay
+	12, // 3: roster.v1.QueueMove.create_time:type_name -> google.protobuf.Timestamp
+	7,  // 4: roster.v1.QueueMove.progress:type_name -> roster.v1.QueueMoveProgress
+	0,  // 5: roster.v1.QueueMoveProgress.state:type_name -> roster.v1.QueueMoveState
+	6,  // 6: roster.v1.QueueMoveProgress.stays:type_name -> roster.v1.QueueStay
+	8,  // 7: roster.v1.QueueService.MoveQueue:input_type -> roster.v1.MoveQueueRequest
+	10, // 8: roster.v1.QueueService.CancelQueueMove:input_type -> roster.v1.CancelQueueMoveRequest
+	9,  // 9: roster.v1.QueueService.MoveQueue:output_type -> roster.v1.MoveQueueResponse
+	11, // 10: roster.v1.QueueService.CancelQueueMove:output_type -> roster.v1.CancelQueueMoveResponse
+	9,  // [9:11] is the sub-list for method output_type
+	7,  // [7:9] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_queue_proto_init() }
@@ -810,7 +1118,7 @@ func file_roster_v1_queue_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_queue_proto_rawDesc), len(file_roster_v1_queue_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   8,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -94,7 +94,8 @@ function queues(n, row) {
     ...listed,
     listed.length === 0 && row.queued_messages > 0 && ["on its disk", count(row.queued_messages, "message")],
     row.queue_unknown && ["on its disk", line("The length of a queue is unknown.", "warn")],
-    move && [`move to ${move.to}`, line(move.progress ? `${move.progress.state}, ${move.progress.left} of ${move.progress.total} left` : "ordered"), line(move.progress?.last_error, "warn")],
+    move && [`move to ${move.to}`, line(move.progress ? `${move.progress.state}, ${move.progress.left} of ${move.progress.total} left` : "ordered"), line(move.progress?.last_error, "warn"),
+      (move.progress?.stays ?? []).map((stay) => line(`${count(stay.messages, "message")} cannot move: ${stay.cause} ${stay.detail}`, "warn"))],
   ].filter(Boolean);
 }
 

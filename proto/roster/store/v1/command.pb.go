@@ -2260,6 +2260,7 @@ type MoveQueue struct {
 	Daemon        string                 `protobuf:"bytes,3,opt,name=daemon,proto3" json:"daemon,omitempty"`
 	KeepHeld      bool                   `protobuf:"varint,4,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
 	Cancel        bool                   `protobuf:"varint,5,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	ReleaseHeld   bool                   `protobuf:"varint,6,opt,name=release_held,json=releaseHeld,proto3" json:"release_held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2325,6 +2326,13 @@ func (x *MoveQueue) GetKeepHeld() bool {
 func (x *MoveQueue) GetCancel() bool {
 	if x != nil {
 		return x.Cancel
+	}
+	return false
+}
+
+func (x *MoveQueue) GetReleaseHeld() bool {
+	if x != nil {
+		return x.ReleaseHeld
 	}
 	return false
 }
@@ -5165,13 +5173,14 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x13expected_generation\x18\x02 \x01(\x04H\x00R\x12expectedGeneration\x88\x01\x01\x12\x18\n" +
 	"\aservice\x18\x03 \x01(\tR\aserviceB\x16\n" +
-	"\x14_expected_generation\"x\n" +
+	"\x14_expected_generation\"\x9b\x01\n" +
 	"\tMoveQueue\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x16\n" +
 	"\x06daemon\x18\x03 \x01(\tR\x06daemon\x12\x1b\n" +
 	"\tkeep_held\x18\x04 \x01(\bR\bkeepHeld\x12\x16\n" +
-	"\x06cancel\x18\x05 \x01(\bR\x06cancel\"\x81\x01\n" +
+	"\x06cancel\x18\x05 \x01(\bR\x06cancel\x12!\n" +
+	"\frelease_held\x18\x06 \x01(\bR\vreleaseHeld\"\x81\x01\n" +
 	"\vReplaceNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x13expected_generation\x18\x02 \x01(\x04H\x00R\x12expectedGeneration\x88\x01\x01\x12\x14\n" +

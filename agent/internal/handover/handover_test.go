@@ -1,0 +1,357 @@
+package handover
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/smtp"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/command"
+	"roster/integration/await"
+	"roster/integration/daemons"
+	"roster/integration/require"
+	"roster/proto/hostport"
+	v1 "roster/proto/roster/v1"
+)
+
+const bound = time.Minute
+
+// server is a real Postfix that delivers nothing. It has an alias that keeps a copy, and always_bcc.
+type server struct {
+	Postfix
+	t    *testing.T
+	port uint32
+	key  *Key
+}
+
+func must[T any](t *testing.T) func(T, error) T {
+	return func(v T, err error) T {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return v
+	}
+}
+
+func start(t *testing.T, settings ...string) *server {
+	require.Daemons(t)
+	dir := must[string](t)(os.MkdirTemp("", "postfix"))
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	free := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
+	port := free.Addr().(*net.TCPAddr).Port
+	if err := errors.Join(free.Close(), os.Chmod(dir, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	i := must[*daemons.Instance](t)(daemons.Outbound(filepath.Join(dir, "p"), "p", "127.0.0.1", port, "[next.invalid]"))
+	s := &server{Postfix{command.Runner{Spec: daemon.Spec{Dir: dir}}, i.Dir}, t, uint32(port), must[*Key](t)(NewKey())}
+	settings = append([]string{
+		"defer_transports=smtp", "queue_run_delay=1h", "minimal_backoff_time=1h", "maximal_backoff_time=1h",
+		"maillog_file=" + dir + "/log", "maillog_file_prefixes=" + dir,
+		"virtual_alias_domains=", "virtual_alias_maps=inline:{{bob@lab.test=bob@lab.test,carl@lab.test}}", "always_bcc=archive@lab.test",
+	}, settings...)
+	s.run("postconf", settings...)
+	// `postfix check` takes seconds, and Postfix waits for a file that has just changed.
+	prepare := exec.Command("sh", "-ec", `echo 'discard unix - - n - - discard' >>master.cf; touch -d '1 minute ago' *.cf; cd queue; mkdir pid
+install -d -o postfix active bounce corrupt defer deferred flush hold incoming maildrop private public saved trace`)
+	if prepare.Dir = i.Dir; prepare.Run() != nil {
+		t.Fatal("cannot prepare", i.Dir)
+	}
+	master := exec.Command(i.Command.GetArgv()[0], i.Command.GetArgv()[1:]...)
+	master.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
+	if err := master.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = master.Process.Signal(syscall.SIGTERM)
+		_ = master.Wait()
+		if log, _ := os.ReadFile(dir + "/log"); t.Failed() {
+			t.Logf("%s", log)
+		}
+	})
+	await.Within(t, bound, 20*time.Millisecond, "Postfix answers", func() error {
+		c, err := smtp.Dial(hostport.Join("127.0.0.1", s.port))
+		if err != nil {
+			return err
+		}
+		return c.Quit()
+	})
+	return s
+}
+
+func (s *server) run(name string, args ...string) string {
+	s.t.Helper()
+	return must[string](s.t)(s.Tool(s.t.Context(), name, args...))
+}
+
+var listed = regexp.MustCompile(`"queue_name": "(\w+)", "queue_id": "(\w+)"`)
+
+// wait waits until the messages are in these queues, and returns their ids.
+func (s *server) wait(queues ...string) (ids []string) {
+	s.t.Helper()
+	await.Within(s.t, bound, 20*time.Millisecond, fmt.Sprint("the queues are ", queues), func() error {
+		var found []string
+		ids = nil
+		for _, m := range listed.FindAllStringSubmatch(s.run("postqueue", "-j"), -1) {
+			found, ids = append(found, m[1]), append(ids, m[2])
+		}
+		if fmt.Sprint(found) != fmt.Sprint(queues) {
+			return fmt.Errorf("they are %v", found)
+		}
+		return nil
+	})
+	return ids
+}
+
+var text = "Subject: =?x?=\r\n\r\n.\r\n..two\r\nüber\r\n" + strings.Repeat("long", 2000) + "\r\n"
+
+// queue gives the empty server one message, and returns its id.
+func (s *server) queue(to ...string) string {
+	s.t.Helper()
+	if err := smtp.SendMail(hostport.Join("127.0.0.1", s.port), nil, "ann@far.test", to, []byte(text)); err != nil {
+		s.t.Fatal(err)
+	}
+	return s.wait("deferred")[0]
+}
+
+// open opens the server's entry for a source, and returns a sender of that source.
+func (s *server) open(from *server, order *v1.QueueMove) (*Entry, *Sender) {
+	s.t.Helper()
+	e := &Entry{Postfix: s.Postfix, Key: s.key}
+	port := must[uint32](s.t)(e.Admit(s.t.Context(), []*v1.QueueSource{{Key: from.key.Fingerprint, Host: "127.0.0.1"}}))
+	s.t.Cleanup(func() { _, _ = e.Admit(context.Background(), nil) })
+	order.To, order.ToDaemon, order.Host = "target", "postfix", "127.0.0.1"
+	sender := must[*Sender](s.t)(NewSender(s.t.Context(), from.Postfix, from.key, order, &v1.QueueHandover{Key: s.key.Fingerprint, Port: port}))
+	s.t.Cleanup(sender.Close)
+	return e, sender
+}
+
+func TestAMessageArrivesAsItWasQueued(t *testing.T) {
+	t.Parallel()
+	const filter = "content_filter=smtp:[scan.invalid]"
+	from := start(t, filter)
+	to := start(t, filter, "header_checks=regexp:{{/^Subject/ DISCARD}}", "smtpd_milters=unix:private/dead", "non_smtpd_milters=unix:private/dead",
+		"milter_default_action=tempfail", "mynetworks=", "smtpd_sender_restrictions=reject", "smtpd_tls_security_level=none")
+	id := from.queue("bob@lab.test")
+	from.run("postsuper", "-h", id)
+	was, content := must[envelope](t)(from.envelope(t.Context(), id)), from.run("postcat", "-hbq", id)
+	_, sender := to.open(from, &v1.QueueMove{StillHeld: true})
+	if err := errors.Join(sender.Check(t.Context(), id, true), sender.Hand(t.Context(), id)); err != nil {
+		t.Fatal(err)
+	}
+	from.wait()
+	id = to.wait("hold")[0]
+	is := must[envelope](t)(to.envelope(t.Context(), id))
+	summary := func(e envelope) string {
+		return fmt.Sprint(e.Sender, e.Recipients, e.Filter, e.UTF8, e.Attributes["encoding"], e.forwards())
+	}
+	if len(was.Recipients) != 3 || was.Filter == "" || summary(is) != summary(was) {
+		t.Errorf("the envelope was\n%s, and is\n%s", summary(was), summary(is))
+	}
+	if got := to.run("postcat", "-hbq", id); !strings.HasSuffix(got, content) {
+		t.Errorf("the content was\n%s, and is\n%s", content, got)
+	}
+}
+
+// editMessages is a milter that adds a header and a recipient, and removes the recipient eve.
+func editMessages(conn net.Conn) {
+	defer conn.Close()
+	say := func(packet string) {
+		_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(packet))), packet...))
+	}
+	for {
+		var size uint32
+		if binary.Read(conn, binary.BigEndian, &size) != nil {
+			return
+		}
+		packet := make([]byte, size)
+		if _, err := io.ReadFull(conn, packet); err != nil {
+			return
+		}
+		switch packet[0] {
+		case 'O': // version 2, all changes, all steps
+			say("O\x00\x00\x00\x02\x00\x00\x00\x1f\x00\x00\x00\x00")
+		case 'E':
+			for _, change := range []string{"hX-Signed\x00yes\x00", "+<dan@far.test>\x00", "-<eve@far.test>\x00", "c"} {
+				say(change)
+			}
+		case 'D', 'A', 'Q':
+		default:
+			say("c")
+		}
+	}
+}
+
+func TestTheWorkOfAMilterAndOfEarlierDeliveriesIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	milter := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
+	defer milter.Close()
+	go func() {
+		for conn, err := milter.Accept(); err == nil; conn, err = milter.Accept() {
+			go editMessages(conn)
+		}
+	}()
+	edits := "smtpd_milters=inet:" + milter.Addr().String()
+	from, to := start(t, edits, "delay_warning_time=4h", "transport_maps=inline:{carl@lab.test=discard:}"), start(t, edits)
+	id := from.queue("eve@far.test", "bob@lab.test")
+	_, sender := to.open(from, &v1.QueueMove{})
+	if err := sender.Hand(t.Context(), id); err != nil {
+		t.Fatal(err)
+	}
+	id = to.wait("deferred")[0]
+	var got []string
+	for _, r := range must[envelope](t)(to.envelope(t.Context(), id)).Recipients {
+		got = append(got, r.Address)
+	}
+	if slices.Sort(got); fmt.Sprint(got) != "[archive@lab.test bob@lab.test dan@far.test]" {
+		t.Errorf("the recipients are %v", got)
+	}
+	if content := to.run("postcat", "-hbq", id); strings.Count(content, "X-Signed") != 1 || !strings.HasSuffix(content, "longlong\n") {
+		t.Errorf("the content is\n%s", content)
+	}
+}
+
+func TestAnSMTPPortGetsAMessageOnlyIfItTakesAllRecipients(t *testing.T) {
+	t.Parallel()
+	from, to := start(t, "always_bcc="), start(t, "always_bcc=", "mynetworks=", "smtpd_relay_restrictions=defer_unauth_destination", "relay_domains=lab.test")
+	sender := must[*Sender](t)(NewSender(t.Context(), from.Postfix, from.key, &v1.QueueMove{Host: "127.0.0.1", Port: to.port}, nil))
+	defer sender.Close()
+	id := from.queue("ann@lab.test")
+	if err := errors.Join(sender.Check(t.Context(), id, false), sender.Hand(t.Context(), id)); err != nil {
+		t.Fatal(err)
+	}
+	from.wait()
+	id = from.queue("ann@lab.test", "ann@far.test")
+	if checked, handed := sender.Check(t.Context(), id, false), sender.Hand(t.Context(), id); !errors.Is(checked, ErrNoRelay) || !errors.Is(handed, ErrNoRelay) {
+		t.Errorf("%v, %v", checked, handed)
+	}
+	from.wait("deferred")
+	to.wait("deferred")
+}
+
+func TestOnlyTheSourceReachesTheEntry(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	e, sender := s.open(s, &v1.QueueMove{})
+	address, other := hostport.Join("127.0.0.1", e.port), must[*Key](t)(NewKey())
+	if newAgentWay(other, s.key.Fingerprint, address).prove(t.Context()) == nil {
+		t.Error("the entry serves a node whose queue does not move there")
+	}
+	if newAgentWay(s.key, other.Fingerprint, address).prove(t.Context()) == nil {
+		t.Error("a source talks to an agent that is not its target")
+	}
+	must[uint32](t)(e.Admit(t.Context(), []*v1.QueueSource{{Key: other.Fingerprint}}))
+	if sender.way.prove(t.Context()) == nil {
+		t.Error("a connection outlives its move")
+	}
+	if port := must[uint32](t)(e.Admit(t.Context(), nil)); port != 0 || e.server != nil {
+		t.Errorf("port %d is still open", port)
+	}
+	if _, err := NewSender(t.Context(), s.Postfix, s.key, &v1.QueueMove{Host: "127.0.0.1", Port: s.port}, nil); err == nil {
+		t.Error("a Postfix is its own target")
+	}
+}
+
+// faulty is a way whose take does something else.
+type faulty struct {
+	way
+	instead func(o offer, content io.Reader) (bool, error)
+}
+
+func (f faulty) take(_ context.Context, o offer, content io.Reader) (bool, error) {
+	return f.instead(o, content)
+}
+
+func TestAnInterruptedHandoverLeavesOneCopy(t *testing.T) {
+	t.Parallel()
+	from, to := start(t), start(t)
+	_, sender := to.open(from, &v1.QueueMove{})
+	id, real, lost := from.queue("bob@lab.test"), sender.way, errors.New("connection lost")
+	hand := func(wantDoubt bool, instead func(offer, io.Reader) (bool, error)) {
+		t.Helper()
+		if sender.way = (faulty{real, instead}); sender.Hand(t.Context(), id) == nil {
+			t.Fatal("no error")
+		}
+		if doubts, err := from.Settle(t.Context(), nil); err != nil || (doubts[id] != nil) != wantDoubt {
+			t.Fatal(doubts, err)
+		}
+		if wantDoubt {
+			from.wait("hold")
+		}
+		if doubts, err := from.Settle(t.Context(), sender); err != nil || len(doubts) > 0 {
+			t.Fatal(doubts, err)
+		}
+	}
+	hand(false, func(o offer, content io.Reader) (bool, error) { // in the middle of the message
+		return real.take(t.Context(), o, io.MultiReader(io.LimitReader(content, 5000), iotest.ErrReader(lost)))
+	})
+	from.wait("deferred")
+
+	var late offer
+	hand(true, func(o offer, content io.Reader) (bool, error) { // the whole request is delayed
+		late = o
+		_, _ = io.Copy(io.Discard, content)
+		return false, lost
+	})
+	if _, err := real.take(t.Context(), late, strings.NewReader(text)); err == nil {
+		t.Error("the target takes a message after it has said that it does not have it")
+	}
+	from.wait("deferred")
+	to.wait()
+
+	hand(true, func(o offer, content io.Reader) (bool, error) { // only the answer is lost
+		must[bool](t)(real.take(t.Context(), o, content))
+		return false, lost
+	})
+	from.wait()
+	to.wait("deferred")
+}
+
+func TestAMessageThatPostfixDeliversIsLeftAlone(t *testing.T) {
+	t.Parallel()
+	silent := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
+	defer silent.Close()
+	from, to := start(t, fmt.Sprintf("relayhost=[127.0.0.1]:%d", silent.Addr().(*net.TCPAddr).Port)), start(t)
+	_, sender := to.open(from, &v1.QueueMove{})
+	id := from.queue("ann@lab.test")
+	from.run("postqueue", "-f")
+	defer must[net.Conn](t)(silent.Accept()).Close()
+	if err := sender.Hand(t.Context(), id); !errors.Is(err, ErrBusy) {
+		t.Errorf("an active message: %v", err)
+	}
+	from.wait("active")
+	from.run("postsuper", "-h", id)
+	if err := sender.Hand(t.Context(), id); !errors.Is(err, ErrBusy) {
+		t.Errorf("a message that was held during its delivery: %v", err)
+	}
+	from.wait("hold")
+	to.wait()
+}
+
+func TestATargetTakesAllRecipientsOrNone(t *testing.T) {
+	t.Parallel()
+	boxes := []string{"virtual_mailbox_domains=lab.test", "virtual_transport=smtp:[127.0.0.1]"}
+	from := start(t, append(boxes, "virtual_mailbox_maps=static:x")...)
+	to := start(t, append(boxes, "virtual_mailbox_maps=inline:{bob@lab.test=x,archive@lab.test=x}")...)
+	_, sender := to.open(from, &v1.QueueMove{SameStore: true})
+	id := from.queue("bob@lab.test")
+	if checked, handed := sender.Check(t.Context(), id, false), sender.Hand(t.Context(), id); cause(checked) != Refused || cause(handed) != Refused {
+		t.Errorf("without a mailbox for carl: %v, %v", checked, handed)
+	}
+	from.wait("deferred")
+	to.wait()
+}

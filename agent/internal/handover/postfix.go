@@ -1,0 +1,129 @@
+package handover
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/agent/daemon/command"
+)
+
+// messageWithin is the longest time for the handover of one message.
+const messageWithin = 5 * time.Minute
+
+// Postfix is one instance of Postfix on this host.
+type Postfix struct {
+	Runner command.Runner
+	// Folder is its config folder.
+	Folder string
+}
+
+// Tool runs one of Postfix's programs, and returns what it prints without its warnings.
+func (p Postfix) Tool(ctx context.Context, name string, args ...string) (string, error) {
+	var output strings.Builder
+	var to io.Writer = &output
+	if name == "postsuper" {
+		to = nil // it gives up root, and then cannot open a pipe as maillog_file = /dev/stdout
+	}
+	err := p.toolTo(ctx, to, name, args...)
+	return output.String(), err
+}
+
+func (p Postfix) toolTo(ctx context.Context, output io.Writer, name string, args ...string) error {
+	_, err := p.Runner.OutputOf(ctx, slices.Concat([]string{name, "-c", p.Folder}, args), func(cmd *exec.Cmd) { cmd.Stdout = output })
+	return err
+}
+
+func (p Postfix) envelope(ctx context.Context, id string) (envelope, error) {
+	text, err := p.Tool(ctx, "postcat", "-eq", id)
+	if err != nil {
+		return envelope{}, err
+	}
+	return parseEnvelope(text)
+}
+
+// content writes the headers and the body of a message.
+func (p Postfix) content(ctx context.Context, id string, to io.Writer) error {
+	p.Runner.Within = messageWithin
+	return p.toolTo(ctx, to, "postcat", "-hbq", id)
+}
+
+// settings are the settings of a Postfix that a handover depends on.
+type settings struct {
+	// main has the parameters of main.cf that are named in parameters.
+	main map[string]string
+	// programs has the program of each transport in master.cf.
+	programs map[string]string
+	// filters are the content filters to which it gives mail.
+	filters []string
+}
+
+var parameters = []string{
+	"queue_directory", "daemon_directory", "myhostname", "syslog_name", "rewrite_service_name", "content_filter", "mailbox_transport",
+	"always_bcc", "sender_bcc_maps", "recipient_bcc_maps", "smtp_tls_security_level",
+}
+
+var filterOption = regexp.MustCompile(`[\s{]content_filter\s*=\s*([^\s}]+)`)
+
+func (p Postfix) settings(ctx context.Context) (settings, error) {
+	main, err := p.Tool(ctx, "postconf", append([]string{"-x"}, parameters...)...)
+	if err != nil {
+		return settings{}, err
+	}
+	master, err := p.Tool(ctx, "postconf", "-Mx")
+	return parseSettings(main, master), err
+}
+
+func parseSettings(main, master string) settings {
+	s := settings{main: make(map[string]string), programs: make(map[string]string)}
+	for line := range strings.Lines(main) {
+		name, value, _ := strings.Cut(line, " =")
+		s.main[name] = strings.TrimSpace(value)
+	}
+	s.filters = []string{s.main["content_filter"]}
+	for line := range strings.Lines(master) {
+		if fields := strings.Fields(line); len(fields) > 7 && fields[1] == "unix" {
+			s.programs[fields[0]] = fields[7]
+		}
+		for _, option := range filterOption.FindAllStringSubmatch(line, -1) {
+			s.filters = append(s.filters, option[1])
+		}
+	}
+	return s
+}
+
+// addsCopies reports whether Postfix adds recipients by itself.
+func (s settings) addsCopies() bool {
+	return s.main["always_bcc"]+s.main["sender_bcc_maps"]+s.main["recipient_bcc_maps"] != ""
+}
+
+// heldFile returns the path of a message that is on hold, or "" if it is not.
+func (s settings) heldFile(id string) (string, error) {
+	folder := filepath.Join(s.main["queue_directory"], "hold")
+	if _, err := os.Stat(filepath.Join(folder, id)); err == nil {
+		return filepath.Join(folder, id), nil
+	}
+	// With hash_queue_names, the file is below folders whose names are single digits of base 16.
+	for folders := []string{folder}; len(folders) > 0; folders = folders[1:] {
+		for _, name := range append(strings.Split("0123456789ABCDEF", ""), id) {
+			path := filepath.Join(folders[0], name)
+			switch _, err := os.Stat(path); {
+			case os.IsNotExist(err):
+			case err != nil:
+				return "", fmt.Errorf("read the queue: %w", err)
+			case name == id:
+				return path, nil
+			default:
+				folders = append(folders, path)
+			}
+		}
+	}
+	return "", nil
+}

@@ -1,0 +1,54 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/agent/internal/handover"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// entryEvery is the pause between two looks at who may use the entry.
+	entryEvery = 250 * time.Millisecond
+	// entryLease is how long the entry stays open without a member's confirmation.
+	entryLease = time.Minute
+)
+
+// keepEntry keeps the entry open for the nodes whose queues move here, until ctx ends.
+func (k *Keeper) keepEntry(ctx context.Context) {
+	entry := &handover.Entry{Postfix: k.postfix, Key: k.key}
+	defer func() { _, _ = entry.Admit(ctx, nil) }() // closing never fails
+	for was := (*v1.QueueHandover)(nil); ; {
+		sources, refusal := admitted(k.stateNow(), k.heardNow(), time.Now())
+		port, err := entry.Admit(ctx, sources)
+		is := &v1.QueueHandover{Key: k.key.Fingerprint, Port: port}
+		if err := errors.Join(refusal, err); err != nil {
+			is.Error = err.Error()
+		}
+		if is.GetPort() != was.GetPort() {
+			k.c.Logger.Info("entry for the queues of other nodes changed", "open", port != 0, "port", max(port, was.GetPort()))
+		}
+		if !proto.Equal(is, was) {
+			k.c.ReportEntry(is)
+		}
+		if was = is; !pause.For(ctx, entryEvery) {
+			return
+		}
+	}
+}
+
+// admitted returns the nodes whose messages the daemon takes now, or why it refuses those that ask.
+func admitted(s State, h heard, now time.Time) ([]*v1.QueueSource, error) {
+	switch {
+	case len(h.sources) == 0 || now.Sub(h.time) > entryLease:
+		return nil, nil
+	case !s.Running || !s.Open || s.Drains:
+		return nil, errors.New("its Postfix is stopped, or drains")
+	}
+	return h.sources, nil
+}
