@@ -59,12 +59,13 @@ func (s *site) setUpForMaintenance() {
 		mkdir -p /etc/ansible .config
 		printf 'mail-1\nmail-2\n' >/etc/ansible/hosts`, "")
 	s.until("store", "roster token create agent --uses 2 >/shared/token && echo made", "(?m)^made", 1)
-	s.sh("store", "roster user create anna --role admin; mv anna .config/roster; cat /shared/token", "")
+	s.sh("store", "roster user create anna --role admin; rm -rf .config/roster; mv anna .config/roster; cat /shared/token", "")
 	for _, node := range s.nodes {
 		s.sh(node, `apt-get install --no-install-recommends postfix python3-apt
 			echo "`+address("store")+` m1.example.org" >>/etc/hosts
 			roster agent join `+s.token+` --host `+address(node)+`
 			roster agent enable --act
+			systemctl add-wants test.target roster-agent.service # these hosts boot no multi-user.target
 			echo 'deb [trusted=yes] file:/shared/archive ./' >/etc/apt/sources.list
 			rm -f /etc/apt/apt.conf.d/yes`, "")
 		s.until("store", "roster node get -o json "+node, `"state":\s*"serving"`, 2)

@@ -202,6 +202,16 @@ func TestAFailureThatOnlyACheckFindsCountsUntilThatCheckHasEnded(t *testing.T) {
 	newBuilder().serve("n1", "n2").floor(1, 2).at(20, slow).set(52, "n2", 2, nothing).breaks(t, brokenFloor)
 }
 
+func TestAHostWithoutPowerIsNotBack(t *testing.T) {
+	back := func(h Host) *builder {
+		return newBuilder().serve("n1").floor(1, 1).
+			looks(20, 21, 1, func(l *Observation) { l.Hosts, l.Maintenance.Away = map[string]Host{"n2": h}, []string{"n2"} }).
+			looks(22, 23, 1, func(l *Observation) { l.Hosts, l.Maintenance.Back = map[string]Host{"n2": h}, []string{"n2"} })
+	}
+	back(Host{Off: true}).breaks(t, "progress/dead-host-is-back")
+	back(Host{}).breaks(t)
+}
+
 func TestAHealthyNodeDoesNotStayClosedBelowAFloor(t *testing.T) {
 	closed := func(h Host) *builder {
 		h.Healthy, h.Heard, h.Services = true, true, map[string]Instance{"imap": {State: Closed}}
