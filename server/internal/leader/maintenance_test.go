@@ -24,7 +24,7 @@ func TestAMaintenanceRebootsEachHostOnceAndTheLeadersLast(t *testing.T) {
 			}
 		}
 		s.start(settingsOf(maintenance.Reboot, 3))
-		if s.Machine.State().KeepsSizes().GetArgs()["during"] != "maintenance" {
+		if loop := (&Loop{cfg: Config{Now: time.Now}}); !loop.scalingInput(s.Machine.State(), time.Now(), nil).Reserve {
 			t.Error("pools may shrink")
 		}
 		for s.m().GetState() != finished {
