@@ -170,7 +170,7 @@ interrupted. A node that only came back late continues without it.
 If another user's command has no result, it may still run. Then you need --take-over.`,
 		Example: `  roster maintenance resume -- ssh {node} \
     'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'`,
-		Args:    commandAfterDash,
+		Args: commandAfterDash,
 	}
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "fail unless the maintenance was started with --reboot")
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
