@@ -65,6 +65,12 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.QueueMove.same_store":                  {schema: schema3},
 	"roster.v1.QueueMoveProgress.stays":               {schema: schema3},
 	"roster.v1.QueueMoveProgress.held":                {schema: schema3},
+	"roster.v1.NodeDrain.allow_stop":                  {schema: schema3},
+	"roster.v1.MaintenanceSettings.allow_stop":        {schema: schema3},
+	"roster.v1.MaintenanceNode.allow_stop":            {schema: schema3},
+	"roster.store.v1.StartMaintenance.outages":        {schema: schema3},
+	"roster.store.v1.AdvanceMaintenance.give_back":    {schema: schema3},
+	"roster.store.v1.RolloutOrder.nodes":              {schema: schema3},
 	"roster.v1.Endpoint.verdict":                      {schema: schema3},
 	"roster.v1.Endpoint.gets_clients":                 {schema: schema3},
 }

@@ -17,6 +17,10 @@ const (
 const (
 	NodeNotTaken        = "NODE_NOT_TAKEN"
 	HostNeededForQuorum = "HOST_NEEDED_FOR_QUORUM"
+	NodeHasOutage       = "NODE_HAS_OUTAGE"
+	OutageWaits         = "OUTAGE_WAITS"
+	DrainWaits          = "DRAIN_WAITS"
+	EndedByRestore      = "ENDED_BY_RESTORE"
 	NoBootID            = "NO_BOOT_ID"
 	DaemonIsExternal    = "DAEMON_IS_EXTERNAL"
 	CordonLosesServices = "CORDON_LOSES_SERVICES"
@@ -35,6 +39,7 @@ const (
 const (
 	ForMaintenance      = "FOR_MAINTENANCE"
 	PlannedWork         = "PLANNED_WORK"
+	UsersWithoutNode    = "USERS_WITHOUT_NODE"
 	PlannedOutage       = "PLANNED_OUTAGE"
 	PlannedMemberOutage = "PLANNED_MEMBER_OUTAGE"
 	MaintenanceRuns     = "MAINTENANCE_RUNS"
@@ -64,7 +69,14 @@ var maintenanceTexts = map[string]string{
 
 	NodeNotTaken: `{{.node}} cannot be taken` + afterColon,
 	HostNeededForQuorum: `its host runs member {{list .members}}; without it, {{.answering}} of {{plural .voters "voting member"}} would answer, and {{.needed}} must` +
-		`{{with .missing}}; {{list .}} does not answer or has not caught up{{end}}{{with .drained}}; {{list .}} is on a drained host, which may stop{{end}}`,
+		`{{with .missing}}; {{list .}} does not answer or has not caught up{{end}}{{with .granted}}; the maintenance may stop {{list .}} now{{end}}` +
+		`{{with .drained}}; {{list .}} is on a drained host, which may stop{{end}}`,
+	NodeHasOutage: `while {{.node}} is away, its users have an outage` + afterColon,
+	OutageWaits:   `its users have an outage, so it waits until no other node is taken`,
+	DrainWaits:    `the drain waits until other nodes can take over` + afterColon,
+	EndedByRestore: "the cluster was restored, and the saved maintenance may be out of date; a node that it has drained stays drained " +
+		"unless it serves; fix: check these hosts, then use `roster node undrain`",
+	UsersWithoutNode:    `the users of {{list .services}} {{with .store}}in store {{.}}{{else}}on {{.node}}{{end}} have no node until {{.node}} serves them`,
 	NoBootID:            `its agent reports no boot id; fix: upgrade Roster there, and restart the agent`,
 	DaemonIsExternal:    `its agent does not start or stop the daemon of {{.service}}; fix: name a command that restarts it`,
 	CordonLosesServices: "it is cordoned, so it would not get its services back; fix: `roster node uncordon {{.node}}`",

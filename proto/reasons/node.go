@@ -59,7 +59,7 @@ var nodeTexts = map[string]string{
 	ServiceNotReady:     `{{or .service "a service"}} {{if .duration}}has not been ready on {{nodes .}} for at least {{.duration}}{{else if .since}}has not been ready on {{nodes .}} since {{.since}}{{else}}is not ready on {{nodes .}}{{end}}`,
 	ServiceInBackoff:    `{{or .service "a service"}} failed{{with .failures}} {{plural . "time"}}{{end}} on {{nodes .}} and is in retry backoff{{if .until}} until {{.until}}` + inLeft + `{{end}}`,
 	ServiceNeverStopped: `the configuration of {{.node}} says that {{.service}} must never stop`,
-	StoreNotServed:      `no other node serves {{list .services}} from store {{either .stores}}`,
+	StoreNotServed:      `no other node serves {{list .services}}{{with .stores}} from store {{either .}}{{end}}`,
 	LeftOnNode:          `{{or (left (or .open "") (or .messages "")) "nothing"}} on {{.node}}`,
 	MailStranded:        `{{.node}} is down, and last reported {{left "" .messages}}; fix: start its host and agent, so that the mail is delivered`,
 	DataOnNodes:         `the mailboxes of {{list .services}} on {{list .nodes}} exist there only`,

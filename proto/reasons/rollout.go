@@ -34,6 +34,7 @@ const (
 
 // What a rollout waits for.
 const (
+	LastNodeOfStore    = "LAST_NODE_OF_STORE"
 	SickNodesNeedIt    = "SICK_NODES_NEED_IT"
 	FloorBlocksMove    = "FLOOR_BLOCKS_MOVE"
 	MoveHeld           = "MOVE_HELD"
@@ -112,6 +113,8 @@ var rolloutTexts = map[string]string{
 	PolicyOff:           `policy.{{.policy}} is off`,
 	PolicyNeedsApproval: `policy.{{.policy}} waits for an approval`,
 
+	LastNodeOfStore: `{{.node}} must keep {{.service}}: no other node serves it{{with .store}} from store {{.}}{{end}}; ` +
+		`add such a node, or drain with --allow-stop`,
 	SickNodesNeedIt: `{{.node}} must keep {{.service}}: it is ready on {{plural .ready "node"}} and sick on {{.sick}}, and sick nodes get clients ` +
 		`while fewer than half are ready; repair or drain the sick nodes first`,
 	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because {{.restarts}} restarts with it{{end}}: ` +

@@ -105,4 +105,5 @@ var whatIfTexts = map[string]string{
 
 // missingMembers names the members that do not answer even before anything is
 // stopped.
-const missingMembers = `{{with .missing}} (no answer from {{list .}} now){{end}}`
+const missingMembers = `{{with .missing}} (no answer from {{list .}} now){{end}}{{with .granted}} (a maintenance may stop {{list .}} now){{end}}` +
+	`{{with .drained}} ({{list .}} may stop, since the host is drained){{end}}`

@@ -276,6 +276,8 @@ type MaintenanceSettings struct {
 	DrainTimeout *durationpb.Duration `protobuf:"bytes,4,opt,name=drain_timeout,json=drainTimeout,proto3" json:"drain_timeout,omitempty"`
 	// How long a node may take to come back. Null: 15 min.
 	ReturnTimeout *durationpb.Duration `protobuf:"bytes,5,opt,name=return_timeout,json=returnTimeout,proto3" json:"return_timeout,omitempty"`
+	// Also take the nodes for which the plan shows an outage, one at a time.
+	AllowStop bool `protobuf:"varint,6,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
 	// Only for a reboot: the exit code with which the command says that its host
 	// needs none. The command line then reports no_reboot. 0: there is none.
 	NoRebootCode  uint32 `protobuf:"varint,7,opt,name=no_reboot_code,json=noRebootCode,proto3" json:"no_reboot_code,omitempty"`
@@ -348,6 +350,13 @@ func (x *MaintenanceSettings) GetReturnTimeout() *durationpb.Duration {
 	return nil
 }
 
+func (x *MaintenanceSettings) GetAllowStop() bool {
+	if x != nil {
+		return x.AllowStop
+	}
+	return false
+}
+
 func (x *MaintenanceSettings) GetNoRebootCode() uint32 {
 	if x != nil {
 		return x.NoRebootCode
@@ -384,7 +393,9 @@ type MaintenanceNode struct {
 	// answer of GetStatus.
 	Overdue bool `protobuf:"varint,12,opt,name=overdue,proto3" json:"overdue,omitempty"`
 	// The caller reported that its host needs no reboot.
-	NoReboot      bool `protobuf:"varint,13,opt,name=no_reboot,json=noReboot,proto3" json:"no_reboot,omitempty"`
+	NoReboot bool `protobuf:"varint,13,opt,name=no_reboot,json=noReboot,proto3" json:"no_reboot,omitempty"`
+	// The operator has accepted an outage for the users of this node.
+	AllowStop     bool `protobuf:"varint,14,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -506,6 +517,13 @@ func (x *MaintenanceNode) GetOverdue() bool {
 func (x *MaintenanceNode) GetNoReboot() bool {
 	if x != nil {
 		return x.NoReboot
+	}
+	return false
+}
+
+func (x *MaintenanceNode) GetAllowStop() bool {
+	if x != nil {
+		return x.AllowStop
 	}
 	return false
 }
@@ -719,9 +737,12 @@ type PlanMaintenanceResponse struct {
 	LongestDuration *durationpb.Duration `protobuf:"bytes,3,opt,name=longest_duration,json=longestDuration,proto3" json:"longest_duration,omitempty"`
 	// Why it cannot start. Empty: it can.
 	Obstacles []*Reason `protobuf:"bytes,4,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
-	// The members on the hosts of the nodes.
-	Notices       []*Reason `protobuf:"bytes,5,rep,name=notices,proto3" json:"notices,omitempty"`
-	Index         uint64    `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
+	// The members on the hosts of the nodes, what holds the maintenance now,
+	// outages, and warnings about load.
+	Notices []*Reason `protobuf:"bytes,5,rep,name=notices,proto3" json:"notices,omitempty"`
+	Index   uint64    `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
+	// The nodes whose users have an outage, which allow_stop accepts.
+	Outages       []string `protobuf:"bytes,7,rep,name=outages,proto3" json:"outages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -796,6 +817,13 @@ func (x *PlanMaintenanceResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *PlanMaintenanceResponse) GetOutages() []string {
+	if x != nil {
+		return x.Outages
+	}
+	return nil
 }
 
 // The maintenance to start.
@@ -1477,14 +1505,16 @@ var File_roster_v1_maintenance_proto protoreflect.FileDescriptor
 
 const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xca\x02\n" +
+	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xe9\x02\n" +
 	"\x13MaintenanceSettings\x12.\n" +
 	"\x04work\x18\x01 \x01(\x0e2\x1a.roster.v1.MaintenanceWorkR\x04work\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12>\n" +
 	"\rbake_duration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\fbakeDuration\x12>\n" +
 	"\rdrain_timeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\fdrainTimeout\x12@\n" +
-	"\x0ereturn_timeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\rreturnTimeout\x12$\n" +
-	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\"\xaa\x04\n" +
+	"\x0ereturn_timeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\rreturnTimeout\x12\x1d\n" +
+	"\n" +
+	"allow_stop\x18\x06 \x01(\bR\tallowStop\x12$\n" +
+	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\"\xc9\x04\n" +
 	"\x0fMaintenanceNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\x05phase\x12;\n" +
@@ -1501,7 +1531,9 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	" \x01(\x0e2\x1d.roster.v1.MaintenanceOutcomeR\aoutcome\x12\x1a\n" +
 	"\brebooted\x18\v \x01(\bR\brebooted\x12\x18\n" +
 	"\aoverdue\x18\f \x01(\bR\aoverdue\x12\x1b\n" +
-	"\tno_reboot\x18\r \x01(\bR\bnoReboot\"\xf2\x03\n" +
+	"\tno_reboot\x18\r \x01(\bR\bnoReboot\x12\x1d\n" +
+	"\n" +
+	"allow_stop\x18\x0e \x01(\bR\tallowStop\"\xf2\x03\n" +
 	"\vMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenanceStateR\x05state\x12:\n" +
@@ -1519,14 +1551,15 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x06voters\x18\f \x03(\tR\x06voters\"j\n" +
 	"\x16PlanMaintenanceRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
-	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\"\xa5\x02\n" +
+	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\"\xbf\x02\n" +
 	"\x17PlanMaintenanceResponse\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\x12D\n" +
 	"\x10longest_duration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x0flongestDuration\x12/\n" +
 	"\tobstacles\x18\x04 \x03(\v2\x11.roster.v1.ReasonR\tobstacles\x12+\n" +
 	"\anotices\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\anotices\x12\x14\n" +
-	"\x05index\x18\x06 \x01(\x04R\x05index\"\xbf\x01\n" +
+	"\x05index\x18\x06 \x01(\x04R\x05index\x12\x18\n" +
+	"\aoutages\x18\a \x03(\tR\aoutages\"\xbf\x01\n" +
 	"\x17StartMaintenanceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +

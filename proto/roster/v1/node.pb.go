@@ -432,7 +432,10 @@ type NodeDrain struct {
 	// The id of the maintenance that drained the node. 0: an operator did.
 	Maintenance uint64 `protobuf:"varint,60,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
 	// See AssignmentSet.stop_daemons.
-	StopDaemons   bool `protobuf:"varint,61,opt,name=stop_daemons,json=stopDaemons,proto3" json:"stop_daemons,omitempty"`
+	StopDaemons bool `protobuf:"varint,61,opt,name=stop_daemons,json=stopDaemons,proto3" json:"stop_daemons,omitempty"`
+	// The operator accepts that users have no node, or a sick one. If it is false,
+	// the last node of a store keeps its service. Unset before schema 3.
+	AllowStop     *bool `protobuf:"varint,62,opt,name=allow_stop,json=allowStop,proto3,oneof" json:"allow_stop,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -505,6 +508,13 @@ func (x *NodeDrain) GetMaintenance() uint64 {
 func (x *NodeDrain) GetStopDaemons() bool {
 	if x != nil {
 		return x.StopDaemons
+	}
+	return false
+}
+
+func (x *NodeDrain) GetAllowStop() bool {
+	if x != nil && x.AllowStop != nil {
+		return *x.AllowStop
 	}
 	return false
 }
@@ -2210,7 +2220,10 @@ type DrainNodeResponse struct {
 	Generation uint64                 `protobuf:"varint,2,opt,name=generation,proto3" json:"generation,omitempty"`
 	// The members on the node's host, and what a stop of the host would do to
 	// their quorum.
-	Notices       []*Reason `protobuf:"bytes,3,rep,name=notices,proto3" json:"notices,omitempty"`
+	Notices []*Reason `protobuf:"bytes,3,rep,name=notices,proto3" json:"notices,omitempty"`
+	// What the drain waits for, which users lose their node, and the pools that
+	// get above their target.
+	Warnings      []*Reason `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2262,6 +2275,13 @@ func (x *DrainNodeResponse) GetGeneration() uint64 {
 func (x *DrainNodeResponse) GetNotices() []*Reason {
 	if x != nil {
 		return x.Notices
+	}
+	return nil
+}
+
+func (x *DrainNodeResponse) GetWarnings() []*Reason {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -2988,7 +3008,11 @@ type CheckStopRequest struct {
 	Stale   bool     `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
 	// Allow it even if mailboxes that exist only on these nodes cannot be reached
 	// then.
-	AllowStop     bool `protobuf:"varint,4,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
+	AllowStop bool `protobuf:"varint,4,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
+	// Answer for a stop after a drain, as DrainNode and a maintenance do. Other
+	// nodes then start the services first, and other drained hosts count as
+	// stopped.
+	Drain         bool `protobuf:"varint,5,opt,name=drain,proto3" json:"drain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3047,6 +3071,13 @@ func (x *CheckStopRequest) GetStale() bool {
 func (x *CheckStopRequest) GetAllowStop() bool {
 	if x != nil {
 		return x.AllowStop
+	}
+	return false
+}
+
+func (x *CheckStopRequest) GetDrain() bool {
+	if x != nil {
+		return x.Drain
 	}
 	return false
 }
@@ -3286,7 +3317,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x10balancer_address\x18\a \x01(\tR\x0fbalancerAddress\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8f\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc2\x02\n" +
 	"\tNodeDrain\x12;\n" +
 	"\vcreate_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12?\n" +
@@ -3294,7 +3325,10 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x05actor\x18\x03 \x01(\tR\x05actor\x12)\n" +
 	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\x12 \n" +
 	"\vmaintenance\x18< \x01(\x04R\vmaintenance\x12!\n" +
-	"\fstop_daemons\x18= \x01(\bR\vstopDaemons\"\xb2\x01\n" +
+	"\fstop_daemons\x18= \x01(\bR\vstopDaemons\x12\"\n" +
+	"\n" +
+	"allow_stop\x18> \x01(\bH\x00R\tallowStop\x88\x01\x01B\r\n" +
+	"\v_allow_stop\"\xb2\x01\n" +
 	"\aBackoff\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\rR\bfailures\x12F\n" +
@@ -3469,13 +3503,14 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1d\n" +
 	"\n" +
 	"allow_stop\x18\x06 \x01(\bR\tallowStopB\x16\n" +
-	"\x14_expected_generation\"v\n" +
+	"\x14_expected_generation\"\xa5\x01\n" +
 	"\x11DrainNodeResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
 	"generation\x12+\n" +
-	"\anotices\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\anotices\"\x91\x01\n" +
+	"\anotices\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\anotices\x12-\n" +
+	"\bwarnings\x18\x04 \x03(\v2\x11.roster.v1.ReasonR\bwarnings\"\x91\x01\n" +
 	"\x12UndrainNodeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -3545,13 +3580,14 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"w\n" +
+	"generation\"\x8d\x01\n" +
 	"\x10CheckStopRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12\x18\n" +
 	"\amembers\x18\x02 \x03(\tR\amembers\x12\x14\n" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\x12\x1d\n" +
 	"\n" +
-	"allow_stop\x18\x04 \x01(\bR\tallowStop\"\xa8\x02\n" +
+	"allow_stop\x18\x04 \x01(\bR\tallowStop\x12\x14\n" +
+	"\x05drain\x18\x05 \x01(\bR\x05drain\"\xa8\x02\n" +
 	"\x11CheckStopResponse\x12\x0e\n" +
 	"\x02ok\x18\x01 \x01(\bR\x02ok\x12+\n" +
 	"\areasons\x18\x02 \x03(\v2\x11.roster.v1.ReasonR\areasons\x12=\n" +
@@ -3722,46 +3758,47 @@ var file_roster_v1_node_proto_depIdxs = []int32{
 	21, // 35: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
 	56, // 36: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
 	51, // 37: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
-	51, // 38: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
-	48, // 39: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
-	51, // 40: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
-	11, // 41: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
-	13, // 42: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
-	15, // 43: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
-	17, // 44: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
-	19, // 45: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
-	22, // 46: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
-	24, // 47: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
-	42, // 48: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
-	26, // 49: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
-	28, // 50: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
-	30, // 51: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
-	32, // 52: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
-	34, // 53: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
-	36, // 54: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
-	38, // 55: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
-	40, // 56: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
-	12, // 57: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
-	14, // 58: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
-	16, // 59: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
-	18, // 60: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
-	20, // 61: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
-	23, // 62: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
-	25, // 63: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
-	43, // 64: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
-	27, // 65: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
-	29, // 66: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
-	31, // 67: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
-	33, // 68: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
-	35, // 69: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
-	37, // 70: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
-	39, // 71: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
-	41, // 72: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
-	57, // [57:73] is the sub-list for method output_type
-	41, // [41:57] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	51, // 38: roster.v1.DrainNodeResponse.warnings:type_name -> roster.v1.Reason
+	51, // 39: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
+	48, // 40: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
+	51, // 41: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
+	11, // 42: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
+	13, // 43: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
+	15, // 44: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
+	17, // 45: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
+	19, // 46: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
+	22, // 47: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
+	24, // 48: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
+	42, // 49: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
+	26, // 50: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
+	28, // 51: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
+	30, // 52: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
+	32, // 53: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
+	34, // 54: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
+	36, // 55: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
+	38, // 56: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
+	40, // 57: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
+	12, // 58: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
+	14, // 59: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
+	16, // 60: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
+	18, // 61: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
+	20, // 62: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
+	23, // 63: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
+	25, // 64: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
+	43, // 65: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
+	27, // 66: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
+	29, // 67: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
+	31, // 68: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
+	33, // 69: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
+	35, // 70: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
+	37, // 71: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
+	39, // 72: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
+	41, // 73: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
+	58, // [58:74] is the sub-list for method output_type
+	42, // [42:58] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_node_proto_init() }
@@ -3774,6 +3811,7 @@ func file_roster_v1_node_proto_init() {
 	file_roster_v1_endpoint_proto_init()
 	file_roster_v1_queue_proto_init()
 	file_roster_v1_reason_proto_init()
+	file_roster_v1_node_proto_msgTypes[2].OneofWrappers = []any{}
 	file_roster_v1_node_proto_msgTypes[5].OneofWrappers = []any{}
 	file_roster_v1_node_proto_msgTypes[14].OneofWrappers = []any{}
 	file_roster_v1_node_proto_msgTypes[19].OneofWrappers = []any{}

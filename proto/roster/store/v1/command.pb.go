@@ -2834,7 +2834,10 @@ type RolloutOrder struct {
 	// The rollout is going back to its start.
 	Aborting bool `protobuf:"varint,7,opt,name=aborting,proto3" json:"aborting,omitempty"`
 	// Null if there is no canary, or if it has ended.
-	Canary        *v1.Canary `protobuf:"bytes,8,opt,name=canary,proto3" json:"canary,omitempty"`
+	Canary *v1.Canary `protobuf:"bytes,8,opt,name=canary,proto3" json:"canary,omitempty"`
+	// The nodes that were drained or undrained, sorted. The order approves only
+	// the moves for them. Empty if it is for a topology, and approves all moves.
+	Nodes         []string `protobuf:"bytes,9,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2921,6 +2924,13 @@ func (x *RolloutOrder) GetAborting() bool {
 func (x *RolloutOrder) GetCanary() *v1.Canary {
 	if x != nil {
 		return x.Canary
+	}
+	return nil
+}
+
+func (x *RolloutOrder) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
 	}
 	return nil
 }
@@ -4511,9 +4521,11 @@ func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
 type StartMaintenance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Node ids, in order.
-	Nodes         []string                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Settings      *v1.MaintenanceSettings `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
-	Reason        string                  `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Nodes    []string                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Settings *v1.MaintenanceSettings `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
+	Reason   string                  `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// As in roster.v1.PlanMaintenanceResponse.
+	Outages       []string `protobuf:"bytes,4,rep,name=outages,proto3" json:"outages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4567,6 +4579,13 @@ func (x *StartMaintenance) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *StartMaintenance) GetOutages() []string {
+	if x != nil {
+		return x.Outages
+	}
+	return nil
 }
 
 // AskMaintenance records that the caller of a maintenance is connected.
@@ -4638,7 +4657,10 @@ type AdvanceMaintenance struct {
 	Waiting      *v1.Reason             `protobuf:"bytes,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	Failure      *v1.Reason             `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`
 	// Only for a drain and a grant.
-	Facts         *MemberFacts `protobuf:"bytes,9,opt,name=facts,proto3" json:"facts,omitempty"`
+	Facts *MemberFacts `protobuf:"bytes,9,opt,name=facts,proto3" json:"facts,omitempty"`
+	// Undrain a node on which no work has begun, because users need it. It waits
+	// for its turn again, and waiting says why.
+	GiveBack      bool `protobuf:"varint,10,opt,name=give_back,json=giveBack,proto3" json:"give_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4734,6 +4756,13 @@ func (x *AdvanceMaintenance) GetFacts() *MemberFacts {
 		return x.Facts
 	}
 	return nil
+}
+
+func (x *AdvanceMaintenance) GetGiveBack() bool {
+	if x != nil {
+		return x.GiveBack
+	}
+	return false
 }
 
 // MemberFacts is what the leader knows about the members and the state does not.
@@ -5213,7 +5242,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"RaiseEpoch\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12)\n" +
-	"\x06reason\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xaa\x02\n" +
+	"\x06reason\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xc0\x02\n" +
 	"\fRolloutOrder\x12\x14\n" +
 	"\x05order\x18\x01 \x01(\x04R\x05order\x12\x12\n" +
 	"\x04open\x18\x02 \x01(\bR\x04open\x12*\n" +
@@ -5223,7 +5252,8 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\vstart_slots\x18\x06 \x03(\v2\x0f.roster.v1.SlotR\n" +
 	"startSlots\x12\x1a\n" +
 	"\baborting\x18\a \x01(\bR\baborting\x12)\n" +
-	"\x06canary\x18\b \x01(\v2\x11.roster.v1.CanaryR\x06canary\">\n" +
+	"\x06canary\x18\b \x01(\v2\x11.roster.v1.CanaryR\x06canary\x12\x14\n" +
+	"\x05nodes\x18\t \x03(\tR\x05nodes\">\n" +
 	"\fPauseRollout\x12\x16\n" +
 	"\x06paused\x18\x01 \x01(\bR\x06paused\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"&\n" +
@@ -5341,14 +5371,15 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\"S\n" +
 	"\x0fNoteCertificate\x12@\n" +
 	"\vcertificate\x18\x01 \x01(\v2\x1e.roster.v1.ExpiringCertificateR\vcertificate\"\x17\n" +
-	"\x15NoteAuthorityExported\"|\n" +
+	"\x15NoteAuthorityExported\"\x96\x01\n" +
 	"\x10StartMaintenance\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"8\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
+	"\aoutages\x18\x04 \x03(\tR\aoutages\"8\n" +
 	"\x0eAskMaintenance\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x14\n" +
-	"\x05leave\x18\x02 \x01(\bR\x05leave\"\xb3\x03\n" +
+	"\x05leave\x18\x02 \x01(\bR\x05leave\"\xd0\x03\n" +
 	"\x12AdvanceMaintenance\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x121\n" +
@@ -5360,7 +5391,9 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"ready_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\treadyTime\x12+\n" +
 	"\awaiting\x18\a \x01(\v2\x11.roster.v1.ReasonR\awaiting\x12+\n" +
 	"\afailure\x18\b \x01(\v2\x11.roster.v1.ReasonR\afailure\x122\n" +
-	"\x05facts\x18\t \x01(\v2\x1c.roster.store.v1.MemberFactsR\x05facts\"\x7f\n" +
+	"\x05facts\x18\t \x01(\v2\x1c.roster.store.v1.MemberFactsR\x05facts\x12\x1b\n" +
+	"\tgive_back\x18\n" +
+	" \x01(\bR\bgiveBack\"\x7f\n" +
 	"\vMemberFacts\x12\x16\n" +
 	"\x06voters\x18\x01 \x03(\tR\x06voters\x12 \n" +
 	"\vunavailable\x18\x02 \x03(\tR\vunavailable\x12\x17\n" +
