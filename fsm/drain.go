@@ -34,6 +34,7 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 	}
 	old := before.GetSettings().GetDrain()
 	drain := &v1.NodeDrain{CreateTime: d.env.GetTime(), DeadlineTime: deadline, Actor: d.env.GetCaller(), Reason: reasons.Quote(c.GetReason())}
+	drain.AllowStop = d.acceptsOutage(c.GetAllowStop() || old.GetAllowStop())
 	if old != nil {
 		drain.CreateTime, drain.StopDaemons = old.GetCreateTime(), old.GetStopDaemons()
 		if proto.Equal(old, drain) {
@@ -41,6 +42,14 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 		}
 	}
 	return d.beginDrain(before, drain, reasons.Quote(c.GetReason()))
+}
+
+// acceptsOutage returns the value of NodeDrain.allow_stop.
+func (d *draft) acceptsOutage(allowed bool) *bool {
+	if !d.since(schema3) {
+		return nil
+	}
+	return &allowed
 }
 
 // beginDrain stores the drain of a node. why is the reason in its event.
@@ -52,7 +61,7 @@ func (d *draft) beginDrain(before *v1.Node, drain *v1.NodeDrain, why *v1.Reason)
 		message = reasons.OfEvent(EventNodeDrain, "until", reasons.Time(deadline.AsTime()))
 	}
 	result := d.setSettings(before, settings, &v1.Event{Kind: EventNodeDrain, Message: message, Reason: why})
-	d.openOrder()
+	d.openOrder(before.GetId())
 	return result
 }
 
@@ -68,7 +77,7 @@ func (d *draft) undrainNode(before *v1.Node) *storev1.Result {
 	result := d.setSettings(before, settings, &v1.Event{Kind: EventNodeUndrain})
 	d.cancelDrains(d.nodes.get(before.GetId()), drain.GetCreateTime().AsTime())
 	result.Generation = d.nodes.get(before.GetId()).GetGeneration()
-	d.openOrder()
+	d.openOrder(before.GetId())
 	return result
 }
 

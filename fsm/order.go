@@ -12,16 +12,20 @@ import (
 // RolloutOrder returns the operator's last order that moves services, or nil.
 func (s *State) RolloutOrder() *storev1.RolloutOrder { return s.order }
 
-// openOrder records an operator's order, such as a drain. The moves of an open order need
+// openOrder records the drain or undrain of a node as an order. The moves for that node need
 // no approval. If another order is still open, the two are merged, and a pause applies to
 // both.
-func (d *draft) openOrder() {
+func (d *draft) openOrder(node string) {
+	approvesAll := !d.since(schema3) || d.order.GetOpen() && len(d.order.GetNodes()) == 0
 	if !d.order.GetOpen() {
 		d.sizeForOrder(d.effective)
-		d.order = &storev1.RolloutOrder{Order: d.index, Open: true}
-		return
+		d.order = &storev1.RolloutOrder{Open: true}
 	}
-	d.editOrder().Order = d.index
+	order := d.editOrder()
+	order.Order = d.index
+	if !approvesAll {
+		order.Nodes = slices.Compact(slices.Sorted(slices.Values(append(slices.Clip(order.GetNodes()), node))))
+	}
 }
 
 // orderTopology records an operator's order to roll out a topology. It replaces
@@ -68,7 +72,7 @@ func (d *draft) editOrder() *storev1.RolloutOrder {
 	o := d.order
 	d.order = &storev1.RolloutOrder{
 		Order: o.GetOrder(), Open: o.GetOpen(), AllowBelowFloor: o.GetAllowBelowFloor(), Pause: o.GetPause(),
-		FromRevision: o.GetFromRevision(), StartSlots: o.GetStartSlots(), Aborting: o.GetAborting(), Canary: o.GetCanary(),
+		FromRevision: o.GetFromRevision(), StartSlots: o.GetStartSlots(), Aborting: o.GetAborting(), Canary: o.GetCanary(), Nodes: o.GetNodes(),
 	}
 	return d.order
 }

@@ -36,7 +36,7 @@ func Cluster(s *fsm.State, effective *v1.Topology, now time.Time) *whatif.Cluste
 	}
 	if order.GetOpen() {
 		c.Restraints.Pause, c.Restraints.Canary, c.Restraints.AllowBelowFloor = order.GetPause(), order.GetCanary(), order.GetAllowBelowFloor()
-		c.Restraints.From = order.GetFromRevision()
+		c.Restraints.From, c.Restraints.Ordered = order.GetFromRevision(), order.GetNodes()
 		if order.GetAborting() {
 			c.Prefer = order.GetStartSlots()
 		}

@@ -16,7 +16,7 @@ func (w *wave) cause(t *task, action v1.Action) v1.Cause {
 			// repair.
 			repair = l.failed || !l.drained
 		case w.Restraints.ordered():
-			repair = l.vacant
+			repair = l.vacant || t.belowFloor && !w.Restraints.approvesAll() && !w.forOrderedNode(t, action)
 		case w.Restraints.Open:
 			// The rollout is paused or in its canary phase. A start is a repair only if it
 			// takes over a lost slot or its floor lacks nodes.

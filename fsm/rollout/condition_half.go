@@ -16,6 +16,9 @@ func keepsHalf(w *wave) rule[change] {
 	half := traffic.CountHalf(w.Nodes)
 	return rule[change]{
 		check: func(c change) *refusal {
+			if c.task.host.GetSettings().GetDrain().GetAllowStop() {
+				return nil
+			}
 			for _, t := range c.lost {
 				if why := half.Needs(t.host.Node, t.service); why != nil && len(w.wanted[t.service]) > 0 {
 					return &refusal{why: why, temporary: true}

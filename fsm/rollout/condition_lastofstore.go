@@ -18,7 +18,8 @@ func storeOf(t *task) serviceStore {
 type storeCount struct{ ready, wanted int }
 
 // lastOfStore refuses to drain the last ready node of a store while the target wants another node
-// there. Floors and noReplacement count the nodes of all stores, so they may allow that.
+// there, or for an operator's drain that accepts no outage. Floors and noReplacement count the nodes
+// of all stores, so they may allow that.
 func lastOfStore(w *wave) rule[change] {
 	if w.Restraints.AllowBelowFloor {
 		return rule[change]{}
@@ -27,16 +28,19 @@ func lastOfStore(w *wave) rule[change] {
 	drains := func(c change) bool { return c.kind == v1.Action_ACTION_DRAIN && len(c.lost) > 0 }
 	return rule[change]{
 		check: func(c change) *refusal {
-			if !drains(c) || w.ledger.Floor(c.task.service) == 0 {
+			key, node := storeOf(c.task), c.task.host.GetId()
+			if !drains(c) || !isLast(counts(key.service), key.store) {
 				return nil
 			}
-			key := storeOf(c.task)
-			// A node without `storage` may have the mailboxes of any store.
-			if all := counts(key.service); key.store == "" || all[key.store].ready+all[""].ready > 1 || all[key.store].wanted == 0 {
+			floor, drain := w.floors[key.service], c.task.host.GetSettings().GetDrain()
+			switch {
+			case key.store != "" && floor.GetFloor() > 0 && counts(key.service)[key.store].wanted > 0:
+				return &refusal{why: reasons.New(reasons.FloorBlocksMove, "action", enum.Word(c.kind), "service", key.service, "node", node,
+					"ready", "1", "floor", "1", "part", "store="+key.store)}
+			case drain == nil || drain.AllowStop == nil || drain.GetAllowStop(), floor == nil, key.store == "" && floor.GetTarget() == 0:
 				return nil
 			}
-			return &refusal{why: reasons.New(reasons.FloorBlocksMove, "action", enum.Word(c.kind), "service", key.service, "node", c.task.host.GetId(),
-				"ready", "1", "floor", "1", "part", "store="+key.store)}
+			return &refusal{why: reasons.New(reasons.LastNodeOfStore, "service", key.service, "node", node, "store", key.store)}
 		},
 		observe: func(c change, o outcome) {
 			if o == added && drains(c) {
@@ -49,6 +53,18 @@ func lastOfStore(w *wave) rule[change] {
 	}
 }
 
+// isLast reports whether a shared store has only one ready node. A node without `storage` may have
+// the mailboxes of any store.
+func isLast(counts map[string]storeCount, store string) bool {
+	ready := 0
+	for other, count := range counts {
+		if other == store || other == "" || store == "" {
+			ready += count.ready
+		}
+	}
+	return ready <= 1 && store != record.Local
+}
+
 // countStores returns the counts of one service, by store.
 func (f *facts) countStores(service string) map[string]storeCount {
 	counts := map[string]storeCount{}
@@ -58,7 +74,7 @@ func (f *facts) countStores(service string) map[string]storeCount {
 		}
 		store := storeOf(t).store
 		count := counts[store]
-		if t.phase == ready {
+		if t.phase == ready && t.host.heard {
 			count.ready++
 		}
 		if t.wantedHere() && store != record.Local {

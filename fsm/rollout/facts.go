@@ -17,6 +17,8 @@ type facts struct {
 	tasks  []*task            // of all hosts, in the same order
 	wanted map[string][]*task // by service: the tasks that the target wants
 	lost   map[poolService]loss
+	// The result of orderedPools.
+	ordered map[string]bool
 	// The result of servicesOnTrial.
 	onTrial map[string]bool
 	// Floors over parts of the nodes that the target asks for.
@@ -48,7 +50,7 @@ func newFacts(v View) *facts {
 	}
 	floor.FindShared(v.Nodes).CountOnce(f.ready, index)
 	f.floors, f.lost = floor.WithParts(v.Floors, parts, f.ready), f.losses()
-	f.onTrial = f.servicesOnTrial()
+	f.onTrial, f.ordered = f.servicesOnTrial(), f.orderedPools()
 	for _, t := range f.tasks {
 		t.belowFloor = slices.ContainsFunc(t.floors, func(key string) bool { return f.ready[key] < f.floors[key].GetFloor() })
 		t.next = f.nextAction(t)

@@ -16,6 +16,7 @@ type host struct {
 	heard          bool // within two heartbeats
 	live           bool // up or suspect
 	operatorDrains bool // after roster node drain
+	ordered        bool // it is among Restraints.Ordered
 	// eligible.Yes, or why no service may start on the node.
 	startsBlocked eligible.Code
 	tasks         []*task // sorted by service
@@ -49,7 +50,7 @@ func newHosts(v View, slots, standIns map[string]map[string]string) ([]*host, []
 func newHost(v View, n *v1.Node, slots, standIns map[string]string) *host {
 	h := &host{
 		Node: n, heard: v.Heard == nil || v.Heard(n.GetId()), startsBlocked: eligible.OperatorOrStateBlocks(n),
-		live: record.Live(n), operatorDrains: n.GetSettings().GetDrain() != nil,
+		live: record.Live(n), operatorDrains: n.GetSettings().GetDrain() != nil, ordered: slices.Contains(v.Restraints.Ordered, n.GetId()),
 	}
 	tasks := make([]task, 0, max(len(n.GetAssignments()), len(slots)+len(standIns)))
 	for _, a := range n.GetAssignments() {

@@ -11,7 +11,7 @@ type move struct {
 	*v1.Move
 	*action
 	task *task
-	// An operator's drain of a node causes the move, so it needs no further approval.
+	// An operator's drain or undrain of a node causes the move, so it needs no further approval.
 	forDrain bool
 }
 
@@ -28,6 +28,6 @@ func (f *facts) newMove(t *task, c change) move {
 	case v1.Action_ACTION_CHANGE_POOL:
 		m.StandIn = t.standIn || !t.wantedHere()
 	}
-	forDrain := c.cause == v1.Cause_CAUSE_REBALANCE && (t.host.operatorDrains || f.lost[poolService{t.pool, t.service}].drained)
+	forDrain := c.cause == v1.Cause_CAUSE_REBALANCE && f.forOrderedNode(t, c.kind)
 	return move{Move: m, action: c.action, task: t, forDrain: forDrain}
 }

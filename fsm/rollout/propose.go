@@ -26,7 +26,7 @@ func Propose(v View, cause v1.Cause) *v1.ProposedPlan {
 	case automation != v1.Automation_AUTOMATION_APPROVE:
 		return nil
 	}
-	if cause != v1.Cause_CAUSE_REPAIR && v.Restraints.Open {
+	if cause != v1.Cause_CAUSE_REPAIR && v.Restraints.approvesAll() {
 		return nil // the rollout that the operator ordered already makes these moves
 	}
 	v.only = cause

@@ -25,7 +25,7 @@ func notApproved(w *wave) rule[move] {
 		switch {
 		case !off && automation != v1.Automation_AUTOMATION_APPROVE,
 			w.only != v1.Cause_CAUSE_UNSPECIFIED, // the plan that the operator is asked to approve
-			w.Restraints.Open && m.GetCause() != v1.Cause_CAUSE_REPAIR,
+			w.Restraints.approvesAll() && m.GetCause() != v1.Cause_CAUSE_REPAIR,
 			approved[keyOf(m.Move)], m.forDrain:
 			return nil
 		case off:
@@ -33,6 +33,28 @@ func notApproved(w *wave) rule[move] {
 		}
 		return &refusal{why: reasons.New(reasons.PolicyNeedsApproval, "policy", policy)}
 	}}
+}
+
+// approvesAll reports whether the operator's order is for all nodes.
+func (r Restraints) approvesAll() bool { return r.Open && len(r.Ordered) == 0 }
+
+// orderedPools returns the pools in which the nodes of the order have a service, or should have one.
+func (f *facts) orderedPools() map[string]bool {
+	pools := map[string]bool{}
+	for _, t := range f.tasks {
+		if t.host.ordered {
+			pools[t.pool], pools[t.assignment.GetPool()] = true, true
+		}
+	}
+	delete(pools, "")
+	return pools
+}
+
+// forOrderedNode reports whether the drain or undrain of a node causes an action. It changes that
+// node, starts its replacement, or ends a replacement that its pool no longer needs.
+func (f *facts) forOrderedNode(t *task, kind v1.Action) bool {
+	return t.host.ordered || t.host.operatorDrains || f.lost[poolService{t.pool, t.service}].drained ||
+		kind != v1.Action_ACTION_START && f.ordered[t.assignment.GetPool()]
 }
 
 // automationOf returns the key and the value of the policy for moves with a cause.

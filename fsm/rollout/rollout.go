@@ -83,6 +83,9 @@ type Restraints struct {
 	// A rollout that the operator ordered is in progress. Its moves need no
 	// approval.
 	Open bool
+	// The nodes whose drain or undrain is the order. Only the moves for them need no approval.
+	// Empty if the order is for a topology.
+	Ordered []string
 	// The revision that was in force before that rollout; 0 if there was none.
 	From uint64
 	// Set while the operator pauses the rollout; otherwise nil. A pause does not

@@ -95,7 +95,7 @@ func (r *rules) key(n *v1.Node) string {
 		}
 	}
 	write(n.GetCapacity(), n.GetState(), n.GetMode(), r.preferred[n.GetId()])
-	write(n.GetSettings().GetCordoned(), n.GetSettings().GetDrain() != nil, n.GetHostFreeze() != "", n.GetAhead() != nil, n.GetUnconfirmed(), n.GetNeedsPool(), n.GetLocalData())
+	write(n.GetSettings().GetCordoned(), n.GetSettings().GetDrain() != nil, n.GetSettings().GetDrain().GetAllowStop(), n.GetHostFreeze() != "", n.GetAhead() != nil, n.GetUnconfirmed(), n.GetNeedsPool(), n.GetLocalData())
 	if n.GetState() != v1.NodeState_NODE_STATE_UP {
 		write(n.GetStateChangeTime().AsTime().UnixNano())
 	}

@@ -44,7 +44,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		}}},
 		Settings: &v1.NodeSettings{
 			Region: proto.String("a"), Zone: proto.String("a1"), Labels: labels, Capacity: proto.Uint32(100), Cordoned: true, CordonReason: why,
-			Drain: &v1.NodeDrain{CreateTime: at, DeadlineTime: at, Actor: "ann", Reason: why, Maintenance: 1, StopDaemons: true}, Activated: true,
+			Drain: &v1.NodeDrain{CreateTime: at, DeadlineTime: at, Actor: "ann", Reason: why, Maintenance: 1, StopDaemons: true, AllowStop: new(true)}, Activated: true,
 		},
 		Assignments: []*v1.Assignment{{
 			Service: "imap", Node: "node-1", Wanted: v1.Wanted_WANTED_SERVING, Pool: "imap", Reason: why, ChangeTime: at, DrainTimeout: durationpb.New(1),

@@ -26,7 +26,7 @@ func (c *Cluster) WithDrains(drain, undrain []string) (*Cluster, error) {
 			n.Settings = &v1.NodeSettings{}
 		}
 		if n.Settings.Drain = nil; drained[n.GetId()] {
-			n.Settings.Drain = &v1.NodeDrain{CreateTime: timestamppb.New(c.Now)}
+			n.Settings.Drain = &v1.NodeDrain{CreateTime: timestamppb.New(c.Now), AllowStop: new(false)}
 		}
 		delete(drained, n.GetId())
 	})
@@ -36,6 +36,9 @@ func (c *Cluster) WithDrains(drain, undrain []string) (*Cluster, error) {
 		}
 	}
 	then.Sizes = poolsize.ForOrder(c.Sizes, c.Topology, c.Topology, c.Restraints.Open, func() []*v1.Node { return c.Nodes })
+	if !c.Restraints.Open || len(c.Restraints.Ordered) > 0 {
+		then.Restraints.Ordered = slices.Concat(c.Restraints.Ordered, drain, undrain)
+	}
 	then.Restraints.Open, then.PlanningIndex = true, 0 // no apply may rely on this plan
 	return then, nil
 }

@@ -58,7 +58,8 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 		return why != nil
 	})
 	check := checkFloors(floor.CountServers(nodes, floors), floor.CountServers(left, floors), floors)
-	alone := append(unreachable(missing(served(nodes), served(left))), neededBySick(nodes, stopping)...)
+	gone := missing(served(nodes), served(left))
+	alone := append(unreachable(append(gone, withoutFloor(nodes, check.Ready, floors, gone)...)), neededBySick(nodes, stopping)...)
 	if len(alone) > 0 && !allowed && check.OK {
 		check.OK, check.Reasons = false, nil // kept floors do not explain why the nodes must not stop
 	}
@@ -70,6 +71,19 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 		check.Reasons = append(check.Reasons, doubts[:min(len(doubts), maxDoubts)]...)
 	}
 	return check, nil
+}
+
+// withoutFloor returns the services that would lose their last node because their floor was never
+// reached. It leaves out those that are among named.
+func withoutFloor(nodes []*v1.Node, left map[string]uint32, floors map[string]*storev1.FloorInForce, named []mailboxes) (gone []mailboxes) {
+	for service, count := range left {
+		if f := floors[service]; count == 0 && f.GetFloor() == 0 && f.GetTarget() > 0 &&
+			slices.ContainsFunc(nodes, func(n *v1.Node) bool { return record.Ready(n, service) }) &&
+			!slices.ContainsFunc(named, func(m mailboxes) bool { return m.service == service }) {
+			gone = append(gone, mailboxes{service: service})
+		}
+	}
+	return gone
 }
 
 // neededBySick returns a reason for each stopping service without which sick nodes get clients.

@@ -74,6 +74,7 @@ func (c *Cluster) Rollout(effective *v1.Topology, target *placement.Target) roll
 		return v
 	}
 	v.Restraints.Open, v.Restraints.Pause, v.Restraints.Canary, v.Restraints.AllowBelowFloor = true, nil, nil, false
+	v.Restraints.Ordered = nil
 	if c.beginsWithCanary(effective) {
 		v.Restraints.Canary, v.Restraints.From = &v1.Canary{}, cmp.Or(c.Restraints.From, c.Revision)
 	}
