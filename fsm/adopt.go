@@ -65,6 +65,7 @@ func (d *draft) raiseEpoch(c *storev1.RaiseEpoch) *storev1.Result {
 		Kind: EventEpochRaised, Reason: c.GetReason(),
 		Message: reasons.OfEvent(EventEpochRaised, "epoch", reasons.Number(c.GetEpoch())),
 	})
+	d.endRestoredMaintenance()
 	return &storev1.Result{Changed: true}
 }
 
@@ -75,6 +76,7 @@ func (d *draft) confirm(n *v1.Node) {
 	n.Unconfirmed = false
 	// The restored state may be older than the node's join, or than its activation.
 	n.NeedsPool = record.Observes(n) && slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetUnplaced)
+	d.forgetRestoredDrain(n)
 	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
 	if joined > 0 && d.since(schema3) {
 		d.rejoinScaled(n)

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/record"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -37,7 +38,7 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 		if d.nodes.get(id) == nil {
 			return noNode(id)
 		}
-		m.Nodes = append(m.Nodes, &v1.MaintenanceNode{Node: id, Phase: maintenance.Pending, ChangeTime: d.env.GetTime()})
+		m.Nodes = append(m.Nodes, &v1.MaintenanceNode{Node: id, Phase: maintenance.Pending, ChangeTime: d.env.GetTime(), AllowStop: slices.Contains(c.GetOutages(), id)})
 	}
 	d.maintenance = m
 	d.emit(&v1.Event{Kind: EventMaintenanceStarted, Reason: m.GetReason(), Message: reasons.OfEvent(EventMaintenanceStarted, "count", reasons.Number(len(m.GetNodes())))})
@@ -113,7 +114,7 @@ func (d *draft) resumeMaintenance(c *storev1.ResumeMaintenance) *storev1.Result 
 		notRebooted := n.GetState() == v1.NodeState_NODE_STATE_UP && maintenance.LacksReboot(m, e, n)
 		switch {
 		case e.GetFailure() == nil && e.GetPhase() != maintenance.Working:
-		case e.GetPhase() == maintenance.Draining, e.GetPhase() == maintenance.Returning && !notRebooted:
+		case e.GetPhase() <= maintenance.Draining, e.GetPhase() == maintenance.Returning && !notRebooted:
 			d.enterPhase(e, e.GetPhase())
 		default:
 			e.Outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED
@@ -131,16 +132,40 @@ func (d *draft) abortMaintenance(c *storev1.AbortMaintenance) *storev1.Result {
 	if !maintenance.Active(d.maintenance) {
 		return refused(codeFailedPrecondition, reasons.NoMaintenance)
 	}
+	d.endMaintenance(reasons.Quote(c.GetReason()), func(e *v1.MaintenanceNode) bool {
+		return maintenance.Untouched(e) && e.GetFailure() == nil || d.since(schema3) && maintenance.MayGiveBack(d.maintenance, d.nodes.get(e.GetNode()))
+	})
+	return &storev1.Result{Changed: true}
+}
+
+// endMaintenance marks the maintenance as aborted, and gives back the chosen nodes.
+func (d *draft) endMaintenance(why *v1.Reason, chosen func(*v1.MaintenanceNode) bool) {
 	m := d.editMaintenance()
-	d.emit(&v1.Event{Kind: EventMaintenanceAborted, Reason: reasons.Quote(c.GetReason())})
+	d.emit(&v1.Event{Kind: EventMaintenanceAborted, Reason: why})
 	for _, e := range m.GetNodes() {
-		if e.GetPhase() == maintenance.Draining && e.GetFailure() == nil && e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_UNSPECIFIED {
-			d.enterPhase(e, maintenance.Pending)
-			d.releaseNode(e)
+		if chosen(e) {
+			d.giveBack(e, nil)
 		}
 		e.DeadlineTime, e.Waiting = nil, nil
 		d.stopDaemons(e, false)
 	}
 	m.State, m.EndTime, m.AskTime = v1.MaintenanceState_MAINTENANCE_STATE_ABORTED, d.env.GetTime(), nil
-	return &storev1.Result{Changed: true}
+}
+
+// endRestoredMaintenance ends a maintenance that a snapshot brought back. Work may have begun on any of
+// its drained nodes since then, so each stays drained until its agent reports that it serves.
+func (d *draft) endRestoredMaintenance() {
+	if d.since(schema3) && maintenance.Active(d.maintenance) {
+		d.endMaintenance(reasons.New(reasons.EndedByRestore), func(*v1.MaintenanceNode) bool { return false })
+	}
+}
+
+// forgetRestoredDrain removes the drain of a maintenance from a node that serves at its first report
+// after a restore. Its work has ended, or has not begun.
+func (d *draft) forgetRestoredDrain(n *v1.Node) {
+	if d.since(schema3) && n.GetSettings().GetDrain().GetMaintenance() != 0 && slices.ContainsFunc(n.GetReports(), record.Serves) {
+		n.Settings = copySettings(n.GetSettings())
+		n.Settings.Drain = nil
+		d.emit(&v1.Event{Kind: EventNodeUndrain, Node: n.GetId()})
+	}
 }

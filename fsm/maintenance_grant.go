@@ -19,7 +19,11 @@ func (d *draft) advanceMaintenance(c *storev1.AdvanceMaintenance) *storev1.Resul
 		return refusal
 	}
 	e, n := maintenance.Find(d.maintenance, c.GetNode()), d.nodes.get(c.GetNode())
-	if e == nil || e.GetPhase() != c.GetPhase() || e.GetFailure() != nil || !d.mayFollow(c, n) {
+	if c.GetGiveBack() && maintenance.MayGiveBack(d.maintenance, n) {
+		d.giveBack(maintenance.Find(d.editMaintenance(), c.GetNode()), boundReason(c.GetWaiting()))
+		return &storev1.Result{Changed: true}
+	}
+	if e == nil || c.GetGiveBack() || e.GetPhase() != c.GetPhase() || e.GetFailure() != nil || !d.mayFollow(c, n) {
 		return refused(codeAborted, reasons.ChangedWhilePlanning)
 	}
 	takes := c.GetNextPhase() != c.GetPhase() && (c.GetNextPhase() == maintenance.Draining || c.GetNextPhase() == maintenance.Working)

@@ -46,11 +46,19 @@ func (d *draft) takeNode(e *v1.MaintenanceNode) {
 	if n == nil || record.Observes(n) || n.GetSettings().GetDrain() != nil {
 		return
 	}
-	drain := &v1.NodeDrain{CreateTime: d.env.GetTime(), Actor: m.GetActor(), Reason: m.GetReason(), Maintenance: m.GetId()}
+	drain := &v1.NodeDrain{CreateTime: d.env.GetTime(), Actor: m.GetActor(), Reason: m.GetReason(), Maintenance: m.GetId(), AllowStop: d.acceptsOutage(e.GetAllowStop())}
 	if timeout := m.GetSettings().GetDrainTimeout(); timeout != nil {
 		drain.DeadlineTime = timestamppb.New(d.now().Add(timeout.AsDuration()))
 	}
 	d.beginDrain(n, drain, reasons.New(reasons.ForMaintenance))
+}
+
+// giveBack lets a node wait for its turn again. A failure stays, since it says why the maintenance has stopped.
+func (d *draft) giveBack(e *v1.MaintenanceNode, why *v1.Reason) {
+	failure := e.GetFailure()
+	d.enterPhase(e, maintenance.Pending)
+	e.Failure, e.Waiting = failure, why
+	d.releaseNode(e)
 }
 
 // releaseNode cancels the drain that this maintenance or an earlier one has made.

@@ -74,7 +74,7 @@ func Settings(s *v1.MaintenanceSettings) (*v1.MaintenanceSettings, error) {
 		err = fmt.Errorf("no_reboot_code is %d; fix: give one from 1 to 254, and only for a reboot", code)
 	}
 	return &v1.MaintenanceSettings{
-		Work: s.GetWork(), MaxNodes: max(1, s.GetMaxNodes()), DrainTimeout: s.GetDrainTimeout(),
+		Work: s.GetWork(), MaxNodes: max(1, s.GetMaxNodes()), DrainTimeout: s.GetDrainTimeout(), AllowStop: s.GetAllowStop(),
 		BakeDuration:  cmp.Or(s.GetBakeDuration(), durationpb.New(DefaultBake)),
 		ReturnTimeout: cmp.Or(s.GetReturnTimeout(), durationpb.New(DefaultReturn)),
 		NoRebootCode:  s.GetNoRebootCode(),
@@ -102,13 +102,25 @@ func In(m *v1.Maintenance, phases ...v1.MaintenancePhase) (ids []string) {
 	return ids
 }
 
+// Taken returns the nodes that are neither pending nor done.
+func Taken(m *v1.Maintenance) []string { return In(m, Draining, Working, Returning, Baking) }
+
 // Full reports whether as many nodes are taken as the operator allows.
-func Full(m *v1.Maintenance) bool {
-	return len(In(m, Draining, Working, Returning, Baking)) >= int(m.GetSettings().GetMaxNodes())
-}
+func Full(m *v1.Maintenance) bool { return len(Taken(m)) >= int(m.GetSettings().GetMaxNodes()) }
 
 // Granted reports whether the host of a node may stop at any moment, or is not back yet. e may be nil.
 func Granted(e *v1.MaintenanceNode) bool { return e.GetPhase() == Working || e.GetPhase() == Returning }
+
+// Untouched reports whether a node drains, and no work has ever been granted on it.
+func Untouched(e *v1.MaintenanceNode) bool {
+	return e.GetPhase() == Draining && e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_UNSPECIFIED
+}
+
+// MayGiveBack reports whether a node is untouched, and this maintenance has drained it. Another
+// drain may be for work that is not finished.
+func MayGiveBack(m *v1.Maintenance, n *v1.Node) bool {
+	return Untouched(Find(m, n.GetId())) && n.GetSettings().GetDrain().GetMaintenance() == m.GetId()
+}
 
 // Connected reports whether the caller of a maintenance has asked for nodes lately.
 func Connected(m *v1.Maintenance, now time.Time) bool {
@@ -149,7 +161,7 @@ func Shown(m *v1.Maintenance, node func(id string) *v1.Node, now time.Time) *v1.
 // Summary returns how far an active maintenance is, and what it waits for or why it has stopped.
 func Summary(m *v1.Maintenance) *v1.Reason {
 	r := reasons.New(reasons.MaintenanceRuns, "actor", m.GetActor(), "done", reasons.Number(len(In(m, Done))), "total", reasons.Number(len(m.GetNodes())),
-		"nodes", reasons.List(In(m, Draining, Working, Returning, Baking)), "reason", m.GetReason().GetArgs()["text"], "granted", reasons.List(OpenGrants(m)))
+		"nodes", reasons.List(Taken(m)), "reason", m.GetReason().GetArgs()["text"], "granted", reasons.List(OpenGrants(m)))
 	if m.GetState() == Stopped {
 		r.Code = reasons.MaintenanceStopped
 	}

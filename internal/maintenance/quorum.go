@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -14,36 +15,72 @@ type Quorum struct {
 	Voters  []string
 	// Unavailable members do not answer, or lack committed entries.
 	Unavailable []string
-	// Spoken members may stop at any moment, although they may answer now.
-	Spoken []string
+	// Granted members are on hosts that a maintenance has granted. Spoken ones are on drained hosts.
+	// Both may stop at any moment, although they may answer now.
+	Granted, Spoken []string
+}
+
+// Votes is the count of a [Quorum] without some members.
+type Votes struct {
+	answering, voters int
+	// These have the names of the voters that do not count.
+	stopped, missing, granted, spoken []string
+}
+
+// Count counts the voters that are left if these members stop too.
+func (q Quorum) Count(stopping []string) Votes {
+	v := Votes{voters: len(q.Voters)}
+	for _, id := range q.Voters {
+		var list *[]string
+		switch {
+		case slices.Contains(stopping, id):
+			list = &v.stopped
+		case slices.Contains(q.Unavailable, id):
+			list = &v.missing
+		case slices.Contains(q.Granted, id):
+			list = &v.granted
+		case slices.Contains(q.Spoken, id):
+			list = &v.spoken
+		default:
+			v.answering++
+			continue
+		}
+		if m := slice.Find(q.Members, (*v1.Member).GetId, id); m != nil {
+			*list = append(*list, cmp.Or(m.GetName(), id))
+		}
+	}
+	return v
+}
+
+func (v Votes) needed() int { return v.voters/2 + 1 }
+
+// Enough reports whether the voters that are left have the majority.
+func (v Votes) Enough() bool { return v.answering >= v.needed() }
+
+// Reason returns the count as a reason with a code. more are further arguments.
+func (v Votes) Reason(code string, more ...string) *v1.Reason {
+	sorted := func(names []string) string { return reasons.List(slices.Sorted(slices.Values(names))) }
+	return reasons.New(code, append([]string{
+		"members", sorted(v.stopped), "answering", reasons.Number(v.answering), "voters", reasons.Number(v.voters), "needed", reasons.Number(v.needed()),
+		"missing", sorted(v.missing), "granted", sorted(v.granted), "drained", sorted(v.spoken),
+	}, more...)...)
 }
 
 // Without returns why the members would lose their quorum if these stopped too, or nil.
 func (q Quorum) Without(stopping []string) *v1.Reason {
-	var stopped, missing, spoken []string
-	for _, m := range q.Members {
-		switch id, name := m.GetId(), cmp.Or(m.GetName(), m.GetId()); {
-		case !slices.Contains(q.Voters, id):
-		case slices.Contains(stopping, id):
-			stopped = append(stopped, name)
-		case slices.Contains(q.Unavailable, id):
-			missing = append(missing, name)
-		case slices.Contains(q.Spoken, id):
-			spoken = append(spoken, name)
-		}
+	if v := q.Count(stopping); len(v.stopped) > 0 && !v.Enough() {
+		return v.Reason(reasons.HostNeededForQuorum)
 	}
-	answering, needed := 0, len(q.Voters)/2+1
-	for _, id := range q.Voters {
-		if !slices.Contains(stopping, id) && !slices.Contains(q.Unavailable, id) && !slices.Contains(q.Spoken, id) {
-			answering++
-		}
-	}
-	if len(stopped) == 0 || answering >= needed {
+	return nil
+}
+
+// WithoutVoter returns why the other voters would lack their majority if one were removed, or nil.
+func (q Quorum) WithoutVoter(id string) *v1.Reason {
+	v := q.Count([]string{id})
+	if v.voters--; v.Enough() {
 		return nil
 	}
-	sorted := func(names []string) string { return reasons.List(slices.Sorted(slices.Values(names))) }
-	return reasons.New(reasons.HostNeededForQuorum, "members", sorted(stopped), "answering", reasons.Number(answering),
-		"voters", reasons.Number(len(q.Voters)), "needed", reasons.Number(needed), "missing", sorted(missing), "drained", sorted(spoken))
+	return v.Reason(reasons.StopBreaksQuorum)
 }
 
 // GrantedMembers returns the members on the hosts that an active maintenance has granted.
