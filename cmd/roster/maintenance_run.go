@@ -33,7 +33,7 @@ func newMaintenanceRun(sh *shell) *cobra.Command {
 	var nodes []string
 	var most, noRebootCode uint32
 	var bake, deadline, back time.Duration
-	var reboot, takeOver bool
+	var reboot, takeOver, allowStop bool
 	cmd := &cobra.Command{
 		Use:   "run [-- COMMAND...]",
 		Short: "Drain each node in turn, and run a command for it",
@@ -46,8 +46,8 @@ node's id. With --reboot, a node is back when its agent reports a new boot id, a
 code 255 of a broken ssh connection is no failure. To reboot only some hosts, let the command
 exit with --no-reboot-code on the others.
 
-No node is taken if that would break a floor or the members' quorum. Nodes that cannot be
-drained are named before anything begins. Freezes and safe mode hold the maintenance.
+A node is taken only if "roster node ok-to-stop --drain" says yes. Nodes that cannot be drained
+are named before anything begins. Freezes, safe mode, a pause and a canary hold the maintenance.
 
 The first failure stops the maintenance and leaves that node drained; the exit code is then 5.
 If this command ends early, no further work begins until "roster maintenance resume".`,
@@ -64,6 +64,7 @@ If this command ends early, no further work begins until "roster maintenance res
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions of each drain after this `duration`, and stop if mail is still queued then (default the topology's drain_timeout)")
 	cmd.Flags().DurationVar(&back, "return-timeout", maintenance.DefaultReturn, "stop if a node is not back this `duration` after the command")
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "also take nodes whose users have no other node, one at a time; the plan shows these outages")
 	write.addReasonTo(cmd)
 	write.addYesTo(cmd)
 	checkFirst(cmd, func() error {
@@ -81,7 +82,7 @@ If this command ends early, no further work begins until "roster maintenance res
 	})
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, command []string) error {
 		settings := &v1.MaintenanceSettings{Work: workOf(command, reboot), MaxNodes: most, BakeDuration: durationpb.New(bake), ReturnTimeout: durationpb.New(back)}
-		settings.NoRebootCode = noRebootCode
+		settings.NoRebootCode, settings.AllowStop = noRebootCode, allowStop
 		if deadline > 0 {
 			settings.DrainTimeout = durationpb.New(deadline)
 		}
@@ -144,6 +145,9 @@ func (sh *shell) confirmMaintenance(ctx context.Context, write *writeFlags, plan
 		if against[0].GetCode() == reasons.NodeNotTaken {
 			text += "\n  fix: remove the causes, or leave these nodes out with --nodes"
 		}
+		if slices.ContainsFunc(against, hasOutage) {
+			text += "; to accept an outage for their users, add --allow-stop"
+		}
 		return errors.New(text)
 	}
 	if err := sh.printPreview(func(look view.Look) string { return view.MaintenancePlan(look, plan) }); err != nil {
@@ -153,6 +157,13 @@ func (sh *shell) confirmMaintenance(ctx context.Context, write *writeFlags, plan
 		sh.printLine("The command has no %s, so it is the same for every node.", maintain.Placeholder)
 	}
 	return write.confirm(ctx, sh, "Start the maintenance of "+english.Count(len(plan.GetNodes()), "node")+"?", "fix: add --yes to start without a question")
+}
+
+// hasOutage reports whether a node is not taken because its users have no other one.
+func hasOutage(obstacle *v1.Reason) bool {
+	return slices.ContainsFunc(obstacle.GetDetails(), func(why *v1.Reason) bool {
+		return why.GetCode() == reasons.DataOnNodes || why.GetCode() == reasons.StoreNotServed
+	})
 }
 
 func newMaintenanceResume(sh *shell) *cobra.Command {

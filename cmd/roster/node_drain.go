@@ -39,8 +39,8 @@ takes a service below its floor, even after the deadline.
 Roster places no services on the node until you run "roster node undrain". That command also
 cancels a drain that is not finished.
 
-The command fails if some mailboxes exist only on the node's own disk, because users could
-not read them during the drain. To accept this, add --allow-stop.
+The command fails if no other node can serve some mailboxes, such as those on the node's own
+disk. The drain waits while sick nodes would get the clients. To accept both, add --allow-stop.
 
 If a member runs on the node's host, the command says whether the members would keep their
 quorum without it. It fails if they would lose the quorum because another member does not
@@ -54,7 +54,7 @@ you press Ctrl-C, the drain continues.`,
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end the sessions after this `duration` at the latest, such as 30m, even if the topology gives them more time")
 	write.addReasonTo(cmd)
 	cmd.Flags().BoolVarP(&write.wait, "wait", "w", false, "wait until the node is empty; the time limit is --timeout, or --deadline plus 5m, or 1h")
-	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "accept that users cannot read the mailboxes that exist only on this node, and that the quorum needs its host")
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "accept that no other node serves some mailboxes, that sick nodes get clients, and that the quorum needs its host")
 	checkFirst(cmd, func() error {
 		if deadline < 0 || deadline == 0 && cmd.Flags().Changed("deadline") {
 			return errors.New("--deadline must be a duration such as 30m")
@@ -78,6 +78,9 @@ you press Ctrl-C, the drain continues.`,
 		}
 		if notices := response.GetNotices(); len(notices) > 0 {
 			sh.printLine("Before you stop the host: %s.", strings.Join(reasons.Texts(notices), "; "))
+		}
+		for _, text := range reasons.Texts(response.GetWarnings()) {
+			sh.printLine("Warning: %s.", text)
 		}
 		if !write.wait {
 			if found, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]}); err == nil {

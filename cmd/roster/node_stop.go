@@ -28,17 +28,19 @@ func newNodeOKToStop(sh *shell) *cobra.Command {
 - A service would fall below its floor.
 - The members would lose their quorum. The members on the nodes' hosts count as stopped. For
   any other member that you want to stop, add --with-member.
-- Users could not read some mailboxes, because they exist only on these nodes. To accept this,
-  add --allow-stop.
+- Mail is queued only on these nodes.
+- No other node serves some mailboxes, or sick nodes would get the clients. To accept this, add
+  --allow-stop.
 
 The command changes nothing, and the answer can change at any time. To move the services
-away first, run "roster node drain".`,
+away first, run "roster node drain". --drain gives the answer for that, and for a maintenance.`,
 		Example:           "  roster node ok-to-stop node-3 && ssh node-3 reboot",
 		Args:              arguments(0, 1000),
 		ValidArgsFunction: sh.completeNodes,
 	}
 	cmd.Flags().StringSliceVar(&request.Members, "with-member", nil, "`member` that you want to stop too, by its name or id; separate several with commas")
-	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "accept that users cannot read the mailboxes that exist only on these nodes, or that sick nodes get clients")
+	cmd.Flags().BoolVar(&request.AllowStop, "allow-stop", false, "accept that no other node serves some mailboxes, or that sick nodes get clients")
+	cmd.Flags().BoolVar(&request.Drain, "drain", false, "answer for a stop after a drain, in which other nodes start the services first")
 	must(cmd.RegisterFlagCompletionFunc("with-member", func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		return sh.complete(memberNames)(cmd, nil, typed)
 	}))

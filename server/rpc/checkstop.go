@@ -1,10 +1,10 @@
 package rpc
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 
@@ -14,9 +14,10 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/placement"
+	"roster/fsm/planner"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
-	"roster/server/internal/scale"
+	"roster/server/internal/stop"
 	"roster/server/problem"
 )
 
@@ -39,98 +40,101 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	if err != nil {
 		return nil, err
 	}
-	check, err := whatif.CheckStop(state.Nodes(), state.Floors(), r.GetNodes(), r.GetAllowStop())
-	switch {
-	case errors.Is(err, whatif.ErrUnknownNode):
-		return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
-	case err != nil:
-		return nil, toStatus(err)
-	}
-	stopping, err := membersStopping(ctx, state, r.GetNodes(), r.GetMembers())
+	named, err := membersNamed(state, r.GetMembers())
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.CheckStopResponse{Ready: check.Ready, Index: state.Index(), Members: slice.Map(stopping, memberName)}
-	answer.Warnings = scale.StopWarnings(state.Effective(), state.Nodes(), n.figuresFor(ctx, state.PoolSizes()), r.GetNodes())
-	// against are objections to the stop. known are notes, shown only without objections.
-	var against, known []*v1.Reason
-	add := func(ok bool, why ...*v1.Reason) {
-		if ok {
-			known = append(known, why...)
-		} else {
-			against = append(against, why...)
-		}
+	answer, err := n.mayStop(ctx, state, stop.Question{Nodes: r.GetNodes(), Members: named, Drain: r.GetDrain(), AllowStop: r.GetAllowStop()})
+	if err != nil {
+		return nil, err
 	}
-	add(check.OK, check.Reasons...)
-	switch why, ok := n.quorumWithout(ctx, state, stopping); {
-	case r.GetStale() && !n.Leader.HasLeader():
-		add(false, reasons.New(reasons.StopWithoutLeader))
-	case why != nil:
-		add(ok, why)
+	if r.GetStale() && !n.Leader.HasLeader() {
+		answer.Against = append(answer.Against, reasons.New(reasons.StopWithoutLeader))
 	}
-	cut, left := remainingSessions(state, r.GetNodes())
-	answer.Reasons = append(against, left...)
-	if answer.Ok = len(answer.GetReasons()) == 0; answer.Ok {
-		answer.Reasons = append(known, cut...)
+	response := &v1.CheckStopResponse{
+		Ok: len(answer.Against) == 0, Reasons: answer.Against, Ready: answer.Ready, Index: state.Index(), Members: memberNames(state, answer.Members), Warnings: answer.Warnings,
 	}
-	return answer, nil
+	if response.GetOk() {
+		response.Reasons = answer.Notes
+	}
+	return response, nil
 }
 
-// remainingSessions describes the work that is still on the nodes. left blocks a stop:
-// messages that are queued only on the node's disk, and sessions of draining services.
-// cut does not block a stop: the other sessions, which would be disconnected.
-func remainingSessions(state *fsm.State, nodes []string) (cut, left []*v1.Reason) {
-	for _, id := range slices.Compact(slices.SortedFunc(slices.Values(nodes), placement.Compare)) {
-		n := state.Node(id)
-		used, ending := record.InUse(n), record.Ending(n)
-		switch {
-		case used.Queued > 0 || used.Uncounted || !ending.None():
-			left = append(left, used.Reason(id))
-		case !used.None():
-			cut = append(cut, used.Reason(id))
-		}
-	}
-	return cut, left
-}
-
-// quorumWithout reports whether a majority of all voters is still available after the
-// given members stop. why explains the result, and is nil if no voter stops. Its
-// argument `spare` is set if the quorum is lost only because other members do not answer.
-func (n *Nodes) quorumWithout(ctx context.Context, state *fsm.State, stopping []*v1.Member) (why *v1.Reason, ok bool) {
+// mayStop answers a question about a state, with the members that answer now.
+func (n *Nodes) mayStop(ctx context.Context, state *fsm.State, q stop.Question) (stop.Answer, error) {
 	voters := n.Members.voters()
-	left := slices.Clone(voters)
-	var stopped []string
-	for _, m := range stopping {
-		if i := slices.Index(left, m.GetId()); i >= 0 {
-			left = slices.Delete(left, i, i+1)
-			stopped = append(stopped, memberName(m))
-		}
+	answer, err := stop.Site{
+		Cluster: planner.Cluster(state, state.Effective(), n.Leader.timeOf(state)), Maintenance: state.Maintenance(), Voters: voters,
+		Unavailable: func() []string { return n.Members.unavailable(ctx, voters) },
+		On: func(nodes ...*v1.Node) []string {
+			return slice.Map(membersOn(ctx, state, nodes...), (*v1.Member).GetId)
+		},
+		Figures: n.figuresFor(ctx, state.PoolSizes()),
+	}.Check(q)
+	if errors.Is(err, whatif.ErrUnknownNode) {
+		return answer, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
 	}
-	if len(stopped) == 0 {
-		return nil, true
-	}
-	silent := slice.Map(n.Members.unavailable(ctx, left), func(id string) string { return cmp.Or(state.Member(id).GetName(), id) })
-	answering := len(left) - len(silent)
-	code, needed, ok := reasons.StopKeepsQuorum, len(voters)/2+1, answering > len(voters)/2
-	if !ok {
-		code = reasons.StopBreaksQuorum
-	}
-	return reasons.New(code, "members", reasons.List(stopped), "answering", reasons.Number(answering), "voters", reasons.Number(len(voters)),
-		"needed", reasons.Number(needed), "missing", reasons.List(silent), "spare", reasons.Flag(!ok && len(left) >= needed)), ok
+	return answer, toStatus(err)
 }
 
-// membersStopping returns the members that are named by id or name, and those that
-// run on the hosts of the nodes.
-func membersStopping(ctx context.Context, state *fsm.State, nodes, named []string) ([]*v1.Member, error) {
-	var stopping []*v1.Member
+// checkDrain returns the notices and warnings for a drain. It refuses one that needs the operator's
+// consent: if users would lose their node, or if the quorum needs the host because other members
+// are away. A drain that a floor or sick nodes hold only waits.
+func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.DrainNodeResponse, error) {
+	state, err := n.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	node := state.Node(r.GetId())
+	if node == nil || record.Observes(node) {
+		return &v1.DrainNodeResponse{}, nil // Apply refuses these
+	}
+	answer, err := n.mayStop(ctx, state, stop.Question{Nodes: []string{r.GetId()}, Drain: true, AllowStop: r.GetAllowStop()})
+	if err != nil {
+		return nil, err
+	}
+	response, all := &v1.DrainNodeResponse{Warnings: append(stop.Outages(answer.Notes), answer.Warnings...)}, slices.Concat(answer.Against, answer.Notes)
+	if len(answer.Members) > 0 {
+		here := reasons.New(reasons.MemberOnHost, "node", r.GetId(), "members", reasons.List(memberNames(state, answer.Members)))
+		response.Notices = append([]*v1.Reason{here}, stop.Only(all, reasons.StopKeepsQuorum, reasons.StopBreaksQuorum)...)
+	}
+	quorum, floors := slice.Find(answer.Against, (*v1.Reason).GetCode, reasons.StopBreaksQuorum), stop.Floors(answer.Against)
+	lost := stop.Only(answer.Against, reasons.DataOnNodes)
+	if len(floors) == 0 {
+		lost = stop.Only(answer.Against, reasons.DataOnNodes, reasons.StoreNotServed)
+	}
+	switch {
+	case r.GetAllowStop(), node.GetSettings().GetDrain() != nil: // the request may be a repeated one
+	case len(lost) > 0:
+		return nil, problem.New(codes.FailedPrecondition, problem.NeedsAllowStop,
+			"%s; users cannot reach these mailboxes while the node is drained; fix: to accept this, use --allow-stop", strings.Join(reasons.Texts(lost), "; "))
+	case quorum.GetArgs()["spare"] != "":
+		return nil, problem.New(codes.FailedPrecondition, problem.NeedsAllowStop, "%s; fix: wait until the other members are back, or use --allow-stop",
+			strings.Join(reasons.Texts(response.GetNotices()), "; "))
+	}
+	if quorum.GetArgs()["drained"] != "" {
+		response.Notices = slices.Insert(response.GetNotices(), 1, reasons.New(reasons.MembersOnDrained))
+	}
+	if waits := append(floors, stop.Outages(answer.Against)...); len(waits) > 0 {
+		response.Warnings = append(response.Warnings, reasons.With(reasons.New(reasons.DrainWaits), waits...))
+	}
+	return response, nil
+}
+
+// membersNamed returns the ids of the members that are named by id or name.
+func membersNamed(state *fsm.State, named []string) (ids []string, err error) {
 	for _, name := range named {
 		i := slices.IndexFunc(state.Members(), func(m *v1.Member) bool { return m.GetId() == name || m.GetName() == name })
 		if i < 0 {
 			return nil, unknownMember(name)
 		}
-		stopping = append(stopping, state.Members()[i])
+		ids = append(ids, state.Members()[i].GetId())
 	}
-	stopping = append(stopping, membersOn(ctx, state, slice.Map(nodes, state.Node)...)...)
-	slices.SortFunc(stopping, func(a, b *v1.Member) int { return placement.Compare(memberName(a), memberName(b)) })
-	return slices.CompactFunc(stopping, func(a, b *v1.Member) bool { return a.GetId() == b.GetId() }), nil
+	return ids, nil
+}
+
+// memberNames returns the sorted names of those ids that are members.
+func memberNames(state *fsm.State, ids []string) []string {
+	members := slice.Filter(state.Members(), func(m *v1.Member) bool { return slices.Contains(ids, m.GetId()) })
+	return slices.SortedFunc(slices.Values(slice.Map(members, memberName)), placement.Compare)
 }

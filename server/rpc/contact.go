@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"roster/internal/maintenance"
 	"roster/internal/slice"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
@@ -161,16 +160,9 @@ func (c *Cluster) haveApplied(ctx context.Context, index uint64, members []strin
 	return applied
 }
 
-// unavailable returns the members that a quorum cannot rely on, sorted by id. They are lagging,
-// or a maintenance may stop their hosts at any moment.
-func (c *Cluster) unavailable(ctx context.Context, members []string) []string {
-	out := append(c.lagging(ctx, members), maintenance.GrantedMembers(c.Machine.State().Maintenance())...)
-	return slices.DeleteFunc(slices.Sorted(slices.Values(members)), func(id string) bool { return !slices.Contains(out, id) })
-}
-
-// lagging returns the members that could not vote now, sorted by id. They do not
+// unavailable returns the members that could not vote now, sorted by id. They do not
 // answer, or lack committed entries.
-func (c *Cluster) lagging(ctx context.Context, members []string) []string {
+func (c *Cluster) unavailable(ctx context.Context, members []string) []string {
 	// WaitForReady also gives a member that has just restarted time to answer.
 	applied := c.haveApplied(ctx, c.Raft.AppliedIndex(), members, grpc.WaitForReady(true))
 	return slices.DeleteFunc(slices.Sorted(slices.Values(members)), func(id string) bool { return applied[id] })

@@ -7,16 +7,12 @@ import (
 	"net/netip"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-
 	"roster/fsm"
 	"roster/internal/samehost"
 	"roster/internal/slice"
 	"roster/proto/hostport"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/parallel"
-	"roster/server/problem"
 )
 
 // reportsHostMembers is the capability from which agents report Node.host_members.
@@ -83,35 +79,3 @@ func memberHosts(m *v1.Member) []string {
 }
 
 func memberName(m *v1.Member) string { return cmp.Or(m.GetName(), m.GetId()) }
-
-// drainNotices says what a stop of the node's host would do to the quorum, since such a stop
-// usually follows a drain. It refuses the drain if that stop would lose a quorum that all
-// members together would keep. With one or two voters, every stop loses it, so waiting does not help.
-func (n *Nodes) drainNotices(ctx context.Context, r *v1.DrainNodeRequest) ([]*v1.Reason, error) {
-	state, err := n.read(ctx, false)
-	if err != nil {
-		return nil, err
-	}
-	node := state.Node(r.GetId())
-	beside := membersOn(ctx, state, node)
-	if len(beside) == 0 {
-		return nil, nil
-	}
-	here := reasons.New(reasons.MemberOnHost, "node", r.GetId(), "members", reasons.List(slice.Map(beside, memberName)))
-	why, ok := n.quorumWithout(ctx, state, beside)
-	if why == nil {
-		return []*v1.Reason{here}, nil
-	}
-	// A node that drains already is not refused, since the request may be a repeated one.
-	if !ok && why.GetArgs()["spare"] != "" && !r.GetAllowStop() && node.GetSettings().GetDrain() == nil {
-		return nil, problem.New(codes.FailedPrecondition, problem.NeedsAllowStop, "%s; %s; fix: bring the other members back first, or use --allow-stop",
-			reasons.Text(here), reasons.Text(why))
-	}
-	drained := slices.DeleteFunc(slices.Clone(state.Nodes()), func(o *v1.Node) bool { return o.GetId() != r.GetId() && o.GetSettings().GetDrain() == nil })
-	if ok && len(drained) > 1 {
-		if together, ok := n.quorumWithout(ctx, state, membersOn(ctx, state, drained...)); !ok {
-			return []*v1.Reason{here, reasons.New(reasons.MembersOnDrained), together}, nil
-		}
-	}
-	return []*v1.Reason{here, why}, nil
-}

@@ -47,7 +47,7 @@ func (s *maintenances) plan(ctx context.Context, state *fsm.State, selectors []s
 		return nil, err
 	}
 	plan, err := runQueued(ctx, s.Queries, func() (*v1.PlanMaintenanceResponse, error) {
-		return leader.PlanMaintenance(ctx, state, s.effective(state), s.members, nodes, settings, s.Leader.timeOf(state)), nil
+		return leader.PlanMaintenance(ctx, state, s.effective(state), s.members, s.figuresFor(ctx, state.PoolSizes()), nodes, settings, s.Leader.timeOf(state)), nil
 	})
 	return plan, toStatus(err)
 }
@@ -77,7 +77,7 @@ func (s *maintenances) StartMaintenance(ctx context.Context, r *v1.StartMaintena
 	if why := maintenance.AgainstTakeOver(state.Maintenance(), auth.Caller(ctx).URI(), open); why != nil && !r.GetTakeOver() {
 		return nil, precondition(why)
 	}
-	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: plan.GetSettings(), Reason: r.GetReason()})
+	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: plan.GetSettings(), Reason: r.GetReason(), Outages: plan.GetOutages()})
 	return &v1.StartMaintenanceResponse{Run: result.GetIndex()}, err
 }
 
@@ -172,7 +172,7 @@ func (m maintenanceMembers) Leader() string {
 }
 
 func (m maintenanceMembers) Unavailable(ctx context.Context, members []string) []string {
-	return m.c.lagging(ctx, members)
+	return m.c.unavailable(ctx, members)
 }
 
 func (maintenanceMembers) On(ctx context.Context, state *fsm.State, nodes ...*v1.Node) []string {

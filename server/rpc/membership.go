@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
 
 	"roster/client/identity"
 	"roster/fsm"
+	"roster/internal/maintenance"
+	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -76,23 +77,18 @@ func (c *Cluster) keepsQuorum(ctx context.Context, leaving string) error {
 	if len(voters) == 1 {
 		return problem.New(codes.FailedPrecondition, problem.NoQuorum, "member %s is the only one with a vote: let another join first", leaving)
 	}
-	missing := c.unavailable(ctx, voters)
-	voters = slices.DeleteFunc(voters, func(id string) bool { return id == leaving })
-	var silent []string
-	fix := "Bring them back, or remove those first"
-	for _, id := range missing {
-		if id == leaving {
-			fix = "Bring them back" // removing another unavailable voter would be refused too
-			continue
-		}
-		silent = append(silent, cmp.Or(c.Machine.State().Member(id).GetName(), id))
+	state, fix := c.Machine.State(), "Bring them back, or remove those first"
+	q := maintenance.Quorum{Members: state.Members(), Voters: voters, Unavailable: c.unavailable(ctx, voters), Granted: maintenance.GrantedMembers(state.Maintenance())}
+	why := q.WithoutVoter(leaving)
+	switch {
+	case why == nil:
+		return nil
+	case why.GetArgs()["missing"] == "":
+		fix = "Wait until that host is back"
+	case slices.Contains(q.Unavailable, leaving):
+		fix = "Bring them back" // removing another unavailable voter would be refused too
 	}
-	if alive := len(voters) - len(silent); alive <= len(voters)/2 {
-		return problem.New(codes.FailedPrecondition, problem.NoQuorum,
-			"without member %s, %d of %d members with a vote would be available (not %s): too few to decide anything. %s",
-			leaving, alive, len(voters), strings.Join(silent, ", "), fix)
-	}
-	return nil
+	return problem.New(codes.FailedPrecondition, problem.NoQuorum, "%s. %s", reasons.Text(why), fix)
 }
 
 // TransferLeadership implements ClusterService.

@@ -158,14 +158,15 @@ func (n *Nodes) DrainNode(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Drai
 	if err := checkDuration("timeout", r.GetTimeout(), longestDrain); err != nil {
 		return nil, err
 	}
-	notices, err := n.drainNotices(ctx, r)
+	response, err := n.checkDrain(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	result, err := n.writeNode(ctx, r, &storev1.DrainNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Drained: true, Timeout: r.GetTimeout(), Reason: r.GetReason(), AllowStop: r.GetAllowStop(),
 	})
-	return &v1.DrainNodeResponse{Index: result.GetIndex(), Generation: result.GetGeneration(), Notices: notices}, err
+	response.Index, response.Generation = result.GetIndex(), result.GetGeneration()
+	return response, err
 }
 
 // UndrainNode implements NodeService.

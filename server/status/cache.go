@@ -33,8 +33,10 @@ type cachedPlacement struct {
 	refilled map[string]int
 	// shortUndrained is the result of the function shortUndrained.
 	shortUndrained bool
-	plans          []*v1.ProposedPlan
-	err            error
+	// withoutNode is the result of usersWithoutNode.
+	withoutNode []*v1.Reason
+	plans       []*v1.ProposedPlan
+	err         error
 }
 
 // place returns the placement of the current topology, and the plans that Roster may not
@@ -49,6 +51,7 @@ func (c *Cache) place(in Input) cachedPlacement {
 		view := cluster.Placement(cluster.Topology)
 		if c.last.target, c.last.err = placement.Place(view); c.last.err == nil {
 			c.last.refilled, c.last.shortUndrained = refilled(view, c.last.target), shortUndrained(view, c.last.target)
+			c.last.withoutNode = usersWithoutNode(cluster)
 		}
 		if c.last.err == nil && planner.AsksOperator(in.effective().GetPolicy()) {
 			c.last.plans = cluster.Proposed(c.last.target)

@@ -52,6 +52,8 @@ type findings struct {
 	impossible *v1.Reason
 	// away has the nodes that are suspect or down for planned work.
 	away map[string]bool
+	// withoutNode is the result of usersWithoutNode.
+	withoutNode []*v1.Reason
 	// paused means that the rollout waits for the operator.
 	paused bool
 }
@@ -97,7 +99,7 @@ func (f *findings) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 			f.floorShort[short.GetService()] = cmp.Or(f.floorShort[short.GetService()], short.GetReason())
 		}
 	}
-	f.standIns, f.refilled = at.target.StandInServices(), at.refilled
+	f.standIns, f.refilled, f.withoutNode = at.target.StandInServices(), at.refilled, at.withoutNode
 	step := rollout.Next(in.cluster().Rollout(in.effective(), at.target))
 	f.moves, f.held = step.Moves, step.Held
 	waiting := slices.DeleteFunc(slices.Clone(step.Waiting), leftToOperator)

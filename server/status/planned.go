@@ -11,6 +11,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/stop"
 )
 
 // Planned work keeps the state that it causes, so that scripts see what is missing. The fields
@@ -77,22 +78,36 @@ func shortUndrained(view placement.View, target *placement.Target) bool {
 	if len(target.Shortages) == 0 || !slices.ContainsFunc(view.Nodes, isDrained) {
 		return len(target.Shortages) > 0
 	}
-	view.Nodes = slices.Clone(view.Nodes)
-	for i, n := range view.Nodes {
-		if isDrained(n) {
-			back := record.Copy(n)
-			back.Settings, back.State, back.Backoffs = &v1.NodeSettings{Cordoned: n.GetSettings().GetCordoned()}, v1.NodeState_NODE_STATE_UP, nil
-			view.Nodes[i] = back
+	undrained, err := placement.Place(stop.Undrained(view, isDrained))
+	return err != nil || len(undrained.Shortages) > 0
+}
+
+// usersWithoutNode names the users whose only node is drained, or has not started yet. It leaves out
+// the services for which a floor says so.
+func usersWithoutNode(c *whatif.Cluster) (all []*v1.Reason) {
+	unserved := stop.Unserved(c, func(n *v1.Node) bool { return isDrained(n) || record.Live(n) && !record.Observes(n) })
+	noFloorSaysSo := func(service string) bool {
+		return c.Floors[service].GetTarget() == 0 || slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return record.Ready(n, service) })
+	}
+	for _, n := range c.Nodes {
+		if services := slice.Filter(unserved[n.GetId()], noFloorSaysSo); len(services) > 0 {
+			why := reasons.New(reasons.UsersWithoutNode, "node", n.GetId(), "services", reasons.List(services))
+			if store := record.Store(n, services[0]); store != record.Local {
+				why.Args["store"] = store
+			}
+			all = append(all, why)
 		}
 	}
-	undrained, err := placement.Place(view)
-	return err != nil || len(undrained.Shortages) > 0
+	return all
 }
 
 // addPlannedWork reports the maintenance, and the hosts that are away for planned work.
 func (t *sentenceWriter) addPlannedWork() {
 	if t.s.GetPlannedWork() && t.s.GetState() == v1.StatusState_STATUS_STATE_DEGRADED {
 		t.addNew(reasons.PlannedWork)
+	}
+	for _, why := range t.f.withoutNode[:min(len(t.f.withoutNode), 5)] {
+		t.add(why)
 	}
 	if m := t.s.GetMaintenance(); m != nil {
 		t.addNodes(reasons.MaintenanceOverdue, func(n *v1.Node) bool { return maintenance.Find(m, n.GetId()).GetOverdue() })

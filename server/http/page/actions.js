@@ -63,13 +63,13 @@ function moves(plan) {
 }
 
 async function drainEffect(n, status) {
-  const [plan, stop] = await Promise.all([planOf(status, { drain: [n.id] }), call("NodeService/CheckStop", { nodes: [n.id] })]);
+  const [plan, stop] = await Promise.all([planOf(status, { drain: [n.id] }), call("NodeService/CheckStop", { nodes: [n.id], drain: true })]);
   const stopped = plan?.waves.flatMap((wave) => wave.moves).filter((move) => move.node === n.id && move.action === "stop").map((move) => move.service);
   const stay = plan ? n.assignments.map((assignment) => assignment.service).filter((name) => !stopped.includes(name)) : [];
   return [
     h("p", null, `Other nodes start the services of ${n.id} first. Then its sessions end`, plan?.max_duration ? `, within ${plan.max_duration} unless queued mail has to wait.` : "."),
     stay.length > 0 && h("p", { class: "bad" }, `The drain cannot finish now: ${stay.join(", ")} would stay on ${n.id}.`),
-    n.local_data.length > 0 && h("p", { class: "bad" }, `The mailboxes of ${n.local_data.join(", ")} are only on this node. Users cannot read them while it is drained.`),
+    !stop.ok && stop.reasons.map((reason) => h("p", { class: "bad" }, reason.text)),
     stop.members.length > 0 && h("p", { class: "warn" }, `Member ${stop.members.join(", ")} runs on this host. The drain does not stop it.`),
     stop.warnings.map((reason) => h("p", { class: "warn" }, reason.text)),
     moves(plan),

@@ -13,9 +13,11 @@ import (
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/pause"
+	"roster/proto/readable"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/stop"
 )
 
 // Members tells a maintenance what the state does not know about the members. All names are ids.
@@ -43,6 +45,8 @@ func (l *Loop) Maintain(ctx context.Context, liveness *Liveness, members Members
 			v.heardSince = func(n *v1.Node, t time.Time) bool { return liveness.heardWithin(n, v.now.Sub(t), began) }
 			switch c := v.next(); {
 			case c == nil:
+			case c.GetGiveBack() && state.RefuseNewerSchema(fsm.Command(c)) != nil: // only an abort undrains the node then
+				changed = l.propose(ctx, &retry, fsm.Command(&storev1.AbortMaintenance{Reason: readable.Line(reasons.Text(c.GetWaiting()), fsm.MaxText)}))
 			case c.GetWaiting().GetCode() == reasons.LeadershipMoves && v.entry(c).GetWaiting().GetCode() == reasons.LeadershipMoves:
 				retry.after(l.handOver(ctx, v, c), time.Now())
 			default:
@@ -63,7 +67,7 @@ func (l *Loop) Maintain(ctx context.Context, liveness *Liveness, members Members
 // whose host is finished or takes no part, so that the leadership moves only once.
 func (l *Loop) handOver(ctx context.Context, v *maintenanceView, c *storev1.AdvanceMaintenance) bool {
 	facts := v.facts(v.state.Node(c.GetNode()))
-	later := v.on(v.nodes(maintenance.In(v.m, maintenance.Pending))...)
+	later := v.site.On(v.nodes(maintenance.In(v.m, maintenance.Pending))...)
 	best := ""
 	for _, id := range facts.GetVoters() {
 		if !slices.Contains(slices.Concat(facts.GetOnHost(), facts.GetOnDrained(), facts.GetUnavailable()), id) && (best == "" || slices.Contains(later, best)) {
@@ -91,18 +95,20 @@ type maintenanceView struct {
 	heard func(*v1.Node) bool
 	// heardSince reports whether it has done so since a moment of the cluster's time. Only Maintain sets it.
 	heardSince func(*v1.Node, time.Time) bool
-	// unavailable asks the members at most once. on returns the members on the hosts of nodes.
-	unavailable func() []string
-	on          func(...*v1.Node) []string
+	// site asks the members at most once.
+	site stop.Site
 }
 
 func newMaintenanceView(ctx context.Context, state *fsm.State, topology *v1.Topology, members Members, now time.Time) *maintenanceView {
-	all := slice.Map(state.Members(), (*v1.Member).GetId)
+	cluster := planner.Cluster(state, topology, now)
 	return &maintenanceView{
-		state: state, m: state.Maintenance(), cluster: planner.Cluster(state, topology, now), now: now, members: members,
-		heard:       func(*v1.Node) bool { return true },
-		unavailable: sync.OnceValue(func() []string { return members.Unavailable(ctx, all) }),
-		on:          func(nodes ...*v1.Node) []string { return members.On(ctx, state, nodes...) },
+		state: state, m: state.Maintenance(), cluster: cluster, now: now, members: members,
+		heard: func(*v1.Node) bool { return true },
+		site: stop.Site{
+			Cluster: cluster, Maintenance: state.Maintenance(), Voters: members.Voters(),
+			Unavailable: sync.OnceValue(func() []string { return members.Unavailable(ctx, slice.Map(state.Members(), (*v1.Member).GetId)) }),
+			On:          func(nodes ...*v1.Node) []string { return members.On(ctx, state, nodes...) },
+		},
 	}
 }
 
@@ -120,20 +126,13 @@ func (v *maintenanceView) memberName(id string) string {
 	return cmp.Or(v.state.Member(id).GetName(), id)
 }
 
-// drained returns the drained nodes other than n.
-func (v *maintenanceView) drained(n *v1.Node) []*v1.Node {
-	return slices.DeleteFunc(slices.Clone(v.cluster.Nodes), func(o *v1.Node) bool { return o.GetSettings().GetDrain() == nil || o.GetId() == n.GetId() })
-}
+// hostsStay reports whether the work stops only daemons.
+func (v *maintenanceView) hostsStay() bool { return v.m.GetSettings().GetWork() == maintenance.Restart }
 
 // facts returns what the quorum rule needs to know for the work on a node.
 func (v *maintenanceView) facts(n *v1.Node) *storev1.MemberFacts {
-	facts := &storev1.MemberFacts{Voters: v.members.Voters()}
-	if v.m.GetSettings().GetWork() == maintenance.Restart {
-		return facts
+	if v.hostsStay() {
+		return &storev1.MemberFacts{Voters: v.site.Voters}
 	}
-	if facts.OnHost = append(v.on(n), maintenance.MembersOf(v.m, n)...); len(facts.GetOnHost()) > 0 {
-		facts.Unavailable = v.unavailable()
-		facts.OnDrained = append(v.on(v.drained(n)...), maintenance.DrainedMembers(v.m, v.cluster.Nodes, n.GetId())...)
-	}
-	return facts
+	return v.site.Facts(n)
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
 	"roster/fsm/eligible"
@@ -15,16 +14,19 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
-	"roster/fsm/whatif"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/scale"
+	"roster/server/internal/stop"
 )
 
 // PlanMaintenance returns the order of the nodes, the longest time, and what is against a start.
-// settings must have all defaults, and topology is the one in force.
-func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topology, members Members, nodes []*v1.Node, settings *v1.MaintenanceSettings, now time.Time) *v1.PlanMaintenanceResponse {
+// settings must have all defaults, and topology is the one in force. figures may be nil.
+func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topology, members Members, figures scale.Figures, nodes []*v1.Node,
+	settings *v1.MaintenanceSettings, now time.Time,
+) *v1.PlanMaintenanceResponse {
 	v := newMaintenanceView(ctx, state, topology, members, now)
 	plan := &v1.PlanMaintenanceResponse{Settings: settings, Index: state.Index()}
 	if maintenance.Active(v.m) {
@@ -38,7 +40,7 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 	for _, n := range nodes {
 		if n.GetSettings().GetDrain() != nil {
 			rank[n] = -1
-		} else if settings.GetWork() != maintenance.Restart && slices.Contains(v.on(n), leader) {
+		} else if !v.hostsStay() && slices.Contains(v.site.On(n), leader) {
 			rank[n] = 1
 		}
 	}
@@ -54,64 +56,95 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 		if comesBack(n) {
 			judge = v
 		}
-		if why := judge.obstacles(n); len(why) > 0 {
-			plan.Obstacles = append(plan.Obstacles, reasons.With(reasons.New(reasons.NodeNotTaken, "node", n.GetId()), why...))
-		}
-		onHost := slices.Compact(slices.Sorted(slices.Values(v.facts(n).GetOnHost())))
-		if names := slice.Map(onHost, v.memberName); len(names) > 0 {
-			plan.Notices = append(plan.Notices, reasons.New(reasons.MemberOnHost, "node", n.GetId(), "members", reasons.List(names)))
-		}
-		if why := v.hold(n); why != nil && !slices.Contains(reasons.Keys(plan.GetNotices()), reasons.Key(why)) {
-			plan.Notices = append(plan.Notices, why)
-		}
+		judge.addToPlan(plan, n)
 		plan.Nodes = append(plan.Nodes, n.GetId())
 		longest += v.limit(maintenance.Draining, n) + v.limit(maintenance.Working, n) + v.limit(maintenance.Returning, n) + v.limit(maintenance.Baking, n)
 		longest = min(longest, 100*365*24*time.Hour) // it must not overflow
 	}
 	plan.LongestDuration = durationpb.New(longest)
+	plan.Notices = append(plan.Notices, after.loadWarnings(plan.GetNodes(), figures)...)
 	return plan
+}
+
+// addToPlan adds the obstacles, outages and notices of a node.
+func (v *maintenanceView) addToPlan(plan *v1.PlanMaintenanceResponse, n *v1.Node) {
+	against, outages := v.obstacles(n, plan.GetSettings().GetAllowStop())
+	if len(against) > 0 {
+		plan.Obstacles = append(plan.Obstacles, notTaken(n, against...))
+	} else if len(outages) > 0 {
+		plan.Outages = append(plan.Outages, n.GetId())
+		plan.Notices = append(plan.Notices, reasons.With(reasons.New(reasons.NodeHasOutage, "node", n.GetId()), outages...))
+	}
+	onHost := slices.Compact(slices.Sorted(slices.Values(v.facts(n).GetOnHost())))
+	if names := slice.Map(onHost, v.memberName); len(names) > 0 {
+		plan.Notices = append(plan.Notices, reasons.New(reasons.MemberOnHost, "node", n.GetId(), "members", reasons.List(names)))
+	}
+	if why := v.hold(n); why != nil && !slices.Contains(reasons.Keys(plan.GetNotices()), reasons.Key(why)) {
+		plan.Notices = append(plan.Notices, why)
+	}
+}
+
+// loadWarnings returns the first warning of each kind for each pool, if the nodes are taken in this order.
+func (v *maintenanceView) loadWarnings(order []string, figures scale.Figures) (warnings []*v1.Reason) {
+	if len(v.cluster.Sizes) == 0 {
+		return nil
+	}
+	site, seen := v.site, map[[2]string]bool{}
+	site.Figures = figures
+	for together := range slices.Chunk(order, int(v.m.GetSettings().GetMaxNodes())) {
+		answer, _ := site.Check(stop.Question{Nodes: together, Drain: true, HostsStay: true}) // the nodes are registered
+		for _, why := range answer.Warnings {
+			if key := [2]string{why.GetCode(), why.GetArgs()["pool"]}; !seen[key] {
+				seen[key], warnings = true, append(warnings, why)
+			}
+		}
+	}
+	return warnings
+}
+
+func notTaken(n *v1.Node, why ...*v1.Reason) *v1.Reason {
+	return reasons.With(reasons.New(reasons.NodeNotTaken, "node", n.GetId()), why...)
 }
 
 // withUndrained returns the view of a cluster in which some nodes are no longer drained.
 func (v *maintenanceView) withUndrained(undrains func(*v1.Node) bool) *maintenanceView {
 	view, cluster := *v, *v.cluster
-	view.cluster, cluster.Nodes = &cluster, slices.Clone(cluster.Nodes)
+	view.cluster, view.site.Cluster, cluster.Nodes = &cluster, &cluster, slices.Clone(cluster.Nodes)
 	for i, n := range cluster.Nodes {
 		if undrains(n) {
-			cluster.Nodes[i] = withDrain(n, nil)
+			cluster.Nodes[i] = record.Copy(n)
+			cluster.Nodes[i].Settings = &v1.NodeSettings{Cordoned: n.GetSettings().GetCordoned()}
 		}
 	}
 	return &view
 }
 
-func withDrain(n *v1.Node, drain *v1.NodeDrain) *v1.Node {
-	n = record.Copy(n)
-	n.Settings = &v1.NodeSettings{Cordoned: n.GetSettings().GetCordoned(), Drain: drain}
-	return n
+// hold returns the pause, canary, safe mode or freeze that holds the maintenance of a node, or nil.
+func (v *maintenanceView) hold(n *v1.Node) *v1.Reason {
+	switch r := v.cluster.Restraints; {
+	case r.Pause != nil:
+		return rollout.PauseReason(r.Pause)
+	case r.Canary != nil:
+		return reasons.New(reasons.CanaryFirst, "nodes", reasons.List(r.Canary.GetNodes()))
+	}
+	return v.frozen(n)
 }
 
-// hold returns the safe mode, freeze or pause that holds the maintenance of a node, or nil.
-func (v *maintenanceView) hold(n *v1.Node) *v1.Reason {
-	if p := v.cluster.Restraints.Pause; p != nil {
-		return rollout.PauseReason(p)
-	}
+// frozen is like hold, without the restraints of a rollout. Those let repairs use an undrained node.
+func (v *maintenanceView) frozen(n *v1.Node) *v1.Reason {
 	return freeze.MaintenanceHold(v.state.SafeMode(), v.state.Freezes(), n, v.now)
 }
 
-// obstacles returns why a node cannot be drained and worked on now.
-func (v *maintenanceView) obstacles(n *v1.Node) []*v1.Reason {
+// obstacles returns why a node cannot be drained and worked on now, and the outages that allowStop accepts.
+func (v *maintenanceView) obstacles(n *v1.Node, allowStop bool) (against, outages []*v1.Reason) {
 	if why := cmp.Or(unreachable(n), v.unsuited(n)); why != nil {
-		return []*v1.Reason{why}
+		return []*v1.Reason{why}, nil
 	}
-	if only := whatif.OnlyOn(n); len(only) > 0 {
-		return only
+	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: v.hostsStay(), AllowStop: allowStop}) // n is registered
+	for _, why := range stop.Only(answer.Against, reasons.StopBreaksQuorum) {
+		why.Code = reasons.HostNeededForQuorum // as Apply names it
 	}
-	facts := v.facts(n)
-	quorum := maintenance.Quorum{Members: v.state.Members(), Voters: facts.GetVoters(), Unavailable: facts.GetUnavailable(), Spoken: facts.GetOnDrained()}
-	if why := quorum.Without(facts.GetOnHost()); why != nil {
-		return []*v1.Reason{why}
-	}
-	return v.floorsAgainst(n)
+	return answer.Against, stop.Outages(answer.Notes)
 }
 
 // unreachable returns why the agent of a node carries out no changes now, or nil.
@@ -153,46 +186,6 @@ func (v *maintenanceView) unsuited(n *v1.Node) *v1.Reason {
 		}
 	}
 	return nil
-}
-
-// floorsAgainst returns the floors that do not allow a node to stop together with the drained
-// ones, even after other nodes have started its services.
-func (v *maintenanceView) floorsAgainst(n *v1.Node) []*v1.Reason {
-	stopping := []string{n.GetId()}
-	for _, other := range v.drained(n) {
-		if maintenance.Find(v.m, other.GetId()) != nil {
-			stopping = append(stopping, other.GetId())
-		}
-	}
-	operators := func(o *v1.Node) bool {
-		return o.GetSettings().GetDrain() != nil && !slices.Contains(stopping, o.GetId())
-	}
-	// The only error is an unknown node.
-	check, _ := whatif.CheckStop(v.cluster.Nodes, v.cluster.Floors, stopping, false)
-	if check.OK && !slices.ContainsFunc(v.cluster.Nodes, func(o *v1.Node) bool { return operators(o) && len(o.GetAssignments()) > 0 }) || v.cluster.Topology == nil {
-		return nil
-	}
-	c := *v.cluster
-	c.Nodes, c.Restraints = slices.Clone(c.Nodes), rollout.Restraints{Open: true}
-	for i, o := range c.Nodes {
-		if o.GetId() == n.GetId() {
-			c.Nodes[i] = withDrain(n, &v1.NodeDrain{CreateTime: timestamppb.New(v.now)})
-		}
-	}
-	target, err := placement.Place(c.Placement(c.Topology))
-	if err != nil {
-		return []*v1.Reason{reasons.Quote(err.Error())}
-	}
-	_, end := rollout.Forward(c.Rollout(c.Topology, target))
-	for _, o := range end.Nodes {
-		if operators(o) && len(o.GetAssignments()) > 0 {
-			stopping = append(stopping, o.GetId()) // the two drains would compete for the same floor
-		}
-	}
-	if check, _ = whatif.CheckStop(end.Nodes, end.Floors, stopping, false); check.OK {
-		return nil
-	}
-	return check.Reasons
 }
 
 // readyWithin is how long an undrained node may take to become ready.

@@ -15,6 +15,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/stop"
 )
 
 const (
@@ -46,6 +47,9 @@ type verdict struct {
 func (v *maintenanceView) next() *storev1.AdvanceMaintenance {
 	var taken, pending []*v1.MaintenanceNode
 	for _, e := range v.m.GetNodes() {
+		if why := v.neededBack(e); why != nil {
+			return &storev1.AdvanceMaintenance{Run: v.m.GetRun(), Node: e.GetNode(), GiveBack: true, Waiting: why}
+		}
 		switch {
 		case e.GetPhase() == maintenance.Done, e.GetFailure() != nil:
 		case e.GetPhase() == maintenance.Pending:
@@ -62,11 +66,28 @@ func (v *maintenanceView) next() *storev1.AdvanceMaintenance {
 	return nil
 }
 
+// neededBack returns why users need a node that the maintenance drains and has not worked on, or nil.
+func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
+	n := v.state.Node(e.GetNode())
+	if !maintenance.Untouched(e) || !maintenance.MayGiveBack(v.m, n) || unreachable(n) != nil || v.frozen(n) != nil {
+		return nil
+	}
+	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: e.GetAllowStop()}) // n is registered
+	why := append(stop.Floors(answer.Against), stop.Outages(answer.Against)...)
+	if why = append(why, v.state.BrokenFloor()); why[0] == nil {
+		return nil
+	}
+	return notTaken(n, why[0])
+}
+
 // change returns the command for a node, or nil if its entry is up to date.
 func (v *maintenanceView) change(e *v1.MaintenanceNode) *storev1.AdvanceMaintenance {
 	c := &storev1.AdvanceMaintenance{Run: v.m.GetRun(), Node: e.GetNode(), Phase: e.GetPhase(), NextPhase: e.GetPhase()}
 	n := v.state.Node(e.GetNode())
 	if n == nil || n.GetRenamedTo() != "" {
+		if e.GetPhase() == maintenance.Working && !v.hostsStay() {
+			return nil // its command may still run, and its caller reports the result
+		}
 		c.NextPhase = maintenance.Done
 		return c
 	}
@@ -103,16 +124,18 @@ func (v *maintenanceView) mayBegin() bool {
 }
 
 // against returns why a node is not taken now, or nil. A record must stay small.
-func (v *maintenanceView) against(n *v1.Node) *v1.Reason {
+func (v *maintenanceView) against(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason {
 	if why := v.hold(n); why != nil {
 		return why
 	}
-	if why := v.obstacles(n); len(why) > 0 {
-		return reasons.With(reasons.New(reasons.NodeNotTaken, "node", n.GetId()), why[:min(len(why), 3)]...)
-	}
-	// obstacles counts on the repairs that are under way, but Apply does not.
-	if why := v.state.BrokenFloor(); why != nil {
-		return reasons.With(reasons.New(reasons.NodeNotTaken, "node", n.GetId()), why)
+	against, outages := v.obstacles(n, e.GetAllowStop())
+	switch {
+	case len(against) > 0:
+		return notTaken(n, against[:min(len(against), 3)]...)
+	case v.state.BrokenFloor() != nil: // obstacles counts on the repairs that are under way, but Apply does not
+		return notTaken(n, v.state.BrokenFloor())
+	case len(outages) > 0 && e.GetPhase() == maintenance.Pending && len(maintenance.Taken(v.m)) > 0:
+		return reasons.New(reasons.OutageWaits)
 	}
 	return nil
 }
@@ -124,7 +147,7 @@ func (v *maintenanceView) pending(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	case !v.mayBegin():
 		return verdict{waiting: e.GetWaiting()}
 	}
-	why := v.against(n)
+	why := v.against(e, n)
 	return verdict{advance: why == nil, waiting: why}
 }
 
@@ -139,7 +162,7 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		return verdict{timed: true, late: reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))}
 	}
 	stops := slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.Runs(n, r.GetService()) })
-	switch why := v.against(n); {
+	switch why := v.against(e, n); {
 	case why != nil:
 		return verdict{ready: true, waiting: why}
 	case !v.mayBegin(), v.lags(n) != nil, stops && (e.GetReadyTime() == nil || v.now.Before(e.GetReadyTime().AsTime().Add(stopsWithin))):
@@ -185,7 +208,7 @@ func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	case why == nil && v.m.GetSettings().GetWork() != maintenance.Restart && !v.heardSince(n, ended.Add(outlivesBy)):
 		return verdict{} // soon the agent is heard again, or lags
 	case why == nil:
-		return verdict{advance: v.hold(n) == nil, waiting: v.hold(n)}
+		return verdict{advance: v.frozen(n) == nil, waiting: v.frozen(n)}
 	case why.GetCode() == reasons.NotRebooted && disconnected && v.now.After(ended.Add(goesDownWithin)):
 		return verdict{failure: late}
 	}
@@ -204,7 +227,7 @@ func (v *maintenanceView) notBack(e *v1.MaintenanceNode, n *v1.Node) *v1.Reason 
 	case len(e.GetMembers()) == 0:
 		return nil
 	}
-	away := slice.Filter(v.unavailable(), func(id string) bool { return slices.Contains(e.GetMembers(), id) })
+	away := slice.Filter(v.site.Unavailable(), func(id string) bool { return slices.Contains(e.GetMembers(), id) })
 	if len(away) == 0 {
 		return nil
 	}

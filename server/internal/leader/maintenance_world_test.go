@@ -155,7 +155,7 @@ func settingsOf(work v1.MaintenanceWork, most uint32) *v1.MaintenanceSettings {
 
 func (s *site) plan(settings *v1.MaintenanceSettings) *v1.PlanMaintenanceResponse {
 	state := s.Machine.State()
-	return PlanMaintenance(s.t.Context(), state, state.Effective(), s, state.Nodes(), settings, s.now())
+	return PlanMaintenance(s.t.Context(), state, state.Effective(), s, nil, state.Nodes(), settings, s.now())
 }
 
 // start starts a maintenance of all nodes.
@@ -165,7 +165,7 @@ func (s *site) start(settings *v1.MaintenanceSettings) {
 	if len(plan.GetObstacles()) > 0 {
 		s.t.Fatalf("it cannot start: %v", reasons.Keys(plan.GetObstacles()))
 	}
-	s.run = s.Must(fsm.Command(&storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: settings})).GetIndex()
+	s.run = s.Must(fsm.Command(&storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: settings, Outages: plan.GetOutages()})).GetIndex()
 }
 
 // resume ends the caller, if there is one, and begins a new run.

@@ -118,7 +118,7 @@ func TestEachReasonWithACappedLoadNamesTheNode(t *testing.T) {
 	w.load["imap"], w.wrong[odd] = 3000, sessions("imap", 50000)
 	w.run(time.Minute)
 	s := w.size("mailbox")
-	for _, r := range []*v1.Reason{s.GetReason(), s.GetLimit(), StopWarnings(w.Topology, w.Nodes, w.figures(), w.with("imap")[1:2])[0]} {
+	for _, r := range []*v1.Reason{s.GetReason(), s.GetLimit(), StopWarnings(w.Topology, w.Nodes, w.Nodes, w.figures(), w.with("imap")[1:2])[0]} {
 		if r.GetArgs()["capped"] != odd || r.GetArgs()["reported"] != "50000" {
 			t.Errorf("%v", r)
 		}

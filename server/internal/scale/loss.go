@@ -20,33 +20,35 @@ type loaded struct {
 func loadedPools(top *v1.Topology, nodes []*v1.Node, figures Figures) (all []loaded) {
 	for _, rule := range top.GetPools() {
 		if rule.GetScale() != nil {
-			ready := slice.Filter(nodes, func(n *v1.Node) bool {
-				services, _ := servicesIn(n, rule.GetName())
-				return len(services) > 0
-			})
+			ready := readyIn(nodes, rule.GetName())
 			all = append(all, loaded{pool{Pool: rule}, DemandOf(rule, ready, figures), ready})
 		}
 	}
 	return all
 }
 
-// warning returns a reason if the nodes that are not lost would be above their target. If none
+func readyIn(nodes []*v1.Node, pool string) []*v1.Node {
+	return slice.Filter(nodes, func(n *v1.Node) bool {
+		services, _ := servicesIn(n, pool)
+		return len(services) > 0
+	})
+}
+
+// warning returns a reason if the nodes that are left would be above their target. If none
 // remains, floors say so. args name the loss.
-func (p *loaded) warning(lost func(*v1.Node) bool, args ...string) *v1.Reason {
-	left, weight := 0, 0.0
-	for _, n := range p.ready {
-		if !lost(n) {
-			left, weight = left+1, weight+weightOf(n)
-		}
-	}
-	if left == 0 || left == len(p.ready) {
+func (p *loaded) warning(left []*v1.Node, args ...string) *v1.Reason {
+	if len(left) == 0 || len(left) >= len(p.ready) {
 		return nil
+	}
+	weight := 0.0
+	for _, n := range left {
+		weight += weightOf(n)
 	}
 	percent := math.Round(100 * p.demand.Likely / (weight * p.GetScale().GetTarget()))
 	if percent <= 100 {
 		return nil
 	}
-	return p.figures(reasons.AboveTarget, p.demand, append(args, "pool", p.GetName(), "ready", reasons.Number(left), "percent", reasons.Decimal(percent))...)
+	return p.figures(reasons.AboveTarget, p.demand, append(args, "pool", p.GetName(), "ready", reasons.Number(len(left)), "percent", reasons.Decimal(percent))...)
 }
 
 // unknown returns a reason if some ready nodes have no figure.
@@ -57,12 +59,13 @@ func (p *loaded) unknown() *v1.Reason {
 	return reasons.New(reasons.LoadUnknown, "pool", p.GetName())
 }
 
-// StopWarnings names the pools whose remaining nodes would be above their target if some nodes stopped now.
-func StopWarnings(top *v1.Topology, nodes []*v1.Node, figures Figures, ids []string) (warnings []*v1.Reason) {
+// StopWarnings names the pools whose remaining nodes would be above their target if some nodes stopped.
+// nodes have the load now, and then are the nodes at the time of the stop.
+func StopWarnings(top *v1.Topology, nodes, then []*v1.Node, figures Figures, ids []string) (warnings []*v1.Reason) {
 	stops := func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) }
 	for _, p := range loadedPools(top, nodes, figures) {
 		if slices.ContainsFunc(p.ready, stops) {
-			warnings = append(warnings, p.warning(stops, "nodes", reasons.List(ids)), p.unknown())
+			warnings = append(warnings, p.warning(slices.DeleteFunc(readyIn(then, p.GetName()), stops), "nodes", reasons.List(ids)), p.unknown())
 		}
 	}
 	return withoutNil(warnings)
@@ -80,7 +83,7 @@ func LossWarnings(top *v1.Topology, nodes []*v1.Node, figures Figures) (warnings
 			if label == "id" {
 				args = []string{"nodes", worst}
 			}
-			warnings = append(warnings, p.warning(func(n *v1.Node) bool { return placeOf(n, label) == worst }, args...))
+			warnings = append(warnings, p.warning(slice.Filter(p.ready, func(n *v1.Node) bool { return placeOf(n, label) != worst }), args...))
 		}
 		warnings = append(warnings, p.unknown())
 	}

@@ -218,16 +218,16 @@ func TestSharedStoresAndDaemonsCountOnce(t *testing.T) {
 
 func TestALossThatOverloadsTheOthersGetsAWarning(t *testing.T) {
 	w := grown(t, three, 10)
-	stopped := StopWarnings(w.Topology, w.Nodes, w.figures(), w.with("imap")[:1])
+	stopped := StopWarnings(w.Topology, w.Nodes, w.Nodes, w.figures(), w.with("imap")[:1])
 	if len(stopped) != 1 || stopped[0].GetArgs()["percent"] != "114" || len(LossWarnings(w.Topology, w.Nodes, w.figures())) != 3 {
 		t.Errorf("%v and %v", stopped, LossWarnings(w.Topology, w.Nodes, w.figures()))
 	}
 	w.load["imap"] = 8000
-	if stopped := StopWarnings(w.Topology, w.Nodes, w.figures(), w.with("imap")[:1]); len(stopped) != 0 {
+	if stopped := StopWarnings(w.Topology, w.Nodes, w.Nodes, w.figures(), w.with("imap")[:1]); len(stopped) != 0 {
 		t.Errorf("at the target: %v", stopped)
 	}
 	w.wrong[w.with("imap")[1]] = nil
-	if stopped := StopWarnings(w.Topology, w.Nodes, w.figures(), w.with("imap")[:1]); len(stopped) != 1 || stopped[0].GetCode() != reasons.LoadUnknown {
+	if stopped := StopWarnings(w.Topology, w.Nodes, w.Nodes, w.figures(), w.with("imap")[:1]); len(stopped) != 1 || stopped[0].GetCode() != reasons.LoadUnknown {
 		t.Errorf("without a figure: %v", stopped)
 	}
 }

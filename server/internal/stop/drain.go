@@ -1,0 +1,117 @@
+package stop
+
+import (
+	"slices"
+
+	"roster/fsm/placement"
+	"roster/fsm/record"
+	"roster/fsm/rollout"
+	"roster/fsm/whatif"
+	"roster/internal/slice"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+func isDrained(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil }
+
+// othersDrain reports whether a node that is not among ids still has services, and will lose them.
+func othersDrain(nodes []*v1.Node, ids []string) bool {
+	return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
+		return isDrained(n) && len(n.GetAssignments()) > 0 && !slices.Contains(ids, n.GetId())
+	})
+}
+
+// withReplacements returns the nodes and floors after other nodes have started what a drain of ids
+// lets them start. The nodes of ids are as in before, and the other drained nodes are left out.
+func withReplacements(c *whatif.Cluster, before []*v1.Node, ids []string) ([]*v1.Node, map[string]*storev1.FloorInForce) {
+	nodes, floors := c.Nodes, c.Floors
+	if drained, err := c.WithDrains(ids, nil); err == nil && c.Topology != nil {
+		then := *drained
+		then.Restraints = rollout.Restraints{Open: true, Ordered: then.Restraints.Ordered}
+		if target, err := placement.Place(then.Placement(then.Topology)); err == nil {
+			_, end := rollout.Forward(then.Rollout(then.Topology, target))
+			nodes, floors = end.Nodes, end.Floors
+		}
+	}
+	asked := func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) }
+	others := slice.Filter(nodes, func(n *v1.Node) bool { return !asked(n) && !isDrained(n) })
+	return append(others, slice.Filter(before, asked)...), floors
+}
+
+// beforeDrain returns the nodes of a cluster. Those of ids count as ready for what [Unserved] finds.
+// So the answer stays the same while a maintenance drains a node, or has just undrained it. An
+// operator's drain has had its answer.
+func beforeDrain(c *whatif.Cluster, ids []string) []*v1.Node {
+	unserved := Unserved(c, func(n *v1.Node) bool {
+		return slices.Contains(ids, n.GetId()) && record.Live(n) && (!isDrained(n) || n.GetSettings().GetDrain().GetMaintenance() != 0)
+	})
+	if len(unserved) == 0 {
+		return c.Nodes
+	}
+	return slice.Map(c.Nodes, func(n *v1.Node) *v1.Node {
+		for _, service := range unserved[n.GetId()] {
+			n = record.Copy(n)
+			others := slice.Filter(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetService() != service })
+			n.Assignments = append(others, &v1.Assignment{Service: service, Node: n.GetId(), Wanted: v1.Wanted_WANTED_SERVING})
+			n.Reports = record.With(n.GetReports(), &v1.ServiceReport{Service: service, State: v1.ServiceState_SERVICE_STATE_SERVING})
+		}
+		return n
+	})
+}
+
+// users are those of one service in one store, or on the disk of one node.
+type users struct{ service, store, node string }
+
+func usersOf(n *v1.Node, service string) users {
+	u := users{service: service, store: record.Store(n, service)}
+	if u.store == record.Local {
+		u.node = n.GetId()
+	}
+	return u
+}
+
+// Unserved returns, for the chosen nodes, the services whose users have no ready node, and that the
+// node would get if it were not drained. It leaves out a service that fails there.
+func Unserved(c *whatif.Cluster, chosen func(*v1.Node) bool) map[string][]string {
+	served := map[users]bool{}
+	for _, n := range c.Nodes {
+		for _, a := range n.GetAssignments() {
+			if record.Ready(n, a.GetService()) {
+				served[usersOf(n, a.GetService())] = true
+			}
+		}
+	}
+	unserved := map[string][]string{}
+	for _, n := range slice.Filter(c.Nodes, chosen) {
+		for _, claim := range n.GetClaims().GetServices() {
+			u := usersOf(n, claim.GetName())
+			if u.store != "" && !served[u] && !served[users{service: u.service}] && c.Floors[u.service] != nil && !record.Fails(record.Report(n, u.service)) {
+				unserved[n.GetId()] = append(unserved[n.GetId()], u.service)
+			}
+		}
+	}
+	if len(unserved) == 0 {
+		return nil
+	}
+	target, err := placement.Place(Undrained(c.Placement(c.Topology), chosen))
+	if err != nil {
+		return nil
+	}
+	slots, standIns := target.Wanted(c.Topology), target.StandInServices()
+	for id, services := range unserved {
+		unserved[id] = slice.Filter(services, func(s string) bool { return slots[id][s] != "" || standIns[id][s] != "" })
+	}
+	return unserved
+}
+
+// Undrained returns a view in which the chosen nodes are up and not drained, if they are drained now.
+func Undrained(view placement.View, chosen func(*v1.Node) bool) placement.View {
+	view.Nodes = slice.Map(view.Nodes, func(n *v1.Node) *v1.Node {
+		if isDrained(n) && chosen(n) {
+			n = record.Copy(n)
+			n.Settings, n.State, n.Backoffs = &v1.NodeSettings{Cordoned: n.GetSettings().GetCordoned()}, v1.NodeState_NODE_STATE_UP, nil
+		}
+		return n
+	})
+	return view
+}

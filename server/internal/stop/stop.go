@@ -1,0 +1,122 @@
+// Package stop answers "may these nodes stop?". ok-to-stop, drain, the page, and the plan and the
+// grants of a maintenance all ask it. The answer covers floors, the last node of each store, the
+// nodes that keep clients from sick ones, the members' quorum, queued mail and load.
+//
+// The package must not know who asks, or what follows from the answer. It changes no message.
+// Begin reading at [Site.Check].
+package stop
+
+import (
+	"slices"
+
+	"roster/fsm/placement"
+	"roster/fsm/record"
+	"roster/fsm/whatif"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/scale"
+)
+
+// Site has the facts about one cluster at one moment. Its functions are called only if the answer
+// needs them. Members are named by id.
+type Site struct {
+	Cluster     *whatif.Cluster
+	Maintenance *v1.Maintenance
+	Voters      []string
+	// Unavailable returns the members that do not answer, or lack committed entries.
+	Unavailable func() []string
+	// On returns the members on the hosts of nodes.
+	On func(...*v1.Node) []string
+	// Figures may be nil. The answer then has no warnings.
+	Figures scale.Figures
+}
+
+// Question names what would stop at the same time.
+type Question struct {
+	Nodes []string
+	// Members stop too, besides those on the hosts of the nodes.
+	Members []string
+	// HostsStay means that only the daemons of the nodes stop.
+	HostsStay bool
+	// Drain means that the nodes are drained first. Other nodes then start their services, and
+	// sessions and queues end. The other drained nodes and their hosts count as stopped.
+	Drain bool
+	// AllowStop accepts the outages of the answer.
+	AllowStop bool
+}
+
+// Answer says yes if Against is empty.
+type Answer struct {
+	Against []*v1.Reason
+	// Notes say what is kept, and what is accepted.
+	Notes []*v1.Reason
+	// Warnings name the pools that would be above their target.
+	Warnings []*v1.Reason
+	// Ready counts the nodes that would be ready, by service.
+	Ready map[string]uint32
+	// Members are those that would stop.
+	Members []string
+}
+
+// Check answers a question. The error wraps whatif.ErrUnknownNode.
+func (s Site) Check(q Question) (Answer, error) {
+	ids := slices.Compact(slices.SortedFunc(slices.Values(q.Nodes), placement.Compare))
+	asked := slice.Filter(s.Cluster.Nodes, func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) })
+	nodes, floors := beforeDrain(s.Cluster, ids), s.Cluster.Floors
+	check, err := whatif.CheckStop(nodes, floors, ids, q.AllowStop)
+	if err != nil {
+		return Answer{}, err
+	}
+	a := Answer{Warnings: s.warnings(s.Cluster.Nodes, ids)}
+	if q.Drain && (!check.OK || len(Outages(check.Reasons)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
+		nodes, floors = withReplacements(s.Cluster, nodes, ids)
+		check, _ = whatif.CheckStop(nodes, floors, ids, q.AllowStop) // it has the same nodes
+		a.Warnings = s.warnings(nodes, ids)
+	}
+	a.Ready = check.Ready
+	a.add(check.OK, check.Reasons...)
+	if !q.HostsStay {
+		a.Members = slices.Compact(slices.Sorted(slices.Values(append(s.membersOn(asked), q.Members...))))
+		a.add(s.quorum(a.Members, ids, q.Drain))
+	}
+	slices.SortFunc(asked, func(x, y *v1.Node) int { return placement.Compare(x.GetId(), y.GetId()) })
+	for _, n := range asked {
+		// Sessions that do not drain yet are only cut.
+		if used := record.InUse(n); !used.None() {
+			a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
+		}
+	}
+	return a, nil
+}
+
+func (a *Answer) add(ok bool, why ...*v1.Reason) {
+	if why = slice.Filter(why, func(r *v1.Reason) bool { return r != nil }); ok {
+		a.Notes = append(a.Notes, why...)
+	} else {
+		a.Against = append(a.Against, why...)
+	}
+}
+
+// warnings compares the present load with the nodes that are ready among then, without ids.
+func (s Site) warnings(then []*v1.Node, ids []string) []*v1.Reason {
+	if s.Figures == nil {
+		return nil
+	}
+	return scale.StopWarnings(s.Cluster.Topology, s.Cluster.Nodes, then, s.Figures, ids)
+}
+
+// Outages returns those reasons for which users would have no node, or a sick one.
+func Outages(all []*v1.Reason) []*v1.Reason {
+	return Only(all, reasons.DataOnNodes, reasons.StoreNotServed, reasons.SickNodesNeedIt)
+}
+
+// Floors returns those reasons for which a floor would be broken.
+func Floors(all []*v1.Reason) []*v1.Reason {
+	return Only(all, reasons.StopBreaksFloor, reasons.StopUnderFloor)
+}
+
+// Only returns the reasons that have one of the codes.
+func Only(all []*v1.Reason, codes ...string) []*v1.Reason {
+	return slice.Filter(all, func(r *v1.Reason) bool { return slices.Contains(codes, r.GetCode()) })
+}

@@ -1,0 +1,147 @@
+package rpc
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"roster/fsm"
+	"roster/fsm/planner"
+	"roster/fsm/record"
+	"roster/fsm/rollout"
+	"roster/internal/maintenance"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/fixture"
+	"roster/server/internal/leader"
+	"roster/server/internal/stop"
+	"roster/server/problem"
+)
+
+// knownMembers gives a maintenance the members that the other calls see.
+type knownMembers struct {
+	maintenanceMembers
+	*fakeVoters
+}
+
+func (knownMembers) Leader() string     { return "" }
+func (m knownMembers) Voters() []string { return m.voters() }
+func (m knownMembers) Unavailable(ctx context.Context, ids []string) []string {
+	return m.unavailable(ctx, ids)
+}
+
+// drawCluster returns a cluster with one pool for each store, in which some nodes are spare, sick,
+// down or draining, and members may be silent. n-0 is up, and serves.
+func drawCluster(t *testing.T, r *rapid.T) *testAPI {
+	l, serving, file := serve(t), map[string][]string{}, "name: t\npools:\n"
+	stores := rapid.SampledFrom([][]string{{"a"}, {"a", "b"}, {""}, {record.Local}}).Draw(r, "stores")
+	count := rapid.IntRange(1, 6).Draw(r, "nodes")
+	for i := range count {
+		id, claims, store := fmt.Sprint("n-", i), fixture.Claims("imap"), rapid.SampledFrom(stores).Draw(r, "store")
+		claims.Labels, claims.Services[0].Storage, claims.Services[0].Endpoints[0].Host = map[string]string{"store": "s" + store}, store, fmt.Sprint("10.0.0.", i+1)
+		l.log.RegisterAs(id, fixture.Instance(id), claims)
+		if i == 0 || rapid.IntRange(0, 3).Draw(r, "serves") > 0 {
+			serving["s"+store] = append(serving["s"+store], id)
+		}
+	}
+	pools := slices.Sorted(maps.Keys(serving))
+	for _, pool := range pools {
+		file += fmt.Sprintf("  - {name: %s, services: [imap], where: {store: %[1]s}, count: %d}\n", pool, len(serving[pool]))
+	}
+	l.log.Apply(file + fmt.Sprintf("services: [{name: imap, floor: %d}]\n", rapid.IntRange(0, min(3, len(serving[pools[0]]))).Draw(r, "floor")))
+	for _, pool := range pools {
+		l.serves("imap", pool, serving[pool]...)
+	}
+	l.settle()
+	l.members.voting = []string{"id-1", "id-2", "id-3"}
+	for i, id := range l.members.voting {
+		host := fmt.Sprint("10.0.0.", i+rapid.IntRange(1, 2).Draw(r, "host"))
+		l.put(&v1.Member{Id: id, Name: "m" + id, Address: fmt.Sprint(host, ":741", i), RaftAddress: fmt.Sprint(host, ":740", i)})
+		if rapid.IntRange(0, 5).Draw(r, "silent") == 0 {
+			l.members.silent = append(l.members.silent, id)
+		}
+	}
+	for i := 1; i < count; i++ {
+		disturb(l, fmt.Sprint("n-", i), rapid.SampledFrom([]string{"", "", "", "down", "sick", "drain"}).Draw(r, "fault"))
+	}
+	return l
+}
+
+func disturb(l *testAPI, id, how string) {
+	switch how {
+	case "down":
+		l.log.SetState(id, v1.NodeState_NODE_STATE_DOWN)
+	case "drain":
+		l.log.Must(fsm.Command(&storev1.DrainNode{Id: id, Drained: true}))
+	case "sick":
+		reports := fixture.Reports(l.node(id))
+		for _, report := range reports {
+			report.CheckFailed = true
+		}
+		l.log.Must(fsm.Command(&storev1.ReportNode{Id: id, Instance: fixture.Instance(id), ReportedGeneration: l.node(id).GetGeneration(), Reports: reports}))
+	}
+}
+
+// The page sends the same request as `ok-to-stop --drain`. A grant asks what the plan asks.
+func TestAllWhoAskWhetherANodeMayStopGetTheSameAnswer(t *testing.T) {
+	said := map[bool]int{}
+	rapid.Check(t, func(r *rapid.T) {
+		l, ctx, node := drawCluster(t, r), t.Context(), []string{"n-0"}
+		state := l.log.Machine.State()
+		now, err := l.nodes().CheckStop(ctx, &v1.CheckStopRequest{Nodes: node})
+		l.must(err)
+		drained, err := l.nodes().CheckStop(ctx, &v1.CheckStopRequest{Nodes: node, Drain: true})
+		l.must(err)
+		yes, why := drained.GetOk(), reasons.Keys(drained.GetReasons())
+		said[yes]++
+		alone := !slices.ContainsFunc(state.Nodes(), func(n *v1.Node) bool { return n.GetSettings().GetDrain() != nil })
+		if now.GetOk() && alone && !yes {
+			r.Fatalf("it may stop at once, but not after a drain: %v", why)
+		}
+
+		settings, _ := maintenance.Settings(&v1.MaintenanceSettings{Work: maintenance.Command})
+		plan := leader.PlanMaintenance(ctx, state, state.Effective(), knownMembers{fakeVoters: l.members}, nil, []*v1.Node{l.node("n-0")}, settings, state.Time())
+		if against := plan.GetObstacles(); len(against) == 0 != yes {
+			r.Fatalf("ok-to-stop says %v %v, and a maintenance %v", yes, why, reasons.Keys(against))
+		}
+
+		drain, err := l.nodes().DrainNode(ctx, &v1.DrainNodeRequest{RequestId: l.RequestID(), Id: "n-0"})
+		if err != nil && !problem.Is(err, problem.NeedsAllowStop) {
+			r.Fatal(err)
+		}
+		waits := len(stop.Only(drain.GetWarnings(), reasons.DrainWaits)) > 0
+		if objects := err != nil || waits || len(stop.Only(drain.GetNotices(), reasons.StopBreaksQuorum)) > 0; objects == yes {
+			r.Fatalf("ok-to-stop says %v %v, and a drain %v %v", yes, why, drain, err)
+		}
+		if err != nil || !alone {
+			return
+		}
+		stops := slices.ContainsFunc(rollout.PlanMoves(l.plan()), func(m *v1.Move) bool { return m.GetNode() == "n-0" && m.GetAction() == v1.Action_ACTION_STOP })
+		if below := len(l.plan().GetBelowFloor()) > 0; (stops && !below) == waits {
+			r.Fatalf("the drain waits: %v %v, but the rollout is %v", waits, why, slice.Map(rollout.PlanMoves(l.plan()), (*v1.Move).String))
+		}
+	})
+	if t.Logf("yes %d times, and no %d times", said[true], said[false]); said[true] == 0 || said[false] == 0 {
+		t.Error("the property saw only one answer")
+	}
+}
+
+func TestAMemberOnAGrantedHostIsNotCalledSilent(t *testing.T) {
+	l := threeByThree(t)
+	state := l.log.Machine.State()
+	granted := &v1.Maintenance{State: maintenance.Running, Nodes: []*v1.MaintenanceNode{{Node: "n-2", Phase: maintenance.Working, Members: []string{"id-2"}}}}
+	answer, err := stop.Site{
+		Cluster: planner.Cluster(state, state.Effective(), state.Time()), Maintenance: granted, Voters: l.members.voting,
+		Unavailable: func() []string { return nil }, On: func(...*v1.Node) []string { return []string{"id-1"} },
+	}.Check(stop.Question{Nodes: []string{"n-1"}})
+	l.must(err)
+	if got, want := reasons.Keys(answer.Against), "STOP_BREAKS_QUORUM answering=1 granted=m2 members=m1 needed=2 spare=true voters=3"; !slices.Equal(got, []string{want}) {
+		t.Errorf("%v", got)
+	}
+}
