@@ -81,21 +81,29 @@ func (c *crew) leave() {
 // granted reports whether work may have begun on a node that is still drained.
 func granted(m *v1.Maintenance, n *v1.Node) bool {
 	e := maintenance.Find(m, n.GetId())
-	return drainer(n) == judge.ByMaintenance && (!maintenance.Active(m) || e.GetPhase() != maintenance.Draining || e.GetFailure() != nil)
+	untouched := e.GetPhase() == maintenance.Draining && e.GetOutcome() == 0 && n.GetSettings().GetDrain().GetMaintenance() == m.GetId()
+	// Before schema 3, nothing undrains a node whose drain has failed.
+	return drainer(n) == judge.ByMaintenance && (!untouched || e.GetFailure() != nil && n.GetSettings().GetDrain().AllowStop == nil)
+}
+
+// outageAccepted reports whether the operator has accepted an outage for the users of a node, and a
+// maintenance has it drained or waits until it is ready.
+func outageAccepted(m *v1.Maintenance, n *v1.Node) bool {
+	e := maintenance.Find(m, n.GetId())
+	return n.GetSettings().GetDrain().GetAllowStop() || e.GetAllowStop() && e.GetPhase() == maintenance.Baking
 }
 
 var works = map[string]v1.MaintenanceWork{
 	"command": v1.MaintenanceWork_MAINTENANCE_WORK_COMMAND, "reboot": maintenance.Reboot, "restart": maintenance.Restart,
-	"reboot-some": maintenance.Reboot,
+	"reboot-some": maintenance.Reboot, "allow-stop": maintenance.Command,
 }
 
 func (w *world) maintain(s story.Step) {
-	started, ok := order(w, judge.Other, patience, v1.NewMaintenanceServiceClient(w.api).StartMaintenance, &v1.StartMaintenanceRequest{
-		RequestId: w.api.RequestID(), Nodes: s.Targets, Settings: &v1.MaintenanceSettings{
-			Work: works[s.How()], MaxNodes: uint32(s.Options.Number("max")), BakeDuration: durationpb.New(s.Options.Duration("bake")),
-			DrainTimeout: durationpb.New(s.Options.Duration("deadline")), ReturnTimeout: durationpb.New(90 * time.Second),
-		},
-	})
+	api, settings := v1.NewMaintenanceServiceClient(w.api), &v1.MaintenanceSettings{
+		Work: works[s.How()], MaxNodes: uint32(s.Options.Number("max")), BakeDuration: durationpb.New(s.Options.Duration("bake")),
+		DrainTimeout: durationpb.New(s.Options.Duration("deadline")), ReturnTimeout: durationpb.New(90 * time.Second), AllowStop: s.How() == "allow-stop",
+	}
+	started, ok := order(w, judge.Other, patience, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: w.api.RequestID(), Nodes: s.Targets, Settings: settings})
 	if !ok {
 		return
 	}

@@ -103,6 +103,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
+	seen.Outage = outageAccepted(w.state().Maintenance(), n)
 	seen.Off = w.crew.leftOff(h.ID)
 	for _, d := range h.daemons {
 		a := record.Assignment(n, d.service)

@@ -65,7 +65,7 @@ func (c *checker) planned(before, a Attempt) {
 		c.tally[RuleClients]++
 	}
 	was, is := c.before.Failing(before), c.look.Failing(a)
-	if is <= was || c.h.DrainDelay < slowestPath && c.now.Sub(c.taken[a.Service]) < slowestPath+slack { // the operator has chosen that
+	if is <= was || c.outage([]string{a.Store}) || c.h.DrainDelay < slowestPath && c.now.Sub(c.taken[a.Service]) < slowestPath+slack { // the operator has chosen that
 		return
 	}
 	report := func(cause string) {

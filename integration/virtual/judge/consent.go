@@ -47,7 +47,7 @@ func (c *checker) work() {
 		}
 	}
 	m := c.look.Maintenance
-	if m.Active && c.ended[m.ID] {
+	if m.Active && c.ended[m.ID] && !c.h.OldSchema {
 		c.breaks(RuleConsent, "ended-maintenance-returns", "a maintenance that had ended is active again")
 	}
 	c.ended[m.ID] = c.ended[m.ID] || !m.Active
@@ -75,6 +75,8 @@ func (c *checker) unapproved(s Start) string {
 	switch {
 	case waited && c.replacesOrReturns(s), waited && !c.look.NeedsApproval && c.look.Faults:
 		return "" // the start now has another cause
+	case waited && len(c.ordered) > 0 && c.h.OldSchema:
+		return "" // an order cannot name its nodes yet
 	case waited && len(c.ordered) > 0:
 		return "order-for-another-node"
 	case waited:

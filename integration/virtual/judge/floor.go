@@ -140,9 +140,17 @@ func (c *checker) take(service string, from []Fact, cause string) {
 		c.breaks(RuleFloor, "broken/"+cause, "%s is taken from %v; %d nodes are left, and its floor in force is %d", service, nodes, left, c.inForce[service])
 		return
 	}
+	if slices.ContainsFunc(from, func(f Fact) bool { return f.Outage }) || c.outage(stores) {
+		return
+	}
 	if i := slices.IndexFunc(stores, func(s string) bool { return leftByStore[s] == 0 && slices.Contains(c.h.Stores, s) }); i >= 0 {
 		c.breaks(RuleFloor, "last-of-store/"+cause, "%s is taken from %v; store %s has no other node", service, nodes, stores[i])
 	}
+}
+
+// outage reports whether the operator has accepted an outage for one of the stores.
+func (c *checker) outage(stores []string) bool {
+	return c.anyHost(Client{}, func(_ string, h Host) bool { return h.Outage && slices.Contains(stores, h.Store) })
 }
 
 // uncheckedSince says what started on a node that passed a probe before its check could fail. It

@@ -89,6 +89,8 @@ type Fact struct {
 	// committed. Drain says who had drained its node.
 	SafeMode bool
 	Drain    Drainer
+	// Outage is true if the operator has accepted that the users of its node have no other one.
+	Outage bool
 }
 
 // Order is a kind of order, by the moves that it approves.

@@ -53,6 +53,8 @@ type Host struct {
 	// Claim names its odd claim, if it has one.
 	Claim string
 	Drain Drainer
+	// Outage is true while it is away, if the operator has accepted that its users have no other node.
+	Outage bool
 	// Granted is true from the grant of a maintenance until the node is undrained.
 	Granted bool
 	// Work is true while an operator's command runs on it. TakenOver is true if another user has

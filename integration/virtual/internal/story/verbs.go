@@ -116,7 +116,7 @@ var (
 		RestartAgent: {targets: hosts, most: 3},
 		Restore:      {needs: []string{"after"}},
 		MaxSchema:    {needs: []string{"schema"}},
-		Maintain:     {targets: hosts, most: 4, needs: []string{"max", "bake", "deadline", "takes"}, ways: []string{"command", "reboot", "restart", "reboot-some"}},
+		Maintain:     {targets: hosts, most: 4, needs: []string{"max", "bake", "deadline", "takes"}, ways: []string{"command", "reboot", "restart", "reboot-some", "allow-stop"}},
 		FailWork:     {ways: []string{"exit", "power-off"}},
 		Vanish:       {ways: []string{"work-ends", "work-goes-on"}},
 		Resume:       {ways: []string{"same-user", "other-user", "take-over"}},

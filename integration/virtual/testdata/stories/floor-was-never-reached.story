@@ -1,5 +1,4 @@
-# A floor of 2 was never reached, so none is in force, and the only node is drained.
-breaks clients/no-node/floor-not-reached
+# A floor of 2 was never reached, so none is in force. The only node is still not drained.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 20s drain mail-1 for=45s

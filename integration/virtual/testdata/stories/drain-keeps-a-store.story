@@ -1,11 +1,9 @@
-# A maintenance takes the last node of a store. Status calls that planned work.
-breaks floor/last-of-store/maintenance
-breaks status/no-node/of-one-store
+# The last node of a store is not drained.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a
 host mail-3 region=a zone=z3 store=b
-1s maintain mail-3 max=1 bake=2s deadline=30s takes=40s
+20s drain mail-3 for=15s
 -- t1 --
 name: t1
 pools:

@@ -1,5 +1,4 @@
-# A restore brings back a maintenance that is done.
-breaks consent/ended-maintenance-returns
+# A snapshot has a maintenance that is done at the time of the restore.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2

@@ -1,5 +1,4 @@
-# A canary holds the drain of a maintenance, which then fails.
-breaks progress/maintenance-fails/during-canary
+# A maintenance waits for a canary.
 cluster imap webdav seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2

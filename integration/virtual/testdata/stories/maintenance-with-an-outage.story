@@ -1,17 +1,13 @@
-# The start on a new node waits for an approval. The drain of a node with another store releases it.
-breaks consent/start-without-approval/order-for-another-node
+# The operator accepts an outage for the only node of a store. Status does not call that planned work.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a
 host mail-3 region=a zone=z3 store=b
-host mail-4 region=a zone=z4 store=b late=yes
-1s join mail-4
-20s drain mail-1 for=10s
+1s maintain mail-2 mail-3 max=2 bake=2s deadline=30s takes=40s how=allow-stop
 -- t1 --
 name: t1
 pools:
   - {name: a, services: [imap], where: {store: a}, all: true}
   - {name: b, services: [imap], where: {store: b}, all: true}
 services: [{name: imap, drain_timeout: 5s}]
-policy: {rebalance: approve}
 dns: {zone: cluster.test, ttl: 2s}

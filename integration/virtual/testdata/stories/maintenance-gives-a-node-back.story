@@ -1,5 +1,4 @@
-# One of two nodes drains for a maintenance, and the other one dies. The healthy node stays closed.
-breaks repair/healthy-node-closed/maintenance
+# One of two nodes drains for a maintenance, and the other one dies. The healthy node is given back.
 cluster imap seed=1 round-trip=200
 host mail-1 region=a zone=z1
 host mail-2 region=a zone=z2
