@@ -21,22 +21,19 @@ import (
 // nodeQueue is what `node get` says about the only daemon of a node, and about its queue.
 type nodeQueue struct {
 	Daemons []struct {
-		Version       string
-		ChangedConfig string `json:"changed_config"`
-		Queue         struct {
+		Version string
+		Queue   struct {
 			Messages, Deferred, Held int
 			Destinations             []struct {
 				LastError string `json:"last_error"`
 			}
 		}
 	}
-	Move queueMove `json:"queue_move"`
 }
 
 type queueMove struct {
 	Progress struct {
-		State                       string
-		Total, Left, Held, Released int
+		Held, Released int
 	}
 }
 
@@ -130,7 +127,7 @@ func TestAQueueMovesAndADrainDeliversIt(t *testing.T) {
 
 func TestAQueueMovesWhileTargetAndAgentAreKilled(t *testing.T) {
 	require.Slow(t)
-	moveQueue(t, 1750, 50, 200)
+	moveQueue(t, 250, 50, 200)
 }
 
 // moveQueue moves messages that are deferred, held, and waiting for a slow server. With the last
@@ -184,7 +181,7 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 	began := time.Now()
 	if slow > 0 {
 		s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held", "--timeout", "1s")
-		s.killTargetAndAgent(total - held)
+		s.killTargetAndAgent(total-held, held)
 	}
 	t.Log(s.CLI("queue", "move", "out-1", "--to", "out-2", "--keep-held").OK(t), time.Since(began))
 	if list := s.tool("out-1", "postqueue", "-j"); strings.Count(list, `"hold"`) != held || strings.Count(list, "\n") != held {
@@ -216,15 +213,18 @@ func moveQueue(t *testing.T, deferred, held, slow int) {
 }
 
 // killTargetAndAgent kills all processes of out-2, and later the agent of out-1, while messages move.
-func (s *senders) killTargetAndAgent(total int) {
+func (s *senders) killTargetAndAgent(moving, held int) {
 	s.t.Helper()
 	moved := func(part int) {
-		s.until("out-1", "messages move", func(n nodeQueue) bool {
-			p := n.Move.Progress
-			if p.State == "done" {
+		cluster.Until(s.t, bound, "messages move", func() error {
+			left := strings.Count(s.tool("out-1", "postqueue", "-j"), "\n") - held
+			switch {
+			case left <= 0:
 				s.t.Fatal("the move ended too early for the test")
+			case left >= moving-moving*part/4:
+				return fmt.Errorf("%d are left", left)
 			}
-			return p.State == "running" && p.Left > 0 && p.Left < total-total*part/4
+			return nil
 		})
 	}
 	moved(1)

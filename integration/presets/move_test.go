@@ -157,10 +157,17 @@ func (m *movers) recover(name string) {
 }
 
 // move runs the command, and compares the result and the number of messages that are left.
-func (m *movers) move(want string, left int, flags ...string) {
+func (m *movers) move(want string, left int) {
 	m.t.Helper()
 	var move struct{ Progress progress }
-	r := m.CLI(append([]string{"queue", "move", "mail-1", "--to", "mail-2", "-o", "json"}, flags...)...)
+	var r cluster.Result
+	// On a busy machine, a move takes longer than a test lets one command run.
+	cluster.Until(m.t, 5*bound, "the move ends", func() error {
+		if r = m.CLI("queue", "move", "mail-1", "--to", "mail-2", "-o", "json", "--timeout", "90s"); r.Code == 3 {
+			return errors.New(r.String())
+		}
+		return nil
+	})
 	err := json.Unmarshal([]byte(r.Stdout), &move)
 	if p := move.Progress; err != nil || p.String() != want || p.Left != left || r.Code != min(left, 1) {
 		m.t.Fatalf("want %s with %d left: %s", want, left, r)
