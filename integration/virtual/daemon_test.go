@@ -122,11 +122,10 @@ func (d *mailDaemon) refresh(how judge.Kind) {
 	d.worked = d.worked || d.greets()
 	answers := d.greets() && !(d.passed && d.checkFails()) && !d.flaps.holds()
 	f := judge.Fact{Node: d.h.ID, Service: d.service, Store: d.store()}
-	recovered := d.greets() && !d.greeted
+	hidden := d.hidesAFault()
 	d.greeted = d.greets()
 	switch {
-	case !answers && d.failed && recovered && d.unchecked == "" && !d.checkFailed && !d.flaps.holds():
-		// A hang has ended, and no check has told the agent of the fault that began meanwhile.
+	case !answers && hidden:
 		d.h.w.log.note(judge.Fact{Kind: judge.Answers, Node: f.Node, Service: f.Service, Store: f.Store, Unnoticed: recovers})
 		f.Kind, f.Unnoticed = judge.Fails, d.unnoticed()
 	case answers == d.answers:
@@ -141,6 +140,11 @@ func (d *mailDaemon) refresh(how judge.Kind) {
 	}
 	d.answers, d.failed = answers, !answers && d.listens()
 	d.h.w.log.note(f)
+}
+
+// hidesAFault reports whether a hang has just ended, and no check has told the agent of a fault that began meanwhile.
+func (d *mailDaemon) hidesAFault() bool {
+	return d.failed && d.greets() && !d.greeted && d.unchecked == "" && !d.checkFailed && !d.flaps.holds()
 }
 
 // unnoticed returns how long the agent may take to notice that the service does not work.

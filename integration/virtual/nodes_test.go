@@ -110,9 +110,10 @@ func (w *world) join(s story.Step, h *host) {
 	}
 	w.change(func() {
 		h.joined, h.observes = true, how != "ready"
-		if how == "half-built" {
+		switch how {
+		case "half-built":
 			h.faults[storeLost]++
-		} else if how == "other-store" {
+		case "other-store":
 			h.Store = "old"
 		}
 	})

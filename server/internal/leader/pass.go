@@ -9,7 +9,6 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
-	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -34,29 +33,30 @@ func (l *Loop) pass(ctx context.Context, liveness *Liveness) {
 	l.looked += state.NodeCount()
 	view := planner.Cluster(state, topology, now).Rollout(topology, l.placed.target)
 	view.Heard = l.heardNodes(state, liveness, clock)
-	if l.settleCanary(ctx, state, view) || l.done || tooEarly(state, l.placed.target, l.cfg.Quiet, now) {
-		return
+	if !l.settleCanary(ctx, state, view) && !l.done && !tooEarly(state, l.placed.target, l.cfg.Quiet, now) {
+		l.advance(ctx, state, view, clock)
 	}
-	step := rollout.Next(view)
+}
+
+// advance proposes the next wave of a view, or settles the rollout.
+func (l *Loop) advance(ctx context.Context, state *fsm.State, view rollout.View, clock time.Time) {
+	now, step := view.Now, rollout.Next(view)
 	l.logHeld(step.Held)
-	if l.waitsForUnheard(state, view, step, clock) {
+	if l.waitsForUnheard(state, view, step, clock) || waitsForBalancers(view, &step) {
 		return
-	}
-	if drainsTooEarly(view, step.Moves) {
-		// Other moves wait too, so that the waves match the plan.
-		if step.Moves = slice.Filter(step.Moves, restoresService); len(step.Moves) == 0 {
-			return
-		}
 	}
 	if len(step.Moves) == 0 && !partsDiffer(state, step.Parts) {
 		l.done = step.Done
 		l.settleRollout(ctx, state, view, step, now)
 		return
 	}
-	if l.waitsForReturning(state, now) {
-		return
+	if !l.waitsForReturning(state, now) {
+		l.writeWave(ctx, state, step)
 	}
-	// All commands are on their way before the first agents report.
+}
+
+// writeWave proposes the commands of a wave. All are on their way before the first agents report.
+func (l *Loop) writeWave(ctx context.Context, state *fsm.State, step rollout.Step) {
 	var changed atomic.Bool
 	var writing sync.WaitGroup
 	for _, command := range wave(state, step) {

@@ -9,6 +9,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/moment"
 )
@@ -48,6 +49,16 @@ func (l *Loop) waitsForUnheard(state *fsm.State, view rollout.View, step rollout
 	}
 	l.unheard = cmp.Or(l.unheard, clock)
 	return clock.Sub(l.unheard) < longestUnheard
+}
+
+// waitsForBalancers reports whether a wave must wait because it drains too early. Its other moves wait
+// too, so that the waves match the plan. If some cannot wait, step keeps only those.
+func waitsForBalancers(view rollout.View, step *rollout.Step) bool {
+	if !drainsTooEarly(view, step.Moves) {
+		return false
+	}
+	step.Moves = slice.Filter(step.Moves, restoresService)
+	return len(step.Moves) == 0
 }
 
 // drainsTooEarly reports whether a wave drains a service less than drain_delay after its start on
