@@ -87,7 +87,9 @@ func (c *campaign) add(seed uint64, r result) {
 		if len(r.Broken) < len(f.result.Broken) {
 			f.seed, f.result = seed, r
 		}
-		f.count++
+		if f.count++; f.count == 1 && !slices.Contains(c.known, v.Signature) {
+			fmt.Fprintf(c.progress, "seed %d shows %s: %s\n", seed, v.Signature, v.Text)
+		}
 		c.faults[v.Signature] = f
 	}
 	if time.Since(c.began) > progressEvery && time.Since(c.shown) > progressEvery {
