@@ -19,11 +19,10 @@ func (d *draft) advanceMaintenance(c *storev1.AdvanceMaintenance) *storev1.Resul
 		return refusal
 	}
 	e, n := maintenance.Find(d.maintenance, c.GetNode()), d.nodes.get(c.GetNode())
-	if c.GetGiveBack() && maintenance.MayGiveBack(d.maintenance, n) {
-		d.giveBack(maintenance.Find(d.editMaintenance(), c.GetNode()), boundReason(c.GetWaiting()))
-		return &storev1.Result{Changed: true}
+	if c.GetGiveBack() {
+		return d.giveBackIfUntouched(n, c.GetWaiting())
 	}
-	if e == nil || c.GetGiveBack() || e.GetPhase() != c.GetPhase() || e.GetFailure() != nil || !d.mayFollow(c, n) {
+	if e == nil || e.GetPhase() != c.GetPhase() || e.GetFailure() != nil || !d.mayFollow(c, n) {
 		return refused(codeAborted, reasons.ChangedWhilePlanning)
 	}
 	takes := c.GetNextPhase() != c.GetPhase() && (c.GetNextPhase() == maintenance.Draining || c.GetNextPhase() == maintenance.Working)
@@ -49,6 +48,15 @@ func (d *draft) advanceMaintenance(c *storev1.AdvanceMaintenance) *storev1.Resul
 		m.State, m.EndTime, m.AskTime = v1.MaintenanceState_MAINTENANCE_STATE_DONE, d.env.GetTime(), nil
 		d.emit(&v1.Event{Kind: EventMaintenanceDone})
 	}
+	return &storev1.Result{Changed: true}
+}
+
+// giveBackIfUntouched gives a node back, unless an operator or a grant has come first.
+func (d *draft) giveBackIfUntouched(n *v1.Node, why *v1.Reason) *storev1.Result {
+	if !maintenance.MayGiveBack(d.maintenance, n) {
+		return refused(codeAborted, reasons.ChangedWhilePlanning)
+	}
+	d.giveBack(maintenance.Find(d.editMaintenance(), n.GetId()), boundReason(why))
 	return &storev1.Result{Changed: true}
 }
 

@@ -7,23 +7,7 @@ func (w *wave) cause(t *task, action v1.Action) v1.Cause {
 	repair, l := false, w.lost[poolService{t.pool, t.service}]
 	switch action {
 	case v1.Action_ACTION_START, v1.Action_ACTION_UNDRAIN:
-		failedAgain, onTrial := w.onTrial[t.service]
-		switch {
-		case onTrial:
-			repair = !failedAgain && w.floorNeeds(t)
-		case t.standIn:
-			// If the pool lost nodes only to an operator's drain, the stand-in is not a
-			// repair.
-			repair = l.failed || !l.drained
-		case w.Restraints.ordered():
-			repair = l.vacant || t.belowFloor && !w.Restraints.approvesAll() && !w.forOrderedNode(t, action)
-		case w.Restraints.Open:
-			// The rollout is paused or in its canary phase. A start is a repair only if it
-			// takes over a lost slot or its floor lacks nodes.
-			repair = l.vacant || w.floorNeeds(t)
-		default:
-			repair = l.vacant || t.belowFloor
-		}
+		repair = w.startRepairs(t, l)
 	case v1.Action_ACTION_CHANGE_POOL:
 		repair = t.wantedHere() && !t.standIn && l.vacant || !t.wantedHere() && !t.host.operatorDrains
 	}
@@ -31,6 +15,25 @@ func (w *wave) cause(t *task, action v1.Action) v1.Cause {
 		return v1.Cause_CAUSE_REPAIR
 	}
 	return v1.Cause_CAUSE_REBALANCE
+}
+
+// startRepairs reports whether the start or undrain of a task is a repair. l is the loss of its pool.
+func (w *wave) startRepairs(t *task, l loss) bool {
+	failedAgain, onTrial := w.onTrial[t.service]
+	switch {
+	case onTrial:
+		return !failedAgain && w.floorNeeds(t)
+	case t.standIn:
+		// If the pool lost nodes only to an operator's drain, the stand-in is not a
+		// repair.
+		return l.failed || !l.drained
+	case w.Restraints.HoldsOrder():
+		// A start is then a repair only if it takes over a lost slot or its floor lacks nodes.
+		return l.vacant || w.floorNeeds(t)
+	case w.Restraints.approvesAll(), w.Restraints.Open && w.forOrderedNode(t, v1.Action_ACTION_START):
+		return l.vacant
+	}
+	return l.vacant || t.belowFloor
 }
 
 // ordered reports whether a rollout that the operator ordered is changing all nodes.

@@ -88,6 +88,12 @@ func disturb(l *testAPI, id, how string) {
 	}
 }
 
+// empties reports whether a plan stops the service of a node, and keeps all floors.
+func empties(plan *v1.Plan, node string) bool {
+	stops := func(m *v1.Move) bool { return m.GetNode() == node && m.GetAction() == v1.Action_ACTION_STOP }
+	return slices.ContainsFunc(rollout.PlanMoves(plan), stops) && len(plan.GetBelowFloor()) == 0
+}
+
 // The page sends the same request as `ok-to-stop --drain`. A grant asks what the plan asks.
 func TestAllWhoAskWhetherANodeMayStopGetTheSameAnswer(t *testing.T) {
 	said := map[bool]int{}
@@ -119,11 +125,7 @@ func TestAllWhoAskWhetherANodeMayStopGetTheSameAnswer(t *testing.T) {
 		if objects := err != nil || waits || len(stop.Only(drain.GetNotices(), reasons.StopBreaksQuorum)) > 0; objects == yes {
 			r.Fatalf("ok-to-stop says %v %v, and a drain %v %v", yes, why, drain, err)
 		}
-		if err != nil || !alone {
-			return
-		}
-		stops := slices.ContainsFunc(rollout.PlanMoves(l.plan()), func(m *v1.Move) bool { return m.GetNode() == "n-0" && m.GetAction() == v1.Action_ACTION_STOP })
-		if below := len(l.plan().GetBelowFloor()) > 0; (stops && !below) == waits {
+		if err == nil && alone && empties(l.plan(), "n-0") == waits {
 			r.Fatalf("the drain waits: %v %v, but the rollout is %v", waits, why, slice.Map(rollout.PlanMoves(l.plan()), (*v1.Move).String))
 		}
 	})

@@ -85,11 +85,7 @@ func (v *maintenanceView) change(e *v1.MaintenanceNode) *storev1.AdvanceMaintena
 	c := &storev1.AdvanceMaintenance{Run: v.m.GetRun(), Node: e.GetNode(), Phase: e.GetPhase(), NextPhase: e.GetPhase()}
 	n := v.state.Node(e.GetNode())
 	if n == nil || n.GetRenamedTo() != "" {
-		if e.GetPhase() == maintenance.Working && !v.hostsStay() {
-			return nil // its command may still run, and its caller reports the result
-		}
-		c.NextPhase = maintenance.Done
-		return c
+		return v.finishRemoved(c)
 	}
 	s := map[v1.MaintenancePhase]func(*v1.MaintenanceNode, *v1.Node) verdict{
 		maintenance.Pending: v.pending, maintenance.Draining: v.draining, maintenance.Working: v.working,
@@ -115,6 +111,16 @@ func (v *maintenanceView) change(e *v1.MaintenanceNode) *storev1.AdvanceMaintena
 		c.GetWaiting().GetCode() != reasons.LeadershipMoves {
 		return nil
 	}
+	return c
+}
+
+// finishRemoved completes the command for a node that is no longer registered. It returns nil while
+// the node has a grant, because its command may still run.
+func (v *maintenanceView) finishRemoved(c *storev1.AdvanceMaintenance) *storev1.AdvanceMaintenance {
+	if c.GetPhase() == maintenance.Working && !v.hostsStay() {
+		return nil
+	}
+	c.NextPhase = maintenance.Done
 	return c
 }
 
