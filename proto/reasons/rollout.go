@@ -136,7 +136,7 @@ var rolloutTexts = map[string]string{
 	StartsWaitForNode:  `{{list .services}} cannot start on {{.node}}`,
 	StartsPending:      `{{.node}} has not started {{list .services}} yet`,
 	DrainsPending:      `{{.node}} has not drained {{list .services}} yet`,
-	PoolMovesFewNodes:  `pool {{.pool}} moves at most {{plural .limit "node"}} at once; others wait`,
+	PoolMovesFewNodes:  `{{with .pool}}pool {{.}} moves{{else}}services without a pool move on{{end}} at most {{plural .limit "node"}} at once; others wait`,
 	MoreReasons:        `{{plural .more "more reason"}}`,
 
 	ManyNodesSilent:  `{{.silent}} of {{plural .registered "node"}} went silent at once, which may be a network fault`,
