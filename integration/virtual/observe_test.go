@@ -162,6 +162,7 @@ func (w *world) keepsFromStandingIn(a *v1.Assignment) bool {
 func (w *world) observeAssigned(look *judge.Observation, n *v1.Node, d *mailDaemon) {
 	fresh := d.answered.Before(d.assigned)
 	switch {
+	case d.h.observes && record.Assignment(n, d.service).GetPool() == "": // it counts for no floor
 	case d.answers && w.heard(d.h):
 		look.Sure[d.service]++
 	case d.answers:
