@@ -110,7 +110,7 @@ func (w *world) learnSet(state *fsm.State, n *v1.Node) {
 		}
 	}
 	inSafeMode := state.SafeMode() != nil && state.SafeMode().GetStartTime().AsTime().Before(state.Later(time.Now()))
-	w.log.note(judge.Fact{Kind: judge.Set, Node: n.GetId(), Version: v, Wants: wants, SafeMode: inSafeMode, Drain: drainer(n), Outage: n.GetSettings().GetDrain().GetAllowStop()})
+	w.log.note(judge.Fact{Kind: judge.Set, Node: n.GetId(), Version: v, Wants: wants, SafeMode: inSafeMode, Drain: drainer(n), Outage: mayCauseOutage(n)})
 }
 
 // quietEvents are left out of the timeline.

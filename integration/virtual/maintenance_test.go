@@ -86,11 +86,18 @@ func granted(m *v1.Maintenance, n *v1.Node) bool {
 	return drainer(n) == judge.ByMaintenance && (!untouched || e.GetFailure() != nil && n.GetSettings().GetDrain().AllowStop == nil)
 }
 
+// mayCauseOutage reports whether the drain of a node may take the last node of a store. Before schema 3,
+// a drain by hand cannot say whether the operator has accepted that.
+func mayCauseOutage(n *v1.Node) bool {
+	drain := n.GetSettings().GetDrain()
+	return drain.GetAllowStop() || drainer(n) == judge.ByOperator && drain.AllowStop == nil
+}
+
 // outageAccepted reports whether the operator has accepted an outage for the users of a node, and a
 // maintenance has it drained or waits until it is ready.
 func outageAccepted(m *v1.Maintenance, n *v1.Node) bool {
 	e := maintenance.Find(m, n.GetId())
-	return n.GetSettings().GetDrain().GetAllowStop() || e.GetAllowStop() && e.GetPhase() == maintenance.Baking
+	return mayCauseOutage(n) || e.GetAllowStop() && e.GetPhase() == maintenance.Baking
 }
 
 var works = map[string]v1.MaintenanceWork{
