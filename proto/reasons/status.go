@@ -104,7 +104,7 @@ var statusTexts = map[string]string{
 	MemberSilent: `member {{.member}}{{with .address}} at {{.}}{{end}}{{if .without_vote}}, which has no vote yet,{{end}} has not answered{{with .duration}} for {{.}}{{end}}` +
 		`{{if .runs}} at its raft address, though it runs{{end}}{{with .details}}; {{join . "; "}}{{end}}` +
 		`; fix: {{if .runs}}open that port in the firewall, or start it with its new --raft-address{{else}}start it; if it ends again, its log says why{{end}}`,
-	MemberUnreached:      `{{list .by}} cannot reach member {{.member}} at {{.address}}{{with .duration}} for {{.}}{{end}}; fix: open this port in the firewall, or start {{.member}} with its new --address`,
+	MemberUnreached:      `{{list .by}} cannot reach member {{.member}}{{with .address}} at {{.}}{{end}}{{with .duration}} for {{.}}{{end}}; fix: open this port in the firewall, or start {{.member}} with its new --address`,
 	LeaderUnreached:      `member {{.member}} still leads, because no other member that most members reach has caught up`,
 	MemberBehind:         `member {{.member}} is back, and has not caught up with the leader yet; wait for it before you stop another member`,
 	MemberTwice:          "member {{.member}} runs in two processes: at {{.address}}, and on {{.other}}, which is refused; fix: stop the second one, move its data folder away, and run `roster join` there",
