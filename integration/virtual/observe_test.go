@@ -116,7 +116,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		case n == nil || h.agent == nil:
 		case a == nil:
 			w.observeSpare(look, n, d)
-		case a.GetWanted() == v1.Wanted_WANTED_SERVING:
+		case countsForFloor(h, a):
 			w.observeAssigned(look, n, d)
 		}
 	}
@@ -126,6 +126,11 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 			w.log.note(judge.Fact{Kind: judge.Held, Node: h.ID, Version: judge.Version{Epoch: w.history(epoch), Generation: generation}})
 		}
 	}
+}
+
+// countsForFloor reports whether a service should serve. One on a host that only observes needs a pool.
+func countsForFloor(h *host, a *v1.Assignment) bool {
+	return a.GetWanted() == v1.Wanted_WANTED_SERVING && (!h.observes || a.GetPool() != "")
 }
 
 func unconfirmed(n *v1.Node) bool { return n == nil || n.GetUnconfirmed() }
@@ -162,7 +167,6 @@ func (w *world) keepsFromStandingIn(a *v1.Assignment) bool {
 func (w *world) observeAssigned(look *judge.Observation, n *v1.Node, d *mailDaemon) {
 	fresh := d.answered.Before(d.assigned)
 	switch {
-	case d.h.observes && record.Assignment(n, d.service).GetPool() == "": // it counts for no floor
 	case d.answers && w.heard(d.h):
 		look.Sure[d.service]++
 	case d.answers:
