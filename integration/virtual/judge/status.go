@@ -33,11 +33,13 @@ func (c *checker) noteFailures(a Attempt) {
 		node, cause string
 		// wants is part of the key, since a drain begins to take the clients away.
 		wants Want
+		// repaired is too, since a path needs a moment to find a node that works again.
+		repaired bool
 	}
 	text := fmt.Sprintf("%s gets %s", a.Client, c.look.Describe(a))
 	if len(a.Targets) == 0 {
 		if cause := c.whyNoTarget(a); cause != "" {
-			c.noteFailure(fails{Client: a.Client, cause: cause}, cause, text)
+			c.noteFailure(fails{Client: a.Client, cause: cause, repaired: c.anyWorks(a.Client)}, cause, text)
 		}
 	}
 	for _, node := range a.Targets {
@@ -50,7 +52,7 @@ func (c *checker) noteFailures(a Attempt) {
 			cause = string(i.State)
 		}
 		if cause != "" {
-			c.noteFailure(fails{a.Client, node, cause, i.Wants}, cause, text)
+			c.noteFailure(fails{a.Client, node, cause, i.Wants, false}, cause, text)
 		}
 	}
 }
