@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"roster/proto/enum"
+	storev1 "roster/proto/roster/store/v1"
 )
 
 // A late node can change a wave even if the wave has no move on it: it may be the
@@ -77,5 +78,12 @@ func TestADrainBeginsOnlyAfterBalancersHadTimeToUseTheNewNode(t *testing.T) {
 		w.must("both serve", time.Minute, func() bool { return len(w.serving("imap")) == 2 })
 		w.quiet("the balancers learn of node-2", 19*time.Second)
 		w.must("node-1 has left", time.Minute, func() bool { return slices.Equal(w.serving("imap"), []string{"node-2"}) })
+	})
+}
+
+func TestADrainByHandDoesNotWaitForNodesThatStartedBeforeIt(t *testing.T) {
+	inSite(t, 3, 0, allNodes+"policy: {drain_delay: 10m}\n", func(s *site) {
+		s.try(&storev1.DrainNode{Id: "n1", Drained: true})
+		s.must("n1 drains", 5*time.Second, func() bool { return !slices.Contains(s.serving("imap"), "n1") })
 	})
 }
