@@ -86,9 +86,16 @@ func shortUndrained(view placement.View, target *placement.Target) bool {
 // the services for which a floor says so.
 func usersWithoutNode(c *whatif.Cluster) (all []*v1.Reason) {
 	unserved := stop.Unserved(c, func(n *v1.Node) bool { return isDrained(n) || record.Live(n) && !record.Observes(n) })
-	noFloorSaysSo := func(service string) bool {
-		return c.Floors[service].GetTarget() == 0 || slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return record.Ready(n, service) })
+	if len(unserved) == 0 {
+		return nil
 	}
+	ready := map[string]bool{}
+	for _, n := range c.Nodes {
+		for _, a := range n.GetAssignments() {
+			ready[a.GetService()] = ready[a.GetService()] || record.Ready(n, a.GetService())
+		}
+	}
+	noFloorSaysSo := func(service string) bool { return c.Floors[service].GetTarget() == 0 || ready[service] }
 	for _, n := range c.Nodes {
 		if services := slice.Filter(unserved[n.GetId()], noFloorSaysSo); len(services) > 0 {
 			why := reasons.New(reasons.UsersWithoutNode, "node", n.GetId(), "services", reasons.List(services))
