@@ -55,15 +55,17 @@ type history struct {
 	doublings               int
 }
 
-func newHistory(rule *v1.Pool) *history {
-	return &history{rule: rule, width: rule.GetScale().GetShrinkAfter().AsDuration() / bucketsPerWait}
-}
-
-// isFor reports whether the history has the load that a pool follows.
-func (h *history) isFor(rule *v1.Pool) bool {
-	was, is := h.rule.GetScale(), rule.GetScale()
-	return h.rule == rule || was.GetMetric() == is.GetMetric() && was.GetShrinkAfter().AsDuration() == is.GetShrinkAfter().AsDuration() &&
-		slices.Equal(h.rule.GetServices(), rule.GetServices())
+// follow returns the history for the rule of a pool. h may be nil. Another figure needs a new
+// history; another shrink_after only needs new buckets.
+func (h *history) follow(rule *v1.Pool) *history {
+	if h == nil || h.rule.GetScale().GetMetric() != rule.GetScale().GetMetric() || !slices.Equal(h.rule.GetServices(), rule.GetServices()) {
+		h = &history{}
+	}
+	if width := rule.GetScale().GetShrinkAfter().AsDuration() / bucketsPerWait; width != h.width {
+		h.width, h.buckets, h.began, h.complete = width, nil, h.now, h.now
+	}
+	h.rule = rule
+	return h
 }
 
 // longestGap is the longest time between two decisions that loses no history.

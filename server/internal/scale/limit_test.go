@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"roster/fsm/topology"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -33,6 +36,20 @@ func TestAPoolWhoseMovesWaitHasALimitUntilItsLoadFits(t *testing.T) {
 	w.load["imap"] = 9100
 	w.run(Every)
 	w.wantLimit("")
+	w.run(Every)
+	w.wantLimit(reasons.PoolOverloaded)
+}
+
+func TestAnotherShrinkAfterDoesNotDelayALimit(t *testing.T) {
+	w := newWorld(t, three, topology.SampleNodes(10))
+	w.load["imap"], w.held = 9100, true
+	w.run(startGrace)
+	w.Topology = proto.CloneOf(w.Topology)
+	for _, p := range w.Topology.GetPools() {
+		if p.GetScale() != nil {
+			p.GetScale().ShrinkAfter = durationpb.New(time.Hour)
+		}
+	}
 	w.run(Every)
 	w.wantLimit(reasons.PoolOverloaded)
 }

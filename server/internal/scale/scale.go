@@ -62,11 +62,8 @@ func (s *Scaler) Decide(in Input) ([]*v1.PoolSize, error) {
 	pools := make([]pool, len(in.Sizes))
 	for k, record := range in.Sizes {
 		rule := slice.Find(in.Topology.GetPools(), (*v1.Pool).GetName, record.GetPool())
-		h := s.histories[record.GetPool()]
-		if h == nil || !h.isFor(rule) {
-			h = newHistory(rule)
-			s.histories[record.GetPool()] = h
-		}
+		h := s.histories[record.GetPool()].follow(rule)
+		s.histories[record.GetPool()] = h
 		h.add(in.Now, record.GetSize(), rule.GetScale().GetTarget(), in.Demands[k])
 		pools[k] = pool{Pool: rule, record: record, history: h, placed: s.trials.resizer.Now.Pools[record.GetPool()]}
 	}
