@@ -115,6 +115,18 @@ func Store(n *v1.Node, service string) string {
 	return ""
 }
 
+// Mailboxes are those of a service in one place: in a shared store, or on the disk of a node.
+type Mailboxes struct{ Service, Store, Node string }
+
+// MailboxesOf returns the mailboxes that a node serves with a service. Store is empty if it is unknown.
+func MailboxesOf(n *v1.Node, service string) Mailboxes {
+	m := Mailboxes{Service: service, Store: Store(n, service)}
+	if m.Store == Local {
+		m.Node = n.GetId()
+	}
+	return m
+}
+
 // HasMailboxes reports whether a node has mailboxes of a service on its own disk. If its
 // agent now reports another store, they were moved there.
 func HasMailboxes(n *v1.Node, service string) bool {

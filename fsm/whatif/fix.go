@@ -87,8 +87,8 @@ func (m *fixer) down(g *lossGroup, keys []int) (ids []string) {
 
 // sharedStore returns the fix for mailboxes that only one node can serve: a store
 // that other nodes can reach.
-func sharedStore(gone []mailboxes) *v1.Reason {
-	services := slice.Map(gone, func(m mailboxes) string { return m.service })
+func sharedStore(gone []record.Mailboxes) *v1.Reason {
+	services := slice.Map(gone, func(m record.Mailboxes) string { return m.Service })
 	slices.Sort(services)
 	return reasons.New(reasons.FixStorage, "services", reasons.List(slices.Compact(services)))
 }

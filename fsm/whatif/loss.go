@@ -6,6 +6,7 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/location"
 	"roster/fsm/placement"
+	"roster/fsm/record"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -18,7 +19,7 @@ type lossAnalysis struct {
 	floors []uint32
 	serves [][]int  // by node: indexes of the floors for which the node is ready
 	ready  []uint32 // by floor, before anything is lost
-	served map[mailboxes]int
+	served map[record.Mailboxes]int
 	// shared has the servers that several nodes claim; serversOf is their serversByNode.
 	shared    floor.Shared
 	serversOf map[string][]int
@@ -193,7 +194,7 @@ func (s *lossAnalysis) harmless(lost []int) bool {
 }
 
 // gone lists the mailboxes that only the lost nodes serve now.
-func (s *lossAnalysis) gone(lost []int) []mailboxes {
+func (s *lossAnalysis) gone(lost []int) []record.Mailboxes {
 	if len(s.served) == 0 {
 		return nil
 	}
@@ -201,7 +202,7 @@ func (s *lossAnalysis) gone(lost []int) []mailboxes {
 		names := s.idsOf(lost)
 		return missing(s.served, served(without(s.hit(names).Nodes, names)))
 	}
-	var gone []mailboxes
+	var gone []record.Mailboxes
 	for m, count := range served(slice.Map(lost, s.node)) {
 		if count == s.served[m] {
 			gone = append(gone, m)

@@ -21,8 +21,8 @@ type lossGroup struct {
 	count      int    // number of losses in this group
 	alike      int    // number of losses that no rule distinguishes
 	outcome
-	atOnce, after []int       // floors that the loss breaks, see broken
-	gone          []mailboxes // mailboxes that no node serves, even after failover
+	atOnce, after []int              // floors that the loss breaks, see broken
+	gone          []record.Mailboxes // mailboxes that no node serves, even after failover
 	fixes         []*v1.Reason
 	shortages     []*v1.Reason // why floors stay broken
 }
@@ -156,7 +156,7 @@ func (s *lossAnalysis) examineOne(g *lossGroup) {
 	g.shortages = s.shortages(after, g.after)
 	if g.gone = s.gone(g.nodes); len(g.gone) > 0 && after != nil {
 		serves := served(after.Nodes)
-		g.gone = slices.DeleteFunc(g.gone, func(m mailboxes) bool { return serves[m] > 0 })
+		g.gone = slices.DeleteFunc(g.gone, func(m record.Mailboxes) bool { return serves[m] > 0 })
 	}
 }
 
@@ -197,9 +197,9 @@ func (s *lossAnalysis) unreachable(g *lossGroup, lost []string) []*v1.Reason {
 	} else {
 		nodes = slice.Filter(s.nodes, func(n *v1.Node) bool { return slices.Contains(lost, n.GetId()) })
 	}
-	gone := slices.DeleteFunc(slices.Clone(g.gone), func(m mailboxes) bool { return m.store == record.Local })
+	gone := slices.DeleteFunc(slices.Clone(g.gone), func(m record.Mailboxes) bool { return m.Store == record.Local })
 	for m := range served(nodes) {
-		if m.store == record.Local {
+		if m.Store == record.Local {
 			gone = append(gone, m)
 		}
 	}

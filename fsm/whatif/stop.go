@@ -75,12 +75,12 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 
 // withoutFloor returns the services that would lose their last node because their floor was never
 // reached. It leaves out those that are among named.
-func withoutFloor(nodes []*v1.Node, left map[string]uint32, floors map[string]*storev1.FloorInForce, named []mailboxes) (gone []mailboxes) {
+func withoutFloor(nodes []*v1.Node, left map[string]uint32, floors map[string]*storev1.FloorInForce, named []record.Mailboxes) (gone []record.Mailboxes) {
 	for service, count := range left {
 		if f := floors[service]; count == 0 && f.GetFloor() == 0 && f.GetTarget() > 0 &&
 			slices.ContainsFunc(nodes, func(n *v1.Node) bool { return record.Ready(n, service) }) &&
-			!slices.ContainsFunc(named, func(m mailboxes) bool { return m.service == service }) {
-			gone = append(gone, mailboxes{service: service})
+			!slices.ContainsFunc(named, func(m record.Mailboxes) bool { return m.Service == service }) {
+			gone = append(gone, record.Mailboxes{Service: service})
 		}
 	}
 	return gone

@@ -10,26 +10,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mailboxes identifies the mailboxes of a service in one place: in a shared
-// store, or on the disk of a node.
-type mailboxes struct{ service, store, node string }
-
-// mailboxesOf returns the mailboxes that a node serves with a service. If the
-// node names no store, their place is unknown.
-func mailboxesOf(n *v1.Node, service string) mailboxes {
-	m := mailboxes{service: service, store: record.Store(n, service)}
-	if m.store == record.Local {
-		m.node = n.GetId()
-	}
-	return m
-}
-
 // served returns how many nodes serve the mailboxes in each place.
-func served(nodes []*v1.Node) map[mailboxes]int {
-	all := map[mailboxes]int{}
+func served(nodes []*v1.Node) map[record.Mailboxes]int {
+	all := map[record.Mailboxes]int{}
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
-			if m := mailboxesOf(n, a.GetService()); m.store != "" && record.Ready(n, a.GetService()) {
+			if m := record.MailboxesOf(n, a.GetService()); m.Store != "" && record.Ready(n, a.GetService()) {
 				all[m]++
 			}
 		}
@@ -39,13 +25,13 @@ func served(nodes []*v1.Node) map[mailboxes]int {
 
 // unreachable returns the reasons for mailboxes that no node serves any more. A service
 // with mailboxes on the disks of several nodes gets one reason.
-func unreachable(gone []mailboxes) []*v1.Reason {
+func unreachable(gone []record.Mailboxes) []*v1.Reason {
 	nodes, stores := map[string][]string{}, map[string][]string{}
 	for _, m := range gone {
-		if m.store == record.Local {
-			nodes[m.service] = append(nodes[m.service], m.node)
+		if m.Store == record.Local {
+			nodes[m.Service] = append(nodes[m.Service], m.Node)
 		} else {
-			stores[m.service] = append(stores[m.service], m.store)
+			stores[m.Service] = append(stores[m.Service], m.Store)
 		}
 	}
 	return append(byPlaces(reasons.DataOnNodes, "nodes", nodes), byPlaces(reasons.StoreNotServed, "stores", stores)...)
@@ -68,8 +54,8 @@ func byPlaces(code, name string, places map[string][]string) []*v1.Reason {
 }
 
 // missing lists the mailboxes that were served before but not after.
-func missing(before, after map[mailboxes]int) []mailboxes {
-	var gone []mailboxes
+func missing(before, after map[record.Mailboxes]int) []record.Mailboxes {
+	var gone []record.Mailboxes
 	for m := range before {
 		if after[m] == 0 {
 			gone = append(gone, m)
@@ -82,7 +68,7 @@ func missing(before, after map[mailboxes]int) []mailboxes {
 // disk.
 func OnlyOn(n *v1.Node) []*v1.Reason {
 	gone := missing(served([]*v1.Node{n}), nil)
-	return unreachable(slices.DeleteFunc(gone, func(m mailboxes) bool { return m.store != record.Local }))
+	return unreachable(slices.DeleteFunc(gone, func(m record.Mailboxes) bool { return m.Store != record.Local }))
 }
 
 // AbandonedMailboxes lists the mailboxes that are served now, but that no node would serve
@@ -93,11 +79,11 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 	if !slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return len(stops(n, slots[n.GetId()], standIns[n.GetId()])) > 0 }) {
 		return nil
 	}
-	after := map[mailboxes]int{}
+	after := map[record.Mailboxes]int{}
 	for _, n := range c.Nodes {
 		for _, set := range []map[string]string{slots[n.GetId()], standIns[n.GetId()]} {
 			for service := range set {
-				after[mailboxesOf(n, service)]++
+				after[record.MailboxesOf(n, service)]++
 			}
 		}
 	}
@@ -107,10 +93,10 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 // retainedMailboxes lists the local mailboxes on nodes that have no slot for the service.
 // The service stays there as a stand-in.
 func retainedMailboxes(target *placement.Target) []*v1.Reason {
-	var there []mailboxes
+	var there []record.Mailboxes
 	for _, x := range target.StandIns {
 		if x.GetReason().GetCode() == reasons.StandInHasMailboxes {
-			there = append(there, mailboxes{service: x.GetService(), store: record.Local, node: x.GetNode()})
+			there = append(there, record.Mailboxes{Service: x.GetService(), Store: record.Local, Node: x.GetNode()})
 		}
 	}
 	return unreachable(there)

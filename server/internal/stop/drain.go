@@ -59,34 +59,23 @@ func beforeDrain(c *whatif.Cluster, ids []string) []*v1.Node {
 	})
 }
 
-// users are those of one service in one store, or on the disk of one node.
-type users struct{ service, store, node string }
-
-func usersOf(n *v1.Node, service string) users {
-	u := users{service: service, store: record.Store(n, service)}
-	if u.store == record.Local {
-		u.node = n.GetId()
-	}
-	return u
-}
-
 // Unserved returns, for the chosen nodes, the services whose users have no ready node, and that the
 // node would get if it were not drained. It leaves out a service that fails there.
 func Unserved(c *whatif.Cluster, chosen func(*v1.Node) bool) map[string][]string {
-	served := map[users]bool{}
+	served := map[record.Mailboxes]bool{}
 	for _, n := range c.Nodes {
 		for _, a := range n.GetAssignments() {
 			if record.Ready(n, a.GetService()) {
-				served[usersOf(n, a.GetService())] = true
+				served[record.MailboxesOf(n, a.GetService())] = true
 			}
 		}
 	}
 	unserved := map[string][]string{}
 	for _, n := range slice.Filter(c.Nodes, chosen) {
 		for _, claim := range n.GetClaims().GetServices() {
-			u := usersOf(n, claim.GetName())
-			if u.store != "" && !served[u] && !served[users{service: u.service}] && c.Floors[u.service] != nil && !record.Fails(record.Report(n, u.service)) {
-				unserved[n.GetId()] = append(unserved[n.GetId()], u.service)
+			m := record.MailboxesOf(n, claim.GetName())
+			if m.Store != "" && !served[m] && !served[record.Mailboxes{Service: m.Service}] && c.Floors[m.Service] != nil && !record.Fails(record.Report(n, m.Service)) {
+				unserved[n.GetId()] = append(unserved[n.GetId()], m.Service)
 			}
 		}
 	}
