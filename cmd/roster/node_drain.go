@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,9 +13,6 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/view"
-	"roster/fsm/record"
-	"roster/internal/slice"
-	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -83,9 +79,6 @@ you press Ctrl-C, the drain continues.`,
 			sh.printLine("Warning: %s.", text)
 		}
 		if !write.wait {
-			if found, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]}); err == nil {
-				sh.warnOfMailboxes(found.GetNode())
-			}
 			return nil
 		}
 		if err := sh.followDrain(ctx, link, args[0], bound); err != nil || allowStop || len(response.GetNotices()) == 0 {
@@ -95,25 +88,13 @@ you press Ctrl-C, the drain continues.`,
 	})
 }
 
-// warnOfMailboxes names the mailboxes that clients cannot reach while the node is
-// drained.
-func (sh *shell) warnOfMailboxes(n *v1.Node) {
-	assigned := slice.Map(n.GetAssignments(), (*v1.Assignment).GetService)
-	there := slice.Filter(assigned, func(service string) bool { return record.HasMailboxes(n, service) })
-	if len(there) > 0 {
-		sh.printLine("The mailboxes of %s exist on %s only. Clients cannot read them until `roster node undrain %[2]s`.", english.And(there), n.GetId())
-	}
-}
-
 // followDrain shows the progress of a drain until the node is empty.
 func (sh *shell) followDrain(ctx context.Context, link *connect.Link, id string, bound time.Duration) error {
-	var first sync.Once
 	read := func(ctx context.Context) (*v1.Node, *v1.Status, error) {
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: id})
 		if err != nil {
 			return nil, nil, err
 		}
-		first.Do(func() { sh.warnOfMailboxes(response.GetNode()) })
 		s, err := sh.status(ctx, link, false)
 		return response.GetNode(), s, err
 	}
