@@ -52,6 +52,18 @@ func TestANodeWithoutWorkIsGivenBackToAFloorAndTakenAgainLater(t *testing.T) {
 	})
 }
 
+func TestUnderSchema2AnAbortGivesTheNodeBack(t *testing.T) {
+	inSiteWithSchema(t, 2, 2, 0, allNodes, func(s *site) {
+		s.work = s.succeeds
+		s.waitsForCaller(settingsOf(maintenance.Command, 1))
+		s.kill("n2")
+		s.await("n1 serves again", func() bool { return s.answering()["imap"] == 1 })
+		if s.m().GetState() != v1.MaintenanceState_MAINTENANCE_STATE_ABORTED || len(s.worked) > 0 {
+			t.Fatalf("%v", s.m())
+		}
+	})
+}
+
 func TestANodeOnWhichWorkHasBegunIsNotGivenBack(t *testing.T) {
 	inSite(t, 2, 0, allNodes, func(s *site) {
 		s.work = func(string) v1.MaintenanceOutcome { return workFailed }

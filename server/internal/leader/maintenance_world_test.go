@@ -57,8 +57,13 @@ type site struct {
 
 func inSite(t *testing.T, nodes, members int, file string, f func(*site)) {
 	t.Helper()
+	inSiteWithSchema(t, fsm.Schema, nodes, members, file, f)
+}
+
+func inSiteWithSchema(t *testing.T, schema uint32, nodes, members int, file string, f func(*site)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{Log: fixture.New(t), t: t, view: NewLiveness(2*time.Second, time.Now()), hosts: map[string]*host{}}
+		w := &world{Log: fixture.NewWithSchema(t, schema), t: t, view: NewLiveness(2*time.Second, time.Now()), hosts: map[string]*host{}}
 		s := &site{world: w, leader: "n1", away: map[string]time.Time{}, boots: map[string]time.Time{}}
 		s.work = s.reboot
 		for i := range nodes {
