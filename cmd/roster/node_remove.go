@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,8 +10,9 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
-	"roster/fsm/record"
+	"roster/internal/slice"
 	"roster/proto/english"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,7 +28,7 @@ that mail. Services that still run on its host continue to run. A member on that
 in the cluster, and the command names it.
 
 With --force, services can fall below their floors, because the node no longer counts. The
-command shows these effects.
+command shows why "roster node ok-to-stop" says no.
 
 The node's agent cannot connect again. To add the host again, move the agent's data folder
 away, and run "roster agent join" with a new token.`,
@@ -37,11 +36,7 @@ away, and run "roster agent join" with a new token.`,
 	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if it is up, or has assignments or queued mail")
 	write.addYesTo(cmd)
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
-		var cost []string
-		if force {
-			cost = sh.costOfRemoval(ctx, link, args[0])
-		}
-		cost = append(cost, sh.membersLeftOnHost(ctx, link, args[0])...)
+		cost := sh.costOfRemoval(ctx, link, args[0], force)
 		if !write.yes {
 			if _, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]}); err != nil {
 				return err
@@ -69,52 +64,23 @@ away, and run "roster agent join" with a new token.`,
 	})
 }
 
-// costOfRemoval returns sentences about what the cluster loses if a node is
-// removed by force. If the status cannot be read, it says so and does not stop
-// the removal.
-func (sh *shell) costOfRemoval(ctx context.Context, link *connect.Link, node string) []string {
-	s, err := sh.status(ctx, link, false)
-	if err != nil {
-		return []string{"What it costs is not known: " + exit.Sentence(err) + "."}
+// costOfRemoval returns sentences about the members on a node's host. With force, they also say why
+// the node may not stop. A missing answer does not stop the removal.
+func (sh *shell) costOfRemoval(ctx context.Context, link *connect.Link, node string, force bool) (cost []string) {
+	answer, err := call(ctx, sh, v1.NewNodeServiceClient(link).CheckStop, &v1.CheckStopRequest{Nodes: []string{node}})
+	if err != nil && force {
+		return []string{"The effects are not known: " + exit.Sentence(err) + "."}
 	}
-	cost := removalCost(s, node)
-	found, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: node})
-	if err != nil {
-		return cost // the removal will report the error
+	if members := answer.GetMembers(); len(members) > 0 {
+		cost = append(cost, fmt.Sprintf("The host of %s also runs member %s, which stays in the cluster. Before you give up the host, run `roster member remove %s`.",
+			node, english.And(members), members[0]))
 	}
-	const advice = "%s on %s: keep the host running until its mail server has delivered them."
-	if left := record.InUse(found.GetNode()); left.Uncounted {
-		cost = append(cost, fmt.Sprintf(advice, "An unknown number of messages is queued", node))
-	} else if left.Queued > 0 {
-		cost = append(cost, fmt.Sprintf(advice, english.Count(left.Queued, "queued message"), node))
+	against := slice.Filter(answer.GetReasons(), func(why *v1.Reason) bool { return force || why.GetCode() == reasons.StopBreaksQuorum })
+	if !answer.GetOk() && len(against) > 0 {
+		cost = append(cost, "Do not stop the host now: "+strings.Join(reasons.Texts(against), "; ")+".")
 	}
-	return cost
-}
-
-func removalCost(s *v1.Status, node string) []string {
-	var cost []string
-	for _, n := range s.GetNodes() {
-		if serves := append(slices.Clone(n.GetServices()), n.GetDraining()...); n.GetId() == node && len(serves) > 0 {
-			cost = append(cost, fmt.Sprintf("Assigned to it until now: %s.", strings.Join(serves, ", ")))
-		}
-	}
-	floors := false
-	for _, name := range slices.Sorted(maps.Keys(s.GetServices())) {
-		service := s.GetServices()[name]
-		if service.GetReady() == 0 || !slices.Contains(service.GetNodes(), node) {
-			continue
-		}
-		left, floor := service.GetReady()-1, service.GetFloorInForce()
-		switch {
-		case left == 0:
-			cost = append(cost, fmt.Sprintf("%s loses its last ready node.", name))
-		case left < floor:
-			cost = append(cost, fmt.Sprintf("%s falls below its floor: %s ready, the floor is %d.", name, english.Count(left, "node"), floor))
-		}
-		floors = floors || left < floor
-	}
-	if floors {
-		cost = append(cost, "--force is the exception to the rule that no command goes below a floor.")
+	for _, text := range reasons.Texts(answer.GetWarnings()) {
+		cost = append(cost, "Warning: "+text+".")
 	}
 	return cost
 }
