@@ -44,7 +44,7 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 		}
 		if q := r.GetQueue(); q != nil {
 			q.ListError, q.FlushError = clip(q.GetListError()), clip(q.GetFlushError())
-			q.InDoubt = cleanStays(q.GetInDoubt())
+			q.Unconfirmed = cleanStays(q.GetUnconfirmed())
 			if q.GetOldestTime().CheckValid() != nil {
 				q.OldestTime = nil
 			}

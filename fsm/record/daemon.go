@@ -52,7 +52,7 @@ func Queues(n *v1.Node, now time.Time) (all []*v1.Reason) {
 		if q.GetMessages() > 0 {
 			all = append(all, queueLeft(q, now, args))
 		}
-		all = append(all, QueueStays(n, q.GetInDoubt())...)
+		all = append(all, QueueStays(n, q.GetUnconfirmed())...)
 	}
 	return all
 }

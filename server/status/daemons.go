@@ -102,7 +102,7 @@ func (t *sentenceWriter) addQueues() {
 			all = append(all, awaited...)
 		} else {
 			for _, d := range n.GetDaemons() { // such messages wait for an operator, also without a drain
-				all = append(all, record.QueueStays(n, d.GetQueue().GetInDoubt())...)
+				all = append(all, record.QueueStays(n, d.GetQueue().GetUnconfirmed())...)
 			}
 		}
 		if m := record.RunningQueueMove(n); m != nil {

@@ -12,8 +12,8 @@ import (
 func TestAMessageThatAnotherNodeMayHaveIsNamedWithoutADrain(t *testing.T) {
 	log := serving(t)
 	report(log, "n-1", func(r *storev1.ReportNode) {
-		doubt := &v1.QueueStay{Cause: "doubt", Detail: "n-2", Messages: 1, Ids: []string{"A1"}}
-		r.Daemons = []*v1.DaemonReport{{Name: "postfix", Queue: &v1.QueueSummary{Messages: 1, Held: 1, InDoubt: []*v1.QueueStay{doubt}}}}
+		stay := &v1.QueueStay{Cause: "unconfirmed", Detail: "n-2", Messages: 1, Ids: []string{"A1"}}
+		r.Daemons = []*v1.DaemonReport{{Name: "postfix", Queue: &v1.QueueSummary{Messages: 1, Held: 1, Unconfirmed: []*v1.QueueStay{stay}}}}
 	})
 	sentences := of(log.Machine.State()).GetSentences()
 	if !slices.ContainsFunc(sentences, func(r *v1.Reason) bool { return r.GetCode() == reasons.QueueStays && r.GetArgs()["ids"] == "A1" }) {

@@ -16,16 +16,16 @@ import (
 
 // The causes for which a message stays; see v1.QueueStay.
 const (
-	Filter     = "filter"
-	Mailbox    = "mailbox"
-	Route      = "route"
-	RequireTLS = "requiretls"
-	Option     = "option"
-	Pickup     = "pickup"
-	Held       = "held"
-	Expanded   = "expanded"
-	Refused    = "refused"
-	Doubt      = "doubt"
+	Filter      = "filter"
+	Mailbox     = "mailbox"
+	Route       = "route"
+	RequireTLS  = "requiretls"
+	Option      = "option"
+	Pickup      = "pickup"
+	Held        = "held"
+	Expanded    = "expanded"
+	Refused     = "refused"
+	Unconfirmed = "unconfirmed"
 )
 
 // Stay says why a message cannot move unchanged. It is the error for such a message. Other errors

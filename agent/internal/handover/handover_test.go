@@ -281,19 +281,19 @@ func TestAnInterruptedHandoverLeavesOneCopy(t *testing.T) {
 	from, to := start(t), start(t)
 	_, sender := to.open(from, &v1.QueueMove{})
 	id, real, lost := from.queue("bob@lab.test"), sender.way, errors.New("connection lost")
-	hand := func(wantDoubt bool, instead func(offer, io.Reader) (bool, error)) {
+	hand := func(stays bool, instead func(offer, io.Reader) (bool, error)) {
 		t.Helper()
 		if sender.way = (faulty{real, instead}); sender.Hand(t.Context(), id) == nil {
 			t.Fatal("no error")
 		}
-		if doubts, err := from.Settle(t.Context(), nil); err != nil || (doubts[id] != nil) != wantDoubt {
-			t.Fatal(doubts, err)
+		if unconfirmed, err := from.Settle(t.Context(), nil); err != nil || (unconfirmed[id] != nil) != stays {
+			t.Fatal(unconfirmed, err)
 		}
-		if wantDoubt {
+		if stays {
 			from.wait("hold")
 		}
-		if doubts, err := from.Settle(t.Context(), sender); err != nil || len(doubts) > 0 {
-			t.Fatal(doubts, err)
+		if unconfirmed, err := from.Settle(t.Context(), sender); err != nil || len(unconfirmed) > 0 {
+			t.Fatal(unconfirmed, err)
 		}
 	}
 	hand(false, func(o offer, content io.Reader) (bool, error) { // in the middle of the message

@@ -57,7 +57,7 @@ func (p Postfix) finish(ctx context.Context, n note, taken bool) (err error) {
 
 // Settle finishes the handovers that were interrupted. It returns the messages that stay on hold
 // because a target may have them, by id. s may be nil. No call of Hand may be at work.
-func (p Postfix) Settle(ctx context.Context, s *Sender) (doubts map[string]*Stay, err error) {
+func (p Postfix) Settle(ctx context.Context, s *Sender) (unconfirmed map[string]*Stay, err error) {
 	paths, _ := filepath.Glob(p.notePath("*")) // the pattern is valid
 	if len(paths) == 0 {
 		return nil, nil
@@ -66,20 +66,20 @@ func (p Postfix) Settle(ctx context.Context, s *Sender) (doubts map[string]*Stay
 	if err != nil {
 		return nil, err
 	}
-	doubts = make(map[string]*Stay)
+	unconfirmed = make(map[string]*Stay)
 	for _, path := range paths {
 		var n note
 		if err := jsonfile.Read(path, &n); err != nil {
 			return nil, err
 		}
-		var doubt *Stay
-		if err := p.settle(ctx, n, settings, s); errors.As(err, &doubt) {
-			doubts[n.ID] = doubt
+		var stay *Stay
+		if err := p.settle(ctx, n, settings, s); errors.As(err, &stay) {
+			unconfirmed[n.ID] = stay
 		} else if err != nil {
 			return nil, fmt.Errorf("finish the handover of message %s: %w", n.ID, err)
 		}
 	}
-	return doubts, nil
+	return unconfirmed, nil
 }
 
 func (p Postfix) settle(ctx context.Context, n note, settings settings, s *Sender) error {
@@ -92,7 +92,7 @@ func (p Postfix) settle(ctx context.Context, n note, settings settings, s *Sende
 	case n.Receipt == "":
 		return p.finish(ctx, n, false)
 	case s == nil || n.ToDaemon == "" || s.order.GetTo() != n.To || s.order.GetToDaemon() != n.ToDaemon || time.Since(n.Time) > receiptLife/2:
-		return &Stay{Doubt, n.To}
+		return &Stay{Unconfirmed, n.To}
 	}
 	taken, err := s.way.took(ctx, n.Receipt)
 	if err != nil {

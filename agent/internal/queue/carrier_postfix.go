@@ -49,8 +49,8 @@ type postfixCarrier struct {
 	failedAt time.Time
 	// namedAt is when the last message was found that stays.
 	namedAt time.Time
-	// doubts has the messages that another node may have, by id.
-	doubts map[string]*handover.Stay
+	// unconfirmed has the messages that another node may have, by id.
+	unconfirmed map[string]*handover.Stay
 
 	mu sync.Mutex
 	// checked has the messages that were checked. The value is nil for one that can move.
@@ -83,7 +83,7 @@ func (c *postfixCarrier) push(ctx context.Context, m *move, t turn) error {
 		return nil
 	}
 	var err error
-	if c.doubts, err = c.postfix.Settle(ctx, c.sender); err != nil {
+	if c.unconfirmed, err = c.postfix.Settle(ctx, c.sender); err != nil {
 		m.answer = err.Error()
 		return nil
 	}
@@ -102,7 +102,7 @@ func (c *postfixCarrier) isChecked(e entry) bool {
 
 // stay returns why a message stays, or nil.
 func (c *postfixCarrier) stay(e entry) *handover.Stay {
-	return cmp.Or(c.doubts[e.id], e.stuck(time.Now()), c.checked[e.identity()])
+	return cmp.Or(c.unconfirmed[e.id], e.stuck(time.Now()), c.checked[e.identity()])
 }
 
 // checkAll checks the new messages. It reports whether all are checked, and the members have

@@ -129,7 +129,7 @@ func (k *Keeper) round(ctx context.Context, s State, order *v1.QueueMove) v1.Que
 	}
 	l, left, err := k.left(ctx, s, order)
 	if err == nil {
-		m.count(order, left, l.count(func(e entry) bool { return e.held && k.doubts[e.id] == nil }))
+		m.count(order, left, l.count(func(e entry) bool { return e.held && k.unconfirmed[e.id] == nil }))
 	}
 	if inARow(&m.empty, err == nil && left == 0) {
 		p.LastError, p.Stays = "", nil

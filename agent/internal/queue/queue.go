@@ -88,9 +88,9 @@ type Keeper struct {
 	earlyAt    time.Time
 	flushError string
 	move       *move
-	// doubts has the messages that another node may have, by id. settledAt is when they were found.
-	doubts    map[string]*handover.Stay
-	settledAt time.Time
+	// unconfirmed has the messages that another node may have, by id. settledAt is when they were found.
+	unconfirmed map[string]*handover.Stay
+	settledAt   time.Time
 }
 
 // heard is what a member with a leader has last said about the daemon's queue.
@@ -191,12 +191,12 @@ func (k *Keeper) settle(ctx context.Context) {
 	if k.key == nil || !k.listedAt.IsZero() && time.Since(k.settledAt) < listEvery {
 		return
 	}
-	doubts, err := k.postfix.Settle(ctx, nil)
+	unconfirmed, err := k.postfix.Settle(ctx, nil)
 	if k.settledAt = time.Now(); err != nil {
 		k.c.Logger.Error("cannot finish the handover of a message; retrying", "error", err)
 		return
 	}
-	k.doubts = doubts
+	k.unconfirmed = unconfirmed
 }
 
 // flush asks the daemon to deliver its queue, at the start of a drain and then from time to time.
@@ -238,7 +238,7 @@ func (k *Keeper) summarize(ctx context.Context, s State) {
 		if k.listedAs = s.Queued; l.count(isActive) > 0 {
 			k.listedAs = nil // these messages change their state without a new count
 		}
-		k.summary.InDoubt = countStays(l.entries, func(e entry) *handover.Stay { return k.doubts[e.id] })
+		k.summary.Unconfirmed = countStays(l.entries, func(e entry) *handover.Stay { return k.unconfirmed[e.id] })
 	}
 	if k.summary.FlushError = k.flushError; proto.Size(k.summary) == 0 {
 		k.summary = nil

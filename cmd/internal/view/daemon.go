@@ -99,7 +99,7 @@ func queueDetail(node *v1.Node, daemon string) string {
 	if m := node.GetQueueMove(); m.GetDaemon() == daemon && (record.RunningQueueMove(node) != nil || q != nil && m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED) {
 		return QueueMove(node)
 	}
-	return cmp.Or(q.GetListError(), q.GetFlushError(), strings.Join(reasons.Texts(record.QueueStays(node, q.GetInDoubt())), "; "))
+	return cmp.Or(q.GetListError(), q.GetFlushError(), strings.Join(reasons.Texts(record.QueueStays(node, q.GetUnconfirmed())), "; "))
 }
 
 // QueueMoveLines says how far the last move of a node's queue is, and which messages stay.

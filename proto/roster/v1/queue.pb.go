@@ -102,7 +102,7 @@ type QueueSummary struct {
 	FlushError string `protobuf:"bytes,8,opt,name=flush_error,json=flushError,proto3" json:"flush_error,omitempty"`
 	// Held messages that another node may have already, because a move was
 	// interrupted.
-	InDoubt       []*QueueStay `protobuf:"bytes,9,rep,name=in_doubt,json=inDoubt,proto3" json:"in_doubt,omitempty"`
+	Unconfirmed   []*QueueStay `protobuf:"bytes,9,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -193,9 +193,9 @@ func (x *QueueSummary) GetFlushError() string {
 	return ""
 }
 
-func (x *QueueSummary) GetInDoubt() []*QueueStay {
+func (x *QueueSummary) GetUnconfirmed() []*QueueStay {
 	if x != nil {
-		return x.InDoubt
+		return x.Unconfirmed
 	}
 	return nil
 }
@@ -546,7 +546,7 @@ func (x *QueueSource) GetHost() string {
 type QueueStay struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `filter`, `mailbox`, `route`, `requiretls`, `option`, `pickup`, `held`,
-	// `expanded`, `refused` or `doubt`. The manual describes them.
+	// `expanded`, `refused` or `unconfirmed`. The manual describes them.
 	Cause    string `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"`
 	Messages uint32 `protobuf:"varint,2,opt,name=messages,proto3" json:"messages,omitempty"`
 	// The queue ids of up to five of them.
@@ -972,7 +972,7 @@ var File_roster_v1_queue_proto protoreflect.FileDescriptor
 
 const file_roster_v1_queue_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/queue.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe3\x02\n" +
+	"\x15roster/v1/queue.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xea\x02\n" +
 	"\fQueueSummary\x12\x1a\n" +
 	"\bmessages\x18\x01 \x01(\rR\bmessages\x12\x1a\n" +
 	"\bdeferred\x18\x02 \x01(\rR\bdeferred\x12\x12\n" +
@@ -984,8 +984,8 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"\n" +
 	"list_error\x18\a \x01(\tR\tlistError\x12\x1f\n" +
 	"\vflush_error\x18\b \x01(\tR\n" +
-	"flushError\x12/\n" +
-	"\bin_doubt\x18\t \x03(\v2\x14.roster.v1.QueueStayR\ainDoubt\"e\n" +
+	"flushError\x126\n" +
+	"\vunconfirmed\x18\t \x03(\v2\x14.roster.v1.QueueStayR\vunconfirmed\"e\n" +
 	"\x10QueueDestination\x12\x16\n" +
 	"\x06domain\x18\x01 \x01(\tR\x06domain\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x1d\n" +
@@ -1091,7 +1091,7 @@ var file_roster_v1_queue_proto_goTypes = []any{
 var file_roster_v1_queue_proto_depIdxs = []int32{
 	12, // 0: roster.v1.QueueSummary.oldest_time:type_name -> google.protobuf.Timestamp
 	2,  // 1: roster.v1.QueueSummary.destinations:type_name -> roster.v1.QueueDestination
-	6,  // 2: roster.v1.QueueSummary.in_doubt:type_name -> roster.v1.QueueStay
+	6,  // 2: roster.v1.QueueSummary.unconfirmed:type_name -> roster.v1.QueueStay
 	12, // 3: roster.v1.QueueMove.create_time:type_name -> google.protobuf.Timestamp
 	7,  // 4: roster.v1.QueueMove.progress:type_name -> roster.v1.QueueMoveProgress
 	0,  // 5: roster.v1.QueueMoveProgress.state:type_name -> roster.v1.QueueMoveState
