@@ -11,6 +11,7 @@ import (
 	"roster/agent/daemon/preset"
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/handover"
 	"roster/agent/internal/pidwatch"
 	"roster/agent/internal/queue"
 	"roster/agent/internal/versions"
@@ -55,21 +56,28 @@ func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software) {
 			w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.StoreUse = use })
 		})
 	}
-	if hasLocalQueue(w.spec) {
-		w.queue = queue.New(queue.Config{
-			Runner: runner, Flush: d.GetFlushQueue(), List: d.GetListQueue(), Move: d.GetMoveQueue(), Postfix: preset.PostfixFolder(d),
-			Logger: w.a.log.With("daemon", w.spec.Name),
-			Report: func(s *v1.QueueSummary, p *v1.QueueMoveProgress) {
-				w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Queue, r.Move = s, p })
-			},
-			ReportEntry: func(h *v1.QueueHandover) {
-				w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Handover = h })
-			},
-		})
+	w.beginQueue(queue.Config{Runner: runner, Flush: d.GetFlushQueue(), List: d.GetListQueue(), Move: d.GetMoveQueue(), Postfix: preset.PostfixFolder(d)})
+	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Software = cmp.Or(software.Name, d.GetPreset(), w.spec.Name) })
+}
+
+// beginSimulated prepares only the reports on the queue, for a driver that simulates a Postfix.
+func (w *daemonWatch) beginSimulated(s handover.Simulation) {
+	w.beginQueue(queue.Config{Runner: command.Runner{Spec: w.spec}, List: []string{"postqueue", "-j"}, Postfix: w.spec.Dir, Simulation: s})
+}
+
+func (w *daemonWatch) beginQueue(c queue.Config) {
+	if !hasLocalQueue(w.spec) {
+		return
 	}
-	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) {
-		r.Software, r.MovesQueue = cmp.Or(software.Name, d.GetPreset(), w.spec.Name), w.queue != nil && w.queue.Moves()
-	})
+	c.Logger = w.a.log.With("daemon", w.spec.Name)
+	c.Report = func(s *v1.QueueSummary, p *v1.QueueMoveProgress) {
+		w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Queue, r.Move = s, p })
+	}
+	c.ReportEntry = func(h *v1.QueueHandover) {
+		w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Handover = h })
+	}
+	w.queue = queue.New(c)
+	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.MovesQueue = w.queue.Moves() })
 }
 
 func hasLocalQueue(spec daemon.Spec) bool {

@@ -13,6 +13,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/handover"
 	"roster/agent/probe"
 	"roster/proto/enum"
 	filev1 "roster/proto/roster/file/v1"
@@ -93,6 +94,8 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	}
 	if watched {
 		w.watch.begin(d, w.software)
+	} else if simulated, is := w.driver.(handover.Simulation); is && a.cfg.Host != nil {
+		w.watch.beginSimulated(simulated)
 	}
 	w.prober, w.meter = newProber(d), a.newMeter(d, spec, w.driver)
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {

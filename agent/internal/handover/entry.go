@@ -74,7 +74,7 @@ func (e *Entry) open(ctx context.Context, host string) error {
 	if err != nil {
 		return err
 	}
-	listener, err := listen(host)
+	listener, err := e.listen(host)
 	if err != nil {
 		return fmt.Errorf("open a port for the messages: %w", err)
 	}
@@ -92,7 +92,10 @@ func (e *Entry) open(ctx context.Context, host string) error {
 
 // listen listens at host if that is a loopback address. Otherwise it listens at all addresses,
 // because host may be translated, and sources may use different ones.
-func listen(host string) (net.Listener, error) {
+func (e *Entry) listen(host string) (net.Listener, error) {
+	if e.Postfix.Simulation != nil {
+		return e.Postfix.Simulation.Listen(Port)
+	}
 	if !loopback.Host(host) {
 		host = ""
 	}

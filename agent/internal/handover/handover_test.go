@@ -58,7 +58,7 @@ func start(t *testing.T, settings ...string) *server {
 		t.Fatal(err)
 	}
 	i := must[*daemons.Instance](t)(daemons.Outbound(filepath.Join(dir, "p"), "p", "127.0.0.1", port, "[next.invalid]"))
-	s := &server{Postfix{command.Runner{Spec: daemon.Spec{Dir: dir}}, i.Dir}, t, uint32(port), must[*Key](t)(NewKey())}
+	s := &server{Postfix{Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}, Folder: i.Dir}, t, uint32(port), must[*Key](t)(NewKey())}
 	settings = append([]string{
 		"defer_transports=smtp", "queue_run_delay=1h", "minimal_backoff_time=1h", "maximal_backoff_time=1h",
 		"maillog_file=" + dir + "/log", "maillog_file_prefixes=" + dir,
@@ -248,10 +248,10 @@ func TestOnlyTheSourceReachesTheEntry(t *testing.T) {
 	s := start(t)
 	e, sender := s.open(s, &v1.QueueMove{})
 	address, other := hostport.Join("127.0.0.1", e.port), must[*Key](t)(NewKey())
-	if newAgentWay(other, s.key.Fingerprint, address).prove(t.Context()) == nil {
+	if newAgentWay(s.dial, other, s.key.Fingerprint, address).prove(t.Context()) == nil {
 		t.Error("the entry serves a node whose queue does not move there")
 	}
-	if newAgentWay(s.key, other.Fingerprint, address).prove(t.Context()) == nil {
+	if newAgentWay(s.dial, s.key, other.Fingerprint, address).prove(t.Context()) == nil {
 		t.Error("a source talks to an agent that is not its target")
 	}
 	must[uint32](t)(e.Admit(t.Context(), []*v1.QueueSource{{Key: other.Fingerprint}}))

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"net/textproto"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -76,7 +75,7 @@ func (in *intake) answer(ctx context.Context, path string, o offer, content io.R
 }
 
 func (in *intake) fits(ctx context.Context, o offer) error {
-	routes, err := in.settings.routes(ctx, o.envelope)
+	routes, err := in.settings.routes(ctx, in.postfix.dial, o.envelope)
 	if err != nil {
 		return err
 	}
@@ -158,10 +157,7 @@ func (in *intake) smtpd(ctx context.Context, o offer, input io.Reader, replies i
 	for _, option := range options {
 		argv = append(argv, "-o", option)
 	}
-	_, err := in.postfix.Runner.OutputOf(ctx, argv, func(cmd *exec.Cmd) {
-		cmd.Stdin, cmd.Stdout, cmd.Env = input, replies, append(cmd.Env, "MAIL_CONFIG="+in.postfix.Folder)
-	})
-	return err
+	return in.postfix.run(ctx, argv, input, replies, "MAIL_CONFIG="+in.postfix.Folder)
 }
 
 var (

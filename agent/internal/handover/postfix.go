@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,6 +24,35 @@ type Postfix struct {
 	Runner command.Runner
 	// Folder is its config folder.
 	Folder string
+	// Simulation is nil in production.
+	Simulation Simulation
+}
+
+// Simulation replaces Postfix's programs and the network in tests where agents run in virtual time.
+type Simulation interface {
+	Run(ctx context.Context, argv []string, input io.Reader, output io.Writer) error
+	Dial(ctx context.Context, network, address string) (net.Conn, error)
+	Listen(port int) (net.Listener, error)
+}
+
+type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+// run runs a program with more variables in its environment.
+func (p Postfix) run(ctx context.Context, argv []string, input io.Reader, output io.Writer, env ...string) error {
+	if p.Simulation != nil {
+		return p.Simulation.Run(ctx, argv, input, output)
+	}
+	_, err := p.Runner.OutputOf(ctx, argv, func(cmd *exec.Cmd) { cmd.Stdin, cmd.Stdout, cmd.Env = input, output, append(cmd.Env, env...) })
+	return err
+}
+
+func (p Postfix) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectWithin)
+	defer cancel()
+	if p.Simulation != nil {
+		return p.Simulation.Dial(ctx, network, address)
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
 }
 
 // Tool runs one of Postfix's programs, and returns what it prints without its warnings.
@@ -37,8 +67,7 @@ func (p Postfix) Tool(ctx context.Context, name string, args ...string) (string,
 }
 
 func (p Postfix) toolTo(ctx context.Context, output io.Writer, name string, args ...string) error {
-	_, err := p.Runner.OutputOf(ctx, slices.Concat([]string{name, "-c", p.Folder}, args), func(cmd *exec.Cmd) { cmd.Stdout = output })
-	return err
+	return p.run(ctx, slices.Concat([]string{name, "-c", p.Folder}, args), nil, output)
 }
 
 func (p Postfix) envelope(ctx context.Context, id string) (envelope, error) {

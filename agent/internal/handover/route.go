@@ -84,13 +84,13 @@ func onThisHost(nexthop string) bool {
 
 // routes returns the route of each recipient. It asks the resolver of the running Postfix, as its
 // queue manager does. No tool gives that answer, and only the resolver knows all tables.
-func (s settings) routes(ctx context.Context, e envelope) (all []string, err error) {
+func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []string, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("ask Postfix for the route of a message: %w", err)
 		}
 	}()
-	conn, err := new(net.Dialer).DialContext(ctx, "unix", filepath.Join(s.main["queue_directory"], "private", s.main["rewrite_service_name"]))
+	conn, err := dial(ctx, "unix", filepath.Join(s.main["queue_directory"], "private", s.main["rewrite_service_name"]))
 	if err != nil {
 		return nil, err
 	}

@@ -41,9 +41,9 @@ func NewSender(ctx context.Context, p Postfix, key *Key, order *v1.QueueMove, ta
 	}
 	s := &Sender{postfix: p, settings: settings, order: order}
 	if order.GetToDaemon() == "" {
-		s.way = &portWay{settings: settings, host: order.GetHost(), port: order.GetPort()}
+		s.way = &portWay{postfix: p, settings: settings, host: order.GetHost(), port: order.GetPort(), turn: make(chan struct{}, 1)}
 	} else {
-		s.way = newAgentWay(key, target.GetKey(), hostport.Join(order.GetHost(), target.GetPort()))
+		s.way = newAgentWay(p.dial, key, target.GetKey(), hostport.Join(order.GetHost(), target.GetPort()))
 	}
 	if err := s.way.prove(ctx); err != nil {
 		s.Close()
@@ -69,7 +69,7 @@ func (s *Sender) offer(ctx context.Context, id string, held bool) (offer, error)
 	if err != nil {
 		return offer{}, err
 	}
-	routes, err := s.settings.routes(ctx, e)
+	routes, err := s.settings.routes(ctx, s.postfix.dial, e)
 	if err != nil {
 		return offer{}, err
 	}

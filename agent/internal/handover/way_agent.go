@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -54,9 +53,9 @@ type agentWay struct {
 	client  *http.Client
 }
 
-func newAgentWay(own *Key, other, address string) *agentWay {
+func newAgentWay(dial dialFunc, own *Key, other, address string) *agentWay {
 	return &agentWay{address, &http.Client{Transport: &http.Transport{
-		DialContext: (&net.Dialer{Timeout: connectWithin}).DialContext, TLSHandshakeTimeout: connectWithin,
+		DialContext: dial, TLSHandshakeTimeout: connectWithin,
 		TLSClientConfig:     own.config(func(key string) bool { return key == other }),
 		MaxIdleConnsPerHost: 8, ExpectContinueTimeout: askWithin,
 	}}}

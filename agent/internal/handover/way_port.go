@@ -16,7 +16,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"roster/agent/daemon/sockets"
@@ -27,12 +26,13 @@ import (
 // portWay leads to an SMTP port of a target that has no Entry. That target treats each message as
 // new mail, so only messages go there that it cannot double.
 type portWay struct {
+	postfix  Postfix
 	settings settings
 	host     string
 	port     uint32
 
-	// mu guards the one session. client is nil without one.
-	mu     sync.Mutex
+	// turn guards the one session; a mutex would stop virtual time. client is nil without a session.
+	turn   chan struct{}
 	conn   net.Conn
 	client *smtp.Client
 }
@@ -59,7 +59,7 @@ func (w *portWay) prove(ctx context.Context) error {
 
 // isOwn reports whether the source's own Postfix listens at the target's address.
 func (w *portWay) isOwn() bool {
-	if len(sockets.Addresses(w.host)) == 0 {
+	if w.postfix.Simulation != nil || len(sockets.Addresses(w.host)) == 0 {
 		return false
 	}
 	text, _ := os.ReadFile(filepath.Join(w.settings.main["queue_directory"], "pid", "master.pid"))
@@ -126,8 +126,8 @@ func sendEnvelope(c *smtp.Client, e envelope) error {
 
 // session calls talk with a session that is between two messages. An error ends the session.
 func (w *portWay) session(ctx context.Context, talk func(*smtp.Client) error) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	w.turn <- struct{}{}
+	defer func() { <-w.turn }()
 	if w.client == nil {
 		if err := w.connect(ctx); err != nil {
 			w.hangUp()
@@ -148,7 +148,7 @@ func (w *portWay) session(ctx context.Context, talk func(*smtp.Client) error) er
 }
 
 func (w *portWay) connect(ctx context.Context) (err error) {
-	if w.conn, err = (&net.Dialer{Timeout: connectWithin}).DialContext(ctx, "tcp", hostport.Join(w.host, w.port)); err != nil {
+	if w.conn, err = w.postfix.dial(ctx, "tcp", hostport.Join(w.host, w.port)); err != nil {
 		return err
 	}
 	_ = w.conn.SetDeadline(time.Now().Add(askWithin))
@@ -185,8 +185,8 @@ func (w *portWay) hangUp() {
 }
 
 func (w *portWay) close() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	w.turn <- struct{}{}
+	defer func() { <-w.turn }()
 	w.quit()
 }
 

@@ -74,7 +74,7 @@ func (o leftover) holdAgain(ctx context.Context) error {
 	if err := jsonfile.Read(o.journal(), &journal); err != nil || len(journal.Released) == 0 {
 		return err
 	}
-	l, err := list(ctx, o.Runner, []string{"postqueue", "-c", o.Folder, "-j"})
+	l, err := list(ctx, o.Postfix, []string{"postqueue", "-c", o.Folder, "-j"})
 	for _, e := range l.entries {
 		if arrival, released := journal.Released[e.id]; err == nil && released && arrival == e.arrival && !e.held {
 			_, err = o.Tool(ctx, "postsuper", "-h", e.id)

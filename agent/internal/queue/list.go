@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -14,7 +15,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/agent/daemon/command"
+	"roster/agent/internal/handover"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
@@ -59,9 +60,16 @@ type listing struct {
 }
 
 // list runs a command that prints a queue.
-func list(ctx context.Context, runner command.Runner, argv []string) (l listing, err error) {
+func list(ctx context.Context, p handover.Postfix, argv []string) (l listing, err error) {
+	if p.Simulation != nil {
+		var text bytes.Buffer
+		if err := p.Simulation.Run(ctx, argv, nil, &text); err != nil {
+			return l, err
+		}
+		return readListing(&text)
+	}
 	var bad error
-	err = runner.Stream(ctx, argv, func(r io.Reader) { l, bad = readListing(r) })
+	err = p.Runner.Stream(ctx, argv, func(r io.Reader) { l, bad = readListing(r) })
 	if l.partial {
 		return l, nil // the command was ended
 	}

@@ -51,6 +51,8 @@ type Config struct {
 	// ReportEntry gets the state of the entry for other nodes' messages, if the daemon has one.
 	ReportEntry func(*v1.QueueHandover)
 	Logger      *slog.Logger
+	// Simulation is nil in production.
+	Simulation handover.Simulation
 }
 
 // State is what the daemon's worker knows.
@@ -103,7 +105,7 @@ type heard struct {
 
 // New returns a keeper. It starts nothing.
 func New(c Config) *Keeper {
-	k := &Keeper{c: c, postfix: handover.Postfix{Runner: c.Runner, Folder: c.Postfix}}
+	k := &Keeper{c: c, postfix: handover.Postfix{Runner: c.Runner, Folder: c.Postfix, Simulation: c.Simulation}}
 	if c.Postfix != "" && len(c.Move) == 0 {
 		var err error
 		if k.key, err = handover.NewKey(); err != nil {
@@ -268,7 +270,7 @@ func (k *Keeper) listIsDue(s State, now time.Time) bool {
 // list lists the queue, and updates k.summary.
 func (k *Keeper) list(ctx context.Context) (listing, error) {
 	began := time.Now()
-	l, err := list(ctx, k.c.Runner, k.c.List)
+	l, err := list(ctx, k.postfix, k.c.List)
 	k.listedAt, k.listTook, k.summary = time.Now(), time.Since(began), l.summary()
 	if err != nil {
 		err = fmt.Errorf("%w; fix: correct the command `list_queue` of daemon %s", err, k.c.Runner.Spec.Name)
