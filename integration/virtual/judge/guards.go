@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"maps"
 	"slices"
 	"time"
 )
@@ -73,9 +72,14 @@ func summary(h Host) (empty, told bool) {
 	return empty, told
 }
 
-// restores reports whether a node has not reported since a restore.
-func restores(o *Observation) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(o.Hosts)), func(h Host) bool { return h.Registered && h.Unconfirmed && h.Heard })
+// restores reports whether a node may just have given its first report after a restore.
+func (c *checker) restores() bool {
+	for node, h := range c.before.Hosts {
+		if h.Registered && h.Unconfirmed && (h.Heard || c.look.Hosts[node].Heard) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *checker) load() {
@@ -99,7 +103,7 @@ func (c *checker) load() {
 		c.afterRestore(p)
 		switch {
 		case c.look.Epoch != c.before.Epoch, c.anyClaim("capacity"):
-		case p.Size > was && restores(c.before): // it begins with the nodes that serve
+		case p.Size > was && c.restores(): // it begins with the nodes that serve
 		case p.Size > was && p.Size == p.Max && 2*c.peak < p.Max:
 			c.breaks(RuleLoad, "grows-to-max/"+c.oddFigures(), "pool %s grows to its max of %d, although its load never needed more than %d", p.Name, p.Max, c.peak)
 		case p.Size < min(was, p.Needed, c.before.working(p)) && steady > 2*arrives:
