@@ -21,6 +21,8 @@ import (
 // ErrInterrupted means that the operator ended the command. The maintenance waits.
 var ErrInterrupted = errors.New("interrupted: no further work begins; fix: use `roster maintenance resume` with the same command, or `roster maintenance abort`")
 
+var errInterruptedLate = errors.New("interrupted: the maintenance was aborted before; fix: check the hosts that are still drained, then undrain them")
+
 // Run is one run of a maintenance.
 type Run struct {
 	API v1.MaintenanceServiceClient
@@ -46,6 +48,9 @@ func (r Run) Follow(ctx context.Context) (last *v1.Maintenance, err error) {
 	defer func() {
 		commands.Wait()
 		r.leave(ctx)
+		if errors.Is(err, ErrInterrupted) && last.GetState() == v1.MaintenanceState_MAINTENANCE_STATE_ABORTED {
+			err = errInterruptedLate
+		}
 		for _, j := range jobs {
 			if err == nil && last.GetState() != v1.MaintenanceState_MAINTENANCE_STATE_ABORTED {
 				err = j.err

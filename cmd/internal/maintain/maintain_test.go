@@ -2,6 +2,7 @@ package maintain
 
 import (
 	"context"
+	"errors"
 	"io"
 	"slices"
 	"sync"
@@ -71,5 +72,23 @@ func TestTheEndOfTheCommandBecomesTheOutcome(t *testing.T) {
 				t.Errorf("no_reboot is %v", got)
 			}
 		})
+	}
+}
+
+// aborted grants one node in a maintenance that has ended.
+type aborted struct{ oneNode }
+
+func (*aborted) NextMaintenanceNodes(context.Context, *v1.NextMaintenanceNodesRequest, ...grpc.CallOption) (*v1.NextMaintenanceNodesResponse, error) {
+	return &v1.NextMaintenanceNodesResponse{Nodes: []string{"n-1"}, Maintenance: &v1.Maintenance{State: v1.MaintenanceState_MAINTENANCE_STATE_ABORTED}}, nil
+}
+
+func TestAnInterruptAfterAnAbortDoesNotAdviseAResume(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	_, err := Run{
+		API: &aborted{}, Command: []string{"sleep", "60"}, RequestID: func() string { return "id" }, Limit: context.WithCancel,
+		Out: io.Discard, Err: io.Discard, Show: func(*v1.Maintenance, error) { interrupt() },
+	}.Follow(ctx)
+	if !errors.Is(err, errInterruptedLate) {
+		t.Error(err)
 	}
 }
