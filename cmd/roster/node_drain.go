@@ -13,6 +13,7 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/view"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -124,9 +125,26 @@ If the drain is not finished, the node keeps the services that it still has. The
 replacements on other nodes stop later.`,
 	}
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		done := sh.effectOfUndrain(ctx, link, args[0])
 		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).UndrainNode, &v1.UndrainNodeRequest{
 			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(),
 		})
-		return write.printResult(sh, err, response, "%s is no longer drained.", args[0])
+		return write.printResult(sh, err, response, "%s", done)
 	})
+}
+
+// effectOfUndrain returns what to print after an undrain. It ignores errors, since the undrain reports them.
+func (sh *shell) effectOfUndrain(ctx context.Context, link *connect.Link, id string) string {
+	api, text := v1.NewNodeServiceClient(link), id+" is no longer drained."
+	found, err := call(ctx, sh, api.GetNode, &v1.GetNodeRequest{Id: id, Stale: true})
+	switch drain := found.GetNode().GetSettings().GetDrain(); {
+	case err == nil && drain == nil:
+		return id + " is not drained."
+	case drain.GetMaintenance() != 0:
+		answer, _ := call(ctx, sh, api.CheckStop, &v1.CheckStopRequest{Nodes: []string{id}})
+		if why := slice.Find(answer.GetWarnings(), (*v1.Reason).GetCode, reasons.CommandMayRun); why != nil {
+			text += "\nWarning: " + reasons.Text(why) + "; fix: if it does, drain the node again."
+		}
+	}
+	return text
 }

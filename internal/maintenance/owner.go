@@ -25,6 +25,22 @@ func LeftOpen(m *v1.Maintenance, n *v1.Node) bool {
 	return !Active(m) && n.GetSettings().GetDrain().GetMaintenance() != 0 && slices.Contains(OpenGrants(m), n.GetId())
 }
 
+// MayRunOn reports whether the command of a maintenance may run on n now, also after an abort.
+func MayRunOn(m *v1.Maintenance, n *v1.Node) bool {
+	return Active(m) && slices.Contains(OpenGrants(m), n.GetId()) || LeftOpen(m, n)
+}
+
+// MayStop returns the members that the work of a maintenance may stop now, also after an abort.
+func MayStop(m *v1.Maintenance, node func(id string) *v1.Node) []string {
+	members := GrantedMembers(m)
+	for _, e := range m.GetNodes() {
+		if Granted(e) && LeftOpen(m, node(e.GetNode())) {
+			members = append(members, e.GetMembers()...)
+		}
+	}
+	return members
+}
+
 // AgainstTakeOver returns why a user may not take these open grants unasked, or nil.
 func AgainstTakeOver(m *v1.Maintenance, user string, grants []string) *v1.Reason {
 	if len(grants) == 0 || user == m.GetActor() {

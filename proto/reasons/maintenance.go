@@ -45,6 +45,7 @@ const (
 	MaintenanceRuns     = "MAINTENANCE_RUNS"
 	MaintenanceStopped  = "MAINTENANCE_STOPPED"
 	MaintenanceNoCaller = "MAINTENANCE_NO_CALLER"
+	CommandMayRun       = "COMMAND_MAY_RUN"
 	GrantLeftOpen       = "GRANT_LEFT_OPEN"
 	MaintenanceOverdue  = "MAINTENANCE_OVERDUE"
 )
@@ -100,6 +101,7 @@ var maintenanceTexts = map[string]string{
 		`{{if .granted}}; ` + mayStillRun + `; fix: repair that, then ask {{.actor}} to resume{{else}}; fix: repair that, then use ` + resumeOrAbort + `{{end}}`,
 	MaintenanceNoCaller: `{{if .granted}}` + mayStillRun + `, and no other work begins; fix: wait for its result, or ask {{.actor}} to resume` +
 		"{{else}}no `roster maintenance run` is connected, so no work begins; fix: use " + resumeOrAbort + `{{end}}`,
+	CommandMayRun:      mayStillRun,
 	GrantLeftOpen:      `the maintenance was aborted, and ` + mayStillRun + `; fix: ask {{.actor}}, or check the host, before you undrain it`,
 	MaintenanceOverdue: `{{nodes . "has" "have"}} not come back from the maintenance; fix: check the host, its agent and its member`,
 }

@@ -147,3 +147,29 @@ func TestAMemberOnAGrantedHostIsNotCalledSilent(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 }
+
+func TestACommandThatOutlivesAnAbortStillCounts(t *testing.T) {
+	l := threeByThree(t)
+	state := l.log.Machine.State()
+	cluster := planner.Cluster(state, state.Effective(), state.Time())
+	aborted := &v1.Maintenance{
+		State: v1.MaintenanceState_MAINTENANCE_STATE_ABORTED, Settings: byCommand,
+		Nodes: []*v1.MaintenanceNode{{Node: "n-2", Phase: maintenance.Working, Members: []string{"id-2"}}},
+	}
+	for _, drain := range []*v1.NodeDrain{{Maintenance: 1}, nil} {
+		n := record.Copy(l.node("n-2"))
+		n.Settings = &v1.NodeSettings{Drain: drain}
+		cluster.Nodes = []*v1.Node{l.node("n-1"), n}
+		site := stop.Site{
+			Cluster: cluster, Maintenance: aborted, Voters: l.members.voting,
+			Unavailable: func() []string { return nil }, On: func(...*v1.Node) []string { return []string{"id-1"} },
+		}
+		other, err := site.Check(stop.Question{Nodes: []string{"n-1"}})
+		l.must(err)
+		own, err := site.Check(stop.Question{Nodes: []string{"n-2"}})
+		l.must(err)
+		if open := drain != nil; len(stop.Only(other.Against, reasons.StopBreaksQuorum)) > 0 != open || len(stop.Only(own.Warnings, reasons.CommandMayRun)) > 0 != open {
+			t.Errorf("with the drain %v: against another host %v, and warnings %v", drain, reasons.Keys(other.Against), reasons.Keys(own.Warnings))
+		}
+	}
+}

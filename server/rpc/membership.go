@@ -78,7 +78,7 @@ func (c *Cluster) keepsQuorum(ctx context.Context, leaving string) error {
 		return problem.New(codes.FailedPrecondition, problem.NoQuorum, "member %s is the only one with a vote: let another join first", leaving)
 	}
 	state, fix := c.Machine.State(), "Bring them back, or remove those first"
-	q := maintenance.Quorum{Members: state.Members(), Voters: voters, Unavailable: c.unavailable(ctx, voters), Granted: maintenance.GrantedMembers(state.Maintenance())}
+	q := maintenance.Quorum{Members: state.Members(), Voters: voters, Unavailable: c.unavailable(ctx, voters), Granted: maintenance.MayStop(state.Maintenance(), state.Node)}
 	why := q.WithoutVoter(leaving)
 	switch {
 	case why == nil:

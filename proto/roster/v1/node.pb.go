@@ -3094,8 +3094,8 @@ type CheckStopResponse struct {
 	// Members that would stop too, because they run on these hosts.
 	Members []string `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
 	Index   uint64   `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
-	// Pools with `scale` whose remaining nodes would be above their target. They
-	// do not change ok.
+	// Pools with `scale` whose remaining nodes would be above their target, and a
+	// maintenance's command that may run on the nodes. They do not change ok.
 	Warnings      []*Reason `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -23,10 +23,7 @@ const all = {
     method: "NodeService/DrainNode", reason: "optional", offered: (n) => !drained(n), effect: drainEffect,
     request: (n, form) => ({ id: n.id, expected_generation: n.generation, reason: form.reason, allow_stop: form.allowStop }),
   },
-  Undrain: {
-    method: "NodeService/UndrainNode", offered: drained,
-    effect: async (n, status) => [h("p", null, `${n.id} can get services again. Services that still drain serve again.`), moves(await planOf(status, { undrain: [n.id] }))],
-  },
+  Undrain: { method: "NodeService/UndrainNode", offered: drained, effect: undrainEffect },
   Cordon: {
     method: "NodeService/CordonNode", reason: "optional", offered: (n) => !n.settings?.cordoned,
     effect: (n) => h("p", null, `${n.id} keeps what it has (${assigned(n)}), and no session ends. It gets no new service, and does not stand in for other nodes.`),
@@ -67,11 +64,20 @@ async function drainEffect(n, status) {
   const stopped = plan?.waves.flatMap((wave) => wave.moves).filter((move) => move.node === n.id && move.action === "stop").map((move) => move.service);
   const stay = plan ? n.assignments.map((assignment) => assignment.service).filter((name) => !stopped.includes(name)) : [];
   return [
+    !stop.ok && stop.reasons.map((reason) => h("p", { class: "bad" }, reason.text)),
     h("p", null, `Other nodes start the services of ${n.id} first. Then its sessions end`, plan?.max_duration ? `, within ${plan.max_duration} unless queued mail has to wait.` : "."),
     stay.length > 0 && h("p", { class: "bad" }, `The drain cannot finish now: ${stay.join(", ")} would stay on ${n.id}.`),
-    !stop.ok && stop.reasons.map((reason) => h("p", { class: "bad" }, reason.text)),
     stop.members.length > 0 && h("p", { class: "warn" }, `Member ${stop.members.join(", ")} runs on this host. The drain does not stop it.`),
     stop.warnings.map((reason) => h("p", { class: "warn" }, reason.text)),
+    moves(plan),
+  ];
+}
+
+async function undrainEffect(n, status) {
+  const [plan, stop] = await Promise.all([planOf(status, { undrain: [n.id] }), call("NodeService/CheckStop", { nodes: [n.id] })]);
+  return [
+    stop.warnings.filter((reason) => reason.code === "COMMAND_MAY_RUN").map((reason) => h("p", { class: "bad" }, reason.text)),
+    h("p", null, `${n.id} can get services again. Services that still drain serve again.`),
     moves(plan),
   ];
 }
@@ -119,7 +125,7 @@ function question(own, status, draw) {
     action.reason && h("label", null, `Reason, for other operators (${action.reason})`, h("input", { type: "text", name: "reason", oninput: set("reason") })),
     h("div", null,
       own.problem && h("p", { class: "problem", role: "alert" }, own.problem),
-      needsConsent && h("label", null, h("input", { type: "checkbox", checked: own.allowStop, onchange: set("allowStop", "checked") }), " Drain it anyway.")),
+      needsConsent && h("label", null, h("input", { type: "checkbox", checked: own.allowStop, onchange: set("allowStop", "checked") }), " Drain it anyway, as with --allow-stop.")),
     h("p", { class: "actions" },
       h("button", { type: "submit", class: "main", disabled: own.busy || !own.effect || (action.reason === "required" && !own.reason.trim()) }, `${own.name} ${own.n.id}`),
       h("button", { type: "button", onclick: () => { form = null; draw(); } }, "Cancel")));

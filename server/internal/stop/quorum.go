@@ -17,7 +17,8 @@ func (s Site) quorum(stopping, nodes []string, drain bool) (ok bool, why *v1.Rea
 	if !slices.ContainsFunc(stopping, func(id string) bool { return slices.Contains(s.Voters, id) }) {
 		return true, nil
 	}
-	q := maintenance.Quorum{Members: s.Cluster.Members, Voters: s.Voters, Unavailable: s.Unavailable(), Granted: maintenance.GrantedMembers(s.Maintenance)}
+	node := func(id string) *v1.Node { return slice.Find(s.Cluster.Nodes, (*v1.Node).GetId, id) }
+	q := maintenance.Quorum{Members: s.Cluster.Members, Voters: s.Voters, Unavailable: s.Unavailable(), Granted: maintenance.MayStop(s.Maintenance, node)}
 	votes := q.Count(stopping)
 	spare := !votes.Enough() && maintenance.Quorum{Voters: s.Voters}.Count(stopping).Enough()
 	if drain && votes.Enough() {

@@ -12,6 +12,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/whatif"
+	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -28,7 +29,7 @@ type Site struct {
 	Unavailable func() []string
 	// On returns the members on the hosts of nodes.
 	On func(...*v1.Node) []string
-	// Figures may be nil. The answer then has no warnings.
+	// Figures may be nil. The answer then has no warnings about load.
 	Figures scale.Figures
 }
 
@@ -51,7 +52,7 @@ type Answer struct {
 	Against []*v1.Reason
 	// Notes say what is kept, and what is accepted.
 	Notes []*v1.Reason
-	// Warnings name the pools that would be above their target.
+	// Warnings name the pools that would be above their target, and a maintenance's command on the nodes.
 	Warnings []*v1.Reason
 	// Ready counts the nodes that would be ready, by service.
 	Ready map[string]uint32
@@ -85,6 +86,9 @@ func (s Site) Check(q Question) (Answer, error) {
 		// Sessions that do not drain yet are only cut.
 		if used := record.InUse(n); !used.None() {
 			a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
+		}
+		if maintenance.MayRunOn(s.Maintenance, n) {
+			a.Warnings = append(a.Warnings, reasons.New(reasons.CommandMayRun, "actor", s.Maintenance.GetActor(), "granted", n.GetId()))
 		}
 	}
 	return a, nil
