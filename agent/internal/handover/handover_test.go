@@ -355,3 +355,25 @@ func TestATargetTakesAllRecipientsOrNone(t *testing.T) {
 	from.wait("deferred")
 	to.wait()
 }
+
+func TestASlowTargetGetsTheWholeMessage(t *testing.T) {
+	t.Parallel()
+	from, to := start(t), start(t)
+	_, sender := to.open(from, &v1.QueueMove{})
+	// postcat ends while a part of this message is still in its pipe.
+	long := text + strings.Repeat(strings.Repeat("x", 70)+"\r\n", 700) + "the end\r\n"
+	if err := smtp.SendMail(hostport.Join("127.0.0.1", from.port), nil, "ann@far.test", []string{"bob@lab.test"}, []byte(long)); err != nil {
+		t.Fatal(err)
+	}
+	real := sender.way
+	sender.way = faulty{real, func(o offer, content io.Reader) (bool, error) {
+		time.Sleep(3 * time.Second)
+		return real.take(t.Context(), o, content)
+	}}
+	if err := sender.Hand(t.Context(), from.wait("deferred")[0]); err != nil {
+		t.Fatal(err)
+	}
+	if got := to.run("postcat", "-hbq", to.wait("deferred")[0]); !strings.HasSuffix(got, "the end\n") {
+		t.Errorf("%d of %d bytes have arrived", len(got), len(long))
+	}
+}

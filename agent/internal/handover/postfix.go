@@ -42,7 +42,12 @@ func (p Postfix) run(ctx context.Context, argv []string, input io.Reader, output
 	if p.Simulation != nil {
 		return p.Simulation.Run(ctx, argv, input, output)
 	}
-	_, err := p.Runner.OutputOf(ctx, argv, func(cmd *exec.Cmd) { cmd.Stdin, cmd.Stdout, cmd.Env = input, output, append(cmd.Env, env...) })
+	_, err := p.Runner.OutputOf(ctx, argv, func(cmd *exec.Cmd) {
+		cmd.Stdin, cmd.Stdout, cmd.Env = input, output, append(cmd.Env, env...)
+		if argv[0] == "postcat" {
+			cmd.WaitDelay = 0 // otherwise a slow reader misses the end of a message, and gets no error
+		}
+	})
 	return err
 }
 
