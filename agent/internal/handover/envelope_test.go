@@ -109,10 +109,11 @@ func TestAMessageMovesOnlyIfItReachesTheSameMailbox(t *testing.T) {
 		"an alias before a filter": {from: resolved{"error", "", classAlias}, to: resolved{"error", "", classAlias}, want: Mailbox},
 	} {
 		s := parseSettings(c.main, master)
-		e := envelope{Recipients: []recipient{{Route: routeOut}, {Address: c.address, Route: s.route(c.address, c.from, onThisHost)}}}
+		onHost := func(nexthop string) bool { return mayBeThisHost(t.Context(), nexthop) }
+		e := envelope{Recipients: []recipient{{Route: routeOut}, {Address: c.address, Route: s.route(c.address, c.from, onHost)}}}
 		err := leavesSource(e, c.sameStore)
 		if err == nil {
-			err = s.fitsTarget(e, []string{routeOut, s.route(c.address, c.to, onThisHost)})
+			err = s.fitsTarget(e, []string{routeOut, s.route(c.address, c.to, onHost)})
 		}
 		if cause(err) != c.want {
 			t.Errorf("%s: %v, want %q", name, err, c.want)

@@ -66,8 +66,8 @@ func (s settings) route(address string, r resolved, onHost func(nexthop string) 
 	return routeHost
 }
 
-// onThisHost reports whether the next hop of smtp or lmtp may be this host.
-func onThisHost(nexthop string) bool {
+// mayBeThisHost reports whether the next hop of smtp or lmtp may be this host.
+func mayBeThisHost(ctx context.Context, nexthop string) bool {
 	if strings.HasPrefix(nexthop, "unix:") {
 		return true
 	}
@@ -76,7 +76,7 @@ func onThisHost(nexthop string) bool {
 		host = name
 	}
 	host = strings.TrimPrefix(strings.Trim(host, "[]"), "ipv6:")
-	ctx, cancel := context.WithTimeout(context.Background(), resolveWithin)
+	ctx, cancel := context.WithTimeout(ctx, resolveWithin)
 	defer cancel()
 	addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	return err != nil || slices.ContainsFunc(addresses, func(a netip.Addr) bool { return len(sockets.Addresses(a.Unmap().String())) > 0 })
@@ -95,6 +95,7 @@ func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []
 		return nil, err
 	}
 	defer func() { _ = conn.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	answers := bufio.NewReader(conn)
 	for _, to := range e.Recipients {
 		_ = conn.SetDeadline(time.Now().Add(resolveWithin))
@@ -105,9 +106,9 @@ func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, s.route(to.Address, r, onThisHost))
+		all = append(all, s.route(to.Address, r, func(nexthop string) bool { return mayBeThisHost(ctx, nexthop) }))
 	}
-	return all, nil
+	return all, ctx.Err() // a lookup that was ended gives a wrong route
 }
 
 // readResolved reads names and values that each end with a zero byte, up to an empty name.

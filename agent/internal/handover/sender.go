@@ -21,8 +21,8 @@ var ErrBusy = errors.New("the message is in use")
 // ErrNoRelay means that the target's SMTP port does not relay mail for this node.
 var ErrNoRelay = errors.New("the target does not relay")
 
-// endWithin is how long a message that has begun delays the end of the agent.
-const endWithin = 10 * time.Second
+// endWithin is how long a message that has begun delays the end of its move, or of the agent.
+const endWithin = 5 * time.Second
 
 // Sender hands messages to the target of one move.
 type Sender struct {
@@ -83,6 +83,9 @@ func (s *Sender) offer(ctx context.Context, id string, held bool) (offer, error)
 // Hand moves one message. After an error, the message is as before, unless the target may have it:
 // it then stays on hold until Settle knows. After the end of ctx, it has endWithin to finish.
 func (s *Sender) Hand(ctx context.Context, id string) error {
+	if ctx.Err() != nil {
+		return ErrBusy
+	}
 	sending, cancel := context.WithTimeout(context.WithoutCancel(ctx), messageWithin)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(endWithin, cancel) })()

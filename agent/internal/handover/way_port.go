@@ -134,9 +134,7 @@ func (w *portWay) session(ctx context.Context, talk func(*smtp.Client) error) er
 			return fmt.Errorf("no SMTP session with %s: %w", hostport.Join(w.host, w.port), err)
 		}
 	}
-	_ = w.conn.SetDeadline(time.Now().Add(askWithin))
-	conn := w.conn
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	defer w.limit(ctx)()
 	err := talk(w.client)
 	if reply := new(textproto.Error); errors.As(err, &reply) {
 		w.quit()
@@ -151,7 +149,7 @@ func (w *portWay) connect(ctx context.Context) (err error) {
 	if w.conn, err = w.postfix.dial(ctx, "tcp", hostport.Join(w.host, w.port)); err != nil {
 		return err
 	}
-	_ = w.conn.SetDeadline(time.Now().Add(askWithin))
+	defer w.limit(ctx)()
 	if w.client, err = smtp.NewClient(w.conn, w.host); err != nil {
 		return err
 	}
@@ -169,9 +167,16 @@ func (w *portWay) connect(ctx context.Context) (err error) {
 	return nil
 }
 
+// limit ends the waits on the connection after askWithin, and with ctx until stop is called.
+func (w *portWay) limit(ctx context.Context) (stop func() bool) {
+	conn := w.conn
+	_ = conn.SetDeadline(time.Now().Add(askWithin))
+	return context.AfterFunc(ctx, func() { _ = conn.Close() })
+}
+
 func (w *portWay) quit() {
 	if w.client != nil {
-		_ = w.conn.SetDeadline(time.Now().Add(connectWithin))
+		_ = w.conn.SetDeadline(time.Now().Add(time.Second))
 		_ = w.client.Quit()
 	}
 	w.hangUp()

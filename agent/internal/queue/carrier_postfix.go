@@ -176,7 +176,8 @@ func (c *postfixCarrier) each(ctx context.Context, m *move, t turn, entries []en
 			var stay *handover.Stay
 			switch {
 			case err == nil || errors.As(err, &stay):
-				c.checked[e.identity()], m.advanced = stay, time.Now()
+				c.checked[e.identity()] = stay
+				m.pace.advance()
 			case errors.Is(err, handover.ErrNoRelay):
 				c.noRelay = err
 			case !errors.Is(err, handover.ErrBusy):

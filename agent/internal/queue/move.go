@@ -16,15 +16,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-const (
-	// patience is how long a move continues although no message leaves.
-	patience = 2 * time.Minute
-	// longPatience applies instead while a delivery to a slow server may still keep a message.
-	longPatience = 15 * time.Minute
-	// sureAfter is how many rounds in a row must agree. One listing can miss a message, or show the
-	// error of an earlier attempt.
-	sureAfter = 3
-)
+// sureAfter is how many rounds in a row must agree. One listing can miss a message, or show the
+// error of an earlier attempt.
+const sureAfter = 3
 
 const (
 	running = v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING
@@ -54,8 +48,7 @@ type turn struct {
 type move struct {
 	progress *v1.QueueMoveProgress
 	carrier  carrier
-	// advanced is when a message last left, or was checked.
-	advanced time.Time
+	pace     pace
 	// least is the lowest number of messages so far. A count that only wavers is no progress.
 	least uint32
 	// answer is why the last push could not move everything.
@@ -94,7 +87,7 @@ func (k *Keeper) followOrder(ctx context.Context, s State, order *v1.QueueMove) 
 			return false
 		}
 		k.move = &move{
-			progress: &v1.QueueMoveProgress{Id: order.GetId(), State: running}, carrier: k.newCarrier(), advanced: time.Now(), least: math.MaxUint32,
+			progress: &v1.QueueMoveProgress{Id: order.GetId(), State: running}, carrier: k.newCarrier(), pace: pace{advanced: time.Now()}, least: math.MaxUint32,
 		}
 		k.c.Logger.Info("queue moves", "to", order.GetTo(), "actor", order.GetActor())
 	}
@@ -122,12 +115,18 @@ func (k *Keeper) dropMove() {
 func (k *Keeper) round(ctx context.Context, s State, order *v1.QueueMove) v1.QueueMoveState {
 	m, p := k.move, k.move.progress
 	if serves := inARow(&m.serves, s.Serves); s.Open || s.Frozen != "" {
-		if m.advanced, p.LastError = time.Now(), cmp.Or(s.Frozen, "the node still takes mail"); serves {
+		m.pace.advance()
+		if p.LastError = cmp.Or(s.Frozen, "the node still takes mail"); serves {
 			return failed
 		}
 		return running
 	}
+	ctx, stop := k.watch(ctx, order)
+	defer stop()
 	l, left, err := k.left(ctx, s, order)
+	if l.count(isActive) > 0 {
+		m.pace.seeDelivery()
+	}
 	if err == nil {
 		m.count(order, left, l.count(func(e entry) bool { return e.held && k.unconfirmed[e.id] == nil }))
 	}
@@ -163,7 +162,8 @@ func (k *Keeper) turn(order *v1.QueueMove, l listing) turn {
 func (m *move) count(order *v1.QueueMove, left, held uint32) {
 	p := m.progress
 	if left < m.least {
-		m.least, m.advanced = left, time.Now()
+		m.least = left
+		m.pace.advance()
 	}
 	first := p.GetTotal() == 0
 	p.Left, p.Total = left, max(p.GetTotal(), left)
@@ -186,12 +186,8 @@ func (m *move) judge(l listing) v1.QueueMoveState {
 		p.LastError = fmt.Sprintf("%s cannot move unchanged (%s)", english.Count(p.GetLeft(), "message"), strings.Join(causes, ", "))
 		return failed
 	}
-	limit := patience
-	if l.count(isActive) > 0 {
-		limit = longPatience
-	}
-	if time.Since(m.advanced) > limit {
-		p.LastError = strings.TrimSuffix(fmt.Sprintf("no message has left for %s: %s", limit, cmp.Or(m.answer, lastError(l, ""))), ": ")
+	if idle, tooLong := m.pace.idle(); tooLong {
+		p.LastError = strings.TrimSuffix(fmt.Sprintf("no message has left for %s: %s", idle.Truncate(time.Minute), cmp.Or(m.answer, lastError(l, ""))), ": ")
 		return failed
 	}
 	return running

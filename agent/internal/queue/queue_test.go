@@ -109,7 +109,7 @@ func TestAMoveFailsWhenOnlyMessagesAreLeftThatStay(t *testing.T) {
 		t.Fatal(stays)
 	}
 	for left, want := range map[uint32]v1.QueueMoveState{2: failed, 3: running} {
-		m := &move{progress: &v1.QueueMoveProgress{Left: left, Stays: stays}, advanced: now, stuck: sureAfter}
+		m := &move{progress: &v1.QueueMoveProgress{Left: left, Stays: stays}, pace: pace{advanced: now}, stuck: sureAfter}
 		if got := m.judge(l); got != want {
 			t.Errorf("with %d left: %v", left, got)
 		}
@@ -156,9 +156,9 @@ func TestCommandsFlushAndMoveAQueue(t *testing.T) {
 	ran("h:25\n")
 	order := &v1.QueueMove{Id: 4, To: "good"}
 	rounds(full, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING)
-	advanced := k.move.advanced
+	advanced := k.move.pace.advanced
 	rounds(State{Running: true, Queued: new(uint32(8))}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING)
-	if rounds(full, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING); !k.move.advanced.Equal(advanced) {
+	if rounds(full, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING); !k.move.pace.advanced.Equal(advanced) {
 		t.Error("a count that wavers keeps a move going")
 	}
 	rounds(State{Running: true}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING) // unknown is not empty
