@@ -39,6 +39,8 @@ type mailDaemon struct {
 	// sessions has the time at which each session ends. queue has the accepted messages.
 	sessions []time.Time
 	queue    []queued
+	// taken is its log: when it has last got a message from another node, by number.
+	taken map[int]time.Time
 
 	// answers is true if it counts for a floor. failed is true if a fault has ended that.
 	answers, failed bool
@@ -58,7 +60,7 @@ type mailDaemon struct {
 
 func newDaemon(h *host, service string, port int) *mailDaemon {
 	starts := 200*time.Millisecond + time.Duration(h.w.rng.Int64N(int64(3*time.Second)))
-	return &mailDaemon{h: h, service: service, port: port, address: h.wire.Address(port), starts: starts}
+	return &mailDaemon{h: h, service: service, port: port, address: h.public.Address(port), starts: starts, taken: map[int]time.Time{}}
 }
 
 // store returns the store with its mailboxes, or "" if it has none.

@@ -90,7 +90,7 @@ func (w *world) loadZone(records []dns.RR, version uint64) uint64 {
 		z.serial, z.names, z.ttl = soa.Serial, map[string][]string{}, time.Duration(soa.Minttl)*time.Second
 		for _, r := range records {
 			a, is := r.(*dns.A)
-			if i := slices.IndexFunc(w.hosts, func(h *host) bool { return is && h.wire.Address(0) == net.JoinHostPort(a.A.String(), "0") }); i >= 0 {
+			if i := slices.IndexFunc(w.hosts, func(h *host) bool { return is && h.public.Address(0) == net.JoinHostPort(a.A.String(), "0") }); i >= 0 {
 				z.names[a.Hdr.Name] = append(z.names[a.Hdr.Name], w.hosts[i].ID)
 			}
 		}

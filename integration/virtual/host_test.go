@@ -23,8 +23,10 @@ import (
 // The daemons continue when the agent ends, but not when the host fails.
 type host struct {
 	story.Host
-	w       *world
-	wire    *wire.Host
+	w    *world
+	wire *wire.Host
+	// public has the address of its daemons. No queue would move to a loopback address.
+	public  *wire.Host
 	daemons []*mailDaemon
 
 	// joined is true if the host has an agent.
@@ -73,8 +75,12 @@ const balancerPort = 7410
 
 func newHost(w *world, from story.Host) *host {
 	h := &host{Host: from, w: w, wire: w.net.Host(from.ID), faults: map[fault]int{}, changed: make(chan struct{})}
+	h.public = w.net.HostAt(from.ID, net.IPv4(192, 0, 2, byte(1+len(w.hosts))))
 	for i, service := range w.story.Cluster.Services {
 		h.daemons = append(h.daemons, newDaemon(h, service, 1000+i))
+		if story.Queues(service) && w.story.Has(story.MoveQueue) {
+			h.daemons[i].serveSMTP()
+		}
 	}
 	return h
 }
@@ -118,25 +124,22 @@ func (h *host) refresh() {
 // follow starts or stops the agent. The caller has the turn.
 func (h *host) follow() {
 	var runs, should bool
-	var cfg agent.Config
-	h.w.locked(func() {
-		if runs, should = h.agent != nil, h.joined && !h.down && !h.has(agentKilled); should && !runs {
-			cfg = h.config()
-		}
-	})
+	h.w.locked(func() { runs, should = h.agent != nil, h.joined && !h.down && !h.has(agentKilled) })
 	switch {
 	case runs && !should:
 		h.stop()
 		h.w.locked(func() { h.agent = nil })
 	case should && !runs:
-		h.start(cfg)
+		h.start()
 	}
 }
 
-func (h *host) start(cfg agent.Config) {
+func (h *host) start() {
+	ctx, cancel := context.WithCancel(context.Background())
+	var cfg agent.Config
+	h.w.locked(func() { cfg = h.config(ctx) })
 	a, err := agent.New(cfg)
 	must(err)
-	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	h.w.locked(func() {
 		h.agent, h.life, h.stop = a, ctx, func() { cancel(); <-done }
@@ -153,7 +156,7 @@ func (h *host) start(cfg agent.Config) {
 }
 
 // config returns the agent's config. The world is locked.
-func (h *host) config() agent.Config {
+func (h *host) config(life context.Context) agent.Config {
 	w := h.w
 	cfg := agent.Config{
 		Node: h.ID, Dir: filepath.Join(w.dir, fmt.Sprint(h.ID, "-", h.disks)), Members: w.addresses(), Version: "virtual",
@@ -177,6 +180,8 @@ func (h *host) config() agent.Config {
 		cfg.Drivers[d.service], cfg.Daemons = driver{d}, append(cfg.Daemons, d.config())
 		if d.store() != "" {
 			cfg.Host.Checks[d.service] = d.check
+		} else if w.story.Has(story.MoveQueue) { // a listing in each round makes a story slower
+			cfg.Drivers[d.service] = postfix{driver{d}, life}
 		}
 	}
 	return cfg
@@ -189,6 +194,9 @@ func (d *mailDaemon) config() *filev1.DaemonConfig {
 		endpoint.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V1
 	}
 	c := &filev1.DaemonConfig{Name: d.service, Storage: d.store(), Services: []*filev1.ServiceConfig{{Name: d.service, Endpoints: []*filev1.EndpointConfig{endpoint}}}}
+	if d.store() != "" && d.h.w.story.Cluster.Local {
+		c.Storage = "local"
+	}
 	if d.store() != "" {
 		c.Check = &filev1.CheckConfig{Interval: durationpb.New(checkInterval)}
 	}

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -13,6 +14,24 @@ type queued struct {
 	number int
 	// sent is true if the receiver has it, and the daemon has not read that answer yet.
 	sent bool
+	// id and arrival are those in this queue. deferred is true after an attempt has failed.
+	id             string
+	arrival        time.Time
+	held, deferred bool
+}
+
+// accept takes a new message from a client.
+func (d *mailDaemon) accept() {
+	w := d.h.w
+	w.messages++
+	d.enqueue(w.messages)
+	w.log.note(judge.Fact{Kind: judge.Accepted, Node: d.h.ID, Message: w.messages})
+}
+
+// enqueue adds a message to the queue.
+func (d *mailDaemon) enqueue(number int) {
+	d.h.w.queueIDs++
+	d.queue = append(d.queue, queued{number: number, id: fmt.Sprint("Q", d.h.w.queueIDs), arrival: time.Now()})
 }
 
 // connect opens a session. One of SMTP is short, and ends with a message.
@@ -31,8 +50,8 @@ func (d *mailDaemon) work() {
 		return
 	}
 	d.queue = slices.DeleteFunc(d.queue, func(m queued) bool { return m.sent })
-	if !d.h.has(deferring) {
-		for i, m := range d.queue {
+	for i, m := range d.queue {
+		if d.queue[i].deferred = d.h.has(deferring); !d.h.has(deferring) && !m.held {
 			d.queue[i].sent = true
 			w.log.note(judge.Fact{Kind: judge.Delivered, Message: m.number})
 		}
@@ -41,9 +60,7 @@ func (d *mailDaemon) work() {
 	d.sessions = slices.DeleteFunc(d.sessions, func(end time.Time) bool { return !time.Now().Before(end) })
 	for range open - len(d.sessions) {
 		if story.Queues(d.service) {
-			w.messages++
-			d.queue = append(d.queue, queued{number: w.messages})
-			w.log.note(judge.Fact{Kind: judge.Accepted, Node: d.h.ID, Message: w.messages})
+			d.accept()
 		}
 	}
 }
@@ -76,6 +93,7 @@ func (h *host) wipe(forced bool) {
 				h.w.log.note(judge.Fact{Kind: judge.Excused, Message: m.number})
 			}
 		}
+		d.loseReceipts()
 		d.queue, d.crashed, d.passed, d.told, d.checkFailed = nil, false, false, false, false
 		d.flaps = flapping{}
 		d.assign(judge.Nothing)

@@ -35,6 +35,7 @@ func (w *world) settle() {
 		w.followStatus(w.lastStatus(), time.Since(began) > givesUpAfter)
 	}
 	w.locked(func() {
+		w.strandHeld()
 		w.log.note(judge.Fact{Kind: judge.Ended, Look: w.learnt.look, Status: w.learnt.said})
 		w.agree()
 	})
@@ -58,6 +59,9 @@ func (w *world) followStatus(s *v1.Status, impatient bool) {
 	waits := slices.ContainsFunc(m.GetNodes(), func(n *v1.MaintenanceNode) bool { return n.GetWaiting() != nil })
 	if m != nil && (!runs(m) || waits && impatient) {
 		w.abortMaintenance()
+	}
+	if w.followUnconfirmed(s.GetSentences()); impatient {
+		w.locked(w.followHeld)
 	}
 	for _, row := range s.GetNodes() {
 		if h := w.host(row.GetId()); h != nil {

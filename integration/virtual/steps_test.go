@@ -35,6 +35,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.Cordon:       eachHost((*world).cordon),
 	story.Join:         eachHost((*world).join),
 	story.Remove:       eachHost((*world).remove),
+	story.MoveQueue:    eachHost((*world).moveQueue),
 	story.RestartAgent: (*world).restartAgents,
 	story.Freeze:       (*world).freeze,
 	story.Apply:        (*world).applyStep,

@@ -49,6 +49,8 @@ type world struct {
 	// load is the total load of imap.
 	load     int
 	messages int
+	// queueIDs counts the messages that any queue has had.
+	queueIDs int
 	said     *v1.Status
 	paths    paths
 	learnt   learnt
@@ -67,7 +69,7 @@ func newWorld(s story.Story, dir string) *world {
 	w.outside, w.colleague = w.net.Host("outside"), w.net.Host("colleague")
 	w.log = newJournal(judge.History{
 		Heartbeat: 2 * time.Second, DownAfter: story.DownAfter, CheckWithin: checkInterval + check.Timeout, Stores: s.Stores(), OldSchema: s.Cluster.Schema != 0,
-		DrainDelay: topology.Effective(w.topology(s.Topologies[0].Name)).GetPolicy().GetDrainDelay().AsDuration(),
+		LocalDisks: s.Cluster.Local, DrainDelay: topology.Effective(w.topology(s.Topologies[0].Name)).GetPolicy().GetDrainDelay().AsDuration(),
 	})
 	for _, name := range story.Members {
 		w.members = append(w.members, newMember(w, name))
@@ -142,6 +144,11 @@ func (w *world) change(do func()) {
 }
 
 func (w *world) updateLinks() {
+	for i, h := range w.hosts {
+		for _, other := range w.hosts[:i] {
+			w.net.Cut(h.ID, other.ID, h.has(poweredOff, frozen) || other.has(poweredOff, frozen))
+		}
+	}
 	for _, m := range w.members {
 		for _, other := range w.members {
 			cut := m != other && (m.isolated() || other.isolated())

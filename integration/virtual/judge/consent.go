@@ -98,3 +98,10 @@ func (c *checker) replacesOrReturns(s Start) bool {
 	}
 	return false
 }
+
+// oneOutage judges a maintenance of hosts with local disks: it takes one at a time.
+func (c *checker) oneOutage() {
+	if away := c.look.Maintenance.Away; c.h.LocalDisks && len(away) > 1 {
+		c.breaks(RuleConsent, "two-outages", "a maintenance has %v at once, and their users have no other node", away)
+	}
+}

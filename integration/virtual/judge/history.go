@@ -11,6 +11,8 @@ type History struct {
 	Heartbeat, DownAfter, DrainDelay time.Duration
 	// OldSchema is true if the cluster begins with a schema that remembers no names.
 	OldSchema bool
+	// LocalDisks is true if the users of each host have no other one.
+	LocalDisks bool
 	// CheckWithin is the interval of a check plus its time limit.
 	CheckWithin time.Duration
 	// Stores are the stores that have users.

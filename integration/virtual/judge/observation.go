@@ -62,7 +62,17 @@ type Host struct {
 	Work, TakenOver bool
 	// Off is true while it has no power since the end of such a command.
 	Off      bool
+	Move     Move
 	Services map[string]Instance
+}
+
+// Move is the current move of a host's queue, or the last one.
+type Move struct {
+	ID          uint64
+	Service, To string
+	Running     bool
+	// Failure says why it has failed, or is empty.
+	Failure string
 }
 
 // Instance is one service on one host.

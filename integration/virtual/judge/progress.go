@@ -43,6 +43,30 @@ func (c *checker) returned() {
 	}
 }
 
+// undisturbedMove is the condition that nothing has got in the way of a move since its order.
+type undisturbedMove struct {
+	node string
+	id   uint64
+}
+
+// moves judges the moves of queues that fail.
+func (c *checker) moves() {
+	for _, node := range sortedKeys(c.look.Hosts) {
+		h, was := c.look.Hosts[node], c.before.Hosts[node].Move
+		m, key := h.Move, undisturbedMove{node, h.Move.ID}
+		_, undisturbed := c.periods[key]
+		source, target := h.Services[m.Service], c.look.Hosts[m.To].Services[m.Service]
+		free := c.calm() && source.Wants == Draining && target.Wants == Serving && target.State == Works
+		switch {
+		case !free || m.ID == was.ID && !undisturbed:
+		case m.Running:
+			c.lasted(key)
+		case m.Failure != "" && undisturbed:
+			c.breaks(RuleProgress, "move-fails", "the queue of %s does not move, although nothing has failed: %s", node, m.Failure)
+		}
+	}
+}
+
 func (c *checker) settled(f Fact) {
 	c.tally[RuleProgress]++
 	if cause, text := Unsettled(f.Look, f.Status); cause != "" {
@@ -63,6 +87,9 @@ func Unsettled(look *Observation, said *Status) (cause, text string) {
 		return "status", said.Text
 	}
 	for _, node := range sortedKeys(look.Hosts) {
+		if look.Hosts[node].Move.Running {
+			return "queue-move", "the queue of " + node + " still moves; " + said.Text
+		}
 		if look.Hosts[node].Drain != "" {
 			return "drained-node", node + " stays drained; " + said.Text
 		}

@@ -28,6 +28,9 @@ func (s *Story) checkWhole() error {
 	if len(s.Cluster.Services) == 0 || len(s.Hosts) == 0 || len(s.Topologies) == 0 {
 		return errors.New("it needs a line `cluster SERVICE`, a line `host ID`, and a topology below `-- NAME --`")
 	}
+	if s.Cluster.Local && len(s.Stores()) < len(s.Hosts) {
+		return errors.New("with local=yes, no two hosts share a store; fix: give each host its own `store`")
+	}
 	for _, file := range s.Topologies {
 		t, err := topology.Parse(file.Name, file.Source)
 		if err == nil {
@@ -117,7 +120,7 @@ func (s *Story) check(o Options, keys ...string) error {
 
 // expected describes the values of an option, or returns "" if value is one of them.
 func (s *Story) expected(key, value string) string {
-	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "late": {"yes"}}
+	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}}
 	switch key {
 	case "for", "after", "by", "bake", "deadline", "takes":
 		if _, err := time.ParseDuration(value); err != nil {

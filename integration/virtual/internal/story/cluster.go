@@ -61,7 +61,7 @@ func (d *drawing) drawCluster(seed uint64) {
 
 func (d *drawing) drawHosts() {
 	second := pick(d, []string{"webdav", "smtp-inbound"})
-	if d.has(DeferMail) {
+	if d.has(DeferMail, MoveQueue) {
 		second = "smtp-inbound"
 	}
 	d.Cluster.Services = []string{"imap", second}
@@ -130,6 +130,9 @@ func (d *drawing) addTopology(canary bool) string {
 func (d *drawing) pools() []*v1.Pool {
 	all, n := d.Cluster.Services, len(d.Hosts)
 	some := all[:pick(d, []int{1, 2, 2})]
+	if d.has(MoveQueue) {
+		some = all
+	}
 	switch d.shape {
 	case onePool:
 		return []*v1.Pool{d.pool("all", some, n)}

@@ -66,7 +66,7 @@ func (d *drawing) add(verb Verb, at time.Duration) {
 	if len(k.ways) > 0 {
 		step.Options["how"] = pick(d, k.ways)
 	}
-	if slices.Contains([]Verb{Crash, Apply, Canary, Rollback, RestartAgent, Restore, MaxSchema, Maintain, Resume, Abort}, verb) {
+	if slices.Contains([]Verb{Crash, Apply, Canary, Rollback, RestartAgent, Restore, MaxSchema, MoveQueue, Maintain, Resume, Abort}, verb) {
 		delete(step.Options, "for")
 	}
 	step.At = max(0, at-step.Options.Duration("after"))

@@ -38,6 +38,8 @@ type Cluster struct {
 	Writes bool
 	// Patient means that the operator ends no backoff after the last step.
 	Patient bool
+	// Local means that the store of each host is its own disk.
+	Local bool
 }
 
 // Host is a mail host.
@@ -82,6 +84,11 @@ func (o Options) Number(key string) uint64 {
 
 // For returns how long a step lasts.
 func (s Step) For() time.Duration { return s.Options.Duration("for") }
+
+// Has reports whether the story has a step with a verb.
+func (s Story) Has(verb Verb) bool {
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Verb == verb })
+}
 
 // Topology returns the source of a topology, or nil.
 func (s Story) Topology(name string) []byte {

@@ -48,6 +48,7 @@ const (
 	RestartAgent Verb = "restart-agent"
 	Restore      Verb = "restore"
 	MaxSchema    Verb = "max-schema"
+	MoveQueue    Verb = "move-queue"
 	Maintain     Verb = "maintain"
 	FailWork     Verb = "fail-work"
 	Vanish       Verb = "vanish"
@@ -116,6 +117,7 @@ var (
 		RestartAgent: {targets: hosts, most: 3},
 		Restore:      {needs: []string{"after"}},
 		MaxSchema:    {needs: []string{"schema"}},
+		MoveQueue:    {targets: hosts, most: 2, needs: []string{"after"}, ways: []string{"finish", "cancel"}},
 		Maintain:     {targets: hosts, most: 4, needs: []string{"max", "bake", "deadline", "takes"}, ways: []string{"command", "reboot", "restart", "reboot-some", "allow-stop"}},
 		FailWork:     {ways: []string{"exit", "power-off"}},
 		Vanish:       {ways: []string{"work-ends", "work-goes-on"}},

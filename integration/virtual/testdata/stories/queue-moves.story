@@ -1,0 +1,9 @@
+# A queue moves at the first try. Another move is cancelled halfway.
+cluster smtp-inbound seed=1
+host mail-1 region=a zone=a1
+host mail-2 region=a zone=a2
+host mail-3 region=a zone=a3
+1s move-queue mail-1 after=3s
+30s move-queue mail-2 after=3s how=cancel
+-- t1 --
+{name: t1, pools: [{name: all, services: [smtp-inbound], all: true}], dns: {zone: cluster.test, ttl: 2s}}
