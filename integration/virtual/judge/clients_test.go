@@ -45,6 +45,18 @@ func TestOnlyAFaultMayRaiseTheShareOfClientsThatFail(t *testing.T) {
 	newBuilder().looks(1, 30, 0, nodes([]State{Works}, "n1")).look(31, 0, nodes([]State{Works})).breaks(t, "clients/left-out/dns")
 }
 
+func TestWithoutADrainDelayClientsMayFailAsADrainBegins(t *testing.T) {
+	// n2 works, but counts for no floor.
+	drains := func(delay time.Duration, second float64) *builder {
+		b := newBuilder().set(0, "n2", 1, map[string]Want{"imap": Serving}).set(second, "n2", 2, map[string]Want{"imap": Draining})
+		b.h.DrainDelay = delay
+		return b.looks(1, 30, 0, nodes([]State{Works, Works}, "n1", "n2")).look(31, 0, nodes([]State{Works, Closed}, "n1", "n2"))
+	}
+	drains(0, 30.5).breaks(t)
+	drains(0, 20).breaks(t, "clients/closed/dns")
+	drains(5*time.Second, 30.5).breaks(t, "clients/closed/dns")
+}
+
 func TestOnlyDoubtFailsOpen(t *testing.T) {
 	all := []string{"n1", "n2", "n3"}
 	for name, c := range map[string]struct {

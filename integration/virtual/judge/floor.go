@@ -85,7 +85,11 @@ func (c *checker) committed(sets []Fact) {
 		}
 	}
 	for _, f := range sets {
-		for service := range c.wants[f.Node] {
+		for service, was := range c.wants[f.Node] {
+			// A node whose check has flapped counts for no floor, but may work and have clients.
+			if was == Serving && f.Wants[service] != Serving && c.look.Hosts[f.Node].Services[service].State == Works {
+				c.taken[service] = c.now
+			}
 			s := c.instance(f.Node, service)
 			if f.Wants[service] == Serving || !s.counts(c.now) {
 				continue

@@ -1,0 +1,35 @@
+# A node works again, but its check has flapped, so it is replaced. With drain_delay 0, the operator accepts that DNS is late.
+cluster imap smtp-inbound round-trip=200 seed=1439
+host mail-1 region=a store=a zone=a2
+host mail-2 region=a store=b zone=a1
+host mail-3 region=a store=a zone=a2
+host mail-4 region=a store=b zone=a2
+23s maintain mail-1 bake=7s deadline=28s how=restart max=3 takes=6s
+36s flap-store mail-3 for=50s
+-- t1 --
+name: t1
+pools:
+  - name: a
+    services: [imap, smtp-inbound]
+    count: 1
+    where: {store: a}
+  - name: b
+    services: [imap, smtp-inbound]
+    all: true
+    where: {store: b}
+services:
+  - name: imap
+    drain_timeout: 9s
+  - name: smtp-inbound
+    floor: 2
+    drain_timeout: 6s
+policy:
+  max_moving: 100%
+  down_after: 10s
+  replace_after: 58s
+  return_after: 5s
+  safe_mode_max: 1m
+  drain_delay: 0s
+dns:
+  zone: cluster.test
+  ttl: 2s
