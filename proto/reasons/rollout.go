@@ -53,6 +53,7 @@ const (
 	StartsWaitForNode  = "STARTS_WAIT_FOR_NODE"
 	StartsPending      = "STARTS_PENDING"
 	DrainsPending      = "DRAINS_PENDING"
+	BalancersPending   = "BALANCERS_PENDING"
 	PoolMovesFewNodes  = "POOL_MOVES_FEW_NODES"
 	MoreReasons        = "MORE_REASONS"
 )
@@ -136,6 +137,7 @@ var rolloutTexts = map[string]string{
 	StartsWaitForNode:  `{{list .services}} cannot start on {{.node}}`,
 	StartsPending:      `{{.node}} has not started {{list .services}} yet`,
 	DrainsPending:      `{{.node}} has not drained {{list .services}} yet`,
+	BalancersPending:   `the next drain waits until {{.service}} has been ready on {{.node}} for {{.delay}} (drain_delay), so that balancers use it`,
 	PoolMovesFewNodes:  `{{with .pool}}pool {{.}} moves{{else}}services without a pool move on{{end}} at most {{plural .limit "node"}} at once; others wait`,
 	MoreReasons:        `{{plural .more "more reason"}}`,
 

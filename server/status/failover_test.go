@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
@@ -48,6 +52,26 @@ func advance(t *testing.T, log *fixture.Log) {
 		}
 	}
 	t.Fatal("it goes on and on")
+}
+
+func TestStatusNamesTheWaitForBalancers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := serving(t)
+		log.Register("n-3", "imap")
+		log.Obey("n-3")
+		log.Must(fsm.Command(&storev1.DrainNode{Id: "n-1", Drained: true}))
+		log.Move("n-3", v1.Action_ACTION_START, "imap", "test", "imap")
+		reports := fixture.Reports(log.Machine.State().Node("n-3"))
+		reports[0].ChangeTime = timestamppb.Now()
+		log.Must(fsm.Command(&storev1.ReportNode{Id: "n-3", Instance: fixture.Instance("n-3"), ReportedGeneration: log.Machine.State().Node("n-3").GetGeneration(), Reports: reports}))
+		for _, waits := range []bool{true, false} {
+			time.Sleep(3 * time.Second)
+			all := reasons.Keys(of(log.Machine.State()).GetSentences())
+			if slices.Contains(all, "BALANCERS_PENDING delay=5s node=n-3 service=imap") != waits {
+				t.Errorf("it waits: %v, but status says %v", waits, all)
+			}
+		}
+	})
 }
 
 // This is one loss from its beginning to its end, as an operator reads it.

@@ -100,8 +100,10 @@ func (f *findings) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 		}
 	}
 	f.standIns, f.refilled, f.withoutNode = at.target.StandInServices(), at.refilled, at.withoutNode
-	step := rollout.Next(in.cluster().Rollout(in.effective(), at.target))
+	view := in.cluster().Rollout(in.effective(), at.target)
+	step := rollout.Next(view)
 	f.moves, f.held = step.Moves, step.Held
+	step.WaitForBalancers(view)
 	waiting := slices.DeleteFunc(slices.Clone(step.Waiting), leftToOperator)
 	f.waiting = slices.DeleteFunc(slices.Clone(waiting), f.alreadyReported)
 	s.Settled = f.settled(s, in, waiting)

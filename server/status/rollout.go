@@ -24,7 +24,10 @@ func Rollout(in Input) *v1.Rollout {
 	if err != nil {
 		return rolloutOf(in, nil, []*v1.Reason{nothingPlaced(err)})
 	}
-	return rolloutOf(in, target, rollout.Next(cluster.Rollout(top, target)).Waiting)
+	view := cluster.Rollout(top, target)
+	step := rollout.Next(view)
+	step.WaitForBalancers(view)
+	return rolloutOf(in, target, step.Waiting)
 }
 
 // nothingPlaced returns the reason for a topology whose rules contradict each other.

@@ -42,7 +42,7 @@ func (l *Loop) pass(ctx context.Context, liveness *Liveness) {
 func (l *Loop) advance(ctx context.Context, state *fsm.State, view rollout.View, clock time.Time) {
 	now, step := view.Now, rollout.Next(view)
 	l.logHeld(step.Held)
-	if l.waitsForUnheard(state, view, step, clock) || waitsForBalancers(view, &step) {
+	if l.waitsForUnheard(state, view, step, clock) || step.WaitForBalancers(view) && len(step.Moves) == 0 {
 		return
 	}
 	if len(step.Moves) == 0 && !partsDiffer(state, step.Parts) {

@@ -81,6 +81,17 @@ func TestADrainBeginsOnlyAfterBalancersHadTimeToUseTheNewNode(t *testing.T) {
 	})
 }
 
+func TestADrainDoesNotWaitForAStartOnItsOwnNode(t *testing.T) {
+	const pool = "name: t\npools: [{name: read, services: [imap], nodes: [%s], all: true}]\npolicy: {drain_delay: %s}\n"
+	inWorld(t, fmt.Sprintf(pool, "node-1", "1s"), func(w *world) {
+		w.quiet("the start of node-1 is over", 15*time.Minute)
+		w.Apply(fmt.Sprintf(pool, "node-1, node-2", "10m"))
+		w.must("both serve", time.Minute, func() bool { return len(w.serving("imap")) == 2 })
+		w.Apply(fmt.Sprintf(pool, "node-1", "10m"))
+		w.must("node-2 drains", 5*time.Second, func() bool { return slices.Equal(w.serving("imap"), []string{"node-1"}) })
+	})
+}
+
 func TestADrainByHandDoesNotWaitForNodesThatStartedBeforeIt(t *testing.T) {
 	inSite(t, 3, 0, allNodes+"policy: {drain_delay: 10m}\n", func(s *site) {
 		s.try(&storev1.DrainNode{Id: "n1", Drained: true})

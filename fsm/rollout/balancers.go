@@ -1,29 +1,33 @@
-package leader
+package rollout
 
 import (
 	"slices"
 	"time"
 
 	"roster/fsm/record"
-	"roster/fsm/rollout"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// waitsForBalancers reports whether a wave must wait because it drains too early. Its other moves wait
-// too, so that the waves match the plan. If some cannot wait, step keeps only those.
-func waitsForBalancers(view rollout.View, step *rollout.Step) bool {
-	if !drainsTooEarly(view, step.Moves) {
+// WaitForBalancers holds the wave of a step if it drains a service less than drain_delay after its
+// start on another node. Balancers and resolvers need that time to begin to use the new node. The
+// other moves wait too, so that the waves match the plan, except those that give clients a node.
+// It reports whether it has held the wave. Plans do not call it, because no time passes in them.
+func (s *Step) WaitForBalancers(view View) bool {
+	n, service := startedLately(view, s.Moves)
+	if n == nil {
 		return false
 	}
-	step.Moves = slice.Filter(step.Moves, restoresService)
-	return len(step.Moves) == 0
+	delay := reasons.Duration(view.Topology.GetPolicy().GetDrainDelay().AsDuration())
+	s.Waiting = slices.Insert(s.Waiting, 0, reasons.New(reasons.BalancersPending, "node", n.GetId(), "service", service, "delay", delay))
+	s.Moves = slice.Filter(s.Moves, restoresService)
+	return true
 }
 
-// drainsTooEarly reports whether a wave drains a service less than drain_delay after its start on
-// another node. Balancers and resolvers need that time to begin to use the new node. A drain by
-// hand waits only for the starts that follow it.
-func drainsTooEarly(view rollout.View, moves []*v1.Move) bool {
+// startedLately returns a node that has just started a service which a wave drains elsewhere, or nil.
+// A drain by hand waits only for the starts that follow it.
+func startedLately(view View, moves []*v1.Move) (*v1.Node, string) {
 	draining, since := map[string][]string{}, map[string]time.Time{} // services by node, and the earliest start that counts by service
 	for _, m := range moves {
 		if m.GetAction() == v1.Action_ACTION_DRAIN {
@@ -42,12 +46,15 @@ func drainsTooEarly(view rollout.View, moves []*v1.Move) bool {
 		}
 	}
 	delay := view.Topology.GetPolicy().GetDrainDelay().AsDuration()
-	return len(since) > 0 && slices.ContainsFunc(view.Nodes, func(n *v1.Node) bool {
-		return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+	for _, n := range view.Nodes {
+		for _, a := range n.GetAssignments() {
 			ordered, drains := since[a.GetService()]
-			return drains && !a.GetChangeTime().AsTime().Before(ordered) && justStarted(n, a, delay, view.Now)
-		})
-	})
+			if drains && !slices.Contains(draining[n.GetId()], a.GetService()) && !a.GetChangeTime().AsTime().Before(ordered) && justStarted(n, a, delay, view.Now) {
+				return n, a.GetService()
+			}
+		}
+	}
+	return nil, ""
 }
 
 // justStarted reports whether a service has started, and became ready less than delay ago. The report
