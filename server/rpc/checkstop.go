@@ -44,7 +44,15 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	if err != nil {
 		return nil, err
 	}
-	answer, err := n.mayStop(ctx, state, stop.Question{Nodes: r.GetNodes(), Members: named, Drain: r.GetDrain(), AllowStop: r.GetAllowStop()})
+	ask := func() (stop.Answer, error) {
+		return n.mayStop(ctx, state, stop.Question{Nodes: r.GetNodes(), Members: named, Drain: r.GetDrain(), AllowStop: r.GetAllowStop()})
+	}
+	var answer stop.Answer
+	if r.GetDrain() { // it makes a plan, and every viewer may ask
+		answer, err = runQueued(ctx, n.Queries, ask)
+	} else {
+		answer, err = ask()
+	}
 	if err != nil {
 		return nil, err
 	}
