@@ -248,15 +248,15 @@ func TestOnlyTheSourceReachesTheEntry(t *testing.T) {
 	s := start(t)
 	e, sender := s.open(s, &v1.QueueMove{})
 	address, other := hostport.Join("127.0.0.1", e.port), must[*Key](t)(NewKey())
-	if newAgentWay(s.dial, other, s.key.Fingerprint, address).prove(t.Context()) == nil {
-		t.Error("the entry serves a node whose queue does not move there")
+	if err := newAgentWay(s.dial, other, s.key.Fingerprint, address).prove(t.Context()); err == nil || errors.Is(err, errNoConnection) {
+		t.Errorf("a node whose queue does not move there: %v", err)
 	}
-	if newAgentWay(s.dial, s.key, other.Fingerprint, address).prove(t.Context()) == nil {
-		t.Error("a source talks to an agent that is not its target")
+	if err := newAgentWay(s.dial, s.key, other.Fingerprint, address).prove(t.Context()); !errors.Is(err, errNewKey) {
+		t.Errorf("an agent that is not the target: %v", err)
 	}
 	must[uint32](t)(e.Admit(t.Context(), []*v1.QueueSource{{Key: other.Fingerprint}}))
-	if sender.way.prove(t.Context()) == nil {
-		t.Error("a connection outlives its move")
+	if err := sender.way.prove(t.Context()); err == nil || errors.Is(err, errNoConnection) {
+		t.Errorf("a connection that is older than the end of its move: %v", err)
 	}
 	if port := must[uint32](t)(e.Admit(t.Context(), nil)); port != 0 || e.server != nil {
 		t.Errorf("port %d is still open", port)

@@ -2,8 +2,10 @@ package handover
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -40,5 +42,14 @@ func TestEachWaitEndsWithItsContext(t *testing.T) {
 			}
 			time.Sleep(askWithin) // the HTTP client ends its handshake later
 		})
+	}
+}
+
+func TestAConnectionThatFailsNamesThePort(t *testing.T) {
+	refuse := func(context.Context, string, string) (net.Conn, error) {
+		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+	}
+	if err := newAgentWay(refuse, must[*Key](t)(NewKey()), "", "192.0.2.1:7425").prove(t.Context()); !errors.Is(err, errNoConnection) {
+		t.Error(err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -26,6 +27,11 @@ const (
 	pathCheck = "/v1/check"
 	pathTake  = "/v1/take"
 	pathTook  = "/v1/took"
+)
+
+var (
+	errNoConnection = errors.New("fix: let this node connect to that port")
+	errNewKey       = errors.New("the agents do not have each other's keys yet; that takes a few seconds after a restart")
 )
 
 // answer is the body of each response of an Entry. An empty one means yes.
@@ -94,10 +100,16 @@ func (w *agentWay) ask(ctx context.Context, path string, o offer) (answer, error
 
 func (w *agentWay) prove(ctx context.Context) error {
 	a, err := w.ask(ctx, pathProve, offer{})
-	if err != nil {
-		return fmt.Errorf("%w; fix: let this node connect to that port", err)
+	failed := new(net.OpError)
+	switch errors.As(err, &failed); {
+	case err == nil:
+		return a.err()
+	case failed.Op == "dial":
+		return fmt.Errorf("%w; %w", err, errNoConnection)
+	case failed.Op == "remote error" || errors.Is(err, errOtherKey): // one side has ended the TLS handshake
+		return fmt.Errorf("%w (%w)", errNewKey, err)
 	}
-	return a.err()
+	return err
 }
 
 func (w *agentWay) check(ctx context.Context, o offer) error {
