@@ -112,7 +112,7 @@ func (e *Entry) serve(in *intake, w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no queue of this node moves here", http.StatusForbidden)
 		return
 	}
-	var a answer
+	a := answer{Receipts: in.receipts.id}
 	o, content, err := readOffer(r.Body)
 	if err == nil {
 		// Postfix's answer must reach the receipt, also if the source is gone.

@@ -60,5 +60,7 @@ type way interface {
 	// took reports whether the target has taken the message of an attempt. After the answer no,
 	// the target never takes it.
 	took(_ context.Context, receipt string) (bool, error)
+	// receiptsID names the receipts from which took answers. It is empty if the target keeps none.
+	receiptsID() string
 	close()
 }

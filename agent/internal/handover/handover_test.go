@@ -377,3 +377,28 @@ func TestASlowTargetGetsTheWholeMessage(t *testing.T) {
 		t.Errorf("%d of %d bytes have arrived", len(got), len(long))
 	}
 }
+
+func TestOnlyTheReceiptsOfTheSameHostSettleAMessage(t *testing.T) {
+	t.Parallel()
+	from, to, successor := start(t), start(t), start(t)
+	entry, sender := to.open(from, &v1.QueueMove{})
+	id, real := from.queue("bob@lab.test"), sender.way
+	sender.way = faulty{real, func(o offer, content io.Reader) (bool, error) {
+		must[bool](t)(real.take(t.Context(), o, content))
+		return false, errors.New("connection lost")
+	}}
+	if sender.Hand(t.Context(), id) == nil {
+		t.Fatal("no error")
+	}
+	_, sender = successor.open(from, &v1.QueueMove{}) // it has the same node id
+	if unconfirmed, err := from.Settle(t.Context(), sender); err != nil || unconfirmed[id] == nil {
+		t.Fatal(unconfirmed, err)
+	}
+	from.wait("hold")
+	must[uint32](t)(entry.Admit(t.Context(), nil))
+	_, sender = to.open(from, &v1.QueueMove{})
+	if unconfirmed, err := from.Settle(t.Context(), sender); err != nil || len(unconfirmed) > 0 {
+		t.Fatal(unconfirmed, err)
+	}
+	from.wait()
+}

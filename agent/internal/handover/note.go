@@ -16,9 +16,9 @@ type note struct {
 	ID string `json:"id"`
 	// Held is true if the message was held before.
 	Held bool `json:"held"`
-	// To and ToDaemon are those of the move.
+	// To is the target of the move. Receipts is the id of its receipts; a new host has another one.
 	To       string `json:"to"`
-	ToDaemon string `json:"to_daemon"`
+	Receipts string `json:"receipts"`
 	// Receipt and Time are set before the target gets the end of the message.
 	Receipt string    `json:"receipt"`
 	Time    time.Time `json:"time"`
@@ -91,7 +91,7 @@ func (p Postfix) settle(ctx context.Context, n note, settings settings, s *Sende
 		return jsonfile.Remove(p.notePath(n.ID))
 	case n.Receipt == "":
 		return p.finish(ctx, n, false)
-	case s == nil || n.ToDaemon == "" || s.order.GetTo() != n.To || s.order.GetToDaemon() != n.ToDaemon || time.Since(n.Time) > receiptLife/2:
+	case s == nil || n.Receipts == "" || s.way.receiptsID() != n.Receipts || time.Since(n.Time) > receiptLife/2:
 		return &Stay{Unconfirmed, n.To}
 	}
 	taken, err := s.way.took(ctx, n.Receipt)

@@ -1,6 +1,8 @@
 package handover
 
 import (
+	"cmp"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"roster/agent/internal/jsonfile"
 )
 
 // receiptLife is how long a target keeps a receipt. A source asks for it during half that time.
@@ -24,6 +28,8 @@ var receiptName = regexp.MustCompile(`^[A-Z2-7]{26,64}$`)
 // lives, which may be longer than the agent.
 type receipts struct {
 	folder string
+	// id is random, and lasts as long as the folder. Another folder knows nothing about earlier attempts.
+	id string
 	// mu keeps a reader away from a new file that has no lock yet.
 	mu sync.Mutex
 }
@@ -32,11 +38,16 @@ type receipts struct {
 func openReceipts(folder string) (*receipts, error) {
 	files, _ := os.ReadDir(folder)
 	for _, f := range files {
-		if info, err := f.Info(); err == nil && time.Since(info.ModTime()) > receiptLife {
+		if info, err := f.Info(); err == nil && receiptName.MatchString(f.Name()) && time.Since(info.ModTime()) > receiptLife {
 			_ = os.Remove(filepath.Join(folder, f.Name()))
 		}
 	}
-	return &receipts{folder: folder}, os.MkdirAll(folder, 0o700)
+	r, idFile := &receipts{folder: folder}, filepath.Join(folder, "id.json")
+	if err := cmp.Or(os.MkdirAll(folder, 0o700), jsonfile.Read(idFile, &r.id)); err != nil || r.id != "" {
+		return r, err
+	}
+	r.id = rand.Text()
+	return r, jsonfile.Write(idFile, r.id)
 }
 
 func (r *receipts) open(name string, flags int) (*os.File, error) {

@@ -94,7 +94,7 @@ func (s *Sender) Hand(ctx context.Context, id string) error {
 	if err != nil || file != "" && s.order.GetKeepHeld() {
 		return cmp.Or(err, ErrBusy)
 	}
-	n := note{ID: id, Held: file != "", To: s.order.GetTo(), ToDaemon: s.order.GetToDaemon()}
+	n := note{ID: id, Held: file != "", To: s.order.GetTo(), Receipts: s.way.receiptsID()}
 	if err := s.postfix.create(n); err != nil {
 		return err
 	}

@@ -41,6 +41,8 @@ type answer struct {
 	// Taken means that the target has the message. Unknown means that it may have it.
 	Taken   bool `json:"taken,omitempty"`
 	Unknown bool `json:"unknown,omitempty"`
+	// Receipts is the id of the target's receipts.
+	Receipts string `json:"receipts"`
 }
 
 func (a answer) err() error {
@@ -57,10 +59,12 @@ func (a answer) err() error {
 type agentWay struct {
 	address string
 	client  *http.Client
+	// receipts is set by prove.
+	receipts string
 }
 
 func newAgentWay(dial dialFunc, own *Key, other, address string) *agentWay {
-	return &agentWay{address, &http.Client{Transport: &http.Transport{
+	return &agentWay{address: address, client: &http.Client{Transport: &http.Transport{
 		DialContext: dial, TLSHandshakeTimeout: connectWithin,
 		TLSClientConfig:     own.config(func(key string) bool { return key == other }),
 		MaxIdleConnsPerHost: 8, ExpectContinueTimeout: askWithin,
@@ -103,6 +107,7 @@ func (w *agentWay) prove(ctx context.Context) error {
 	failed := new(net.OpError)
 	switch errors.As(err, &failed); {
 	case err == nil:
+		w.receipts = a.Receipts
 		return a.err()
 	case failed.Op == "dial":
 		return fmt.Errorf("%w; %w", err, errNoConnection)
@@ -138,5 +143,7 @@ func (w *agentWay) took(ctx context.Context, receipt string) (bool, error) {
 	}
 	return a.Taken, a.err()
 }
+
+func (w *agentWay) receiptsID() string { return w.receipts }
 
 func (w *agentWay) close() { w.client.CloseIdleConnections() }

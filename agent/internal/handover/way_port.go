@@ -108,6 +108,8 @@ func (w *portWay) took(context.Context, string) (bool, error) {
 	return false, errors.New("an SMTP server gives no receipts")
 }
 
+func (w *portWay) receiptsID() string { return "" }
+
 func sendEnvelope(c *smtp.Client, e envelope) error {
 	has := func(extension string) bool {
 		ok, _ := c.Extension(extension)
