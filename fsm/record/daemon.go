@@ -72,11 +72,33 @@ func AwaitedQueues(n *v1.Node, now time.Time) []*v1.Reason {
 	if Ending(n).Queued == 0 {
 		return nil
 	}
-	all := Queues(n, now)
-	if RunningQueueMove(n) == nil && slices.ContainsFunc(n.GetDaemons(), (*v1.DaemonReport).GetMovesQueue) {
-		all = append(all, reasons.New(reasons.QueueMayMove, "node", n.GetId()))
+	return append(Queues(n, now), mayMove(n)...)
+}
+
+// QueueFixes names the commands that move the queues for which a drain of a node waits.
+func QueueFixes(n *v1.Node) []*v1.Reason { return append(UnconfirmedMessages(n), mayMove(n)...) }
+
+// UnconfirmedMessages says which messages of a node another node may have.
+func UnconfirmedMessages(n *v1.Node) (all []*v1.Reason) {
+	for _, d := range n.GetDaemons() {
+		all = append(all, QueueStays(n, d.GetQueue().GetUnconfirmed())...)
 	}
 	return all
+}
+
+// mayMove advises a move to any node, unless each message that is left needs its earlier target.
+func mayMove(n *v1.Node) []*v1.Reason {
+	unconfirmed := uint32(0)
+	for _, d := range n.GetDaemons() {
+		for _, s := range d.GetQueue().GetUnconfirmed() {
+			unconfirmed += s.GetMessages()
+		}
+	}
+	able := Live(n) && RunningQueueMove(n) == nil && slices.ContainsFunc(n.GetDaemons(), (*v1.DaemonReport).GetMovesQueue)
+	if !able || Ending(n).Queued <= unconfirmed {
+		return nil
+	}
+	return []*v1.Reason{reasons.New(reasons.QueueMayMove, "node", n.GetId())}
 }
 
 func queueLeft(q *v1.QueueSummary, now time.Time, args []string) *v1.Reason {

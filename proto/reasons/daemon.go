@@ -50,7 +50,8 @@ const staysBecause = `{{if eq .why "filter"}}the mail waits for the content filt
 	`{{else if eq .why "held"}}the mail is held, and the target cannot hold it; fix: add --keep-held or --release-held` +
 	`{{else if eq .why "expanded"}}aliases or automatic copies were applied, and the target could apply them again; ` +
 	`fix: choose a target with the preset postfix and a current agent` +
-	"{{else if eq .why \"unconfirmed\"}}{{.detail}} may have the mail already, so it is held; fix: move the queue to {{.detail}} again. " +
+	"{{else if eq .why \"unconfirmed\"}}{{.detail}} may have the mail already, so it is held, and you must not release it; " +
+	"fix: run `roster queue move {{.node}} --to {{.detail}}` again. " +
 	"If the mail still stays, read the log there, and run `postsuper -d ID` if it arrived, or else `postsuper -H ID`" +
 	`{{else}}the target refuses the mail{{with .detail}} ({{.}}){{end}}; fix: correct the target, or choose another one{{end}}`
 

@@ -101,9 +101,7 @@ func (t *sentenceWriter) addQueues() {
 		if awaited := record.AwaitedQueues(n, t.in.Now); len(awaited) > 0 {
 			all = append(all, awaited...)
 		} else {
-			for _, d := range n.GetDaemons() { // such messages wait for an operator, also without a drain
-				all = append(all, record.QueueStays(n, d.GetQueue().GetUnconfirmed())...)
-			}
+			all = append(all, record.UnconfirmedMessages(n)...) // they wait for an operator, also without a drain
 		}
 		if m := record.RunningQueueMove(n); m != nil {
 			all = append(all, reasons.With(reasons.New(reasons.QueueMoving, "node", n.GetId(), "to", m.GetTo(),

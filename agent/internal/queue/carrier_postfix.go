@@ -200,7 +200,8 @@ func (e entry) stuck(now time.Time) *handover.Stay {
 	return nil
 }
 
-// countStays counts the messages that stay, by cause. The result does not depend on their order.
+// countStays counts the messages that stay, by cause, and unconfirmed ones also by the node that may
+// have them. The result does not depend on their order.
 func countStays(entries []entry, stay func(entry) *handover.Stay) []*v1.QueueStay {
 	byCause := make(map[string]*v1.QueueStay)
 	for _, e := range slices.SortedFunc(slices.Values(entries), func(a, b entry) int { return cmp.Compare(a.id, b.id) }) {
@@ -208,15 +209,19 @@ func countStays(entries []entry, stay func(entry) *handover.Stay) []*v1.QueueSta
 		if s == nil {
 			continue
 		}
-		if byCause[s.Cause] == nil {
-			byCause[s.Cause] = &v1.QueueStay{Cause: s.Cause, Detail: readable.Line(s.Detail, mostText)}
+		key := s.Cause
+		if s.Cause == handover.Unconfirmed {
+			key += " " + s.Detail
 		}
-		count := byCause[s.Cause]
+		if byCause[key] == nil {
+			byCause[key] = &v1.QueueStay{Cause: s.Cause, Detail: readable.Line(s.Detail, mostText)}
+		}
+		count := byCause[key]
 		if count.Messages++; len(count.GetIds()) < mostIDs {
 			count.Ids = append(count.Ids, e.id)
 		}
 	}
-	return slices.SortedFunc(maps.Values(byCause), func(a, b *v1.QueueStay) int { return cmp.Compare(a.GetCause(), b.GetCause()) })
+	return slice.Map(slices.Sorted(maps.Keys(byCause)), func(key string) *v1.QueueStay { return byCause[key] })
 }
 
 func staying(stays []*v1.QueueStay) (n uint32) {

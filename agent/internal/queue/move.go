@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -79,7 +80,7 @@ func (k *Keeper) newCarrier() carrier {
 	return &postfixCarrier{postfix: k.postfix, key: k.key, began: time.Now(), checked: make(map[identity]*handover.Stay)}
 }
 
-// followOrder does one round of a move, and reports whether a move is at work. order may be nil.
+// followOrder does one round of a move, and reports whether the move continues. order may be nil.
 func (k *Keeper) followOrder(ctx context.Context, s State, order *v1.QueueMove) bool {
 	if order == nil || order.GetId() != k.move.reported().GetId() {
 		k.dropMove()
@@ -95,12 +96,16 @@ func (k *Keeper) followOrder(ctx context.Context, s State, order *v1.QueueMove) 
 	if m.progress.GetState() != running {
 		return false
 	}
-	if result := k.round(ctx, s, order); result != running && ctx.Err() == nil {
+	result := k.round(ctx, s, order)
+	if ctx.Err() != nil {
+		return true
+	}
+	if k.settle(ctx); result != running {
 		m.carrier.close()
 		m.progress.State, k.listedAt = result, time.Time{}
 		k.c.Logger.Info("move of the queue ended", "to", order.GetTo(), "left", m.progress.GetLeft(), "error", m.progress.GetLastError())
 	}
-	return true
+	return result == running
 }
 
 // dropMove forgets a move that has not ended.
@@ -183,7 +188,7 @@ func (m *move) judge(l listing) v1.QueueMoveState {
 	if inARow(&m.stuck, p.GetLeft() > 0 && p.GetLeft() <= staying(p.GetStays())) {
 		// Command lines and members of 0.2.0 show only this text.
 		causes := slice.Map(p.GetStays(), (*v1.QueueStay).GetCause)
-		p.LastError = fmt.Sprintf("%s cannot move unchanged (%s)", english.Count(p.GetLeft(), "message"), strings.Join(causes, ", "))
+		p.LastError = fmt.Sprintf("%s cannot move unchanged (%s)", english.Count(p.GetLeft(), "message"), strings.Join(slices.Compact(causes), ", "))
 		return failed
 	}
 	if idle, tooLong := m.pace.idle(); tooLong {

@@ -167,7 +167,9 @@ func (k *Keeper) Run(ctx context.Context) {
 	for k.settle(ctx); pause.For(ctx, roundEvery); {
 		s := k.stateNow()
 		if k.removeLeftover(ctx); !k.followOrder(ctx, s, k.heardNow().order) {
-			k.settle(ctx)
+			if k.listedAt.IsZero() || time.Since(k.settledAt) >= listEvery {
+				k.settle(ctx)
+			}
 			k.flush(ctx, s)
 			k.summarize(ctx, s)
 		}
@@ -188,9 +190,9 @@ func (k *Keeper) removeLeftover(ctx context.Context) {
 	k.changing.Store(old.exists())
 }
 
-// settle finishes the handovers that an ended move or an earlier agent process has left.
+// settle finishes the handovers that a push or an earlier agent process has left.
 func (k *Keeper) settle(ctx context.Context) {
-	if k.key == nil || !k.listedAt.IsZero() && time.Since(k.settledAt) < listEvery {
+	if k.key == nil {
 		return
 	}
 	unconfirmed, err := k.postfix.Settle(ctx, nil)
@@ -240,7 +242,6 @@ func (k *Keeper) summarize(ctx context.Context, s State) {
 		if k.listedAs = s.Queued; l.count(isActive) > 0 {
 			k.listedAs = nil // these messages change their state without a new count
 		}
-		k.summary.Unconfirmed = countStays(l.entries, func(e entry) *handover.Stay { return k.unconfirmed[e.id] })
 	}
 	if k.summary.FlushError = k.flushError; proto.Size(k.summary) == 0 {
 		k.summary = nil
@@ -272,6 +273,7 @@ func (k *Keeper) list(ctx context.Context) (listing, error) {
 	began := time.Now()
 	l, err := list(ctx, k.postfix, k.c.List)
 	k.listedAt, k.listTook, k.summary = time.Now(), time.Since(began), l.summary()
+	k.summary.Unconfirmed = countStays(l.entries, func(e entry) *handover.Stay { return k.unconfirmed[e.id] })
 	if err != nil {
 		err = fmt.Errorf("%w; fix: correct the command `list_queue` of daemon %s", err, k.c.Runner.Spec.Name)
 		k.summary = &v1.QueueSummary{ListError: err.Error()}

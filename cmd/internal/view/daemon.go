@@ -96,10 +96,12 @@ func queueDetail(node *v1.Node, daemon string) string {
 	if !record.Live(node) {
 		return "the node is down; this is its last report"
 	}
+	detail := cmp.Or(q.GetListError(), q.GetFlushError())
 	if m := node.GetQueueMove(); m.GetDaemon() == daemon && (record.RunningQueueMove(node) != nil || q != nil && m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED) {
-		return QueueMove(node)
+		detail = QueueMove(node)
 	}
-	return cmp.Or(q.GetListError(), q.GetFlushError(), strings.Join(reasons.Texts(record.QueueStays(node, q.GetUnconfirmed())), "; "))
+	all := append([]string{detail}, reasons.Texts(record.QueueStays(node, q.GetUnconfirmed()))...)
+	return strings.TrimPrefix(strings.Join(all, "; "), "; ")
 }
 
 // QueueMoveLines says how far the last move of a node's queue is, and which messages stay.
