@@ -165,7 +165,8 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		serves := func(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
 		serving := slice.Map(slice.Filter(n.GetAssignments(), serves), (*v1.Assignment).GetService)
 		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
-		return verdict{timed: true, late: reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))}
+		late = reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))
+		return verdict{timed: true, late: reasons.With(late, record.QueueFixes(n)...)}
 	}
 	stops := slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.Runs(n, r.GetService()) })
 	switch why := v.against(e, n); {

@@ -213,11 +213,14 @@ func TestOnlyASuccessThatSaysSoNeedsNoReboot(t *testing.T) {
 
 func TestAQueueThatOutlastsTheDeadlineStopsTheMaintenance(t *testing.T) {
 	inSite(t, 5, 3, fiveOfWhichFour, func(s *site) {
-		s.hosts["n2"].queued = 3
+		s.hosts["n2"].queued, s.hosts["n2"].daemons = 3, []*v1.DaemonReport{{Name: "postfix", MovesQueue: true}}
 		settings := settingsOf(maintenance.Reboot, 1)
 		settings.DrainTimeout = durationpb.New(5 * time.Second)
 		s.start(settings)
 		s.stopsAt("n2", reasons.DrainTookTooLong)
+		if failure := s.entry("n2").GetFailure(); !slices.ContainsFunc(failure.GetDetails(), func(r *v1.Reason) bool { return r.GetCode() == reasons.QueueMayMove }) {
+			s.t.Errorf("the failure does not name the move: %v", failure)
+		}
 		s.hasWorked()
 		s.hosts["n2"].queued = 0
 		s.resume()

@@ -26,6 +26,7 @@ type host struct {
 	members      []string
 	stopsDaemons bool
 	queued       uint32
+	daemons      []*v1.DaemonReport
 }
 
 type service struct {

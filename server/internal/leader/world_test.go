@@ -193,7 +193,7 @@ func (w *world) live() {
 				w.view.Heard("m1", Seen{Node: id, Instance: n.GetInstance(), Heard: time.Now(), Unrecorded: true})
 			}
 			w.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{
-				Id: id, Instance: n.GetInstance(), ReportedGeneration: h.generation, Reports: reports, HostMembers: h.members,
+				Id: id, Instance: n.GetInstance(), ReportedGeneration: h.generation, Reports: reports, HostMembers: h.members, Daemons: h.daemons,
 			}}})
 		}
 	}
