@@ -402,3 +402,29 @@ func TestOnlyTheReceiptsOfTheSameHostSettleAMessage(t *testing.T) {
 	}
 	from.wait()
 }
+
+func TestACheckOpensNoQueueFile(t *testing.T) {
+	t.Parallel()
+	from, to := start(t), start(t, "disable_vrfy_command=yes", "smtpd_junk_command_limit=1", "message_size_limit=100000")
+	_, sender := to.open(from, &v1.QueueMove{})
+	files := func() int {
+		return strings.Count(string(must[[]byte](t)(os.ReadFile(to.Runner.Spec.Dir+"/log"))), ": client=")
+	}
+	await.Within(t, bound, 20*time.Millisecond, "the log has the queue file of the proof", func() error {
+		if n := files(); n != 1 {
+			return fmt.Errorf("it has %d", n)
+		}
+		return nil
+	})
+	id := from.queue("bob@lab.test", `"a b"@far.test`, "über@far.test")
+	if err := sender.Check(t.Context(), id, false); err != nil {
+		t.Fatal(err)
+	}
+	large := must[offer](t)(sender.offer(t.Context(), id, false))
+	if large.Size = 200000; cause(sender.way.check(t.Context(), large)) != Refused {
+		t.Error("a message that is too large passes the check")
+	}
+	if n := files(); n != 1 {
+		t.Errorf("the checks have opened %d queue files", n-1)
+	}
+}

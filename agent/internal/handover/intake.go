@@ -25,6 +25,7 @@ var smtpdOptions = []string{
 	"smtpd_recipient_limit=1000000", "smtpd_sasl_auth_enable=no", "smtpd_upstream_proxy_protocol=",
 	"smtpd_tls_security_level=none", "smtpd_tls_wrappermode=no", "smtpd_tls_req_ccert=no",
 	"smtpd_discard_ehlo_keywords=", "smtpd_discard_ehlo_keyword_address_maps=", "strict_rfc821_envelopes=no", "strict_smtputf8=no",
+	"disable_vrfy_command=no", "smtpd_junk_command_limit=1000000",
 	"smtpd_hard_error_limit=1", "smtpd_forbid_unauth_pipelining=no", "smtpd_error_sleep_time=0", "notify_classes=", "soft_bounce=no",
 }
 
@@ -53,7 +54,7 @@ func (in *intake) answer(ctx context.Context, path string, o offer, content io.R
 	case pathProve:
 		// The recipient makes smtpd connect to the services that write the queue.
 		o.Recipients = []recipient{{Address: "postmaster@roster.invalid", Route: routeOut}}
-		if err := in.try(ctx, o); !errors.As(err, new(*Stay)) {
+		if err := in.try(ctx, o, commandsOf(o)); !errors.As(err, new(*Stay)) {
 			return false, err
 		}
 		return false, nil
@@ -61,7 +62,7 @@ func (in *intake) answer(ctx context.Context, path string, o offer, content io.R
 		if err := in.fits(ctx, o); err != nil {
 			return false, err
 		}
-		return false, in.try(ctx, o)
+		return false, in.try(ctx, o, questionsOf(o))
 	case pathTake:
 		if err := in.fits(ctx, o); err != nil {
 			return false, err
@@ -82,10 +83,10 @@ func (in *intake) fits(ctx context.Context, o offer) error {
 	return in.settings.fitsTarget(o.envelope, routes)
 }
 
-// try gives Postfix the envelope of a message without its content.
-func (in *intake) try(ctx context.Context, o offer) error {
+// try gives Postfix commands for a message without its content.
+func (in *intake) try(ctx context.Context, o offer, commands string) error {
 	var replies strings.Builder
-	err := in.smtpd(ctx, o, strings.NewReader(commandsOf(o)+"QUIT\r\n"), &replies)
+	err := in.smtpd(ctx, o, strings.NewReader(commands+"QUIT\r\n"), &replies)
 	if err := cmp.Or(firstRefusal(replies.String()), err); err != nil || strings.Contains(replies.String(), "\n221 ") {
 		return err
 	}
@@ -123,6 +124,20 @@ func commandsOf(o offer) string {
 	}
 	commands = append(commands, o.commands(func(string) bool { return true })...)
 	return strings.Join(commands, "\r\n") + "\r\n"
+}
+
+// questionsOf is commandsOf with VRFY in place of RCPT. smtpd checks both alike, but RCPT opens a
+// queue file. Each one that is not delivered makes Postfix slow down all new mail (in_flow_delay).
+func questionsOf(o offer) string {
+	var questions strings.Builder
+	for _, r := range o.Recipients {
+		if questions.WriteString("VRFY " + path(r.Address)); o.UTF8 {
+			questions.WriteString(" SMTPUTF8")
+		}
+		questions.WriteString("\r\n")
+	}
+	o.Recipients = nil
+	return commandsOf(o) + questions.String()
 }
 
 // writeMessage writes the client's side of a session. It leaves out the last dot if content fails.

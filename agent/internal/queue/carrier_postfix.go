@@ -113,7 +113,8 @@ func (c *postfixCarrier) checkAll(ctx context.Context, m *move, t turn, waiting 
 	// A message from sendmail has no envelope to check yet. Later ones do not delay the move.
 	undecided := func(e entry) bool { return e.submitted && c.stay(e) == nil && e.arrival <= c.began.Unix() }
 	if complete = complete && !slices.ContainsFunc(waiting, undecided); !complete {
-		m.answer = cmp.Or(m.answer, "the messages are being checked")
+		decided := slice.Filter(waiting, func(e entry) bool { return c.isChecked(e) || c.stay(e) != nil })
+		m.answer = cmp.Or(m.answer, fmt.Sprintf("checked %d of %d", len(decided), len(waiting)))
 	}
 	stays := countStays(waiting, c.stay)
 	if staying(stays) > staying(m.progress.GetStays()) {
