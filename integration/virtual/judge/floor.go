@@ -85,11 +85,8 @@ func (c *checker) committed(sets []Fact) {
 		}
 	}
 	for _, f := range sets {
-		for service, was := range c.wants[f.Node] {
-			// A node whose check has flapped counts for no floor, but may work and have clients.
-			if was == Serving && f.Wants[service] != Serving && c.look.Hosts[f.Node].Services[service].State == Works {
-				c.taken[service] = c.now
-			}
+		c.noteDrains(f)
+		for service := range c.wants[f.Node] {
 			s := c.instance(f.Node, service)
 			if f.Wants[service] == Serving || !s.counts(c.now) {
 				continue
@@ -113,6 +110,16 @@ func (c *checker) committed(sets []Fact) {
 		}
 		c.wants[f.Node] = f.Wants
 		c.sets[f.Node] = append(c.sets[f.Node], f)
+	}
+}
+
+// noteDrains notes the services that a set takes from a node that works. If its check has flapped,
+// that node counts for no floor, but may have clients.
+func (c *checker) noteDrains(set Fact) {
+	for service, was := range c.wants[set.Node] {
+		if was == Serving && set.Wants[service] != Serving && c.look.Hosts[set.Node].Services[service].State == Works {
+			c.taken[service] = c.now
+		}
 	}
 }
 
