@@ -154,6 +154,9 @@ func TestAMessageArrivesAsItWasQueued(t *testing.T) {
 		t.Fatal(err)
 	}
 	from.wait()
+	if err := sender.Check(t.Context(), id, true); !errors.Is(err, ErrBusy) {
+		t.Errorf("a message that has left: %v", err)
+	}
 	id = to.wait("hold")[0]
 	is := must[envelope](t)(to.envelope(t.Context(), id))
 	summary := func(e envelope) string {

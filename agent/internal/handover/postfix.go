@@ -77,7 +77,9 @@ func (p Postfix) toolTo(ctx context.Context, output io.Writer, name string, args
 
 func (p Postfix) envelope(ctx context.Context, id string) (envelope, error) {
 	text, err := p.Tool(ctx, "postcat", "-eq", id)
-	if err != nil {
+	if err != nil && strings.Contains(err.Error(), id+": No such file") { // it has left since the listing
+		return envelope{}, ErrBusy
+	} else if err != nil {
 		return envelope{}, err
 	}
 	return parseEnvelope(text)
