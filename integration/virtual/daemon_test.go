@@ -39,7 +39,7 @@ type mailDaemon struct {
 	// sessions has the time at which each session ends. queue has the accepted messages.
 	sessions []time.Time
 	queue    []queued
-	// taken is its log: when it has last got a message from another node, by number.
+	// taken is its log: when it has last got a message from another node, by number. It outlasts the disk.
 	taken map[int]time.Time
 
 	// answers is true if it counts for a floor. failed is true if a fault has ended that.

@@ -93,7 +93,6 @@ func (h *host) wipe(forced bool) {
 				h.w.log.note(judge.Fact{Kind: judge.Excused, Message: m.number})
 			}
 		}
-		d.loseReceipts()
 		d.queue, d.crashed, d.passed, d.told, d.checkFailed = nil, false, false, false, false
 		d.flaps = flapping{}
 		d.assign(judge.Nothing)

@@ -98,10 +98,16 @@ func (w *world) awaitMove(h *host) {
 	})
 }
 
-func moveOf(m *v1.QueueMove) judge.Move {
+func (w *world) moveOf(m *v1.QueueMove) judge.Move {
 	state := m.GetProgress().GetState()
 	seen := judge.Move{ID: m.GetId(), Service: m.GetDaemon(), To: m.GetTo(), Running: state == v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING}
-	if state == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED {
+	var withoutReceipt uint32 // these messages must stay
+	for _, s := range m.GetProgress().GetStays() {
+		if s.GetCause() == "unconfirmed" && w.host(s.GetDetail()).disks > 0 {
+			withoutReceipt += s.GetMessages()
+		}
+	}
+	if state == v1.QueueMoveState_QUEUE_MOVE_STATE_FAILED && (withoutReceipt == 0 || withoutReceipt < m.GetProgress().GetLeft()) {
 		seen.Failure = cmp.Or(m.GetProgress().GetLastError(), "it states no reason")
 	}
 	return seen

@@ -104,7 +104,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 	}
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
 	seen.Outage = outageAccepted(w.state().Maintenance(), n)
-	seen.Off, seen.Move = w.crew.leftOff(h.ID), moveOf(n.GetQueueMove())
+	seen.Off, seen.Move = w.crew.leftOff(h.ID), w.moveOf(n.GetQueueMove())
 	for _, d := range h.daemons {
 		a := record.Assignment(n, d.service)
 		seen.Services[d.service] = judge.Instance{

@@ -161,21 +161,6 @@ func (d *mailDaemon) take(process, number int) {
 	}
 }
 
-// loseReceipts forgets what a replaced host has taken. Nobody can then tell whether it has delivered
-// a message that another node still holds.
-func (d *mailDaemon) loseReceipts() {
-	for _, h := range d.h.w.hosts {
-		for _, other := range h.daemons {
-			for _, m := range other.queue {
-				if m.held && d.taken[m.number].After(m.arrival) {
-					d.h.w.log.note(judge.Fact{Kind: judge.Excused, Message: m.number})
-				}
-			}
-		}
-	}
-	clear(d.taken)
-}
-
 // Dial connects to the daemon's resolver, to another host's SMTP port, or to another agent.
 func (p postfix) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if p.life.Err() != nil {

@@ -71,7 +71,7 @@ type Move struct {
 	ID          uint64
 	Service, To string
 	Running     bool
-	// Failure says why it has failed, or is empty.
+	// Failure says why it has failed. It is empty if only messages stay whose receipts were on a replaced host.
 	Failure string
 }
 
