@@ -4,6 +4,7 @@
 package maintain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,14 +49,7 @@ func (r Run) Follow(ctx context.Context) (last *v1.Maintenance, err error) {
 	defer func() {
 		commands.Wait()
 		r.leave(ctx)
-		if errors.Is(err, ErrInterrupted) && last.GetState() == v1.MaintenanceState_MAINTENANCE_STATE_ABORTED {
-			err = errInterruptedLate
-		}
-		for _, j := range jobs {
-			if err == nil && last.GetState() != v1.MaintenanceState_MAINTENANCE_STATE_ABORTED {
-				err = j.err
-			}
-		}
+		err = endOf(last, jobs, err)
 	}()
 	for {
 		busy, refused := false, false
@@ -98,6 +92,18 @@ func (r Run) Follow(ctx context.Context) (last *v1.Maintenance, err error) {
 			return last, ErrInterrupted
 		}
 	}
+}
+
+// endOf returns the error with which a run ends. After an abort, no member takes the results of jobs.
+func endOf(last *v1.Maintenance, jobs map[string]*job, err error) error {
+	if last.GetState() != v1.MaintenanceState_MAINTENANCE_STATE_ABORTED {
+		for _, j := range jobs {
+			err = cmp.Or(err, j.err)
+		}
+	} else if errors.Is(err, ErrInterrupted) {
+		return errInterruptedLate
+	}
+	return err
 }
 
 func (r Run) next(ctx context.Context, leave bool) (*v1.NextMaintenanceNodesResponse, error) {
