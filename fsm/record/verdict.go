@@ -21,6 +21,13 @@ func Verdict(n *v1.Node, service string) v1.Verdict {
 	return v1.Verdict_VERDICT_SICK
 }
 
+// MayWork reports whether a service is ready, or is sick after it was ready. Its check may be wrong,
+// so the users of a store keep their last such node.
+func MayWork(n *v1.Node, service string) bool {
+	verdict := Verdict(n, service)
+	return verdict == v1.Verdict_VERDICT_READY || verdict == v1.Verdict_VERDICT_SICK && WasReady(n, service)
+}
+
 // Gone reports whether the last report proves that a service accepts no connections.
 func Gone(n *v1.Node, service string) bool {
 	r := Report(n, service)

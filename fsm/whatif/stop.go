@@ -59,6 +59,7 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 	})
 	check := checkFloors(floor.CountServers(nodes, floors), floor.CountServers(left, floors), floors)
 	gone := missing(served(nodes), served(left))
+	gone = append(gone, lastSick(nodes, stopping, gone)...)
 	alone := append(unreachable(append(gone, withoutFloor(nodes, check.Ready, floors, gone)...)), neededBySick(nodes, stopping)...)
 	if len(alone) > 0 && !allowed && check.OK {
 		check.OK, check.Reasons = false, nil // kept floors do not explain why the nodes must not stop
@@ -71,6 +72,27 @@ func CheckStop(nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []
 		check.Reasons = append(check.Reasons, doubts[:min(len(doubts), maxDoubts)]...)
 	}
 	return check, nil
+}
+
+// lastSick returns the mailboxes whose clients go to a sick node that stops, and would then have
+// none. It leaves out those that are among named.
+func lastSick(nodes []*v1.Node, stopping map[string]bool, named []record.Mailboxes) (gone []record.Mailboxes) {
+	for _, n := range nodes {
+		for _, a := range n.GetAssignments() {
+			if !stopping[n.GetId()] || record.Ready(n, a.GetService()) || !record.MayWork(n, a.GetService()) {
+				continue
+			}
+			m := record.MailboxesOf(n, a.GetService())
+			takes := func(o *v1.Node) bool {
+				other := record.MailboxesOf(o, m.Service)
+				return !stopping[o.GetId()] && record.MayWork(o, m.Service) && (other == m || m.Node == "" && (m.Store == "" || other.Store == ""))
+			}
+			if !slices.Contains(named, m) && !slices.Contains(gone, m) && !slices.ContainsFunc(nodes, takes) {
+				gone = append(gone, m)
+			}
+		}
+	}
+	return gone
 }
 
 // withoutFloor returns the services that would lose their last node because their floor was never

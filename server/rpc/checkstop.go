@@ -107,6 +107,10 @@ func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Dra
 		response.Notices = append([]*v1.Reason{here}, stop.Only(all, reasons.StopKeepsQuorum, reasons.StopBreaksQuorum)...)
 	}
 	quorum, floors := slice.Find(answer.Against, (*v1.Reason).GetCode, reasons.StopBreaksQuorum), stop.Floors(answer.Against)
+	// A floor that is broken already holds only a node that counts for it.
+	unchanged := func(why *v1.Reason) bool { return why.GetArgs()["before"] == why.GetArgs()["ready"] }
+	response.Warnings = append(response.Warnings, slice.Filter(floors, unchanged)...)
+	floors = slices.DeleteFunc(floors, unchanged)
 	lost := stop.Only(answer.Against, reasons.DataOnNodes)
 	if len(floors) == 0 {
 		lost = stop.Only(answer.Against, reasons.DataOnNodes, reasons.StoreNotServed)

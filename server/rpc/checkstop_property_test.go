@@ -10,11 +10,11 @@ import (
 	"pgregory.net/rapid"
 
 	"roster/fsm"
+	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
 	"roster/internal/maintenance"
-	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -37,7 +37,7 @@ func (m knownMembers) Unavailable(ctx context.Context, ids []string) []string {
 }
 
 // drawCluster returns a cluster with one pool for each store, in which some nodes are spare, sick,
-// down or draining, and members may be silent. n-0 is up, and serves.
+// down or draining, and members may be silent. n-0 is up, and serves or is sick.
 func drawCluster(t *testing.T, r *rapid.T) *testAPI {
 	l, serving, file := serve(t), map[string][]string{}, "name: t\npools:\n"
 	stores := rapid.SampledFrom([][]string{{"a"}, {"a", "b"}, {""}, {record.Local}}).Draw(r, "stores")
@@ -67,6 +67,7 @@ func drawCluster(t *testing.T, r *rapid.T) *testAPI {
 			l.members.silent = append(l.members.silent, id)
 		}
 	}
+	disturb(l, "n-0", rapid.SampledFrom([]string{"", "", "sick"}).Draw(r, "own fault"))
 	for i := 1; i < count; i++ {
 		disturb(l, fmt.Sprint("n-", i), rapid.SampledFrom([]string{"", "", "", "down", "sick", "drain"}).Draw(r, "fault"))
 	}
@@ -88,10 +89,19 @@ func disturb(l *testAPI, id, how string) {
 	}
 }
 
-// empties reports whether a plan stops the service of a node, and keeps all floors.
-func empties(plan *v1.Plan, node string) bool {
-	stops := func(m *v1.Move) bool { return m.GetNode() == node && m.GetAction() == v1.Action_ACTION_STOP }
-	return slices.ContainsFunc(rollout.PlanMoves(plan), stops) && len(plan.GetBelowFloor()) == 0
+// empties reports whether the rollout stops the service of a node. A plan would assume consent to break floors.
+func empties(l *testAPI, node string) bool {
+	state := l.log.Machine.State()
+	cluster := planner.Cluster(state, state.Effective(), state.Time())
+	target, err := placement.Place(cluster.Placement(cluster.Topology))
+	l.must(err)
+	plan, _ := rollout.Forward(cluster.Rollout(cluster.Topology, target))
+	return slices.ContainsFunc(rollout.PlanMoves(plan), func(m *v1.Move) bool { return m.GetNode() == node && m.GetAction() == v1.Action_ACTION_STOP })
+}
+
+// objects reports whether the answer to a drain says that the node may not stop.
+func objects(drain *v1.DrainNodeResponse) bool {
+	return len(stop.Only(slices.Concat(drain.GetWarnings(), drain.GetNotices()), reasons.DrainWaits, reasons.StopUnderFloor, reasons.StopBreaksQuorum)) > 0
 }
 
 // The page sends the same request as `ok-to-stop --drain`. A grant asks what the plan asks.
@@ -122,11 +132,11 @@ func TestAllWhoAskWhetherANodeMayStopGetTheSameAnswer(t *testing.T) {
 			r.Fatal(err)
 		}
 		waits := len(stop.Only(drain.GetWarnings(), reasons.DrainWaits)) > 0
-		if objects := err != nil || waits || len(stop.Only(drain.GetNotices(), reasons.StopBreaksQuorum)) > 0; objects == yes {
+		if (err != nil || objects(drain)) == yes {
 			r.Fatalf("ok-to-stop says %v %v, and a drain %v %v", yes, why, drain, err)
 		}
-		if err == nil && alone && empties(l.plan(), "n-0") == waits {
-			r.Fatalf("the drain waits: %v %v, but the rollout is %v", waits, why, slice.Map(rollout.PlanMoves(l.plan()), (*v1.Move).String))
+		if err == nil && alone && empties(l, "n-0") == waits {
+			r.Fatalf("the drain waits: %v %v, but the rollout differs", waits, why)
 		}
 	})
 	if t.Logf("yes %d times, and no %d times", said[true], said[false]); said[true] == 0 || said[false] == 0 {
