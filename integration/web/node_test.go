@@ -189,9 +189,9 @@ func TestRolloutsAndMaintenanceShowWavesAndProgress(t *testing.T) {
 	b.isSound("maintenance-360")
 	c.CLI("maintenance", "abort", "--yes").OK(t)
 
-	// The drains outlast the test. The start on node-2 comes before them, and is the one move that ends.
+	// The canary's bake time outlasts the test, so only some moves are made.
 	c.CLI("freeze", "--for", "1h", "--reason", "two orders become one").OK(t)
-	c.CLI("topology", "apply", "--yes", "--allow-stop", "-f", c.File("t.yaml", "name: t\npolicy: {drain_delay: 5m}\npools: [{name: mail, services: [imap], all: true}]")).OK(t)
+	c.CLI("topology", "apply", "--yes", "--allow-stop", "-f", c.File("t.yaml", "name: t\npolicy: {drain_delay: 0s, rollout: {canary: 1, bake: 1h}}\npools: [{name: mail, services: [imap], all: true}]")).OK(t)
 	c.CLI("node", "undrain", "node-2").OK(t)
 	c.CLI("unfreeze", "--all").OK(t)
 	b.resize(1200)
