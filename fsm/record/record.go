@@ -127,6 +127,12 @@ func MailboxesOf(n *v1.Node, service string) Mailboxes {
 	return m
 }
 
+// MayBeOn reports whether a node may reach these mailboxes. An unknown store may be any shared one.
+func (m Mailboxes) MayBeOn(n *v1.Node) bool {
+	other := MailboxesOf(n, m.Service)
+	return other == m || m.Node == "" && (m.Store == "" || other.Store == "")
+}
+
 // HasMailboxes reports whether a node has mailboxes of a service on its own disk. If its
 // agent now reports another store, they were moved there.
 func HasMailboxes(n *v1.Node, service string) bool {

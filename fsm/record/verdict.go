@@ -1,7 +1,10 @@
 package record
 
 import (
+	"slices"
+
 	"roster/internal/slice"
+	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -26,6 +29,20 @@ func Verdict(n *v1.Node, service string) v1.Verdict {
 func MayWork(n *v1.Node, service string) bool {
 	verdict := Verdict(n, service)
 	return verdict == v1.Verdict_VERDICT_READY || verdict == v1.Verdict_VERDICT_SICK && WasReady(n, service)
+}
+
+// OutOfDNS reports whether the zone has a name for a service, and no address for it on a node: no
+// balancer is in front, and each endpoint needs a PROXY header or lacks an IP address. Such a node
+// cannot replace one that is published.
+func OutOfDNS(d *v1.Dns, n *v1.Node, service string) bool {
+	if d == nil || len(d.GetServices()) > 0 && !slices.Contains(d.GetServices(), service) || len(d.GetBalancers()[n.GetRegion()].GetValues()) > 0 {
+		return false
+	}
+	endpoints := Claim(n, service).GetEndpoints()
+	return len(endpoints) > 0 && !slices.ContainsFunc(endpoints, func(e *v1.Endpoint) bool {
+		_, ok := naming.Published(e.GetHost())
+		return ok && e.GetProxyProtocol() == v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED
+	})
 }
 
 // Gone reports whether the last report proves that a service accepts no connections.

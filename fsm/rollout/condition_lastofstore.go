@@ -14,22 +14,43 @@ func storeOf(t *task) serviceStore {
 	return serviceStore{t.service, record.Store(t.host.Node, t.service)}
 }
 
-// storeCount counts the ready nodes of a store, the sick ones that may work, and those that the
-// target wants there.
-type storeCount struct{ ready, sick, wanted int }
+// storeCount counts the ready nodes of a store, those of them that DNS leaves out, the sick ones that
+// may work, and those that the target wants there.
+type storeCount struct{ ready, outOfDNS, sick, wanted int }
 
-// lastOfStore refuses to drain the last ready node of a store while the target wants another node
-// there, or for an operator's drain that accepts no outage. Such a drain also leaves the last sick
-// node. Floors and noReplacement count the nodes of all stores, so they may allow that.
+// add counts a task as ready or sick. With by = -1, it takes that back.
+func (c *storeCount) add(t *task, dns *v1.Dns, by int) {
+	switch {
+	case t.phase == ready && t.host.heard:
+		if c.ready += by; record.OutOfDNS(dns, t.host.Node, t.service) {
+			c.outOfDNS += by
+		}
+	case isSick(t):
+		c.sick += by
+	}
+}
+
+// lastOfStore refuses to drain the last node of a store that may work while the target wants another
+// node there, or for an operator's drain that accepts no outage. It also keeps the last node that DNS
+// publishes. Floors and noReplacement count the nodes of all stores, so they may allow that.
 func lastOfStore(w *wave) rule[change] {
 	if w.Restraints.AllowBelowFloor {
 		return rule[change]{}
 	}
-	counts := once(w.countStores)
+	counts, dns := once(w.countStores), w.Topology.GetDns()
 	return rule[change]{
 		check: func(c change) *refusal {
-			if key := storeOf(c.task); (drainsReady(c) || drainsSick(c)) && isLast(counts(key.service), key.store, drainsSick(c)) {
+			if !drainsReady(c) && !drainsSick(c) {
+				return nil
+			}
+			key, n := storeOf(c.task), c.task.host.Node
+			switch reach := within(counts(key.service), key.store); {
+			case key.store == record.Local:
+			case reach.ready+reach.sick <= 1, drainsReady(c) && reach.ready <= 1:
 				return w.keepLast(c, counts(key.service)[key.store])
+			case key.store == "" && w.floors[key.service].GetFloor() == 0, n.GetSettings().GetDrain().GetAllowStop():
+			case drainsReady(c) && reach.ready-reach.outOfDNS == 1 && !record.OutOfDNS(dns, n, key.service):
+				return &refusal{why: reasons.New(reasons.LastNodeInDNS, "service", key.service, "node", n.GetId())}
 			}
 			return nil
 		},
@@ -39,11 +60,7 @@ func lastOfStore(w *wave) rule[change] {
 			}
 			key := storeOf(c.task)
 			count := counts(key.service)[key.store]
-			if drainsSick(c) {
-				count.sick--
-			} else {
-				count.ready--
-			}
+			count.add(c.task, dns, -1)
 			counts(key.service)[key.store] = count
 		},
 	}
@@ -54,7 +71,7 @@ func (w *wave) keepLast(c change, count storeCount) *refusal {
 	key, node := storeOf(c.task), c.task.host.GetId()
 	floor, drain := w.floors[key.service], c.task.host.GetSettings().GetDrain()
 	switch {
-	case !drainsSick(c) && key.store != "" && floor.GetFloor() > 0 && count.wanted > 0:
+	case key.store != "" && floor.GetFloor() > 0 && count.wanted > 0:
 		return &refusal{why: reasons.New(reasons.FloorBlocksMove, "action", enum.Word(c.kind), "service", key.service, "node", node,
 			"ready", "1", "floor", "1", "part", "store="+key.store)}
 	case drain == nil || drain.AllowStop == nil || drain.GetAllowStop(), floor == nil, key.store == "" && floor.GetTarget() == 0:
@@ -70,18 +87,15 @@ func drainsSick(c change) bool { return c.kind == v1.Action_ACTION_DRAIN && isSi
 
 func isSick(t *task) bool { return record.Fails(t.report) && record.MayWork(t.host.Node, t.service) }
 
-// isLast reports whether a shared store has only one node that is ready, or with orSick, that may
-// work. A node without `storage` may have the mailboxes of any store.
-func isLast(counts map[string]storeCount, store string, orSick bool) bool {
-	nodes := 0
+// within adds up the nodes that may have the mailboxes of a store. A node without `storage` may have
+// those of any store.
+func within(counts map[string]storeCount, store string) (sum storeCount) {
 	for other, count := range counts {
 		if other == store || other == "" || store == "" {
-			if nodes += count.ready; orSick {
-				nodes += count.sick
-			}
+			sum.ready, sum.outOfDNS, sum.sick = sum.ready+count.ready, sum.outOfDNS+count.outOfDNS, sum.sick+count.sick
 		}
 	}
-	return nodes <= 1 && store != record.Local
+	return sum
 }
 
 // countStores returns the counts of one service, by store.
@@ -93,11 +107,7 @@ func (f *facts) countStores(service string) map[string]storeCount {
 		}
 		store := storeOf(t).store
 		count := counts[store]
-		if t.phase == ready && t.host.heard {
-			count.ready++
-		} else if isSick(t) {
-			count.sick++
-		}
+		count.add(t, f.Topology.GetDns(), 1)
 		if t.wantedHere() && store != record.Local {
 			count.wanted++
 		}

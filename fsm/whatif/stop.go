@@ -83,10 +83,7 @@ func lastSick(nodes []*v1.Node, stopping map[string]bool, named []record.Mailbox
 				continue
 			}
 			m := record.MailboxesOf(n, a.GetService())
-			takes := func(o *v1.Node) bool {
-				other := record.MailboxesOf(o, m.Service)
-				return !stopping[o.GetId()] && record.MayWork(o, m.Service) && (other == m || m.Node == "" && (m.Store == "" || other.Store == ""))
-			}
+			takes := func(o *v1.Node) bool { return !stopping[o.GetId()] && record.MayWork(o, m.Service) && m.MayBeOn(o) }
 			if !slices.Contains(named, m) && !slices.Contains(gone, m) && !slices.ContainsFunc(nodes, takes) {
 				gone = append(gone, m)
 			}

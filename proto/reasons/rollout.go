@@ -35,6 +35,7 @@ const (
 // What a rollout waits for.
 const (
 	LastNodeOfStore    = "LAST_NODE_OF_STORE"
+	LastNodeInDNS      = "LAST_NODE_IN_DNS"
 	SickNodesNeedIt    = "SICK_NODES_NEED_IT"
 	FloorBlocksMove    = "FLOOR_BLOCKS_MOVE"
 	MoveHeld           = "MOVE_HELD"
@@ -116,6 +117,8 @@ var rolloutTexts = map[string]string{
 
 	LastNodeOfStore: `{{.node}} must keep {{.service}}: no other node serves it{{with .store}} from store {{.}}{{end}}; ` +
 		`add such a node, or drain with --allow-stop`,
+	LastNodeInDNS: `{{.node}} must keep {{.service}}: DNS can publish none of the other nodes that serve it; ` +
+		`give one an endpoint with an IP address and without a PROXY header`,
 	SickNodesNeedIt: `{{.node}} must keep {{.service}}: it is ready on {{plural .ready "node"}} and sick on {{.sick}}, and sick nodes get clients ` +
 		`while fewer than half are ready; repair or drain the sick nodes first`,
 	FloorBlocksMove: `cannot {{action .action}} {{.service}} on {{.node}} now{{if .restarts}}, because {{.restarts}} restarts with it{{end}}: ` +

@@ -45,6 +45,9 @@ func drawCluster(t *testing.T, r *rapid.T) *testAPI {
 	for i := range count {
 		id, claims, store := fmt.Sprint("n-", i), fixture.Claims("imap"), rapid.SampledFrom(stores).Draw(r, "store")
 		claims.Labels, claims.Services[0].Storage, claims.Services[0].Endpoints[0].Host = map[string]string{"store": "s" + store}, store, fmt.Sprint("10.0.0.", i+1)
+		if i > 0 && rapid.IntRange(0, 2).Draw(r, "header") == 0 {
+			claims.Services[0].Endpoints[0].ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V2
+		}
 		l.log.RegisterAs(id, fixture.Instance(id), claims)
 		if i == 0 || rapid.IntRange(0, 3).Draw(r, "serves") > 0 {
 			serving["s"+store] = append(serving["s"+store], id)
@@ -54,6 +57,7 @@ func drawCluster(t *testing.T, r *rapid.T) *testAPI {
 	for _, pool := range pools {
 		file += fmt.Sprintf("  - {name: %s, services: [imap], where: {store: %[1]s}, count: %d}\n", pool, len(serving[pool]))
 	}
+	file += rapid.SampledFrom([]string{"", "dns: {zone: cluster.test}\n"}).Draw(r, "dns")
 	l.log.Apply(file + fmt.Sprintf("services: [{name: imap, floor: %d}]\n", rapid.IntRange(0, min(3, len(serving[pools[0]]))).Draw(r, "floor")))
 	for _, pool := range pools {
 		l.serves("imap", pool, serving[pool]...)

@@ -15,6 +15,7 @@ import (
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/internal/scale"
 )
@@ -69,14 +70,15 @@ func (s Site) Check(q Question) (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
-	a := Answer{Warnings: s.warnings(s.Cluster.Nodes, ids)}
-	if q.Drain && (!check.OK || len(Outages(check.Reasons)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
+	a, dns := Answer{Warnings: s.warnings(s.Cluster.Nodes, ids)}, s.Cluster.Topology.GetDns()
+	if q.Drain && (!check.OK || len(Outages(check.Reasons)) > 0 || len(lastInDNS(dns, nodes, floors, ids)) > 0 || len(a.Warnings) > 0 || othersDrain(nodes, ids)) {
 		nodes, floors = withReplacements(s.Cluster, nodes, ids)
 		check, _ = whatif.CheckStop(nodes, floors, ids, q.AllowStop) // it has the same nodes
 		a.Warnings = s.warnings(nodes, ids)
 	}
 	a.Ready = check.Ready
 	a.add(check.OK, check.Reasons...)
+	a.add(q.AllowStop, lastInDNS(dns, nodes, floors, ids)...)
 	if !q.HostsStay {
 		a.Members = slices.Compact(slices.Sorted(slices.Values(append(s.membersOn(asked), q.Members...))))
 		a.add(s.quorum(a.Members, ids, q.Drain))
@@ -102,6 +104,23 @@ func (a *Answer) add(ok bool, why ...*v1.Reason) {
 	}
 }
 
+// lastInDNS returns a reason for each stopping service whose users would have only nodes that DNS
+// leaves out. A service without a store and a floor may lose all its nodes anyway.
+func lastInDNS(dns *v1.Dns, nodes []*v1.Node, floors map[string]*storev1.FloorInForce, ids []string) (all []*v1.Reason) {
+	stops := func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) }
+	for _, n := range slice.Filter(nodes, stops) {
+		for _, a := range n.GetAssignments() {
+			m := record.MailboxesOf(n, a.GetService())
+			published := func(o *v1.Node) bool { return record.Ready(o, m.Service) && !record.OutOfDNS(dns, o, m.Service) }
+			left := slice.Filter(nodes, func(o *v1.Node) bool { return !stops(o) && record.Ready(o, m.Service) && m.MayBeOn(o) })
+			if (m.Store != "" || floors[m.Service].GetFloor() > 0) && published(n) && len(left) > 0 && !slices.ContainsFunc(left, published) {
+				all = append(all, reasons.New(reasons.LastNodeInDNS, "service", m.Service, "node", n.GetId()))
+			}
+		}
+	}
+	return all
+}
+
 // warnings compares the present load with the nodes that are ready among then, without ids.
 func (s Site) warnings(then []*v1.Node, ids []string) []*v1.Reason {
 	if s.Figures == nil {
@@ -112,7 +131,7 @@ func (s Site) warnings(then []*v1.Node, ids []string) []*v1.Reason {
 
 // Outages returns those reasons for which users would have no node, or a sick one.
 func Outages(all []*v1.Reason) []*v1.Reason {
-	return Only(all, reasons.DataOnNodes, reasons.StoreNotServed, reasons.SickNodesNeedIt)
+	return Only(all, reasons.DataOnNodes, reasons.StoreNotServed, reasons.LastNodeInDNS, reasons.SickNodesNeedIt)
 }
 
 // Floors returns those reasons for which a floor would be broken.
