@@ -187,3 +187,26 @@ func TestACommandThatOutlivesAnAbortStillCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLastNodeThatDNSCanPublishStays(t *testing.T) {
+	for dns, stays := range map[string]bool{"": false, "dns: {zone: cluster.test}": true} {
+		l := serve(t)
+		for i, header := range []v1.ProxyProtocol{v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED, v1.ProxyProtocol_PROXY_PROTOCOL_V2} {
+			id, claims := fmt.Sprint("n-", i), fixture.Claims("imap")
+			claims.Services[0].Endpoints[0].Host, claims.Services[0].Endpoints[0].ProxyProtocol = fmt.Sprint("10.0.0.", i+1), header
+			l.log.RegisterAs(id, fixture.Instance(id), claims)
+		}
+		l.log.Apply("name: t\npools: [{name: p, services: [imap], all: true}]\nservices: [{name: imap, floor: 1}]\n" + dns)
+		l.serves("imap", "p", "n-0", "n-1")
+		l.settle()
+		answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: []string{"n-0"}})
+		l.must(err)
+		if named := len(stop.Only(answer.GetReasons(), reasons.LastNodeInDNS)) > 0; answer.GetOk() == stays || named != stays {
+			t.Errorf("with %q, the answer is %v", dns, answer)
+		}
+		disturb(l, "n-0", "drain")
+		if empties(l, "n-0") == stays {
+			t.Errorf("with %q, the rollout keeps the node: %t", dns, !stays)
+		}
+	}
+}
