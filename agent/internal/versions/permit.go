@@ -33,10 +33,21 @@ var (
 	ErrNotAdmitted = errors.New("no member has confirmed yet that its store has no other series")
 )
 
-var seriesPattern = regexp.MustCompile(`^\d+\.\d+`)
+var seriesPattern = regexp.MustCompile(`^(\d+)\.\d+`)
 
-// Series returns the first two numbers of a version.
-func Series(version string) string { return seriesPattern.FindString(version) }
+// Series returns the name of the versions that may share a store with this one. Before 1.0, they
+// have the same first two numbers, and from then on the same first number. The name is that of
+// the first such version, as in the permits of Roster 0.2.0.
+func Series(version string) string {
+	switch found := seriesPattern.FindStringSubmatch(version); {
+	case found == nil:
+		return ""
+	case found[1] == "0":
+		return found[0]
+	default:
+		return found[1] + ".0"
+	}
+}
 
 // Permit is a node's right to run one series of Stalwart on a shared store. Members give it if no
 // other node has one for another series. It is stored, so a start needs no member. The agent gives

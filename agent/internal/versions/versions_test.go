@@ -188,3 +188,13 @@ func TestAStalwartOfAnAgentWithoutPermitsStartsWithoutMembers(t *testing.T) {
 		}
 	})
 }
+
+func TestFromVersion1OnASeriesIsTheFirstNumber(t *testing.T) {
+	for version, want := range map[string]string{
+		"0.15.5": "0.15", "0.16.18": "0.16", "1.0.3": "1.0", "1.1.0": "1.0", "1.12.0-rc1": "1.0", "2.1.0": "2.0", "10.4": "10.0", "": "", "devel": "",
+	} {
+		if got := Series(version); got != want {
+			t.Errorf("%q has the series %q, want %q", version, got, want)
+		}
+	}
+}
