@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
 	"sync"
 	"testing"
 	"time"
@@ -35,26 +36,37 @@ func TestStalwartHasFiguresWithEveryDriver(t *testing.T) {
 			})
 			newIdlers(t, s.proxy).join(users...)
 			s.UntilLoad(bound, "sessions count", func(l *cluster.Load) error { return l.Within("imap", "sessions", 3, 3) })
-			defer greetOften(t)()
+			defer repeat(t, time.Second/20, readGreeting)()
+			// Each node gets one equal request a second, which is the pace of a health check.
+			defer repeat(t, time.Second/2, func() { _ = useHTTP(http.MethodGet, "jmap", cem, http.StatusOK) })()
+			began = time.Now()
 			s.UntilLoad(bound, "connections count", func(l *cluster.Load) error {
-				return errors.Join(l.Within("imap", "connections", 8, 21), l.Within("imap", "cpu", 0.01, 200))
+				if time.Since(began) < 15*time.Second {
+					return errors.New("the figures may be from before the requests were repeated")
+				}
+				return errors.Join(l.Within("jmap", "connections", 1, 2.5), l.Within("imap", "connections", 8, 21), l.Within("imap", "cpu", 0.01, 200))
 			})
 			t.Log(s.CLI("top").OK(t).Stdout)
 		})
 	}
 }
 
-// greetOften reads the greeting of IMAP 20 times a second. A login would be much slower.
-func greetOften(t *testing.T) (stop func()) {
+// readGreeting reads the greeting of IMAP. A login would be much slower.
+func readGreeting() {
+	if conn, err := net.DialTimeout("tcp", front("imap"), patience); err == nil {
+		_ = conn.SetDeadline(time.Now().Add(patience))
+		_, _ = bufio.NewReader(conn).ReadString('\n')
+		_ = conn.Close()
+	}
+}
+
+// repeat calls do at a steady pace, until stop is called.
+func repeat(t *testing.T, pace time.Duration, do func()) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
-		for every := time.Tick(time.Second / 20); ctx.Err() == nil; <-every {
-			if conn, err := net.DialTimeout("tcp", front("imap"), patience); err == nil {
-				_ = conn.SetDeadline(time.Now().Add(patience))
-				_, _ = bufio.NewReader(conn).ReadString('\n')
-				_ = conn.Close()
-			}
+		for every := time.Tick(pace); ctx.Err() == nil; <-every {
+			do()
 		}
 	})
 	return func() { cancel(); running.Wait() }

@@ -8,9 +8,13 @@ import (
 
 // A balancer's health check comes from the same address as its clients, so it is known by its
 // pattern: a brief connection that sends the same few bytes again and again, at a slow pace.
+// Requests of HTTP clients can look the same, but are larger than the balancer's check.
 const (
 	// checkSegments is the number of messages in the longest check: a PROXY header, HELO and QUIT.
 	checkSegments = 3
+	// smallCheck is the size of the largest usual check without TLS: a PROXY header and a bare
+	// HTTP request. A client's request with a login is larger.
+	smallCheck = 128
 	// checkNeighbours is how many equal checks may come within a second before and after one. That
 	// allows two in a second. Clients that come faster all count.
 	checkNeighbours = 3
@@ -30,9 +34,13 @@ const (
 
 // pattern is what the checks of one balancer have in common.
 type pattern struct {
+	route
+	bytes uint64
+}
+
+type route struct {
 	client netip.Addr
 	server netip.AddrPort
-	bytes  uint64
 }
 
 // checks remembers when patterns were seen first and last.
@@ -40,50 +48,74 @@ type checks struct{ seen map[pattern]span }
 
 type span struct{ first, last time.Time }
 
+// repeats reports whether the pattern has come again.
+func (s span) repeats() bool { return !s.last.Equal(s.first) }
+
 // among returns the health checks among visits, which are sorted by their first time.
 func (c *checks) among(visits []*visit, now time.Time) map[*visit]bool {
-	if c.seen == nil {
-		c.seen = make(map[pattern]span)
-	}
-	maps.DeleteFunc(c.seen, func(_ pattern, s span) bool { return now.Sub(s.last) > checkRepeats })
 	equal := make(map[pattern][]*visit)
 	for _, v := range visits {
 		if v.brief && v.Segments <= checkSegments {
-			key := pattern{v.Client.Addr(), v.Server, v.Bytes}
+			key := pattern{route{v.Client.Addr(), v.Server}, v.Bytes}
 			equal[key] = append(equal[key], v)
+		}
+	}
+	spans := c.remember(equal, now)
+	hasSmallCheck := make(map[route]bool)
+	for key, s := range c.seen {
+		if key.bytes <= smallCheck && s.repeats() {
+			hasSmallCheck[key.route] = true
 		}
 	}
 	found := make(map[*visit]bool)
 	var silent []*visit
 	for key, all := range equal {
-		s, known := c.seen[key]
-		if !known {
-			s.first = all[0].first
-		}
-		if s.last = all[len(all)-1].first; known || len(c.seen) < maxPatterns {
-			c.seen[key] = s
-		}
-		if s.last.Equal(s.first) { // it has not come again
-			if v := all[0]; v.Segments == 0 && v.Serial != 0 { // the data of a forwarded one is unknown
-				silent = append(silent, v)
-			}
-			continue
-		}
-		from, to := 0, 0
-		for _, v := range all {
-			for all[from].first.Before(v.first.Add(-time.Second)) {
-				from++
-			}
-			for to < len(all) && all[to].first.Before(v.first.Add(time.Second)) {
-				to++
-			}
-			found[v] = to-from-1 <= v.mostNeighbours()
+		switch v := all[0]; {
+		case key.bytes > smallCheck && hasSmallCheck[key.route]: // these are the balancer's clients
+		case spans[key].repeats():
+			markSlowPace(all, found)
+		case v.Segments == 0 && v.Serial != 0: // the data of a forwarded one is unknown
+			silent = append(silent, v)
 		}
 	}
 	for _, v := range silent {
 		found[v] = len(silent) <= rareSilent
 	}
 	return found
+}
+
+// remember adds visits to c.seen, as far as it has room. It returns the spans of all their patterns.
+func (c *checks) remember(equal map[pattern][]*visit, now time.Time) map[pattern]span {
+	if c.seen == nil {
+		c.seen = make(map[pattern]span)
+	}
+	maps.DeleteFunc(c.seen, func(_ pattern, s span) bool { return now.Sub(s.last) > checkRepeats })
+	spans := make(map[pattern]span, len(equal))
+	for key, all := range equal {
+		s, known := c.seen[key]
+		if !known {
+			s.first = all[0].first
+		}
+		s.last = all[len(all)-1].first
+		if spans[key] = s; known || len(c.seen) < maxPatterns {
+			c.seen[key] = s
+		}
+	}
+	return spans
+}
+
+// markSlowPace notes in found which of some equal visits came no faster than health checks do.
+func markSlowPace(all []*visit, found map[*visit]bool) {
+	from, to := 0, 0
+	for _, v := range all {
+		for all[from].first.Before(v.first.Add(-time.Second)) {
+			from++
+		}
+		for to < len(all) && all[to].first.Before(v.first.Add(time.Second)) {
+			to++
+		}
+		found[v] = to-from-1 <= v.mostNeighbours()
+	}
 }
 
 // mostNeighbours returns how many equal visits may be near one that is a health check.

@@ -47,18 +47,20 @@ func TestHealthChecksAreLeftOutAndClientsAreNot(t *testing.T) {
 		streams []stream
 		want    float64
 	}{
-		"a check with HELO":           {[]stream{helo}, 0},
-		"two backends":                {[]stream{helo, helo}, 0},
-		"a fast silent check":         {[]stream{{every: 200 * ms}}, 0},
-		"a fast check with a header":  {[]stream{{every: 200 * ms, bytes: 16, segments: 1}}, 0},
-		"a check with TLS":            {[]stream{{every: 1000 * ms, bytes: 1700, segments: 3}}, 0},
-		"few clients beside a check":  {[]stream{helo, mail}, 1},
-		"equal clients":               {[]stream{helo, {every: 200 * ms, bytes: 30, segments: 2}}, 5},
-		"clients that say nothing":    {[]stream{{every: 200 * ms, bytes: 1}}, 5},
-		"a flood of resets":           {[]stream{{every: 20 * ms}}, 50},
-		"a member's test of the port": {[]stream{{every: 55 * time.Second, bytes: 1, many: true}}, 0},
-		"many silent hosts":           {[]stream{{every: 1000 * ms, bytes: 1, many: true}}, 1},
-		"many hosts":                  {[]stream{{every: 1000 * ms, bytes: 23, segments: 2, many: true}}, 1},
+		"a check with HELO":                       {[]stream{helo}, 0},
+		"two backends":                            {[]stream{helo, helo}, 0},
+		"a fast silent check":                     {[]stream{{every: 200 * ms}}, 0},
+		"a fast check with a header":              {[]stream{{every: 200 * ms, bytes: 16, segments: 1}}, 0},
+		"a check with TLS":                        {[]stream{{every: 1000 * ms, bytes: 1700, segments: 3}}, 0},
+		"few clients beside a check":              {[]stream{helo, mail}, 1},
+		"equal requests beside a check":           {[]stream{{every: 2000 * ms, bytes: 16, segments: 1}, {every: 1000 * ms, bytes: 420, segments: 2}}, 1},
+		"equal requests beside a check with HTTP": {[]stream{{every: 2000 * ms, bytes: 90, segments: 1}, {every: 2000 * ms, bytes: 250, segments: 1}}, 0.5},
+		"equal clients":                           {[]stream{helo, {every: 200 * ms, bytes: 30, segments: 2}}, 5},
+		"clients that say nothing":                {[]stream{{every: 200 * ms, bytes: 1}}, 5},
+		"a flood of resets":                       {[]stream{{every: 20 * ms}}, 50},
+		"a member's test of the port":             {[]stream{{every: 55 * time.Second, bytes: 1, many: true}}, 0},
+		"many silent hosts":                       {[]stream{{every: 1000 * ms, bytes: 1, many: true}}, 1},
+		"many hosts":                              {[]stream{{every: 1000 * ms, bytes: 23, segments: 2, many: true}}, 1},
 	} {
 		if got := rateOf(c.streams...); math.Abs(got-c.want) > c.want/20 {
 			t.Errorf("%s: %v a second, want %v", name, got, c.want)
