@@ -65,6 +65,7 @@ func (d *daemonState) health() check.State {
 			return s
 		}
 		if worst.Err == nil {
+			s.SlowerThan = max(s.SlowerThan, worst.SlowerThan)
 			worst = s
 		}
 		if s.Began.Before(oldest) {

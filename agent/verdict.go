@@ -20,6 +20,9 @@ const verdictsFile = "verdicts"
 // warnFlaps is the code of the warning that a service waits, because its check failed again and again.
 const warnFlaps = "CHECK_FLAPS"
 
+// warnSlow is the code of the advice that checks pass, but take long.
+const warnSlow = "CHECK_SLOW"
+
 // verdict is the part of a service's state that outlives the agent's process. A check stores its
 // own failure.
 type verdict struct {
@@ -46,6 +49,9 @@ func withHealth(probed *v1.ServiceReport, is check.State, awaits bool) *v1.Servi
 		if r.CheckFailed = is.Status == check.Fails; !r.GetCheckFailed() && is.Status != check.Works {
 			r.Notices = append(r.Notices, unknownHealth(is.Err))
 		}
+	case is.SlowerThan > 0:
+		text := fmt.Sprintf("checks are slow: several took more than %s lately, so clients wait too; fix: look at the load of the store and of this host", is.SlowerThan)
+		r.Notices = append(r.Notices, &v1.Notice{Code: warnSlow, Text: text, Advice: true})
 	}
 	return r
 }

@@ -295,3 +295,25 @@ func TestANewObserverWaitsForItsCheckAndItsPool(t *testing.T) {
 		h.stays("imap", time.Minute, standing{state: isServing})
 	})
 }
+
+func TestSlowChecksAreAdviceAndTheServiceStaysReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newCheckedHost(t, "imap")
+		h.serve("imap")
+		advised := func() bool {
+			return slices.ContainsFunc(h.report("imap").GetNotices(), func(n *v1.Notice) bool { return n.GetCode() == warnSlow && n.GetAdvice() })
+		}
+		for range 3 * check.DefaultInterval / (12 * time.Second) {
+			h.checks("imap", errHangs)
+			h.stays("imap", 12*time.Second, isReadyNow)
+			h.checks("imap", nil)
+			advance(time.Second)
+		}
+		if !advised() {
+			t.Errorf("while the store stalls: %v", h.report("imap"))
+		}
+		if advance(3 * time.Minute); advised() {
+			t.Errorf("after the last stall: %v", h.report("imap"))
+		}
+	})
+}

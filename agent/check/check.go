@@ -114,6 +114,8 @@ type State struct {
 	Flaps int
 	// Until is the end of the hold. It is zero unless Held is true.
 	Until time.Time
+	// SlowerThan is not zero if the status is Works, but several recent checks took longer than this.
+	SlowerThan time.Duration
 }
 
 // Check checks one daemon regularly.
@@ -134,6 +136,7 @@ type Check struct {
 	failed  int      // failed checks in a row
 	unclear int      // checks in a row without a result
 	refusal refusal
+	slow    slowChecks
 }
 
 // New returns a check for a daemon with these services.
@@ -212,6 +215,7 @@ func (c *Check) next(ctx context.Context) time.Duration {
 	if ctx.Err() != nil {
 		return 0
 	}
+	c.noteDuration(began, time.Now())
 	return c.recordResult(began, err)
 }
 
@@ -293,6 +297,7 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 		state.Err = errors.Join(state.Err, err)
 	}
 	state = c.history.applyTo(state, now)
+	state.SlowerThan = c.slowerThan(state.Status, now)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.state = state
