@@ -18,12 +18,13 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 	claims.Mode = cmp.Or(claims.GetMode(), v1.AgentMode_AGENT_MODE_ACT)
 	claims.Services, claims.BalancerAddress = nil, c.Balancer.GetListen()
 	for _, d := range c.Daemons {
-		always := alwaysOn(d)
+		always, tasks := alwaysOn(d), tasksOf(d)
 		for _, s := range d.GetServices() {
 			claim := &v1.ServiceClaim{
 				Name: s.GetName(), Daemon: nameOf(d), Driver: d.GetDriver(), ChangeMode: modes[nameOf(d)].ChangeMode,
 				NeverStop:  slices.Contains(c.NeverStop, s.GetName()),
 				LocalQueue: traits.Of(s.GetName()).Queues && !isSharedStorage(d.GetStorage()),
+				Task:       slices.Contains(tasks, s.GetName()),
 				// The gate cannot stop a service that has no port.
 				AlwaysOn: slices.Contains(always, s.GetName()) || len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[nameOf(d)].ChangeMode),
 			}

@@ -14,6 +14,7 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/agent/daemon/systemd"
 	"roster/agent/internal/external"
+	traits "roster/internal/service"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -125,6 +126,14 @@ func alwaysOn(d *filev1.DaemonConfig) []string {
 		return nil
 	}
 	return stalwart.AlwaysOn(d)
+}
+
+// tasksOf returns the services that are tasks if a daemon has them; see ServiceClaim.task.
+func tasksOf(d *filev1.DaemonConfig) []string {
+	if d.GetDriver() == DriverBuiltin {
+		return traits.Background()
+	}
+	return stalwart.Tasks(d)
 }
 
 // openDriver opens the driver of a daemon that uses the given change mode.

@@ -29,8 +29,16 @@ func (m *meter) run(ctx context.Context) {
 	if m.shared != nil { // less often, since all nodes ask the same database
 		running.Go(func() {
 			withQueue := slices.DeleteFunc(m.spec.Names(), func(name string) bool { return !traits.Of(name).Queues })
-			m.repeat(ctx, 2*measure.Interval, withQueue, func(serving []string) { m.countSharedQueue(ctx, serving) })
+			m.repeat(ctx, 2*measure.Interval, withQueue, func(serving []string) { m.countSharedQueue(ctx, serving, m.shared.CountQueue) })
 		})
+	}
+	for _, s := range m.spec.Services {
+		if q, can := m.shared.(taskQueue); can && s.GetTask() && slices.Contains(traits.Background(), s.GetName()) {
+			count := func(ctx context.Context) (uint32, error) { return q.CountTasks(ctx, s.GetName()) }
+			running.Go(func() {
+				m.repeat(ctx, 2*measure.Interval, []string{s.GetName()}, func(serving []string) { m.countSharedQueue(ctx, serving, count) })
+			})
+		}
 	}
 	for _, s := range m.config.GetServices() {
 		for _, own := range s.GetMetrics() {
@@ -75,10 +83,10 @@ func (m *meter) measureCPU(cpu *measure.CPU, serving []string) {
 	}
 }
 
-func (m *meter) countSharedQueue(ctx context.Context, serving []string) {
+func (m *meter) countSharedQueue(ctx context.Context, serving []string, count func(context.Context) (uint32, error)) {
 	within, cancel := context.WithTimeout(ctx, measure.CommandWithin)
 	defer cancel()
-	n, err := m.shared.CountQueue(within)
+	n, err := count(within)
 	for _, service := range serving {
 		if ctx.Err() == nil {
 			m.put(service, metric.Queue, measurement{value: float64(n), store: m.store(), err: err})

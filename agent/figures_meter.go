@@ -26,6 +26,11 @@ type sharedQueue interface {
 	CountQueue(context.Context) (uint32, error)
 }
 
+// taskQueue is a driver that counts the work that waits for a task.
+type taskQueue interface {
+	CountTasks(ctx context.Context, service string) (uint32, error)
+}
+
 // meter measures the load of one daemon. It runs beside the worker, so that a slow measurement
 // delays no probe and no change.
 type meter struct {

@@ -55,10 +55,10 @@ func TestAFigureIsKnownOrLeftOut(t *testing.T) {
 		shared := &storeQueue{}
 		m = a.newMeter(&filev1.DaemonConfig{Storage: "db"}, spec, shared)
 		m.observed(seen)
-		m.countSharedQueue(t.Context(), []string{"smtp-inbound"})
+		m.countSharedQueue(t.Context(), []string{"smtp-inbound"}, m.shared.CountQueue)
 		expect("imap sessions 3, smtp-inbound queue 70 db")
 		shared.err = errors.New("the database is lost")
-		m.countSharedQueue(t.Context(), []string{"smtp-inbound"})
+		m.countSharedQueue(t.Context(), []string{"smtp-inbound"}, m.shared.CountQueue)
 		expect("imap sessions 3")
 
 		a.cfg.Figures = func(string) []*v1.Figure { return []*v1.Figure{{Metric: "sessions", Value: 9}} }

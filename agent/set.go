@@ -69,10 +69,11 @@ func (h *heldSet) validate(set *v1.AssignmentSet) error {
 	switch same := versionOf(set) == versionOf(h.set); {
 	case h.set == nil || replaces(set, h.set):
 		return nil
-	case same && set.GetObserve() == h.set.GetObserve() && len(set.GetFreezes())+len(h.set.GetFreezes()) == 0:
+	case same && set.GetObserve() == h.set.GetObserve() && len(set.GetFreezes())+len(h.set.GetFreezes()) == 0 &&
+		slices.Equal(set.GetPlacedTasks(), h.set.GetPlacedTasks()):
 		return errHeld
 	case same:
-		return nil // the assignments are the same, but the mode or the freezes may differ
+		return nil // the assignments are the same, but the mode, the freezes or the placed tasks may differ
 	}
 	return fmt.Errorf("%w: %s, held is %s", errOlder, versionOf(set), versionOf(h.set))
 }
@@ -127,6 +128,13 @@ func (h *heldSet) acts() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return !h.limits.observe
+}
+
+// isPlaced implements daemon.Spec.Placed.
+func (h *heldSet) isPlaced(service string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Contains(h.set.GetPlacedTasks(), service)
 }
 
 // taskOf returns the task of a daemon, and a context that ends when the task changes.

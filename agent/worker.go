@@ -80,7 +80,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	a.log.Info("daemon", "daemon", w.name, "driver", d.GetDriver(), "change_mode", enum.Word(w.mode))
 	w.drains = readStored[drainStart](filepath.Join(spec.Dir, "drains"), a.log)
 	watched := w.driver == nil && d.GetDriver() != DriverBuiltin // the others are parts of the agent's own program
-	if spec.MayStart = w.watch.mayStart; w.driver == nil {
+	if spec.MayStart, spec.Placed = w.watch.mayStart, a.held.isPlaced; w.driver == nil {
 		if w.driver, err = openDriver(d, spec, w.mode); err != nil {
 			return nil, err
 		}

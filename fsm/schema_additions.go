@@ -53,6 +53,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.MaintenanceSettings.no_reboot_code":    {schema: schema3},
 	"roster.v1.MaintenanceNode.no_reboot":             {schema: schema3},
 	"roster.store.v1.ReportMaintenance.no_reboot":     {schema: schema3},
+	"roster.v1.ServiceClaim.task":                     {schema: schema3},
 	"roster.v1.ServiceReport.gone":                    {schema: schema3},
 	"roster.v1.ServiceReport.unplaced":                {schema: schema3},
 	"roster.v1.Node.needs_pool":                       {schema: schema3},

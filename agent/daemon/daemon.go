@@ -188,7 +188,12 @@ type Spec struct {
 	// MayStart returns an error if no new process may start. replaces is true while the old
 	// one still runs. A driver calls it before it changes anything. It may be nil.
 	MayStart func(ctx context.Context, replaces bool) error `json:"-"`
+	// Placed reports whether some node has a task assigned; see ServiceClaim.task. It may be nil.
+	Placed func(service string) bool `json:"-"`
 }
+
+// IsPlaced reports whether a task must run only where it is wanted.
+func (s Spec) IsPlaced(service string) bool { return s.Placed != nil && s.Placed(service) }
 
 // Names returns the names of the services, in the order of the config.
 func (s Spec) Names() []string {

@@ -30,7 +30,7 @@ func devModels() string { return strings.Join(topology.Examples(), ", ") + ", el
 type devFlags struct {
 	dev.Session
 	model, file, nodes string
-	verbose            bool
+	verbose, tasks     bool
 }
 
 func newDev(sh *shell) *cobra.Command {
@@ -62,6 +62,7 @@ With -o json, the command prints one JSON object for each change.`,
 	flags.StringVar(&f.model, "model", "", "`model` of the topology: "+devModels()+" (default service-specific)")
 	flags.StringVarP(&f.file, "file", "f", "", "topology `file`, instead of a model; - reads standard input")
 	flags.StringVar(&f.nodes, "nodes", "", "`number` of nodes, or a file that lists them (default: 10 nodes in three regions)")
+	flags.BoolVar(&f.tasks, "tasks", false, "add the background tasks housekeeping and indexing to the model")
 	flags.BoolVar(&f.AllowShortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
 	flags.IntVar(&f.Options.Members, "members", 3, "`number` of members")
 	flags.BoolVar(&f.Once, "once", false, "wait until the topology is applied, print the status, and exit")
@@ -73,6 +74,7 @@ With -o json, the command prints one JSON object for each change.`,
 	flags.BoolVar(&f.verbose, "verbose", false, "write logs to stderr")
 	addDNSFlags(cmd, &f.Options.DNS)
 	exclude(cmd, "model", "file")
+	exclude(cmd, "tasks", "file")
 	cmd.AddCommand(newDevControl(sh, "kill", "Stop a node or a member of `roster dev` suddenly, as in a crash"),
 		newDevControl(sh, "revive", "Restart a node or a member that `roster dev kill` stopped"), newDevLoad(sh))
 	return cmd
@@ -137,8 +139,10 @@ func (f devFlags) topology(in io.Reader, nodes []*v1.Node) (source []byte, name 
 	} else if !ok {
 		return nil, "", fmt.Errorf("--model %s is not known: %s", model, devModels())
 	}
-	if f.nodes != "" && slices.Contains(topology.Models(), model) {
-		source, err = topology.PresetSource(model, nodes, false)
+	if isPreset := slices.Contains(topology.Models(), model); isPreset && (f.nodes != "" || f.tasks) {
+		source, err = topology.PresetOptions{Tasks: f.tasks}.Source(model, nodes, false)
+	} else if f.tasks {
+		return nil, "", fmt.Errorf("--tasks needs one of the models %s", strings.Join(topology.Models(), ", "))
 	}
 	if f.Options.DNS.Listen != "" {
 		source = slices.Concat(source, []byte("dns: {zone: "+devZone+", ttl: 2s}\n"))

@@ -162,7 +162,7 @@ func (sh *shell) confirmMaintenance(ctx context.Context, write *writeFlags, plan
 // hasOutage reports whether a node is not taken because its users have no other one.
 func hasOutage(obstacle *v1.Reason) bool {
 	return slices.ContainsFunc(obstacle.GetDetails(), func(why *v1.Reason) bool {
-		return why.GetCode() == reasons.DataOnNodes || why.GetCode() == reasons.StoreNotServed
+		return slices.Contains([]string{reasons.DataOnNodes, reasons.StoreNotServed, reasons.GoesOnSending}, why.GetCode())
 	})
 }
 

@@ -101,6 +101,8 @@ func (o *offlineFlags) read(sh *shell) (*simulatedCluster, error) {
 	if c.from, _, err = readTopology(sh.in, o.from); err != nil {
 		return nil, err
 	}
+	topology.AddTasks(nodes, c.wanted)
+	topology.AddTasks(nodes, c.from)
 	var serves *v1.Topology
 	if c.from != nil {
 		serves = topology.Effective(c.from)

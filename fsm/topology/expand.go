@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/service"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
@@ -37,6 +38,16 @@ func expandServices(t *v1.Topology, at *strictyaml.Place) {
 	}
 	if len(services) > 0 {
 		t.Services, entries.Items = services, items
+	}
+}
+
+// declareTasks adds an entry for each background task that a pool names. A file needs none, and
+// the stored topology stays valid under every schema.
+func declareTasks(t *v1.Topology) {
+	for _, name := range service.Background() {
+		if slices.Contains(Placed(t), name) && !slices.ContainsFunc(t.GetServices(), func(s *v1.Service) bool { return s.GetName() == name }) {
+			t.Services = append(t.Services, &v1.Service{Name: name})
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/service"
 	"roster/proto/naming"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -108,6 +109,23 @@ func (f *findings) claims(entry *filev1.ListedNode, at path, listsServices bool)
 		f.daemon(claims, group, entry.GetDaemons()[group].GetNames(), at.To("daemons").To(group))
 	}
 	return claims
+}
+
+// AddTasks lets the listed or invented nodes that can run every known service also run the
+// background tasks that a topology places. It changes the nodes.
+func AddTasks(nodes []*v1.Node, t *v1.Topology) {
+	has := func(n *v1.Node, name string) bool {
+		return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetName() == name })
+	}
+	for _, n := range nodes {
+		for _, name := range service.Background() {
+			if slices.Contains(Placed(t), name) && !has(n, name) && !slices.ContainsFunc(KnownServices(), func(known string) bool { return !has(n, known) }) {
+				n.Claims.Services = append(n.Claims.Services, &v1.ServiceClaim{
+					Name: name, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Storage: n.Claims.Services[0].GetStorage(), Task: true,
+				})
+			}
+		}
+	}
 }
 
 func (f *findings) nodeLabels(labels map[string]string, at path) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/service"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -110,6 +111,8 @@ func Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
 type PresetOptions struct {
 	// Submission adds submission to each pool that has smtp-outbound.
 	Submission bool
+	// Tasks adds shared pools for housekeeping and indexing.
+	Tasks bool
 }
 
 // extend returns the pools with the added services.
@@ -140,6 +143,12 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 		return nil, fmt.Errorf("the model %s: %w", model, err)
 	}
 	t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle)}}
+	if o.Tasks {
+		t.Pools = append(t.Pools,
+			&v1.Pool{Name: "chores", Services: []string{service.Housekeeping}, Size: &v1.Pool_Count{Count: 1}, Shared: true},
+			&v1.Pool{Name: "index", Services: []string{service.Indexing}, Size: &v1.Pool_Count{Count: uint32(min(len(nodes), 2))}, Shared: true})
+		declareTasks(t)
+	}
 	return t, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"roster/internal/service"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -44,7 +45,7 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 		}
 	}
 	var parts []string
-	for _, s := range KnownServices() {
+	for _, s := range append(KnownServices(), service.Background()...) {
 		if services[s] > 0 {
 			parts = append(parts, fmt.Sprintf("%s %d", s, services[s]))
 		}
@@ -105,9 +106,8 @@ func writeRegions(comment func(string, ...any), nodes []*v1.Node, assumed bool) 
 func presetSizes(b modelTemplate, t *v1.Topology, nodes []*v1.Node) (sizes []int) {
 	if b.model != geographic {
 		sizes, _ = slotsOf(b.pools, nodes) // Preset has found no shortage.
-		return sizes
 	}
-	return slice.Map(t.GetPools(), func(p *v1.Pool) int { return int(p.GetCount()) })
+	return append(sizes, slice.Map(t.GetPools()[len(sizes):], func(p *v1.Pool) int { return int(p.GetCount()) })...)
 }
 
 // poolLines returns one line for each pool. The keys are aligned in columns, as
@@ -130,6 +130,9 @@ func poolLines(pools []*v1.Pool) []string {
 			size = fmt.Sprintf("weight: %d", s.Weight)
 		default:
 			size = "all: true"
+		}
+		if p.GetShared() {
+			size += ", shared: true"
 		}
 		if regions := p.GetWhere()["region"].GetValues(); len(regions) > 0 {
 			size += fmt.Sprintf(", where: {region: %s}", strictyaml.Quote(regions[0]))

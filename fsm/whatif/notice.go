@@ -8,6 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/topology"
+	"roster/internal/service"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -16,7 +17,7 @@ import (
 // notices returns what an operator should know about a plan but need not consent
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
-	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.withoutDrainIdle(effective))
+	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.withoutDrainIdle(effective))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
 			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", unregistered, c.Nodes))
@@ -80,8 +81,13 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 	for _, service := range slices.Sorted(maps.Keys(runs)) {
 		all := slices.SortedFunc(slices.Values(runs[service]), placement.Compare)
 		also := slice.Filter(all, func(node string) bool { return !wants(node, service) })
-		if len(also) > 0 && slices.Contains(placed, service) {
-			notices = append(notices, reasons.New(reasons.AlsoSends, "service", service, "nodes", reasons.List(also)))
+		for _, own := range []bool{false, true} {
+			some := slice.Filter(also, func(node string) bool {
+				return record.Claim(slice.Find(c.Nodes, (*v1.Node).GetId, node), service).GetTask() == own
+			})
+			if len(some) > 0 && slices.Contains(placed, service) {
+				notices = append(notices, reasons.New(reasons.AlsoSends, "service", service, "nodes", reasons.List(some), "own", reasons.Flag(own)))
+			}
 		}
 		needs := reasons.AlwaysOnNeedsPool
 		if slices.Contains(placed, service) {
@@ -91,6 +97,21 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 			}
 		}
 		notices = append(notices, reasons.New(needs, "service", service, "nodes", reasons.List(all)))
+	}
+	return notices
+}
+
+// fixedTasks returns a notice for each placed background task that some Stalwart runs anyway.
+func (c *Cluster) fixedTasks(effective *v1.Topology) (notices []*v1.Reason) {
+	for _, name := range service.Background() {
+		isOwn := func(n *v1.Node) bool { claim := record.Claim(n, name); return claim != nil && !claim.GetTask() }
+		if !slices.Contains(topology.Placed(effective), name) || slices.ContainsFunc(c.Nodes, isOwn) {
+			continue
+		}
+		fixed := slice.Filter(c.Nodes, func(n *v1.Node) bool { return record.Claim(n, name) == nil && record.HasStalwart(n) })
+		if len(fixed) > 0 {
+			notices = append(notices, reasons.New(reasons.AlsoRunsTask, "service", name, "nodes", reasons.List(slice.Map(fixed, (*v1.Node).GetId))))
+		}
 	}
 	return notices
 }

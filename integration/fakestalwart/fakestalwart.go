@@ -217,7 +217,7 @@ func (p *Process) handleNotice(notice string) {
 		p.queue.paused.Store(kind == "pause")
 		p.queue.notify(p.alive, queueEvent{look: kind == "resume"})
 	case "queue":
-		if p.outbound {
+		if p.outbound && p.config().outbound { // a reload can take the task, but starts no runner
 			p.queue.notify(p.alive, queueEvent{look: true})
 		}
 	}

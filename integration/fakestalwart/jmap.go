@@ -76,6 +76,7 @@ type jmapArguments struct {
 
 	CalculateTotal  bool `json:"calculateTotal"`
 	Position, Limit int
+	Filter          object
 }
 
 func (a jmapArguments) found(user account, ids []string) any {
@@ -130,7 +131,9 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 	case "query":
 		var ids []string
 		for _, entry := range list {
-			ids = append(ids, entry.text("id"))
+			if kind != "x:Task" || taskFits(entry, a.Filter) {
+				ids = append(ids, entry.text("id"))
+			}
 		}
 		return a.found(user, ids), nil
 	}

@@ -53,10 +53,18 @@ func (p *Process) startTasks() {
 
 // addTask stores a task for any process, and wakes this process's runner.
 func (p *Process) addTask(kind string) {
-	if err := edit(p.Store, "tasks", func(o *objects) { o.create("x:Task", object{"@type": kind}) }); err != nil {
+	if err := edit(p.Store, "tasks", func(o *objects) {
+		o.create("x:Task", object{"@type": kind, "status": object{"@type": "Pending", "due": time.Now().UTC().Format(time.RFC3339)}})
+	}); err != nil {
 		p.log("ERROR", "Store error (store.postgresql-error)", "reason", err)
 	}
 	p.newTask.send()
+}
+
+// taskFits reports whether a task fits the filter of a query.
+func taskFits(task, filter object) bool {
+	kind, latest := filter.text("@type"), filter.text("dueIsLessThanOrEqual")
+	return (kind == "" || kind == task.text("@type")) && (latest == "" || task.inner("status").text("due") <= latest)
 }
 
 // runTasks is the task runner. A task of the fake has no effect.

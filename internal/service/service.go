@@ -5,6 +5,16 @@
 // their results must not change under a released schema.
 package service
 
+// The background tasks of a mail server, as services. They are not in the table, because an
+// operator's own service may have such a name.
+const (
+	Indexing     = "indexing"
+	Housekeeping = "housekeeping"
+)
+
+// Background lists them.
+func Background() []string { return []string{Housekeeping, Indexing} }
+
 // Traits describes one service.
 type Traits struct {
 	// Known is false for an operator's own service.

@@ -35,6 +35,8 @@ const (
 	ServiceEnds        = "SERVICE_ENDS"
 	DrainIdleUnknown   = "DRAIN_IDLE_UNKNOWN"
 	AlsoSends          = "ALSO_SENDS"
+	AlsoRunsTask       = "ALSO_RUNS_TASK"
+	GoesOnSending      = "GOES_ON_SENDING"
 	AlwaysOnNeedsFloor = "ALWAYS_ON_NEEDS_FLOOR"
 	AlwaysOnNeedsPool  = "ALWAYS_ON_NEEDS_POOL"
 
@@ -87,8 +89,13 @@ var whatIfTexts = map[string]string{
 	ServiceEnds:          `{{.service}} ends, because no pool has it any more`,
 	DrainIdleUnknown:     `quiet sessions of {{.service}} keep drain_timeout on {{list .nodes}}, whose agents do not know drain_idle; fix: upgrade Roster there, and restart the agent`,
 
-	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} runs whenever the daemon does; ` +
+	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} ` +
+		`{{if .own}}still sends what a node accepts itself, and some retries{{else}}runs whenever the daemon does{{end}}; ` +
 		`docs/concepts/placement.md has the network rule that makes other nodes send it`,
+	AlsoRunsTask: `{{nodes . "also runs" "also run"}} {{.service}}, because the agent there cannot take it from Stalwart; ` +
+		`fix: upgrade that agent, and list {{.service}} in its config`,
+	GoesOnSending: `Stalwart on {{.node}} sends from the shared queue even when it is drained, so a stop may double mail; ` +
+		`fix: let Roster run it with the driver stalwart or systemd, or accept that with --allow-stop`,
 	AlwaysOnNeedsFloor: `{{.service}} delivers the mail for mailboxes too, so its floor cannot be 0 while {{nodes . "runs" "run"}} it; fix: set its floor to at least 1`,
 	AlwaysOnNeedsPool:  `{{.service}} delivers the mail for mailboxes too, so {{nodes . "needs" "need"}} it as long as anything is served there; fix: add it to a pool`,
 

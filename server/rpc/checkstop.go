@@ -127,7 +127,10 @@ func (n *Nodes) checkDrain(ctx context.Context, r *v1.DrainNodeRequest) (*v1.Dra
 	if quorum.GetArgs()["drained"] != "" {
 		response.Notices = slices.Insert(response.GetNotices(), 1, reasons.New(reasons.MembersOnDrained))
 	}
-	if waits := append(floors, stop.Outages(answer.Against)...); len(waits) > 0 {
+	sends := stop.Only(answer.Against, reasons.GoesOnSending) // it holds the stop, and not the drain
+	response.Warnings = append(response.Warnings, sends...)
+	holds := func(why *v1.Reason) bool { return !slices.Contains(sends, why) }
+	if waits := append(floors, slice.Filter(stop.Outages(answer.Against), holds)...); len(waits) > 0 {
 		response.Warnings = append(response.Warnings, reasons.With(reasons.New(reasons.DrainWaits), waits...))
 	}
 	return response, nil

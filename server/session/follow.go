@@ -107,8 +107,9 @@ type common struct {
 	members     []string
 	authorities *storev1.Authorities
 	trust       uint32
-	// storeUsers reads all nodes at its first call.
-	storeUsers func() record.StoreUsers
+	// storeUsers and taskHolders read all nodes at their first call.
+	storeUsers  func() record.StoreUsers
+	taskHolders func() record.TaskHolders
 }
 
 // commonNow returns the common part of the newest state.
@@ -119,6 +120,7 @@ func (h *Hub) commonNow() *common {
 	}
 	next := &common{state: state, freezes: state.Freezes(), members: state.MemberAddresses(), authorities: state.Authorities()}
 	next.storeUsers = sync.OnceValue(func() record.StoreUsers { return record.UsersOfStores(state.Nodes()) })
+	next.taskHolders = sync.OnceValue(func() record.TaskHolders { return record.HoldersOfTasks(state.Nodes()) })
 	if last != nil && last.authorities == next.authorities {
 		next.trust = last.trust
 	} else {

@@ -54,6 +54,7 @@ func (c *agentSession) send(ctx context.Context) error {
 		return problem.New(codes.FailedPrecondition, problem.NodeRemoved, "this agent of node %s was retired for another one; what it runs is left running", c.node)
 	}
 	now := updateOf(state, node, all.freezes)
+	now.placedTasks = record.PlacedTasks(node, all.taskHolders)
 	switch {
 	case node.GetUnconfirmed():
 		// After a restore, the set may lack services that the agent runs. So the agent

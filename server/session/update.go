@@ -25,9 +25,10 @@ func (v version) before(w version) bool {
 // set, such as freezes. The conditions can change while the version stays the same.
 type agentUpdate struct {
 	version
-	observe    bool
-	freezes    []nodeFreeze
-	supersedes *v1.SetVersion
+	observe     bool
+	freezes     []nodeFreeze
+	supersedes  *v1.SetVersion
+	placedTasks []string
 }
 
 func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate {
@@ -44,7 +45,8 @@ func (w agentUpdate) newerThan(sent agentUpdate) bool {
 	if w.version != sent.version {
 		return sent.before(w.version)
 	}
-	return w.observe != sent.observe || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes)
+	return w.observe != sent.observe || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes) ||
+		!slices.Equal(w.placedTasks, sent.placedTasks)
 }
 
 // message returns the set of a node. now is the cluster's time.
@@ -54,6 +56,7 @@ func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
 		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
 		NeedsPool:   node.GetNeedsPool() && node.GetAgentCapability() > 0,
+		PlacedTasks: w.placedTasks,
 	}}}
 }
 

@@ -60,6 +60,8 @@ type login struct {
 	// metricsLocked is when the metrics last asked for a password.
 	metricsLocked atomic.Pointer[time.Time]
 
+	tasks taskState
+
 	mu        sync.Mutex
 	refused   string // the password that was refused last
 	at        time.Time

@@ -9,7 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
+	"roster/internal/service"
+	"roster/proto/english"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
@@ -21,8 +26,7 @@ const (
 	// settleWithin is how long settle waits for the connections of clients, and for an
 	// unknown number of deliveries.
 	settleWithin = 10 * time.Second
-	// deliverWithin is how long it waits for deliveries. Another node repeats a delivery that
-	// was cut, so the mail may arrive twice.
+	// deliverWithin is how long it waits for deliveries and housekeeping.
 	deliverWithin = 2 * time.Minute
 )
 
@@ -71,30 +75,97 @@ func (v v015) relayPorts(ctx context.Context, a api) (ports []uint16, err error)
 	return ports, err
 }
 
-// settle waits, for a limited time, until a process has no SMTP or HTTP connection and no
-// delivery. When Stalwart shuts down, it refuses the messages that it is still receiving.
+// WarnStopCut means that a process was ended before its deliveries or background tasks were done.
+const WarnStopCut = "STALWART_STOP_CUT"
+
+// cutShownFor is how long that warning is reported. Its event stays.
+const cutShownFor = time.Hour
+
+// leftOver is what a process that should end is still busy with.
+type leftOver struct {
+	// busy is true for a client's connection, and if a count is unknown.
+	busy                               bool
+	deliveries, indexing, housekeeping uint32
+}
+
+// limit returns how long a stop waits for it. Indexing gets little time, because its tasks are
+// short: those that stay wait for another node.
+func (l leftOver) limit() time.Duration {
+	switch {
+	case l.deliveries > 0 || l.housekeeping > 0:
+		return deliverWithin
+	case l.busy || l.indexing > 0:
+		return settleWithin
+	}
+	return 0
+}
+
+// risk returns what follows from a stop now, or "".
+func (l leftOver) risk() string {
+	var all []string
+	if l.deliveries > 0 {
+		all = append(all, "it cut "+english.Count(l.deliveries, "outgoing connection")+", whose mail is sent again after 10 minutes and may arrive twice")
+	}
+	if l.housekeeping > 0 {
+		all = append(all, "it may have cut a task of housekeeping, which runs again after an hour")
+	}
+	return strings.Join(all, "; ")
+}
+
+// settle takes the tasks from a process. It then waits, for a limited time, until the process has no
+// SMTP or HTTP connection, delivery or background task. When Stalwart shuts down, it refuses the
+// messages that it is still receiving.
 func (d *Driver) settle(ctx context.Context, p serverProcess) error {
+	if d.switchesTasks(p) {
+		within, cancel := context.WithTimeout(ctx, answerWithin)
+		_ = d.api(p).setTasks(within, p, taskNames()) // else it must wait for a pause in its work
+		cancel()
+	}
+	for tries, began := 0, time.Now(); p.PID == 0 || p.Alive(); tries++ {
+		left := d.leftOver(ctx, p)
+		if time.Since(began) >= left.limit() {
+			if risk := left.risk(); risk != "" && ctx.Err() == nil {
+				d.cut.Store(&v1.Notice{Code: WarnStopCut, HappenTime: timestamppb.Now(),
+					Text: fmt.Sprintf("Stalwart was stopped after a wait of %s: %s", deliverWithin, risk)})
+			}
+			break
+		}
+		if !pause.For(ctx, pause.Doubled(50*time.Millisecond, 500*time.Millisecond, tries)) {
+			break
+		}
+	}
+	return ctx.Err()
+}
+
+func (d *Driver) leftOver(ctx context.Context, p serverProcess) (l leftOver) {
+	ctx, cancel := context.WithTimeout(ctx, observeWithin)
+	defer cancel()
 	var endpoints []*v1.Endpoint
 	for _, s := range d.spec.Services {
 		if p := protocols[s.GetName()]; p == "smtp" || p == "lmtp" || p == "http" {
 			endpoints = append(endpoints, s.GetEndpoints()...)
 		}
 	}
-	for tries, began := 0, time.Now(); p.PID == 0 || p.Alive(); tries++ {
-		open, err := sockets.At(sockets.Established, endpoints)
-		busy := len(open) > 0 && sockets.Held(p.PID, open)
-		within, cancel := context.WithTimeout(ctx, observeWithin)
-		n, err2 := d.deliveries(within, p, d.api(p).gauges(within))
-		cancel()
-		var limit time.Duration
-		if n != nil && *n > 0 {
-			limit = deliverWithin
-		} else if busy || errors.Join(err, err2) != nil {
-			limit = settleWithin
-		}
-		if time.Since(began) >= limit || !pause.For(ctx, pause.Doubled(50*time.Millisecond, 500*time.Millisecond, tries)) {
-			break
+	a := d.api(p)
+	open, err := sockets.At(sockets.Established, endpoints)
+	n, unknown := d.deliveries(ctx, p, a.gauges(ctx))
+	if l.busy = len(open) > 0 && sockets.Held(p.PID, open) || errors.Join(err, unknown) != nil; n != nil {
+		l.deliveries = *n
+	}
+	a.tasks.Lock()
+	lost := a.tasks.lost
+	a.tasks.Unlock()
+	for name, into := range map[string]*uint32{service.Indexing: &l.indexing, service.Housekeeping: &l.housekeeping} {
+		if since, isOff := lost[name]; isOff {
+			*into, _ = a.countTasks(ctx, tasks[name].queued, since) // no task ends without the store
 		}
 	}
-	return ctx.Err()
+	return l
+}
+
+// addCut adds the warning about a recent stop that cut work.
+func (d *Driver) addCut(o *daemon.Observation) {
+	if n := d.cut.Load(); n != nil && time.Since(n.GetHappenTime().AsTime()) < cutShownFor {
+		o.Notices = append(o.Notices, daemon.Notice{Notice: n})
+	}
 }

@@ -36,7 +36,7 @@ var (
 // Around returns a driver for the Stalwart that inner runs. sharedStore says whether other
 // nodes can deliver the mail in its queue.
 func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sharedStore bool) (*Foreign, error) {
-	if err := checkConfig(spec, c); err != nil {
+	if err := checkConfig(spec, c, Facts{}); err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
 	return &Foreign{inner, &Driver{config: c, spec: spec, apis: make(apis), facts: Facts{AlwaysSends: true, SharedStore: sharedStore}}}, nil
@@ -63,7 +63,7 @@ func (f *Foreign) Observe(ctx context.Context) (daemon.Observation, error) {
 	if o.Queued == nil && f.d.facts.SharedStore {
 		o.Queued = new(uint32)
 	}
-	if err == nil && (o.Running || o.Adoptable) {
+	if f.d.addCut(&o); err == nil && (o.Running || o.Adoptable) {
 		p := f.find(o.PID)
 		o.PID = cmp.Or(o.PID, int64(p.PID))
 		f.d.observeProcess(ctx, p, &o)

@@ -68,7 +68,7 @@ func missingListeners(all []listener, services []*v1.ServiceClaim, anyAddress bo
 	all = slices.Clone(all)
 	var made []listener
 	for _, s := range services {
-		if protocols[s.GetName()] == "" && s.GetName() != outbound {
+		if _, isTask := tasks[s.GetName()]; protocols[s.GetName()] == "" && !isTask {
 			return nil, fmt.Errorf("Stalwart does not serve %s: remove the service from this daemon in this agent's config", s.GetName())
 		}
 		for _, e := range s.GetEndpoints() {

@@ -20,9 +20,12 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		return o, err
 	}
 	delete(o.Services, runner)
-	if serves(d.spec.Services, outbound) {
-		o.Services[outbound] = daemon.Service{}
+	for name := range tasks {
+		if serves(d.spec.Services, name) {
+			o.Services[name] = daemon.Service{}
+		}
 	}
+	d.addCut(&o)
 	if o.Queued = nil; d.facts.SharedStore {
 		o.Queued = new(uint32) // all messages are in the shared store, and other nodes can deliver them
 	}
@@ -51,6 +54,9 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 		}
 	}
 	err := errors.Join(d.observeOutbound(within, p, o, metrics), d.observePaths(within, a, *o))
+	if d.facts.hasTasks() {
+		d.observeTasks(within, p, o)
+	}
 	v, unknown := d.versionAt(within, a)
 	if unknown == nil {
 		warnings := v.warnings(within, p, a)

@@ -43,3 +43,14 @@ func AlwaysOn(d *filev1.DaemonConfig) []string {
 	}
 	return []string{outbound}
 }
+
+// Tasks returns the services that the Stalwart of a daemon can give up and regain as tasks of its role.
+func Tasks(d *filev1.DaemonConfig) []string {
+	if d.GetDriver() != driverName {
+		return nil
+	}
+	if facts, err := ReadFacts(d.GetStalwart().GetConfig()); err != nil || !facts.hasTasks() {
+		return nil
+	}
+	return taskNames()
+}

@@ -15,7 +15,8 @@
 // changes only those that it created.
 //
 // Outbound SMTP is a queue runner without a port. In 0.15 the driver turns it on or off
-// for each node. Version 0.16 cannot do that, so outbound SMTP is always on; see Facts.
+// for each node. In 0.16 it is a task of the process's own role, as are indexing and
+// housekeeping. A process starts with all tasks, and loses some by a reload.
 //
 // Around gives the check and the counts to a Stalwart that another driver runs.
 //
@@ -87,6 +88,8 @@ type Driver struct {
 	blocked  bool
 	// taken is another node's claim to this node's id, or nil.
 	taken *nodeTakenError
+	// cut is the notice about the last stop that cut work, or nil.
+	cut atomic.Pointer[v1.Notice]
 }
 
 var (
@@ -112,17 +115,16 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	}
 	err = errors.Join(err, d.findUser())
 	if err == nil {
-		err = checkConfig(spec, c)
+		err = checkConfig(spec, c, facts)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
-	// Hide outbound SMTP from package process, because switching it needs no new process.
-	// The placeholder service (see runner) keeps the process running if only outbound SMTP
-	// is wanted.
+	// Hide the tasks from package process, because switching them needs no new process.
+	// The placeholder service (see runner) keeps the process running if only tasks are wanted.
 	all := spec
 	all.Services = append(slices.Clone(spec.Services), &v1.ServiceClaim{Name: runner})
-	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { return s.GetName() == outbound })
+	all.Services = slices.DeleteFunc(all.Services, func(s *v1.ServiceClaim) bool { _, isTask := tasks[s.GetName()]; return isTask })
 	d.process, err = process.New(all, process.Command{
 		ProcessConfig: &filev1.ProcessConfig{Argv: []string{c.GetProgram()}, Env: c.GetEnv()}, Overlap: d.overlap, Arguments: d.arguments,
 		Settle: func(ctx context.Context, i process.Instance) error { return d.settle(ctx, serverProcess{i.ID}) },
@@ -132,7 +134,12 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 
 // checkConfig returns an error for a password file that cannot be read, and for services that
 // Stalwart does not have.
-func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig) error {
+func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig, facts Facts) error {
+	for _, s := range spec.Services {
+		if len(tasks[s.GetName()].queued) > 0 && (!facts.hasTasks() || len(s.GetEndpoints()) > 0) {
+			return fmt.Errorf("%s needs `driver: stalwart`, Stalwart 0.16 and a shared store, and has no endpoints: correct or remove the service in this agent's config", s.GetName())
+		}
+	}
 	_, err := readPassword(c.GetPasswordFile())
 	if err == nil {
 		_, err = missingListeners(nil, spec.Services, false)
@@ -172,9 +179,10 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	d.mu.Unlock()
 
 	all := maps.Clone(want)
-	if manages {
-		delete(all, outbound)
-	}
+	maps.DeleteFunc(all, func(name string, _ daemon.Mode) bool {
+		_, isTask := tasks[name]
+		return isTask && serves(d.spec.Services, name)
+	})
 	if want.Runs() {
 		all[runner] = daemon.Open
 	}
@@ -201,7 +209,10 @@ func (d *Driver) adjust(ctx context.Context) error {
 	if taken := (*nodeTakenError)(nil); errors.As(err, &taken) {
 		return fmt.Errorf("daemon %s: %w", d.spec.Name, err)
 	}
-	return errors.Join(err, d.switchOutbound(ctx), d.switchPaths(ctx))
+	d.mu.Lock()
+	want := d.want
+	d.mu.Unlock()
+	return errors.Join(err, d.switchTasks(ctx, want), d.switchOutbound(ctx), d.switchPaths(ctx))
 }
 
 // switchPaths applies the wanted modes of JMAP and WebDAV if they share a port.
@@ -215,7 +226,7 @@ func (d *Driver) switchPaths(ctx context.Context) error {
 	return nil
 }
 
-// switchOutbound starts or stops outbound SMTP according to the wanted set. Only 0.15 can do that.
+// switchOutbound starts or stops outbound SMTP according to the wanted set, in 0.15.
 func (d *Driver) switchOutbound(ctx context.Context) error {
 	on := d.sends.Load()
 	if !serves(d.spec.Services, outbound) || d.facts.AlwaysSends {

@@ -14,7 +14,7 @@ import (
 // process names its role.
 type v016 struct{ *Driver }
 
-// outboundTask is a task that every role must have. A process without it stops
+// outboundTask is a task that every process must start with. One without it stops
 // accepting mail after exactly 1,024 messages, and probes do not notice that.
 const outboundTask = "outboundMta"
 
@@ -31,7 +31,7 @@ func (v v016) claimNode(context.Context, api) error { return nil }
 const blockedTestInterval = time.Hour
 
 // blocked reports whether the process has stopped accepting mail. It skips processes that
-// this driver started, because they have a role with outboundMta. The only certain test that
+// this driver started, because they began with outboundMta. The only certain test that
 // sends no mail is a reload of the settings: a blocked process does not answer it.
 func (v v016) blocked(ctx context.Context, a api) (is bool, detail string, err error) {
 	p := v.currentProcess(ctx)
@@ -40,7 +40,7 @@ func (v v016) blocked(ctx context.Context, a api) (is bool, detail string, err e
 		return false, "", nil
 	}
 	role, err := a.role(ctx, name)
-	if err != nil || role == nil || role.sendsMail() {
+	if err != nil || role == nil || role.performs(outboundTask) {
 		return false, "", err
 	}
 	v.mu.Lock()

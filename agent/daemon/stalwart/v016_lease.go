@@ -89,6 +89,7 @@ func (v v016) warnings(ctx context.Context, p serverProcess, a api) map[string]e
 	if err := v.headerMismatch(ctx, a); err != nil {
 		found[WarnProxyHeader] = err
 	}
+	found[WarnTasksWait] = a.overdueTasks(ctx)
 	if !v.facts.SharedStore || p.Program() == "" { // without access to the process, its host name is unknown
 		return found
 	}

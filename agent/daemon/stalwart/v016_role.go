@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,21 +17,21 @@ import (
 // managementListener begins the names of the listeners for management.
 const managementListener = "roster-management-"
 
-// sharedRole calls v.role with retries. Nodes that start at the same time try to create
+// prepareRole calls v.role with retries. Nodes that start at the same time try to create
 // the same objects, and Stalwart refuses a duplicate name. The next attempt finds the
 // objects that the other node created.
-func (v v016) sharedRole(ctx context.Context, a api, i process.Instance) (name string, err error) {
+func (v v016) prepareRole(ctx context.Context, a api, host string, i process.Instance) (name string, err error) {
 	for tries := range 10 {
-		if name, err = v.role(ctx, a, i); err == nil || !pause.For(ctx, pause.Doubled(20*time.Millisecond, time.Second, tries)) {
+		if name, err = v.role(ctx, a, host, i); err == nil || !pause.For(ctx, pause.Doubled(20*time.Millisecond, time.Second, tries)) {
 			break
 		}
 	}
 	return name, err
 }
 
-// role creates the role of a process and the listeners that it refers to, and
-// returns the role's name.
-func (v v016) role(ctx context.Context, a api, i process.Instance) (string, error) {
+// role gives a process a role of its own with all tasks, creates the listeners that it refers to,
+// and returns the role's name.
+func (v v016) role(ctx context.Context, a api, host string, i process.Instance) (string, error) {
 	all, err := a.listeners(ctx)
 	if err != nil {
 		return "", err
@@ -77,27 +76,16 @@ func (v v016) role(ctx context.Context, a api, i process.Instance) (string, erro
 	for _, l := range closedListeners(all, v.spec.Services, i.Services) {
 		ids[l.id] = true
 	}
-	name := "roster-" + i.Name
-	for _, s := range v.spec.Services {
-		if len(s.GetEndpoints()) > 0 && !slices.Contains(i.Services, s.GetName()) {
-			name += "-without-" + s.GetName()
-		}
+	name := ownRole(host)
+	want := object{"description": roleInForce, "tasks": roleTasks(nil), "listeners": object{"@type": "DisableSome", "listenerIds": ids}}
+	old, err := a.rolesNamed(ctx, name)
+	if err == nil && len(old) > 0 {
+		return name, a.change(ctx, "x:ClusterRole", old[0].text("id"), want)
 	}
-	want := object{"name": name, "tasks": map[string]any{"@type": "EnableAll"},
-		"listeners": map[string]any{"@type": "DisableSome", "listenerIds": map[string]any(ids)}}
-	role, err := a.role(ctx, name)
-	if err == nil && role == nil {
-		if _, err = a.create(ctx, "x:ClusterRole", want); err == nil {
-			role, err = a.role(ctx, name)
-		}
+	if want["name"] = name; err == nil {
+		_, err = a.create(ctx, "x:ClusterRole", want)
 	}
-	if err != nil {
-		return "", err
-	}
-	if role == nil || !role.sendsMail() || !reflect.DeepEqual(role.inner("listeners").inner("listenerIds"), ids) {
-		return "", fmt.Errorf("Stalwart's role %s does not match this node: give the services of all nodes the same ports, or remove the role so that the agent creates it again", name)
-	}
-	return name, nil
+	return name, err
 }
 
 // distrustProxies gives the listeners for management a trusted network that matches nothing, if
@@ -159,10 +147,16 @@ func (a api) role(ctx context.Context, name string) (object, error) {
 	return nil, err
 }
 
-// sendsMail reports whether a role has the task outboundMta.
-func (o object) sendsMail() bool {
+// rolesNamed is like role, for a cluster with any number of roles. It returns at most one.
+func (a api) rolesNamed(ctx context.Context, name string) ([]object, error) {
+	roles, err := a.all(ctx, "x:ClusterRole", "name", "description", "tasks", "listeners")
+	return slices.DeleteFunc(roles, func(o object) bool { return o.text("name") != name }), err
+}
+
+// performs reports whether a role has a task.
+func (o object) performs(task string) bool {
 	tasks := o.inner("tasks")
-	named := tasks.inner("taskTypes").has(outboundTask)
+	named := tasks.inner("taskTypes").has(task)
 	switch tasks.text("@type") {
 	case "EnableAll":
 		return true

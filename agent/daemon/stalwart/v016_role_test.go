@@ -27,13 +27,17 @@ func TestNodesThatBeginTogetherShareTheirObjects(t *testing.T) {
 		}
 		method := strings.Trim(string(asked.Calls[0][0]), `"`)
 		var arguments struct {
-			Create map[string]object `json:"create"`
+			Create   map[string]object `json:"create"`
+			Position int
 		}
 		if err := json.Unmarshal(asked.Calls[0][1], &arguments); err != nil {
 			t.Error(err)
 		}
 		kind := strings.Split(method, "/")[0]
 		answer := object{"list": made[kind]}
+		if strings.HasSuffix(method, "/query") && arguments.Position < len(made[kind]) {
+			answer = object{"ids": []string{"0"}}
+		}
 		if o := arguments.Create["n"]; o != nil {
 			o["id"] = strconv.Itoa(len(made[kind]))
 			made[kind] = append(made[kind], o)
@@ -51,9 +55,9 @@ func TestNodesThatBeginTogetherShareTheirObjects(t *testing.T) {
 		services = append(services, &v1.ServiceClaim{Name: name, Endpoints: []*v1.Endpoint{{Host: "127.0.0.1", Port: uint32(1000 + i)}}})
 	}
 	v := v016{&Driver{spec: daemon.Spec{Services: services}}}
-	role, err := v.sharedRole(t.Context(), api{server.URL, &login{user: "admin", passwordFile: file}},
+	role, err := v.prepareRole(t.Context(), api{server.URL, &login{user: "admin", passwordFile: file}}, "mail-1.example.test",
 		process.Instance{Name: "a", Services: []string{"imap", "smtp-inbound", "submission"}})
-	if err != nil || role != "roster-a" {
+	if err != nil || role != "roster-mail-1.example.test" {
 		t.Fatalf("the role is %q: %v", role, err)
 	}
 	if len(made["x:NetworkListener"]) != 5 || len(made["x:ClusterRole"]) != 1 {

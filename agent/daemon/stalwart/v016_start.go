@@ -48,7 +48,7 @@ func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []st
 	ctx, cancel := context.WithTimeout(ctx, prepareWithin)
 	defer cancel()
 	prepare := func(a api) error {
-		role, err := v.sharedRole(ctx, a, i)
+		role, err := v.prepareRole(ctx, a, host, i)
 		if err != nil {
 			return err
 		}

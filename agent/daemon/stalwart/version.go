@@ -17,10 +17,9 @@ import (
 
 // Facts are the properties of Stalwart's config that decide how it can run.
 type Facts struct {
-	// AlwaysSends is true if outbound SMTP runs whenever Stalwart runs. It is true if no
-	// other node can read the queue, and always for 0.16. That version can stop outbound
-	// SMTP only on all nodes together, and a process that never sends stops accepting mail
-	// after 1,024 messages.
+	// AlwaysSends is true if Stalwart may send mail whenever it runs. It is true if no other
+	// node can read the queue, and always for 0.16: without the task, that version still
+	// sends what it accepts itself.
 	AlwaysSends bool
 	// SharedStore is true if several processes can use the store at the same
 	// time.
@@ -30,6 +29,9 @@ type Facts struct {
 	// ownPaths is true if the operator's config already has rules for HTTP paths.
 	ownPaths bool
 }
+
+// hasTasks reports whether a process can leave sending and background tasks to others, by its role.
+func (f Facts) hasTasks() bool { return f.is016 && f.SharedStore }
 
 // Series returns the series of Stalwart that can read the config.
 func (f Facts) Series() string {

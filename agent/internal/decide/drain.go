@@ -47,6 +47,9 @@ const (
 // drain returns the next step for a service that is draining.
 func (d Daemon) drain(s Service) Choice {
 	if s.Drain.Ends.IsZero() || d.Now.Before(s.Drain.Closes) {
+		if s.Claim.GetTask() && !s.Drain.Ends.IsZero() { // no balancer must notice it first
+			return Choice{Mode: daemon.Closed, Drains: true}
+		}
 		return Choice{Mode: s.Is.Mode, Drains: true}
 	}
 	over := s.Is.Sessions != nil && *s.Is.Sessions == 0 || !d.Now.Before(s.Drain.Ends) || s.State == drained && !s.Drain.LeftToStop

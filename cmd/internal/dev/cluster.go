@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"roster/fsm/placement"
+	"roster/fsm/topology"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -35,6 +36,7 @@ func Start(ctx context.Context, o Options, top *v1.Topology) (*Cluster, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
+	topology.AddTasks(o.Nodes, top)
 	c := &Cluster{options: o, services: servicesOf(top), ports: newPorts()}
 	// The cluster does not end with ctx, so that Close can end its parts in the
 	// right order.

@@ -14,6 +14,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
 	"roster/fsm/topology"
+	"roster/internal/service"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -67,9 +68,13 @@ func (c *Cluster) newNodes() error {
 func (c *Cluster) daemons(services []*v1.ServiceClaim) ([]*filev1.DaemonConfig, error) {
 	var daemons []*filev1.DaemonConfig
 	for _, s := range services {
-		port, err := c.ports.take()
-		if err != nil {
-			return nil, err
+		config := &filev1.ServiceConfig{Name: s.GetName()}
+		if !slices.Contains(service.Background(), s.GetName()) {
+			port, err := c.ports.take()
+			if err != nil {
+				return nil, err
+			}
+			config.Endpoints = []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: uint32(port), Path: httpPaths[s.GetName()]}}
 		}
 		name, mode := s.GetDaemon(), s.GetChangeMode()
 		switch {
@@ -83,9 +88,7 @@ func (c *Cluster) daemons(services []*v1.ServiceClaim) ([]*filev1.DaemonConfig, 
 			d = &filev1.DaemonConfig{Name: name, Driver: agent.DriverBuiltin, ChangeMode: mode}
 			daemons = append(daemons, d)
 		}
-		d.Services = append(d.Services, &filev1.ServiceConfig{
-			Name: s.GetName(), Endpoints: []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: uint32(port), Path: httpPaths[s.GetName()]}},
-		})
+		d.Services = append(d.Services, config)
 	}
 	return daemons, nil
 }
@@ -116,8 +119,8 @@ func (c *Cluster) startNode(n *node) error {
 	for _, d := range n.daemons {
 		spec := daemon.Spec{Name: d.GetName()}
 		for _, s := range d.GetServices() {
-			e := s.GetEndpoints()[0]
-			spec.Services = append(spec.Services, &v1.ServiceClaim{Name: s.GetName(), ChangeMode: d.GetChangeMode(), Endpoints: []*v1.Endpoint{{Host: e.GetHost(), Port: e.GetPort()}}})
+			endpoints := slice.Map(s.GetEndpoints(), func(e *filev1.EndpointConfig) *v1.Endpoint { return &v1.Endpoint{Host: e.GetHost(), Port: e.GetPort()} })
+			spec.Services = append(spec.Services, &v1.ServiceClaim{Name: s.GetName(), ChangeMode: d.GetChangeMode(), Endpoints: endpoints})
 		}
 		servers, err := builtin.New(spec)
 		if err != nil {

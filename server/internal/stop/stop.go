@@ -89,6 +89,9 @@ func (s Site) Check(q Question) (Answer, error) {
 		if used := record.InUse(n); !used.None() {
 			a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
 		}
+		if record.GoesOnSending(n) {
+			a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
+		}
 		if maintenance.MayRunOn(s.Maintenance, n) {
 			a.Warnings = append(a.Warnings, reasons.New(reasons.CommandMayRun, "actor", s.Maintenance.GetActor(), "granted", n.GetId()))
 		}
@@ -129,9 +132,9 @@ func (s Site) warnings(then []*v1.Node, ids []string) []*v1.Reason {
 	return scale.StopWarnings(s.Cluster.Topology, s.Cluster.Nodes, then, s.Figures, ids)
 }
 
-// Outages returns those reasons for which users would have no node, or a sick one.
+// Outages returns those reasons for which users would have no node, or a sick one, or might get mail twice.
 func Outages(all []*v1.Reason) []*v1.Reason {
-	return Only(all, reasons.DataOnNodes, reasons.StoreNotServed, reasons.LastNodeInDNS, reasons.SickNodesNeedIt)
+	return Only(all, reasons.DataOnNodes, reasons.StoreNotServed, reasons.LastNodeInDNS, reasons.SickNodesNeedIt, reasons.GoesOnSending)
 }
 
 // Floors returns those reasons for which a floor would be broken.

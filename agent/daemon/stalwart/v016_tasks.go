@@ -1,0 +1,210 @@
+package stalwart
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/internal/service"
+)
+
+// Warnings about tasks.
+const (
+	// WarnTasksFixed means that a process runs tasks that its node does not have.
+	WarnTasksFixed = "STALWART_TASKS_FIXED"
+	// WarnTasksWait means that a background task is long overdue.
+	WarnTasksWait = "STALWART_TASKS_WAIT"
+)
+
+// task is a service without a port that a process of 0.16 can lose and regain by a reload.
+type task struct {
+	// ofRole are the tasks of Stalwart's role that belong to it.
+	ofRole []string
+	// queued are the types of its entries in Stalwart's queue of background tasks.
+	queued []string
+}
+
+var tasks = map[string]task{
+	outbound:         {ofRole: []string{outboundTask}},
+	service.Indexing: {[]string{"searchIndexing"}, []string{"IndexDocument", "UnindexDocument", "IndexTrace"}},
+	service.Housekeeping: {
+		[]string{"storeMaintenance", "accountMaintenance", "taskScheduler", "spamClassifierTraining"},
+		[]string{"StoreMaintenance", "AccountMaintenance", "TenantMaintenance", "DestroyAccount", "SpamFilterMaintenance"},
+	},
+}
+
+func taskNames() []string { return slices.Sorted(maps.Keys(tasks)) }
+
+// tasksOff returns the tasks that a process must not run. One that is placed on no node runs on all.
+func tasksOff(want daemon.Set, placed func(string) bool) []string {
+	return slices.DeleteFunc(taskNames(), func(name string) bool {
+		return want[name] == daemon.Open || want[name] == daemon.Absent && want[daemon.Idle] == daemon.Absent && !placed(name)
+	})
+}
+
+// roleTasks returns the property `tasks` of a role without some tasks.
+func roleTasks(off []string) object {
+	if len(off) == 0 {
+		return object{"@type": "EnableAll"}
+	}
+	types := make(object)
+	for _, name := range off {
+		for _, one := range tasks[name].ofRole {
+			types[one] = true
+		}
+	}
+	return object{"@type": "DisableSome", "taskTypes": types}
+}
+
+// The descriptions of a process's role. The second one says that a reload must follow.
+const (
+	roleInForce  = "Roster's agent sets this role."
+	roleChanging = "Roster's agent is changing this role."
+)
+
+// ownRole returns the name of the role that only the process with a host name has.
+func ownRole(hostname string) string { return "roster-" + hostname }
+
+// switchesTasks reports whether a process has a role of its own, and others can do its work.
+func (d *Driver) switchesTasks(p serverProcess) bool {
+	return d.facts.hasTasks() && p.PID != 0 && p.Environment(roleVariable) == ownRole(p.hostname())
+}
+
+// taskState is what the driver knows about the tasks of one process.
+type taskState struct {
+	sync.Mutex
+	roleID string
+	// lost has the tasks that are off, each with a time after which the process began none.
+	lost map[string]time.Time
+	// failure is why the last change failed, at failedAt.
+	failure  error
+	failedAt time.Time
+	// overdue is the number of tasks that had waited too long at overdueAt.
+	overdue   uint32
+	overdueAt time.Time
+}
+
+// readTasks returns the tasks that a process has lost. sure is false while its role differs from
+// what a finished change has written. After an error, lost is the last known answer.
+func (a api) readTasks(ctx context.Context, p serverProcess) (lost map[string]time.Time, sure bool, err error) {
+	s := &a.tasks
+	s.Lock()
+	defer s.Unlock()
+	var found []object
+	if s.roleID != "" {
+		found, err = a.list(ctx, "x:ClusterRole", s.roleID)
+	}
+	if err == nil && len(found) == 0 {
+		found, err = a.rolesNamed(ctx, ownRole(p.hostname()))
+	}
+	if err == nil && len(found) == 0 {
+		err = fmt.Errorf("Stalwart's role %s was deleted", ownRole(p.hostname()))
+	}
+	if err != nil {
+		return s.lost, false, err
+	}
+	role := found[0]
+	if s.roleID = role.text("id"); role.text("description") != roleInForce {
+		return s.lost, false, nil
+	}
+	lost, sure = make(map[string]time.Time), true
+	for name, t := range tasks {
+		has := len(slices.DeleteFunc(slices.Clone(t.ofRole), func(one string) bool { return !role.performs(one) }))
+		if sure = sure && (has == 0 || has == len(t.ofRole)); has < len(t.ofRole) {
+			if lost[name] = s.lost[name]; lost[name].IsZero() {
+				lost[name] = time.Now()
+			}
+		}
+	}
+	s.lost = lost
+	return lost, sure, nil
+}
+
+// setTasks makes a process run all tasks but off. A reload reaches all nodes, so it happens only
+// for a change.
+func (a api) setTasks(ctx context.Context, p serverProcess, off []string) error {
+	lost, sure, err := a.readTasks(ctx, p)
+	if err == nil && (!sure || !slices.Equal(slices.Sorted(maps.Keys(lost)), off)) {
+		a.tasks.Lock()
+		id := a.tasks.roleID
+		a.tasks.Unlock()
+		if err = a.change(ctx, "x:ClusterRole", id, object{"tasks": roleTasks(off), "description": roleChanging}); err == nil {
+			err = a.applySettings(ctx)
+		}
+		if err == nil {
+			err = a.change(ctx, "x:ClusterRole", id, object{"description": roleInForce})
+		}
+		if err == nil {
+			_, _, err = a.readTasks(ctx, p)
+		}
+	}
+	a.tasks.Lock()
+	defer a.tasks.Unlock()
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		a.tasks.failure, a.tasks.failedAt = err, time.Now()
+	}
+	return err
+}
+
+// switchTasks applies the wanted set to the tasks. Only a wanted task that stays off is an error:
+// one that stays on must not make the node's other services fail. Observe warns of it.
+func (d *Driver) switchTasks(ctx context.Context, want daemon.Set) error {
+	if !d.switchesTasks(d.currentProcess(ctx)) || !d.awaitAPI(ctx) {
+		return nil
+	}
+	p := d.currentProcess(ctx)
+	a := d.api(p)
+	err := a.setTasks(ctx, p, tasksOff(want, d.spec.IsPlaced))
+	a.tasks.Lock()
+	defer a.tasks.Unlock()
+	for name := range a.tasks.lost {
+		if err != nil && want[name] == daemon.Open {
+			return fmt.Errorf("daemon %s: start %s: %w", d.spec.Name, name, err)
+		}
+	}
+	return nil
+}
+
+// retryTasksAfter is the pause before a failed change of the tasks is repeated.
+const retryTasksAfter = 30 * time.Second
+
+// observeTasks sets the mode of each task, and counts the background tasks that may still run.
+func (d *Driver) observeTasks(ctx context.Context, p serverProcess, o *daemon.Observation) {
+	d.mu.Lock()
+	want := d.want
+	d.mu.Unlock()
+	a, off := d.api(p), tasksOff(want, d.spec.IsPlaced)
+	var lost map[string]time.Time
+	if d.switchesTasks(p) {
+		now, sure, err := a.readTasks(ctx, p)
+		differs := !sure || !slices.Equal(slices.Sorted(maps.Keys(now)), off)
+		a.tasks.Lock()
+		if lost = now; differs && err == nil && a.tasks.failure != nil {
+			o.AddAdvice(WarnTasksFixed, fmt.Errorf("Stalwart's tasks cannot be changed: %w", a.tasks.failure))
+		}
+		o.Unfinished = o.Unfinished || differs && err == nil && (a.tasks.failure == nil || time.Since(a.tasks.failedAt) > retryTasksAfter)
+		a.tasks.Unlock()
+	} else if want != nil && len(off) > 0 && o.Running {
+		o.AddAdvice(WarnTasksFixed, errors.New("this process of Stalwart has no role of its own, so it sends mail and runs all background tasks, "+
+			"whatever the topology says; fix: replace it with `roster maintenance run`"))
+	}
+	for name, t := range tasks {
+		s, claimed := o.Services[name]
+		since, isOff := lost[name]
+		if !claimed {
+			continue
+		}
+		s.Mode = d.mode(name, !isOff)
+		if len(t.queued) > 0 && want[name] == daemon.Closed {
+			if n, err := a.countTasks(ctx, t.queued, since); err == nil {
+				s.Sessions = &n
+			}
+		}
+		o.Services[name] = s
+	}
+}
