@@ -110,7 +110,9 @@ func (v View) recent() []*v1.Node {
 		at = v.SafeMode.GetStartTime().AsTime()
 	}
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n *v1.Node) bool {
-		if record.Drained(n) || n.GetNeedsPool() && len(record.UnplacedServices(n)) == len(n.GetAssignments()) {
+		// The last report of a drained node may still have sessions, if its host went off first.
+		drained := n.GetSettings().GetDrain() != nil && len(n.GetAssignments()) == 0
+		if drained || n.GetNeedsPool() && len(record.UnplacedServices(n)) == len(n.GetAssignments()) {
 			return true
 		}
 		if v.Silent(n.GetId()) {

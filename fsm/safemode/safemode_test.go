@@ -314,7 +314,11 @@ func TestSafeModeNamesTheNodesWhoseChecksFailApartFromTheSilent(t *testing.T) {
 
 func TestNodesWithoutClientsDoNotCount(t *testing.T) {
 	for name, change := range map[string]func(*v1.Node){
-		"drained":  func(n *v1.Node) { n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{}} },
+		"drained": func(n *v1.Node) { n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{}} },
+		"drained, with an old report": func(n *v1.Node) {
+			n.Settings = &v1.NodeSettings{Drain: &v1.NodeDrain{}}
+			n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_DRAINING, Sessions: new(uint32(3))}}
+		},
 		"unplaced": func(n *v1.Node) { n.NeedsPool, n.Mode = true, v1.AgentMode_AGENT_MODE_OBSERVE },
 	} {
 		t.Run(name, func(t *testing.T) {
