@@ -14,6 +14,10 @@ import (
 type clientState struct {
 	// last has the last attempt of each client.
 	last map[Client]Attempt
+	// removed is when a node last lost a service that the operator had taken out of the topology.
+	removed map[string]time.Time
+	// header is when each host last needed a PROXY header.
+	header map[string]time.Time
 }
 
 // String names the client for people.
@@ -28,6 +32,11 @@ const slowestPath = 4 * time.Second
 func (c *checker) clients() {
 	attempts := map[Client]Attempt{}
 	c.failing = nil
+	for node, h := range c.look.Hosts {
+		if h.Claim == "proxy" {
+			c.header[node] = c.now
+		}
+	}
 	for _, a := range c.look.Attempts {
 		if c.givenUp(a.Client) {
 			continue
@@ -65,7 +74,8 @@ func (c *checker) planned(before, a Attempt) {
 		c.tally[RuleClients]++
 	}
 	was, is := c.before.Failing(before), c.look.Failing(a)
-	if is <= was || c.outage([]string{a.Store}) || c.h.DrainDelay < slowestPath && c.now.Sub(c.taken[a.Service]) < slowestPath+slack { // the operator has chosen that
+	tooSoon := c.h.DrainDelay < slowestPath && c.now.Sub(c.taken[a.Service]) < slowestPath+slack
+	if is <= was || c.outage([]string{a.Store}) || tooSoon || c.now.Sub(c.removed[a.Service]) < c.h.DrainDelay+slack { // the operator has chosen that
 		return
 	}
 	report := func(cause string) {
@@ -220,9 +230,10 @@ func (c *checker) lacksName(client Client) bool {
 }
 
 // anyUsable is like anyWorks, but without the nodes that need a PROXY header which the path may not send.
+// A path learns late that a node no longer needs one.
 func (c *checker) anyUsable(client Client) bool {
-	return c.anyHost(client, func(node string, h Host) bool {
-		return c.working(client, node) && (h.Claim != "proxy" || client.Path != DNS && client.Path != Nginx)
+	return c.anyHost(client, func(node string, _ Host) bool {
+		return c.working(client, node) && (c.now.Sub(c.header[node]) > slowestPath || client.Path != DNS && client.Path != Nginx)
 	})
 }
 
