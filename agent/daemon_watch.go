@@ -35,6 +35,8 @@ type daemonWatch struct {
 	permit       *versions.Permit
 	configSeries string
 	refused      bool
+	// otherSeries is not nil while the program on disk has another series than the running one.
+	otherSeries error
 	// queue is nil unless the daemon has a queue on this host.
 	queue *queue.Keeper
 }
@@ -160,7 +162,8 @@ func (w *daemonWatch) look(ctx context.Context, seen daemon.Observation) (permit
 	if w.permit == nil {
 		return false
 	}
-	if is.GetRunning() {
+	if w.otherSeries = nil; is.GetRunning() {
+		w.otherSeries = versions.OtherSeries(is.GetVersion(), is.GetDiskVersion())
 		w.permit.Runs(versions.Series(is.GetVersion()), w.configSeries)
 	} else if !seen.Unfinished {
 		w.permit.Stopped(versions.Series(is.GetDiskVersion()))

@@ -15,6 +15,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
+	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/measure"
 	"roster/agent/probe"
 	"roster/proto/hostport"
@@ -42,8 +43,11 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	lacksRights := !a.observes() && (a.observer || unitRunsAsObserver(ctx))
 	for _, d := range cfg.Daemons {
 		spec := a.specOf(d, dir, "check")
-		if d.GetDriver() == DriverProcess {
-			copyRecord(a.specOf(d, filepath.Join(cfg.Dir, "daemons"), ""), spec)
+		switch own := a.specOf(d, filepath.Join(cfg.Dir, "daemons"), ""); d.GetDriver() {
+		case DriverProcess:
+			copyRecord(own, spec)
+		case DriverStalwart:
+			copyFile(own, spec, stalwart.InheritedFile)
 		}
 		one, err := a.inspect(ctx, d, spec)
 		if err != nil {
@@ -63,6 +67,13 @@ func copyRecord(from, to daemon.Spec) {
 	var record json.RawMessage
 	if (command.Runner{Spec: from}).ReadRecord(&record) == nil && record != nil && os.MkdirAll(to.Dir, 0o700) == nil {
 		_ = command.Runner{Spec: to}.WriteRecord(record)
+	}
+}
+
+// copyFile copies a file in the folder of a daemon, if it can be read.
+func copyFile(from, to daemon.Spec, name string) {
+	if text, err := os.ReadFile(filepath.Join(from.Dir, name)); err == nil && os.MkdirAll(to.Dir, 0o700) == nil {
+		_ = os.WriteFile(filepath.Join(to.Dir, name), text, 0o600)
 	}
 }
 

@@ -41,6 +41,7 @@ func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
 		if w.watch.look(ctx, seen) && w.retry.Why != "" {
 			w.retry.reset() // the start was refused for lack of a permit
 		}
+		seen.AddStartFault(w.watch.otherSeries)
 	}
 	d := decide.Daemon{
 		Task: t, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.a.observes(), Unmanaged: w.unmanaged.set,

@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"fmt"
+
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,5 +33,17 @@ func (o *Observation) AddWarning(code string, err error) {
 func (o *Observation) AddAdvice(code string, err error) {
 	if err != nil {
 		o.Notices = append(o.Notices, Notice{Notice: &v1.Notice{Code: code, Text: err.Error(), Advice: true}})
+	}
+}
+
+// WarnCannotStart is the code of the warning that a condition of the daemon's start is not met.
+const WarnCannotStart = "CANNOT_START"
+
+// AddStartFault records why a new process would not start. A driver calls it whether or not the
+// daemon runs, so that the fault is known before a crash or a failover needs that process. It
+// does nothing if err is nil.
+func (o *Observation) AddStartFault(err error) {
+	if err != nil {
+		o.AddWarning(WarnCannotStart, fmt.Errorf("the next start of its daemon would fail: %w", err))
 	}
 }

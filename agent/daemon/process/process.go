@@ -57,6 +57,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	if i := d.Serving(); i != nil && o.Running && o.Detail == "" && !slices.Equal(i.Argv, d.runner.command.Argv) {
 		o.Detail = "it runs with the command of an earlier config until it is started again"
 	}
+	o.AddStartFault(d.runner.startFault())
 	return o, err
 }
 

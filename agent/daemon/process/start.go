@@ -21,12 +21,19 @@ const startScript = `read -r word <&3 && [ "$word" = go ] || exit 125
 exec 3<&-
 exec "$@"`
 
-// Start runs the Prepare commands and starts a process.
-func (r *runner) Start(ctx context.Context, i Instance, save func(Instance) error) error {
-	// Report a missing program now. Otherwise the error would only be in the
-	// log.
+// startFault returns an error if the daemon's program is missing. Otherwise that error would only
+// be in the log.
+func (r *runner) startFault() error {
 	if _, err := exec.LookPath(r.command.Argv[0]); err != nil {
 		return fmt.Errorf("%w: correct `argv` in this agent's config, or install the program", err)
+	}
+	return nil
+}
+
+// Start runs the Prepare commands and starts a process.
+func (r *runner) Start(ctx context.Context, i Instance, save func(Instance) error) error {
+	if err := r.startFault(); err != nil {
+		return err
 	}
 	if err := r.commands.RotateLog(); err != nil {
 		return err

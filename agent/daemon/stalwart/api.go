@@ -67,6 +67,8 @@ type login struct {
 	at        time.Time
 	lease     leaseWatch
 	leaseRisk error
+	// listenerFault is why the listeners that were read last prevent a start.
+	listenerFault error
 }
 
 // password reads the password file. It returns ErrRefused if Stalwart refused the same

@@ -29,11 +29,14 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 	if o.Queued = nil; d.facts.SharedStore {
 		o.Queued = new(uint32) // all messages are in the shared store, and other nodes can deliver them
 	}
+	within, cancel := context.WithTimeout(ctx, observeWithin)
+	defer cancel()
+	p := findProcess(o.PID)
 	if o.PID != 0 {
-		p := findProcess(o.PID)
 		o.Unfinished = o.Unfinished || o.Running && d.needsTakeOver(p)
 		d.observeProcess(ctx, p, &o)
 	}
+	o.AddStartFault(d.startFault(within, p))
 	return o, nil
 }
 

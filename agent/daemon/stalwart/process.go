@@ -111,11 +111,14 @@ func checkFQDN(name, where string) error {
 }
 
 // hostname returns the full name of this host.
-func (v v016) hostname() (host string, err error) {
-	if host = cmp.Or(v.config.GetHostname(), v.variables()[hostVariable]); host == "" {
+func (v v016) hostname() (string, error) { return v.hostnameWith(v.variables()) }
+
+func (v v016) hostnameWith(variables map[string]string) (host string, err error) {
+	if host = cmp.Or(v.config.GetHostname(), variables[hostVariable]); host == "" {
 		if host, err = os.Hostname(); err != nil {
 			return "", err
 		}
+		return host, checkFQDN(host, "this host's name, the default of `stalwart.hostname` in this agent's config,")
 	}
 	return host, checkFQDN(host, "`stalwart.hostname` in this agent's config")
 }

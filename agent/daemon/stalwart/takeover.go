@@ -26,7 +26,10 @@ var notInherited = regexp.MustCompile(`^(_|PATH|HOME|USER|LOGNAME|SHELL|SHLVL|(O
 
 var variableName = regexp.MustCompile(`^\w+$`)
 
-func (d *Driver) inheritedFile() string { return filepath.Join(d.spec.Dir, "environment.json") }
+// InheritedFile is the file in a daemon's folder that has the variables of the process that was adopted last.
+const InheritedFile = "environment.json"
+
+func (d *Driver) inheritedFile() string { return filepath.Join(d.spec.Dir, InheritedFile) }
 
 // variables returns the variables of the process that was adopted last, and those from this
 // driver's config, which take precedence.
@@ -86,9 +89,18 @@ func (d *Driver) takeOver(ctx context.Context) error {
 }
 
 func (d *Driver) inherit(p serverProcess) error {
-	pairs, err := p.Variables()
+	kept, err := p.heritage()
 	if err != nil {
 		return err
+	}
+	return jsonfile.Write(d.inheritedFile(), kept)
+}
+
+// heritage returns the variables of an adopted process that later processes get.
+func (r serverProcess) heritage() (map[string]string, error) {
+	pairs, err := r.Variables()
+	if err != nil {
+		return nil, err
 	}
 	kept := make(map[string]string)
 	for _, pair := range pairs {
@@ -96,5 +108,5 @@ func (d *Driver) inherit(p serverProcess) error {
 			kept[key] = value
 		}
 	}
-	return jsonfile.Write(d.inheritedFile(), kept)
+	return kept, nil
 }

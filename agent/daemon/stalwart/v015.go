@@ -20,16 +20,8 @@ import (
 type v015 struct{ *Driver }
 
 func (v v015) arguments(ctx context.Context, i process.Instance) (argv, env []string, err error) {
-	source, err := v.source()
+	source, node, err := v.startSettings(v.variables())
 	if err != nil {
-		return nil, nil, err
-	}
-	node, err := strconv.Atoi(source["cluster.node-id"])
-	if err != nil || node < 1 || node > maxNodeID {
-		return nil, nil, fmt.Errorf("cluster.node-id in %s is %q: give each node of the cluster a number of its own from 1 to %d there; two nodes with one number lose each other's messages",
-			v.config.GetConfig(), source["cluster.node-id"], maxNodeID)
-	}
-	if err := checkFQDN(source["server.hostname"], "server.hostname in "+v.config.GetConfig()); err != nil {
 		return nil, nil, err
 	}
 	other := v.currentProcess(ctx)

@@ -36,18 +36,9 @@ func (v v016) role(ctx context.Context, a api, host string, i process.Instance) 
 	if err != nil {
 		return "", err
 	}
-	more, err := missingListeners(all, v.spec.Services, true)
+	more, err := v.listenersToCreate(all)
 	if err != nil {
 		return "", err
-	}
-	for _, name := range []string{"a", "b"} {
-		l := listener{name: managementListener + name, protocol: "http", bind: []string{"127.0.0.1:" + strconv.Itoa(v.port(name))}}
-		at := slices.IndexFunc(all, func(o listener) bool { return o.name == l.name })
-		if at < 0 {
-			more = append(more, l)
-		} else if !slices.Equal(all[at].bind, l.bind) {
-			return "", fmt.Errorf("Stalwart's listener %s is at %s: write the same `stalwart.management_port` in the config of every agent", l.name, all[at].bind)
-		}
 	}
 	for _, l := range more {
 		bind := make(object)

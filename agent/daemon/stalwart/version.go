@@ -64,6 +64,8 @@ func ReadFacts(path string) (Facts, error) {
 type version interface {
 	// arguments returns the arguments and the environment for a new process.
 	arguments(context.Context, process.Instance) (argv, env []string, err error)
+	// startFault returns the error that arguments would return with these variables. It changes nothing.
+	startFault(ctx context.Context, current serverProcess, variables map[string]string) error
 	// switchPaths opens or closes JMAP and WebDAV on their shared port, according to the
 	// wanted set. refused returns the services that the process now refuses on that port.
 	switchPaths(context.Context, api) error

@@ -10,6 +10,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	filev1 "roster/proto/roster/file/v1"
@@ -27,6 +28,9 @@ func readStalwart(_ context.Context, p process, d *Daemon) (_ offers, err error)
 	if c.GetDriver() == "process" {
 		c.Driver = "stalwart"
 		c.Stalwart, err = p.stalwartToStart()
+		if host, _ := os.Hostname(); !strings.Contains(cmp.Or(c.Stalwart.GetHostname(), host), ".") {
+			d.note("its host name is not a full name; for Stalwart 0.16, write one such as mail-1.example.org into `stalwart.hostname`")
+		}
 	} else {
 		c.Name, c.Driver = "stalwart", cmp.Or(c.GetDriver(), "systemd")
 		if name := filepath.Base(p.Program()); name != "stalwart" {

@@ -49,6 +49,14 @@ func Series(version string) string {
 	}
 }
 
+// OtherSeries returns an error if the version on disk is known to have another series than the running one.
+func OtherSeries(running, disk string) error {
+	if was, next := Series(running), Series(disk); was == "" || next == "" || was == next {
+		return nil
+	}
+	return fmt.Errorf("%s on disk must not share a store with the running %s; fix: put %[2]s back, or stop Stalwart on all nodes for the upgrade", disk, running)
+}
+
 // Permit is a node's right to run one series of Stalwart on a shared store. Members give it if no
 // other node has one for another series. It is stored, so a start needs no member. The agent gives
 // it up only when Stalwart is stopped and the program on disk has another series.

@@ -198,3 +198,13 @@ func TestFromVersion1OnASeriesIsTheFirstNumber(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAKnownOtherSeriesOnDiskIsAFault(t *testing.T) {
+	for versions, want := range map[[2]string]bool{
+		{"0.15.5", "0.16.18"}: true, {"1.4.0", "2.0.0"}: true, {"0.16.1", "0.16.18"}: false, {"1.0.0", "1.1.0"}: false, {"", "0.16.18"}: false, {"0.16.18", ""}: false,
+	} {
+		if err := OtherSeries(versions[0], versions[1]); (err != nil) != want {
+			t.Errorf("%v: %v", versions, err)
+		}
+	}
+}

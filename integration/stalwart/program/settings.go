@@ -92,6 +92,17 @@ type answer struct {
 	List                            []Object
 }
 
+// Find returns the id of the object with a name.
+func (s Settings) Find(kind, name string) (string, error) {
+	answer, err := s.call(kind+"/get", Object{"ids": nil})
+	for _, o := range answer.List {
+		if id, _ := o["id"].(string); o["name"] == name {
+			return id, nil
+		}
+	}
+	return "", errors.Join(err, fmt.Errorf("there is no %s %s", kind, name))
+}
+
 func (s Settings) set(kind string, arguments Object) (answer, error) {
 	return s.call(kind+"/set", arguments)
 }
