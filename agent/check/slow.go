@@ -20,12 +20,8 @@ func (c *Check) noteDuration(began, ended time.Time) {
 	}
 }
 
-// slowerThan returns State.SlowerThan for a status. A failure is reported by itself, so the slow
-// checks that led to it are forgotten.
+// slowerThan returns State.SlowerThan for a status.
 func (c *Check) slowerThan(status Status, now time.Time) time.Duration {
-	if status == Fails {
-		c.slow = slowChecks{}
-	}
 	if status != Works || now.Sub(c.slow.earlier) > max(slowMemory, 4*c.cfg.Interval) {
 		return 0
 	}

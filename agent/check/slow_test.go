@@ -39,6 +39,6 @@ func TestAStoreThatStallsMakesChecksSlowAndNotFailed(t *testing.T) {
 		slow("two minutes later", 2*time.Minute, 0)
 		stallsUntil.Store(time.Now().Add(time.Minute).UnixNano())
 		expect(t, c, 40*time.Second, check.Fails)
-		slow("after an outage", 23*time.Second, 0)
+		slow("after a stall that failed the check", 23*time.Second, 5*time.Second)
 	})
 }
