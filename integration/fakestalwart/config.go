@@ -14,6 +14,8 @@ type config struct {
 	idleTimeout time.Duration
 	// imapSessions is how many IMAP sessions a user may have in one process. 0 means any number.
 	imapSessions int
+	// pushShards is the number of shards for push. 0 means 1.
+	pushShards int
 	// tasks are those of the process's role. nil means all.
 	tasks object
 	// tracers say where the log goes.

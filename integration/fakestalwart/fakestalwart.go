@@ -75,6 +75,7 @@ type Process struct {
 	known   sync.Map // recipients that were found in the store; they are not looked up again
 	logins  sync.Map // a lastLogin for each name and password
 	newTask broadcast
+	push    pushTargets
 	sending atomic.Int32 // deliveries to other servers
 	mail    broadcast    // a mailbox may have new messages
 	listen  []net.Listener
@@ -128,6 +129,7 @@ func (p *Process) start() error {
 	if p.outbound = c.outbound; p.outbound {
 		p.work.Go(p.deliverQueue)
 	}
+	p.startPush()
 	p.work.Go(func() { p.Store.subscribe(p.alive, heard, p.handleNotice) })
 	if p.v16 {
 		p.work.Go(p.renewLease)
@@ -204,9 +206,11 @@ func (p *Process) handleNotice(notice string) {
 	switch kind, sender, _ := strings.Cut(notice, " "); kind {
 	case "mail":
 		p.mail.send()
+		p.pushChange(sender)
+	case "subscription":
+		p.subscriptionChanged(sender)
 	case "reload":
-		if sender != p.node { // the sender has done it already
-			p.reload()
+		if sender != p.node && len(p.reload()) == 0 { // the sender has done it already
 			p.queue.notify(p.alive, queueEvent{})
 		}
 	case "invalidate":

@@ -102,6 +102,9 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 		uids, err := p.Store.uids(user.ID)
 		return a.found(user, uids), err
 	}
+	if method == "PushSubscription/set" {
+		return p.setSubscriptions(user, a)
+	}
 	if !p.v16 || !strings.HasPrefix(kind, "x:") {
 		return nil, errUnknownMethod
 	}

@@ -150,6 +150,8 @@ func (o objects) config(role string, env func(string) string) (*config, problems
 	if ms, set := o["x:Imap"]["singleton"]["timeoutIdle"].(float64); set {
 		c.idleTimeout = time.Duration(ms) * time.Millisecond
 	}
+	shards, _ := o["x:Jmap"]["singleton"]["pushShardsTotal"].(float64)
+	c.pushShards = int(shards)
 	if value, set := o["x:Imap"]["singleton"]["maxConcurrent"]; set {
 		most, _ := value.(float64) // null means no limit
 		c.imapSessions = int(most)

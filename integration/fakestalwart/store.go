@@ -28,6 +28,7 @@ import (
 //	node/               one locked file for each live process
 //	bus                 notices to all processes, one on each line
 //	tasks               the background tasks of 0.16 that wait
+//	subscriptions       the push subscriptions of JMAP
 //	leases              the node ids of 0.16
 //	away, away-NODE     exist while the store is unreachable, for all or for one node; see Fault
 type Store struct {

@@ -107,7 +107,11 @@ func (s Settings) set(kind string, arguments Object) (answer, error) {
 	return s.call(kind+"/set", arguments)
 }
 
-func (s Settings) call(method string, arguments Object) (found answer, err error) {
+func (s Settings) call(method string, arguments Object) (answer, error) {
+	return s.callAs("admin", method, arguments)
+}
+
+func (s Settings) callAs(user, method string, arguments Object) (found answer, err error) {
 	body, err := json.Marshal(Object{
 		"using":       []string{"urn:ietf:params:jmap:core", "urn:stalwart:jmap"},
 		"methodCalls": []any{[]any{method, arguments, "0"}},
@@ -119,7 +123,7 @@ func (s Settings) call(method string, arguments Object) (found answer, err error
 	if err != nil {
 		return found, err
 	}
-	request.SetBasicAuth("admin", s.Password)
+	request.SetBasicAuth(user, s.Password)
 	request.Header.Set("Content-Type", "application/json")
 	request.Close = true
 	response, err := http.DefaultClient.Do(request)
