@@ -155,6 +155,7 @@ func (w *daemonWatch) look(ctx context.Context, seen daemon.Observation) (permit
 	moves = moves || w.queue != nil && w.queue.Changing()
 	w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) {
 		r.Running, r.Version, r.VersionError, r.DiskVersion = is.GetRunning(), is.GetVersion(), is.GetVersionError(), is.GetDiskVersion()
+		r.Push = seen.Push
 		if r.ProgramChanged = is.GetProgramChanged(); !moves {
 			r.ChangedConfig = is.GetChangedConfig()
 		}

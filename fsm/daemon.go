@@ -21,6 +21,9 @@ const (
 	maxStayIDs = 5
 )
 
+// maxPushShards is the maximum number of processes of one daemon that send push.
+const maxPushShards = 8
+
 // CleanDaemons bounds an agent's reports on its daemons, removes control characters from them,
 // and sorts them. It changes the reports that it gets.
 func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
@@ -41,6 +44,9 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 		}
 		if h := r.GetHandover(); h != nil {
 			h.Key, h.Error = readable.Line(h.GetKey(), maxIdentity), clip(h.GetError())
+		}
+		if p := r.GetPush(); p != nil {
+			p.Shards = p.GetShards()[:min(len(p.GetShards()), maxPushShards)]
 		}
 		if q := r.GetQueue(); q != nil {
 			q.ListError, q.FlushError = clip(q.GetListError()), clip(q.GetFlushError())

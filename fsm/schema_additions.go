@@ -60,6 +60,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.SnapshotHeader.former_places":    {schema: schema3},
 	"roster.store.v1.MoveQueue.release_held":          {schema: schema3},
 	"roster.v1.DaemonReport.handover":                 {schema: schema3},
+	"roster.v1.DaemonReport.push":                     {schema: schema3},
 	"roster.v1.QueueSummary.unconfirmed":              {schema: schema3},
 	"roster.v1.QueueMove.to_daemon":                   {schema: schema3},
 	"roster.v1.QueueMove.still_held":                  {schema: schema3},

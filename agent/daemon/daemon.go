@@ -107,6 +107,9 @@ type Observation struct {
 	// Queued is the number of accepted messages that are stored only on this
 	// host, even if the daemon crashed. Nil means unknown.
 	Queued *uint32
+	// Push says for which accounts the daemon sends push. Nil means that it is unknown, or that
+	// the daemon has no shards.
+	Push *v1.PushShards
 	// Detail is an explanation for operators, such as how the daemon ended.
 	Detail string
 	// Notices say what could not be observed, and which risks were found.

@@ -49,6 +49,10 @@ var table = map[string]Traits{
 	"lmtp":          {Port: 24, Confirms: true, Trusts: true},
 }
 
+// Push is the service that sends Stalwart's push notifications. An operator's own service may have
+// this name too.
+const Push = "push"
+
 // Of returns the traits of a service. An operator's own service gets the careful ones: its
 // sessions are long, and may confirm messages.
 func Of(name string) Traits {

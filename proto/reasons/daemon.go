@@ -7,6 +7,8 @@ const (
 	NeedsRestart      = "NEEDS_RESTART"
 	NeedsReload       = "NEEDS_RELOAD"
 	SeriesConflict    = "SERIES_CONFLICT"
+	PushRepeated      = "PUSH_REPEATED"
+	PushMissing       = "PUSH_MISSING"
 	QueueLeft         = "QUEUE_LEFT"
 	QueueDestination  = "QUEUE_DESTINATION"
 	QueueNotListed    = "QUEUE_NOT_LISTED"
@@ -25,6 +27,12 @@ var daemonTexts = map[string]string{
 	SeriesConflict: `Stalwart {{.series}} {{if .running}}runs{{else}}must not start{{end}} on {{.node}}{{if .running}}, but{{else}}, because{{end}} {{list .nodes}} {{if several .nodes}}have{{else}}has{{end}} Stalwart {{.other}} ` +
 		`on {{with .store}}store {{.}}{{else}}the same store{{end}}, and two series on one store destroy data; ` +
 		`fix: {{if .running}}stop one of them now; {{end}}install the same series on all these nodes while all are stopped, and remove nodes that are gone`,
+	PushRepeated: `pushes arrive {{.processes}} times, because push shard {{.shard}}{{with .store}} of store {{.}}{{end}} has processes on {{list .nodes}}; ` +
+		"fix: {{with .old}}Stalwart on {{list .}} needs a new process: run `roster node drain` and `roster node undrain`, or a maintenance" +
+		"{{else}}list the service `push` on all nodes, and give it a pool with `count: 1`{{end}}",
+	PushMissing: `some users get no push, because no known process has push {{if several .shards}}shards{{else}}shard{{end}} {{list .shards}} of {{.total}}` +
+		`{{with .store}} on store {{.}}{{end}}{{with .unknown}} (the shards on {{list .}} are unknown){{end}}; ` +
+		"fix: let a node serve `push` with Stalwart's pushShardsTotal at 2, or start one process for each shard",
 	QueueLeft: `the queue of {{.daemon}} on {{.node}} has {{if .partial}}at least {{end}}{{plural .messages "message"}}` +
 		`{{with .deferred}}, {{.}} deferred{{end}}{{with .held}}, {{.}} held{{end}}` +
 		`{{if .age}}, the oldest is {{.age}} old{{else if .since}}, the oldest from {{.since}}{{end}}{{with .details}}: {{join . "; "}}{{end}}`,

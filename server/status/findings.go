@@ -23,7 +23,10 @@ type findings struct {
 	// seriesConflicts and mixesSeries are the result of the function seriesConflicts.
 	seriesConflicts []*v1.Reason
 	mixesSeries     bool
-	traffic         *whatif.Traffic
+	// push and pushFails are the result of pushProblems.
+	push      []*v1.Reason
+	pushFails bool
+	traffic   *whatif.Traffic
 	// pools maps each pool to its services.
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.

@@ -64,6 +64,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
 	found.seriesConflicts, found.mixesSeries = seriesConflicts(nodes)
+	found.push, found.pushFails = pushProblems(nodes)
 	found.dnsFaults, found.dnsWarnings = c.dnsProblems(in.State)
 	for _, row := range slice.Filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {
 		found.away[row.GetId()] = true
@@ -118,7 +119,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 func faulty(s *v1.Status, in Input, f findings) bool {
 	return f.impossible != nil || len(f.failing) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
 		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 ||
-		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
+		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || f.pushFails || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
 }
 
 // unwell reports whether a node or its agent makes the cluster degraded.

@@ -53,7 +53,10 @@ type DaemonReport struct {
 	StoreUse *StoreUse `protobuf:"bytes,12,opt,name=store_use,json=storeUse,proto3" json:"store_use,omitempty"`
 	// Null unless the daemon is a Postfix whose messages the agent can hand to
 	// another agent.
-	Handover      *QueueHandover `protobuf:"bytes,13,opt,name=handover,proto3" json:"handover,omitempty"`
+	Handover *QueueHandover `protobuf:"bytes,13,opt,name=handover,proto3" json:"handover,omitempty"`
+	// Null unless the daemon is a running Stalwart 0.16 with a shared store, and
+	// the agent knows its shards.
+	Push          *PushShards `protobuf:"bytes,14,opt,name=push,proto3" json:"push,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -179,6 +182,79 @@ func (x *DaemonReport) GetHandover() *QueueHandover {
 	return nil
 }
 
+func (x *DaemonReport) GetPush() *PushShards {
+	if x != nil {
+		return x.Push
+	}
+	return nil
+}
+
+// PushShards says for which accounts a node sends push. Stalwart divides the
+// accounts into shards, and each process of a shard sends all its pushes.
+type PushShards struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of shards in Stalwart's settings.
+	Total uint32 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
+	// The shard of each process on this node that sends, counted from 1.
+	Shards []uint32 `protobuf:"varint,2,rep,packed,name=shards,proto3" json:"shards,omitempty"`
+	// The node has the service `push`, but the process that serves clients sends
+	// too. Only a new process ends that.
+	NeedsRestart  bool `protobuf:"varint,3,opt,name=needs_restart,json=needsRestart,proto3" json:"needs_restart,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PushShards) Reset() {
+	*x = PushShards{}
+	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PushShards) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PushShards) ProtoMessage() {}
+
+func (x *PushShards) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PushShards.ProtoReflect.Descriptor instead.
+func (*PushShards) Descriptor() ([]byte, []int) {
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *PushShards) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *PushShards) GetShards() []uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return nil
+}
+
+func (x *PushShards) GetNeedsRestart() bool {
+	if x != nil {
+		return x.NeedsRestart
+	}
+	return false
+}
+
 // StoreUse says which series of Stalwart a node runs on a store, or asks to run.
 // Two series on one store destroy data.
 type StoreUse struct {
@@ -198,7 +274,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	mi := &file_roster_v1_daemon_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +286,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	mi := &file_roster_v1_daemon_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +299,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{1}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *StoreUse) GetStore() string {
@@ -267,7 +343,7 @@ type StoreAnswer struct {
 
 func (x *StoreAnswer) Reset() {
 	*x = StoreAnswer{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[2]
+	mi := &file_roster_v1_daemon_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -279,7 +355,7 @@ func (x *StoreAnswer) String() string {
 func (*StoreAnswer) ProtoMessage() {}
 
 func (x *StoreAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[2]
+	mi := &file_roster_v1_daemon_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -292,7 +368,7 @@ func (x *StoreAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreAnswer.ProtoReflect.Descriptor instead.
 func (*StoreAnswer) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StoreAnswer) GetTicket() string {
@@ -313,7 +389,7 @@ var File_roster_v1_daemon_proto protoreflect.FileDescriptor
 
 const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a\x15roster/v1/queue.proto\"\xf4\x03\n" +
+	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a\x15roster/v1/queue.proto\"\x9f\x04\n" +
 	"\fDaemonReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x18\n" +
@@ -329,7 +405,13 @@ const file_roster_v1_daemon_proto_rawDesc = "" +
 	"movesQueue\x120\n" +
 	"\x04move\x18\v \x01(\v2\x1c.roster.v1.QueueMoveProgressR\x04move\x120\n" +
 	"\tstore_use\x18\f \x01(\v2\x13.roster.v1.StoreUseR\bstoreUse\x124\n" +
-	"\bhandover\x18\r \x01(\v2\x18.roster.v1.QueueHandoverR\bhandover\"l\n" +
+	"\bhandover\x18\r \x01(\v2\x18.roster.v1.QueueHandoverR\bhandover\x12)\n" +
+	"\x04push\x18\x0e \x01(\v2\x15.roster.v1.PushShardsR\x04push\"_\n" +
+	"\n" +
+	"PushShards\x12\x14\n" +
+	"\x05total\x18\x01 \x01(\rR\x05total\x12\x16\n" +
+	"\x06shards\x18\x02 \x03(\rR\x06shards\x12#\n" +
+	"\rneeds_restart\x18\x03 \x01(\bR\fneedsRestart\"l\n" +
 	"\bStoreUse\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
 	"\x06series\x18\x02 \x01(\tR\x06series\x12\x16\n" +
@@ -351,25 +433,27 @@ func file_roster_v1_daemon_proto_rawDescGZIP() []byte {
 	return file_roster_v1_daemon_proto_rawDescData
 }
 
-var file_roster_v1_daemon_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_roster_v1_daemon_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_roster_v1_daemon_proto_goTypes = []any{
 	(*DaemonReport)(nil),      // 0: roster.v1.DaemonReport
-	(*StoreUse)(nil),          // 1: roster.v1.StoreUse
-	(*StoreAnswer)(nil),       // 2: roster.v1.StoreAnswer
-	(*QueueSummary)(nil),      // 3: roster.v1.QueueSummary
-	(*QueueMoveProgress)(nil), // 4: roster.v1.QueueMoveProgress
-	(*QueueHandover)(nil),     // 5: roster.v1.QueueHandover
+	(*PushShards)(nil),        // 1: roster.v1.PushShards
+	(*StoreUse)(nil),          // 2: roster.v1.StoreUse
+	(*StoreAnswer)(nil),       // 3: roster.v1.StoreAnswer
+	(*QueueSummary)(nil),      // 4: roster.v1.QueueSummary
+	(*QueueMoveProgress)(nil), // 5: roster.v1.QueueMoveProgress
+	(*QueueHandover)(nil),     // 6: roster.v1.QueueHandover
 }
 var file_roster_v1_daemon_proto_depIdxs = []int32{
-	3, // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
-	4, // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
-	1, // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
-	5, // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	4, // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
+	5, // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
+	2, // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
+	6, // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
+	1, // 4: roster.v1.DaemonReport.push:type_name -> roster.v1.PushShards
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_daemon_proto_init() }
@@ -384,7 +468,7 @@ func file_roster_v1_daemon_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_daemon_proto_rawDesc), len(file_roster_v1_daemon_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

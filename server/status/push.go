@@ -1,0 +1,96 @@
+package status
+
+import (
+	"maps"
+	"slices"
+
+	"roster/fsm/record"
+	"roster/internal/service"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// pushStore has what the nodes of one store report about Stalwart's push.
+type pushStore struct {
+	total uint32
+	// senders has the node of each process, by shard.
+	senders map[uint32][]string
+	// old are the nodes that need a new process. unknown are those that report no shards.
+	old, unknown []string
+	// managed is true if a node lists the service push. moves is true while one starts or drains it.
+	managed, moves bool
+}
+
+// pushProblems returns the push shards that have several processes or none. fails is true if a
+// shard has none although Roster runs them. Where the operator does, a process may be on a host
+// that Roster does not know.
+func pushProblems(nodes []*v1.Node) (all []*v1.Reason, fails bool) {
+	stores := map[string]*pushStore{}
+	for _, n := range slice.Filter(nodes, record.Live) {
+		for _, d := range n.GetDaemons() {
+			if use := d.GetStoreUse(); use != nil {
+				if stores[use.GetStore()] == nil {
+					stores[use.GetStore()] = &pushStore{senders: map[uint32][]string{}}
+				}
+				stores[use.GetStore()].add(n, d)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(stores)) {
+		s := stores[name]
+		if s.moves {
+			continue
+		}
+		if missing := s.missing(name); missing != nil {
+			all, fails = append(all, missing), fails || s.managed
+		}
+		all = append(all, s.repeated(name)...)
+	}
+	return all, fails
+}
+
+func (s *pushStore) add(n *v1.Node, d *v1.DaemonReport) {
+	if claim := record.Claim(n, service.Push); claim != nil && claim.GetDaemon() == d.GetName() {
+		state := record.Report(n, service.Push).GetState()
+		s.managed = true
+		s.moves = s.moves || state == v1.ServiceState_SERVICE_STATE_STARTING || state == v1.ServiceState_SERVICE_STATE_DRAINING
+	}
+	p := d.GetPush()
+	if p == nil && d.GetRunning() {
+		s.unknown = append(s.unknown, n.GetId())
+	}
+	if p.GetNeedsRestart() {
+		s.old = append(s.old, n.GetId())
+	}
+	s.total = max(s.total, p.GetTotal())
+	for _, shard := range p.GetShards() {
+		s.senders[shard] = append(s.senders[shard], n.GetId())
+	}
+}
+
+// missing returns the first shards without a process, or nil.
+func (s *pushStore) missing(store string) *v1.Reason {
+	var shards []string
+	for shard := uint32(1); shard <= s.total && len(shards) < maxSimilar; shard++ {
+		if len(s.senders[shard]) == 0 {
+			shards = append(shards, reasons.Number(shard))
+		}
+	}
+	if len(shards) == 0 {
+		return nil
+	}
+	return reasons.New(reasons.PushMissing, "store", store, "shards", reasons.List(shards), "total", reasons.Number(s.total), "unknown", reasons.List(s.unknown))
+}
+
+func (s *pushStore) repeated(store string) (all []*v1.Reason) {
+	for _, shard := range slices.Sorted(maps.Keys(s.senders)) {
+		if processes := s.senders[shard]; len(processes) > 1 {
+			nodes := slices.Compact(slices.Clone(processes))
+			old := slice.Filter(s.old, func(node string) bool { return slices.Contains(nodes, node) })
+			all = append(all, reasons.New(reasons.PushRepeated, "store", store, "shard", reasons.Number(shard),
+				"processes", reasons.Number(len(processes)), "nodes", reasons.List(nodes), "old", reasons.List(old)))
+		}
+	}
+	return all
+}
