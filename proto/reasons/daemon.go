@@ -28,7 +28,7 @@ var daemonTexts = map[string]string{
 		`on {{with .store}}store {{.}}{{else}}the same store{{end}}, and two series on one store destroy data; ` +
 		`fix: {{if .running}}stop one of them now; {{end}}install the same series on all these nodes while all are stopped, and remove nodes that are gone`,
 	PushRepeated: `pushes arrive {{.processes}} times, because push shard {{.shard}}{{with .store}} of store {{.}}{{end}} has processes on {{list .nodes}}; ` +
-		"fix: {{with .old}}Stalwart on {{list .}} needs a new process: run `roster node drain` and `roster node undrain`, or a maintenance" +
+		"fix: {{with .old}}Stalwart on {{list .}} needs a new process: run `roster maintenance run`" +
 		"{{else}}list the service `push` on all nodes, and give it a pool with `count: 1`{{end}}",
 	PushMissing: `some users get no push, because no known process has push {{if several .shards}}shards{{else}}shard{{end}} {{list .shards}} of {{.total}}` +
 		`{{with .store}} on store {{.}}{{end}}{{with .unknown}} (the shards on {{list .}} are unknown){{end}}; ` +

@@ -120,6 +120,8 @@ type stat struct {
 	start   uint64
 	threads int
 	cpu     time.Duration
+	// caught has one bit for each of the first 31 signals that the process handles.
+	caught uint64
 	// noEnvironment is false while the process loads a program.
 	noEnvironment bool
 }
@@ -143,12 +145,15 @@ func readStat(pid int) (stat, error) {
 // parseStat reads the fields after the program's name. The name may contain any
 // character, even a parenthesis.
 func parseStat(pid int, text string) (stat, error) {
-	const state, parent, session, times, threads, start = 3, 4, 6, 14, 20, 22
+	const state, parent, session, times, threads, start, caught = 3, 4, 6, 14, 20, 22, 34
 	fields := strings.Fields(text[strings.LastIndex(text, ")")+1:])
 	if len(fields) <= start-state {
 		return stat{}, fmt.Errorf("stat of process %d has %d fields", pid, len(fields))
 	}
 	s := stat{pid: pid, state: fields[0][0], cpu: cpuOf(fields[times-state:][:4]), noEnvironment: hasNoEnvironment(fields)}
+	if len(fields) > caught-state {
+		s.caught, _ = strconv.ParseUint(fields[caught-state], 10, 64)
+	}
 	var errs [4]error
 	s.parent, errs[0] = strconv.Atoi(fields[parent-state])
 	s.session, errs[1] = strconv.Atoi(fields[session-state])

@@ -42,6 +42,12 @@ func (id ID) Signal(sig unix.Signal) error {
 	return nil
 }
 
+// Catches reports whether the process runs, and has a handler for a signal.
+func (id ID) Catches(sig unix.Signal) bool {
+	s, err := readStat(id.PID)
+	return err == nil && s.id() == id && !s.ended() && s.caught&(1<<(sig-1)) != 0
+}
+
 // Wait waits until the process has ended. If ctx ends first, it returns the
 // context's error.
 func (id ID) Wait(ctx context.Context) error {

@@ -37,6 +37,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		d.observeProcess(ctx, p, &o)
 	}
 	o.AddStartFault(d.startFault(within, p))
+	d.observeSenders(ctx, &o)
 	return o, nil
 }
 
@@ -62,6 +63,9 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 	}
 	v, unknown := d.versionAt(within, a)
 	if unknown == nil {
+		if v, is016 := v.(v016); is016 {
+			o.Push = v.observeShards(within, p, a)
+		}
 		warnings := v.warnings(within, p, a)
 		for _, code := range slices.Sorted(maps.Keys(warnings)) {
 			if code == WarnRecoveryAdmin || errors.Is(warnings[code], errHeaderExpected) {

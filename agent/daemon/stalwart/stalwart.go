@@ -18,6 +18,8 @@
 // for each node. In 0.16 it is a task of the process's own role, as are indexing and
 // housekeeping. A process starts with all tasks, and loses some by a reload.
 //
+// Push follows no reload, so that service has processes of its own, without listeners.
+//
 // Around gives the check and the counts to a Stalwart that another driver runs.
 //
 // The package owns Stalwart's processes, through package process. It must not
@@ -88,6 +90,7 @@ type Driver struct {
 	blocked  bool
 	// taken is another node's claim to this node's id, or nil.
 	taken *nodeTakenError
+	push  pushSenders
 	// cut is the notice about the last stop that cut work, or nil.
 	cut atomic.Pointer[v1.Notice]
 }
@@ -117,6 +120,9 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 	if err == nil {
 		err = checkConfig(spec, c, facts)
 	}
+	if err == nil {
+		err = d.openSenders()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
@@ -136,7 +142,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 // Stalwart does not have.
 func checkConfig(spec daemon.Spec, c *filev1.StalwartConfig, facts Facts) error {
 	for _, s := range spec.Services {
-		if len(tasks[s.GetName()].queued) > 0 && (!facts.hasTasks() || len(s.GetEndpoints()) > 0) {
+		if _, isTask := tasks[s.GetName()]; isTask && s.GetName() != outbound && (!facts.hasTasks() || len(s.GetEndpoints()) > 0) {
 			return fmt.Errorf("%s needs `driver: stalwart`, Stalwart 0.16 and a shared store, and has no endpoints: correct or remove the service in this agent's config", s.GetName())
 		}
 	}
@@ -188,7 +194,7 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	}
 	d.openSharedPort(all)
 	d.started.Store(false)
-	if err := d.takeOver(ctx); err != nil {
+	if err := errors.Join(d.takeOver(ctx), d.stopSenders(ctx, want)); err != nil {
 		return err
 	}
 	if err := d.process.Set(ctx, all); err != nil || !want.Runs() {
@@ -212,7 +218,7 @@ func (d *Driver) adjust(ctx context.Context) error {
 	d.mu.Lock()
 	want := d.want
 	d.mu.Unlock()
-	return errors.Join(err, d.switchTasks(ctx, want), d.switchOutbound(ctx), d.switchPaths(ctx))
+	return errors.Join(err, d.switchTasks(ctx, want), d.switchOutbound(ctx), d.switchPaths(ctx), d.startSenders(ctx, want))
 }
 
 // switchPaths applies the wanted modes of JMAP and WebDAV if they share a port.
@@ -261,4 +267,4 @@ func (d *Driver) Replace(ctx context.Context) error {
 func (d *Driver) Ended() <-chan struct{} { return d.process.Ended() }
 
 // Close releases the driver's resources. Stalwart keeps running.
-func (d *Driver) Close() error { return d.process.Close() }
+func (d *Driver) Close() error { return errors.Join(d.push.close(), d.process.Close()) }

@@ -30,6 +30,9 @@ const (
 	// firstStartRole is the role of the first normal start in a new database. It is also a
 	// lock, because Stalwart refuses a second role with this name.
 	firstStartRole = "roster-first-start"
+	// noWebPages is for a process beside the serving one. All processes unpack Stalwart's web pages
+	// into one temporary folder, and empty it when they start and end.
+	noWebPages = "TMPDIR=/nonexistent/roster"
 )
 
 // errAgain means that the preparation must continue with a new helper.
@@ -47,7 +50,7 @@ func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []st
 	}
 	ctx, cancel := context.WithTimeout(ctx, prepareWithin)
 	defer cancel()
-	prepare := func(a api) error {
+	err = v.prepare(ctx, host, func(a api) error {
 		role, err := v.prepareRole(ctx, a, host, i)
 		if err != nil {
 			return err
@@ -60,16 +63,30 @@ func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []st
 			return err
 		}
 		env = append(env, hostVariable+"="+host, roleVariable+"="+role, preparedVariable+"=1")
-		leases, err := a.leases(ctx)
-		if err == nil && v.facts.SharedStore && takesForeignLease(leases, host, time.Now()) {
-			return errAgain // each helper renews one stale lease, and does not keep it
+		if serves(v.spec.Services, push) {
+			env, err = append(env, shardSetting(noShard)), a.setShardTotal(ctx)
 		}
 		return err
-	}
-	for err = errAgain; errors.Is(err, errAgain) && ctx.Err() == nil; {
-		err = v.inRecovery(ctx, host, prepare)
-	}
+	})
 	return []string{"--config", v.config.GetConfig()}, env, err
+}
+
+// prepare calls do with a helper in recovery mode. It repeats that until do does not return
+// errAgain, and a process with this host name would get a node id of its own.
+func (v v016) prepare(ctx context.Context, host string, do func(api) error) (err error) {
+	for err = errAgain; errors.Is(err, errAgain) && ctx.Err() == nil; {
+		err = v.inRecovery(ctx, host, func(a api) error {
+			if err := do(a); err != nil {
+				return err
+			}
+			leases, err := a.leases(ctx)
+			if err == nil && v.facts.SharedStore && takesForeignLease(leases, host, time.Now()) {
+				return errAgain // each helper renews one stale lease, and does not keep it
+			}
+			return err
+		})
+	}
+	return err
 }
 
 // firstStart lets only one process write Stalwart's defaults. A process that starts while
@@ -152,7 +169,7 @@ func (v v016) inRecovery(ctx context.Context, host string, do func(api) error) e
 			defer lift()
 		}
 	}
-	return v.withHelper(ctx, port, []string{hostVariable + "=" + host, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
+	return v.withHelper(ctx, port, []string{hostVariable + "=" + host, noWebPages, "STALWART_RECOVERY_MODE=1", fmt.Sprint("STALWART_RECOVERY_MODE_PORT=", port)}, do)
 }
 
 // helperScript runs a program, and ends it when file descriptor 3 is closed, also by the death

@@ -32,6 +32,7 @@ type task struct {
 var tasks = map[string]task{
 	outbound:         {ofRole: []string{outboundTask}},
 	service.Indexing: {[]string{"searchIndexing"}, []string{"IndexDocument", "UnindexDocument", "IndexTrace"}},
+	push:             {}, // it has processes of its own instead
 	service.Housekeeping: {
 		[]string{"storeMaintenance", "accountMaintenance", "taskScheduler", "spamClassifierTraining"},
 		[]string{"StoreMaintenance", "AccountMaintenance", "TenantMaintenance", "DestroyAccount", "SpamFilterMaintenance"},
@@ -43,7 +44,7 @@ func taskNames() []string { return slices.Sorted(maps.Keys(tasks)) }
 // tasksOff returns the tasks that a process must not run. One that is placed on no node runs on all.
 func tasksOff(want daemon.Set, placed func(string) bool) []string {
 	return slices.DeleteFunc(taskNames(), func(name string) bool {
-		return want[name] == daemon.Open || want[name] == daemon.Absent && want[daemon.Idle] == daemon.Absent && !placed(name)
+		return name == push || want[name] == daemon.Open || want[name] == daemon.Absent && want[daemon.Idle] == daemon.Absent && !placed(name)
 	})
 }
 

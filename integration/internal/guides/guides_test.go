@@ -135,7 +135,7 @@ func stalwartGuide(version string) guide {
 		s.open("993", "mail-1", "mail-2", "mail-3")
 		s.open("25", "mail-4", "mail-5")
 	}}, step{page: stalwart, section: "Upgrades", then: func(s *site) {
-		s.until("mail-2", "pgrep -x stalwart", `\d+`, 1)
+		s.until("mail-2", "pgrep -x -o stalwart", `\d+`, 1)
 		s.healthy()
 		s.sh("mail-3", "test -s /var/lib/roster/agent/daemons/stalwart/output.log", "")
 		ann := map[string]string{"0.15": "ann", "0.16": "ann@example.org"}[version]
@@ -182,7 +182,8 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 		return nil
 	}
 	if version == "0.15" {
-		changes = append(changes, "config: /etc/stalwart/config.json", "config: /etc/stalwart/config.toml")
+		changes = append(changes, "config: /etc/stalwart/config.json", "config: /etc/stalwart/config.toml",
+			"- name: push", "#", "- {name: push,", "#")
 	}
 	if os.Getenv("ROSTER_TEST_STALWART") == "" {
 		return append(changes, "admin: admin", "admin: admin\n      env: {FAKE_STORE: /shared}")
