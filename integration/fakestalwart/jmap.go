@@ -175,7 +175,7 @@ func (p *Process) objects(kind string) (list []object, err error) {
 // setObjects creates, changes and deletes settings. They take effect at a reload, or at the next start.
 func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 	created, notCreated, updated, notUpdated := map[string]any{}, map[string]any{}, map[string]any{}, map[string]any{}
-	err := edit(p.Store, "objects", func(o *objects) {
+	err := edit(p.Store, map[bool]string{false: "objects", true: "tasks"}[kind == "x:Task"], func(o *objects) {
 		for name, value := range a.Create {
 			if secret, given := value.inner("credentials").inner("0")["secret"].(string); given && len(secret) < 8 {
 				notCreated[name] = object{"type": "invalidProperties", "properties": []string{"secret"}, "description": "Password must be at least 8 characters long."}
@@ -221,6 +221,7 @@ func (p *Process) act(actions map[string]object) (any, error) {
 			}
 			p.queue.notify(p.alive, queueEvent{})
 			p.Store.publish("reload " + p.node)
+		case "ReloadLookupStores": // the fake has no expressions that read them
 		case "InvalidateCaches":
 			p.logins.Clear()
 			p.Store.publish("invalidate")

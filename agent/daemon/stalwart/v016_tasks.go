@@ -82,7 +82,7 @@ type taskState struct {
 	roleID string
 	// lost has the tasks that are off, each with a time after which the process began none.
 	lost map[string]time.Time
-	// failure is why the last change failed, at failedAt.
+	// failure is why the last change failed, at failedAt. That is zero if it was interrupted.
 	failure  error
 	failedAt time.Time
 	// overdue is the number of tasks that had waited too long at overdueAt.
@@ -130,10 +130,10 @@ func (a api) readTasks(ctx context.Context, p serverProcess) (lost map[string]ti
 // for a change.
 func (a api) setTasks(ctx context.Context, p serverProcess, off []string) error {
 	lost, sure, err := a.readTasks(ctx, p)
+	a.tasks.Lock()
+	id, failed := a.tasks.roleID, a.tasks.failure != nil
+	a.tasks.Unlock()
 	if err == nil && (!sure || !slices.Equal(slices.Sorted(maps.Keys(lost)), off)) {
-		a.tasks.Lock()
-		id := a.tasks.roleID
-		a.tasks.Unlock()
 		if err = a.change(ctx, "x:ClusterRole", id, object{"tasks": roleTasks(off), "description": roleChanging}); err == nil {
 			err = a.applySettings(ctx)
 		}
@@ -144,10 +144,13 @@ func (a api) setTasks(ctx context.Context, p serverProcess, off []string) error 
 			_, _, err = a.readTasks(ctx, p)
 		}
 	}
+	if err == nil {
+		err = a.listSender(ctx, p.hostname(), !slices.Contains(off, outbound), failed)
+	}
 	a.tasks.Lock()
 	defer a.tasks.Unlock()
-	if !errors.Is(ctx.Err(), context.Canceled) {
-		a.tasks.failure, a.tasks.failedAt = err, time.Now()
+	if a.tasks.failure, a.tasks.failedAt = err, time.Now(); errors.Is(ctx.Err(), context.Canceled) {
+		a.tasks.failedAt = time.Time{} // the next step repeats it
 	}
 	return err
 }
@@ -183,13 +186,20 @@ func (d *Driver) observeTasks(ctx context.Context, p serverProcess, o *daemon.Ob
 	var lost map[string]time.Time
 	if d.switchesTasks(p) {
 		now, sure, err := a.readTasks(ctx, p)
-		differs := !sure || !slices.Equal(slices.Sorted(maps.Keys(now)), off)
 		a.tasks.Lock()
-		if lost = now; differs && err == nil && a.tasks.failure != nil {
-			o.AddAdvice(WarnTasksFixed, fmt.Errorf("Stalwart's tasks cannot be changed: %w", a.tasks.failure))
-		}
-		o.Unfinished = o.Unfinished || differs && err == nil && (a.tasks.failure == nil || time.Since(a.tasks.failedAt) > retryTasksAfter)
+		failure, failedAt := a.tasks.failure, a.tasks.failedAt
 		a.tasks.Unlock()
+		lost = now
+		switch {
+		case err != nil: // the check reports a lost store
+		case failure == nil:
+			o.Unfinished = o.Unfinished || !sure || !slices.Equal(slices.Sorted(maps.Keys(now)), off)
+		case failedAt.IsZero():
+			o.Unfinished = true
+		default:
+			o.Unfinished = o.Unfinished || time.Since(failedAt) > retryTasksAfter
+			o.AddAdvice(WarnTasksFixed, fmt.Errorf("Stalwart's tasks cannot be changed: %w", failure))
+		}
 	} else if want != nil && len(off) > 0 && o.Running {
 		o.AddAdvice(WarnTasksFixed, errors.New("this process of Stalwart has no role of its own, so it sends mail and runs all background tasks, "+
 			"whatever the topology says; fix: replace it with `roster maintenance run`"))
