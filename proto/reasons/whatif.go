@@ -91,7 +91,7 @@ var whatIfTexts = map[string]string{
 
 	AlsoSends: `{{nodes . "also sends" "also send"}} mail, because {{.service}} ` +
 		`{{if .own}}still sends what a node accepts itself, and some retries{{else}}runs whenever the daemon does{{end}}; ` +
-		`docs/concepts/placement.md has the network rule that makes other nodes send it`,
+		`docs/concepts/placement.md says how to make other nodes send it`,
 	AlsoRunsTask: `{{nodes . "also runs" "also run"}} {{.service}}, because the agent there cannot take it from Stalwart; ` +
 		`fix: upgrade that agent, and list {{.service}} in its config`,
 	GoesOnSending: `Stalwart on {{.node}} sends from the shared queue even when it is drained, so a stop may double mail; ` +
