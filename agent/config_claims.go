@@ -24,7 +24,7 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 				Name: s.GetName(), Daemon: nameOf(d), Driver: d.GetDriver(), ChangeMode: modes[nameOf(d)].ChangeMode,
 				NeverStop:  slices.Contains(c.NeverStop, s.GetName()),
 				LocalQueue: traits.Of(s.GetName()).Queues && !isSharedStorage(d.GetStorage()),
-				Task:       slices.Contains(tasks, s.GetName()),
+				Task:       slices.Contains(tasks, s.GetName()) && len(s.GetEndpoints()) == 0,
 				// The gate cannot stop a service that has no port.
 				AlwaysOn: slices.Contains(always, s.GetName()) || len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[nameOf(d)].ChangeMode),
 			}

@@ -118,11 +118,20 @@ func (p *Process) deliverDue(all bool) time.Duration {
 		if p.alive.Err() != nil || p.queue.paused.Load() || p.away() {
 			break
 		}
-		if next := p.deliverMessage(id, all); !next.IsZero() {
+		if p.v16 && p.config().smarthost != "" { // a slow receiver does not hold up other messages
+			p.work.Go(func() { p.deliverAndWake(id, all) })
+		} else if next := p.deliverMessage(id, all); !next.IsZero() {
 			wait = min(wait, max(time.Until(next), 0))
 		}
 	}
 	return wait
+}
+
+// deliverAndWake delivers a message beside the runner, and wakes that for the next try.
+func (p *Process) deliverAndWake(id string, early bool) {
+	if next := p.deliverMessage(id, early); !next.IsZero() {
+		time.AfterFunc(time.Until(next), func() { p.queue.notify(p.alive, queueEvent{look: true}) })
+	}
 }
 
 // deliverMessage tries each recipient once, and returns when to try again. Zero: no

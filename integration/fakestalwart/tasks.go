@@ -1,6 +1,7 @@
 package fakestalwart
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,7 +18,7 @@ var taskTypes = map[string]string{
 
 const (
 	// taskLook is the time after which a runner looks for tasks without an event.
-	taskLook = 5 * time.Minute
+	taskLook = time.Minute
 	// taskTime is how long a task takes.
 	taskTime = 10 * time.Millisecond
 	// taskLock is how long no other process takes a task that a process has begun.
@@ -25,6 +26,7 @@ const (
 	// taskLocks is the kind of object that holds the locks. Stalwart has them in its in-memory store.
 	taskLocks = "lock"
 	// purgeEvery is how often each process with the task taskScheduler schedules a purge.
+	// FAKE_PURGE_EVERY replaces it.
 	purgeEvery = 24 * time.Hour
 )
 
@@ -37,13 +39,15 @@ func (p *Process) startTasks() {
 	if slices.ContainsFunc([]string{"searchIndexing", "accountMaintenance", "storeMaintenance", "spamClassifierTraining", "taskQueueProcessing"}, p.config().performs) {
 		p.work.Go(p.runTasks)
 	}
+	every, _ := time.ParseDuration(p.Env("FAKE_PURGE_EVERY"))
 	p.work.Go(func() {
 		for {
 			select {
 			case <-p.alive.Done():
 				return
-			case <-time.After(purgeEvery):
+			case <-time.After(cmp.Or(every, purgeEvery)):
 				if p.config().performs("taskScheduler") {
+					p.log("INFO", "Task queued for processing (task-manager.task-queued)", "type", "purgeAccounts")
 					p.addTask("StoreMaintenance")
 				}
 			}
@@ -97,7 +101,7 @@ func (p *Process) lockTasks() (locked []string) {
 		for id, task := range (*o)["x:Task"] {
 			needed, has := taskTypes[task.text("@type")]
 			until, _ := time.Parse(time.RFC3339, (*o)[taskLocks][id].text("until"))
-			if (!has || p.config().performs(needed)) && time.Now().After(until) {
+			if (!has || p.config().performs(needed)) && time.Now().After(until) && taskFits(task, object{"dueIsLessThanOrEqual": time.Now().UTC().Format(time.RFC3339)}) {
 				if (*o)[taskLocks] == nil {
 					(*o)[taskLocks] = map[string]object{}
 				}

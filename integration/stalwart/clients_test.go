@@ -147,15 +147,10 @@ func deliver(user, subject string) error {
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	if err := errors.Join(c.Hello("mx.sender.test"), c.Mail("bob@sender.test"), c.Rcpt(user)); err != nil {
+	if err := c.Hello("mx.sender.test"); err != nil {
 		return err
 	}
-	w, err := c.Data()
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(w, "From: bob@sender.test\r\nMessage-ID: <%s@sender.test>\r\nSubject: %[1]s\r\n\r\nhello\r\n", subject)
-	if err := errors.Join(err, w.Close()); err != nil {
+	if err := transfer(c, "bob@sender.test", user, subject); err != nil {
 		return err
 	}
 	_ = c.Quit() // the message is accepted

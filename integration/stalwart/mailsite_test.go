@@ -16,6 +16,7 @@ import (
 	"roster/integration/cluster"
 	"roster/integration/haproxy"
 	"roster/integration/netns"
+	"roster/integration/stalwart/program"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -48,6 +49,7 @@ type mailSite struct {
 	agents  map[string]*cluster.Agent
 	proxy   *haproxy.Proxy
 	retries haproxy.Retries
+	preset  topology.PresetOptions
 	// adjust changes each topology before it is applied. It may be nil.
 	adjust func(*v1.Topology)
 }
@@ -67,6 +69,14 @@ type scenario struct {
 	noRetries bool
 	// drivers has a driver for each node, if Roster does not own its Stalwart 0.16.
 	drivers []string
+	// preset adds services to each model. With submission, the nodes have that too.
+	preset topology.PresetOptions
+	// tasks gives the nodes indexing and housekeeping.
+	tasks bool
+	// settings changes the new database of 0.16. It may be nil.
+	settings func(program.Settings) error
+	// program is the path of roster, if that is not this build.
+	program string
 }
 
 // start returns nil in the test's own process, which runs the test again in its own
@@ -76,6 +86,12 @@ func (o scenario) start(t *testing.T) (*mailSite, *cluster.Status) {
 	network, inside := netns.Enter(t)
 	if !inside {
 		return nil, nil
+	}
+	if o.preset.Submission {
+		ports["submission"] = 587 // this process runs no other test
+	}
+	if o.program != "" {
+		t.Setenv("ROSTER_BINARY", o.program)
 	}
 	s := newMailSite(t, network, o)
 	s.begin(o.model)
@@ -96,9 +112,9 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 	}
 	s := &mailSite{
 		Cluster: cluster.New(t, cluster.Options{Host: netns.Hub}), t: t, network: network, like: like[:o.nodes], retries: haproxy.Retries(!o.noRetries),
-		hosts: make(map[string]*netns.Host), agents: make(map[string]*cluster.Agent),
+		preset: o.preset, hosts: make(map[string]*netns.Host), agents: make(map[string]*cluster.Agent),
 	}
-	s.servers = newMailServers(t, s.Dir, o.as, o.proxied)
+	s.servers = newMailServers(t, s.Dir, o.as, o.proxied, o.settings)
 	header := map[bool]v1.ProxyProtocol{true: v1.ProxyProtocol_PROXY_PROTOCOL_V2}[o.proxied]
 	var all []cluster.Node
 	for i, l := range s.like {
@@ -106,6 +122,9 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		t.Cleanup(host.Crash)
 		s.hosts[l.GetId()] = host
 		services := []*filev1.ServiceConfig{{Name: "smtp-outbound"}}
+		if o.tasks {
+			services = append(services, &filev1.ServiceConfig{Name: "housekeeping"}, &filev1.ServiceConfig{Name: "indexing"})
+		}
 		for _, name := range slices.Sorted(maps.Keys(ports)) {
 			port := ports[name]
 			services = append(services, &filev1.ServiceConfig{Name: name, Endpoints: []*filev1.EndpointConfig{
@@ -132,11 +151,11 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 // begin applies the topology of a model, as an operator does.
 func (s *mailSite) begin(model string) {
 	s.t.Helper()
-	preset, err := topology.Preset(model, s.like)
+	preset, err := s.preset.Preset(model, s.like)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	preset.Services = []*v1.Service{{Name: "imap", DrainTimeout: durationpb.New(drainTimeout)}}
+	preset.Services[0] = &v1.Service{Name: "imap", DrainTimeout: durationpb.New(drainTimeout)}
 	preset.Policy = &v1.Policy{MaxMoving: &v1.Percent{Value: 50}, DrainDelay: durationpb.New(drainDelay)}
 	if s.adjust != nil {
 		s.adjust(preset)

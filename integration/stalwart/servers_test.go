@@ -27,7 +27,7 @@ type mailServers struct {
 
 // newMailServers finds the program and starts its stores. The fake runs as the given
 // version.
-func newMailServers(t *testing.T, dir, version string, proxied bool) *mailServers {
+func newMailServers(t *testing.T, dir, version string, proxied bool, more func(program.Settings) error) *mailServers {
 	t.Helper()
 	s := &mailServers{dir: dir}
 	var err error
@@ -39,7 +39,7 @@ func newMailServers(t *testing.T, dir, version string, proxied bool) *mailServer
 		}
 	}
 	if s.is016 = strings.HasPrefix(version, "0.16"); s.is016 && err == nil {
-		err = s.prepare(proxied)
+		err = s.prepare(proxied, more)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func newMailServers(t *testing.T, dir, version string, proxied bool) *mailServer
 
 func (s *mailServers) env() map[string]string {
 	// A real program without optimisation needs the larger stack.
-	return map[string]string{"FAKE_STORE": filepath.Join(s.dir, "store"), "RUST_MIN_STACK": "67108864"}
+	return map[string]string{"FAKE_STORE": filepath.Join(s.dir, "store"), "RUST_MIN_STACK": "67108864", "FAKE_PURGE_EVERY": "4s"}
 }
 
 func (s *mailServers) file(name, text string) string {
@@ -72,7 +72,7 @@ func (s *mailServers) config(node int) *filev1.StalwartConfig {
 }
 
 // prepare changes the settings of a new 0.16 database for these tests.
-func (s *mailServers) prepare(proxied bool) error {
+func (s *mailServers) prepare(proxied bool, more func(program.Settings) error) error {
 	return s.Prepare(s.config(0).GetConfig(), password, []string{"FAKE_STORE=" + s.env()["FAKE_STORE"]}, func(now program.Settings) error {
 		redis := program.Object{"@type": "Redis", "url": fmt.Sprintf("redis://%s:%d", s.stores.Host, s.stores.Redis)}
 		// All clients have HAProxy's address, so the limits for each address must be
@@ -88,6 +88,9 @@ func (s *mailServers) prepare(proxied bool) error {
 			err2 = errors.Join(err2, err, err3, now.Update("x:SystemSettings", "singleton", program.Object{
 				"defaultHostname": "mail.host.test", "defaultDomainId": domain, "proxyTrustedNetworks": program.Object{netns.Hub: true},
 			}))
+		}
+		if more != nil {
+			err2 = errors.Join(err2, more(now))
 		}
 		return errors.Join(err, err2,
 			now.Update("x:Coordinator", "singleton", redis),

@@ -23,6 +23,8 @@ func (w *world) clients() (all []judge.Client) {
 		stores := w.story.Stores()
 		if story.Queues(service) {
 			stores = []string{""}
+		} else if service == story.Task {
+			continue
 		}
 		for _, store := range stores {
 			for _, path := range []judge.Path{judge.Gate, judge.Agent, judge.HAProxy, judge.Nginx, judge.List} {

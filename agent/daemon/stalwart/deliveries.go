@@ -1,6 +1,7 @@
 package stalwart
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,7 +124,7 @@ func (d *Driver) settle(ctx context.Context, p serverProcess) error {
 	}
 	for tries, began := 0, time.Now(); p.PID == 0 || p.Alive(); tries++ {
 		left := d.leftOver(ctx, p)
-		if time.Since(began) >= left.limit() {
+		if time.Since(began) >= min(left.limit(), cmp.Or(d.longestStop, deliverWithin)) {
 			if risk := left.risk(); risk != "" && ctx.Err() == nil {
 				d.cut.Store(&v1.Notice{Code: WarnStopCut, HappenTime: timestamppb.Now(),
 					Text: fmt.Sprintf("Stalwart was stopped after a wait of %s: %s", deliverWithin, risk)})

@@ -2,6 +2,7 @@ package stalwart
 
 import (
 	"context"
+	"time"
 
 	"roster/agent/daemon/process"
 )
@@ -14,3 +15,6 @@ func Prepare(ctx context.Context, d *Driver, start func(env []string)) error {
 	}
 	return err
 }
+
+// ShortenStop makes a stop wait only briefly for deliveries and tasks.
+func ShortenStop(d *Driver) { d.longestStop = time.Second }

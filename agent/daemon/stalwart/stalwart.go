@@ -91,6 +91,8 @@ type Driver struct {
 	// taken is another node's claim to this node's id, or nil.
 	taken *nodeTakenError
 	push  pushSenders
+	// longestStop replaces deliverWithin in tests.
+	longestStop time.Duration
 	// cut is the notice about the last stop that cut work, or nil.
 	cut atomic.Pointer[v1.Notice]
 }

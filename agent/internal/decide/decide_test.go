@@ -91,6 +91,19 @@ func TestAStepBringsAServiceToItsMode(t *testing.T) {
 	})
 }
 
+func TestADrainTakesATaskAwayBeforeItsDelayEnds(t *testing.T) {
+	early := func(task bool) func(*Service) {
+		return func(s *Service) {
+			s.Claim.Task, s.Is.Sessions, s.Drain = task, new(uint32), Drain{Closes: now.Add(time.Second), Ends: now.Add(time.Hour)}
+		}
+	}
+	checkSteps(t, map[string]stepCase{
+		"a service with clients":    {with(has("imap", leave, open, early(false))), Keep, Choice{Mode: open, Drains: true}},
+		"a task":                    {with(has("indexing", leave, open, early(true))), Change, Choice{Mode: closed, Drains: true}},
+		"the node still takes mail": {with(has("smtp-outbound", leave, closed, early(true))), Keep, Choice{Mode: closed, Drains: true}},
+	})
+}
+
 func TestADaemonThatDiesInADrainStartsOnlyForItsQueue(t *testing.T) {
 	smtp, delivers := with(has("smtp", leave, absent)), Choice{Mode: closed, Drains: true}
 	checkSteps(t, map[string]stepCase{

@@ -87,6 +87,12 @@ func (s Settings) List(kind string) (ids []string, err error) {
 	return ids, err
 }
 
+// Objects returns all objects of a kind.
+func (s Settings) Objects(kind string) ([]Object, error) {
+	answer, err := s.call(kind+"/get", Object{"ids": nil})
+	return answer.List, err
+}
+
 type answer struct {
 	Created, NotCreated, NotUpdated Object
 	List                            []Object

@@ -14,9 +14,12 @@ import (
 // services are those that a simulated host can run.
 var services = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
 
+// Task is a service without a port or clients. Only stories have it.
+const Task = "housekeeping"
+
 func checkServices(names []string) error {
 	for i, name := range names {
-		if !slices.Contains(services, name) || slices.Contains(names[:i], name) {
+		if !slices.Contains(services, name) && name != Task || slices.Contains(names[:i], name) {
 			return fmt.Errorf("%q is no service, or is named twice; fix: choose from %v", name, services)
 		}
 	}

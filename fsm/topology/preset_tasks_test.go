@@ -1,0 +1,28 @@
+package topology
+
+import (
+	"slices"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/internal/service"
+)
+
+func TestAPresetWithTasksIsValidUnderEverySchemaAndItsFileSaysTheSame(t *testing.T) {
+	nodes, with := SampleNodes(10), PresetOptions{Tasks: true}
+	for _, model := range Models() {
+		top, err := with.Preset(model, nodes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		source, _ := with.Source(model, nodes, true)
+		read, err := Parse("preset.yaml", source)
+		if err != nil || !proto.Equal(read, top) || ValidateUnder(2, read) != nil {
+			t.Errorf("%s: %v\n%s", model, err, source)
+		}
+		if slices.ContainsFunc(service.Background(), func(name string) bool { return !slices.Contains(Placed(top), name) }) {
+			t.Errorf("%s places %v", model, Placed(top))
+		}
+	}
+}

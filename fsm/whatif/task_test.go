@@ -1,0 +1,41 @@
+package whatif
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"roster/fsm/record"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+func TestAPlanNamesTheNodesThatRunATaskAnyway(t *testing.T) {
+	const src = `name: mail
+pools:
+  - {name: mail, services: [imap], count: 2, where: {region: a}}
+  - {name: relay, services: [smtp-outbound], count: 1, where: {region: b}}
+`
+	for own, want := range map[bool][]string{
+		false: {"ALSO_SENDS nodes=node-1 service=smtp-outbound", "ALSO_SENDS nodes=node-2 own=true service=smtp-outbound", "ALSO_RUNS_TASK nodes=node-1 service=indexing"},
+		true:  {"ALSO_SENDS nodes=node-1 service=smtp-outbound", "ALSO_SENDS nodes=node-2 own=true service=smtp-outbound"},
+	} {
+		c := storing(t, src, func(*v1.Node) string { return "" })
+		alwaysOn(c)
+		for _, n := range c.Nodes {
+			if record.Claim(n, "imap").Driver = "stalwart"; n.GetId() != "node-1" { // that one has an older agent
+				record.Claim(n, "smtp-outbound").Task = true
+				n.Claims.Services = append(n.Claims.Services, &v1.ServiceClaim{Name: "indexing", Task: !own})
+				slices.SortFunc(n.Claims.Services, func(a, b *v1.ServiceClaim) int { return strings.Compare(a.GetName(), b.GetName()) })
+			}
+		}
+		plan, err := c.Plan(parsed(t, src+"  - {name: index, services: [indexing], count: 1, shared: true}\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := slices.DeleteFunc(reasons.Keys(plan.GetNotices()), func(key string) bool { return !strings.HasPrefix(key, "ALSO_") })
+		if !slices.Equal(got, want) {
+			t.Errorf("with an own service %t: %q, want %q", own, got, want)
+		}
+	}
+}

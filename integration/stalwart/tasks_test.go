@@ -1,0 +1,330 @@
+package stalwart
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/smtp"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"roster/agent/daemon/stalwart"
+	"roster/integration/cluster"
+	"roster/integration/netns"
+	"roster/integration/require"
+	"roster/integration/stalwart/program"
+	"roster/proto/pause"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// sending starts nodes of 0.16 that take submissions, and send them to a remote server.
+func (o scenario) sending(t *testing.T) (*mailSite, *cluster.Status, *remote) {
+	more := o.settings
+	o.as, o.mode, o.preset.Submission = "0.16", v1.ChangeMode_CHANGE_MODE_GATE, true
+	o.settings = func(now program.Settings) error {
+		if more != nil {
+			return errors.Join(relayToRemote(now), more(now))
+		}
+		return relayToRemote(now)
+	}
+	s, status := o.start(t)
+	if s == nil {
+		return nil, nil, nil
+	}
+	return s, status, newRemote(t)
+}
+
+func numbered(prefix string, n int) (all []string) {
+	for i := range n {
+		all = append(all, fmt.Sprintf("%s-%d", prefix, i))
+	}
+	return all
+}
+
+// keepSubmitting submits a message every second, until stop returns their subjects.
+func keepSubmitting(t *testing.T) (stop func() []string) {
+	var sent []string
+	var running sync.WaitGroup
+	done := make(chan struct{})
+	running.Go(func() {
+		for tick := time.Tick(time.Second); ; {
+			subject := fmt.Sprint("submitted-", len(sent))
+			if err := submit(netns.Hub, "zoe@example.net", subject); err != nil {
+				t.Errorf("%s: %v", subject, err)
+				return
+			}
+			sent = append(sent, subject)
+			select {
+			case <-done:
+				return
+			case <-tick:
+			}
+		}
+	})
+	stop = sync.OnceValue(func() []string { close(done); running.Wait(); return sent })
+	t.Cleanup(func() { stop() })
+	return stop
+}
+
+// awaitEmptyQueue waits until Stalwart has no message left. One that a stop has cut would stay for
+// ten minutes, and then be sent again.
+func (s *mailSite) awaitEmptyQueue() {
+	s.t.Helper()
+	s.UntilLoad(bound, "the queue is empty", func(l *cluster.Load) error { return l.Within("smtp-outbound", "queue", 0, 0) })
+}
+
+// maintain replaces every process.
+func (s *mailSite) maintain() {
+	s.t.Helper()
+	run := s.Background("maintenance", "maintenance", "run", "--yes", "--bake", "2s")
+	for began := time.Now(); run.Running() && time.Since(began) < 5*bound; {
+		pause.For(s.t.Context(), time.Second)
+	}
+	if code := run.ExitCode(); code != 0 {
+		s.t.Fatalf("exit code %d\n%s", code, run.Output())
+	}
+}
+
+func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
+	require.Long(t)
+	nodes, confirmAfter := 3, 5*time.Second
+	if os.Getenv("ROSTER_TEST_STALWART") != "" {
+		nodes, confirmAfter = 5, 20*time.Second
+	}
+	s, _, far := scenario{nodes: nodes, model: "unified"}.sending(t)
+	if s == nil {
+		return
+	}
+	far.confirmAfter.Store(int64(confirmAfter))
+	stop := keepSubmitting(t)
+	pause.For(t.Context(), confirmAfter)
+
+	began := time.Now()
+	s.CLI("node", "drain", "node-1", "--wait", "--timeout", "2m").OK(t)
+	t.Logf("the drain took %v, with a drain_delay of %v and deliveries of %v", time.Since(began).Round(time.Second/10), drainDelay, confirmAfter)
+	s.CLI("node", "undrain", "node-1").OK(t)
+	s.settle("unified")
+
+	began = time.Now()
+	s.maintain()
+	took, sent := time.Since(began), stop()
+	t.Logf("the maintenance took %v; %d messages came from %v", took.Round(time.Second), len(sent), far.got(t, sent))
+	pause.For(t.Context(), confirmAfter)
+	s.awaitEmptyQueue()
+	if status := s.settle("unified"); status.Sentences.Include(reasons.AgentWarns, stalwart.WarnStopCut) {
+		t.Errorf("a stop cut work: %v", status.Sentences)
+	}
+}
+
+func TestOnlyTheSendingNodesSendWhatIsSubmittedThere(t *testing.T) {
+	require.Long(t)
+	s, status, far := scenario{nodes: 5, model: "service-specific"}.sending(t)
+	if s == nil {
+		return
+	}
+	processes, sender := s.processes(), s.hosts[status.Services["smtp-outbound"].Nodes[0]].Address
+	s.awaitRunning("outboundMta", status.Services["smtp-outbound"].Nodes)
+	subjects := numbered("submitted", 40)
+	for some := range slices.Chunk(subjects, 5) {
+		if err := submit(sender, "zoe@example.net", some...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := far.got(t, subjects); got[sender] != len(subjects) {
+		t.Errorf("the sending node is %s, and the mail came from %v", sender, got)
+	}
+
+	// A process that began without the task would block after 1,024.
+	flood, began := numbered("inbound", map[bool]int{false: 1100, true: 3000}[s.servers.Real()]), time.Now()
+	for some := range slices.Chunk(flood, 10) {
+		conn, err := net.Dial("tcp", net.JoinHostPort(s.hosts[status.Services["smtp-inbound"].Nodes[0]].Address, "25"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = conn.SetDeadline(time.Now().Add(bound))
+		c, err := smtp.NewClient(conn, netns.Hub)
+		if err == nil {
+			err = c.Hello("mx.sender.test")
+		}
+		for _, subject := range some {
+			if err == nil {
+				err = transfer(c, "bob@sender.test", ben, subject)
+			}
+		}
+		if err := errors.Join(err, conn.Close()); err != nil {
+			t.Fatalf("from %s on: %v", some[0], err)
+		}
+	}
+	t.Logf("a node without smtp-outbound took %d messages in %v", len(flood), time.Since(began).Round(time.Second))
+	cluster.Until(t, 3*bound, "all are in the mailbox", func() error { return arrives(ben, len(flood)) })
+	if now := s.processes(); !reflect.DeepEqual(now, processes) {
+		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
+	}
+}
+
+// awaitRunning waits until, among the hosts that run, exactly these nodes have a task in their role.
+func (s *mailSite) awaitRunning(task string, nodes []string) {
+	s.t.Helper()
+	cluster.Until(s.t, bound, fmt.Sprint(nodes, " have ", task), func() error {
+		roles, err := program.Settings{Base: "http://" + front("jmap"), Password: password}.Objects("x:ClusterRole")
+		var have []string
+		for node := range s.processes() {
+			at := slices.IndexFunc(roles, func(r program.Object) bool {
+				return r["name"] == "roster-mail-"+strings.TrimPrefix(node, "node-")+".example.test"
+			})
+			if at >= 0 && !strings.Contains(fmt.Sprint(roles[at]["tasks"]), task) {
+				have = append(have, node)
+			}
+		}
+		if slices.Sort(have); err != nil || !slices.Equal(have, nodes) {
+			return fmt.Errorf("%v have it: %w", have, err)
+		}
+		return nil
+	})
+}
+
+// purges returns how often each node has scheduled the purge of accounts.
+func (s *mailSite) purges() map[string]int {
+	all := map[string]int{}
+	for node := range s.hosts {
+		log, _ := os.ReadFile(filepath.Join(s.agents[node].Data, "daemons", "stalwart", "output.log"))
+		if n := strings.Count(string(log), `"purgeAccounts"`); n > 0 {
+			all[node] = n
+		}
+	}
+	return all
+}
+
+// finds delivers a message, and waits until a search finds it.
+func (s *mailSite) finds(word string) {
+	s.t.Helper()
+	began := time.Now()
+	cluster.Until(s.t, bound, "a message is accepted", func() error { return deliver(cem, word) })
+	cluster.Until(s.t, bound, "SEARCH finds "+word, func() error {
+		c, err := openMailbox(cem)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = c.Close() }()
+		lines, err := c.command("SEARCH SUBJECT " + word)
+		if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "* SEARCH ") }) {
+			return fmt.Errorf("it answers %q: %w", lines, err)
+		}
+		return nil
+	})
+	s.t.Logf("SEARCH found %s after %v", word, time.Since(began).Round(time.Second/10))
+}
+
+func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T) {
+	require.Long(t)
+	purgeAt := time.Now().UTC().Add(6 * time.Minute)
+	s, _, _ := scenario{nodes: 5, model: "unified", tasks: true, settings: func(now program.Settings) error {
+		return now.Update("x:DataRetention", "singleton", program.Object{"expungeSchedule": program.Object{"@type": "Hourly", "minute": purgeAt.Minute()}})
+	}}.sending(t)
+	if s == nil {
+		return
+	}
+	all, processes := slices.Sorted(maps.Keys(s.hosts)), s.processes()
+	s.awaitRunning("taskScheduler", all) // the topology names no task
+	s.finds("before")
+
+	s.preset.Tasks = true
+	s.adjust = func(t *v1.Topology) { t.Name, t.Policy.DownAfter = "tasks", durationpb.New(10*time.Second) }
+	s.begin("unified")
+	status := s.settle("tasks")
+	chores := status.Services["housekeeping"].Nodes
+	s.awaitRunning("taskScheduler", chores)
+	s.awaitRunning("searchIndexing", status.Services["indexing"].Nodes)
+	if status.State != "ok" {
+		t.Errorf("status is %s: %v", status.State, status.Sentences)
+	}
+	pause.For(t.Context(), 2*time.Second) // the reloads
+	before := s.purges()
+	s.finds("placed")
+	s.UntilLoad(bound, "no task waits", func(l *cluster.Load) error {
+		return errors.Join(l.Within("indexing", "queue", 0, 0), l.Within("housekeeping", "queue", 0, 0))
+	})
+	cluster.Until(t, 3*bound, "a purge is scheduled", func() error {
+		if s.purges()[chores[0]] == before[chores[0]] {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+	pause.For(t.Context(), 5*time.Second)
+	for node, n := range s.purges() {
+		if node != chores[0] && n != before[node] {
+			t.Errorf("%s has scheduled a purge too", node)
+		}
+	}
+	if now := s.processes(); !reflect.DeepEqual(now, processes) {
+		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
+	}
+
+	began := time.Now()
+	s.hosts[chores[0]].Crash()
+	var heir []string
+	s.Until(bound, "another node has housekeeping", func(now *cluster.Status) error {
+		if heir = slices.DeleteFunc(now.Services["housekeeping"].Nodes, func(id string) bool { return id == chores[0] }); len(heir) != 1 {
+			return fmt.Errorf("it is on %v", heir)
+		}
+		return nil
+	})
+	s.awaitRunning("taskScheduler", heir)
+	t.Logf("%s has the tasks of %s after %v, with a down_after of 10s", heir[0], chores[0], time.Since(began).Round(time.Second/10))
+	s.finds("after")
+}
+
+func TestAgentsOfAReleaseUpgradeWithoutARestartOfStalwart(t *testing.T) {
+	require.Slow(t)
+	released, _ := cluster.Release(t, "../..", "0.2.0")
+	current, installed := cluster.Binary(t), filepath.Join(t.TempDir(), "roster")
+	install := func(program string) {
+		if _ = os.Remove(installed); os.Symlink(program, installed) != nil {
+			t.Fatal("cannot install", program)
+		}
+	}
+	install(released)
+	s, _, far := scenario{nodes: 5, model: "service-specific", program: installed}.sending(t)
+	if s == nil {
+		return
+	}
+	processes := s.processes()
+	install(current)
+	for _, m := range s.Members {
+		m.Replace(installed)
+		s.Leader(bound)
+	}
+	for _, a := range s.agents {
+		a.Stop()
+		a.Start()
+	}
+	names := func(want bool) func(*cluster.Status) error {
+		return func(now *cluster.Status) error {
+			if now.State != "ok" || now.Sentences.Include(reasons.AgentWarns, stalwart.WarnTasksFixed) != want {
+				return fmt.Errorf("it is %s: %v", now.State, now.Sentences)
+			}
+			return nil
+		}
+	}
+	s.Until(bound, "status names the old processes", names(true))
+	if err := submit(netns.Hub, "zoe@example.net", "upgraded"); err != nil {
+		t.Fatal(err)
+	}
+	far.got(t, []string{"upgraded"})
+	if now := s.processes(); !reflect.DeepEqual(now, processes) {
+		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
+	}
+	s.maintain()
+	s.Until(bound, "status names no process", names(false))
+	s.awaitRunning("outboundMta", s.settle("service-specific").Services["smtp-outbound"].Nodes)
+}

@@ -1,0 +1,42 @@
+package rpc
+
+import (
+	"testing"
+
+	"roster/fsm"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/internal/fixture"
+	"roster/server/internal/stop"
+)
+
+func TestAStalwartThatGoesOnSendingMayStopOnlyWithConsent(t *testing.T) {
+	for name, c := range map[string]struct {
+		driver, storage      string
+		runs, allowed, sends bool
+	}{
+		"a container":          {"external", "pg", true, false, true},
+		"with consent":         {"external", "pg", true, true, true},
+		"it has been stopped":  {"external", "pg", false, false, false},
+		"its queue is its own": {"external", "", true, false, false},
+		"the agent stops it":   {"systemd", "pg", true, false, false},
+	} {
+		l, claims := serve(t), fixture.Claims("imap")
+		claims.Services[0].Daemon, claims.Services[0].Driver, claims.Services[0].Storage = "mail", c.driver, c.storage
+		l.log.RegisterAs("n", fixture.Instance("n"), claims)
+		l.log.Must(fsm.Command(&storev1.ReportNode{
+			Id: "n", Instance: fixture.Instance("n"), ReportedGeneration: l.node("n").GetGeneration(),
+			Daemons: []*v1.DaemonReport{{Name: "mail", Software: "stalwart", Running: c.runs}},
+		}))
+		answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: []string{"n"}, AllowStop: c.allowed})
+		l.must(err)
+		if named := len(stop.Only(answer.GetReasons(), reasons.GoesOnSending)) > 0; named != c.sends || answer.GetOk() != (!c.sends || c.allowed) {
+			t.Errorf("%s: %v", name, answer)
+		}
+		drain, err := l.nodes().DrainNode(t.Context(), &v1.DrainNodeRequest{Id: "n"})
+		if l.must(err); objects(drain) || len(stop.Only(drain.GetWarnings(), reasons.GoesOnSending)) > 0 != c.sends {
+			t.Errorf("%s: the drain says %v", name, drain)
+		}
+	}
+}
