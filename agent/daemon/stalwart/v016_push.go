@@ -1,6 +1,7 @@
 package stalwart
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -167,12 +168,15 @@ func (v v016) senderArguments(ctx context.Context, shard int) (argv, env []strin
 	defer cancel()
 	name := senderName(shard) + "." + host
 	err = v.prepare(ctx, name, func(a api) error {
-		_, err := a.create(ctx, "x:ClusterRole", object{"name": senderRole(host), "listeners": object{"@type": "DisableAll"},
-			"tasks": object{"@type": "EnableSome", "taskTypes": object{"pushNotifications": true}}})
-		if err != nil && !errors.Is(err, errTaken) {
+		if err := a.prepareShards(ctx); err != nil {
 			return err
 		}
-		return a.setShardTotal(ctx)
+		_, err := a.create(ctx, "x:ClusterRole", object{"name": senderRole(host), "listeners": object{"@type": "DisableAll"},
+			"tasks": object{"@type": "EnableSome", "taskTypes": object{"pushNotifications": true}}})
+		if errors.Is(err, errTaken) { // the other shard's start created it
+			return nil
+		}
+		return err
 	})
 	v.push.roleEnds.Store(new(time.Now().Add(roleKeptFor)))
 	env = append(v.environment(), hostVariable+"="+name, roleVariable+"="+senderRole(host), shardSetting(shard), noWebPages)
@@ -181,8 +185,27 @@ func (v v016) senderArguments(ctx context.Context, shard int) (argv, env []strin
 
 func shardSetting(shard int) string { return shardVariable + "=" + strconv.Itoa(shard) }
 
-// setShardTotal sets the number of shards. It needs no reload, because only new processes follow it.
-func (a api) setShardTotal(ctx context.Context) error {
+// errNoCoordinator means that a sender would not hear of the changes in other processes.
+var errNoCoordinator = errors.New("the service push needs a coordinator in Stalwart: set x:Coordinator as docs/mail-servers/stalwart.md says")
+
+// leavePush returns the variables that make a serving process leave push to the senders. Without a
+// coordinator it goes on sending.
+func (v v016) leavePush(ctx context.Context, a api) (env []string, err error) {
+	if !serves(v.spec.Services, push) {
+		return nil, nil
+	}
+	if err = a.prepareShards(ctx); errors.Is(err, errNoCoordinator) {
+		return nil, nil
+	}
+	return []string{shardSetting(noShard)}, err
+}
+
+// prepareShards sets the number of shards. It needs no reload, because only new processes follow it.
+func (a api) prepareShards(ctx context.Context) error {
+	coordinator, err := a.singleton(ctx, "x:Coordinator")
+	if kind := coordinator.text("@type"); err != nil || kind == "" || kind == "Disabled" {
+		return cmp.Or(err, errNoCoordinator)
+	}
 	total, err := a.shardTotal(ctx)
 	if err != nil || total == pushShards {
 		return err

@@ -155,6 +155,16 @@ func TestAProcessFromBeforeTheServiceNeedsARestart(t *testing.T) {
 	n.follow(d, withPush, bothShards)
 }
 
+func TestWithoutACoordinatorTheServingProcessSendsPush(t *testing.T) {
+	n, _ := imapNode(t, func(settings) {})
+	n.spec.Services, n.spec.Placed = append(n.spec.Services, claim("push")), func(string) bool { return true }
+	d := n.driver()
+	if err := d.Set(t.Context(), withPush); err == nil || len(n.senders()) > 0 {
+		t.Errorf("Set: %v; senders %v", err, n.senders())
+	}
+	n.follow(d, imapOpen, &v1.PushShards{Total: 1, Shards: []uint32{1}, NeedsRestart: true})
+}
+
 func TestPushNeedsVersion16(t *testing.T) {
 	n := newNode(t, specOf(t, claim("push")), "")
 	if _, err := stalwart.New(n.spec, n.config, false); err == nil {

@@ -63,9 +63,8 @@ func (v v016) arguments(ctx context.Context, i process.Instance) (argv, env []st
 			return err
 		}
 		env = append(env, hostVariable+"="+host, roleVariable+"="+role, preparedVariable+"=1")
-		if serves(v.spec.Services, push) {
-			env, err = append(env, shardSetting(noShard)), a.setShardTotal(ctx)
-		}
+		shard, err := v.leavePush(ctx, a)
+		env = append(env, shard...)
 		return err
 	})
 	return []string{"--config", v.config.GetConfig()}, env, err
