@@ -68,7 +68,9 @@ func (r Runner) Stream(ctx context.Context, argv []string, read func(io.Reader))
 	from, to := io.Pipe()
 	done := make(chan error, 1)
 	go func() {
-		_, err := r.OutputOf(ctx, argv, func(cmd *exec.Cmd) { cmd.Stdout = to })
+		_, err := r.OutputOf(ctx, argv, func(cmd *exec.Cmd) {
+			cmd.Stdout, cmd.WaitDelay = to, 0 // with a delay, a slow reader misses the end, and gets no error
+		})
 		_ = to.Close()
 		done <- err
 	}()
