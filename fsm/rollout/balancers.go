@@ -49,6 +49,7 @@ func startedLately(view View, moves []*v1.Move) (*v1.Node, string) {
 	for _, n := range view.Nodes {
 		for _, a := range n.GetAssignments() {
 			ordered, drains := since[a.GetService()]
+			drains = drains && !record.Claim(n, a.GetService()).GetTask() // no balancer leads to a task
 			if drains && !slices.Contains(draining[n.GetId()], a.GetService()) && !a.GetChangeTime().AsTime().Before(ordered) && justStarted(n, a, delay, view.Now) {
 				return n, a.GetService()
 			}
