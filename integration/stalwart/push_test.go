@@ -33,15 +33,17 @@ func newPushSite(t *testing.T, network *netns.Network, nodes int) *pushSite {
 	t.Helper()
 	const name = "push.example.test"
 	s := &pushSite{phones: program.NewPhones(t, name, netns.Hub), users: []string{ann, ben, cem, dora}}
-	s.mailSite = newMailSite(t, network, scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE, as: "0.16"})
-	// The test has its own mounts, so this machine's files stay as they are.
-	for file, own := range map[string]string{
-		"/etc/hosts": s.File("hosts", "127.0.0.1 localhost\n"+netns.Hub+" "+name+"\n"), "/etc/ssl/certs/ca-certificates.crt": s.phones.Authority,
-	} {
+	hosts := filepath.Join(t.TempDir(), "hosts")
+	if err := os.WriteFile(hosts, []byte("127.0.0.1 localhost\n"+netns.Hub+" "+name+"\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	// The test has its own mounts, so this machine's files stay as they are. Each agent copies the mounts at its start.
+	for file, own := range map[string]string{"/etc/hosts": hosts, "/etc/ssl/certs/ca-certificates.crt": s.phones.Authority} {
 		if out, err := exec.Command("mount", "--bind", own, file).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
+	s.mailSite = newMailSite(t, network, scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE, as: "0.16"})
 	return s
 }
 
