@@ -72,7 +72,7 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 
 var (
 	printedToken = regexp.MustCompile(`(?m)^roster-(agent|member)-\S+`)
-	asks         = regexp.MustCompile(`(?m)^roster topology apply .*`)
+	asks         = regexp.MustCompile(`(?m)^roster (topology apply|maintenance run --bake) .*`)
 	setting      = regexp.MustCompile(`\w+: [\w./@-]+`)
 	download     = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
 	// refusal matches the errors of programs that exit with 0 all the same: psql and curl.
@@ -126,7 +126,7 @@ func (s *site) typed(host, text string) string {
 	text = asks.ReplaceAllString(text, "$0 --yes")
 	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
 	return strings.NewReplacer(slices.Concat(s.changes, []string{
-		"TOKEN", s.token, "-u admin ", "-u admin:" + password + " ",
+		"--bake 5m", "--bake 1s", "TOKEN", s.token, "-u admin ", "-u admin:" + password + " ",
 		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
 	})...).Replace(text)
 }

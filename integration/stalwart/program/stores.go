@@ -101,11 +101,41 @@ func (s Stores) SetLeaseTimes(to time.Time) error {
 }
 
 func (s Stores) sql(statement string) error {
-	out, err := exec.Command("psql", "-h", s.Host, "-p", strconv.Itoa(s.PostgreSQL), "-U", "postgres", "-d", s.Database, "-c", statement).CombinedOutput()
+	_, err := s.Query(statement)
+	return err
+}
+
+func (s Stores) psql(arguments ...string) *exec.Cmd {
+	return exec.Command("psql", append([]string{"-XAtq", "-h", s.Host, "-p", strconv.Itoa(s.PostgreSQL), "-U", "postgres", "-d", s.Database}, arguments...)...)
+}
+
+// Query runs a statement, and returns its rows.
+func (s Stores) Query(statement string) (string, error) {
+	out, err := s.psql("-c", statement).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("psql: %w: %s", err, out)
+		return "", fmt.Errorf("psql: %w: %s", err, out)
 	}
-	return nil
+	return string(out), nil
+}
+
+// Lock makes all writes to a table wait until unlock is called.
+func (s Stores) Lock(table string) (unlock func(), err error) {
+	cmd := s.psql("-v", "ON_ERROR_STOP=1")
+	in, err := cmd.StdinPipe()
+	out, err2 := cmd.StdoutPipe()
+	if err := errors.Join(err, err2, cmd.Start()); err != nil {
+		return nil, err
+	}
+	unlock = func() { _ = in.Close(); _ = cmd.Wait() }
+	_, err = fmt.Fprintf(in, "SET idle_in_transaction_session_timeout = 0; BEGIN; LOCK %s IN SHARE MODE; SELECT 1;\n", table)
+	if err == nil {
+		_, err = out.Read(make([]byte, 2))
+	}
+	if err != nil {
+		unlock()
+		return nil, fmt.Errorf("lock the table %s: %w", table, err)
+	}
+	return unlock, nil
 }
 
 func dial(host string, port int) error {
