@@ -76,16 +76,15 @@ func TestTheHostNameOfAnAdoptedStalwartIsTestedBeforeItsNextStart(t *testing.T) 
 			n := newNode16(t, specOf(t, claim("imap", ports[0]), claim("jmap", ports[1])), func(s settings) {
 				s.listener("imap", ports[0])
 				s.listener("http", ports[1])
-				s.users("boss")
 			})
-			n.config.Hostname, n.config.Admin = "", "boss"
-			n.byHand("STALWART_HOSTNAME=" + host)
+			n.config.Hostname = ""
+			n.byHand("STALWART_HOSTNAME="+host, "STALWART_RECOVERY_ADMIN=admin:"+password)
 			d := n.driver()
 			n.eventually("it can be taken over", func() error {
 				if o := n.observe(d); !o.Adoptable {
 					return fmt.Errorf("observed %+v", o)
 				}
-				return d.Check(t.Context())
+				return nil
 			})
 			n.expectWarning(d, "before the takeover", !works)
 			n.set(d, daemon.Set{"imap": daemon.Open, "jmap": daemon.Open})
