@@ -71,7 +71,7 @@ func (c *checks) among(visits []*visit, now time.Time) map[*visit]bool {
 	var silent []*visit
 	for key, all := range equal {
 		switch v := all[0]; {
-		case key.bytes > smallCheck && hasSmallCheck[key.route]: // these are the balancer's clients
+		case v.isRequest(hasSmallCheck[key.route]):
 		case spans[key].repeats():
 			markSlowPace(all, found)
 		case v.Segments == 0 && v.Serial != 0: // the data of a forwarded one is unknown
@@ -102,6 +102,12 @@ func (c *checks) remember(equal map[pattern][]*visit, now time.Time) map[pattern
 		}
 	}
 	return spans
+}
+
+// isRequest reports whether a visit is too large for a check. Only a check with TLS is large, and
+// it has several messages. A balancer that is known to send small checks sends no such one.
+func (v *visit) isRequest(hasSmallCheck bool) bool {
+	return v.Bytes > smallCheck && (v.Segments == 1 || hasSmallCheck)
 }
 
 // markSlowPace notes in found which of some equal visits came no faster than health checks do.

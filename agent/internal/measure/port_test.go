@@ -55,6 +55,7 @@ func TestHealthChecksAreLeftOutAndClientsAreNot(t *testing.T) {
 		"few clients beside a check":              {[]stream{helo, mail}, 1},
 		"equal requests beside a check":           {[]stream{{every: 2000 * ms, bytes: 16, segments: 1}, {every: 1000 * ms, bytes: 420, segments: 2}}, 1},
 		"equal requests beside a check with HTTP": {[]stream{{every: 2000 * ms, bytes: 90, segments: 1}, {every: 2000 * ms, bytes: 250, segments: 1}}, 0.5},
+		"equal requests without a check":          {[]stream{{every: 1000 * ms, bytes: 250, segments: 1}}, 1},
 		"equal clients":                           {[]stream{helo, {every: 200 * ms, bytes: 30, segments: 2}}, 5},
 		"clients that say nothing":                {[]stream{{every: 200 * ms, bytes: 1}}, 5},
 		"a flood of resets":                       {[]stream{{every: 20 * ms}}, 50},
