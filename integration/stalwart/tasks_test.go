@@ -97,6 +97,7 @@ func (s *mailSite) maintain() {
 
 func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
 	require.Long(t)
+	t.Parallel() // it waits most of the time
 	nodes, confirmAfter := 3, 5*time.Second
 	if os.Getenv("ROSTER_TEST_STALWART") != "" {
 		nodes, confirmAfter = 5, 20*time.Second
@@ -128,6 +129,7 @@ func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
 
 func TestOnlyTheSendingNodesSendWhatIsSubmittedThere(t *testing.T) {
 	require.Long(t)
+	t.Parallel() // it waits most of the time
 	s, status, far := scenario{nodes: 5, model: "service-specific"}.sending(t)
 	if s == nil {
 		return
@@ -227,6 +229,7 @@ func (s *mailSite) finds(word string) {
 
 func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T) {
 	require.Long(t)
+	t.Parallel() // it waits most of the time
 	purgeAt := time.Now().UTC().Add(6 * time.Minute)
 	s, _, _ := scenario{nodes: 5, model: "unified", tasks: true, settings: func(now program.Settings) error {
 		return now.Update("x:DataRetention", "singleton", program.Object{"expungeSchedule": program.Object{"@type": "Hourly", "minute": purgeAt.Minute()}})
