@@ -14,7 +14,7 @@ import (
 	"roster/agent/daemon/stalwart"
 	"roster/agent/daemon/systemd"
 	"roster/agent/internal/external"
-	traits "roster/internal/service"
+	"roster/internal/background"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -131,7 +131,7 @@ func alwaysOn(d *filev1.DaemonConfig) []string {
 // tasksOf returns the services that are tasks if a daemon has them; see ServiceClaim.task.
 func tasksOf(d *filev1.DaemonConfig) []string {
 	if d.GetDriver() == DriverBuiltin {
-		return traits.Background()
+		return background.Queued()
 	}
 	return stalwart.Tasks(d)
 }

@@ -8,6 +8,7 @@ import (
 
 	"roster/agent/daemon/sockets"
 	"roster/agent/internal/measure"
+	"roster/internal/background"
 	"roster/internal/metric"
 	traits "roster/internal/service"
 	"roster/proto/pause"
@@ -33,7 +34,7 @@ func (m *meter) run(ctx context.Context) {
 		})
 	}
 	for _, s := range m.spec.Services {
-		if q, can := m.shared.(taskQueue); can && s.GetTask() && slices.Contains(traits.Background(), s.GetName()) {
+		if q, can := m.shared.(taskQueue); can && s.GetTask() && slices.Contains(background.Queued(), s.GetName()) {
 			count := func(ctx context.Context) (uint32, error) { return q.CountTasks(ctx, s.GetName()) }
 			running.Go(func() {
 				m.repeat(ctx, 2*measure.Interval, []string{s.GetName()}, func(serving []string) { m.countSharedQueue(ctx, serving, count) })

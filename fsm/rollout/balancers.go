@@ -49,7 +49,6 @@ func startedLately(view View, moves []*v1.Move) (*v1.Node, string) {
 	for _, n := range view.Nodes {
 		for _, a := range n.GetAssignments() {
 			ordered, drains := since[a.GetService()]
-			drains = drains && !record.Claim(n, a.GetService()).GetTask() // no balancer leads to a task
 			if drains && !slices.Contains(draining[n.GetId()], a.GetService()) && !a.GetChangeTime().AsTime().Before(ordered) && justStarted(n, a, delay, view.Now) {
 				return n, a.GetService()
 			}
@@ -61,6 +60,9 @@ func startedLately(view View, moves []*v1.Move) (*v1.Node, string) {
 // justStarted reports whether a service has started, and became ready less than delay ago. The report
 // has the agent's time, which may be wrong, so the assignment's time bounds the answer.
 func justStarted(n *v1.Node, a *v1.Assignment, delay time.Duration, now time.Time) bool {
+	if record.Claim(n, a.GetService()).GetTask() {
+		return false // no balancer leads to it
+	}
 	ready := now.Sub(record.Report(n, a.GetService()).GetChangeTime().AsTime())
 	return record.Ready(n, a.GetService()) && ready >= 0 && ready < delay && now.Sub(a.GetChangeTime().AsTime()) < record.StartDeadline+delay
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/service"
+	"roster/internal/background"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -145,8 +145,8 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 	t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle)}}
 	if o.Tasks {
 		t.Pools = append(t.Pools,
-			&v1.Pool{Name: "chores", Services: []string{service.Housekeeping}, Size: &v1.Pool_Count{Count: 1}, Shared: true},
-			&v1.Pool{Name: "index", Services: []string{service.Indexing}, Size: &v1.Pool_Count{Count: uint32(min(len(nodes), 2))}, Shared: true})
+			&v1.Pool{Name: "chores", Services: []string{background.Housekeeping}, Size: &v1.Pool_Count{Count: 1}, Shared: true},
+			&v1.Pool{Name: "index", Services: []string{background.Indexing}, Size: &v1.Pool_Count{Count: uint32(min(len(nodes), 2))}, Shared: true})
 		declareTasks(t)
 	}
 	return t, nil

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"roster/internal/service"
+	"roster/internal/background"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -45,7 +45,7 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 		}
 	}
 	var parts []string
-	for _, s := range append(KnownServices(), service.Background()...) {
+	for _, s := range append(KnownServices(), background.Queued()...) {
 		if services[s] > 0 {
 			parts = append(parts, fmt.Sprintf("%s %d", s, services[s]))
 		}

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/internal/service"
+	"roster/internal/background"
 )
 
 func TestAPresetWithTasksIsValidUnderEverySchemaAndItsFileSaysTheSame(t *testing.T) {
@@ -21,7 +21,7 @@ func TestAPresetWithTasksIsValidUnderEverySchemaAndItsFileSaysTheSame(t *testing
 		if err != nil || !proto.Equal(read, top) || ValidateUnder(2, read) != nil {
 			t.Errorf("%s: %v\n%s", model, err, source)
 		}
-		if slices.ContainsFunc(service.Background(), func(name string) bool { return !slices.Contains(Placed(top), name) }) {
+		if slices.ContainsFunc(background.Queued(), func(name string) bool { return !slices.Contains(Placed(top), name) }) {
 			t.Errorf("%s places %v", model, Placed(top))
 		}
 	}

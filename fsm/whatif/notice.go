@@ -8,7 +8,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/topology"
-	"roster/internal/service"
+	"roster/internal/background"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -103,7 +103,7 @@ func (c *Cluster) alwaysOn(effective *v1.Topology, target *placement.Target) []*
 
 // fixedTasks returns a notice for each placed background task that some Stalwart runs anyway.
 func (c *Cluster) fixedTasks(effective *v1.Topology) (notices []*v1.Reason) {
-	for _, name := range service.Background() {
+	for _, name := range background.Queued() {
 		isOwn := func(n *v1.Node) bool { claim := record.Claim(n, name); return claim != nil && !claim.GetTask() }
 		if !slices.Contains(topology.Placed(effective), name) || slices.ContainsFunc(c.Nodes, isOwn) {
 			continue

@@ -117,6 +117,11 @@ func (p *Process) call(user account, method string, a jmapArguments) (any, error
 	case verb == "set":
 		return p.setObjects(kind, a)
 	}
+	return p.readObjects(user, kind, verb, a)
+}
+
+// readObjects answers a get or a query.
+func (p *Process) readObjects(user account, kind, verb string, a jmapArguments) (any, error) {
 	list, err := p.objects(kind)
 	if err != nil {
 		return nil, err

@@ -239,7 +239,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	}
 	all, processes := slices.Sorted(maps.Keys(s.hosts)), s.processes()
 	s.awaitRunning("taskScheduler", all) // the topology names no task
-	s.finds("before")
+	s.finds("zebra")
 
 	s.preset.Tasks = true
 	s.adjust = func(t *v1.Topology) { t.Name, t.Policy.DownAfter = "tasks", durationpb.New(10*time.Second) }
@@ -253,7 +253,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	}
 	pause.For(t.Context(), 2*time.Second) // the reloads
 	before := s.purges()
-	s.finds("placed")
+	s.finds("giraffe")
 	s.UntilLoad(bound, "no task waits", func(l *cluster.Load) error {
 		return errors.Join(l.Within("indexing", "queue", 0, 0), l.Within("housekeeping", "queue", 0, 0))
 	})
@@ -284,7 +284,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	})
 	s.awaitRunning("taskScheduler", heir)
 	t.Logf("%s has the tasks of %s after %v, with a down_after of 10s", heir[0], chores[0], time.Since(began).Round(time.Second/10))
-	s.finds("after")
+	s.finds("walrus")
 }
 
 func TestAgentsOfAReleaseUpgradeWithoutARestartOfStalwart(t *testing.T) {

@@ -5,16 +5,6 @@
 // their results must not change under a released schema.
 package service
 
-// The background tasks of a mail server, as services. They are not in the table, because an
-// operator's own service may have such a name.
-const (
-	Indexing     = "indexing"
-	Housekeeping = "housekeeping"
-)
-
-// Background lists them.
-func Background() []string { return []string{Housekeeping, Indexing} }
-
 // Traits describes one service.
 type Traits struct {
 	// Known is false for an operator's own service.
@@ -48,10 +38,6 @@ var table = map[string]Traits{
 	"smtp-outbound": {Port: 25, Queues: true, Confirms: true, Trusts: true},
 	"lmtp":          {Port: 24, Confirms: true, Trusts: true},
 }
-
-// Push is the service that sends Stalwart's push notifications. An operator's own service may have
-// this name too.
-const Push = "push"
 
 // Of returns the traits of a service. An operator's own service gets the careful ones: its
 // sessions are long, and may confirm messages.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm/record"
-	"roster/internal/service"
+	"roster/internal/background"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -51,8 +51,8 @@ func pushProblems(nodes []*v1.Node) (all []*v1.Reason, fails bool) {
 }
 
 func (s *pushStore) add(n *v1.Node, d *v1.DaemonReport) {
-	if claim := record.Claim(n, service.Push); claim != nil && claim.GetDaemon() == d.GetName() {
-		state := record.Report(n, service.Push).GetState()
+	if claim := record.Claim(n, background.Push); claim != nil && claim.GetDaemon() == d.GetName() {
+		state := record.Report(n, background.Push).GetState()
 		s.managed = true
 		s.moves = s.moves || state == v1.ServiceState_SERVICE_STATE_STARTING || state == v1.ServiceState_SERVICE_STATE_DRAINING
 	}

@@ -14,7 +14,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
-	"roster/internal/service"
+	"roster/internal/background"
 	"roster/proto/english"
 	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
@@ -156,7 +156,7 @@ func (d *Driver) leftOver(ctx context.Context, p serverProcess) (l leftOver) {
 	a.tasks.Lock()
 	lost := a.tasks.lost
 	a.tasks.Unlock()
-	for name, into := range map[string]*uint32{service.Indexing: &l.indexing, service.Housekeeping: &l.housekeeping} {
+	for name, into := range map[string]*uint32{background.Indexing: &l.indexing, background.Housekeeping: &l.housekeeping} {
 		if since, isOff := lost[name]; isOff {
 			*into, _ = a.countTasks(ctx, tasks[name].queued, since) // no task ends without the store
 		}

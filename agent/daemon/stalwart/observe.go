@@ -63,17 +63,7 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 	}
 	v, unknown := d.versionAt(within, a)
 	if unknown == nil {
-		if v, is016 := v.(v016); is016 {
-			o.Push = v.observeShards(within, p, a)
-		}
-		warnings := v.warnings(within, p, a)
-		for _, code := range slices.Sorted(maps.Keys(warnings)) {
-			if code == WarnRecoveryAdmin || errors.Is(warnings[code], errHeaderExpected) {
-				o.AddAdvice(code, warnings[code])
-			} else {
-				o.AddWarning(code, warnings[code])
-			}
-		}
+		observeRisks(within, v, p, a, o)
 	}
 	if o.Queued == nil {
 		var n uint32
@@ -91,6 +81,21 @@ func (d *Driver) observeProcess(ctx context.Context, p serverProcess, o *daemon.
 	}
 	if err != nil && o.Detail == "" {
 		o.Detail = strings.ReplaceAll(err.Error(), "\n", "; ")
+	}
+}
+
+// observeRisks adds the warnings of a process, and its shards of push.
+func observeRisks(ctx context.Context, v version, p serverProcess, a api, o *daemon.Observation) {
+	if v, is016 := v.(v016); is016 {
+		o.Push = v.observeShards(ctx, p, a)
+	}
+	warnings := v.warnings(ctx, p, a)
+	for _, code := range slices.Sorted(maps.Keys(warnings)) {
+		if code == WarnRecoveryAdmin || errors.Is(warnings[code], errHeaderExpected) {
+			o.AddAdvice(code, warnings[code])
+		} else {
+			o.AddWarning(code, warnings[code])
+		}
 	}
 }
 

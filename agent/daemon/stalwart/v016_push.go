@@ -15,7 +15,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/process"
-	"roster/internal/service"
+	"roster/internal/background"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -24,7 +24,7 @@ import (
 // So the service push has senders: one process without listeners for each shard. The process that
 // serves clients gets a shard that does not exist, and need not restart when the service moves.
 const (
-	push          = service.Push
+	push          = background.Push
 	shardVariable = "STALWART_PUSH_SHARD"
 	// pushShards is the lowest total that helps. With a total of 1, every process sends.
 	pushShards = 2

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
-	"roster/internal/service"
+	"roster/internal/background"
 )
 
 // Warnings about tasks.
@@ -30,10 +30,10 @@ type task struct {
 }
 
 var tasks = map[string]task{
-	outbound:         {ofRole: []string{outboundTask}},
-	service.Indexing: {[]string{"searchIndexing"}, []string{"IndexDocument", "UnindexDocument", "IndexTrace"}},
-	push:             {}, // it has processes of its own instead
-	service.Housekeeping: {
+	outbound:            {ofRole: []string{outboundTask}},
+	background.Indexing: {[]string{"searchIndexing"}, []string{"IndexDocument", "UnindexDocument", "IndexTrace"}},
+	push:                {}, // it has processes of its own instead
+	background.Housekeeping: {
 		[]string{"storeMaintenance", "accountMaintenance", "taskScheduler", "spamClassifierTraining"},
 		[]string{"StoreMaintenance", "AccountMaintenance", "TenantMaintenance", "DestroyAccount", "SpamFilterMaintenance"},
 	},
@@ -185,21 +185,7 @@ func (d *Driver) observeTasks(ctx context.Context, p serverProcess, o *daemon.Ob
 	a, off := d.api(p), tasksOff(want, d.spec.IsPlaced)
 	var lost map[string]time.Time
 	if d.switchesTasks(p) {
-		now, sure, err := a.readTasks(ctx, p)
-		a.tasks.Lock()
-		failure, failedAt := a.tasks.failure, a.tasks.failedAt
-		a.tasks.Unlock()
-		lost = now
-		switch {
-		case err != nil: // the check reports a lost store
-		case failure == nil:
-			o.Unfinished = o.Unfinished || !sure || !slices.Equal(slices.Sorted(maps.Keys(now)), off)
-		case failedAt.IsZero():
-			o.Unfinished = true
-		default:
-			o.Unfinished = o.Unfinished || time.Since(failedAt) > retryTasksAfter
-			o.AddAdvice(WarnTasksFixed, fmt.Errorf("Stalwart's tasks cannot be changed: %w", failure))
-		}
+		lost = a.observeRole(ctx, p, off, o)
 	} else if want != nil && len(off) > 0 && o.Running {
 		o.AddAdvice(WarnTasksFixed, errors.New("this process of Stalwart has no role of its own, so it sends mail and runs all background tasks, "+
 			"whatever the topology says; fix: replace it with `roster maintenance run`"))
@@ -218,4 +204,22 @@ func (d *Driver) observeTasks(ctx context.Context, p serverProcess, o *daemon.Ob
 		}
 		o.Services[name] = s
 	}
+}
+
+// observeRole returns the tasks that a process has lost. It asks for a Set if those differ from off.
+func (a api) observeRole(ctx context.Context, p serverProcess, off []string, o *daemon.Observation) map[string]time.Time {
+	lost, sure, err := a.readTasks(ctx, p)
+	a.tasks.Lock()
+	defer a.tasks.Unlock()
+	switch failure, at := a.tasks.failure, a.tasks.failedAt; {
+	case err != nil: // the check reports a lost store
+	case failure == nil:
+		o.Unfinished = o.Unfinished || !sure || !slices.Equal(slices.Sorted(maps.Keys(lost)), off)
+	case at.IsZero():
+		o.Unfinished = true
+	default:
+		o.Unfinished = o.Unfinished || time.Since(at) > retryTasksAfter
+		o.AddAdvice(WarnTasksFixed, fmt.Errorf("Stalwart's tasks cannot be changed: %w", failure))
+	}
+	return lost
 }

@@ -14,7 +14,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/builtin"
 	"roster/fsm/topology"
-	"roster/internal/service"
+	"roster/internal/background"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -69,7 +69,7 @@ func (c *Cluster) daemons(services []*v1.ServiceClaim) ([]*filev1.DaemonConfig, 
 	var daemons []*filev1.DaemonConfig
 	for _, s := range services {
 		config := &filev1.ServiceConfig{Name: s.GetName()}
-		if !slices.Contains(service.Background(), s.GetName()) {
+		if !slices.Contains(background.Queued(), s.GetName()) {
 			port, err := c.ports.take()
 			if err != nil {
 				return nil, err

@@ -85,18 +85,23 @@ func (s Site) Check(q Question) (Answer, error) {
 	}
 	slices.SortFunc(asked, func(x, y *v1.Node) int { return placement.Compare(x.GetId(), y.GetId()) })
 	for _, n := range asked {
-		// Sessions that do not drain yet are only cut.
-		if used := record.InUse(n); !used.None() {
-			a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
-		}
-		if record.GoesOnSending(n) {
-			a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
-		}
-		if maintenance.MayRunOn(s.Maintenance, n) {
-			a.Warnings = append(a.Warnings, reasons.New(reasons.CommandMayRun, "actor", s.Maintenance.GetActor(), "granted", n.GetId()))
-		}
+		s.checkNode(&a, n, q)
 	}
 	return a, nil
+}
+
+// checkNode adds what concerns one node alone.
+func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
+	// Sessions that do not drain yet are only cut.
+	if used := record.InUse(n); !used.None() {
+		a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
+	}
+	if record.GoesOnSending(n) {
+		a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
+	}
+	if maintenance.MayRunOn(s.Maintenance, n) {
+		a.Warnings = append(a.Warnings, reasons.New(reasons.CommandMayRun, "actor", s.Maintenance.GetActor(), "granted", n.GetId()))
+	}
 }
 
 func (a *Answer) add(ok bool, why ...*v1.Reason) {
