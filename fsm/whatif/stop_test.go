@@ -117,7 +117,7 @@ func TestAStopIsRightExactlyWhereNoFloorIsLeft(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var nodes []*v1.Node
 		var ids []string
-		left := map[string]int{}
+		left, served := map[string]int{}, map[string]bool{}
 		for i := range rapid.IntRange(0, 8).Draw(t, "nodes") {
 			n := serving(string(rune('a'+i)), rapid.SliceOfDistinct(rapid.SampledFrom(services), rapid.ID[string]).Draw(t, "services")...)
 			down, stops := rapid.Bool().Draw(t, "down"), rapid.Bool().Draw(t, "stops")
@@ -128,7 +128,7 @@ func TestAStopIsRightExactlyWhereNoFloorIsLeft(t *testing.T) {
 				ids = append(ids, n.Id)
 			}
 			for _, a := range n.Assignments {
-				if !down && !stops {
+				if served[a.Service] = served[a.Service] || !down; !down && !stops {
 					left[a.Service]++
 				}
 			}
@@ -136,7 +136,7 @@ func TestAStopIsRightExactlyWhereNoFloorIsLeft(t *testing.T) {
 		of, want := map[string]uint32{}, true
 		for _, s := range services {
 			of[s] = rapid.Uint32Range(0, 4).Draw(t, "floor")
-			want = want && left[s] >= int(of[s])
+			want = want && left[s] >= int(of[s]) && (left[s] > 0 || !served[s]) // a floor of 0 is below its target here
 		}
 		before := proto.CloneOf(&v1.ListNodesResponse{Nodes: nodes})
 		check, err := CheckStop(nodes, floors(of), ids, false)
