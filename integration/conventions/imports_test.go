@@ -35,7 +35,7 @@ var mayImport = []struct {
 }{
 	// These parts have narrower rules than their top-level folders.
 	{"fsm/solver", nil},
-	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/metric"}},
+	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/metric", "internal/background"}},
 	{"fsm/location", []string{"proto", "internal/slice"}},
 	{"fsm/record", []string{"proto", "internal/slice"}},
 	{"fsm/canonical", nil},
@@ -46,7 +46,7 @@ var mayImport = []struct {
 	{"fsm/placement", shared},
 	{"fsm/rollout", append(shared, "fsm/internal/traffic", "fsm/placement")},
 	{"fsm/safemode", append(shared, "fsm/placement")},
-	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/internal/traffic", "internal/zone")},
+	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/internal/traffic", "internal/zone", "internal/background")},
 	{"fsm/planner", []string{"proto", "fsm"}},
 	{"server/internal/scale", []string{"proto", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/moment", "server/internal/scale")},

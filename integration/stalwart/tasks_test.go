@@ -189,7 +189,7 @@ func (s *mailSite) awaitRunning(task string, nodes []string) {
 			}
 		}
 		if slices.Sort(have); err != nil || !slices.Equal(have, nodes) {
-			return fmt.Errorf("%v have it: %w", have, err)
+			return errors.Join(err, fmt.Errorf("%v have it", have))
 		}
 		return nil
 	})
@@ -207,30 +207,35 @@ func (s *mailSite) purges() map[string]int {
 	return all
 }
 
-// finds delivers a message, and waits until a search finds it.
-func (s *mailSite) finds(word string) {
+// finds delivers a message for each word, and waits until a search finds them. The balancer gives them
+// to different nodes. Stemming must not change the words.
+func (s *mailSite) finds(words ...string) {
 	s.t.Helper()
 	began := time.Now()
-	cluster.Until(s.t, bound, "a message is accepted", func() error { return deliver(cem, word) })
-	cluster.Until(s.t, bound, "SEARCH finds "+word, func() error {
-		c, err := openMailbox(cem)
-		if err != nil {
-			return err
-		}
-		defer func() { _ = c.Close() }()
-		lines, err := c.command("SEARCH SUBJECT " + word)
-		if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "* SEARCH ") }) {
-			return fmt.Errorf("it answers %q: %w", lines, err)
-		}
-		return nil
-	})
-	s.t.Logf("SEARCH found %s after %v", word, time.Since(began).Round(time.Second/10))
+	for _, word := range words {
+		cluster.Until(s.t, bound, "a message is accepted", func() error { return deliver(cem, word) })
+	}
+	for _, word := range words {
+		cluster.Until(s.t, bound, "SEARCH finds "+word, func() error {
+			c, err := openMailbox(cem)
+			if err != nil {
+				return err
+			}
+			defer func() { _ = c.Close() }()
+			lines, err := c.command("SEARCH SUBJECT " + word)
+			if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, "* SEARCH ") }) {
+				return errors.Join(err, fmt.Errorf("it answers %q", lines))
+			}
+			return nil
+		})
+		s.t.Logf("SEARCH found %s after %v", word, time.Since(began).Round(time.Second/10))
+	}
 }
 
 func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	purgeAt := time.Now().UTC().Add(6 * time.Minute)
+	purgeAt := time.Now().UTC().Add(4 * time.Minute)
 	s, _, _ := scenario{nodes: 5, model: "unified", tasks: true, settings: func(now program.Settings) error {
 		return now.Update("x:DataRetention", "singleton", program.Object{"expungeSchedule": program.Object{"@type": "Hourly", "minute": purgeAt.Minute()}})
 	}}.sending(t)
@@ -253,7 +258,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	}
 	pause.For(t.Context(), 2*time.Second) // the reloads
 	before := s.purges()
-	s.finds("giraffe")
+	s.finds("koala", "llama", "cobra", "hyena", "tuna", "puma")
 	s.UntilLoad(bound, "no task waits", func(l *cluster.Load) error {
 		return errors.Join(l.Within("indexing", "queue", 0, 0), l.Within("housekeeping", "queue", 0, 0))
 	})
@@ -284,7 +289,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	})
 	s.awaitRunning("taskScheduler", heir)
 	t.Logf("%s has the tasks of %s after %v, with a down_after of 10s", heir[0], chores[0], time.Since(began).Round(time.Second/10))
-	s.finds("walrus")
+	s.finds("panda", "gorilla", "impala", "iguana")
 }
 
 func TestAgentsOfAReleaseUpgradeWithoutARestartOfStalwart(t *testing.T) {
