@@ -119,7 +119,7 @@ func (c *checker) noteDrains(set Fact) {
 	for service, was := range c.wants[set.Node] {
 		if was == Serving && set.Wants[service] != Serving && c.look.Hosts[set.Node].Services[service].State == Works {
 			c.taken[service] = c.now
-			if _, placed := c.desired[service]; !placed {
+			if _, placed := c.desired[service]; !placed && c.desired != nil {
 				c.removed[service] = c.now
 			}
 		}
