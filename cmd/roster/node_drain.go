@@ -13,6 +13,7 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/view"
+	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -106,6 +107,11 @@ func (sh *shell) followDrain(ctx context.Context, link *connect.Link, id string,
 		return err
 	}
 	sh.printLine("%s is drained: Roster has nothing on it any more.", id)
+	for _, n := range record.Notices(node) {
+		if n.GetHappenTime().AsTime().After(node.GetSettings().GetDrain().GetCreateTime().AsTime()) {
+			sh.printLine("Warning: %s", n.GetText())
+		}
+	}
 	for _, r := range node.GetReports() {
 		if view.Runs(r) {
 			sh.printLine("%s still answers there: %s", r.GetService(), cmp.Or(r.GetDetail(), "it is no longer assigned, and its agent leaves it alone; `roster node get` shows it"))

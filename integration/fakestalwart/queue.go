@@ -246,7 +246,7 @@ func (p *Process) relay(m message, to string) error {
 		return err
 	}
 	defer context.AfterFunc(p.alive, func() { conn.Close() })()
-	if err := conn.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(10 * time.Minute)); err != nil {
 		return errors.Join(err, conn.Close())
 	}
 	host, _, _ := net.SplitHostPort(address)
