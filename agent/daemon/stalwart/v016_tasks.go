@@ -68,6 +68,8 @@ const (
 	roleChanging = "Roster's agent is changing this role."
 )
 
+var errNoRole = errors.New("the role of this process was deleted in Stalwart, so it follows no reload; fix: replace it with `roster maintenance run`")
+
 // ownRole returns the name of the role that only the process with a host name has.
 func ownRole(hostname string) string { return "roster-" + hostname }
 
@@ -104,7 +106,7 @@ func (a api) readTasks(ctx context.Context, p serverProcess) (lost map[string]ti
 		found, err = a.rolesNamed(ctx, ownRole(p.hostname()))
 	}
 	if err == nil && len(found) == 0 {
-		err = fmt.Errorf("Stalwart's role %s was deleted", ownRole(p.hostname()))
+		err = errNoRole
 	}
 	if err != nil {
 		return s.lost, false, err
@@ -212,6 +214,8 @@ func (a api) observeRole(ctx context.Context, p serverProcess, off []string, o *
 	a.tasks.Lock()
 	defer a.tasks.Unlock()
 	switch failure, at := a.tasks.failure, a.tasks.failedAt; {
+	case errors.Is(err, errNoRole):
+		o.AddAdvice(WarnTasksFixed, err)
 	case err != nil: // the check reports a lost store
 	case failure == nil:
 		o.Unfinished = o.Unfinished || !sure || !slices.Equal(slices.Sorted(maps.Keys(lost)), off)

@@ -195,6 +195,23 @@ func TestATaskThatCannotBeTakenAwayIsAWarningAndNoFailure(t *testing.T) {
 	}
 }
 
+func TestAnEditedRoleIsCorrectedAndADeletedOneIsAWarning(t *testing.T) {
+	t.Parallel()
+	n, _ := taskNode(t, new(atomic.Pointer[[]string]), func(settings) {})
+	d, want := n.driver(), daemon.Set{"submission": daemon.Open}
+	n.set(d, want)
+	id := n.objects("x:ClusterRole")[0]["id"].(string)
+	err := n.manage().Update("x:ClusterRole", id, program.Object{"tasks": program.Object{"@type": "DisableSome", "taskTypes": program.Object{"taskScheduler": true}}})
+	if err != nil || !n.observe(d).Unfinished {
+		t.Fatalf("the driver does not ask for a change: %v", err)
+	}
+	n.set(d, want)
+	n.lacks()
+	if err := n.manage().Destroy("x:ClusterRole", id); err != nil || notice(n.observe(d), stalwart.WarnTasksFixed) == nil {
+		t.Errorf("no warning: %v", err)
+	}
+}
+
 func TestOnlyAStalwartThatCanMoveTasksMayListThem(t *testing.T) {
 	n := newNode(t, specOf(t, claim("indexing")), "")
 	_, err := stalwart.New(n.spec, n.config, false)

@@ -87,6 +87,12 @@ func (s Settings) List(kind string) (ids []string, err error) {
 	return ids, err
 }
 
+// Destroy deletes an object.
+func (s Settings) Destroy(kind, id string) error {
+	_, err := s.set(kind, Object{"destroy": []string{id}})
+	return err
+}
+
 // Objects returns all objects of a kind.
 func (s Settings) Objects(kind string) ([]Object, error) {
 	answer, err := s.call(kind+"/get", Object{"ids": nil})
