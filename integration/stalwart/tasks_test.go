@@ -127,6 +127,36 @@ func TestABusyNodeDrainsWithoutCuttingADelivery(t *testing.T) {
 	}
 }
 
+func TestADrainThatCutsADeliverySaysSoAndLeavesAnEvent(t *testing.T) {
+	require.Slow(t)
+	t.Parallel() // it waits most of the time
+	s, _, far := scenario{nodes: 2, model: "unified"}.sending(t)
+	if s == nil {
+		return
+	}
+	far.confirmAfter.Store(int64(time.Hour))
+	var node string
+	if err := submit(netns.Hub, "zoe@example.net", "stuck"); err != nil {
+		t.Fatal(err)
+	}
+	for id, host := range s.hosts {
+		if far.got(t, []string{"stuck"})[host.Address] > 0 {
+			node = id
+		}
+	}
+	run := s.Background("drain", "node", "drain", node, "--deadline", "5s", "--wait", "--timeout", "5m")
+	cluster.Until(t, 2*bound, "the drain ends", func() error {
+		if run.Running() {
+			return errors.New(run.Output())
+		}
+		return nil
+	})
+	events := s.CLI("event", "list", "-o", "json").OK(t)
+	if t.Log(run.Output()); !strings.Contains(run.Output(), "Warning:") || !strings.Contains(events.Stdout, stalwart.WarnStopCut) {
+		t.Errorf("the events are %v", events)
+	}
+}
+
 func TestOnlyTheSendingNodesSendWhatIsSubmittedThere(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
@@ -207,15 +237,13 @@ func (s *mailSite) purges() map[string]int {
 	return all
 }
 
-// finds delivers a message for each word, and waits until a search finds them. The balancer gives them
-// to different nodes. Stemming must not change the words.
+// finds delivers a message for each word, and waits until a search finds it. The balancer gives them
+// to different nodes. The words are numbers, because Stalwart stems others by a language that it guesses.
 func (s *mailSite) finds(words ...string) {
 	s.t.Helper()
-	began := time.Now()
 	for _, word := range words {
+		began := time.Now()
 		cluster.Until(s.t, bound, "a message is accepted", func() error { return deliver(cem, word) })
-	}
-	for _, word := range words {
 		cluster.Until(s.t, bound, "SEARCH finds "+word, func() error {
 			c, err := openMailbox(cem)
 			if err != nil {
@@ -235,7 +263,7 @@ func (s *mailSite) finds(words ...string) {
 func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	purgeAt := time.Now().UTC().Add(4 * time.Minute)
+	purgeAt := time.Now().UTC().Add(7 * time.Minute)
 	s, _, _ := scenario{nodes: 5, model: "unified", tasks: true, settings: func(now program.Settings) error {
 		return now.Update("x:DataRetention", "singleton", program.Object{"expungeSchedule": program.Object{"@type": "Hourly", "minute": purgeAt.Minute()}})
 	}}.sending(t)
@@ -244,7 +272,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	}
 	all, processes := slices.Sorted(maps.Keys(s.hosts)), s.processes()
 	s.awaitRunning("taskScheduler", all) // the topology names no task
-	s.finds("zebra")
+	s.finds("4001")
 
 	s.preset.Tasks = true
 	s.adjust = func(t *v1.Topology) { t.Name, t.Policy.DownAfter = "tasks", durationpb.New(10*time.Second) }
@@ -258,7 +286,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	}
 	pause.For(t.Context(), 2*time.Second) // the reloads
 	before := s.purges()
-	s.finds("koala", "llama", "cobra", "hyena", "tuna", "puma")
+	s.finds("4002", "4003", "4004")
 	s.UntilLoad(bound, "no task waits", func(l *cluster.Load) error {
 		return errors.Join(l.Within("indexing", "queue", 0, 0), l.Within("housekeeping", "queue", 0, 0))
 	})
@@ -289,7 +317,7 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	})
 	s.awaitRunning("taskScheduler", heir)
 	t.Logf("%s has the tasks of %s after %v, with a down_after of 10s", heir[0], chores[0], time.Since(began).Round(time.Second/10))
-	s.finds("panda", "gorilla", "impala", "iguana")
+	s.finds("4005", "4006", "4007")
 }
 
 func TestAgentsOfAReleaseUpgradeWithoutARestartOfStalwart(t *testing.T) {

@@ -131,7 +131,7 @@ func stalwartGuide(version string) guide {
 	if version == "0.15" {
 		g = g.and(step{page: stalwart, section: "Exemptions"})
 	}
-	return g.and(step{page: stalwart, section: "6.", then: func(s *site) {
+	g = g.and(step{page: stalwart, section: "6.", then: func(s *site) {
 		s.open("993", "mail-1", "mail-2", "mail-3")
 		s.open("25", "mail-4", "mail-5")
 	}}, step{page: stalwart, section: "Upgrades", then: func(s *site) {
@@ -140,6 +140,16 @@ func stalwartGuide(version string) guide {
 		s.sh("mail-3", "test -s /var/lib/roster/agent/daemons/stalwart/output.log", "")
 		ann := map[string]string{"0.15": "ann", "0.16": "ann@example.org"}[version]
 		s.sh("store", "curl --silent --show-error --insecure --user "+ann+":"+password+" imaps://mail-3 --request NOOP", "")
+		for _, node := range s.nodes {
+			s.sh(node, "umask 077; echo 'walnut 9 orbit lantern' >/etc/roster/new-password", "")
+		}
+	}})
+	if version == "0.15" { // its command must also edit the config
+		return g
+	}
+	return g.and(step{page: stalwart, section: "A new password", then: func(s *site) {
+		s.healthy()
+		s.sh("mail-5", "grep -q walnut /etc/roster/stalwart-password; roster agent check", "")
 	}})
 }
 
@@ -181,9 +191,10 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 	if version == "" {
 		return nil
 	}
+	changes = []string{"maintenance run -- ssh", "maintenance run --bake 1s -- ssh"}
 	if version == "0.15" {
 		changes = append(changes, "config: /etc/stalwart/config.json", "config: /etc/stalwart/config.toml",
-			"- name: push", "#", "- {name: push,", "#")
+			"- name: push", "#", "- name: indexing", "#", "- name: housekeeping", "#", "- {name: push,", "#", "- {name: chores,", "#")
 	}
 	if os.Getenv("ROSTER_TEST_STALWART") == "" {
 		return append(changes, "admin: admin", "admin: admin\n      env: {FAKE_STORE: /shared}")
