@@ -191,7 +191,7 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 	if version == "" {
 		return nil
 	}
-	changes = []string{"maintenance run -- ssh", "maintenance run --bake 1s -- ssh"}
+	changes = []string{"maintenance run -- ssh", "maintenance run --yes --bake 1s -- ssh"}
 	if version == "0.15" {
 		changes = append(changes, "config: /etc/stalwart/config.json", "config: /etc/stalwart/config.toml",
 			"- name: push", "#", "- name: indexing", "#", "- name: housekeeping", "#", "- {name: push,", "#", "- {name: chores,", "#")
