@@ -46,6 +46,8 @@ type mailDaemon struct {
 	answers, failed bool
 	// answered and failedAt are when it last began and ceased to answer. started is when its process began.
 	answered, failedAt, started time.Time
+	// noticeWithin is how long its agent could take to notice the fault that began at failedAt.
+	noticeWithin time.Duration
 	// assigned is when it was last asked to serve.
 	assigned time.Time
 	wants    judge.Want
@@ -139,6 +141,7 @@ func (d *mailDaemon) refresh(how judge.Kind) {
 		f.Kind, f.Unnoticed, d.answered = judge.Answers, nextProbe, time.Now()
 	default:
 		f.Kind, f.Unnoticed, d.failedAt = how, d.unnoticed(), time.Now()
+		d.noticeWithin = f.Unnoticed
 	}
 	d.answers, d.failed = answers, !answers && d.listens()
 	d.h.w.log.note(f)

@@ -170,7 +170,7 @@ func (w *world) observeAssigned(look *judge.Observation, n *v1.Node, d *mailDaem
 	case d.answers && w.heard(d.h):
 		look.Sure[d.service]++
 	case d.answers:
-	case (d.checkFailed || d.flaps.holds()) && d.listens() && time.Since(d.failedAt) < startBound+d.unnoticed(): // Roster waits for the other checks of the store
+	case (d.checkFailed || d.flaps.holds()) && d.listens() && time.Since(d.failedAt) < startBound+max(d.noticeWithin, d.unnoticed()): // Roster waits for the other checks of the store
 		look.Failed[d.service] = "its check fails"
 	case fresh && time.Since(d.assigned) < startBound, d.running && !d.listens() && time.Since(d.started) < startBound: // in the second case, its own agent restarts it
 		look.Starting[d.service] = true
