@@ -111,28 +111,33 @@ func TestAnUnknownNodeIsAnError(t *testing.T) {
 	}
 }
 
+// drawStop returns nodes, and those that stop. It also counts the nodes left for each service, and
+// says which services have a node now.
+func drawStop(t *rapid.T, services []string) (nodes []*v1.Node, ids []string, left map[string]int, served map[string]bool) {
+	left, served = map[string]int{}, map[string]bool{}
+	for i := range rapid.IntRange(0, 8).Draw(t, "nodes") {
+		n := serving(string(rune('a'+i)), rapid.SliceOfDistinct(rapid.SampledFrom(services), rapid.ID[string]).Draw(t, "services")...)
+		down, stops := rapid.Bool().Draw(t, "down"), rapid.Bool().Draw(t, "stops")
+		if down {
+			n.State = v1.NodeState_NODE_STATE_DOWN
+		}
+		if nodes = append(nodes, n); stops {
+			ids = append(ids, n.Id)
+		}
+		for _, a := range n.Assignments {
+			if served[a.Service] = served[a.Service] || !down; !down && !stops {
+				left[a.Service]++
+			}
+		}
+	}
+	return nodes, ids, left, served
+}
+
 // This test compares CheckStop with a separate count.
 func TestAStopIsRightExactlyWhereNoFloorIsLeft(t *testing.T) {
 	services := []string{"imap", "jmap", "webdav"}
 	rapid.Check(t, func(t *rapid.T) {
-		var nodes []*v1.Node
-		var ids []string
-		left, served := map[string]int{}, map[string]bool{}
-		for i := range rapid.IntRange(0, 8).Draw(t, "nodes") {
-			n := serving(string(rune('a'+i)), rapid.SliceOfDistinct(rapid.SampledFrom(services), rapid.ID[string]).Draw(t, "services")...)
-			down, stops := rapid.Bool().Draw(t, "down"), rapid.Bool().Draw(t, "stops")
-			if down {
-				n.State = v1.NodeState_NODE_STATE_DOWN
-			}
-			if nodes = append(nodes, n); stops {
-				ids = append(ids, n.Id)
-			}
-			for _, a := range n.Assignments {
-				if served[a.Service] = served[a.Service] || !down; !down && !stops {
-					left[a.Service]++
-				}
-			}
-		}
+		nodes, ids, left, served := drawStop(t, services)
 		of, want := map[string]uint32{}, true
 		for _, s := range services {
 			of[s] = rapid.Uint32Range(0, 4).Draw(t, "floor")
