@@ -169,6 +169,10 @@ func (d *mailDaemon) start() {
 	d.number++
 	d.running, d.crashed, d.reopens, d.mute = true, false, false, d.h.has(mute(d.service))
 	d.ended, d.started, d.unchecked = make(chan struct{}), time.Now(), "start"
+	if d.service == story.Task { // no probe can wait for it, so its driver returns only when it runs
+		d.up = true
+		d.refresh(judge.Fails)
+	}
 	d.after(d.starts, func() { d.up = true })
 }
 
