@@ -119,7 +119,8 @@ func (l leftOver) risk() string {
 func (d *Driver) settle(ctx context.Context, p serverProcess) error {
 	if d.switchesTasks(p) {
 		within, cancel := context.WithTimeout(ctx, answerWithin)
-		_ = d.api(p).setTasks(within, p, taskNames()) // else it must wait for a pause in its work
+		idle := tasksOff(daemon.Set{daemon.Idle: daemon.Closed}, d.spec.IsPlaced)
+		_ = d.api(p).setTasks(within, p, idle) // else it must wait for a pause in its work
 		cancel()
 	}
 	for tries, began := 0, time.Now(); p.PID == 0 || p.Alive(); tries++ {
