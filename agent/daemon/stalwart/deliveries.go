@@ -159,7 +159,8 @@ func (d *Driver) leftOver(ctx context.Context, p serverProcess) (l leftOver) {
 	a.tasks.Unlock()
 	for name, into := range map[string]*uint32{background.Indexing: &l.indexing, background.Housekeeping: &l.housekeeping} {
 		if since, isOff := lost[name]; isOff {
-			*into, _ = a.countTasks(ctx, tasks[name].queued, since) // no task ends without the store
+			*into, err = a.countTasks(ctx, tasks[name].queued, since)
+			l.busy = l.busy || err != nil
 		}
 	}
 	return l

@@ -11,6 +11,7 @@ import (
 
 	"roster/agent/daemon"
 	"roster/internal/background"
+	v1 "roster/proto/roster/v1"
 )
 
 // Warnings about tasks.
@@ -200,7 +201,8 @@ func (d *Driver) observeTasks(ctx context.Context, p serverProcess, o *daemon.Ob
 		}
 		s.Mode = d.mode(name, !isOff)
 		if len(t.queued) > 0 && want[name] == daemon.Closed {
-			if n, err := a.countTasks(ctx, t.queued, since); err == nil {
+			n, err := a.countTasks(ctx, t.queued, since)
+			if o.AddUnknown(v1.Observed_OBSERVED_SESSIONS, name, err); err == nil {
 				s.Sessions = &n
 			}
 		}
