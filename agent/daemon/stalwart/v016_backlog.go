@@ -50,20 +50,43 @@ const (
 	overdueEvery = 20 * time.Second
 )
 
-// overdueTasks returns an error if a background task has waited for overdueAfter.
-func (a api) overdueTasks(ctx context.Context) error {
-	s := &a.tasks
-	s.Lock()
-	defer s.Unlock()
-	if time.Since(s.overdueAt) > overdueEvery {
-		if n, err := a.countTasks(ctx, nil, time.Now().Add(-overdueAfter)); err == nil { // the check reports a lost store
-			s.overdue, s.overdueAt = n, time.Now()
-		}
-	}
-	if s.overdue == 0 {
-		return nil
-	}
-	return fmt.Errorf("a background task of Stalwart has waited for over %s, so searches may miss mail; "+
+// backlog is the last count of the tasks that had waited for overdueAfter.
+type backlog struct {
+	overdue uint32
+	// at is when the count last worked, or else when it was first tried.
+	at time.Time
+}
+
+var (
+	errOverdue = fmt.Errorf("a background task of Stalwart has waited for over %s, so searches may miss mail; "+
 		"fix: give indexing and housekeeping enough nodes; a task that a crash has cut runs again after an hour",
 		english.Count(int(overdueAfter.Minutes()), "minute"))
+	errUncounted = errors.New("it is unknown whether Stalwart's background tasks run")
+)
+
+// warning counts again if that is due. A count that fails is no warning at first, since the check
+// reports a lost store.
+func (b *backlog) warning(now time.Time, count func() (uint32, error)) error {
+	if now.Sub(b.at) > overdueEvery {
+		switch n, err := count(); {
+		case err == nil:
+			b.overdue, b.at = n, now
+		case b.at.IsZero():
+			b.at = now
+		case now.Sub(b.at) > overdueAfter:
+			return fmt.Errorf("%w: %w", errUncounted, err)
+		}
+	}
+	if b.overdue > 0 {
+		return errOverdue
+	}
+	return nil
+}
+
+// overdueTasks returns an error if a background task has waited for overdueAfter, or may have.
+func (a api) overdueTasks(ctx context.Context) error {
+	a.tasks.Lock()
+	defer a.tasks.Unlock()
+	now := time.Now()
+	return a.tasks.backlog.warning(now, func() (uint32, error) { return a.countTasks(ctx, nil, now.Add(-overdueAfter)) })
 }

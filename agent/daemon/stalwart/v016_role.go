@@ -69,9 +69,9 @@ func (v v016) role(ctx context.Context, a api, host string, i process.Instance) 
 	}
 	name := ownRole(host)
 	want := object{"description": roleInForce, "tasks": roleTasks(nil), "listeners": object{"@type": "DisableSome", "listenerIds": ids}}
-	old, err := a.rolesNamed(ctx, name)
-	if err == nil && len(old) > 0 {
-		return name, a.change(ctx, "x:ClusterRole", old[0].text("id"), want)
+	old, err := a.role(ctx, name)
+	if old != nil {
+		return name, a.change(ctx, "x:ClusterRole", old.text("id"), want)
 	}
 	if want["name"] = name; err == nil {
 		_, err = a.create(ctx, "x:ClusterRole", want)
@@ -130,18 +130,13 @@ func (a api) listeners(ctx context.Context) ([]listener, error) {
 	return found, err
 }
 
+// role returns the role with a name, or nil.
 func (a api) role(ctx context.Context, name string) (object, error) {
-	roles, err := a.list(ctx, "x:ClusterRole")
+	roles, err := a.all(ctx, "x:ClusterRole", "name", "description", "tasks", "listeners")
 	if at := slices.IndexFunc(roles, func(o object) bool { return o.text("name") == name }); at >= 0 {
 		return roles[at], err
 	}
 	return nil, err
-}
-
-// rolesNamed is like role, for a cluster with any number of roles. It returns at most one.
-func (a api) rolesNamed(ctx context.Context, name string) ([]object, error) {
-	roles, err := a.all(ctx, "x:ClusterRole", "name", "description", "tasks", "listeners")
-	return slices.DeleteFunc(roles, func(o object) bool { return o.text("name") != name }), err
 }
 
 // performs reports whether a role has a task.

@@ -88,9 +88,23 @@ type taskState struct {
 	// failure is why the last change failed, at failedAt. That is zero if it was interrupted.
 	failure  error
 	failedAt time.Time
-	// overdue is the number of tasks that had waited too long at overdueAt.
-	overdue   uint32
-	overdueAt time.Time
+	backlog  backlog
+}
+
+// roleByID returns a process's role. It searches all roles for the name only if the id finds none.
+func (a api) roleByID(ctx context.Context, id, name string) (object, error) {
+	if id != "" {
+		if found, err := a.list(ctx, "x:ClusterRole", id); err != nil {
+			return nil, err
+		} else if len(found) > 0 {
+			return found[0], nil
+		}
+	}
+	role, err := a.role(ctx, name)
+	if err == nil && role == nil {
+		err = errNoRole
+	}
+	return role, err
 }
 
 // readTasks returns the tasks that a process has lost. sure is false while its role differs from
@@ -99,20 +113,10 @@ func (a api) readTasks(ctx context.Context, p serverProcess) (lost map[string]ti
 	s := &a.tasks
 	s.Lock()
 	defer s.Unlock()
-	var found []object
-	if s.roleID != "" {
-		found, err = a.list(ctx, "x:ClusterRole", s.roleID)
-	}
-	if err == nil && len(found) == 0 {
-		found, err = a.rolesNamed(ctx, ownRole(p.hostname()))
-	}
-	if err == nil && len(found) == 0 {
-		err = errNoRole
-	}
+	role, err := a.roleByID(ctx, s.roleID, ownRole(p.hostname()))
 	if err != nil {
 		return s.lost, false, err
 	}
-	role := found[0]
 	if s.roleID = role.text("id"); role.text("description") != roleInForce {
 		return s.lost, false, nil
 	}
