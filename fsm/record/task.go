@@ -37,23 +37,3 @@ func PlacedTasks(n *v1.Node, holders func() TaskHolders) (placed []string) {
 	}
 	return placed
 }
-
-// stalwart is the name of that software in claims and reports.
-const stalwart = "stalwart"
-
-// HasStalwart reports whether a daemon of a node is a Stalwart, whichever driver runs it.
-func HasStalwart(n *v1.Node) bool {
-	return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetDriver() == stalwart }) ||
-		slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool { return d.GetSoftware() == stalwart })
-}
-
-// GoesOnSending reports whether a node takes mail from a shared queue even when it is drained. The
-// agent neither stops a Stalwart with the driver external, nor changes its role.
-func GoesOnSending(n *v1.Node) bool {
-	return Live(n) && slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool {
-		return d.GetSoftware() == stalwart && d.GetRunning() && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
-			shared := c.GetStorage() != "" && c.GetStorage() != Local || c.GetAlwaysOn() && !c.GetLocalQueue()
-			return c.GetDaemon() == d.GetName() && c.GetDriver() == "external" && shared
-		})
-	})
-}
