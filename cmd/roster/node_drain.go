@@ -147,8 +147,10 @@ func (sh *shell) effectOfUndrain(ctx context.Context, link *connect.Link, id str
 	case err == nil && drain == nil:
 		return id + " is not drained."
 	case drain.GetMaintenance() != 0:
-		answer, _ := call(ctx, sh, api.CheckStop, &v1.CheckStopRequest{Nodes: []string{id}})
-		if why := slice.Find(answer.GetWarnings(), (*v1.Reason).GetCode, reasons.CommandMayRun); why != nil {
+		answer, err := call(ctx, sh, api.CheckStop, &v1.CheckStopRequest{Nodes: []string{id}})
+		if err != nil {
+			text += "\nWarning: a maintenance drained it, and its command may still run; fix: if it does, drain the node again."
+		} else if why := slice.Find(answer.GetWarnings(), (*v1.Reason).GetCode, reasons.CommandMayRun); why != nil {
 			text += "\nWarning: " + reasons.Text(why) + "; fix: if it does, drain the node again."
 		}
 	}
