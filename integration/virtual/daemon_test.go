@@ -165,6 +165,15 @@ func (d *mailDaemon) unnoticed() time.Duration {
 	return checkInterval + time.Second
 }
 
+// agentStarts notes a new agent. If the store hangs and no check has ended since, the time limit of
+// the check begins again.
+func (d *mailDaemon) agentStarts() {
+	d.unchecked, d.told = "agent-restart", false
+	if d.failed && !d.checkFailed && d.h.has(storeHung) {
+		d.h.w.log.note(judge.Fact{Kind: judge.Disturbed, Unnoticed: check.Timeout})
+	}
+}
+
 func (d *mailDaemon) start() {
 	d.number++
 	d.running, d.crashed, d.reopens, d.mute = true, false, false, d.h.has(mute(d.service))

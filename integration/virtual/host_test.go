@@ -144,7 +144,7 @@ func (h *host) start() {
 	h.w.locked(func() {
 		h.agent, h.life, h.stop = a, ctx, func() { cancel(); <-done }
 		for _, d := range h.daemons {
-			d.unchecked, d.told = "agent-restart", false
+			d.agentStarts()
 		}
 	})
 	go func() {
