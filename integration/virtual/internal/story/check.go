@@ -14,7 +14,7 @@ import (
 // services are those that a simulated host can run.
 var services = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
 
-// Task is a service without a port or clients. Only stories have it.
+// Task is a service without a port or clients.
 const Task = "housekeeping"
 
 func checkServices(names []string) error {

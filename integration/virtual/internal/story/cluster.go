@@ -112,6 +112,12 @@ func (d *drawing) addTopology(canary bool) string {
 			t.Services = append(t.Services, s)
 		}
 	}
+	if d.task {
+		chores := counted("chores", []string{Task}, 1)
+		chores.Shared = true
+		t.Pools = append(t.Pools, chores)
+		t.Services = append(t.Services, &v1.Service{Name: Task, DrainTimeout: durationpb.New(5 * time.Second)})
+	}
 	t.Policy = &v1.Policy{
 		DownAfter: durationpb.New(DownAfter), ReplaceAfter: durationpb.New(d.seconds(20, 60)), ReturnAfter: durationpb.New(5 * time.Second),
 		SafeModeMax: durationpb.New(time.Minute), DrainDelay: durationpb.New(d.policy.drainDelay), Repair: d.policy.repair, Rebalance: d.policy.rebalance,

@@ -16,6 +16,8 @@ type drawing struct {
 	shape shape
 	// policy has the values that all topologies of the story share.
 	policy policy
+	// task is true if the hosts also have the service Task.
+	task bool
 }
 
 func random(seed, stream uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, stream)) }
@@ -31,12 +33,16 @@ func Draw(seed uint64) Story {
 	for range d.rng.IntN(4) { // planned work is much more frequent than faults
 		d.on = append(d.on, pick(d, []Verb{Maintain, Maintain, Drain, Apply, Canary, Join, Load, Claim}))
 	}
+	d.task = random(seed, 3).IntN(5) == 0 && !d.has(MaxSchema)
 	d.drawCluster(seed)
 	together := d.seconds(30, 50)
 	d.add(aim[0], together)
 	d.add(aim[1], together+d.seconds(0, 3))
 	for range 2 + d.rng.IntN(7) {
 		d.add(pick(d, d.on), d.seconds(1, 75))
+	}
+	if d.task {
+		d.Cluster.Services = append(slices.Clone(d.Cluster.Services), Task)
 	}
 	slices.SortStableFunc(d.Steps, byTime)
 	return d.Story
