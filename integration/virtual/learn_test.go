@@ -104,13 +104,17 @@ func (w *world) learnSet(state *fsm.State, n *v1.Node) {
 			wants[a.GetService()] = judge.Draining
 		}
 	}
-	if h := w.host(n.GetId()); h != nil {
+	h := w.host(n.GetId())
+	if h != nil {
 		for _, d := range h.daemons {
 			d.assign(wants[d.service])
 		}
 	}
 	inSafeMode := state.SafeMode() != nil && state.SafeMode().GetStartTime().AsTime().Before(state.Later(time.Now()))
-	w.log.note(judge.Fact{Kind: judge.Set, Node: n.GetId(), Version: v, Wants: wants, SafeMode: inSafeMode, Drain: drainer(n), Outage: mayCauseOutage(n)})
+	w.log.note(judge.Fact{
+		Kind: judge.Set, Node: n.GetId(), Version: v, Wants: wants, SafeMode: inSafeMode, Drain: drainer(n), Outage: mayCauseOutage(n),
+		Observes: h != nil && h.observes,
+	})
 }
 
 // quietEvents are left out of the timeline.

@@ -59,7 +59,7 @@ func (c *checker) approved(set Fact) {
 		return
 	}
 	for _, service := range sortedKeys(set.Wants) {
-		if set.Wants[service] != Serving || c.wants[set.Node][service] != Nothing || c.look.Hosts[set.Node].Observes {
+		if set.Wants[service] != Serving || c.wants[set.Node][service] != Nothing || set.Observes {
 			continue
 		}
 		c.tally[RuleConsent]++

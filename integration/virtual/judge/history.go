@@ -93,6 +93,8 @@ type Fact struct {
 	Drain    Drainer
 	// Outage is true if the operator has accepted that the users of its node have no other one.
 	Outage bool
+	// Observes is true if the agent of a set only observes, so that the set starts nothing.
+	Observes bool
 }
 
 // Order is a kind of order, by the moves that it approves.
