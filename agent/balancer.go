@@ -15,6 +15,9 @@ import (
 	"roster/proto/strictyaml"
 )
 
+// usualBalancerPort is where a discovered config answers balancers.
+const usualBalancerPort = ":7410"
+
 // fullWeightAfter is how long a service that has become ready takes to get its full weight.
 const fullWeightAfter = 30 * time.Second
 

@@ -20,6 +20,9 @@ type Discovery struct {
 	Node string
 	// Hosts are the addresses that clients dial. Empty: those of this host.
 	Hosts []string
+	// Balancers are the addresses or networks that may ask the agent's port for balancers. Empty:
+	// the agent has no such port.
+	Balancers []string
 	// Answer returns the value for a question about a daemon. key is storage, admin or
 	// password-file.
 	Answer func(key, question string) (string, error)
@@ -35,6 +38,9 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 	config := &filev1.AgentConfig{Mode: v1.AgentMode_AGENT_MODE_OBSERVE, Node: q.Node, Dir: DefaultDir}
 	if q.Node == "" {
 		config.Node, _ = os.Hostname() // an empty id is reported below
+	}
+	if len(q.Balancers) > 0 {
+		config.Balancer = &filev1.BalancerConfig{Listen: usualBalancerPort, Allow: q.Balancers}
 	}
 	for _, d := range found {
 		for _, question := range d.Questions(keepsMailboxes(d.Config)) {

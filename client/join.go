@@ -48,8 +48,12 @@ func join(ctx context.Context, config Config, token identity.Token, request *v1.
 	}
 	defer func() { _ = c.Close() }() // the answer is there already
 	kind := v1.TokenKind_TOKEN_KIND_AGENT
-	if token.Role == identity.Member {
+	switch token.Role {
+	case identity.Member:
 		kind = v1.TokenKind_TOKEN_KIND_MEMBER
+	case identity.Viewer:
+		kind = v1.TokenKind_TOKEN_KIND_VIEWER
+	default:
 	}
 	request.RequestId, request.Secret, request.Kind, request.PublicKey = c.RequestID(), token.Secret, kind, public
 	for {

@@ -17,10 +17,11 @@ import (
 var readVerbs = []string{"Get", "List", "Plan", "Diff", "Read", "Check", "Watch", "Simulate", "Survive", "Explain"}
 
 // repeatable reports whether a call may be repeated after it may have reached a member.
-// That is safe for reads, for asking a maintenance for nodes, and if every write in the call
-// has a request id. All other calls count as unsafe.
+// That is safe for reads, for asking a maintenance for nodes, for a renderer's report, and if
+// every write in the call has a request id. All other calls count as unsafe.
 func repeatable(method string, args any) bool {
-	if reads(method) || method == v1.MaintenanceService_NextMaintenanceNodes_FullMethodName {
+	if reads(method) || method == v1.MaintenanceService_NextMaintenanceNodes_FullMethodName ||
+		method == v1.BackendService_ReportRenderer_FullMethodName {
 		return true
 	}
 	m, ok := args.(proto.Message)

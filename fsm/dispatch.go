@@ -115,6 +115,8 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetRevokeCertificates, (*draft).revokeCertificates),
 	on((*storev1.Command).GetNoteAccess, (*draft).noteAccess),
 	on((*storev1.Command).GetNoteAuthorityExported, (*draft).noteAuthorityExported),
+	on((*storev1.Command).GetReportRenderer, (*draft).reportRenderer),
+	on((*storev1.Command).GetForgetRenderer, (*draft).forgetRenderer),
 }
 
 // on builds an entry of handlers from a getter and a handler for one type of command. The

@@ -25,6 +25,7 @@ type draft struct {
 	freezes      stagedTable[v1.Freeze]
 	tokens       stagedTable[storev1.Token]
 	certificates stagedTable[v1.ExpiringCertificate]
+	renderers    stagedTable[v1.Renderer]
 
 	// recorded has the request results of this entry. trimmed has the results
 	// that were deleted to make room for them.
@@ -64,6 +65,7 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 		freezes:      tableFreezes.stage(txn),
 		tokens:       tableTokens.stage(txn),
 		certificates: tableCertificates.stage(txn),
+		renderers:    tableRenderers.stage(txn),
 		touched:      map[string]uint32{},
 		recorded:     map[requestKey]*storev1.RequestRecord{},
 	}
@@ -77,6 +79,6 @@ func (d *draft) now() time.Time { return d.env.GetTime().AsTime() }
 func (d *draft) flush(txn *memdb.Txn) error {
 	return errors.Join(
 		d.nodes.flush(txn), d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
-		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn),
+		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn), d.renderers.flush(txn),
 	)
 }

@@ -84,6 +84,7 @@ const (
 	EventAuthorityExported   = "authority.exported"
 	EventTokenCreated        = "token.created"
 	EventTokenRevoked        = "token.revoked"
+	EventRendererForgotten   = "renderer.forgotten"
 	EventTokenUsed           = "token.used"
 	EventTokenRefused        = "token.refused"
 	EventCertificateExpiring = "certificate.expiring"
@@ -136,7 +137,7 @@ var operatorEvents = map[string]bool{
 	EventFreezeCreated: true, EventFreezeEnded: true, EventSafeModeExited: true, EventSafeModeOverridden: true,
 	EventPlanApproved: true, EventPlanRejected: true, EventCertificateRevoked: true, EventSnapshotSaved: true, EventUserCreated: true,
 	EventAuthorityCreated: true, EventAuthorityAdded: true, EventAuthorityIssues: true, EventAuthorityReplaced: true,
-	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true,
+	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true, EventRendererForgotten: true,
 	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true,
 	EventTokenRepeated: true, EventMaintenanceStarted: true, EventMaintenanceResumed: true, EventMaintenanceAborted: true, EventQueueMove: true, EventQueueMoveCancelled: true,
 }

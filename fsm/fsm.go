@@ -202,7 +202,7 @@ func (m *Machine) replace(l *loader) error {
 	if err := errors.Join(
 		tableNodes.replace(txn, l.nodes), tableMembers.replace(txn, l.members), tableTopologies.replace(txn, l.topologies),
 		tableRemoved.replace(txn, l.removed), tableEvicted.replace(txn, l.evicted), tableFreezes.replace(txn, l.freezes),
-		tableTokens.replace(txn, l.tokens), tableCertificates.replace(txn, l.certificates),
+		tableTokens.replace(txn, l.tokens), tableCertificates.replace(txn, l.certificates), tableRenderers.replace(txn, l.renderers),
 	); err != nil {
 		return err
 	}

@@ -175,7 +175,9 @@ func (s commandGenerator) failover(id string) proto.Message {
 	scope := rapid.SampledFrom([]string{"", "all", "node:" + id, "service:imap", "region:a", "pool:p0"}).Draw(s.t, "scope")
 	freeze := rapid.SampledFrom([]string{"f1", "f2", "f3", "f4"}).Draw(s.t, "freeze")
 	within := durationpb.New(time.Duration(rapid.IntRange(0, 30).Draw(s.t, "within")) * time.Second)
-	switch rapid.IntRange(0, 10).Draw(s.t, "failover") {
+	switch rapid.IntRange(0, 11).Draw(s.t, "failover") {
+	case 11:
+		return rapid.SampledFrom([]proto.Message{&storev1.ReportRenderer{Name: id}, &storev1.ForgetRenderer{Name: id}}).Draw(s.t, "renderer")
 	case 0:
 		return &storev1.DrainNode{Id: id, Drained: rapid.Bool().Draw(s.t, "drained"), Timeout: within}
 	case 1:

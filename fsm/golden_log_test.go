@@ -38,6 +38,10 @@ func goldenLog(t *testing.T) []logEntry {
 	b.goldenSizes()
 	b.goldenTrust()
 	b.goldenRequests()
+	b.mustDo(&storev1.ReportRenderer{Name: "lb-1", Failure: "port 25 is taken"})
+	b.mustDo(&storev1.ReportRenderer{Name: "lb-2"})
+	b.mustDo(&storev1.ForgetRenderer{Name: "lb-2"})
+	b.do(&storev1.ForgetRenderer{Name: "lb-2"})
 	return b.log
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"roster/fsm/floor"
 	storev1 "roster/proto/roster/store/v1"
@@ -36,6 +37,7 @@ type loader struct {
 	freezes      []*v1.Freeze
 	tokens       []*storev1.Token
 	certificates []*v1.ExpiringCertificate
+	renderers    []*v1.Renderer
 	seen         map[requestKey]*storev1.RequestRecord
 	lastFloor    string
 	lastEvent    *v1.Event
@@ -166,14 +168,23 @@ func (l *loader) take(record *storev1.SnapshotRecord) error {
 		return appendSorted(&l.sizes, r.PoolSize, (*v1.PoolSize).GetPool, maxRecord)
 	case *storev1.SnapshotRecord_Maintenance:
 		return l.takeMaintenance(r.Maintenance)
+	}
+	return l.takeAccess(record, field.Name())
+}
+
+// takeAccess takes the records about certificates and their owners.
+func (l *loader) takeAccess(record *storev1.SnapshotRecord, kind protoreflect.Name) error {
+	switch r := record.GetRecord().(type) {
 	case *storev1.SnapshotRecord_Authorities:
 		return l.takeAuthorities(r.Authorities)
 	case *storev1.SnapshotRecord_Token:
 		return l.takeToken(r.Token)
 	case *storev1.SnapshotRecord_ExpiringCertificate:
 		return appendSorted(&l.certificates, r.ExpiringCertificate, tableCertificates.key, l.limits.certificates)
+	case *storev1.SnapshotRecord_Renderer:
+		return appendSorted(&l.renderers, r.Renderer, tableRenderers.key, l.limits.renderers)
 	case *storev1.SnapshotRecord_Revocation:
 		return l.takeRevocation(r.Revocation)
 	}
-	return fmt.Errorf("no reader for a %s", field.Name())
+	return fmt.Errorf("no reader for a %s", kind)
 }

@@ -75,6 +75,10 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.RolloutOrder.nodes":              {schema: schema3},
 	"roster.v1.Endpoint.verdict":                      {schema: schema3},
 	"roster.v1.Endpoint.gets_clients":                 {schema: schema3},
+	"roster.store.v1.Command.report_renderer":         {schema: schema3},
+	"roster.store.v1.Command.forget_renderer":         {schema: schema3},
+	"roster.store.v1.SnapshotRecord.renderer":         {schema: schema3},
+	"roster.v1.TOKEN_KIND_VIEWER":                     {schema: schema3},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

@@ -125,6 +125,12 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 	if s.maintenance != nil {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Maintenance{Maintenance: s.maintenance}})
 	}
+	s.walkAccess(put)
+	return err
+}
+
+// walkAccess passes the records about certificates and their owners to put.
+func (s *State) walkAccess(put func(*storev1.SnapshotRecord)) {
 	if s.authorities != nil {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Authorities{Authorities: s.authorities}})
 	}
@@ -137,7 +143,9 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 	for _, r := range s.Revocations() {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Revocation{Revocation: r}})
 	}
-	return err
+	for _, r := range s.Renderers() {
+		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Renderer{Renderer: r}})
+	}
 }
 
 // Hash returns a hash of the whole state. Members at the same index and with

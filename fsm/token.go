@@ -65,8 +65,8 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	switch {
 	case len(hash) != 32:
 		return invalid(errors.New("the hash of the token's secret must have 32 bytes"))
-	case kind != v1.TokenKind_TOKEN_KIND_AGENT && kind != v1.TokenKind_TOKEN_KIND_MEMBER:
-		return invalid(errors.New("a join token must be for agents or for members"))
+	case kind != v1.TokenKind_TOKEN_KIND_AGENT && kind != v1.TokenKind_TOKEN_KIND_MEMBER && kind != v1.TokenKind_TOKEN_KIND_VIEWER:
+		return invalid(errors.New("a join token must be for agents, members or viewers"))
 	case asked.GetUses() == 0 || asked.GetUses() > maxTokenUses:
 		return invalid(errors.New("a join token can be used 1 to 10000 times"))
 	}

@@ -20,7 +20,7 @@ const secretSize = 32
 // Token is what a member or an agent needs to join a cluster. Anyone who knows its text can
 // join, until the token is used up or expires.
 type Token struct {
-	// Role is Agent or Member.
+	// Role is Agent, Member or Viewer.
 	Role    Role     `json:"-"`
 	Cluster string   `json:"cluster"`
 	Members []string `json:"members"`

@@ -23,6 +23,7 @@ type discoverFlags struct {
 func (f *discoverFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Node, "node", "", "`id` of the node (default: the host's name)")
 	cmd.Flags().StringSliceVar(&f.Hosts, "host", nil, "`address` that clients dial, for daemons that listen on all (default: the host's first address of each family)")
+	cmd.Flags().StringSliceVar(&f.Balancers, "balancer", nil, "`address` or network of the load balancers, which may then ask port 7410")
 	f.answers = map[string]*string{
 		"storage":       cmd.Flags().String("storage", "", "where the mailboxes are: local, or the `name` of a store that other nodes use too"),
 		"admin":         cmd.Flags().String("admin", "", "`login` of Stalwart's administrator"),
@@ -32,7 +33,7 @@ func (f *discoverFlags) addTo(cmd *cobra.Command) {
 
 // given reports whether any flag describes the host.
 func (f *discoverFlags) given() bool {
-	return len(f.Hosts) > 0 || f.Node+*f.answers["storage"]+*f.answers["admin"]+*f.answers["password-file"] != ""
+	return len(f.Hosts)+len(f.Balancers) > 0 || f.Node+*f.answers["storage"]+*f.answers["admin"]+*f.answers["password-file"] != ""
 }
 
 // discover describes the host. It calls askFor with each question that no flag answers.

@@ -87,6 +87,9 @@ const firstAnswerWithin = 15 * time.Second
 // nor an answer describes the host and the discovery fails, the config has no daemons.
 func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string) (bool, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		if err == nil && len(flags.Balancers) > 0 {
+			err = fmt.Errorf("%s exists, so --balancer would have no effect\n  fix: leave the flag out, and write `balancer:` into that file", path)
+		}
 		return false, err
 	}
 	described := flags.given()

@@ -13,7 +13,22 @@ import (
 )
 
 func newEndpoint(sh *shell) *cobra.Command {
-	return group("endpoint", "Show the addresses of services, and write configs for them", "", newEndpointList(sh), newEndpointRender(sh))
+	return group("endpoint", "Show the addresses of services, and write configs for them", "",
+		newEndpointList(sh), newEndpointRender(sh), newEndpointEnable(sh), newEndpointForget(sh))
+}
+
+func newEndpointForget(sh *shell) *cobra.Command {
+	var write writeFlags
+	cmd := &cobra.Command{
+		Use:     "forget NAME",
+		Short:   "Stop expecting reports from a balancer that is gone",
+		Example: "  roster endpoint forget lb-2",
+		Args:    arguments(1, 1),
+	}
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		response, err := call(ctx, sh, v1.NewBackendServiceClient(link).ForgetRenderer, &v1.ForgetRendererRequest{RequestId: write.id(link), Name: args[0]})
+		return write.printResult(sh, explainUnsupported(err), response, "Status no longer names %s, unless it reports again.", args[0])
+	})
 }
 
 func newEndpointList(sh *shell) *cobra.Command {

@@ -11,9 +11,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
+	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/output"
 	"roster/internal/render"
@@ -26,13 +28,21 @@ type renderer struct {
 	ports              []string
 	stale, watch       bool
 	options            render.Options
-	target             render.Target
+	keeper             render.Keeper
+	reporter           render.Reporter
 	format             render.Format
-	reloads            render.Reloads
+	// latest is the file that a watch rendered last.
+	latest atomic.Pointer[render.File]
 }
 
 func newEndpointRender(sh *shell) *cobra.Command {
-	r := &renderer{sh: sh}
+	_, cmd := newRenderer(sh)
+	return cmd
+}
+
+// newRenderer returns a renderer, and the command that sets its flags.
+func newRenderer(sh *shell) (*renderer, *cobra.Command) {
+	r := &renderer{sh: sh, options: render.Options{Host: render.ThisHost()}}
 	cmd := &cobra.Command{
 		Use:   "render (--format FORMAT | --template FILE)",
 		Short: "Write the config of a load balancer, or DNS records",
@@ -71,14 +81,17 @@ file is the last argument. See docs/operate/traffic.md.`,
 	f.StringSliceVar(&r.ports, "port", nil, "the balancer's port for a backend, as `NAME=PORT`; 0 leaves it out")
 	f.StringVar(&r.options.Region, "region", "", "send clients to other regions only if this `region` has no node for them")
 	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP and WebDAV")
+	f.BoolVar(&r.options.Fragment, "fragment", false, "write a file that HAProxy reads after your own one")
+	f.StringVar(&r.options.Socket, "socket", render.DefaultSocket, "`path` of HAProxy's stats socket; '' leaves it out")
 	f.StringVar(&r.options.Domain, "domain", "", "mail `domain` for --format records")
-	f.StringVar(&r.target.Path, "out", "", "write to this `file`")
-	f.StringVar(&r.target.Check, "check", "", "`command` that a new file must pass")
-	f.StringVar(&r.target.Reload, "reload", "", "`command` to run after the file has changed")
+	f.StringVar(&r.keeper.Target.Path, "out", "", "write to this `file`")
+	f.StringVar(&r.keeper.Target.Check, "check", "", "`command` that a new file must pass")
+	f.StringVar(&r.keeper.Target.Reload, "reload", "", "`command` to run after the file has changed")
 	f.BoolVar(&r.watch, "watch", false, "keep the file current")
+	f.StringVar(&r.reporter.Name, "name", "", "with --watch, report under this `name`, so that status says if the file is old")
 	addStaleFlag(cmd, &r.stale)
 	must(cmd.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(render.Names(), cobra.ShellCompDirectiveNoFileComp)))
-	return cmd
+	return r, cmd
 }
 
 // isPlainPath matches the paths that need no quotes in any config.
@@ -117,7 +130,8 @@ func (r *renderer) validate() error {
 		fault(err != nil || strings.ContainsAny(name, " \r\n"), "--port %q is not NAME=PORT; fix: write a backend and a port up to 65535, as imap-tls=993", pair)
 		r.options.Ports[name] = uint16(port)
 	}
-	t := r.target
+	r.validateBalancer(fault)
+	t := r.keeper.Target
 	fault(r.options.HTTPSCert != "" && !isPlainPath(r.options.HTTPSCert), "--https-cert %q cannot stand in a config; fix: give an absolute path without spaces or quotes", r.options.HTTPSCert)
 	fault(t.Path == "" && (r.watch || t.Check != "" || t.Reload != ""), "--watch, --check and --reload need a file; fix: add --out FILE")
 	fault(t.Path != "" && slices.Contains(strings.Fields(t.Check), t.Path) && !strings.Contains(t.Check, render.FileWord),
@@ -135,6 +149,13 @@ func (r *renderer) validate() error {
 	return errors.Join(append(faults, r.validateDNS())...)
 }
 
+// validateBalancer passes each possible mistake in the flags for a balancer to fault.
+func (r *renderer) validateBalancer(fault func(is bool, format string, a ...any)) {
+	fault(r.options.Socket != "" && !isPlainPath(r.options.Socket), "--socket %q cannot stand in a config; fix: give an absolute path without spaces or quotes", r.options.Socket)
+	fault(r.options.Fragment && r.name != "haproxy", "--fragment is for --format haproxy; fix: remove it")
+	fault(r.reporter.Name != "" && identity.ValidateName(r.reporter.Name) != nil, "--name %q is not a name; fix: use letters, digits and -", r.reporter.Name)
+}
+
 // once prints or installs the file.
 func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) error {
 	file, err := r.chosen().Render(ctx, link)
@@ -144,17 +165,20 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 	for _, note := range file.Notes {
 		fmt.Fprintln(r.sh.err, "note:", note.Text)
 	}
-	if r.target.Path == "" {
+	if r.keeper.Target.Path == "" {
 		_, err := r.sh.out.Write(file.Text)
 		return err
 	}
-	changed, err := r.target.Install(ctx, file.Text)
+	result, err := r.keeper.Install(ctx, file)
+	if result.Copy != "" {
+		fmt.Fprintf(r.sh.err, "note: your own file is now %s\n", result.Copy)
+	}
 	switch {
 	case err != nil:
-	case changed:
-		r.sh.printLine("Wrote %s.", r.target.Path)
+	case result.Changed:
+		r.sh.printLine("Wrote %s.", r.keeper.Target.Path)
 	default:
-		r.sh.printLine("%s is current.", r.target.Path)
+		r.sh.printLine("%s is current.", r.keeper.Target.Path)
 	}
 	return err
 }

@@ -5,12 +5,16 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
+
+	"google.golang.org/grpc/status"
 
 	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/internal/render"
+	"roster/proto/pause"
 )
 
 // reconnectEvery is how long a link is used. A new link renews the certificate if that is due.
@@ -18,7 +22,12 @@ const reconnectEvery = 10 * time.Minute
 
 // keepCurrent installs the file after each change, until ctx ends.
 func (r *renderer) keepCurrent(ctx context.Context) error {
-	log := &renderLog{Logger: slog.New(slog.NewTextHandler(r.sh.err, nil)).With("file", r.target.Path)}
+	log := &renderLog{Logger: slog.New(slog.NewTextHandler(r.sh.err, nil)).With("file", r.keeper.Target.Path)}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	running.Go(func() { r.endSilentSessions(ctx, log.Logger) })
 	for ctx.Err() == nil {
 		link, err := r.sh.connect.Open()
 		if err != nil {
@@ -35,14 +44,36 @@ func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLo
 	limited, cancel := context.WithTimeout(ctx, reconnectEvery)
 	defer cancel()
 	r.chosen().Watch(limited, link, func(file render.File, err error) {
-		wrote := false
+		var result render.Result
 		if err == nil {
-			wrote, err = r.reloads.Install(ctx, r.target, file.Text)
+			r.latest.Store(&file)
+			result, err = r.keeper.Install(ctx, file)
 		}
-		if ctx.Err() == nil {
-			log.result(file.Notes, wrote, err)
+		if ctx.Err() != nil {
+			return
+		}
+		log.result(file.Notes, result, err)
+		if _, fromMember := status.FromError(err); err == nil || !fromMember && !isUnanswered(err) {
+			call, cancel := r.sh.connect.Call(ctx)
+			defer cancel()
+			log.report(r.reporter.Report(call, link, err))
 		}
 	})
+}
+
+// endSilentSessions ends HAProxy's sessions on silent hosts, until ctx ends. It needs no member.
+func (r *renderer) endSilentSessions(ctx context.Context, log *slog.Logger) {
+	var silence render.Silence
+	for pause.For(ctx, render.LookEvery) {
+		file := r.latest.Load()
+		if file == nil {
+			continue
+		}
+		ended, _ := silence.EndSessions(ctx, *file) // Install reports a socket that does not answer
+		for _, server := range ended {
+			log.Warn("ended the sessions on a node that does not answer", "node", server.Name, "backend", server.Backend, "sessions", server.Sessions)
+		}
+	}
 }
 
 // renderLog logs each note and each failure once.
@@ -51,9 +82,21 @@ type renderLog struct {
 	notes   []render.Note
 	failure string
 	begun   bool
+	// unreported is true while reports fail.
+	unreported bool
 }
 
-func (l *renderLog) result(notes []render.Note, wrote bool, err error) {
+func (l *renderLog) report(err error) {
+	if err != nil && !l.unreported {
+		l.Warn("status does not know of this renderer; trying again", "error", err)
+	}
+	l.unreported = err != nil
+}
+
+func (l *renderLog) result(notes []render.Note, result render.Result, err error) {
+	if result.Copy != "" {
+		l.Warn("replaced your own file", "copy", result.Copy)
+	}
 	if err != nil {
 		// The output of a check may have its pid.
 		if kind := failureKind(err); kind != l.failure {
@@ -67,23 +110,28 @@ func (l *renderLog) result(notes []render.Note, wrote bool, err error) {
 			l.Warn(note.Text)
 		}
 	}
-	if wrote || l.failure != "" || !l.begun {
-		l.Info("the file is current", "changed", wrote)
+	if result.Changed || l.failure != "" || !l.begun {
+		l.Info("the file is current", "changed", result.Changed, "confirmed", result.Confirmed)
 	}
 	l.notes, l.failure, l.begun = notes, "", true
 }
 
 func failureKind(err error) string {
-	for _, kind := range []error{render.ErrCheck, render.ErrReload} {
+	for _, kind := range []error{render.ErrCheck, render.ErrReload, render.ErrNotRunning} {
 		if errors.Is(err, kind) {
 			return kind.Error()
 		}
 	}
-	if _, unanswered := errors.AsType[*client.UnansweredError](err); unanswered {
+	if isUnanswered(err) {
 		return "no member answers"
 	}
 	if errno, is := errors.AsType[syscall.Errno](err); is { // the name of the new file differs each time
 		return errno.Error()
 	}
 	return err.Error()
+}
+
+func isUnanswered(err error) bool {
+	_, unanswered := errors.AsType[*client.UnansweredError](err)
+	return unanswered
 }

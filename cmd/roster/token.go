@@ -30,15 +30,15 @@ func newTokenCreate(sh *shell) *cobra.Command {
 	var lasts time.Duration
 	request := &v1.CreateTokenRequest{}
 	cmd := &cobra.Command{
-		Use:   "create agent|member",
+		Use:   "create agent|member|viewer",
 		Short: "Create a join token",
 		Long: `Create a join token and print it. You cannot print it again later, because the cluster
 stores only its hash. On the new host, run "roster agent join" or "roster join" with this
-token.`,
+token. A viewer's token is for "roster endpoint enable" on a balancer's host.`,
 		Example: `  roster token create agent --uses 20 --expires 24h
   roster token create member`,
 		Args:      arguments(1, 1),
-		ValidArgs: []string{string(identity.Agent), string(identity.Member)},
+		ValidArgs: []string{string(identity.Agent), string(identity.Member), string(identity.Viewer)},
 	}
 	cmd.Flags().Uint32Var(&request.Uses, "uses", 1, "`number` of times that the token can be used")
 	cmd.Flags().DurationVar(&lasts, "expires", time.Hour, "how long the token can be used: a `duration` such as 24h")
@@ -49,8 +49,10 @@ token.`,
 			request.Kind = v1.TokenKind_TOKEN_KIND_AGENT
 		case identity.Member:
 			request.Kind = v1.TokenKind_TOKEN_KIND_MEMBER
+		case identity.Viewer:
+			request.Kind = v1.TokenKind_TOKEN_KIND_VIEWER
 		default:
-			return fmt.Errorf("a token is for an agent or a member, not for %q", args[0])
+			return fmt.Errorf("a token is for an agent, a member or a viewer, not for %q", args[0])
 		}
 		if lasts <= 0 {
 			return errors.New("--expires must be a duration such as 24h")
@@ -72,7 +74,7 @@ token.`,
 		}
 		fmt.Fprintf(sh.err, "It can be used %s until %s. On the new host, run:\n  %s TOKEN\n",
 			english.Count(created.GetUses(), "time"), word.Time(created.GetExpireTime()),
-			map[identity.Role]string{identity.Agent: "roster agent join", identity.Member: "roster join"}[role])
+			map[identity.Role]string{identity.Agent: "roster agent join", identity.Member: "roster join", identity.Viewer: "roster endpoint enable haproxy"}[role])
 		return nil
 	})
 }

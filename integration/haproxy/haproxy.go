@@ -6,10 +6,7 @@ package haproxy
 
 import (
 	"bytes"
-	"encoding/csv"
-	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -24,6 +21,7 @@ import (
 	"roster/integration/await"
 	"roster/integration/loopback"
 	"roster/integration/require"
+	"roster/internal/statsocket"
 )
 
 // patience is the longest time to wait for HAProxy.
@@ -47,7 +45,7 @@ type Service struct {
 // Proxy is a running HAProxy.
 type Proxy struct {
 	t      testing.TB
-	socket string
+	socket statsocket.Socket
 	// reloads has the checksum of the config at each reload.
 	reloads string
 }
@@ -85,7 +83,7 @@ func Start(t testing.TB, services ...Service) *Proxy {
 	t.Helper()
 	require.HAProxy(t)
 	dir := loopback.Dir(t)
-	p := &Proxy{t: t, socket: filepath.Join(dir, "stats")}
+	p := &Proxy{t: t, socket: statsocket.Socket(filepath.Join(dir, "stats"))}
 	var text bytes.Buffer
 	if err := config.Execute(&text, map[string]any{"Socket": p.socket, "Services": services}); err != nil {
 		t.Fatal(err)
@@ -156,7 +154,7 @@ func (p *Proxy) Sends(service string, servers ...string) error {
 // Server returns the server to which HAProxy has connected a client. client is the
 // client's own address.
 func (p *Proxy) Server(client net.Addr) (string, error) {
-	text, err := p.ask("show sess")
+	text, err := p.socket.Ask(p.t.Context(), "show sess")
 	if err != nil {
 		return "", err
 	}
@@ -172,38 +170,14 @@ func (p *Proxy) Server(client net.Addr) (string, error) {
 	return "", fmt.Errorf("HAProxy has no connection from %s", client)
 }
 
-func (p *Proxy) ask(command string) (string, error) {
-	conn, err := net.Dial("unix", p.socket)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = conn.Close() }()
-	if _, err := io.WriteString(conn, command+"\n"); err != nil {
-		return "", err
-	}
-	text, err := io.ReadAll(conn)
-	return string(text), err
-}
-
 // up lists the servers whose last check passed, by name.
 func (p *Proxy) up(service string) ([]string, error) {
-	text, err := p.ask("show stat")
-	if err != nil {
-		return nil, err
-	}
-	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
-	if err != nil {
-		return nil, err
-	}
-	if len(rows) == 0 {
-		return nil, errors.New("HAProxy says nothing")
-	}
-	name, server, status := slices.Index(rows[0], "# pxname"), slices.Index(rows[0], "svname"), slices.Index(rows[0], "status")
+	servers, err := p.socket.Servers(p.t.Context())
 	var up []string
-	for _, row := range rows[1:] {
-		if row[name] == service && row[server] != "FRONTEND" && row[server] != "BACKEND" && strings.HasPrefix(row[status], "UP") {
-			up = append(up, row[server])
+	for _, s := range servers {
+		if s.Backend == service && s.Up {
+			up = append(up, s.Name)
 		}
 	}
-	return slices.Sorted(slices.Values(up)), nil
+	return slices.Sorted(slices.Values(up)), err
 }

@@ -12,6 +12,7 @@ import (
 	"roster/integration/await"
 	"roster/integration/loopback"
 	"roster/integration/require"
+	"roster/internal/statsocket"
 )
 
 // Retries says whether HAProxy tries another server after a refused connection.
@@ -30,24 +31,22 @@ func Follow[Process any](t testing.TB, start func(name string, args ...string) P
 	t.Helper()
 	require.HAProxy(t)
 	dir := loopback.Dir(t)
-	rendered, used, own, pid := filepath.Join(dir, "rendered.cfg"), filepath.Join(dir, "used.cfg"), filepath.Join(dir, "own.cfg"), filepath.Join(dir, "pid")
-	p := &Proxy{t: t, socket: filepath.Join(dir, "stats"), reloads: filepath.Join(dir, "reloads")}
-	if err := os.WriteFile(own, []byte("global\n  stats socket "+p.socket+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	rendered, used, pid := filepath.Join(dir, "rendered.cfg"), filepath.Join(dir, "used.cfg"), filepath.Join(dir, "pid")
+	p := &Proxy{t: t, socket: statsocket.Socket(filepath.Join(dir, "stats")), reloads: filepath.Join(dir, "reloads")}
 	edit := ""
 	if !retries {
-		edit = "s/retries 3/retries 0/; /redispatch/d"
+		edit = "s/retries [0-9]*/retries 0/; /redispatch/d"
 	}
 	reload := fmt.Sprintf("sed '%s' %s >%s && if [ -e %[4]s ]; then kill -USR2 $(cat %[4]s); fi && cksum <%[2]s >>%[5]s", edit, rendered, used, pid, p.reloads)
 	start("render-"+filepath.Base(dir), append([]string{
 		"endpoint", "render", "--format", "haproxy", "--out", rendered, "--watch", "--check", "haproxy -c -f {file}", "--reload", reload,
+		"--socket", string(p.socket),
 	}, flags...)...)
 	await.Within(t, patience, 20*time.Millisecond, "the config is rendered", func() error {
 		_, err := os.Stat(p.reloads)
 		return err
 	})
-	p.run(dir, "-W", "-p", pid, "-f", used, "-f", own)
+	p.run(dir, "-W", "-p", pid, "-f", used)
 	return p
 }
 

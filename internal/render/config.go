@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,6 +21,12 @@ type Config struct {
 	Backends  []*Backend
 	HTTPSCert string
 	Notes     []Note
+	// Fragment, Socket and CAFile are as in Options and Host.
+	Fragment       bool
+	Socket, CAFile string
+
+	// unknown has the names of hosts that would keep the balancer from starting.
+	unknown []string
 }
 
 // Listener is one port of the balancer.
@@ -39,6 +46,8 @@ type Backend struct {
 	HTTP, Long bool
 	Paths      []string
 	Servers    []Server
+	// Greeting is how each server's first line begins. It is empty if the client speaks first.
+	Greeting string
 
 	// usualPort is 0 if the service is not for clients.
 	usualPort uint16
@@ -49,18 +58,30 @@ type Backend struct {
 	daemons map[string]string
 }
 
+// AsksHTTP reports whether a check can send a plain HTTP request to each server.
+func (b *Backend) AsksHTTP() bool {
+	return b.HTTP && !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.TLS })
+}
+
 // abilities says what a balancer can do.
 type abilities struct {
 	// asksAgents is true if it uses the agents' port.
 	asksAgents bool
 	// anyHeader is true if it can send both versions of the PROXY header, and to single servers.
 	anyHeader bool
+	// hasSocket is true if it has HAProxy's stats socket.
+	hasSocket bool
+	// needsAddresses is true if it refuses a file with a name that has no address.
+	needsAddresses bool
 	// own is true for an operator's template, which may be for another program.
 	own bool
 }
 
 func newConfig(in *v1.Traffic, o Options, can abilities) (*Config, error) {
-	c := &Config{HTTPSCert: o.HTTPSCert}
+	c := &Config{HTTPSCert: o.HTTPSCert, Fragment: o.Fragment, Socket: o.Socket, CAFile: cmp.Or(o.Host.CAFile, caFiles[0])}
+	if can.needsAddresses {
+		c.unknown = o.Host.unknownNames(in)
+	}
 	for _, from := range in.GetBackends() {
 		if !isName(from.GetName()) {
 			c.note(BadText, "a backend of %s is left out, since its name has other characters than letters, digits and -_. ; fix: rename its store", from.GetService())
@@ -101,7 +122,7 @@ func (c *Config) note(kind NoteKind, format string, a ...any) {
 func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 	traits := service.Of(from.GetService())
 	for _, kind := range []endpointKind{plain, implicitTLS} {
-		b := &Backend{Service: from.GetService(), HTTP: traits.Web && kind == plain, Long: traits.Long, usualPort: traits.Port}
+		b := &Backend{Service: from.GetService(), HTTP: traits.Web && kind == plain, Long: traits.Long, Greeting: traits.Greeting, usualPort: traits.Port}
 		names := append([]string{from.GetName()}, from.GetAliases()...)
 		b.main = slices.Contains(names, b.Service)
 		switch endsTLS := traits.Web && o.HTTPSCert != ""; {

@@ -26,14 +26,14 @@ func zoneFile(in *v1.Traffic, _ Options) (File, error) {
 	if z == nil {
 		return File{}, ErrNoZone
 	}
-	return File{z.Text(), zoneNotes(in)}, nil
+	return File{Text: z.Text(), Notes: zoneNotes(in)}, nil
 }
 
 func recordsFile(in *v1.Traffic, o Options) (File, error) {
 	if in.GetDns() == nil {
 		return File{}, ErrNoZone
 	}
-	return File{zone.Records(in, o.Domain), zoneNotes(in)}, nil
+	return File{Text: zone.Records(in, o.Domain), Notes: zoneNotes(in)}, nil
 }
 
 func zoneNotes(in *v1.Traffic) (notes []Note) {

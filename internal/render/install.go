@@ -24,6 +24,9 @@ const commandWithin = time.Minute
 // FileWord stands for the new file in Target.Check.
 const FileWord = "{file}"
 
+// firstLine begins the configs of the built-in formats.
+const firstLine = "# Written by `roster endpoint render`."
+
 // Errors of Install.
 var (
 	ErrCheck  = errors.New("the new file failed its check, so the old one stays")
@@ -39,63 +42,113 @@ type Target struct {
 	Reload string
 }
 
-// Install replaces the file if text differs from it and passes the check. It then reloads, and
-// reports whether it did either. A reload that failed is repeated by the next call, also in
-// another process.
-func (t Target) Install(ctx context.Context, text []byte) (changed bool, err error) {
+// Installed says what Target.Install did.
+type Installed struct {
+	// Changed is true if it replaced the file, or reloaded.
+	Changed bool
+	// Copy is the path of the operator's own file, if that was replaced.
+	Copy string
+}
+
+// Install replaces the file if text differs from it and passes the check. It then reloads. A
+// reload that failed is repeated by the next call, also in another process.
+func (t Target) Install(ctx context.Context, text []byte) (done Installed, err error) {
 	path := t.Path
 	if behindLink, err := filepath.EvalSymlinks(path); err == nil {
 		path = behindLink
 	}
 	owed := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".reload")
 	if old, err := os.ReadFile(path); err != nil || !bytes.Equal(old, text) {
-		if err := t.replace(ctx, path, owed, text); err != nil {
-			return false, err
+		if done.Copy, err = t.replace(ctx, path, owed, old, text); err != nil {
+			return done, err
 		}
-		changed = true
+		done.Changed = true
 	}
 	if _, err := os.Stat(owed); t.Reload == "" || errors.Is(err, fs.ErrNotExist) {
-		return changed, nil
+		return done, nil
 	}
-	if err := run(ctx, t.Reload); err != nil {
-		return changed, fmt.Errorf("%w: %w", ErrReload, err)
+	if err := t.reload(ctx); err != nil {
+		return done, err
 	}
-	return true, os.Remove(owed)
+	done.Changed = true
+	return done, os.Remove(owed)
 }
 
-func (t Target) replace(ctx context.Context, path, owed string, text []byte) error {
+func (t Target) reload(ctx context.Context) error {
+	if err := run(ctx, t.Reload); err != nil {
+		return fmt.Errorf("%w: %w", ErrReload, err)
+	}
+	return nil
+}
+
+// replace checks text and makes it the file. It returns the path of a copy that it made.
+func (t Target) replace(ctx context.Context, path, owed string, old, text []byte) (copied string, err error) {
 	next, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(0o644), renameio.WithExistingPermissions())
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return "", fmt.Errorf("write %s: %w", path, err)
 	}
 	defer func() { _ = next.Cleanup() }()
-	if old, err := os.Stat(path); err == nil {
-		if owner, ok := old.Sys().(*syscall.Stat_t); ok {
+	was, _ := os.Stat(path) // nil is no file
+	if was != nil {
+		if owner, ok := was.Sys().(*syscall.Stat_t); ok {
 			_ = next.Chown(int(owner.Uid), int(owner.Gid)) // only root may
 		}
 	}
 	if _, err := next.Write(text); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return "", fmt.Errorf("write %s: %w", path, err)
 	}
-	if check := t.Check; check != "" {
-		if !strings.Contains(check, FileWord) {
-			check += " " + FileWord
-		}
-		quoted := "'" + strings.ReplaceAll(next.Name(), "'", `'\''`) + "'"
-		check = strings.NewReplacer(`"`+FileWord+`"`, quoted, "'"+FileWord+"'", quoted, FileWord, quoted).Replace(check)
-		if err := run(ctx, check); err != nil {
-			return fmt.Errorf("%w: %w", ErrCheck, err)
+	if err := t.check(ctx, next.Name()); err != nil {
+		return "", err
+	}
+	if len(old) > 0 && bytes.HasPrefix(text, []byte(firstLine)) && !bytes.HasPrefix(old, []byte(firstLine)) {
+		if copied, err = keepCopy(path, old); err != nil {
+			return "", fmt.Errorf("keep a copy of %s: %w", path, err)
 		}
 	}
 	if t.Reload != "" {
-		if err := os.WriteFile(owed, nil, 0o600); err != nil {
-			return fmt.Errorf("write %s: %w", path, err)
-		}
+		err = os.WriteFile(owed, nil, 0o600)
 	}
-	if err := next.CloseAtomicallyReplace(); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+	switch {
+	case err != nil:
+	case was != nil && isMounted(path):
+		err = overwrite(path, text)
+	default:
+		err = next.CloseAtomicallyReplace()
+	}
+	if err != nil {
+		return copied, fmt.Errorf("write %s: %w", path, err)
+	}
+	return copied, nil
+}
+
+// check runs the operator's check on a new file.
+func (t Target) check(ctx context.Context, file string) error {
+	check := t.Check
+	if check == "" {
+		return nil
+	}
+	if !strings.Contains(check, FileWord) {
+		check += " " + FileWord
+	}
+	quoted := "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
+	check = strings.NewReplacer(`"`+FileWord+`"`, quoted, "'"+FileWord+"'", quoted, FileWord, quoted).Replace(check)
+	if err := run(ctx, check); err != nil {
+		return fmt.Errorf("%w: %w", ErrCheck, err)
 	}
 	return nil
+}
+
+// keepCopy saves a file that Roster did not write, and returns the copy's path. It replaces no
+// earlier copy.
+func keepCopy(path string, text []byte) (string, error) {
+	for i, name := 2, path+".before-roster"; ; i, name = i+1, fmt.Sprintf("%s.before-roster-%d", path, i) {
+		switch earlier, err := os.ReadFile(name); {
+		case errors.Is(err, fs.ErrNotExist):
+			return name, renameio.WriteFile(name, text, 0o600)
+		case err != nil, bytes.Equal(earlier, text):
+			return name, err
+		}
+	}
 }
 
 // run runs a command of the operator. It does not wait for a daemon that the command starts.

@@ -2,10 +2,15 @@ package render
 
 import (
 	"errors"
+	"fmt"
+	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"roster/integration/require"
 )
 
 func TestOnlyANewFileThatPassesItsCheckIsInstalledAndReloaded(t *testing.T) {
@@ -39,5 +44,46 @@ func TestOnlyANewFileThatPassesItsCheckIsInstalledAndReloaded(t *testing.T) {
 	left, _ := os.ReadDir(dir)
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 || len(left) != 2 {
 		t.Errorf("the file is %v (%v), and the folder has %v", info.Mode(), err, left)
+	}
+}
+
+func TestEachFileOfTheOperatorIsKept(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "haproxy.cfg")
+	for i, step := range []struct{ own, copy string }{
+		{"first", ".before-roster"}, {"", ""}, {"second", ".before-roster-2"}, {"first", ".before-roster"},
+	} {
+		if step.own != "" {
+			if err := os.WriteFile(file, []byte(step.own), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		done, err := Target{Path: file}.Install(t.Context(), fmt.Append(nil, firstLine, i))
+		kept, _ := os.ReadFile(done.Copy)
+		if err != nil || strings.TrimPrefix(done.Copy, file) != step.copy || string(kept) != step.own {
+			t.Errorf("step %d: %q has %q: %v", i, done.Copy, kept, err)
+		}
+	}
+}
+
+func TestAContainerThatMountsTheFileSeesEachChange(t *testing.T) {
+	require.Network(t) // it has the rights for namespaces
+	file, inside := filepath.Join(t.TempDir(), "mounted.cfg"), filepath.Join(t.TempDir(), "inside")
+	if err := errors.Join(os.WriteFile(file, []byte("a long old text"), 0o600), os.WriteFile(inside, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	container := exec.CommandContext(t.Context(), "unshare", "--mount", "sh", "-c", `mount --bind "$0" "$1" && echo && read -r _; cat "$1"`, file, inside)
+	in, _ := container.StdinPipe()
+	out, _ := container.StdoutPipe()
+	if err := container.Start(); err != nil {
+		t.Fatal(err)
+	}
+	_, err := out.Read(make([]byte, 1))
+	if err == nil {
+		_, err = Target{Path: file}.Install(t.Context(), []byte("new"))
+	}
+	err = errors.Join(err, in.Close())
+	seen, _ := io.ReadAll(out)
+	if err := errors.Join(err, container.Wait()); err != nil || string(seen) != "new" {
+		t.Errorf("the container has %q: %v", seen, err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"text/template"
 	"text/template/parse"
 
+	"roster/internal/statsocket"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
@@ -31,6 +32,11 @@ type Options struct {
 	HTTPSCert string
 	// Domain is the mail domain that gets DNS records.
 	Domain string
+	// Fragment leaves out what belongs into the operator's own file for HAProxy.
+	Fragment bool
+	// Socket is the path of HAProxy's stats socket. Empty: it has none.
+	Socket string
+	Host   Host
 
 	// noGuess leaves out a backend whose usual port is taken. A guessed port could later lead to
 	// another store.
@@ -42,6 +48,12 @@ type File struct {
 	Text []byte
 	// Notes name what was left out or guessed, each with its fix.
 	Notes []Note
+
+	// socket is empty unless the file is for an HAProxy that Roster can ask. version is the name of
+	// a backend that only this file has. mayEnd has the backends whose sessions Roster may end.
+	socket  statsocket.Socket
+	version string
+	mayEnd  []string
 }
 
 // Note is something that the operator should know about a file.
@@ -71,6 +83,8 @@ const (
 	NoSuchRegion
 	// NotPublished means that DNS does not lead other hosts to some nodes.
 	NotPublished
+	// NoAddress means that the name of a node has no address.
+	NoAddress
 )
 
 // Format makes a file from the backends of a cluster.
@@ -81,8 +95,8 @@ var templates embed.FS
 
 // formats has the formats that are built in.
 var formats = map[string]Format{
-	"haproxy": builtIn("haproxy.tmpl", abilities{asksAgents: true, anyHeader: true}),
-	"nginx":   builtIn("nginx.tmpl", abilities{}),
+	"haproxy": builtIn("haproxy.tmpl", abilities{asksAgents: true, anyHeader: true, hasSocket: true}),
+	"nginx":   builtIn("nginx.tmpl", abilities{needsAddresses: true}),
 	Zone:      zoneFile,
 	Records:   recordsFile,
 }
@@ -130,5 +144,9 @@ func execute(t *template.Template, in *v1.Traffic, o Options, can abilities) (Fi
 	if err := t.Execute(&text, config); err != nil {
 		return File{}, fmt.Errorf("%w\n  fix: docs/reference/templates.md lists the fields that a template can use", err)
 	}
-	return File{text.Bytes(), config.Notes}, nil
+	file := File{Text: text.Bytes(), Notes: config.Notes}
+	if can.hasSocket && o.Socket != "" {
+		file.addSocket(config)
+	}
+	return file, nil
 }

@@ -223,12 +223,14 @@ func TestTheBalancersAcceptEveryConfig(t *testing.T) {
 		many = append(many, nodeOf(i, "", "imap:143"))
 	}
 	cases["5,000 nodes"] = layoutCase{nodes: many}
+	cases["every greeting"] = layoutCase{nodes: []*v1.Node{nodeOf(1, "", "imap:143", "managesieve:4190", "pop3:110", "submission:587")}}
 	for name, c := range cases {
 		for format, check := range map[string][]string{
 			"haproxy": {"haproxy", "-c", "-dW", "-f", file},
 			// nginx opens the ports for a moment, so it gets a network of its own.
 			"nginx": {"unshare", "--net", "nginx", "-t", "-e", "stderr", "-g", "pid " + filepath.Join(dir, "pid") + ";", "-c", file},
 		} {
+			c.options.Socket = filepath.Join(dir, "socket")
 			rendered, err := Named(format)(inputOf(c.nodes...), c.options)
 			if err := errors.Join(err, os.WriteFile(file, rendered.Text, 0o600)); err != nil {
 				t.Fatal(err)

@@ -132,12 +132,24 @@ func usual(servers []Server, value func(Server) int) (best int) {
 	return best
 }
 
+// withAddress returns the endpoints of a node, without those whose name has no address.
+func (c *Config) withAddress(s *v1.BackendServer) (endpoints []*v1.Endpoint) {
+	for _, e := range s.GetEndpoints() {
+		if slices.Contains(c.unknown, e.GetHost()) {
+			c.note(NoAddress, "an endpoint is left out, since the name %s has no address; fix: add it to DNS, or remove its node", e.GetHost())
+			continue
+		}
+		endpoints = append(endpoints, e)
+	}
+	return endpoints
+}
+
 // endpointOf returns the best endpoint of a node for a backend, or nil. One that takes a PROXY
 // header is meant for the balancer.
 func (c *Config) endpointOf(s *v1.BackendServer, b *Backend, kind endpointKind, can abilities) *v1.Endpoint {
 	var usable []*v1.Endpoint
 	var note func()
-	for _, e := range s.GetEndpoints() {
+	for _, e := range c.withAddress(s) {
 		header := e.GetProxyProtocol()
 		switch {
 		case kind != either && (e.GetTls() == v1.Tls_TLS_IMPLICIT) != (kind == implicitTLS):

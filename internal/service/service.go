@@ -12,6 +12,8 @@ type Traits struct {
 	// Port is the usual port for plain connections and STARTTLS. TLSPort is the usual port for
 	// implicit TLS. 0 means that there is none.
 	Port, TLSPort uint16
+	// Greeting is how the server's first line begins. It is empty if the client speaks first.
+	Greeting string
 	// Web is true if the service speaks HTTP.
 	Web bool
 	// Queues is true if the service accepts mail that its daemon delivers later.
@@ -28,15 +30,15 @@ type Traits struct {
 }
 
 var table = map[string]Traits{
-	"imap":          {Port: 143, TLSPort: 993, Long: true},
-	"pop3":          {Port: 110, TLSPort: 995, Long: true, Confirms: true},
-	"managesieve":   {Port: 4190, TLSPort: 4190, Long: true},
+	"imap":          {Port: 143, TLSPort: 993, Greeting: "* OK", Long: true},
+	"pop3":          {Port: 110, TLSPort: 995, Greeting: "+OK", Long: true, Confirms: true},
+	"managesieve":   {Port: 4190, TLSPort: 4190, Greeting: `"`, Long: true},
 	"jmap":          {Port: 80, TLSPort: 443, Web: true, Long: true}, // push keeps a request open
 	"webdav":        {Port: 80, TLSPort: 443, Web: true},
-	"submission":    {Port: 587, TLSPort: 465, Queues: true, Confirms: true},
-	"smtp-inbound":  {Port: 25, Queues: true, Confirms: true}, // no sender uses implicit TLS
-	"smtp-outbound": {Port: 25, Queues: true, Confirms: true, Trusts: true},
-	"lmtp":          {Port: 24, Confirms: true, Trusts: true},
+	"submission":    {Port: 587, TLSPort: 465, Greeting: "220", Queues: true, Confirms: true},
+	"smtp-inbound":  {Port: 25, Greeting: "220", Queues: true, Confirms: true}, // no sender uses implicit TLS
+	"smtp-outbound": {Port: 25, Greeting: "220", Queues: true, Confirms: true, Trusts: true},
+	"lmtp":          {Port: 24, Greeting: "220", Confirms: true, Trusts: true},
 }
 
 // Of returns the traits of a service. An operator's own service gets the careful ones: its

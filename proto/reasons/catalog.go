@@ -22,6 +22,7 @@ var catalogs = []map[string]string{
 	statusTexts,
 	noticeTexts,
 	dnsTexts,
+	rendererTexts,
 	figureTexts,
 	daemonTexts,
 	scaleTexts,

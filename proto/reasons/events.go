@@ -95,6 +95,7 @@ var kindTexts = map[string]string{
 	"authority.changed":           `the settings of the certificate authority changed`,
 	"authority.exported":          `the recovery file of the certificate authority was written`,
 	"token.created":               `join token {{.token}} was created; {{plural .count .kind}} can join with it until {{.until}}`,
+	"renderer.forgotten":          `the renderer {{.name}} is no longer expected to report`,
 	"token.revoked":               `join token {{.token}} was revoked`,
 	"token.used":                  `{{.kind}} {{.name}} got a certificate with join token {{.token}}{{with .address}} from {{.}}{{end}}`,
 	"token.repeated":              `{{.subject}} repeated its join{{with .address}} from {{.}}{{end}}, and got another certificate for the same key`,

@@ -102,6 +102,8 @@ var table = map[string][]identity.Role{
 	v1.EndpointService_WatchEndpoints_FullMethodName: readers,
 	v1.BackendService_GetBackends_FullMethodName:     readers,
 	v1.BackendService_WatchBackends_FullMethodName:   readers,
+	v1.BackendService_ReportRenderer_FullMethodName:  identity.UserRoles(),
+	v1.BackendService_ForgetRenderer_FullMethodName:  operators,
 
 	v1.ClusterService_GetStatus_FullMethodName:          readers,
 	v1.ClusterService_GetPastStatus_FullMethodName:      readers,

@@ -83,6 +83,9 @@ func TestRolesMayCallWhatTheyShould(t *testing.T) {
 			identity.Admin:    public,
 			"":                false, "user": false,
 		}
+		if name == "ReportRenderer" { // a balancer's host has only a viewer's certificate
+			want[identity.Viewer], want[identity.Member] = true, false
+		}
 		for role, may := range want {
 			if err := CheckRole(m, identity.Identity{Cluster: "c", Role: role, Name: "x"}); err == nil != may {
 				t.Errorf("%q calls %s: %v, want allowed: %v", role, m, err, may)

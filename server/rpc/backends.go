@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/whatif"
 	"roster/proto/pause"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -51,4 +52,22 @@ func (b *backendServer) WatchBackends(r *v1.WatchBackendsRequest, stream v1.Back
 		pause.For(ctx, max(backendsPause, min(4*time.Since(began), time.Second)))
 	}
 	return ctx.Err()
+}
+
+// ReportRenderer implements BackendService.
+func (b *backendServer) ReportRenderer(ctx context.Context, r *v1.ReportRendererRequest) (*v1.ReportRendererResponse, error) {
+	result, err := b.Leader.writeOnce(ctx, &storev1.ReportRenderer{Name: r.GetName(), Failure: r.GetFailure()})
+	if err != nil {
+		return nil, err
+	}
+	return &v1.ReportRendererResponse{Index: result.GetIndex()}, nil
+}
+
+// ForgetRenderer implements BackendService.
+func (b *backendServer) ForgetRenderer(ctx context.Context, r *v1.ForgetRendererRequest) (*v1.ForgetRendererResponse, error) {
+	result, err := b.Leader.write(ctx, r.GetRequestId(), &storev1.ForgetRenderer{Name: r.GetName()})
+	if err != nil {
+		return nil, err
+	}
+	return &v1.ForgetRendererResponse{Index: result.GetIndex()}, nil
 }

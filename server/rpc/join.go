@@ -69,8 +69,13 @@ func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinRes
 // joinRequest returns the certificate that r asks for, or an error if r is malformed.
 func joinRequest(cluster string, r *v1.JoinRequest) (authority.Request, error) {
 	request := authority.Request{Identity: identity.Identity{Cluster: cluster, Role: identity.Agent, Name: r.GetName()}, PublicKey: r.GetPublicKey()}
-	if r.GetKind() == v1.TokenKind_TOKEN_KIND_MEMBER {
+	switch r.GetKind() {
+	case v1.TokenKind_TOKEN_KIND_MEMBER:
 		request.Identity.Role, request.Hosts = identity.Member, r.GetHosts()
+	case v1.TokenKind_TOKEN_KIND_VIEWER:
+		// The prefix keeps a host from taking a person's name, and with it the revocations.
+		request.Identity.Role, request.Identity.Name = identity.Viewer, party.HostPrefix+r.GetName()
+	default:
 	}
 	if err := request.Validate(); err != nil {
 		return request, problem.Invalid("%s", err)

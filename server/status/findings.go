@@ -26,6 +26,7 @@ type findings struct {
 	// push and pushFails are the result of pushProblems.
 	push      []*v1.Reason
 	pushFails bool
+	renderers []*v1.Reason
 	traffic   *whatif.Traffic
 	// pools maps each pool to its services.
 	pools map[string][]string

@@ -44,6 +44,7 @@ func (t *sentenceWriter) addProblems() {
 	t.addTraffic()
 	addEach(t, t.f.notices, record.Notice.Reason)
 	addEach(t, t.f.push, itself)
+	addEach(t, t.f.renderers, itself)
 	addEach(t, slices.Concat(t.f.dnsFaults, t.f.dnsWarnings), itself)
 	for _, short := range t.s.GetShortages() {
 		if row := t.s.GetServices()[short.GetService()]; short.GetPool() != "" || row.GetReady() >= row.GetFloorInForce() {

@@ -60,6 +60,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		claimedTwice: claimedTwice(nodes),
 		notices:      slices.Concat(slice.Map(slice.Filter(nodes, record.Live), record.Notices)...),
+		renderers:    rendererProblems(in.State, in.Now),
 		traffic:      c.backends.Rule(in.State),
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
@@ -117,7 +118,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 
 // faulty reports whether the cluster is degraded by something that planned work does not excuse.
 func faulty(s *v1.Status, in Input, f findings) bool {
-	return f.impossible != nil || len(f.failing) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
+	return f.impossible != nil || len(f.failing) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 || len(f.renderers) > 0 ||
 		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 ||
 		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || f.pushFails || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
 }

@@ -106,7 +106,7 @@ func TestAllPathsNameTheSameNodes(t *testing.T) {
 		same("a template", inFile(t, template, traffic, `(\S+) `), those(gets))
 		// A balancer checks silent nodes itself.
 		checked := those(func(n *v1.Node) bool { return gets(n) || silent(n) })
-		same("HAProxy", inFile(t, render.Named("haproxy"), traffic, `server (\S+) .* weight [1-9]`), checked)
+		same("HAProxy", inFile(t, render.Named("haproxy"), traffic, `server (\S+) .* weight [1-9]`), slices.Concat(checked, checked)) // also in the backend without checks
 		same("nginx", inFile(t, render.Named("nginx"), traffic, `fail_timeout=2s; # (\S+)`), checked)
 		// A name is never empty.
 		published := slice.Map(zone.Build(traffic).Addresses["imap.z.test."], netip.Addr.String)

@@ -35,6 +35,8 @@ const (
 	TokenKind_TOKEN_KIND_AGENT TokenKind = 1
 	// A server becomes a member.
 	TokenKind_TOKEN_KIND_MEMBER TokenKind = 2
+	// A host, such as a balancer, gets the certificate of a viewer.
+	TokenKind_TOKEN_KIND_VIEWER TokenKind = 3
 )
 
 // Enum value maps for TokenKind.
@@ -43,11 +45,13 @@ var (
 		0: "TOKEN_KIND_UNSPECIFIED",
 		1: "TOKEN_KIND_AGENT",
 		2: "TOKEN_KIND_MEMBER",
+		3: "TOKEN_KIND_VIEWER",
 	}
 	TokenKind_value = map[string]int32{
 		"TOKEN_KIND_UNSPECIFIED": 0,
 		"TOKEN_KIND_AGENT":       1,
 		"TOKEN_KIND_MEMBER":      2,
+		"TOKEN_KIND_VIEWER":      3,
 	}
 )
 
@@ -980,11 +984,12 @@ const file_roster_v1_authority_proto_rawDesc = "" +
 	"\x16RotateAuthorityRequest\x12!\n" +
 	"\fskip_waiting\x18\x01 \x01(\bR\vskipWaiting\"/\n" +
 	"\x17RotateAuthorityResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index*T\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index*k\n" +
 	"\tTokenKind\x12\x1a\n" +
 	"\x16TOKEN_KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10TOKEN_KIND_AGENT\x10\x01\x12\x15\n" +
-	"\x11TOKEN_KIND_MEMBER\x10\x022\xae\x03\n" +
+	"\x11TOKEN_KIND_MEMBER\x10\x02\x12\x15\n" +
+	"\x11TOKEN_KIND_VIEWER\x10\x032\xae\x03\n" +
 	"\x10AuthorityService\x12L\n" +
 	"\vCreateToken\x12\x1d.roster.v1.CreateTokenRequest\x1a\x1e.roster.v1.CreateTokenResponse\x12N\n" +
 	"\n" +

@@ -11,6 +11,7 @@ package rosterv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -511,11 +512,278 @@ func (x *WatchBackendsResponse) GetTraffic() *Traffic {
 	return nil
 }
 
+// Renderer is the last report of a program that keeps a balancer's file current.
+type Renderer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Why the balancer does not run the current file. Empty if it does.
+	Failure       string                 `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	Actor         string                 `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
+	ReportTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=report_time,json=reportTime,proto3" json:"report_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Renderer) Reset() {
+	*x = Renderer{}
+	mi := &file_roster_v1_backend_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Renderer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Renderer) ProtoMessage() {}
+
+func (x *Renderer) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Renderer.ProtoReflect.Descriptor instead.
+func (*Renderer) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Renderer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Renderer) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *Renderer) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *Renderer) GetReportTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ReportTime
+	}
+	return nil
+}
+
+// The result of a renderer's last attempt. Send one each minute.
+type ReportRendererRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Empty, or one line of at most 512 bytes.
+	Failure       string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportRendererRequest) Reset() {
+	*x = ReportRendererRequest{}
+	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportRendererRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportRendererRequest) ProtoMessage() {}
+
+func (x *ReportRendererRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportRendererRequest.ProtoReflect.Descriptor instead.
+func (*ReportRendererRequest) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ReportRendererRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReportRendererRequest) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+// The index of the report.
+type ReportRendererResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportRendererResponse) Reset() {
+	*x = ReportRendererResponse{}
+	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportRendererResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportRendererResponse) ProtoMessage() {}
+
+func (x *ReportRendererResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportRendererResponse.ProtoReflect.Descriptor instead.
+func (*ReportRendererResponse) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ReportRendererResponse) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+// The renderer to forget.
+type ForgetRendererRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetRendererRequest) Reset() {
+	*x = ForgetRendererRequest{}
+	mi := &file_roster_v1_backend_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetRendererRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetRendererRequest) ProtoMessage() {}
+
+func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetRendererRequest.ProtoReflect.Descriptor instead.
+func (*ForgetRendererRequest) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ForgetRendererRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ForgetRendererRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+// The index of the change.
+type ForgetRendererResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetRendererResponse) Reset() {
+	*x = ForgetRendererResponse{}
+	mi := &file_roster_v1_backend_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetRendererResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetRendererResponse) ProtoMessage() {}
+
+func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetRendererResponse.ProtoReflect.Descriptor instead.
+func (*ForgetRendererResponse) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ForgetRendererResponse) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 var File_roster_v1_backend_proto protoreflect.FileDescriptor
 
 const file_roster_v1_backend_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x18roster/v1/endpoint.proto\x1a\x18roster/v1/topology.proto\"\xae\x01\n" +
+	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18roster/v1/endpoint.proto\x1a\x18roster/v1/topology.proto\"\xae\x01\n" +
 	"\aTraffic\x12.\n" +
 	"\bbackends\x18\x01 \x03(\v2\x12.roster.v1.BackendR\bbackends\x12 \n" +
 	"\x03dns\x18\x02 \x01(\v2\x0e.roster.v1.DnsR\x03dns\x12\x18\n" +
@@ -551,10 +819,29 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x15WatchBackendsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12,\n" +
-	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic2\xbe\x01\n" +
+	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\x8b\x01\n" +
+	"\bRenderer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\afailure\x18\x02 \x01(\tR\afailure\x12\x14\n" +
+	"\x05actor\x18\x03 \x01(\tR\x05actor\x12;\n" +
+	"\vreport_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"reportTime\"E\n" +
+	"\x15ReportRendererRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\afailure\x18\x02 \x01(\tR\afailure\".\n" +
+	"\x16ReportRendererResponse\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"J\n" +
+	"\x15ForgetRendererRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\".\n" +
+	"\x16ForgetRendererResponse\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index2\xf1\x02\n" +
 	"\x0eBackendService\x12Q\n" +
 	"\vGetBackends\x12\x1d.roster.v1.GetBackendsRequest\x1a\x1e.roster.v1.GetBackendsResponse\"\x03\x90\x02\x01\x12Y\n" +
-	"\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x010\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
+	"\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x010\x01\x12Z\n" +
+	"\x0eReportRenderer\x12 .roster.v1.ReportRendererRequest\x1a!.roster.v1.ReportRendererResponse\"\x03\x90\x02\x02\x12U\n" +
+	"\x0eForgetRenderer\x12 .roster.v1.ForgetRendererRequest\x1a!.roster.v1.ForgetRendererResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
 var (
 	file_roster_v1_backend_proto_rawDescOnce sync.Once
@@ -568,36 +855,47 @@ func file_roster_v1_backend_proto_rawDescGZIP() []byte {
 	return file_roster_v1_backend_proto_rawDescData
 }
 
-var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_roster_v1_backend_proto_goTypes = []any{
-	(*Traffic)(nil),               // 0: roster.v1.Traffic
-	(*Backend)(nil),               // 1: roster.v1.Backend
-	(*BackendServer)(nil),         // 2: roster.v1.BackendServer
-	(*GetBackendsRequest)(nil),    // 3: roster.v1.GetBackendsRequest
-	(*GetBackendsResponse)(nil),   // 4: roster.v1.GetBackendsResponse
-	(*WatchBackendsRequest)(nil),  // 5: roster.v1.WatchBackendsRequest
-	(*WatchBackendsResponse)(nil), // 6: roster.v1.WatchBackendsResponse
-	(*Dns)(nil),                   // 7: roster.v1.Dns
-	(*Endpoint)(nil),              // 8: roster.v1.Endpoint
-	(Verdict)(0),                  // 9: roster.v1.Verdict
+	(*Traffic)(nil),                // 0: roster.v1.Traffic
+	(*Backend)(nil),                // 1: roster.v1.Backend
+	(*BackendServer)(nil),          // 2: roster.v1.BackendServer
+	(*GetBackendsRequest)(nil),     // 3: roster.v1.GetBackendsRequest
+	(*GetBackendsResponse)(nil),    // 4: roster.v1.GetBackendsResponse
+	(*WatchBackendsRequest)(nil),   // 5: roster.v1.WatchBackendsRequest
+	(*WatchBackendsResponse)(nil),  // 6: roster.v1.WatchBackendsResponse
+	(*Renderer)(nil),               // 7: roster.v1.Renderer
+	(*ReportRendererRequest)(nil),  // 8: roster.v1.ReportRendererRequest
+	(*ReportRendererResponse)(nil), // 9: roster.v1.ReportRendererResponse
+	(*ForgetRendererRequest)(nil),  // 10: roster.v1.ForgetRendererRequest
+	(*ForgetRendererResponse)(nil), // 11: roster.v1.ForgetRendererResponse
+	(*Dns)(nil),                    // 12: roster.v1.Dns
+	(*Endpoint)(nil),               // 13: roster.v1.Endpoint
+	(Verdict)(0),                   // 14: roster.v1.Verdict
+	(*timestamppb.Timestamp)(nil),  // 15: google.protobuf.Timestamp
 }
 var file_roster_v1_backend_proto_depIdxs = []int32{
-	1, // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
-	7, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
-	2, // 2: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
-	8, // 3: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
-	9, // 4: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
-	0, // 5: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	0, // 6: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	3, // 7: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
-	5, // 8: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
-	4, // 9: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
-	6, // 10: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
-	9, // [9:11] is the sub-list for method output_type
-	7, // [7:9] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	1,  // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
+	12, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
+	2,  // 2: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
+	13, // 3: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
+	14, // 4: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
+	0,  // 5: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
+	0,  // 6: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
+	15, // 7: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
+	3,  // 8: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
+	5,  // 9: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
+	8,  // 10: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
+	10, // 11: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
+	4,  // 12: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
+	6,  // 13: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
+	9,  // 14: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
+	11, // 15: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
+	12, // [12:16] is the sub-list for method output_type
+	8,  // [8:12] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_backend_proto_init() }
@@ -613,7 +911,7 @@ func file_roster_v1_backend_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_backend_proto_rawDesc), len(file_roster_v1_backend_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,8 +21,10 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	BackendService_GetBackends_FullMethodName   = "/roster.v1.BackendService/GetBackends"
-	BackendService_WatchBackends_FullMethodName = "/roster.v1.BackendService/WatchBackends"
+	BackendService_GetBackends_FullMethodName    = "/roster.v1.BackendService/GetBackends"
+	BackendService_WatchBackends_FullMethodName  = "/roster.v1.BackendService/WatchBackends"
+	BackendService_ReportRenderer_FullMethodName = "/roster.v1.BackendService/ReportRenderer"
+	BackendService_ForgetRenderer_FullMethodName = "/roster.v1.BackendService/ForgetRenderer"
 )
 
 // BackendServiceClient is the client API for BackendService service.
@@ -35,6 +37,11 @@ type BackendServiceClient interface {
 	GetBackends(ctx context.Context, in *GetBackendsRequest, opts ...grpc.CallOption) (*GetBackendsResponse, error)
 	// WatchBackends sends all backends at once, and again after each change.
 	WatchBackends(ctx context.Context, in *WatchBackendsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchBackendsResponse], error)
+	// ReportRenderer says whether a balancer runs the current file. From then
+	// on, status names the balancer if it fails or stops to report.
+	ReportRenderer(ctx context.Context, in *ReportRendererRequest, opts ...grpc.CallOption) (*ReportRendererResponse, error)
+	// ForgetRenderer deletes the last report of a renderer.
+	ForgetRenderer(ctx context.Context, in *ForgetRendererRequest, opts ...grpc.CallOption) (*ForgetRendererResponse, error)
 }
 
 type backendServiceClient struct {
@@ -74,6 +81,26 @@ func (c *backendServiceClient) WatchBackends(ctx context.Context, in *WatchBacke
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type BackendService_WatchBackendsClient = grpc.ServerStreamingClient[WatchBackendsResponse]
 
+func (c *backendServiceClient) ReportRenderer(ctx context.Context, in *ReportRendererRequest, opts ...grpc.CallOption) (*ReportRendererResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportRendererResponse)
+	err := c.cc.Invoke(ctx, BackendService_ReportRenderer_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendServiceClient) ForgetRenderer(ctx context.Context, in *ForgetRendererRequest, opts ...grpc.CallOption) (*ForgetRendererResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ForgetRendererResponse)
+	err := c.cc.Invoke(ctx, BackendService_ForgetRenderer_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // BackendServiceServer is the server API for BackendService service.
 // All implementations must embed UnimplementedBackendServiceServer
 // for forward compatibility.
@@ -84,6 +111,11 @@ type BackendServiceServer interface {
 	GetBackends(context.Context, *GetBackendsRequest) (*GetBackendsResponse, error)
 	// WatchBackends sends all backends at once, and again after each change.
 	WatchBackends(*WatchBackendsRequest, grpc.ServerStreamingServer[WatchBackendsResponse]) error
+	// ReportRenderer says whether a balancer runs the current file. From then
+	// on, status names the balancer if it fails or stops to report.
+	ReportRenderer(context.Context, *ReportRendererRequest) (*ReportRendererResponse, error)
+	// ForgetRenderer deletes the last report of a renderer.
+	ForgetRenderer(context.Context, *ForgetRendererRequest) (*ForgetRendererResponse, error)
 	mustEmbedUnimplementedBackendServiceServer()
 }
 
@@ -99,6 +131,12 @@ func (UnimplementedBackendServiceServer) GetBackends(context.Context, *GetBacken
 }
 func (UnimplementedBackendServiceServer) WatchBackends(*WatchBackendsRequest, grpc.ServerStreamingServer[WatchBackendsResponse]) error {
 	return status.Error(codes.Unimplemented, "method WatchBackends not implemented")
+}
+func (UnimplementedBackendServiceServer) ReportRenderer(context.Context, *ReportRendererRequest) (*ReportRendererResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportRenderer not implemented")
+}
+func (UnimplementedBackendServiceServer) ForgetRenderer(context.Context, *ForgetRendererRequest) (*ForgetRendererResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ForgetRenderer not implemented")
 }
 func (UnimplementedBackendServiceServer) mustEmbedUnimplementedBackendServiceServer() {}
 func (UnimplementedBackendServiceServer) testEmbeddedByValue()                        {}
@@ -150,6 +188,42 @@ func _BackendService_WatchBackends_Handler(srv interface{}, stream grpc.ServerSt
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type BackendService_WatchBackendsServer = grpc.ServerStreamingServer[WatchBackendsResponse]
 
+func _BackendService_ReportRenderer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportRendererRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServiceServer).ReportRenderer(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: BackendService_ReportRenderer_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServiceServer).ReportRenderer(ctx, req.(*ReportRendererRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _BackendService_ForgetRenderer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ForgetRendererRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServiceServer).ForgetRenderer(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: BackendService_ForgetRenderer_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServiceServer).ForgetRenderer(ctx, req.(*ForgetRendererRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // BackendService_ServiceDesc is the grpc.ServiceDesc for BackendService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -160,6 +234,14 @@ var BackendService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetBackends",
 			Handler:    _BackendService_GetBackends_Handler,
+		},
+		{
+			MethodName: "ReportRenderer",
+			Handler:    _BackendService_ReportRenderer_Handler,
+		},
+		{
+			MethodName: "ForgetRenderer",
+			Handler:    _BackendService_ForgetRenderer_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -18,6 +18,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// HostPrefix begins the name of a viewer that got its certificate with a join token.
+const HostPrefix = "host-"
+
 // Known returns all known parties, such as user/anna and agent/mail-1, sorted. seen are the
 // certificates that this member has seen.
 func Known(state *fsm.State, seen []*x509.Certificate) []string {
@@ -40,12 +43,21 @@ func Known(state *fsm.State, seen []*x509.Certificate) []string {
 	eachEvent(state, func(e *v1.Event) {
 		switch args := e.GetMessage().GetArgs(); e.GetKind() {
 		case fsm.EventTokenUsed:
-			add(identity.Role(args["kind"]), args["name"])
+			add(joined(args))
 		case fsm.EventMemberRemoved:
 			add(identity.Member, args["name"])
 		}
 	})
 	return slices.Sorted(maps.Keys(known))
+}
+
+// joined returns the party of an event about the use of a join token.
+func joined(args map[string]string) (identity.Role, string) {
+	role := identity.Role(args["kind"])
+	if role == identity.Viewer {
+		return role, HostPrefix + args["name"]
+	}
+	return role, args["name"]
 }
 
 // KnowsAll reports whether Known has every party that got a certificate from the cluster's own

@@ -103,6 +103,10 @@ func usersOf(state *fsm.State, seen []*x509.Certificate) map[identity.Identity]*
 		case fsm.EventCertificateRenewed:
 			u := of(args["identity"])
 			u.issued = moment.Later(u.issued, at)
+		case fsm.EventTokenUsed:
+			role, name := joined(args)
+			u := of(identity.Identity{Cluster: state.Cluster().GetName(), Role: role, Name: name}.URI())
+			u.issued = moment.Later(u.issued, at)
 		case fsm.EventUserCreated:
 			u := of(args["subject"])
 			u.created, u.issued = cmp.Or(u.created, e), moment.Later(u.issued, at)

@@ -332,6 +332,8 @@ type Command struct {
 	//	*Command_NoteAuthorityExported
 	//	*Command_NoteAccess
 	//	*Command_MoveQueue
+	//	*Command_ReportRenderer
+	//	*Command_ForgetRenderer
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -770,6 +772,24 @@ func (x *Command) GetMoveQueue() *MoveQueue {
 	return nil
 }
 
+func (x *Command) GetReportRenderer() *ReportRenderer {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ReportRenderer); ok {
+			return x.ReportRenderer
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetForgetRenderer() *ForgetRenderer {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ForgetRenderer); ok {
+			return x.ForgetRenderer
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -950,6 +970,14 @@ type Command_MoveQueue struct {
 	MoveQueue *MoveQueue `protobuf:"bytes,70,opt,name=move_queue,json=moveQueue,proto3,oneof"`
 }
 
+type Command_ReportRenderer struct {
+	ReportRenderer *ReportRenderer `protobuf:"bytes,71,opt,name=report_renderer,json=reportRenderer,proto3,oneof"`
+}
+
+type Command_ForgetRenderer struct {
+	ForgetRenderer *ForgetRenderer `protobuf:"bytes,72,opt,name=forget_renderer,json=forgetRenderer,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Command() {}
 
 func (*Command_PutMember) isCommand_Command() {}
@@ -1038,6 +1066,108 @@ func (*Command_NoteAccess) isCommand_Command() {}
 
 func (*Command_MoveQueue) isCommand_Command() {}
 
+func (*Command_ReportRenderer) isCommand_Command() {}
+
+func (*Command_ForgetRenderer) isCommand_Command() {}
+
+// ReportRenderer stores whether a balancer runs the current file.
+type ReportRenderer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Failure       string                 `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportRenderer) Reset() {
+	*x = ReportRenderer{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportRenderer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportRenderer) ProtoMessage() {}
+
+func (x *ReportRenderer) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportRenderer.ProtoReflect.Descriptor instead.
+func (*ReportRenderer) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReportRenderer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReportRenderer) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+// ForgetRenderer deletes the report of a renderer.
+type ForgetRenderer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetRenderer) Reset() {
+	*x = ForgetRenderer{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetRenderer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetRenderer) ProtoMessage() {}
+
+func (x *ForgetRenderer) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetRenderer.ProtoReflect.Descriptor instead.
+func (*ForgetRenderer) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ForgetRenderer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // ResizePools replaces the records of pools with `scale`. The leader has checked
 // floors and `survives`.
 type ResizePools struct {
@@ -1051,7 +1181,7 @@ type ResizePools struct {
 
 func (x *ResizePools) Reset() {
 	*x = ResizePools{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[5]
+	mi := &file_roster_store_v1_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1193,7 @@ func (x *ResizePools) String() string {
 func (*ResizePools) ProtoMessage() {}
 
 func (x *ResizePools) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[5]
+	mi := &file_roster_store_v1_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1206,7 @@ func (x *ResizePools) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResizePools.ProtoReflect.Descriptor instead.
 func (*ResizePools) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{5}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ResizePools) GetBasis() uint64 {
@@ -1103,7 +1233,7 @@ type InitCluster struct {
 
 func (x *InitCluster) Reset() {
 	*x = InitCluster{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	mi := &file_roster_store_v1_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1245,7 @@ func (x *InitCluster) String() string {
 func (*InitCluster) ProtoMessage() {}
 
 func (x *InitCluster) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	mi := &file_roster_store_v1_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1258,7 @@ func (x *InitCluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitCluster.ProtoReflect.Descriptor instead.
 func (*InitCluster) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{6}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *InitCluster) GetCluster() *v1.Cluster {
@@ -1148,7 +1278,7 @@ type PutMember struct {
 
 func (x *PutMember) Reset() {
 	*x = PutMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1290,7 @@ func (x *PutMember) String() string {
 func (*PutMember) ProtoMessage() {}
 
 func (x *PutMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1303,7 @@ func (x *PutMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutMember.ProtoReflect.Descriptor instead.
 func (*PutMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{7}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PutMember) GetMember() *v1.Member {
@@ -1195,7 +1325,7 @@ type CompareStates struct {
 
 func (x *CompareStates) Reset() {
 	*x = CompareStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1207,7 +1337,7 @@ func (x *CompareStates) String() string {
 func (*CompareStates) ProtoMessage() {}
 
 func (x *CompareStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1220,7 +1350,7 @@ func (x *CompareStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareStates.ProtoReflect.Descriptor instead.
 func (*CompareStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{8}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CompareStates) GetDiverged() []string {
@@ -1240,7 +1370,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1252,7 +1382,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1265,7 +1395,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RemoveMember) GetId() string {
@@ -1300,7 +1430,7 @@ type ApplyTopology struct {
 
 func (x *ApplyTopology) Reset() {
 	*x = ApplyTopology{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1312,7 +1442,7 @@ func (x *ApplyTopology) String() string {
 func (*ApplyTopology) ProtoMessage() {}
 
 func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1325,7 +1455,7 @@ func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopology.ProtoReflect.Descriptor instead.
 func (*ApplyTopology) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ApplyTopology) GetTopology() *v1.Topology {
@@ -1411,7 +1541,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1423,7 +1553,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1436,7 +1566,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RegisterNode) GetId() string {
@@ -1529,7 +1659,7 @@ type ReportNode struct {
 
 func (x *ReportNode) Reset() {
 	*x = ReportNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1541,7 +1671,7 @@ func (x *ReportNode) String() string {
 func (*ReportNode) ProtoMessage() {}
 
 func (x *ReportNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1554,7 +1684,7 @@ func (x *ReportNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportNode.ProtoReflect.Descriptor instead.
 func (*ReportNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReportNode) GetId() string {
@@ -1626,7 +1756,7 @@ type SetNodeStates struct {
 
 func (x *SetNodeStates) Reset() {
 	*x = SetNodeStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1768,7 @@ func (x *SetNodeStates) String() string {
 func (*SetNodeStates) ProtoMessage() {}
 
 func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1781,7 @@ func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNodeStates.ProtoReflect.Descriptor instead.
 func (*SetNodeStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetNodeStates) GetChanges() []*NodeStateChange {
@@ -1681,7 +1811,7 @@ type SafeModeChange struct {
 
 func (x *SafeModeChange) Reset() {
 	*x = SafeModeChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1693,7 +1823,7 @@ func (x *SafeModeChange) String() string {
 func (*SafeModeChange) ProtoMessage() {}
 
 func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1706,7 +1836,7 @@ func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeModeChange.ProtoReflect.Descriptor instead.
 func (*SafeModeChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SafeModeChange) GetSafeMode() *v1.SafeMode {
@@ -1740,7 +1870,7 @@ type NodeStateChange struct {
 
 func (x *NodeStateChange) Reset() {
 	*x = NodeStateChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1752,7 +1882,7 @@ func (x *NodeStateChange) String() string {
 func (*NodeStateChange) ProtoMessage() {}
 
 func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1765,7 +1895,7 @@ func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStateChange.ProtoReflect.Descriptor instead.
 func (*NodeStateChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *NodeStateChange) GetId() string {
@@ -1819,7 +1949,7 @@ type UpdateNode struct {
 
 func (x *UpdateNode) Reset() {
 	*x = UpdateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +1961,7 @@ func (x *UpdateNode) String() string {
 func (*UpdateNode) ProtoMessage() {}
 
 func (x *UpdateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +1974,7 @@ func (x *UpdateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNode.ProtoReflect.Descriptor instead.
 func (*UpdateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UpdateNode) GetId() string {
@@ -1909,7 +2039,7 @@ type CordonNode struct {
 
 func (x *CordonNode) Reset() {
 	*x = CordonNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +2051,7 @@ func (x *CordonNode) String() string {
 func (*CordonNode) ProtoMessage() {}
 
 func (x *CordonNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +2064,7 @@ func (x *CordonNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNode.ProtoReflect.Descriptor instead.
 func (*CordonNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CordonNode) GetId() string {
@@ -1989,7 +2119,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2001,7 +2131,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2014,7 +2144,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DrainNode) GetId() string {
@@ -2081,7 +2211,7 @@ type ActivateNode struct {
 
 func (x *ActivateNode) Reset() {
 	*x = ActivateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +2223,7 @@ func (x *ActivateNode) String() string {
 func (*ActivateNode) ProtoMessage() {}
 
 func (x *ActivateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +2236,7 @@ func (x *ActivateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateNode.ProtoReflect.Descriptor instead.
 func (*ActivateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ActivateNode) GetId() string {
@@ -2148,7 +2278,7 @@ type AdoptNode struct {
 
 func (x *AdoptNode) Reset() {
 	*x = AdoptNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2290,7 @@ func (x *AdoptNode) String() string {
 func (*AdoptNode) ProtoMessage() {}
 
 func (x *AdoptNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2303,7 @@ func (x *AdoptNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptNode.ProtoReflect.Descriptor instead.
 func (*AdoptNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AdoptNode) GetId() string {
@@ -2203,7 +2333,7 @@ type RetryNode struct {
 
 func (x *RetryNode) Reset() {
 	*x = RetryNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2215,7 +2345,7 @@ func (x *RetryNode) String() string {
 func (*RetryNode) ProtoMessage() {}
 
 func (x *RetryNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2228,7 +2358,7 @@ func (x *RetryNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNode.ProtoReflect.Descriptor instead.
 func (*RetryNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RetryNode) GetId() string {
@@ -2267,7 +2397,7 @@ type MoveQueue struct {
 
 func (x *MoveQueue) Reset() {
 	*x = MoveQueue{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2279,7 +2409,7 @@ func (x *MoveQueue) String() string {
 func (*MoveQueue) ProtoMessage() {}
 
 func (x *MoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2292,7 +2422,7 @@ func (x *MoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQueue.ProtoReflect.Descriptor instead.
 func (*MoveQueue) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MoveQueue) GetId() string {
@@ -2350,7 +2480,7 @@ type ReplaceNode struct {
 
 func (x *ReplaceNode) Reset() {
 	*x = ReplaceNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2362,7 +2492,7 @@ func (x *ReplaceNode) String() string {
 func (*ReplaceNode) ProtoMessage() {}
 
 func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2375,7 +2505,7 @@ func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNode.ProtoReflect.Descriptor instead.
 func (*ReplaceNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReplaceNode) GetId() string {
@@ -2412,7 +2542,7 @@ type CreateFreeze struct {
 
 func (x *CreateFreeze) Reset() {
 	*x = CreateFreeze{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2424,7 +2554,7 @@ func (x *CreateFreeze) String() string {
 func (*CreateFreeze) ProtoMessage() {}
 
 func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2437,7 +2567,7 @@ func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFreeze.ProtoReflect.Descriptor instead.
 func (*CreateFreeze) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CreateFreeze) GetFreeze() *v1.Freeze {
@@ -2466,7 +2596,7 @@ type DeleteFreezes struct {
 
 func (x *DeleteFreezes) Reset() {
 	*x = DeleteFreezes{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +2608,7 @@ func (x *DeleteFreezes) String() string {
 func (*DeleteFreezes) ProtoMessage() {}
 
 func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +2621,7 @@ func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFreezes.ProtoReflect.Descriptor instead.
 func (*DeleteFreezes) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteFreezes) GetId() string {
@@ -2530,7 +2660,7 @@ type ExitSafeMode struct {
 
 func (x *ExitSafeMode) Reset() {
 	*x = ExitSafeMode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2672,7 @@ func (x *ExitSafeMode) String() string {
 func (*ExitSafeMode) ProtoMessage() {}
 
 func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2685,7 @@ func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExitSafeMode.ProtoReflect.Descriptor instead.
 func (*ExitSafeMode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ExitSafeMode) GetExpireTime() *timestamppb.Timestamp {
@@ -2590,7 +2720,7 @@ type DecidePlan struct {
 
 func (x *DecidePlan) Reset() {
 	*x = DecidePlan{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2602,7 +2732,7 @@ func (x *DecidePlan) String() string {
 func (*DecidePlan) ProtoMessage() {}
 
 func (x *DecidePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2615,7 +2745,7 @@ func (x *DecidePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecidePlan.ProtoReflect.Descriptor instead.
 func (*DecidePlan) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DecidePlan) GetApproval() *v1.Approval {
@@ -2640,7 +2770,7 @@ type SettleRollout struct {
 
 func (x *SettleRollout) Reset() {
 	*x = SettleRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2782,7 @@ func (x *SettleRollout) String() string {
 func (*SettleRollout) ProtoMessage() {}
 
 func (x *SettleRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2795,7 @@ func (x *SettleRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRollout.ProtoReflect.Descriptor instead.
 func (*SettleRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SettleRollout) GetRevision() uint64 {
@@ -2704,7 +2834,7 @@ type NoteAgent struct {
 
 func (x *NoteAgent) Reset() {
 	*x = NoteAgent{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2846,7 @@ func (x *NoteAgent) String() string {
 func (*NoteAgent) ProtoMessage() {}
 
 func (x *NoteAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +2859,7 @@ func (x *NoteAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAgent.ProtoReflect.Descriptor instead.
 func (*NoteAgent) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NoteAgent) GetId() string {
@@ -2773,7 +2903,7 @@ type RaiseEpoch struct {
 
 func (x *RaiseEpoch) Reset() {
 	*x = RaiseEpoch{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +2915,7 @@ func (x *RaiseEpoch) String() string {
 func (*RaiseEpoch) ProtoMessage() {}
 
 func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +2928,7 @@ func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseEpoch) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RaiseEpoch) GetEpoch() uint64 {
@@ -2844,7 +2974,7 @@ type RolloutOrder struct {
 
 func (x *RolloutOrder) Reset() {
 	*x = RolloutOrder{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +2986,7 @@ func (x *RolloutOrder) String() string {
 func (*RolloutOrder) ProtoMessage() {}
 
 func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2999,7 @@ func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutOrder.ProtoReflect.Descriptor instead.
 func (*RolloutOrder) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RolloutOrder) GetOrder() uint64 {
@@ -2948,7 +3078,7 @@ type PauseRollout struct {
 
 func (x *PauseRollout) Reset() {
 	*x = PauseRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2960,7 +3090,7 @@ func (x *PauseRollout) String() string {
 func (*PauseRollout) ProtoMessage() {}
 
 func (x *PauseRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2973,7 +3103,7 @@ func (x *PauseRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRollout.ProtoReflect.Descriptor instead.
 func (*PauseRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PauseRollout) GetPaused() bool {
@@ -3001,7 +3131,7 @@ type AbortRollout struct {
 
 func (x *AbortRollout) Reset() {
 	*x = AbortRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3143,7 @@ func (x *AbortRollout) String() string {
 func (*AbortRollout) ProtoMessage() {}
 
 func (x *AbortRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,7 +3156,7 @@ func (x *AbortRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRollout.ProtoReflect.Descriptor instead.
 func (*AbortRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AbortRollout) GetReason() string {
@@ -3056,7 +3186,7 @@ type SettleCanary struct {
 
 func (x *SettleCanary) Reset() {
 	*x = SettleCanary{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3198,7 @@ func (x *SettleCanary) String() string {
 func (*SettleCanary) ProtoMessage() {}
 
 func (x *SettleCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3211,7 @@ func (x *SettleCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCanary.ProtoReflect.Descriptor instead.
 func (*SettleCanary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SettleCanary) GetRevision() uint64 {
@@ -3130,7 +3260,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3272,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3285,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RevokeCertificates) GetParty() string {
@@ -3180,7 +3310,7 @@ type NoteAccess struct {
 
 func (x *NoteAccess) Reset() {
 	*x = NoteAccess{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3322,7 @@ func (x *NoteAccess) String() string {
 func (*NoteAccess) ProtoMessage() {}
 
 func (x *NoteAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3335,7 @@ func (x *NoteAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAccess.ProtoReflect.Descriptor instead.
 func (*NoteAccess) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *NoteAccess) GetKind() string {
@@ -3241,7 +3371,7 @@ type RemoveNode struct {
 
 func (x *RemoveNode) Reset() {
 	*x = RemoveNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3253,7 +3383,7 @@ func (x *RemoveNode) String() string {
 func (*RemoveNode) ProtoMessage() {}
 
 func (x *RemoveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3266,7 +3396,7 @@ func (x *RemoveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNode.ProtoReflect.Descriptor instead.
 func (*RemoveNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RemoveNode) GetId() string {
@@ -3312,7 +3442,7 @@ type MoveAssignments struct {
 
 func (x *MoveAssignments) Reset() {
 	*x = MoveAssignments{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3324,7 +3454,7 @@ func (x *MoveAssignments) String() string {
 func (*MoveAssignments) ProtoMessage() {}
 
 func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3337,7 +3467,7 @@ func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveAssignments.ProtoReflect.Descriptor instead.
 func (*MoveAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *MoveAssignments) GetTopologyRevision() uint64 {
@@ -3393,7 +3523,7 @@ type NodeMoves struct {
 
 func (x *NodeMoves) Reset() {
 	*x = NodeMoves{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3405,7 +3535,7 @@ func (x *NodeMoves) String() string {
 func (*NodeMoves) ProtoMessage() {}
 
 func (x *NodeMoves) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3418,7 +3548,7 @@ func (x *NodeMoves) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMoves.ProtoReflect.Descriptor instead.
 func (*NodeMoves) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *NodeMoves) GetBasis() *NodeBasis {
@@ -3447,7 +3577,7 @@ type NodeBasis struct {
 
 func (x *NodeBasis) Reset() {
 	*x = NodeBasis{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3459,7 +3589,7 @@ func (x *NodeBasis) String() string {
 func (*NodeBasis) ProtoMessage() {}
 
 func (x *NodeBasis) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3472,7 +3602,7 @@ func (x *NodeBasis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeBasis.ProtoReflect.Descriptor instead.
 func (*NodeBasis) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *NodeBasis) GetNode() string {
@@ -3511,7 +3641,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3653,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3666,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Refusal) GetCode() uint32 {
@@ -3579,7 +3709,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3591,7 +3721,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3604,7 +3734,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -3682,7 +3812,7 @@ type PartRefusal struct {
 
 func (x *PartRefusal) Reset() {
 	*x = PartRefusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3694,7 +3824,7 @@ func (x *PartRefusal) String() string {
 func (*PartRefusal) ProtoMessage() {}
 
 func (x *PartRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3707,7 +3837,7 @@ func (x *PartRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRefusal.ProtoReflect.Descriptor instead.
 func (*PartRefusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PartRefusal) GetNode() string {
@@ -3748,7 +3878,7 @@ type FloorInForce struct {
 
 func (x *FloorInForce) Reset() {
 	*x = FloorInForce{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3760,7 +3890,7 @@ func (x *FloorInForce) String() string {
 func (*FloorInForce) ProtoMessage() {}
 
 func (x *FloorInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3773,7 +3903,7 @@ func (x *FloorInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FloorInForce.ProtoReflect.Descriptor instead.
 func (*FloorInForce) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FloorInForce) GetService() string {
@@ -3818,7 +3948,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3830,7 +3960,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3843,7 +3973,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RequestRecord) GetCaller() string {
@@ -3888,7 +4018,7 @@ type RemovedNode struct {
 
 func (x *RemovedNode) Reset() {
 	*x = RemovedNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3900,7 +4030,7 @@ func (x *RemovedNode) String() string {
 func (*RemovedNode) ProtoMessage() {}
 
 func (x *RemovedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3913,7 +4043,7 @@ func (x *RemovedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNode.ProtoReflect.Descriptor instead.
 func (*RemovedNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RemovedNode) GetId() string {
@@ -3964,7 +4094,7 @@ type Authorities struct {
 
 func (x *Authorities) Reset() {
 	*x = Authorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3976,7 +4106,7 @@ func (x *Authorities) String() string {
 func (*Authorities) ProtoMessage() {}
 
 func (x *Authorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3989,7 +4119,7 @@ func (x *Authorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authorities.ProtoReflect.Descriptor instead.
 func (*Authorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Authorities) GetAuthorities() []*Authority {
@@ -4043,7 +4173,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4055,7 +4185,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4068,7 +4198,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -4103,7 +4233,7 @@ type PutAuthorities struct {
 
 func (x *PutAuthorities) Reset() {
 	*x = PutAuthorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4115,7 +4245,7 @@ func (x *PutAuthorities) String() string {
 func (*PutAuthorities) ProtoMessage() {}
 
 func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4128,7 +4258,7 @@ func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAuthorities.ProtoReflect.Descriptor instead.
 func (*PutAuthorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PutAuthorities) GetAuthorities() *Authorities {
@@ -4150,7 +4280,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4162,7 +4292,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4175,7 +4305,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Token) GetToken() *v1.JoinToken {
@@ -4205,7 +4335,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4347,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4230,7 +4360,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -4257,7 +4387,7 @@ type DeleteToken struct {
 
 func (x *DeleteToken) Reset() {
 	*x = DeleteToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4269,7 +4399,7 @@ func (x *DeleteToken) String() string {
 func (*DeleteToken) ProtoMessage() {}
 
 func (x *DeleteToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4282,7 +4412,7 @@ func (x *DeleteToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteToken.ProtoReflect.Descriptor instead.
 func (*DeleteToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DeleteToken) GetId() string {
@@ -4309,7 +4439,7 @@ type UseToken struct {
 
 func (x *UseToken) Reset() {
 	*x = UseToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4321,7 +4451,7 @@ func (x *UseToken) String() string {
 func (*UseToken) ProtoMessage() {}
 
 func (x *UseToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4334,7 +4464,7 @@ func (x *UseToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseToken.ProtoReflect.Descriptor instead.
 func (*UseToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *UseToken) GetSecretHash() []byte {
@@ -4385,7 +4515,7 @@ type NoteTokenRefused struct {
 
 func (x *NoteTokenRefused) Reset() {
 	*x = NoteTokenRefused{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4397,7 +4527,7 @@ func (x *NoteTokenRefused) String() string {
 func (*NoteTokenRefused) ProtoMessage() {}
 
 func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4410,7 +4540,7 @@ func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenRefused.ProtoReflect.Descriptor instead.
 func (*NoteTokenRefused) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *NoteTokenRefused) GetReason() *v1.Reason {
@@ -4445,7 +4575,7 @@ type NoteCertificate struct {
 
 func (x *NoteCertificate) Reset() {
 	*x = NoteCertificate{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4457,7 +4587,7 @@ func (x *NoteCertificate) String() string {
 func (*NoteCertificate) ProtoMessage() {}
 
 func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4470,7 +4600,7 @@ func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCertificate.ProtoReflect.Descriptor instead.
 func (*NoteCertificate) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *NoteCertificate) GetCertificate() *v1.ExpiringCertificate {
@@ -4489,7 +4619,7 @@ type NoteAuthorityExported struct {
 
 func (x *NoteAuthorityExported) Reset() {
 	*x = NoteAuthorityExported{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4501,7 +4631,7 @@ func (x *NoteAuthorityExported) String() string {
 func (*NoteAuthorityExported) ProtoMessage() {}
 
 func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4514,7 +4644,7 @@ func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAuthorityExported.ProtoReflect.Descriptor instead.
 func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 // StartMaintenance stores a new maintenance.
@@ -4532,7 +4662,7 @@ type StartMaintenance struct {
 
 func (x *StartMaintenance) Reset() {
 	*x = StartMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4544,7 +4674,7 @@ func (x *StartMaintenance) String() string {
 func (*StartMaintenance) ProtoMessage() {}
 
 func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4557,7 +4687,7 @@ func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMaintenance.ProtoReflect.Descriptor instead.
 func (*StartMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StartMaintenance) GetNodes() []string {
@@ -4600,7 +4730,7 @@ type AskMaintenance struct {
 
 func (x *AskMaintenance) Reset() {
 	*x = AskMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4612,7 +4742,7 @@ func (x *AskMaintenance) String() string {
 func (*AskMaintenance) ProtoMessage() {}
 
 func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4625,7 +4755,7 @@ func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskMaintenance.ProtoReflect.Descriptor instead.
 func (*AskMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *AskMaintenance) GetRun() uint64 {
@@ -4667,7 +4797,7 @@ type AdvanceMaintenance struct {
 
 func (x *AdvanceMaintenance) Reset() {
 	*x = AdvanceMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4679,7 +4809,7 @@ func (x *AdvanceMaintenance) String() string {
 func (*AdvanceMaintenance) ProtoMessage() {}
 
 func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4692,7 +4822,7 @@ func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceMaintenance.ProtoReflect.Descriptor instead.
 func (*AdvanceMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *AdvanceMaintenance) GetRun() uint64 {
@@ -4782,7 +4912,7 @@ type MemberFacts struct {
 
 func (x *MemberFacts) Reset() {
 	*x = MemberFacts{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +4924,7 @@ func (x *MemberFacts) String() string {
 func (*MemberFacts) ProtoMessage() {}
 
 func (x *MemberFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +4937,7 @@ func (x *MemberFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFacts.ProtoReflect.Descriptor instead.
 func (*MemberFacts) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MemberFacts) GetVoters() []string {
@@ -4852,7 +4982,7 @@ type ReportMaintenance struct {
 
 func (x *ReportMaintenance) Reset() {
 	*x = ReportMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4864,7 +4994,7 @@ func (x *ReportMaintenance) String() string {
 func (*ReportMaintenance) ProtoMessage() {}
 
 func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4877,7 +5007,7 @@ func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMaintenance.ProtoReflect.Descriptor instead.
 func (*ReportMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ReportMaintenance) GetRun() uint64 {
@@ -4926,7 +5056,7 @@ type ResumeMaintenance struct {
 
 func (x *ResumeMaintenance) Reset() {
 	*x = ResumeMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4938,7 +5068,7 @@ func (x *ResumeMaintenance) String() string {
 func (*ResumeMaintenance) ProtoMessage() {}
 
 func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4951,7 +5081,7 @@ func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMaintenance.ProtoReflect.Descriptor instead.
 func (*ResumeMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ResumeMaintenance) GetId() uint64 {
@@ -4971,7 +5101,7 @@ type AbortMaintenance struct {
 
 func (x *AbortMaintenance) Reset() {
 	*x = AbortMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4983,7 +5113,7 @@ func (x *AbortMaintenance) String() string {
 func (*AbortMaintenance) ProtoMessage() {}
 
 func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4996,7 +5126,7 @@ func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortMaintenance.ProtoReflect.Descriptor instead.
 func (*AbortMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *AbortMaintenance) GetReason() string {
@@ -5031,7 +5161,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xd3\x18\n" +
+	"generation\"\xeb\x19\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -5090,8 +5220,15 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\vnote_access\x18= \x01(\v2\x1b.roster.store.v1.NoteAccessH\x00R\n" +
 	"noteAccess\x12;\n" +
 	"\n" +
-	"move_queue\x18F \x01(\v2\x1a.roster.store.v1.MoveQueueH\x00R\tmoveQueueB\t\n" +
-	"\acommand\"N\n" +
+	"move_queue\x18F \x01(\v2\x1a.roster.store.v1.MoveQueueH\x00R\tmoveQueue\x12J\n" +
+	"\x0freport_renderer\x18G \x01(\v2\x1f.roster.store.v1.ReportRendererH\x00R\x0ereportRenderer\x12J\n" +
+	"\x0fforget_renderer\x18H \x01(\v2\x1f.roster.store.v1.ForgetRendererH\x00R\x0eforgetRendererB\t\n" +
+	"\acommand\">\n" +
+	"\x0eReportRenderer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\afailure\x18\x02 \x01(\tR\afailure\"$\n" +
+	"\x0eForgetRenderer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"N\n" +
 	"\vResizePools\x12\x14\n" +
 	"\x05basis\x18\x01 \x01(\x04R\x05basis\x12)\n" +
 	"\x05sizes\x18\x02 \x03(\v2\x13.roster.v1.PoolSizeR\x05sizes\";\n" +
@@ -5423,217 +5560,221 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
 	(*Envelope)(nil),               // 2: roster.store.v1.Envelope
 	(*PlanBasis)(nil),              // 3: roster.store.v1.PlanBasis
 	(*Command)(nil),                // 4: roster.store.v1.Command
-	(*ResizePools)(nil),            // 5: roster.store.v1.ResizePools
-	(*InitCluster)(nil),            // 6: roster.store.v1.InitCluster
-	(*PutMember)(nil),              // 7: roster.store.v1.PutMember
-	(*CompareStates)(nil),          // 8: roster.store.v1.CompareStates
-	(*RemoveMember)(nil),           // 9: roster.store.v1.RemoveMember
-	(*ApplyTopology)(nil),          // 10: roster.store.v1.ApplyTopology
-	(*RegisterNode)(nil),           // 11: roster.store.v1.RegisterNode
-	(*ReportNode)(nil),             // 12: roster.store.v1.ReportNode
-	(*SetNodeStates)(nil),          // 13: roster.store.v1.SetNodeStates
-	(*SafeModeChange)(nil),         // 14: roster.store.v1.SafeModeChange
-	(*NodeStateChange)(nil),        // 15: roster.store.v1.NodeStateChange
-	(*UpdateNode)(nil),             // 16: roster.store.v1.UpdateNode
-	(*CordonNode)(nil),             // 17: roster.store.v1.CordonNode
-	(*DrainNode)(nil),              // 18: roster.store.v1.DrainNode
-	(*ActivateNode)(nil),           // 19: roster.store.v1.ActivateNode
-	(*AdoptNode)(nil),              // 20: roster.store.v1.AdoptNode
-	(*RetryNode)(nil),              // 21: roster.store.v1.RetryNode
-	(*MoveQueue)(nil),              // 22: roster.store.v1.MoveQueue
-	(*ReplaceNode)(nil),            // 23: roster.store.v1.ReplaceNode
-	(*CreateFreeze)(nil),           // 24: roster.store.v1.CreateFreeze
-	(*DeleteFreezes)(nil),          // 25: roster.store.v1.DeleteFreezes
-	(*ExitSafeMode)(nil),           // 26: roster.store.v1.ExitSafeMode
-	(*DecidePlan)(nil),             // 27: roster.store.v1.DecidePlan
-	(*SettleRollout)(nil),          // 28: roster.store.v1.SettleRollout
-	(*NoteAgent)(nil),              // 29: roster.store.v1.NoteAgent
-	(*RaiseEpoch)(nil),             // 30: roster.store.v1.RaiseEpoch
-	(*RolloutOrder)(nil),           // 31: roster.store.v1.RolloutOrder
-	(*PauseRollout)(nil),           // 32: roster.store.v1.PauseRollout
-	(*AbortRollout)(nil),           // 33: roster.store.v1.AbortRollout
-	(*SettleCanary)(nil),           // 34: roster.store.v1.SettleCanary
-	(*RevokeCertificates)(nil),     // 35: roster.store.v1.RevokeCertificates
-	(*NoteAccess)(nil),             // 36: roster.store.v1.NoteAccess
-	(*RemoveNode)(nil),             // 37: roster.store.v1.RemoveNode
-	(*MoveAssignments)(nil),        // 38: roster.store.v1.MoveAssignments
-	(*NodeMoves)(nil),              // 39: roster.store.v1.NodeMoves
-	(*NodeBasis)(nil),              // 40: roster.store.v1.NodeBasis
-	(*Refusal)(nil),                // 41: roster.store.v1.Refusal
-	(*Result)(nil),                 // 42: roster.store.v1.Result
-	(*PartRefusal)(nil),            // 43: roster.store.v1.PartRefusal
-	(*FloorInForce)(nil),           // 44: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 45: roster.store.v1.RequestRecord
-	(*RemovedNode)(nil),            // 46: roster.store.v1.RemovedNode
-	(*Authorities)(nil),            // 47: roster.store.v1.Authorities
-	(*Authority)(nil),              // 48: roster.store.v1.Authority
-	(*PutAuthorities)(nil),         // 49: roster.store.v1.PutAuthorities
-	(*Token)(nil),                  // 50: roster.store.v1.Token
-	(*CreateToken)(nil),            // 51: roster.store.v1.CreateToken
-	(*DeleteToken)(nil),            // 52: roster.store.v1.DeleteToken
-	(*UseToken)(nil),               // 53: roster.store.v1.UseToken
-	(*NoteTokenRefused)(nil),       // 54: roster.store.v1.NoteTokenRefused
-	(*NoteCertificate)(nil),        // 55: roster.store.v1.NoteCertificate
-	(*NoteAuthorityExported)(nil),  // 56: roster.store.v1.NoteAuthorityExported
-	(*StartMaintenance)(nil),       // 57: roster.store.v1.StartMaintenance
-	(*AskMaintenance)(nil),         // 58: roster.store.v1.AskMaintenance
-	(*AdvanceMaintenance)(nil),     // 59: roster.store.v1.AdvanceMaintenance
-	(*MemberFacts)(nil),            // 60: roster.store.v1.MemberFacts
-	(*ReportMaintenance)(nil),      // 61: roster.store.v1.ReportMaintenance
-	(*ResumeMaintenance)(nil),      // 62: roster.store.v1.ResumeMaintenance
-	(*AbortMaintenance)(nil),       // 63: roster.store.v1.AbortMaintenance
-	nil,                            // 64: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 65: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 66: google.protobuf.Timestamp
-	(*v1.PoolSize)(nil),            // 67: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 68: roster.v1.Cluster
-	(*v1.Member)(nil),              // 69: roster.v1.Member
-	(*v1.Topology)(nil),            // 70: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 71: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 72: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 73: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 74: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 75: roster.v1.SafeMode
-	(*v1.Reason)(nil),              // 76: roster.v1.Reason
-	(v1.NodeState)(0),              // 77: roster.v1.NodeState
-	(*durationpb.Duration)(nil),    // 78: google.protobuf.Duration
-	(*v1.Freeze)(nil),              // 79: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 80: roster.v1.Approval
-	(*v1.Pause)(nil),               // 81: roster.v1.Pause
-	(*v1.Slot)(nil),                // 82: roster.v1.Slot
-	(*v1.Canary)(nil),              // 83: roster.v1.Canary
-	(*v1.Move)(nil),                // 84: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 85: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 86: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 87: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 88: roster.v1.MaintenanceSettings
-	(v1.MaintenancePhase)(0),       // 89: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 90: roster.v1.MaintenanceOutcome
-	(*v1.LabelValues)(nil),         // 91: roster.v1.LabelValues
+	(*ReportRenderer)(nil),         // 5: roster.store.v1.ReportRenderer
+	(*ForgetRenderer)(nil),         // 6: roster.store.v1.ForgetRenderer
+	(*ResizePools)(nil),            // 7: roster.store.v1.ResizePools
+	(*InitCluster)(nil),            // 8: roster.store.v1.InitCluster
+	(*PutMember)(nil),              // 9: roster.store.v1.PutMember
+	(*CompareStates)(nil),          // 10: roster.store.v1.CompareStates
+	(*RemoveMember)(nil),           // 11: roster.store.v1.RemoveMember
+	(*ApplyTopology)(nil),          // 12: roster.store.v1.ApplyTopology
+	(*RegisterNode)(nil),           // 13: roster.store.v1.RegisterNode
+	(*ReportNode)(nil),             // 14: roster.store.v1.ReportNode
+	(*SetNodeStates)(nil),          // 15: roster.store.v1.SetNodeStates
+	(*SafeModeChange)(nil),         // 16: roster.store.v1.SafeModeChange
+	(*NodeStateChange)(nil),        // 17: roster.store.v1.NodeStateChange
+	(*UpdateNode)(nil),             // 18: roster.store.v1.UpdateNode
+	(*CordonNode)(nil),             // 19: roster.store.v1.CordonNode
+	(*DrainNode)(nil),              // 20: roster.store.v1.DrainNode
+	(*ActivateNode)(nil),           // 21: roster.store.v1.ActivateNode
+	(*AdoptNode)(nil),              // 22: roster.store.v1.AdoptNode
+	(*RetryNode)(nil),              // 23: roster.store.v1.RetryNode
+	(*MoveQueue)(nil),              // 24: roster.store.v1.MoveQueue
+	(*ReplaceNode)(nil),            // 25: roster.store.v1.ReplaceNode
+	(*CreateFreeze)(nil),           // 26: roster.store.v1.CreateFreeze
+	(*DeleteFreezes)(nil),          // 27: roster.store.v1.DeleteFreezes
+	(*ExitSafeMode)(nil),           // 28: roster.store.v1.ExitSafeMode
+	(*DecidePlan)(nil),             // 29: roster.store.v1.DecidePlan
+	(*SettleRollout)(nil),          // 30: roster.store.v1.SettleRollout
+	(*NoteAgent)(nil),              // 31: roster.store.v1.NoteAgent
+	(*RaiseEpoch)(nil),             // 32: roster.store.v1.RaiseEpoch
+	(*RolloutOrder)(nil),           // 33: roster.store.v1.RolloutOrder
+	(*PauseRollout)(nil),           // 34: roster.store.v1.PauseRollout
+	(*AbortRollout)(nil),           // 35: roster.store.v1.AbortRollout
+	(*SettleCanary)(nil),           // 36: roster.store.v1.SettleCanary
+	(*RevokeCertificates)(nil),     // 37: roster.store.v1.RevokeCertificates
+	(*NoteAccess)(nil),             // 38: roster.store.v1.NoteAccess
+	(*RemoveNode)(nil),             // 39: roster.store.v1.RemoveNode
+	(*MoveAssignments)(nil),        // 40: roster.store.v1.MoveAssignments
+	(*NodeMoves)(nil),              // 41: roster.store.v1.NodeMoves
+	(*NodeBasis)(nil),              // 42: roster.store.v1.NodeBasis
+	(*Refusal)(nil),                // 43: roster.store.v1.Refusal
+	(*Result)(nil),                 // 44: roster.store.v1.Result
+	(*PartRefusal)(nil),            // 45: roster.store.v1.PartRefusal
+	(*FloorInForce)(nil),           // 46: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 47: roster.store.v1.RequestRecord
+	(*RemovedNode)(nil),            // 48: roster.store.v1.RemovedNode
+	(*Authorities)(nil),            // 49: roster.store.v1.Authorities
+	(*Authority)(nil),              // 50: roster.store.v1.Authority
+	(*PutAuthorities)(nil),         // 51: roster.store.v1.PutAuthorities
+	(*Token)(nil),                  // 52: roster.store.v1.Token
+	(*CreateToken)(nil),            // 53: roster.store.v1.CreateToken
+	(*DeleteToken)(nil),            // 54: roster.store.v1.DeleteToken
+	(*UseToken)(nil),               // 55: roster.store.v1.UseToken
+	(*NoteTokenRefused)(nil),       // 56: roster.store.v1.NoteTokenRefused
+	(*NoteCertificate)(nil),        // 57: roster.store.v1.NoteCertificate
+	(*NoteAuthorityExported)(nil),  // 58: roster.store.v1.NoteAuthorityExported
+	(*StartMaintenance)(nil),       // 59: roster.store.v1.StartMaintenance
+	(*AskMaintenance)(nil),         // 60: roster.store.v1.AskMaintenance
+	(*AdvanceMaintenance)(nil),     // 61: roster.store.v1.AdvanceMaintenance
+	(*MemberFacts)(nil),            // 62: roster.store.v1.MemberFacts
+	(*ReportMaintenance)(nil),      // 63: roster.store.v1.ReportMaintenance
+	(*ResumeMaintenance)(nil),      // 64: roster.store.v1.ResumeMaintenance
+	(*AbortMaintenance)(nil),       // 65: roster.store.v1.AbortMaintenance
+	nil,                            // 66: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 67: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 68: google.protobuf.Timestamp
+	(*v1.PoolSize)(nil),            // 69: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 70: roster.v1.Cluster
+	(*v1.Member)(nil),              // 71: roster.v1.Member
+	(*v1.Topology)(nil),            // 72: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 73: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 74: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 75: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 76: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 77: roster.v1.SafeMode
+	(*v1.Reason)(nil),              // 78: roster.v1.Reason
+	(v1.NodeState)(0),              // 79: roster.v1.NodeState
+	(*durationpb.Duration)(nil),    // 80: google.protobuf.Duration
+	(*v1.Freeze)(nil),              // 81: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 82: roster.v1.Approval
+	(*v1.Pause)(nil),               // 83: roster.v1.Pause
+	(*v1.Slot)(nil),                // 84: roster.v1.Slot
+	(*v1.Canary)(nil),              // 85: roster.v1.Canary
+	(*v1.Move)(nil),                // 86: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 87: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 88: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 89: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 90: roster.v1.MaintenanceSettings
+	(v1.MaintenancePhase)(0),       // 91: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 92: roster.v1.MaintenanceOutcome
+	(*v1.LabelValues)(nil),         // 93: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	66,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	68,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,   // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,   // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
-	6,   // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
-	7,   // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
-	9,   // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
-	10,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
-	11,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
-	12,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
-	13,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
-	16,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
-	17,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	37,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	38,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
-	18,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
-	19,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
-	20,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
-	23,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
-	24,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
-	25,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
-	26,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
-	27,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
-	28,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
-	29,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
-	30,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
-	32,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
-	33,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
-	34,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
-	8,   // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
-	21,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
-	5,   // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
-	57,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
-	58,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
-	59,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
-	61,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
-	62,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
-	63,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
-	49,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	51,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	52,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	53,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	54,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	55,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
-	35,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	56,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
-	36,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	22,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
-	67,  // 48: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	68,  // 49: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	69,  // 50: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	70,  // 51: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	71,  // 52: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	72,  // 53: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	73,  // 54: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	74,  // 55: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	15,  // 56: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	14,  // 57: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	75,  // 58: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	76,  // 59: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	77,  // 60: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	76,  // 61: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	64,  // 62: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	66,  // 63: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	78,  // 64: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	79,  // 65: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	78,  // 66: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	66,  // 67: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	78,  // 68: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	80,  // 69: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	76,  // 70: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	76,  // 71: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	81,  // 72: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	82,  // 73: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	83,  // 74: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	66,  // 75: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	76,  // 76: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	39,  // 77: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	40,  // 78: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	44,  // 79: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	40,  // 80: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	84,  // 81: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	77,  // 82: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	76,  // 83: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	41,  // 84: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	43,  // 85: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	76,  // 86: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	65,  // 87: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	42,  // 88: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	66,  // 89: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	48,  // 90: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	78,  // 91: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	66,  // 92: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	47,  // 93: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	85,  // 94: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	50,  // 95: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	78,  // 96: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	86,  // 97: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	76,  // 98: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	87,  // 99: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	88,  // 100: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	89,  // 101: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	89,  // 102: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	66,  // 103: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	66,  // 104: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	76,  // 105: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	76,  // 106: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	60,  // 107: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	90,  // 108: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	91,  // 109: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	110, // [110:110] is the sub-list for method output_type
-	110, // [110:110] is the sub-list for method input_type
-	110, // [110:110] is the sub-list for extension type_name
-	110, // [110:110] is the sub-list for extension extendee
-	0,   // [0:110] is the sub-list for field type_name
+	8,   // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
+	9,   // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
+	11,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
+	12,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
+	13,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
+	14,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
+	15,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
+	18,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
+	19,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
+	39,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	40,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	20,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
+	21,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
+	22,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
+	25,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
+	26,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
+	27,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
+	28,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
+	29,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
+	30,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
+	31,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
+	32,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
+	34,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
+	35,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
+	36,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
+	10,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
+	23,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
+	7,   // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
+	59,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
+	60,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
+	61,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
+	63,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
+	64,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
+	65,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
+	51,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	53,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	54,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	55,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	56,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	57,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	37,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
+	58,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	38,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
+	24,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
+	5,   // 48: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
+	6,   // 49: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
+	69,  // 50: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	70,  // 51: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	71,  // 52: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	72,  // 53: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	73,  // 54: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	74,  // 55: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	75,  // 56: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	76,  // 57: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	17,  // 58: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	16,  // 59: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	77,  // 60: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	78,  // 61: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	79,  // 62: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	78,  // 63: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	66,  // 64: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	68,  // 65: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	80,  // 66: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	81,  // 67: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	80,  // 68: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	68,  // 69: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	80,  // 70: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	82,  // 71: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	78,  // 72: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	78,  // 73: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	83,  // 74: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	84,  // 75: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	85,  // 76: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	68,  // 77: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	78,  // 78: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	41,  // 79: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	42,  // 80: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	46,  // 81: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	42,  // 82: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	86,  // 83: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	79,  // 84: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	78,  // 85: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	43,  // 86: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	45,  // 87: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	78,  // 88: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	67,  // 89: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	44,  // 90: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	68,  // 91: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	50,  // 92: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	80,  // 93: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	68,  // 94: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	49,  // 95: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	87,  // 96: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	52,  // 97: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	80,  // 98: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	88,  // 99: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	78,  // 100: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	89,  // 101: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	90,  // 102: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	91,  // 103: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	91,  // 104: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	68,  // 105: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	68,  // 106: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	78,  // 107: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	78,  // 108: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	62,  // 109: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	92,  // 110: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	93,  // 111: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	112, // [112:112] is the sub-list for method output_type
+	112, // [112:112] is the sub-list for method input_type
+	112, // [112:112] is the sub-list for extension type_name
+	112, // [112:112] is the sub-list for extension extendee
+	0,   // [0:112] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -5686,23 +5827,25 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_NoteAuthorityExported)(nil),
 		(*Command_NoteAccess)(nil),
 		(*Command_MoveQueue)(nil),
+		(*Command_ReportRenderer)(nil),
+		(*Command_ForgetRenderer)(nil),
 	}
-	file_roster_store_v1_command_proto_msgTypes[10].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[16].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[17].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[12].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[18].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[19].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[20].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[21].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[22].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[23].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[37].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[25].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[39].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   66,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -244,6 +244,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Token
 	//	*SnapshotRecord_ExpiringCertificate
 	//	*SnapshotRecord_Revocation
+	//	*SnapshotRecord_Renderer
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -475,6 +476,15 @@ func (x *SnapshotRecord) GetRevocation() *v1.Revocation {
 	return nil
 }
 
+func (x *SnapshotRecord) GetRenderer() *v1.Renderer {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_Renderer); ok {
+			return x.Renderer
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Record interface {
 	isSnapshotRecord_Record()
 }
@@ -564,6 +574,10 @@ type SnapshotRecord_Revocation struct {
 	Revocation *v1.Revocation `protobuf:"bytes,60,opt,name=revocation,proto3,oneof"`
 }
 
+type SnapshotRecord_Renderer struct {
+	Renderer *v1.Renderer `protobuf:"bytes,61,opt,name=renderer,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Header) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Cluster) isSnapshotRecord_Record() {}
@@ -605,6 +619,8 @@ func (*SnapshotRecord_Token) isSnapshotRecord_Record() {}
 func (*SnapshotRecord_ExpiringCertificate) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Revocation) isSnapshotRecord_Record() {}
+
+func (*SnapshotRecord_Renderer) isSnapshotRecord_Record() {}
 
 // SnapshotTrailer is the end of a snapshot.
 type SnapshotTrailer struct {
@@ -809,7 +825,7 @@ var File_roster_store_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"\xb6\x03\n" +
+	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"\xb6\x03\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05magic\x18\x01 \x01(\tR\x05magic\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\rR\x06schema\x12\x14\n" +
@@ -829,7 +845,7 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
 	"\x04pool\x18\x03 \x01(\tR\x04pool\x12\x14\n" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xc9\t\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xfc\t\n" +
 	"\x0eSnapshotRecord\x129\n" +
 	"\x06header\x18\x01 \x01(\v2\x1f.roster.store.v1.SnapshotHeaderH\x00R\x06header\x12.\n" +
 	"\acluster\x18\x02 \x01(\v2\x12.roster.v1.ClusterH\x00R\acluster\x12+\n" +
@@ -854,7 +870,8 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\x14expiring_certificate\x18* \x01(\v2\x1e.roster.v1.ExpiringCertificateH\x00R\x13expiringCertificate\x127\n" +
 	"\n" +
 	"revocation\x18< \x01(\v2\x15.roster.v1.RevocationH\x00R\n" +
-	"revocationB\b\n" +
+	"revocation\x121\n" +
+	"\brenderer\x18= \x01(\v2\x13.roster.v1.RendererH\x00R\brendererB\b\n" +
 	"\x06record\"C\n" +
 	"\x0fSnapshotTrailer\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x16\n" +
@@ -916,8 +933,9 @@ var file_roster_store_v1_snapshot_proto_goTypes = []any{
 	(*Token)(nil),                  // 22: roster.store.v1.Token
 	(*v1.ExpiringCertificate)(nil), // 23: roster.v1.ExpiringCertificate
 	(*v1.Revocation)(nil),          // 24: roster.v1.Revocation
-	(*timestamppb.Timestamp)(nil),  // 25: google.protobuf.Timestamp
-	(*v1.StatusTopology)(nil),      // 26: roster.v1.StatusTopology
+	(*v1.Renderer)(nil),            // 25: roster.v1.Renderer
+	(*timestamppb.Timestamp)(nil),  // 26: google.protobuf.Timestamp
+	(*v1.StatusTopology)(nil),      // 27: roster.v1.StatusTopology
 }
 var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
 	5,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
@@ -943,15 +961,16 @@ var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
 	22, // 20: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
 	23, // 21: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
 	24, // 22: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
-	6,  // 23: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
-	25, // 24: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
-	7,  // 25: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
-	26, // 26: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	25, // 23: roster.store.v1.SnapshotRecord.renderer:type_name -> roster.v1.Renderer
+	6,  // 24: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
+	26, // 25: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
+	7,  // 26: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
+	27, // 27: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
+	28, // [28:28] is the sub-list for method output_type
+	28, // [28:28] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_snapshot_proto_init() }
@@ -982,6 +1001,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 		(*SnapshotRecord_Token)(nil),
 		(*SnapshotRecord_ExpiringCertificate)(nil),
 		(*SnapshotRecord_Revocation)(nil),
+		(*SnapshotRecord_Renderer)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

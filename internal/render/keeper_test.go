@@ -11,7 +11,7 @@ import (
 func TestAReloadSoonAfterAnotherIsRepeatedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		file, log := filepath.Join(t.TempDir(), "cfg"), filepath.Join(t.TempDir(), "reloads")
-		var reloads Reloads
+		keeper := Keeper{Target: Target{Path: file, Reload: "cat " + file + " >>" + log}}
 		for i, step := range []struct {
 			after          time.Duration
 			text, reloaded string
@@ -25,7 +25,7 @@ func TestAReloadSoonAfterAnotherIsRepeatedOnce(t *testing.T) {
 			{time.Minute, "c", "abcc"},
 		} {
 			time.Sleep(step.after)
-			_, err := reloads.Install(t.Context(), Target{Path: file, Reload: "cat " + file + " >>" + log}, []byte(step.text))
+			_, err := keeper.Install(t.Context(), File{Text: []byte(step.text)})
 			if got, _ := os.ReadFile(log); err != nil || string(got) != step.reloaded {
 				t.Fatalf("step %d: the program has read %q: %v", i, got, err)
 			}

@@ -1,0 +1,103 @@
+// Package statsocket talks to a running HAProxy through its stats socket. It owns the commands
+// and the format of their answers. It must not know what the servers are.
+package statsocket
+
+import (
+	"context"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// answerWithin is the time limit of one command.
+const answerWithin = 5 * time.Second
+
+// Socket is the path of a stats socket.
+type Socket string
+
+// Server is what HAProxy knows of one server.
+type Server struct {
+	Backend, Name string
+	// Up is true if it gets new clients. Failed is true if its last health check failed.
+	Up, Failed bool
+	// AgentWait is how long HAProxy last waited for the agent in vain. It is 0 if the agent
+	// answered or refused the connection.
+	AgentWait time.Duration
+	Sessions  int
+}
+
+// Ask sends one command, and returns the answer.
+func (s Socket) Ask(ctx context.Context, command string) (string, error) {
+	conn, err := (&net.Dialer{Timeout: answerWithin}).DialContext(ctx, "unix", string(s))
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = conn.Close() }()
+	_ = conn.SetDeadline(time.Now().Add(answerWithin)) // a closed connection fails below
+	if _, err := io.WriteString(conn, command+"\n"); err != nil {
+		return "", err
+	}
+	answer, err := io.ReadAll(conn)
+	return string(answer), err
+}
+
+// Backends returns the names of all backends.
+func (s Socket) Backends(ctx context.Context) ([]string, error) {
+	answer, err := s.Ask(ctx, "show backend")
+	_, names, _ := strings.Cut(answer, "\n")
+	return strings.Fields(names), err
+}
+
+// EndSessions ends all sessions of a server.
+func (s Socket) EndSessions(ctx context.Context, backend, server string) error {
+	answer, err := s.Ask(ctx, "shutdown sessions server "+backend+"/"+server)
+	if answer = strings.TrimSpace(answer); err == nil && answer != "" {
+		return fmt.Errorf("HAProxy answers: %s", answer)
+	}
+	return err
+}
+
+// Servers returns the servers of all backends.
+func (s Socket) Servers(ctx context.Context) ([]Server, error) {
+	const allServers = "show stat -1 4 -1"
+	answer, err := s.Ask(ctx, allServers)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := csv.NewReader(strings.NewReader(answer)).ReadAll()
+	if err != nil || len(rows) == 0 || rows[0][0] != "# pxname" {
+		return nil, fmt.Errorf("%s does not answer like HAProxy: %.80q", s, answer)
+	}
+	var servers []Server
+	for _, row := range rows[1:] {
+		servers = append(servers, parseServer(rows[0], row))
+	}
+	return servers, nil
+}
+
+func parseServer(header, row []string) Server {
+	text := func(column string) string {
+		if i := slices.Index(header, column); i >= 0 {
+			return strings.TrimPrefix(row[i], "* ") // the star marks a check in progress
+		}
+		return ""
+	}
+	number := func(column string) int {
+		n, _ := strconv.Atoi(text(column)) // an empty cell is 0
+		return n
+	}
+	check := text("check_status")
+	s := Server{
+		Backend: row[0], Name: text("svname"), Sessions: number("scur"), Up: strings.HasPrefix(text("status"), "UP"),
+		Failed: strings.HasPrefix(check, "L") && !strings.Contains(check, "OK"),
+	}
+	if strings.HasSuffix(text("agent_status"), "TOUT") {
+		s.AgentWait = time.Duration(max(1, number("agent_duration"))) * time.Millisecond
+	}
+	return s
+}
