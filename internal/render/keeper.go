@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"syscall"
 	"time"
 
 	"roster/proto/pause"
@@ -64,6 +65,7 @@ func (k *Keeper) Install(ctx context.Context, file File) (Result, error) {
 		if k.repeat && !soon {
 			k.repeat, err = false, k.reload(ctx)
 		}
+	case errors.Is(err, syscall.ECONNREFUSED): // a reload could start an HAProxy that the operator has stopped
 	case !installed.Changed && time.Since(k.last) >= k.backoff:
 		k.backoff = min(max(2*k.backoff, confirmWithin), longestBackoff)
 		if err = k.reload(ctx); err == nil {

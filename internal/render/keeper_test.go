@@ -1,11 +1,14 @@
 package render
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"roster/internal/statsocket"
 )
 
 func TestAReloadSoonAfterAnotherIsRepeatedOnce(t *testing.T) {
@@ -31,4 +34,18 @@ func TestAReloadSoonAfterAnotherIsRepeatedOnce(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAnHAProxyThatWasStoppedIsNotStartedAgain(t *testing.T) {
+	dir := t.TempDir()
+	socket, file, log := filepath.Join(dir, "s"), filepath.Join(dir, "cfg"), filepath.Join(dir, "reloads")
+	// Like the socket that HAProxy leaves behind, a plain file refuses connections.
+	if err := errors.Join(os.WriteFile(socket, nil, 0o600), os.WriteFile(file, []byte("a"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	keeper := Keeper{Target: Target{Path: file, Reload: "echo >>" + log}}
+	_, err := keeper.Install(t.Context(), File{Text: []byte("a"), socket: statsocket.Socket(socket), version: "v"})
+	if reloads, _ := os.ReadFile(log); !errors.Is(err, ErrNotRunning) || len(reloads) > 0 {
+		t.Errorf("%d reloads: %v", len(reloads), err)
+	}
 }
