@@ -17,6 +17,7 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/contexts"
+	"roster/internal/render"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -28,7 +29,7 @@ const (
 
 // balancerFlags has the flags of `endpoint render` for the packages of each balancer.
 var balancerFlags = map[string][]string{
-	"haproxy": {"--out", "/etc/haproxy/haproxy.cfg", "--check", "haproxy -c -f {file}", "--reload", "systemctl reload-or-restart haproxy"},
+	"haproxy": {"--socket", render.DefaultSocket, "--out", "/etc/haproxy/haproxy.cfg", "--check", "haproxy -c -f {file}", "--reload", "systemctl reload-or-restart haproxy"},
 	"nginx":   {"--out", "/etc/nginx/nginx.conf", "--check", "nginx -t -c {file}", "--reload", "systemctl reload-or-restart nginx"},
 }
 
@@ -73,7 +74,7 @@ config is kept beside the new one, as NAME.before-roster.`,
 // enableFlags returns the flags of the unit, and the renderer that they describe.
 func enableFlags(sh *shell, program string, own []string) (*renderer, []string, error) {
 	if balancerFlags[program] == nil {
-		return nil, nil, fmt.Errorf("there is no config for %q\n  fix: write haproxy or nginx", program)
+		return nil, nil, fmt.Errorf("%q is not a supported balancer\n  fix: write haproxy or nginx", program)
 	}
 	host, _ := os.Hostname() // an empty name is reported below
 	host, _, _ = strings.Cut(host, ".")

@@ -82,7 +82,7 @@ file is the last argument. See docs/operate/traffic.md.`,
 	f.StringVar(&r.options.Region, "region", "", "send clients to other regions only if this `region` has no node for them")
 	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP and WebDAV")
 	f.BoolVar(&r.options.Fragment, "fragment", false, "write a file that HAProxy reads after your own one")
-	f.StringVar(&r.options.Socket, "socket", render.DefaultSocket, "`path` of HAProxy's stats socket; '' leaves it out")
+	f.StringVar(&r.options.Socket, "socket", "", "give HAProxy a stats socket at this `path`, to confirm reloads and end sessions on silent hosts")
 	f.StringVar(&r.options.Domain, "domain", "", "mail `domain` for --format records")
 	f.StringVar(&r.keeper.Target.Path, "out", "", "write to this `file`")
 	f.StringVar(&r.keeper.Target.Check, "check", "", "`command` that a new file must pass")

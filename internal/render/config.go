@@ -48,6 +48,8 @@ type Backend struct {
 	Servers    []Server
 	// Greeting is how each server's first line begins. It is empty if the client speaks first.
 	Greeting string
+	// HasSocket is true if the balancer has a stats socket, through which Roster ends sessions.
+	HasSocket bool
 
 	// usualPort is 0 if the service is not for clients.
 	usualPort uint16
@@ -122,7 +124,7 @@ func (c *Config) note(kind NoteKind, format string, a ...any) {
 func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 	traits := service.Of(from.GetService())
 	for _, kind := range []endpointKind{plain, implicitTLS} {
-		b := &Backend{Service: from.GetService(), HTTP: traits.Web && kind == plain, Long: traits.Long, Greeting: traits.Greeting, usualPort: traits.Port}
+		b := &Backend{Service: from.GetService(), HTTP: traits.Web && kind == plain, Long: traits.Long, Greeting: traits.Greeting, HasSocket: o.Socket != "", usualPort: traits.Port}
 		names := append([]string{from.GetName()}, from.GetAliases()...)
 		b.main = slices.Contains(names, b.Service)
 		switch endsTLS := traits.Web && o.HTTPSCert != ""; {

@@ -11,7 +11,7 @@ import (
 	"roster/internal/statsocket"
 )
 
-// DefaultSocket is the stats socket of a rendered HAProxy. Its folder exists in the packages of
+// DefaultSocket is the usual path of HAProxy's stats socket. Its folder exists in the packages of
 // Debian and Red Hat, and in HAProxy's container image.
 const DefaultSocket = "/var/lib/haproxy/roster.sock"
 
