@@ -29,7 +29,8 @@ func TestThePageShowsAPoolThatFollowsItsLoad(t *testing.T) {
 	b.shows(".chart[data-key=mailbox] .log", "pool mailbox grows from 2 to ")
 	b.shows(".chart[data-key=mailbox] .log", " to 5 nodes")
 	b.shows(".chart[data-key=mailbox] .change title", "pool mailbox grows")
-	b.untilValue("String(document.querySelector('.chart[data-key=mailbox] .value').getBBox().height > 50)", "true")
+	// The line reaches the upper half. Where it begins depends on the time of the first sample.
+	b.untilValue("(box => String(box.width > 0 && box.y < 50))(document.querySelector('.chart[data-key=mailbox] .value').getBBox())", "true")
 	b.shows(".chart[data-key=web]", "on 3 nodes")
 	b.photograph("load")
 }
