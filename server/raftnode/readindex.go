@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"roster/proto/pause"
 	"roster/server/internal/channel"
 )
 
@@ -91,7 +92,7 @@ func (n *Node) verify(ctx context.Context) (index, term uint64, err error) {
 // answers to messages sent after the logical time moment count. The wait can be long,
 // for example if a disk hangs. It fails when the leadership ends.
 func (n *Node) waitForMajority(r *leadership, moment uint64) error {
-	for {
+	for try := 1; ; try++ {
 		// VerifyLeader makes raft send messages at once, and fails if the leadership is
 		// lost. But raft also counts answers to earlier messages, see ackTrackingTransport.
 		if err := n.wait(r.ctx, "verify leadership", func() error { return n.raft().VerifyLeader().Error() }); err != nil {
@@ -105,8 +106,15 @@ func (n *Node) waitForMajority(r *leadership, moment uint64) error {
 		if votes > len(voters)/2 {
 			return nil
 		}
+		// Raft counts members without a vote too. While only they answer, each try returns at once.
+		if try >= quickVerifications && !pause.For(r.ctx, n.timing.commit) {
+			return r.ctx.Err()
+		}
 	}
 }
+
+// quickVerifications is how many verifications of one read follow each other without a pause.
+const quickVerifications = 8
 
 // lastCommand returns the index of the newest command at or before index. Raft's
 // internal entries never reach the state machine, so a reader must not wait for them.

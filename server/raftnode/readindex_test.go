@@ -32,6 +32,21 @@ func TestALeaderThatIsCutOffGrantsNoRead(t *testing.T) {
 	})
 }
 
+// Virtual time passes, and the lease ends, only if the read pauses between its verifications.
+func TestAReadEndsIfOnlyAMemberWithoutAVoteAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, net := newVirtualCluster(t, 2, nil)
+		defer c.stopVirtual()
+		leader, voter, joins := c.leader(), c.members[1], c.prepare()
+		joins.start()
+		must(t, leader.node.AddNonvoter(ctxFor(t), joins.identity.ID, joins.identity.RaftAddress))
+		c.catchUp(joins)
+		net.isolate(voter.identity.RaftAddress, true)
+		_, _, err := leader.node.ReadIndex(ctxFor(t))
+		wantError(t, err, ErrNotLeader)
+	})
+}
+
 func TestAReadAtItsIndexSeesEveryWriteBefore(t *testing.T) {
 	c := newClusterOf(t, 3, nil)
 	for i := range 30 {
