@@ -16,10 +16,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// epochAfter returns the epoch of a new history: now in Unix milliseconds, but at least
-// before+1.
+// epochAfter returns the epoch of a new history: now in Unix milliseconds. If the clock is behind,
+// it is up to a minute above before, so that two restores of one snapshot still get different epochs.
 func epochAfter(before uint64, now time.Time) uint64 {
-	return max(before+1, uint64(max(0, now.UnixMilli())))
+	clock := uint64(max(0, now.UnixMilli()))
+	if clock > before {
+		return clock
+	}
+	return before + 1 + (before-clock)%uint64(time.Minute.Milliseconds())
 }
 
 // beginHistory makes self the only member in machine's state, and sets the new epoch. It

@@ -277,12 +277,15 @@ func TestANewHistoryRemovesAllOtherMembers(t *testing.T) {
 
 func TestAnEpochIsAlwaysHigherThanTheOneBefore(t *testing.T) {
 	now := time.UnixMilli(1000)
-	for before, want := range map[uint64]uint64{0: 1000, 999: 1000, 1000: 1001, 5000: 5001} {
+	for before, want := range map[uint64]uint64{0: 1000, 999: 1000, 1000: 1001, 5000: 9001, 61_500: 62_001} {
 		if got := epochAfter(before, now); got != want {
 			t.Errorf("after %d: %d, want %d", before, got, want)
 		}
 	}
-	if got := epochAfter(7, time.UnixMilli(-5)); got != 8 {
+	if got := epochAfter(7, time.UnixMilli(-5)); got <= 7 {
 		t.Errorf("with a clock before 1970: %d", got)
+	}
+	if first := epochAfter(5000, now); first == epochAfter(5000, now.Add(time.Second)) {
+		t.Errorf("two restores with a clock that is behind both get %d", first)
 	}
 }
