@@ -25,7 +25,7 @@ const (
 	// minLost is the lowest number of lost nodes that can begin safe mode.
 	// Fewer are normal machine failures.
 	minLost = 3
-	// emptyCounts is how long a node that is known to serve nothing counts after it went down.
+	// emptyCounts is how long before safe mode an empty node may have gone down, and still keep it on.
 	emptyCounts = 10 * time.Second
 	// maxNamed limits how many nodes the safe mode record names.
 	maxNamed = 100
@@ -116,15 +116,23 @@ func (v View) recent() []*v1.Node {
 			return true
 		}
 		if v.Silent(n.GetId()) {
-			counts := v.replaceAfter()
-			if len(n.GetAssignments()) == 0 && len(n.GetReports()) > 0 { // it may have been switched off while it was drained
-				counts = emptyCounts
-			}
-			return n.GetState() == v1.NodeState_NODE_STATE_DOWN && n.GetStateChangeTime() != nil && !at.Before(n.GetStateChangeTime().AsTime().Add(counts))
+			return n.GetState() == v1.NodeState_NODE_STATE_DOWN && n.GetStateChangeTime() != nil && !at.Before(n.GetStateChangeTime().AsTime().Add(v.countsDown(n)))
 		}
 		since, fails := record.ChecksFailSince(n)
 		return fails && !at.Before(since.Add(v.replaceAfter()))
 	})
+}
+
+// countsDown returns how long a node counts after it was marked down. One that is known to serve
+// nothing may have been switched off while it was drained, so it then begins no safe mode.
+func (v View) countsDown(n *v1.Node) time.Duration {
+	switch {
+	case len(n.GetAssignments()) > 0 || len(n.GetReports()) == 0:
+		return v.replaceAfter()
+	case v.SafeMode == nil:
+		return 0
+	}
+	return emptyCounts
 }
 
 // lost reports whether a node is silent, or a check fails on it.

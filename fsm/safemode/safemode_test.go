@@ -335,8 +335,7 @@ func TestNodesWithoutClientsDoNotCount(t *testing.T) {
 
 func TestHostsThatAreUndrainedBeforeTheyRunDoNotCount(t *testing.T) {
 	ids := []string{"node-1", "node-4", "node-7", "node-10"}
-	for since, begins := range map[time.Duration]bool{time.Second: true, time.Minute: false} {
-		nodes := lostAt(threeRegions(10), noon.Add(-since), ids...)
+	for begins, nodes := range map[bool][]*v1.Node{true: threeRegions(10), false: lostAt(threeRegions(10), noon.Add(-time.Second), ids...)} {
 		for _, n := range nodes {
 			n.Reports = []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_STOPPED}}
 		}
