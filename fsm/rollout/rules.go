@@ -13,6 +13,7 @@ var conditions = []func(*wave) rule[change]{
 	recentReturn,
 	stateless(belowFloor),
 	noReplacement,
+	stateless(heldRepair),
 	lastOfStore,
 	keepsHalf,
 	noSpareNode,
