@@ -59,7 +59,7 @@ func (w *world) observe() {
 
 func (w *world) pools() (all []judge.Pool) {
 	for _, p := range w.state().Effective().GetPools() {
-		pool := judge.Pool{Name: p.GetName(), Services: p.GetServices(), Size: int(p.GetCount()), Max: int(p.GetScale().GetMax())}
+		pool := judge.Pool{Name: p.GetName(), Services: p.GetServices(), Shared: p.GetShared(), Size: int(p.GetCount()), Max: int(p.GetScale().GetMax())}
 		for _, size := range w.state().PoolSizes() {
 			if size.GetPool() == pool.Name {
 				pool.Size, pool.Needed = int(size.GetSize()), (w.load+story.Target-1)/story.Target

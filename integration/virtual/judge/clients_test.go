@@ -153,11 +153,17 @@ func TestInTheEndTheClusterIsAsItsTopologySays(t *testing.T) {
 }
 
 func TestAPoolFollowsItsRealLoad(t *testing.T) {
-	sizes := func(needed, before, after int) *builder {
+	sizes := func(needed, before, after int, changes ...func(*Observation)) *builder {
 		pool := func(size int) func(*Observation) {
 			return func(l *Observation) {
-				nodes([]State{Works, Works, Works, Works}[:min(4, size)], "n1")(l)
+				nodes([]State{Works, Works, Works, Works}, "n1")(l)
 				l.Pools = []Pool{{Services: []string{"imap"}, Size: size, Max: 5, Needed: needed}}
+				for node := range l.Hosts {
+					host(node, func(h *Host) { h.Registered = true })(l)
+				}
+				for _, change := range changes {
+					change(l)
+				}
 			}
 		}
 		return newBuilder().looks(1, 30, 0, pool(before)).look(31, 0, pool(after))
@@ -166,6 +172,12 @@ func TestAPoolFollowsItsRealLoad(t *testing.T) {
 	sizes(2, 2, 5).breaks(t, "load/grows-to-max")
 	sizes(2, 4, 2).breaks(t)
 	sizes(4, 4, 2).breaks(t, "load/busy-pool-shrinks")
+	wrong := func(h *Host) { h.Claim = "figure" }
+	sizes(2, 2, 5, host("n1", wrong)).breaks(t, "load/grows-to-max")
+	sizes(2, 2, 5, host("n1", wrong), host("n2", wrong)).breaks(t)
+	removed := host("n4", func(h *Host) { h.Registered = false })
+	sizes(4, 4, 3, removed).breaks(t)
+	sizes(4, 4, 2, removed).breaks(t, "load/busy-pool-shrinks")
 }
 
 func TestARestoredPoolMustCountEachNodeThatHasReported(t *testing.T) {

@@ -12,11 +12,13 @@ type guardState struct {
 	troubled map[string]time.Time
 	// peak is the most nodes that the real load has needed so far.
 	peak int
-	// figureWithStore is when a node last sent such a figure.
-	figureWithStore time.Time
+	// lastClaims has when each node last made each odd claim.
+	lastClaims map[claimed]time.Time
 	// restored has what each pool with `scale` was at the last restore.
 	restored map[string]*restoredPool
 }
+
+type claimed struct{ node, claim string }
 
 type restoredPool struct {
 	at time.Time
@@ -87,9 +89,7 @@ func (c *checker) load() {
 		pool  string
 		nodes int
 	}
-	if c.anyClaim("figure-with-store") {
-		c.figureWithStore = c.now
-	}
+	wrong, cause := c.oddFigures()
 	for _, p := range c.look.Pools {
 		i := slices.IndexFunc(c.before.Pools, func(was Pool) bool { return was.Name == p.Name })
 		if p.Max == 0 || i < 0 {
@@ -104,9 +104,9 @@ func (c *checker) load() {
 		switch {
 		case c.look.Epoch != c.before.Epoch, c.anyClaim("capacity"):
 		case p.Size > was && c.restores(): // it begins with the nodes that serve
-		case p.Size > was && p.Size == p.Max && 2*c.peak < p.Max:
-			c.breaks(RuleLoad, "grows-to-max/"+c.oddFigures(), "pool %s grows to its max of %d, although its load never needed more than %d", p.Name, p.Max, c.peak)
-		case p.Size < min(was, p.Needed, c.before.working(p)) && steady > 2*arrives:
+		case p.Size > was && p.Size == p.Max && 2*c.peak < p.Max && wrong < 2: // two figures confirm each other
+			c.breaks(RuleLoad, "grows-to-max/"+cause, "pool %s grows to its max of %d, although its load never needed more than %d", p.Name, p.Max, c.peak)
+		case p.Size < min(was, p.Needed, c.before.working(p), c.room(p)) && steady > 2*arrives:
 			c.breaks(RuleLoad, "busy-pool-shrinks", "pool %s shrinks from %d to %d, although its load needs %d", p.Name, was, p.Size, p.Needed)
 		}
 	}
@@ -123,10 +123,11 @@ func (c *checker) afterRestore(p Pool) {
 		return
 	}
 	r.needed = min(r.needed, p.Needed)
+	r.hosts = slices.DeleteFunc(r.hosts, func(node string) bool { return c.look.Hosts[node].Drain != "" && !c.look.Hosts[node].Unconfirmed })
 	serving := 0
 	for _, node := range r.hosts {
 		h := c.look.Hosts[node]
-		if i := h.Services[p.Services[0]]; !h.Unconfirmed && h.Drain == "" && i.State == Works && (i.Pool == p.Name || i.Pool == "") {
+		if i := h.Services[p.Services[0]]; !h.Unconfirmed && i.State == Works && (i.Pool == p.Name || i.Pool == "") {
 			serving++
 		}
 	}
@@ -139,10 +140,32 @@ func (c *checker) anyClaim(claim string) bool {
 	return c.anyHost(Client{}, func(_ string, h Host) bool { return h.Claim == claim })
 }
 
-// oddFigures names a wrong figure that a node has sent.
-func (c *checker) oddFigures() string {
-	if c.now.Sub(c.figureWithStore) < 2*arrives {
-		return "figure-with-store"
+// oddFigures returns how many nodes have lately sent a wrong figure, and whether one named a store.
+func (c *checker) oddFigures() (count int, cause string) {
+	for node, h := range c.look.Hosts {
+		c.lastClaims[claimed{node, h.Claim}] = c.now
+		sent := func(claim string) bool { return c.now.Sub(c.lastClaims[claimed{node, claim}]) < 2*arrives }
+		if sent("figure-with-store") {
+			cause = "figure-with-store"
+		}
+		if sent("figure") || sent("figure-with-store") {
+			count++
+		}
 	}
-	return ""
+	return count, cause
+}
+
+// room returns how many registered nodes the floors of the other pools leave to a pool.
+func (c *checker) room(p Pool) (nodes int) {
+	for _, h := range c.look.Hosts {
+		if h.Registered {
+			nodes++
+		}
+	}
+	for _, other := range c.look.Pools {
+		if other.Name != p.Name && !other.Shared {
+			nodes -= c.desired[other.Services[0]]
+		}
+	}
+	return nodes
 }

@@ -101,7 +101,7 @@ func newChecker(h History) *checker {
 		mailState:    mailState{messages: map[int]*message{}},
 		clientState:  clientState{last: map[Client]Attempt{}, removed: map[string]time.Time{}, header: map[string]time.Time{}},
 		consentState: consentState{ordered: map[string]time.Time{}, ended: map[uint64]bool{}},
-		guardState:   guardState{troubled: map[string]time.Time{}, restored: map[string]*restoredPool{}},
+		guardState:   guardState{troubled: map[string]time.Time{}, lastClaims: map[claimed]time.Time{}, restored: map[string]*restoredPool{}},
 	}
 }
 

@@ -152,6 +152,8 @@ type Attempt struct {
 type Pool struct {
 	Name     string
 	Services []string
+	// Shared is true if its nodes may be in other pools too.
+	Shared bool
 	// Size is its count, or the size in force with `scale`. Otherwise it is 0.
 	Size int
 	// Max is 0 unless it has `scale`. Needed is then the number of nodes for its real load.
