@@ -7,6 +7,7 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -39,6 +40,8 @@ type host struct {
 	// claim is the odd claim in the agent's config. observes is its mode.
 	claim    string
 	observes bool
+	// moveBegan is when the last move of its queue was ordered.
+	moveBegan time.Time
 	// changed is closed and replaced after each change of the faults.
 	changed chan struct{}
 

@@ -72,6 +72,9 @@ func (w *world) learn(state *fsm.State) {
 		if drainer(n) != drainer(before.Node(n.GetId())) {
 			w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.OnNode, Node: n.GetId()})
 		}
+		if h := w.host(n.GetId()); h != nil && n.GetQueueMove().GetId() != before.Node(n.GetId()).GetQueueMove().GetId() {
+			h.moveBegan = time.Now()
+		}
 		w.learnSet(state, n)
 	}
 	if epoch == was {

@@ -82,14 +82,13 @@ func (w *world) orderMove(h *host, to string) bool {
 
 // awaitMove waits for the end of a move. One that is done must leave no message that is older than it.
 func (w *world) awaitMove(h *host) {
-	began := time.Now()
 	defer w.locked(func() { w.log.say("host", "%s has %d messages", h.ID, len(h.fullest().queue)) })
 	time.Sleep(time.Second) // the world learns of the order
 	w.await(w.ctx, movesWithin, func() bool {
 		n := w.state().Node(h.ID)
 		if m := n.GetQueueMove(); m.GetProgress().GetState() == v1.QueueMoveState_QUEUE_MOVE_STATE_DONE && len(w.learnt.restores) == 0 {
 			for _, left := range h.daemon(m.GetDaemon()).queue {
-				if left.arrival.Before(began) {
+				if left.arrival.Before(h.moveBegan) {
 					w.log.note(judge.Fact{Kind: judge.Stranded, Message: left.number, What: "move-called-done"})
 				}
 			}
