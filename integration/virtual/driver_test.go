@@ -33,6 +33,7 @@ func (r driver) do(call func(*mailDaemon) error) error {
 
 // Set implements daemon.Driver.
 func (r driver) Set(ctx context.Context, want daemon.Set) error {
+	defer r.awaitTask()
 	return r.do(func(d *mailDaemon) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -47,6 +48,17 @@ func (r driver) Set(ctx context.Context, want daemon.Set) error {
 	})
 }
 
+// reopensAfter is not zero, since the judge orders facts by their times.
+const reopensAfter = 50 * time.Millisecond
+
+// awaitTask waits until a task runs again, as a real driver does. No probe can wait for a task.
+func (r driver) awaitTask() {
+	var reopens bool
+	if r.d.h.w.locked(func() { reopens = r.d.reopens }); reopens && r.d.service == story.Task {
+		time.Sleep(reopensAfter)
+	}
+}
+
 func (d *mailDaemon) acts(verb judge.Verb) {
 	d.h.w.log.note(judge.Fact{Kind: judge.Acts, Node: d.h.ID, Service: d.service, Verb: verb})
 }
@@ -57,7 +69,7 @@ func (d *mailDaemon) open() error {
 	if d.closed {
 		d.acts(judge.Undrain)
 		d.closed, d.reopens = false, true
-		d.after(50*time.Millisecond, func() { d.reopens = false }) // not at once, since the judge orders facts by their times
+		d.after(reopensAfter, func() { d.reopens = false })
 		return nil
 	}
 	d.acts(judge.Ensure)
