@@ -88,7 +88,7 @@ func (c *campaign) add(seed uint64, r result) {
 			f.seed, f.result = seed, r
 		}
 		if f.count++; f.count == 1 && !slices.Contains(c.known, v.Signature) {
-			fmt.Fprintf(c.progress, "seed %d shows %s: %s\n", seed, v.Signature, v.Text)
+			fmt.Fprintf(c.progress, "seed %d shows %s: %s\n%s\n", seed, v.Signature, v.Text, saveFailed(story.Draw(seed), seed, r, v))
 		}
 		c.faults[v.Signature] = f
 	}

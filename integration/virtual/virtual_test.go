@@ -7,6 +7,7 @@
 package virtual
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -179,20 +180,21 @@ func reportUnknown(t *testing.T, c *campaign, dir string) {
 				})
 			}
 			v, _ := r.find(f.signature)
-			t.Errorf("seed %d breaks %s:\n%s%s", f.seed, f.signature, r.timeline(v.At, shownLines), saveFailed(s, f.seed, v))
+			t.Errorf("seed %d breaks %s:\n%s%s", f.seed, f.signature, r.timeline(v.At, shownLines), saveFailed(s, f.seed, r, v))
 		})
 	}
 	shrinking.Wait()
 }
 
-// saveFailed writes a story file, and returns how to play it.
-func saveFailed(s story.Story, seed uint64, v violation) string {
+// saveFailed writes a story file, and returns how to play it. It writes the timeline too, since a rare
+// order of goroutines may not come again.
+func saveFailed(s story.Story, seed uint64, r result, v violation) string {
 	s.Comment, s.Breaks = fmt.Sprintf("From seed %d.", seed), []string{v.Signature}
 	path := filepath.Join(failedFolder, fmt.Sprintf("%s.story", nameOf(v.Signature)))
 	if err := os.MkdirAll(failedFolder, 0o755); err != nil {
 		return err.Error()
 	}
-	if err := os.WriteFile(path, s.Format(), 0o644); err != nil {
+	if err := errors.Join(os.WriteFile(path, s.Format(), 0o644), os.WriteFile(path+".log", []byte(r.wholeTimeline()), 0o644)); err != nil {
 		return err.Error()
 	}
 	return fmt.Sprintf("saved as integration/virtual/%s. To play it:\n  ROSTER_STORY=%[1]s go test -count=1 -v -run OneStory ./integration/virtual", path)
