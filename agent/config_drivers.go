@@ -131,7 +131,7 @@ func alwaysOn(d *filev1.DaemonConfig) []string {
 // tasksOf returns the services that are tasks if a daemon has them; see ServiceClaim.task.
 func tasksOf(d *filev1.DaemonConfig) []string {
 	if d.GetDriver() == DriverBuiltin {
-		return background.Queued()
+		return background.All()
 	}
 	return stalwart.Tasks(d)
 }

@@ -44,7 +44,7 @@ func expandServices(t *v1.Topology, at *strictyaml.Place) {
 // declareTasks adds an entry for each background task that a pool names. A file needs none, and
 // the stored topology stays valid under every schema.
 func declareTasks(t *v1.Topology) {
-	for _, name := range append(background.Queued(), background.Push) {
+	for _, name := range background.All() {
 		if slices.Contains(Placed(t), name) && !slices.ContainsFunc(t.GetServices(), func(s *v1.Service) bool { return s.GetName() == name }) {
 			t.Services = append(t.Services, &v1.Service{Name: name})
 		}

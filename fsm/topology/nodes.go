@@ -118,7 +118,7 @@ func AddTasks(nodes []*v1.Node, t *v1.Topology) {
 		return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetName() == name })
 	}
 	for _, n := range nodes {
-		for _, name := range background.Queued() {
+		for _, name := range background.All() {
 			if slices.Contains(Placed(t), name) && !has(n, name) && !slices.ContainsFunc(KnownServices(), func(known string) bool { return !has(n, known) }) {
 				n.Claims.Services = append(n.Claims.Services, &v1.ServiceClaim{
 					Name: name, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Storage: n.Claims.Services[0].GetStorage(), Task: true,

@@ -111,7 +111,7 @@ func Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
 type PresetOptions struct {
 	// Submission adds submission to each pool that has smtp-outbound.
 	Submission bool
-	// Tasks adds shared pools for housekeeping and indexing.
+	// Tasks adds shared pools for housekeeping and indexing, and for push if a node lists it.
 	Tasks bool
 }
 
@@ -147,9 +147,16 @@ func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, err
 		t.Pools = append(t.Pools,
 			&v1.Pool{Name: "chores", Services: []string{background.Housekeeping}, Size: &v1.Pool_Count{Count: 1}, Shared: true},
 			&v1.Pool{Name: "index", Services: []string{background.Indexing}, Size: &v1.Pool_Count{Count: uint32(min(len(nodes), 2))}, Shared: true})
+		if slices.ContainsFunc(nodes, listsPush) {
+			t.Pools = append(t.Pools, &v1.Pool{Name: "push", Services: []string{background.Push}, Size: &v1.Pool_Count{Count: 1}, Shared: true})
+		}
 		declareTasks(t)
 	}
 	return t, nil
+}
+
+func listsPush(n *v1.Node) bool {
+	return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetName() == background.Push && c.GetTask() })
 }
 
 // presetIdle is the drain_idle of IMAP in a preset, in seconds. It is longer than the pause

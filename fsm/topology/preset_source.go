@@ -45,7 +45,7 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 		}
 	}
 	var parts []string
-	for _, s := range append(KnownServices(), background.Queued()...) {
+	for _, s := range append(KnownServices(), background.All()...) {
 		if services[s] > 0 {
 			parts = append(parts, fmt.Sprintf("%s %d", s, services[s]))
 		}

@@ -7,10 +7,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/internal/background"
+	v1 "roster/proto/roster/v1"
 )
 
 func TestAPresetWithTasksIsValidUnderEverySchemaAndItsFileSaysTheSame(t *testing.T) {
 	nodes, with := SampleNodes(10), PresetOptions{Tasks: true}
+	AddTasks(nodes, &v1.Topology{Pools: []*v1.Pool{{Services: background.All()}}})
 	for _, model := range Models() {
 		top, err := with.Preset(model, nodes)
 		if err != nil {
@@ -21,7 +23,7 @@ func TestAPresetWithTasksIsValidUnderEverySchemaAndItsFileSaysTheSame(t *testing
 		if err != nil || !proto.Equal(read, top) || ValidateUnder(2, read) != nil {
 			t.Errorf("%s: %v\n%s", model, err, source)
 		}
-		if slices.ContainsFunc(background.Queued(), func(name string) bool { return !slices.Contains(Placed(top), name) }) {
+		if slices.ContainsFunc(background.All(), func(name string) bool { return !slices.Contains(Placed(top), name) }) {
 			t.Errorf("%s places %v", model, Placed(top))
 		}
 	}

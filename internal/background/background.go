@@ -9,5 +9,11 @@ const (
 	Push         = "push"
 )
 
+// PushShards is how many of Stalwart's shards the service push has. With 1, every process would send.
+const PushShards = 2
+
 // Queued lists those whose work waits in a queue.
 func Queued() []string { return []string{Housekeeping, Indexing} }
+
+// All lists all services.
+func All() []string { return append(Queued(), Push) }

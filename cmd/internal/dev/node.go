@@ -69,7 +69,7 @@ func (c *Cluster) daemons(services []*v1.ServiceClaim) ([]*filev1.DaemonConfig, 
 	var daemons []*filev1.DaemonConfig
 	for _, s := range services {
 		config := &filev1.ServiceConfig{Name: s.GetName()}
-		if !slices.Contains(background.Queued(), s.GetName()) {
+		if !slices.Contains(background.All(), s.GetName()) {
 			port, err := c.ports.take()
 			if err != nil {
 				return nil, err
