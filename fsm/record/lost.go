@@ -38,6 +38,12 @@ func LostLive(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.Time) bo
 	return failed && !now.Before(since.Add(limit))
 }
 
+// LostAt returns when a service that is not ready on a live node counts as lost. For others it is zero.
+func LostAt(n *v1.Node, service string, policy *v1.Policy, now time.Time) time.Time {
+	since, limit, _ := failure(n, Assignment(n, service), policy, now)
+	return since.Add(limit)
+}
+
 // WasReady reports whether a service is ready on a node, or was at some time since it
 // started there. A service that never was ready is a failed start, and no client lost it.
 func WasReady(n *v1.Node, service string) bool {

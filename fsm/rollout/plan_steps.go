@@ -49,6 +49,9 @@ func (s *simulation) addSteps(m *v1.Move) {
 		drain := effect.Assignment(n, record.Assignment(n, m.GetService()), m, s.view.when())
 		bound := drain.GetDrainDelay().AsDuration() + drain.GetDrainTimeout().AsDuration()
 		m.Steps = []*v1.Reason{stepNoNewSessions, reasons.New(reasons.StepSessionsEnd, "timeout", reasons.Duration(bound)), stepStopsLater}
+		if record.Claim(n, m.GetService()).GetTask() {
+			m.Steps = []*v1.Reason{reasons.New(reasons.StepSessionsEnd, "timeout", reasons.Duration(bound), "task", reasons.Flag(true)), stepStopsLater}
+		}
 		m.Timeout, m.Revert = durationpb.New(bound), revertDrain
 	case v1.Action_ACTION_STOP:
 		m.Steps, m.Revert = append([]*v1.Reason{stepStop}, restarts...), revertStop

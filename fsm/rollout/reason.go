@@ -61,6 +61,7 @@ func stopReason(t *task) *v1.Reason {
 func phaseReason(t *task, now time.Time) *v1.Reason {
 	closes := t.assignment.GetChangeTime().AsTime().Add(t.assignment.GetDrainDelay().AsDuration())
 	messages := reasons.NumberOrEmpty(t.report.GetQueuedMessages())
+	isTask := record.Claim(t.host.Node, t.service).GetTask()
 	switch {
 	case t.phase == starting:
 		return t.is(reasons.ServiceStarting)
@@ -70,11 +71,11 @@ func phaseReason(t *task, now time.Time) *v1.Reason {
 		return t.is(reasons.ServiceDrained)
 	case t.phase == queued:
 		return t.is(reasons.ServiceQueued, "messages", messages)
-	case now.Before(closes) && !t.report.GetRefusesClients():
+	case now.Before(closes) && !t.report.GetRefusesClients() && !isTask:
 		return t.is(reasons.ServiceDrainBegins, "until", reasons.Time(closes))
 	}
 	return t.is(reasons.ServiceDraining, "sessions", reasons.NumberOrEmpty(t.report.GetSessions()), "messages", messages,
-		"until", reasons.Time(effect.DrainEnds(t.host.Node, t.assignment)))
+		"task", reasons.Flag(isTask), "until", reasons.Time(effect.DrainEnds(t.host.Node, t.assignment)))
 }
 
 // is returns a reason that names the service and its node.

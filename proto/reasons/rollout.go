@@ -48,6 +48,7 @@ const (
 	ServiceDraining    = "SERVICE_DRAINING"
 	ServiceQueued      = "SERVICE_QUEUED"
 	StartRetried       = "START_RETRIED"
+	RepairWaits        = "REPAIR_WAITS"
 	ServiceDrained     = "SERVICE_DRAINED"
 	ServiceStays       = "SERVICE_STAYS"
 	ChangesWaitForNode = "CHANGES_WAIT_FOR_NODE"
@@ -130,10 +131,11 @@ var rolloutTexts = map[string]string{
 	ServiceCheckFails:  `{{.service}} answers on {{.node}}, but the check of its daemon fails`,
 	ServiceStartLate:   `{{.service}} on {{.node}} did not become ready within {{.timeout}}`,
 	ServiceDrainBegins: `{{.service}} on {{.node}} drains, and accepts new sessions until {{.until}}, so that balancers notice`,
-	ServiceDraining: `{{.service}} on {{.node}} drains` +
-		`{{if or .sessions .messages}}: ` + leftThere + `{{end}}; its sessions end by {{.until}}`,
+	ServiceDraining: `{{.service}} on {{.node}} drains{{if .task}}{{with .sessions}}: {{plural . "job"}} left{{end}}; its work ends` +
+		`{{else}}{{if or .sessions .messages}}: ` + leftThere + `{{end}}; its sessions end{{end}} by {{.until}}`,
 	ServiceQueued:      `{{.service}} on {{.node}} keeps running until its queue is empty: {{plural .messages "queued message"}} left`,
 	StartRetried:       `its agent tries again at {{.until}}` + inLeft,
+	RepairWaits:        `a failed check may have a cause that all nodes share, so no stand-in starts before {{.until}}` + inLeft,
 	ServiceDrained:     `{{.service}} on {{.node}} has drained, and has not stopped yet`,
 	ServiceStays:       `{{.service}} stays on {{.node}} for now`,
 	ChangesWaitForNode: `{{.node}} is {{.state}}; {{list .services}} will change there when it is heard again`,
@@ -156,7 +158,7 @@ var rolloutTexts = map[string]string{
 	StepReconnects:     `{{if .sessions}}{{plural .sessions "session"}}{{else}}all sessions{{end}} of {{list .services}} end and reconnect`,
 	StepReady:          `its probe passes, and it counts as ready`,
 	StepNoNewSessions:  `it no longer counts as ready; after drain_delay it accepts no new sessions`,
-	StepSessionsEnd:    `its sessions end within {{.timeout}}`,
+	StepSessionsEnd:    `{{if .task}}it takes no new work, and its work ends{{else}}its sessions end{{end}} within {{.timeout}}`,
 	StepStopsLater:     `a later wave stops it`,
 	StepStop:           `its agent stops it`,
 	StepNewSessions:    `it accepts new sessions again`,

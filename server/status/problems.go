@@ -1,9 +1,13 @@
 package status
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
 	"roster/fsm/floor"
@@ -12,6 +16,7 @@ import (
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/internal/moment"
 	"roster/server/internal/values"
 )
 
@@ -41,6 +46,7 @@ func (t *sentenceWriter) addProblems() {
 		}
 	}
 	addEach(t, t.f.failing, t.failureReason)
+	t.addRepairWait()
 	t.addTraffic()
 	addEach(t, t.f.notices, record.Notice.Reason)
 	addEach(t, t.f.push, itself)
@@ -57,11 +63,25 @@ func (t *sentenceWriter) addProblems() {
 	}
 }
 
+// addRepairWait says until when a broken floor waits for the nodes whose checks fail.
+func (t *sentenceWriter) addRepairWait() {
+	var first time.Time
+	for _, x := range t.f.failing {
+		row, at := t.s.GetServices()[x.service], record.LostAt(t.in.State.Node(x.node), x.service, t.f.policy, t.in.Now)
+		if record.CheckFailed(x.report) && row.GetReady() < row.GetFloorInForce() && at.After(t.in.Now) {
+			first = moment.Earlier(cmp.Or(first, at), at)
+		}
+	}
+	if !first.IsZero() {
+		t.addNew(reasons.RepairWaits, t.until(timestamppb.New(first))...)
+	}
+}
+
 // addTraffic reports the nodes that get no clients, or unusually many.
 func (t *sentenceWriter) addTraffic() {
 	node := t.in.State.Node
 	closed := func(x serviceFailure) bool {
-		return record.Fails(x.report) && !t.f.traffic.GetsClients(node(x.node), x.service)
+		return record.Fails(x.report) && !record.Claim(node(x.node), x.service).GetTask() && !t.f.traffic.GetsClients(node(x.node), x.service)
 	}
 	addEach(t, slice.Filter(t.f.failing, closed), func(x serviceFailure) *v1.Reason {
 		return reasons.New(reasons.GetsNoClients, "service", x.service, "node", x.node,
