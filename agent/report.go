@@ -299,7 +299,8 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 // differs reports whether two reports differ in more than their counts and times.
 func differs(a, b *v1.ServiceReport) bool {
 	return a.GetState() != b.GetState() || a.GetPid() != b.GetPid() || a.GetDetail() != b.GetDetail() || a.GetCheckFailed() != b.GetCheckFailed() ||
-		a.GetGone() != b.GetGone() || a.GetDaemonStopped() != b.GetDaemonStopped() || a.GetRefusesClients() != b.GetRefusesClients() ||
+		a.GetGone() != b.GetGone() || a.GetStandby() != b.GetStandby() ||
+		a.GetDaemonStopped() != b.GetDaemonStopped() || a.GetRefusesClients() != b.GetRefusesClients() ||
 		len(a.GetNotices()) != len(b.GetNotices())
 }
 

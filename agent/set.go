@@ -70,10 +70,10 @@ func (h *heldSet) validate(set *v1.AssignmentSet) error {
 	case h.set == nil || replaces(set, h.set):
 		return nil
 	case same && set.GetObserve() == h.set.GetObserve() && len(set.GetFreezes())+len(h.set.GetFreezes()) == 0 &&
-		slices.Equal(set.GetPlacedTasks(), h.set.GetPlacedTasks()):
+		slices.Equal(set.GetPlacedTasks(), h.set.GetPlacedTasks()) && slices.Equal(set.GetStandbyTasks(), h.set.GetStandbyTasks()):
 		return errHeld
 	case same:
-		return nil // the assignments are the same, but the mode, the freezes or the placed tasks may differ
+		return nil // the assignments are the same, but the mode, the freezes or the facts about tasks may differ
 	}
 	return fmt.Errorf("%w: %s, held is %s", errOlder, versionOf(set), versionOf(h.set))
 }

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"slices"
 
 	"roster/agent/internal/decide"
 	v1 "roster/proto/roster/v1"
@@ -50,6 +51,7 @@ func (t *heldTask) requests(set *v1.AssignmentSet, r changeLimits) map[string]de
 			next.Idle = a.GetDrainIdle().AsDuration()
 		}
 		next.Unplaced = next.Unplaced && a.GetPool() == ""
+		next.Standby = slices.Contains(set.GetStandbyTasks(), a.GetService())
 		if a.GetRetryTime() != nil {
 			next.Retry = a.GetRetryTime().AsTime()
 		}

@@ -37,7 +37,7 @@ var mayImport = []struct {
 	{"fsm/solver", nil},
 	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/metric", "internal/background"}},
 	{"fsm/location", []string{"proto", "internal/slice"}},
-	{"fsm/record", []string{"proto", "internal/slice"}},
+	{"fsm/record", []string{"proto", "internal/slice", "internal/background"}},
 	{"fsm/canonical", nil},
 	{"fsm/effect", rules},
 	{"fsm/eligible", append(rules, "fsm/effect")},

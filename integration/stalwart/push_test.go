@@ -125,9 +125,16 @@ func (s *pushSite) expectOnce(when, not string) string {
 		return nil
 	}).Services["push"].Nodes[0]
 	s.t.Logf("%s, %s had push after %v", when, node, time.Since(began).Round(100*time.Millisecond))
-	s.Until(bound, "only "+node+" has senders", func(*cluster.Status) error {
+	s.expectFrom(when, node)
+	return node
+}
+
+// expectFrom waits until only one node has senders, and checks that it sends each push once.
+func (s *pushSite) expectFrom(when, node string) {
+	s.t.Helper()
+	s.Until(bound, when+", only "+node+" has senders", func(*cluster.Status) error {
 		for other, all := range s.processes() {
-			if other != node && len(all) > 1 {
+			if (other == node) != (len(all) > 1) {
 				return fmt.Errorf("%s has the processes %v", other, all)
 			}
 		}
@@ -140,7 +147,6 @@ func (s *pushSite) expectOnce(when, not string) string {
 	if got := s.pushes(); !reflect.DeepEqual(got, want) {
 		s.t.Fatalf("%s, pushes came from %v, want %v", when, got, want)
 	}
-	return node
 }
 
 // expectSome checks that each user gets a push, and that status names the repetition.
@@ -188,12 +194,37 @@ func TestEachPushArrivesOnceAlsoAfterItsNodeIsLost(t *testing.T) {
 	second := s.expectOnce("after the loss", first)
 
 	s.agents[first].Start()
+	s.expectFrom("beside its stand-in", first)
 	s.settle("once")
 	third := s.expectOnce("after the return", "")
 	s.CLI("node", "drain", third, "--wait").OK(t)
 	s.expectOnce("after a drain", third)
 	delete(before, third)
 	s.keeps("after push has moved from "+second, before)
+}
+
+func TestASickNodeLeavesPushToItsStandIn(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	s := newPushSite(t, network, 3)
+	s.listPush()
+	s.apply("once", pushPool)
+	s.subscribe()
+	sick := s.expectOnce("at first", "")
+	fix := s.cutDatabase(1 + slices.IndexFunc(s.like, func(n *v1.Node) bool { return n.GetId() == sick }))
+	s.Until(bound, "status says when the stand-in starts", func(now *cluster.Status) error {
+		if !now.Sentences.Include(reasons.RepairWaits) {
+			return fmt.Errorf("%s", now.Sentences)
+		}
+		return nil
+	})
+	s.expectOnce("beside the sick node", sick)
+	fix()
+	s.expectFrom("after its recovery", sick)
 }
 
 func TestPushGoesOnThroughAnUpgrade(t *testing.T) {

@@ -23,7 +23,7 @@ func (w *world) clients() (all []judge.Client) {
 		stores := w.story.Stores()
 		if story.Queues(service) {
 			stores = []string{""}
-		} else if service == story.Task {
+		} else if story.IsTask(service) {
 			continue
 		}
 		for _, store := range stores {

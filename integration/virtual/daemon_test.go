@@ -31,6 +31,8 @@ type mailDaemon struct {
 	// reopens is true for a moment after a drain was cancelled.
 	reopens bool
 	crashed bool
+	// standby is true while push is assigned and switched off.
+	standby bool
 	// number changes whenever the process starts or ends. Older timers then do nothing.
 	number int
 	ended  chan struct{}
@@ -178,7 +180,7 @@ func (d *mailDaemon) start() {
 	d.number++
 	d.running, d.crashed, d.reopens, d.mute = true, false, false, d.h.has(mute(d.service))
 	d.ended, d.started, d.unchecked = make(chan struct{}), time.Now(), "start"
-	if d.service == story.Task { // no probe can wait for it, so its driver returns only when it runs
+	if story.IsTask(d.service) { // no probe can wait for it, so its driver returns only when it runs
 		d.up = true
 		d.refresh(judge.Fails)
 	}

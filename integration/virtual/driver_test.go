@@ -38,6 +38,9 @@ func (r driver) Set(ctx context.Context, want daemon.Set) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		if d.standby = d.service == story.Push && want[d.service] == daemon.Closed && d.wants == judge.Serving; d.standby {
+			return d.run()
+		}
 		switch want[d.service] {
 		case daemon.Open:
 			return d.open()
@@ -54,7 +57,7 @@ const reopensAfter = 50 * time.Millisecond
 // awaitTask waits until a task runs again, as a real driver does. No probe can wait for a task.
 func (r driver) awaitTask() {
 	var reopens bool
-	if r.d.h.w.locked(func() { reopens = r.d.reopens }); reopens && r.d.service == story.Task {
+	if r.d.h.w.locked(func() { reopens = r.d.reopens }); reopens && story.IsTask(r.d.service) {
 		time.Sleep(reopensAfter)
 	}
 }
@@ -145,7 +148,7 @@ func (r driver) Observe(context.Context) (o daemon.Observation, _ error) {
 		if d.running {
 			o.PID, one.Mode = int64(4000+d.number), daemon.Open
 		}
-		if d.closed {
+		if d.closed || d.running && d.standby {
 			one.Mode = daemon.Closed
 		}
 		o.Services = map[string]daemon.Service{d.service: one}

@@ -197,7 +197,7 @@ func (d *mailDaemon) config() *filev1.DaemonConfig {
 		endpoint.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V1
 	}
 	c := &filev1.DaemonConfig{Name: d.service, Storage: d.store(), Services: []*filev1.ServiceConfig{{Name: d.service, Endpoints: []*filev1.EndpointConfig{endpoint}}}}
-	if d.service == story.Task {
+	if story.IsTask(d.service) {
 		c.Driver, c.Services[0].Endpoints = agent.DriverBuiltin, nil
 	}
 	if d.store() != "" && d.h.w.story.Cluster.Local {

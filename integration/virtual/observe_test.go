@@ -110,7 +110,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		seen.Services[d.service] = judge.Instance{
 			State: d.state(), Wants: d.wants, Pool: a.GetPool(), Told: d.told || d.checkFailed || d.flaps.holds(),
 			NeverPassed: d.lacksStore() && !d.passed, WrongCheck: (d.checkFails() || d.flaps.holds()) && !d.lacksStore(),
-			Flaps: d.flaps.holds(), Hangs: d.state() == judge.Sick && !d.greets(),
+			Flaps: d.flaps.holds(), Hangs: d.state() == judge.Sick && !d.greets(), Standby: d.standby,
 		}
 		switch {
 		case n == nil || h.agent == nil:

@@ -126,7 +126,7 @@ func (w *world) followEndpoints(api *client.Client) {
 func (w *world) balancerPorts() map[string]uint16 {
 	ports, stores := map[string]uint16{}, w.story.Stores()
 	for i, service := range w.story.Cluster.Services {
-		if service == story.Task {
+		if story.IsTask(service) {
 			continue
 		}
 		if len(stores) < 2 || story.Queues(service) {

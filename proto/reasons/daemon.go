@@ -29,7 +29,9 @@ var daemonTexts = map[string]string{
 		`fix: {{if .running}}stop one of them now; {{end}}install the same series on all these nodes while all are stopped, and remove nodes that are gone`,
 	PushRepeated: `pushes arrive {{.processes}} times, because push shard {{.shard}}{{with .store}} of store {{.}}{{end}} has processes on {{list .nodes}}; ` +
 		"fix: {{with .old}}Stalwart on {{list .}} needs a new process: run `roster maintenance run`" +
-		"{{else}}list the service `push` on all nodes, and give it a pool with `count: 1`{{end}}",
+		"{{else with .unlisted}}list the service `push` in the agent's config on {{list .}}{{if not $.placed}}, and give it a pool{{end}}" +
+		"{{else}}{{if .placed}}a handover ends within seconds; otherwise end the freeze of these nodes" +
+		"{{else}}give `push` a pool with `count: 1` and `shared: true`{{end}}{{end}}",
 	PushMissing: `some users get no push, because no known process has push {{if several .shards}}shards{{else}}shard{{end}} {{list .shards}} of {{.total}}` +
 		`{{with .store}} on store {{.}}{{end}}{{with .unknown}} (the shards on {{list .}} are unknown){{end}}; ` +
 		"fix: let a node serve `push` with Stalwart's pushShardsTotal at 2, or start one process for each shard",

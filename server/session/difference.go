@@ -46,6 +46,7 @@ func compare(known, r *v1.ServiceReport) difference {
 	switch {
 	case known == nil, known.GetState() != r.GetState(), known.GetPid() != r.GetPid(), known.GetCheckFailed() != r.GetCheckFailed(),
 		known.GetPortClosed() != r.GetPortClosed(), known.GetGone() != r.GetGone(), known.GetDaemonStopped() != r.GetDaemonStopped(),
+		known.GetStandby() != r.GetStandby(),
 		known.GetRefusesClients() != r.GetRefusesClients(), !slices.EqualFunc(known.GetNotices(), r.GetNotices(), record.SameNotice):
 		return diffState
 	case same(known.Sessions, r.Sessions) && same(known.QueuedMessages, r.QueuedMessages):

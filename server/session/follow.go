@@ -107,9 +107,10 @@ type common struct {
 	members     []string
 	authorities *storev1.Authorities
 	trust       uint32
-	// storeUsers and taskHolders read all nodes at their first call.
+	// These functions read all nodes at their first call.
 	storeUsers  func() record.StoreUsers
 	taskHolders func() record.TaskHolders
+	pushSenders func() []*v1.Node
 }
 
 // commonNow returns the common part of the newest state.
@@ -121,6 +122,7 @@ func (h *Hub) commonNow() *common {
 	next := &common{state: state, freezes: state.Freezes(), members: state.MemberAddresses(), authorities: state.Authorities()}
 	next.storeUsers = sync.OnceValue(func() record.StoreUsers { return record.UsersOfStores(state.Nodes()) })
 	next.taskHolders = sync.OnceValue(func() record.TaskHolders { return record.HoldersOfTasks(state.Nodes()) })
+	next.pushSenders = sync.OnceValue(func() []*v1.Node { return record.PushSenders(state.Nodes()) })
 	if last != nil && last.authorities == next.authorities {
 		next.trust = last.trust
 	} else {

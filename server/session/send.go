@@ -55,6 +55,7 @@ func (c *agentSession) send(ctx context.Context) error {
 	}
 	now := updateOf(state, node, all.freezes)
 	now.placedTasks = record.PlacedTasks(node, all.taskHolders)
+	now.standbyTasks = record.StandbyTasks(node, all.pushSenders)
 	switch {
 	case node.GetUnconfirmed():
 		// After a restore, the set may lack services that the agent runs. So the agent

@@ -25,10 +25,11 @@ func (v version) before(w version) bool {
 // set, such as freezes. The conditions can change while the version stays the same.
 type agentUpdate struct {
 	version
-	observe     bool
-	freezes     []nodeFreeze
-	supersedes  *v1.SetVersion
-	placedTasks []string
+	observe      bool
+	freezes      []nodeFreeze
+	supersedes   *v1.SetVersion
+	placedTasks  []string
+	standbyTasks []string
 }
 
 func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate {
@@ -46,7 +47,7 @@ func (w agentUpdate) newerThan(sent agentUpdate) bool {
 		return sent.before(w.version)
 	}
 	return w.observe != sent.observe || !sameFreezes(w.freezes, sent.freezes) || !proto.Equal(w.supersedes, sent.supersedes) ||
-		!slices.Equal(w.placedTasks, sent.placedTasks)
+		!slices.Equal(w.placedTasks, sent.placedTasks) || !slices.Equal(w.standbyTasks, sent.standbyTasks)
 }
 
 // message returns the set of a node. now is the cluster's time.
@@ -56,7 +57,7 @@ func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
 		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
 		NeedsPool:   node.GetNeedsPool() && node.GetAgentCapability() > 0,
-		PlacedTasks: w.placedTasks,
+		PlacedTasks: w.placedTasks, StandbyTasks: w.standbyTasks,
 	}}}
 }
 

@@ -18,8 +18,10 @@ type pushStore struct {
 	senders map[uint32][]string
 	// old are the nodes that need a new process. unknown are those that report no shards.
 	old, unknown []string
-	// managed is true if a node lists the service push. moves is true while one starts or drains it.
-	managed, moves bool
+	// listed are the nodes whose configs have the service push.
+	listed []string
+	// served is true if a node sends because it has the service. moves is true while one starts or drains it.
+	served, moves bool
 }
 
 // pushProblems returns the push shards that have several processes or none. fails is true if a
@@ -43,7 +45,7 @@ func pushProblems(nodes []*v1.Node) (all []*v1.Reason, fails bool) {
 			continue
 		}
 		if missing := s.missing(name); missing != nil {
-			all, fails = append(all, missing), fails || s.managed
+			all, fails = append(all, missing), fails || len(s.listed) > 0
 		}
 		all = append(all, s.repeated(name)...)
 	}
@@ -53,7 +55,7 @@ func pushProblems(nodes []*v1.Node) (all []*v1.Reason, fails bool) {
 func (s *pushStore) add(n *v1.Node, d *v1.DaemonReport) {
 	if claim := record.Claim(n, background.Push); claim != nil && claim.GetDaemon() == d.GetName() {
 		state := record.Report(n, background.Push).GetState()
-		s.managed = true
+		s.listed, s.served = append(s.listed, n.GetId()), s.served || record.SendsPush(n)
 		s.moves = s.moves || state == v1.ServiceState_SERVICE_STATE_STARTING || state == v1.ServiceState_SERVICE_STATE_DRAINING
 	}
 	p := d.GetPush()
@@ -71,6 +73,9 @@ func (s *pushStore) add(n *v1.Node, d *v1.DaemonReport) {
 
 // missing returns the first shards without a process, or nil.
 func (s *pushStore) missing(store string) *v1.Reason {
+	if s.served && s.total <= background.PushShards {
+		return nil // the report of its daemon may be older than that of the service
+	}
 	var shards []string
 	for shard := uint32(1); shard <= s.total && len(shards) < maxSimilar; shard++ {
 		if len(s.senders[shard]) == 0 {
@@ -88,8 +93,10 @@ func (s *pushStore) repeated(store string) (all []*v1.Reason) {
 		if processes := s.senders[shard]; len(processes) > 1 {
 			nodes := slices.Compact(slices.Clone(processes))
 			old := slice.Filter(s.old, func(node string) bool { return slices.Contains(nodes, node) })
+			others := slice.Filter(nodes, func(node string) bool { return !slices.Contains(s.listed, node) })
 			all = append(all, reasons.New(reasons.PushRepeated, "store", store, "shard", reasons.Number(shard),
-				"processes", reasons.Number(len(processes)), "nodes", reasons.List(nodes), "old", reasons.List(old)))
+				"processes", reasons.Number(len(processes)), "nodes", reasons.List(nodes), "old", reasons.List(old),
+				"unlisted", reasons.List(others), "placed", reasons.Flag(s.served)))
 		}
 	}
 	return all

@@ -26,9 +26,8 @@ import (
 const (
 	push          = background.Push
 	shardVariable = "STALWART_PUSH_SHARD"
-	// pushShards is the lowest total that helps. With a total of 1, every process sends.
-	pushShards = 2
-	noShard    = 1000
+	pushShards    = background.PushShards
+	noShard       = 1000
 	// senderWithin limits the preparation of a sender, which delays the daemon's other services.
 	senderWithin = time.Minute
 	// roleKeptFor is the time until the driver deletes the role of senders that have started.

@@ -24,6 +24,8 @@ type Choice struct {
 	// Drains means that the service is draining. Drained means that its drain is complete.
 	Drains, Drained bool
 	Ends            Ending
+	// Standby means that a task is off, and counts as ready.
+	Standby bool
 }
 
 // Choices has the choice of each service, and that of daemon.Idle if the daemon runs without one.
@@ -67,11 +69,13 @@ func (d Daemon) asIs(why string) Choices {
 func (d Daemon) chooseOne(s Service) Choice {
 	switch is := s.Is.Mode; {
 	case !d.Task.Known || s.Asked.Blocked.Forbids(s.Asked.Wanted):
-		return Choice{Mode: is, Kept: true, Why: frozenReason(s.Asked, is)}
+		return Choice{Mode: is, Kept: true, Why: frozenReason(s.Asked, is), Standby: s.Asked.Standby}
 	case d.Seen.Adoptable && !d.Task.TakesOver():
 		return Choice{Mode: is, Kept: true, Why: detailUnmanaged}
 	case d.Seen.Adoptable && is != daemon.Absent:
 		return Choice{Mode: is} // the daemon is taken over without a change
+	case s.Asked.Standby && !s.mustStayOpen():
+		return Choice{Mode: daemon.Closed, Standby: true}
 	case s.Asked.Wanted == v1.Wanted_WANTED_SERVING:
 		return Choice{Mode: daemon.Open}
 	case s.Claim.GetNeverStop() && is == daemon.Open:
@@ -84,6 +88,11 @@ func (d Daemon) chooseOne(s Service) Choice {
 		return Choice{Mode: daemon.Closed, Drains: true}
 	}
 	return Choice{Mode: daemon.Absent}
+}
+
+// mustStayOpen reports whether a freeze or never_stop keeps a service that is open.
+func (s Service) mustStayOpen() bool {
+	return s.Is.Mode == daemon.Open && (s.Claim.GetNeverStop() || s.Asked.Blocked.Why != "")
 }
 
 // frozenReason explains which part of a request is not done because the service is

@@ -48,6 +48,8 @@ func (d Daemon) Report(s Service, c Choice, usual time.Duration) (*v1.ServiceRep
 	switch is := s.Is.Mode; {
 	case c.Mode != is && !c.Kept && (d.Last.Why != "" || !d.Seen.Running && d.Now.Before(d.Last.NotBefore)):
 		return d.failedChange(s, c), d.Last.NotBefore.Sub(d.Now)
+	case c.Standby && is == daemon.Closed:
+		return &v1.ServiceReport{State: serving, Standby: true}, usual
 	case c.Drained:
 		return &v1.ServiceReport{State: drained}, usual
 	case c.Drains:

@@ -35,6 +35,8 @@ type Request struct {
 	Retry time.Time
 	// Unplaced is true if the agent observes the service, and it gets no clients until a pool has it.
 	Unplaced bool
+	// Standby is true for a task that another node runs.
+	Standby bool
 	// Blocked is the reason why the agent may not change the service.
 	Blocked Restraint
 }

@@ -191,6 +191,9 @@ func reported(r *v1.ServiceReport) string {
 	if record.CheckFailed(r) {
 		state = "check fails"
 	}
+	if r.GetStandby() {
+		state += ", on standby"
+	}
 	if r.GetRefusesClients() {
 		state += ", gets no clients"
 	}

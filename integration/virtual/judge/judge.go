@@ -165,6 +165,7 @@ func (c *checker) looked(look *Observation) {
 	c.down()
 	c.safeMode()
 	c.load()
+	c.push()
 	c.periods = c.nextPeriods
 }
 

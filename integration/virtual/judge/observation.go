@@ -90,6 +90,8 @@ type Instance struct {
 	Hangs bool
 	// Flaps is true while it must stay sick because its check has failed again and again.
 	Flaps bool
+	// Standby is true for a task that could work, and is switched off.
+	Standby bool
 }
 
 // State is what a new client of a service finds on a host.

@@ -572,7 +572,10 @@ type AssignmentSet struct {
 	NeedsPool bool `protobuf:"varint,61,opt,name=needs_pool,json=needsPool,proto3" json:"needs_pool,omitempty"`
 	// The node's tasks that some node of its store has assigned; see
 	// ServiceClaim.task. Sorted.
-	PlacedTasks   []string `protobuf:"bytes,62,rep,name=placed_tasks,json=placedTasks,proto3" json:"placed_tasks,omitempty"`
+	PlacedTasks []string `protobuf:"bytes,62,rep,name=placed_tasks,json=placedTasks,proto3" json:"placed_tasks,omitempty"`
+	// The assigned tasks that must do no work now, because only one node of a
+	// store may run them, and another one does.
+	StandbyTasks  []string `protobuf:"bytes,63,rep,name=standby_tasks,json=standbyTasks,proto3" json:"standby_tasks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -673,6 +676,13 @@ func (x *AssignmentSet) GetNeedsPool() bool {
 func (x *AssignmentSet) GetPlacedTasks() []string {
 	if x != nil {
 		return x.PlacedTasks
+	}
+	return nil
+}
+
+func (x *AssignmentSet) GetStandbyTasks() []string {
+	if x != nil {
+		return x.StandbyTasks
 	}
 	return nil
 }
@@ -1038,7 +1048,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12H\n" +
 	"\x12heartbeat_interval\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x11heartbeatInterval\x12\x18\n" +
 	"\amembers\x18\x05 \x03(\tR\amembers\x12>\n" +
-	"\x0frevoked_members\x18\x06 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\"\xff\x02\n" +
+	"\x0frevoked_members\x18\x06 \x03(\v2\x15.roster.v1.RevocationR\x0erevokedMembers\"\xa4\x03\n" +
 	"\rAssignmentSet\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1e\n" +
 	"\n" +
@@ -1054,7 +1064,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\fstop_daemons\x18< \x01(\bR\vstopDaemons\x12\x1d\n" +
 	"\n" +
 	"needs_pool\x18= \x01(\bR\tneedsPool\x12!\n" +
-	"\fplaced_tasks\x18> \x03(\tR\vplacedTasks\"\x80\x02\n" +
+	"\fplaced_tasks\x18> \x03(\tR\vplacedTasks\x12#\n" +
+	"\rstandby_tasks\x18? \x03(\tR\fstandbyTasks\"\x80\x02\n" +
 	"\x0eFrozenServices\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x1a\n" +

@@ -409,6 +409,8 @@ type ServiceReport struct {
 	// The agent's set gives it no clients, since it is in no pool. A restored
 	// cluster learns Node.needs_pool from it.
 	Unplaced bool `protobuf:"varint,14,opt,name=unplaced,proto3" json:"unplaced,omitempty"`
+	// The task is ready, but does no work; see AssignmentSet.standby_tasks.
+	Standby bool `protobuf:"varint,15,opt,name=standby,proto3" json:"standby,omitempty"`
 	// The set has stop_daemons, and no process that the agent manages is left of
 	// the service's daemon.
 	DaemonStopped bool `protobuf:"varint,60,opt,name=daemon_stopped,json=daemonStopped,proto3" json:"daemon_stopped,omitempty"`
@@ -540,6 +542,13 @@ func (x *ServiceReport) GetGone() bool {
 func (x *ServiceReport) GetUnplaced() bool {
 	if x != nil {
 		return x.Unplaced
+	}
+	return false
+}
+
+func (x *ServiceReport) GetStandby() bool {
+	if x != nil {
+		return x.Standby
 	}
 	return false
 }
@@ -1022,7 +1031,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"retry_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x128\n" +
 	"\n" +
-	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\xdb\x04\n" +
+	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\"\xf5\x04\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1041,7 +1050,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\vport_closed\x18\f \x01(\bR\n" +
 	"portClosed\x12\x12\n" +
 	"\x04gone\x18\r \x01(\bR\x04gone\x12\x1a\n" +
-	"\bunplaced\x18\x0e \x01(\bR\bunplaced\x12%\n" +
+	"\bunplaced\x18\x0e \x01(\bR\bunplaced\x12\x18\n" +
+	"\astandby\x18\x0f \x01(\bR\astandby\x12%\n" +
 	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStoppedB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +

@@ -14,12 +14,18 @@ import (
 // services are those that a simulated host can run.
 var services = []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}
 
-// Task is a service without a port or clients.
-const Task = "housekeeping"
+// The services without a port or clients.
+const (
+	Task = "housekeeping"
+	Push = "push"
+)
+
+// IsTask reports whether a service has no port and no clients.
+func IsTask(service string) bool { return service == Task || service == Push }
 
 func checkServices(names []string) error {
 	for i, name := range names {
-		if !slices.Contains(services, name) && name != Task || slices.Contains(names[:i], name) {
+		if !slices.Contains(services, name) && !IsTask(name) || slices.Contains(names[:i], name) {
 			return fmt.Errorf("%q is no service, or is named twice; fix: choose from %v", name, services)
 		}
 	}
