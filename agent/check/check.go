@@ -34,6 +34,8 @@ const (
 	FirstBackoff = 10 * time.Minute
 	// MaxBackoff is the longest pause after refused logins.
 	MaxBackoff = 24 * time.Hour
+	// exemptBackoff replaces both for a login that cannot cause a ban.
+	exemptBackoff = 15 * time.Second
 	// recheckDelay is the pause before a first failure, or a first check without a result, is
 	// repeated.
 	recheckDelay = 500 * time.Millisecond
@@ -57,6 +59,8 @@ type Config struct {
 	// WithoutLogin runs instead of the check during the wait after a refused login. It returns
 	// ErrUnhealthy if it finds a failure, and must not risk a ban. It may be nil.
 	WithoutLogin func(context.Context) error
+	// Exempt reports whether the daemon never bans the address of the last login. It may be nil.
+	Exempt func() bool
 	// Command exits with 0 if the daemon works, with 1 if it does not, and with
 	// any other code if the result is unknown. It is killed after Timeout, and has failed then.
 	Command []string

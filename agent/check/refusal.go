@@ -59,7 +59,10 @@ func (c *Check) waits(login credentials) bool {
 // refuse begins the wait after a refused login. It doubles while the password is the same.
 func (c *Check) refuse(login credentials, cause error) {
 	rest := FirstBackoff
-	if c.refusal.Sum == login.Sum {
+	switch {
+	case c.cfg.Exempt != nil && c.cfg.Exempt():
+		rest = exemptBackoff
+	case c.refusal.Sum == login.Sum:
 		rest = min(max(2*c.refusal.Rest, FirstBackoff), MaxBackoff)
 	}
 	c.refusal = refusal{credentials: login, Until: time.Now().Add(rest), Rest: rest, cause: cause}

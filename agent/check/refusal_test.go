@@ -68,6 +68,18 @@ func TestThePartsWithoutALoginGoOnAfterARefusedLogin(t *testing.T) {
 	})
 }
 
+func TestALoginThatCannotCauseABanIsRepeatedSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := startRefused(t)
+		r.stop()
+		r.cfg.Exempt = func() bool { return true }
+		r.restart()
+		expect(t, r.Check, time.Hour, check.Misconfigured)
+		r.says(nil)
+		expect(t, r.Check, 20*time.Second, check.Works)
+	})
+}
+
 func TestWhatEndsTheWaitAfterARefusedLogin(t *testing.T) {
 	for name, end := range map[string]func(*refused){
 		"another password": func(r *refused) { r.writePassword("new", time.Unix(1, 0)) },

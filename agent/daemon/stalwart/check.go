@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"roster/agent/check"
@@ -32,11 +33,16 @@ func (d *Driver) Check(ctx context.Context) error {
 // HealthCheck returns the parts of Check for package check. That package decides when a refused
 // password is sent again, so Func always sends it.
 func (d *Driver) HealthCheck() check.Config {
+	var local atomic.Bool
 	return check.Config{
 		Func: func(ctx context.Context) error {
-			d.api(d.currentProcess(ctx)).forgetRefusal()
-			return explain(d.checkWithLogin(ctx))
+			a := d.api(d.currentProcess(ctx))
+			a.forgetRefusal()
+			err := d.checkWithLogin(ctx)
+			local.Store(a.local.Load())
+			return explain(err)
 		},
+		Exempt:       local.Load, // Stalwart never bans loopback
 		WithoutLogin: func(ctx context.Context) error { return explain(d.checkWithoutLogin(ctx)) },
 		PasswordFile: d.config.GetPasswordFile(),
 		Interval:     CheckInterval,

@@ -62,8 +62,8 @@ func TestARefusedLoginHidesNoLostStore(t *testing.T) {
 			n.works(d)
 			write(t, n.config.GetPasswordFile(), "another password\n")
 			parts := d.HealthCheck()
-			if err := parts.Func(t.Context()); !errors.Is(err, check.ErrLogin) {
-				t.Fatalf("a wrong password: %v", err)
+			if err := parts.Func(t.Context()); !errors.Is(err, check.ErrLogin) || !parts.Exempt() {
+				t.Fatalf("a wrong password from loopback: %v, exempt: %v", err, parts.Exempt())
 			}
 			for _, fault := range []fakestalwart.Fault{fakestalwart.DatabaseRefuses, fakestalwart.RedisLost, fakestalwart.DatabaseSilent} {
 				n.eventually("the part without a login passes", func() error { return parts.WithoutLogin(t.Context()) })
