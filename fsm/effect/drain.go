@@ -26,12 +26,17 @@ func drainTimes(n *v1.Node, a *v1.Assignment, at At) (delay, timeout *durationpb
 		bound, wait = cmp.Or(bound, drainOf(usual, a.GetService())), cmp.Or(wait, usual.GetPolicy().GetDrainDelay())
 	}
 	open := within(n, wait.AsDuration(), at.Now)
-	if asked := n.GetSettings().GetDrain().GetCreateTime(); asked != nil && at.Schema.Since(schema.Third) {
-		// A floor or a pause may hold a drain until its deadline is near. Clients must still be
-		// told first, unless the operator gave the whole drain less time than that.
-		open = within(n, wait.AsDuration(), asked.AsTime())
+	if n.GetSettings().GetDrain().GetCreateTime() != nil && at.Schema.Since(schema.Third) {
+		open = DrainDelay(n, wait.AsDuration())
 	}
 	return durationpb.New(open), durationpb.New(max(0, within(n, open+bound.AsDuration(), at.Now)-open))
+}
+
+// DrainDelay returns the part of the policy's delay that a drained node gets. A floor or a pause may
+// hold a drain until its deadline is near. Clients must still be told first, unless the operator gave
+// the whole drain less time than that.
+func DrainDelay(n *v1.Node, delay time.Duration) time.Duration {
+	return within(n, delay, n.GetSettings().GetDrain().GetCreateTime().AsTime())
 }
 
 // settingsOf returns the settings for the drain of an assignment: those of the topology in

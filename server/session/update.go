@@ -8,8 +8,11 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm"
+	"roster/fsm/effect"
 	"roster/fsm/freeze"
 	"roster/fsm/record"
+	"roster/fsm/rollout"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -30,6 +33,8 @@ type agentUpdate struct {
 	supersedes   *v1.SetVersion
 	placedTasks  []string
 	standbyTasks []string
+	// leastDelay is the shortest delay of a drain.
+	leastDelay time.Duration
 }
 
 func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate {
@@ -38,7 +43,17 @@ func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate
 		observe:    node.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE,
 		freezes:    freezesOf(freezes, node),
 		supersedes: node.GetSupersedes(),
+		leastDelay: leastDelay(state, node),
 	}
+}
+
+// leastDelay restores the delay of a drain that begins near its deadline. Before schema 3, Apply
+// drops it, and the leader waits only for rollout.StopGrace.
+func leastDelay(state *fsm.State, node *v1.Node) time.Duration {
+	if state.Cluster().GetSchema() >= 3 || node.GetSettings().GetDrain().GetDeadlineTime() == nil {
+		return 0
+	}
+	return effect.DrainDelay(node, min(state.Effective().GetPolicy().GetDrainDelay().AsDuration(), rollout.StopGrace))
 }
 
 // newerThan reports whether w has changes that the agent has not received yet.
@@ -53,7 +68,7 @@ func (w agentUpdate) newerThan(sent agentUpdate) bool {
 // message returns the set of a node. now is the cluster's time.
 func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 	return &v1.SessionResponse{Message: &v1.SessionResponse_Set{Set: &v1.AssignmentSet{
-		Epoch: w.epoch, Generation: w.generation, Assignments: knownAssignments(node),
+		Epoch: w.epoch, Generation: w.generation, Assignments: w.assignments(node),
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
 		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && record.KnowsMaintenance(node),
 		NeedsPool:   node.GetNeedsPool() && node.GetAgentCapability() > 0,
@@ -61,19 +76,20 @@ func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 	}}}
 }
 
-// knownAssignments returns the assignments of a node without what its agent does not know. A
-// released agent would discard a stored set that has an unknown field.
-func knownAssignments(node *v1.Node) []*v1.Assignment {
-	all := node.GetAssignments()
-	if record.KnowsDrainIdle(node) || !slices.ContainsFunc(all, func(a *v1.Assignment) bool { return a.GetDrainIdle() != nil }) {
-		return all
-	}
-	all = slices.Clone(all)
-	for i, a := range all {
-		all[i] = record.CopyAssignment(a)
-		all[i].DrainIdle = nil
-	}
-	return all
+// assignments returns the assignments of a node without what its agent does not know. A released
+// agent would discard a stored set that has an unknown field.
+func (w agentUpdate) assignments(node *v1.Node) []*v1.Assignment {
+	return slice.Map(node.GetAssignments(), func(a *v1.Assignment) *v1.Assignment {
+		if a.GetDrainIdle() != nil && !record.KnowsDrainIdle(node) {
+			a = record.CopyAssignment(a)
+			a.DrainIdle = nil
+		}
+		if a.GetWanted() == v1.Wanted_WANTED_DRAINING && a.GetDrainDelay().AsDuration() < w.leastDelay {
+			a = record.CopyAssignment(a)
+			a.DrainDelay = durationpb.New(w.leastDelay)
+		}
+		return a
+	})
 }
 
 // nodeFreeze is a freeze with the services of one node that it covers.
