@@ -23,7 +23,7 @@ const (
 )
 
 // ErrNotRunning means that HAProxy has not taken the installed file.
-var ErrNotRunning = errors.New("the file is installed, but HAProxy does not run it")
+var ErrNotRunning = errors.New("the file is installed, but HAProxy has not confirmed that it runs it")
 
 // Keeper installs one file after another, and sees to it that the program runs the last one.
 type Keeper struct {
@@ -55,16 +55,16 @@ func (k *Keeper) Install(ctx context.Context, file File) (Result, error) {
 	if installed.Changed {
 		k.last, k.repeat, k.backoff = time.Now(), soon, 0
 	}
-	err = k.confirm(ctx, file, installed.Changed)
-	switch {
-	case err == nil:
-		result.Confirmed, k.repeat, k.backoff = true, false, 0
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
-		// Without its socket, nothing is known about the program. It may run in a container.
-		err = nil
+	if file.socket == "" { // nothing is known about the program
 		if k.repeat && !soon {
 			k.repeat, err = false, k.reload(ctx)
 		}
+		return result, err
+	}
+	switch err = k.confirm(ctx, file, installed.Changed); {
+	case err == nil:
+		result.Confirmed, k.repeat, k.backoff = true, false, 0
+	case errors.Is(err, fs.ErrPermission): // no reload can help
 	case errors.Is(err, syscall.ECONNREFUSED): // a reload could start an HAProxy that the operator has stopped
 	case !installed.Changed && time.Since(k.last) >= k.backoff:
 		k.backoff = min(max(2*k.backoff, confirmWithin), longestBackoff)
@@ -81,27 +81,16 @@ func (k *Keeper) reload(ctx context.Context) error {
 	return k.Target.reload(ctx)
 }
 
-// confirm returns nil if HAProxy runs the file. After a reload, it waits for that. The error is
-// fs.ErrNotExist if there is no socket to ask.
+// confirm returns nil if HAProxy runs the file. After a reload, it waits for that.
 func (k *Keeper) confirm(ctx context.Context, file File, reloaded bool) error {
-	if file.socket == "" {
-		return fs.ErrNotExist
-	}
 	for began := time.Now(); ; {
 		backends, err := file.socket.Backends(ctx)
 		if slices.Contains(backends, file.version) {
 			return nil
 		}
-		within, absent := confirmWithin, errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
-		if absent {
-			within = reloadTakes
+		if !reloaded || time.Since(began) >= confirmWithin || !pause.For(ctx, 100*time.Millisecond) {
+			return fmt.Errorf("%w\n  fix: `journalctl -u haproxy` has the cause, such as a port that another program has; "+
+				"if it has none, give Roster access to %s", errors.Join(ErrNotRunning, err), file.socket)
 		}
-		if reloaded && time.Since(began) < within && pause.For(ctx, 100*time.Millisecond) {
-			continue
-		}
-		if absent {
-			return err
-		}
-		return fmt.Errorf("%w\n  fix: `journalctl -u haproxy` has the cause, such as a port that another program has", errors.Join(ErrNotRunning, err))
 	}
 }

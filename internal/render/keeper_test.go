@@ -49,3 +49,18 @@ func TestAnHAProxyThatWasStoppedIsNotStartedAgain(t *testing.T) {
 		t.Errorf("%d reloads: %v", len(reloads), err)
 	}
 }
+
+// The operator's own file has no such socket, so a first reload that HAProxy refuses leaves none.
+func TestAMissingSocketIsAFailureAndTheReloadIsRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		log, file := filepath.Join(dir, "reloads"), File{Text: []byte("a"), socket: statsocket.Socket(filepath.Join(dir, "s")), version: "v"}
+		keeper := Keeper{Target: Target{Path: filepath.Join(dir, "cfg"), Reload: "echo >>" + log}}
+		for want := 1; want <= 2; want++ {
+			_, err := keeper.Install(t.Context(), file)
+			if reloads, _ := os.ReadFile(log); !errors.Is(err, ErrNotRunning) || len(reloads) != want {
+				t.Errorf("%d reloads, want %d: %v", len(reloads), want, err)
+			}
+		}
+	})
+}
