@@ -15,8 +15,19 @@ func storeOf(t *task) serviceStore {
 }
 
 // storeCount counts the ready nodes of a store, those of them that DNS leaves out, the sick ones that
-// may work, and those that the target wants there.
-type storeCount struct{ ready, outOfDNS, sick, wanted int }
+// may work, those of them that pass their probe, and those that the target wants there.
+type storeCount struct{ ready, outOfDNS, sick, greeting, wanted int }
+
+// asGoodAs counts the nodes that are at least as likely to work as the one that a change drains.
+func (c storeCount) asGoodAs(drain change) int {
+	switch {
+	case drainsReady(drain):
+		return c.ready
+	case record.CheckFailed(drain.task.report):
+		return c.ready + c.greeting
+	}
+	return c.ready + c.sick
+}
 
 // add counts a task as ready or sick. With by = -1, it takes that back.
 func (c *storeCount) add(t *task, dns *v1.Dns, by int) {
@@ -26,7 +37,9 @@ func (c *storeCount) add(t *task, dns *v1.Dns, by int) {
 			c.outOfDNS += by
 		}
 	case isSick(t):
-		c.sick += by
+		if c.sick += by; record.CheckFailed(t.report) {
+			c.greeting += by
+		}
 	}
 }
 
@@ -46,7 +59,7 @@ func lastOfStore(w *wave) rule[change] {
 			key, n := storeOf(c.task), c.task.host.Node
 			switch reach := within(counts(key.service), key.store); {
 			case key.store == record.Local:
-			case reach.ready+reach.sick <= 1, drainsReady(c) && reach.ready <= 1:
+			case reach.asGoodAs(c) <= 1:
 				return w.keepLast(c, counts(key.service)[key.store])
 			case key.store == "" && w.floors[key.service].GetFloor() == 0, n.GetSettings().GetDrain().GetAllowStop():
 			case drainsReady(c) && reach.ready-reach.outOfDNS == 1 && !record.OutOfDNS(dns, n, key.service):
@@ -93,6 +106,7 @@ func within(counts map[string]storeCount, store string) (sum storeCount) {
 	for other, count := range counts {
 		if other == store || other == "" || store == "" {
 			sum.ready, sum.outOfDNS, sum.sick = sum.ready+count.ready, sum.outOfDNS+count.outOfDNS, sum.sick+count.sick
+			sum.greeting += count.greeting
 		}
 	}
 	return sum

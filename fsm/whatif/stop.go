@@ -83,7 +83,12 @@ func lastSick(nodes []*v1.Node, stopping map[string]bool, named []record.Mailbox
 				continue
 			}
 			m := record.MailboxesOf(n, a.GetService())
-			takes := func(o *v1.Node) bool { return !stopping[o.GetId()] && record.MayWork(o, m.Service) && m.MayBeOn(o) }
+			greets := func(o *v1.Node) bool {
+				return record.Report(o, m.Service).GetState() == v1.ServiceState_SERVICE_STATE_SERVING
+			}
+			takes := func(o *v1.Node) bool {
+				return !stopping[o.GetId()] && record.MayWork(o, m.Service) && m.MayBeOn(o) && (greets(o) || !greets(n))
+			}
 			if !slices.Contains(named, m) && !slices.Contains(gone, m) && !slices.ContainsFunc(nodes, takes) {
 				gone = append(gone, m)
 			}
