@@ -76,10 +76,10 @@ func (d *draft) confirm(n *v1.Node) {
 	n.Unconfirmed = false
 	// The restored state may be older than the node's join, or than its activation.
 	n.NeedsPool = record.Observes(n) && slices.ContainsFunc(n.GetReports(), (*v1.ServiceReport).GetUnplaced)
-	d.forgetRestoredDrain(n)
+	undrained := d.forgetRestoredDrain(n)
 	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
-	if joined > 0 && d.since(schema3) {
-		d.rejoinScaled(n)
+	if undrained || joined > 0 && d.since(schema3) {
+		d.rejoinScaled(n, undrained)
 	}
 	// Generations never decrease, even when the epoch changes.
 	n.Generation = max(n.GetGeneration(), n.GetReportedGeneration()) + 1
