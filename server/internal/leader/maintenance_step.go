@@ -72,7 +72,9 @@ func (v *maintenanceView) neededBack(e *v1.MaintenanceNode) *v1.Reason {
 	if !maintenance.Untouched(e) || !maintenance.MayGiveBack(v.m, n) || unreachable(n) != nil || v.frozen(n) != nil {
 		return nil
 	}
-	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: e.GetAllowStop()}) // n is registered
+	// The operator has accepted an outage for the work, and not for a wait without an end.
+	allowStop := e.GetAllowStop() && maintenance.Connected(v.m, v.now) && v.hold(n) == nil
+	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: true, AllowStop: allowStop}) // n is registered
 	why := append(stop.Floors(answer.Against), stop.Outages(answer.Against)...)
 	if why = append(why, v.state.BrokenFloor()); why[0] == nil {
 		return nil
@@ -85,7 +87,7 @@ func (v *maintenanceView) change(e *v1.MaintenanceNode) *storev1.AdvanceMaintena
 	c := &storev1.AdvanceMaintenance{Run: v.m.GetRun(), Node: e.GetNode(), Phase: e.GetPhase(), NextPhase: e.GetPhase()}
 	n := v.state.Node(e.GetNode())
 	if n == nil || n.GetRenamedTo() != "" {
-		return v.finishRemoved(c)
+		return v.finishRemoved(e, c)
 	}
 	s := map[v1.MaintenancePhase]func(*v1.MaintenanceNode, *v1.Node) verdict{
 		maintenance.Pending: v.pending, maintenance.Draining: v.draining, maintenance.Working: v.working,
@@ -115,9 +117,14 @@ func (v *maintenanceView) change(e *v1.MaintenanceNode) *storev1.AdvanceMaintena
 }
 
 // finishRemoved completes the command for a node that is no longer registered. It returns nil while
-// the node has a grant, because its command may still run.
-func (v *maintenanceView) finishRemoved(c *storev1.AdvanceMaintenance) *storev1.AdvanceMaintenance {
+// the node has a grant, because its command may still run. No agent reports the reboot of such a
+// host, so a member there counts as granted until the host must have gone down.
+func (v *maintenanceView) finishRemoved(e *v1.MaintenanceNode, c *storev1.AdvanceMaintenance) *storev1.AdvanceMaintenance {
 	if c.GetPhase() == maintenance.Working && !v.hostsStay() {
+		return nil
+	}
+	mayGoDown := c.GetPhase() == maintenance.Returning && v.now.Before(e.GetChangeTime().AsTime().Add(goesDownWithin))
+	if mayGoDown && len(e.GetMembers()) > 0 {
 		return nil
 	}
 	c.NextPhase = maintenance.Done

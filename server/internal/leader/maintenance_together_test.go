@@ -131,3 +131,37 @@ func TestTheGrantOfARemovedNodeWaitsForItsResult(t *testing.T) {
 		s.hasWorked("n1", "n2", "n3")
 	})
 }
+
+func TestTheMemberOfARemovedNodeMayStillGoDown(t *testing.T) {
+	inSite(t, 3, 3, allNodes, func(s *site) {
+		s.work = s.succeeds // the host has not gone down yet
+		s.start(settingsOf(maintenance.Reboot, 1))
+		s.await("the result", func() bool { return len(maintenance.In(s.m(), maintenance.Returning)) > 0 })
+		s.Remove(s.worked[0])
+		delete(s.hosts, s.worked[0])
+		if s.pass(time.Minute); len(s.worked) != 1 {
+			t.Fatalf("%v", s.m())
+		}
+		if s.pass(goesDownWithin); len(s.worked) != 2 {
+			t.Fatalf("%v", s.m())
+		}
+	})
+}
+
+func TestAnAcceptedOutageEndsWhileNobodyCanDoTheWork(t *testing.T) {
+	inSite(t, 2, 0, allNodes, func(s *site) {
+		s.useStore("local", "n1", "n2")
+		settings := settingsOf(maintenance.Command, 1)
+		settings.AllowStop, s.work = true, s.succeeds
+		s.start(settings)
+		s.await("a drain", func() bool { return len(maintenance.Taken(s.m())) > 0 })
+		s.try(&storev1.AskMaintenance{Run: s.run, Leave: true})
+		s.run = 0
+		if s.pass(time.Minute); len(s.worked) > 0 || s.answering()["imap"] != 2 {
+			t.Fatalf("%v", s.m())
+		}
+		s.resume()
+		s.awaitState(finished)
+		s.hasWorked("n1", "n2")
+	})
+}
