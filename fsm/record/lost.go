@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/background"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -153,10 +154,15 @@ func changedSince(a *v1.Assignment, r *v1.ServiceReport, now time.Time) time.Tim
 
 // relapsedUntil returns when a service that was ready, and no longer is, counts as lost.
 // That is after down_after, even if its agent restarts it again and again. If Roster
-// restarted it, or its node came back from being down, it gets at least StartDeadline.
+// restarted it, or its node came back from being down, it gets at least StartDeadline. So does
+// push, which starts its processes when it leaves its standby.
 func relapsedUntil(n *v1.Node, a *v1.Assignment, policy *v1.Policy) time.Time {
 	until := a.GetUnreadyTime().AsTime().Add(policy.GetDownAfter().AsDuration())
-	for _, began := range []*timestamppb.Timestamp{a.GetRestartTime(), n.GetReturnTime()} {
+	var takesOver *timestamppb.Timestamp
+	if a.GetService() == background.Push && hasPush(n) {
+		takesOver = a.GetUnreadyTime()
+	}
+	for _, began := range []*timestamppb.Timestamp{a.GetRestartTime(), n.GetReturnTime(), takesOver} {
 		if by := began.AsTime().Add(StartDeadline); began != nil && by.After(until) {
 			until = by
 		}

@@ -15,6 +15,7 @@ var conditions = []func(*wave) rule[change]{
 	noReplacement,
 	stateless(heldRepair),
 	lastOfStore,
+	standbyTakesOver,
 	keepsHalf,
 	noSpareNode,
 	maxMoving,
