@@ -28,6 +28,8 @@ func (f *facts) newMove(t *task, c change) move {
 	case v1.Action_ACTION_CHANGE_POOL:
 		m.StandIn = t.standIn || !t.wantedHere()
 	}
-	forDrain := c.cause == v1.Cause_CAUSE_REBALANCE && f.forOrderedNode(t, c.kind)
+	// An undrained node gets its slot even if that also repairs another loss.
+	returns := t.host.ordered && t.hasSlotIn(m.GetPool())
+	forDrain := returns || c.cause == v1.Cause_CAUSE_REBALANCE && f.forOrderedNode(t, c.kind)
 	return move{Move: m, action: c.action, task: t, forDrain: forDrain}
 }

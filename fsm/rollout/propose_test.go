@@ -165,6 +165,16 @@ func TestAnOperatorsOrderNeedsNoApprovalButARepairDoes(t *testing.T) {
 	c.stepToward(targetOf("mail: node-1 node-2", "web: node-3"), "")
 }
 
+func TestAnUndrainedNodeTakesALostSlotWithoutApproval(t *testing.T) {
+	c := pairOf(t)
+	approve(c.top.Policy)
+	c.fail("node-1")
+	target := targetOf("mail: node-2 node-4", "web: node-3")
+	mustHold(t, c.stepToward(target, ""), "start imap node-4", "POLICY_NEEDS_APPROVAL policy=repair")
+	c.restraints.Open, c.restraints.Ordered = true, []string{"node-4"}
+	c.stepToward(target, "start imap node-4")
+}
+
 func TestAProposalHasNothingThatIsHeldForAnotherReason(t *testing.T) {
 	c := pairOf(t)
 	approve(c.top.Policy)
