@@ -68,6 +68,11 @@ type State struct {
 	Frozen string
 }
 
+// counts reports whether the worker's count is still that of a summary.
+func (s State) counts(summary *v1.QueueSummary) bool {
+	return s.Queued != nil && *s.Queued == summary.GetMessages()
+}
+
 // Keeper looks after one queue.
 type Keeper struct {
 	c       Config
@@ -234,17 +239,28 @@ func (k *Keeper) summarize(ctx context.Context, s State) {
 	case !k.listIsDue(s, now):
 		return
 	default:
-		l, err := k.list(ctx)
-		waits := func(e entry) bool { return !isActive(e) || now.Sub(time.Unix(e.arrival, 0)) > passesWithin }
-		if err == nil && !s.Drains && l.count(waits) == 0 {
-			k.summary = &v1.QueueSummary{} // mail that only passes through is not worth an entry of the log
-		}
-		if k.listedAs = s.Queued; l.count(isActive) > 0 {
-			k.listedAs = nil // these messages change their state without a new count
-		}
+		k.relist(ctx, s, now)
 	}
 	if k.summary.FlushError = k.flushError; proto.Size(k.summary) == 0 {
 		k.summary = nil
+	}
+}
+
+// relist lists the queue, and keeps a summary of the messages that wait.
+func (k *Keeper) relist(ctx context.Context, s State, now time.Time) {
+	before := k.summary
+	l, err := k.list(ctx)
+	if err == nil && len(l.entries) == 0 && s.counts(before) {
+		// Without a summary, members would show the worker's old count for a minute.
+		k.summary, k.listedAs = proto.CloneOf(before), s.Queued
+		return
+	}
+	waits := func(e entry) bool { return !isActive(e) || now.Sub(time.Unix(e.arrival, 0)) > passesWithin }
+	if err == nil && !s.Drains && l.count(waits) == 0 {
+		k.summary = &v1.QueueSummary{} // mail that only passes through is not worth an entry of the log
+	}
+	if k.listedAs = s.Queued; l.count(isActive) > 0 {
+		k.listedAs = nil // these messages change their state without a new count
 	}
 }
 

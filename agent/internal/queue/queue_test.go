@@ -164,3 +164,15 @@ func TestCommandsFlushAndMoveAQueue(t *testing.T) {
 	rounds(State{Running: true}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_RUNNING) // unknown is not empty
 	rounds(State{Running: true, Queued: new(uint32)}, order, v1.QueueMoveState_QUEUE_MOVE_STATE_DONE)
 }
+
+func TestTheSummaryOfAnEmptiedQueueEndsWithItsCount(t *testing.T) {
+	c := Config{List: []string{"true"}}
+	c.Runner.Spec.Dir = t.TempDir()
+	k := New(c)
+	k.summary = &v1.QueueSummary{Messages: 50}
+	for _, count := range []uint32{50, 0} {
+		if k.summarize(t.Context(), State{Running: true, Queued: &count}); k.summary.GetMessages() != count {
+			t.Errorf("with a count of %d, the summary is %v", count, k.summary)
+		}
+	}
+}
