@@ -42,7 +42,7 @@ func markOutages(s *v1.Status, in Input) {
 			overdue = !row.GetPlannedOutage() && isDown(n)
 		}
 		for _, m := range s.GetMembers() {
-			if !whatif.Available(m.GetState()) && slices.Contains(maintenance.MembersOf(s.GetMaintenance(), n), m.GetId()) {
+			if awaySinceDrain(m, n, in.Now) && slices.Contains(maintenance.MembersOf(s.GetMaintenance(), n), m.GetId()) {
 				m.PlannedOutage = excused(m.GetSilentDuration().AsDuration())
 				overdue = overdue || !m.GetPlannedOutage()
 			}
@@ -51,6 +51,12 @@ func markOutages(s *v1.Status, in Input) {
 			e.Overdue = overdue
 		}
 	}
+}
+
+// awaySinceDrain reports whether a member is not available, and still answered when a node was drained.
+func awaySinceDrain(m *v1.StatusMember, n *v1.Node, now time.Time) bool {
+	drainedFor := now.Sub(n.GetSettings().GetDrain().GetCreateTime().AsTime())
+	return !whatif.Available(m.GetState()) && m.GetSilentDuration().AsDuration() < drainedFor+time.Second
 }
 
 // onlyPlanned reports whether planned work is in progress, and explains all that is missing.

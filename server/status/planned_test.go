@@ -99,3 +99,13 @@ func TestStatusLeavesACommandThatMayStillRunToItsOwner(t *testing.T) {
 		t.Errorf("after the undrain: %v", r)
 	}
 }
+
+func TestAMemberThatFailedBeforeTheDrainIsNoPlannedWork(t *testing.T) {
+	s := new(Cache).Compute(Input{
+		State: rebooting(t).Machine.State(), Now: time.Now().Add(time.Minute), Leader: "m1", AnsweredBy: "m1", Voters: []string{"m1", "m2", "m3"},
+		Contacts: map[string]Contact{"m1": {}, "m2": {}, "m3": {Silent: true, For: 3 * time.Minute}},
+	})
+	if s.GetPlannedWork() || s.GetMembers()[2].GetPlannedOutage() {
+		t.Error(s)
+	}
+}
