@@ -53,7 +53,7 @@ away first, run "roster node drain". --drain gives the answer for that, and for 
 			return err
 		}
 		err = sh.print(response, func(look view.Look) string {
-			return view.StopCheck(look, append(slices.Clone(request.GetNodes()), request.GetMembers()...), response)
+			return view.StopCheck(look, append(slices.Clone(request.GetNodes()), request.GetMembers()...), request.GetDrain(), response)
 		})
 		return exitIfChanged(err, !response.GetOk())
 	})

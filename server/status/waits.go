@@ -61,6 +61,7 @@ func (t *sentenceWriter) drain(n *v1.Node) *v1.Reason {
 	d := n.GetSettings().GetDrain()
 	args := t.since(d.GetCreateTime(), "node", n.GetId(), "actor", d.GetActor())
 	if record.Drained(n) {
+		args = append(args, "busy", reasons.Flag(t.leftOpen(n) || record.GoesOnSending(n)))
 		return reasons.With(reasons.New(reasons.NodeDrainDone, args...), d.GetReason())
 	}
 	var serving, draining []string

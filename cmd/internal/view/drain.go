@@ -107,11 +107,14 @@ func drainDelayReason(node *v1.Node, service string, s *v1.Status) string {
 
 // StopCheck returns whether nodes or members may be stopped, why, and how many
 // ready nodes would be left.
-func StopCheck(look Look, asked []string, response *v1.CheckStopResponse) string {
+func StopCheck(look Look, asked []string, afterDrain bool, response *v1.CheckStopResponse) string {
 	var out strings.Builder
-	what := word.List(asked)
+	what, when := word.List(asked), "now"
+	if afterDrain {
+		when = "after a drain"
+	}
 	if response.GetOk() {
-		fmt.Fprintf(&out, "%s %s may be stopped now.\n", look.Paint.Bold(look.Paint.Good("Yes:")), what)
+		fmt.Fprintf(&out, "%s %s may be stopped %s.\n", look.Paint.Bold(look.Paint.Good("Yes:")), what, when)
 	} else {
 		fmt.Fprintf(&out, "%s %s must not be stopped now.\n", look.Paint.Bold(look.Paint.Bad("No:")), what)
 	}
