@@ -74,7 +74,7 @@ func (d Daemon) chooseOne(s Service) Choice {
 		return Choice{Mode: is, Kept: true, Why: detailUnmanaged}
 	case d.Seen.Adoptable && is != daemon.Absent:
 		return Choice{Mode: is} // the daemon is taken over without a change
-	case s.Asked.Standby && !s.mustStayOpen():
+	case s.goesOnStandby():
 		return Choice{Mode: daemon.Closed, Standby: true}
 	case s.Asked.Wanted == v1.Wanted_WANTED_SERVING:
 		return Choice{Mode: daemon.Open}
@@ -90,9 +90,10 @@ func (d Daemon) chooseOne(s Service) Choice {
 	return Choice{Mode: daemon.Absent}
 }
 
-// mustStayOpen reports whether a freeze or never_stop keeps a service that is open.
-func (s Service) mustStayOpen() bool {
-	return s.Is.Mode == daemon.Open && (s.Claim.GetNeverStop() || s.Asked.Blocked.Why != "")
+// goesOnStandby reports whether the set asks for that, and no freeze or never_stop keeps the task open.
+func (s Service) goesOnStandby() bool {
+	kept := s.Is.Mode == daemon.Open && (s.Claim.GetNeverStop() || s.Asked.Blocked.Why != "")
+	return s.Asked.Standby && !kept
 }
 
 // frozenReason explains which part of a request is not done because the service is

@@ -46,7 +46,7 @@ func (d Daemon) Announce(s Service, all Choices) *v1.ServiceReport {
 // tell. It also returns the pause until the next step, which is usual unless something is due sooner.
 func (d Daemon) Report(s Service, c Choice, usual time.Duration) (*v1.ServiceReport, time.Duration) {
 	switch is := s.Is.Mode; {
-	case c.Mode != is && !c.Kept && (d.Last.Why != "" || !d.Seen.Running && d.Now.Before(d.Last.NotBefore)):
+	case c.Mode != is && !c.Kept && d.lastChangeFailed():
 		return d.failedChange(s, c), d.Last.NotBefore.Sub(d.Now)
 	case c.Standby && is == daemon.Closed:
 		return &v1.ServiceReport{State: serving, Standby: true}, usual
@@ -62,6 +62,11 @@ func (d Daemon) Report(s Service, c Choice, usual time.Duration) (*v1.ServiceRep
 		return &v1.ServiceReport{State: drained, Detail: c.Why}, usual
 	}
 	return &v1.ServiceReport{State: draining, Detail: c.Why}, usual
+}
+
+// lastChangeFailed reports whether the driver returned an error, or the new process has already ended.
+func (d Daemon) lastChangeFailed() bool {
+	return d.Last.Why != "" || !d.Seen.Running && d.Now.Before(d.Last.NotBefore)
 }
 
 func (d Daemon) failedChange(s Service, c Choice) *v1.ServiceReport {
