@@ -34,15 +34,20 @@ type Members interface {
 }
 
 // Maintain advances the maintenance until ctx ends. It runs beside Run, because it waits for
-// answers of members. It keeps nothing in memory, so a new leader continues at once.
+// answers of members. A new leader continues from the state alone.
 func (l *Loop) Maintain(ctx context.Context, liveness *Liveness, members Members) error {
 	var retry backoff
+	var returning map[string]time.Time
 	for {
 		began, changed := time.Now(), false
-		if state := l.cfg.Machine.State(); maintenance.Active(state.Maintenance()) && !retry.waiting(began) {
+		state := l.cfg.Machine.State()
+		returning = returningSince(returning, state.Maintenance(), began)
+		if maintenance.Active(state.Maintenance()) && !retry.waiting(began) {
 			v := newMaintenanceView(ctx, state, l.cfg.Timings.Over(state.Effective()), members, l.cfg.Now())
 			v.heard = func(n *v1.Node) bool { return liveness.HeardRecently(n.GetId(), n.GetInstance(), time.Now()) }
-			v.heardSince = func(n *v1.Node, t time.Time) bool { return liveness.heardWithin(n, v.now.Sub(t), began) }
+			v.heardAfterWork = func(n *v1.Node, d time.Duration) bool {
+				return liveness.heardWithin(n, began.Sub(returning[n.GetId()])-d, began)
+			}
 			switch c := v.next(); {
 			case c == nil:
 			case c.GetGiveBack() && state.RefuseNewerSchema(fsm.Command(c)) != nil: // only an abort undrains the node then
@@ -61,6 +66,16 @@ func (l *Loop) Maintain(ctx context.Context, liveness *Liveness, members Members
 			return ctx.Err()
 		}
 	}
+}
+
+// returningSince returns when this leader first saw that the work on each node had ended. The time in
+// the record would not do, since the wall clock may jump.
+func returningSince(before map[string]time.Time, m *v1.Maintenance, now time.Time) map[string]time.Time {
+	since := map[string]time.Time{}
+	for _, id := range maintenance.In(m, maintenance.Returning) {
+		since[id] = cmp.Or(before[id], now)
+	}
+	return since
 }
 
 // handOver moves the leadership away from the host that is granted next. It prefers a member
@@ -93,8 +108,8 @@ type maintenanceView struct {
 	members Members
 	// heard reports whether the leader has heard the agent of a node just now.
 	heard func(*v1.Node) bool
-	// heardSince reports whether it has done so since a moment of the cluster's time. Only Maintain sets it.
-	heardSince func(*v1.Node, time.Time) bool
+	// heardAfterWork reports whether it has done so at least this long after the work. Only Maintain sets it.
+	heardAfterWork func(*v1.Node, time.Duration) bool
 	// site asks the members at most once.
 	site stop.Site
 }

@@ -219,7 +219,7 @@ func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	late := reasons.With(reasons.New(reasons.NodeNotBack, "node", n.GetId()), why)
 	disconnected := e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
 	switch {
-	case why == nil && v.m.GetSettings().GetWork() != maintenance.Restart && !v.heardSince(n, ended.Add(outlivesBy)):
+	case why == nil && v.m.GetSettings().GetWork() != maintenance.Restart && !v.heardAfterWork(n, outlivesBy):
 		return verdict{} // soon the agent is heard again, or lags
 	case why == nil:
 		return verdict{advance: v.frozen(n) == nil, waiting: v.frozen(n)}
