@@ -95,3 +95,23 @@ func TestOneWaveDoesNotTipTheHalfWithSeveralDrains(t *testing.T) {
 	}
 	c.expect("drain imap node-1, drain imap node-2")
 }
+
+func TestNodesThatHangDoNotReplaceTheLastOneThatAnswers(t *testing.T) {
+	c := withSick(t, "node-1", "node-2", "node-3", "node-4")
+	for _, id := range []string{"node-2", "node-3", "node-4"} {
+		record.Report(c.node(id), "imap").State = v1.ServiceState_SERVICE_STATE_FAILING
+		record.Assignment(c.node(id), "imap").ChangeTime = stamp(c.now.Add(-StartDeadline))
+	}
+	c.drained("node-1", time.Hour)
+	c.node("node-1").Settings.Drain.AllowStop = new(false)
+	c.expect("")
+	record.Report(c.node("node-2"), "imap").State = v1.ServiceState_SERVICE_STATE_SERVING
+	c.expect("drain imap node-1")
+}
+
+func TestASickNodeKeepsItsServiceUntilItsRepairIsApproved(t *testing.T) {
+	c := pairOf(t)
+	c.noFailures, c.top.Policy.Repair = false, v1.Automation_AUTOMATION_APPROVE
+	record.Report(c.node("node-1"), "imap").CheckFailed = true
+	mustHold(t, c.stepToward(moved, ""), "start imap node-4", "POLICY_NEEDS_APPROVAL policy=repair")
+}
