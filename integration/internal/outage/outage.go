@@ -26,7 +26,10 @@ const (
 	// patience is how long an operation may take before it has failed.
 	patience = 5 * time.Second
 	// window is how long operations begin after a fault.
-	window = 15 * time.Second
+	window = 16 * time.Second
+	// idleWindow is how long an idle session waits for its end.
+	idleWindow = 31 * time.Second
+	nodes      = 3
 )
 
 // Require skips the test unless the benchmarks run.
@@ -60,7 +63,7 @@ type Bench struct {
 	Agents           []*cluster.Agent
 }
 
-// result has the times since the fault. freed is window or more if the session stayed.
+// result has the times since the fault. freed is idleWindow or more if the session stayed.
 type result struct {
 	failed      int
 	last, freed time.Duration
@@ -72,14 +75,14 @@ func (b Bench) Run(t *testing.T, faults ...Fault) {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "FAULT\tFAILED\tLAST BEGAN\tIDLE FREED\tBASELINE: FAILED\tLAST BEGAN\tIDLE FREED")
-	runs, node := len(b.Agents), 0
+	runs, node := nodes, 0
 	if os.Getenv("ROSTER_BENCH") == "short" {
 		runs = 1
 	}
 	for _, f := range faults {
 		var with, without []result
 		for run := range runs {
-			node = (node + 1) % len(b.Agents) // the last one has a low weight after its return
+			node = (node + 1) % nodes // the last one has a low weight after its return
 			agent := b.Agents[node]
 			with = append(with, b.Roster.measure(t, f, node))
 			b.Roster.Await()
@@ -105,16 +108,21 @@ func (s Side) measure(t *testing.T, f Fault, node int) (r result) {
 	})
 	var idle net.Conn
 	if s.Idle != nil {
-		idle = s.Idle(node)
+		// Every node gets a session, since a balancer would avoid the only node that has one.
+		var all [nodes]net.Conn
+		for i := range all {
+			all[i] = s.Idle(i)
+			defer all[i].Close()
+		}
+		idle = all[node]
 	}
 	defer f.Begin(node)()
 	var waiting sync.WaitGroup
 	if began := time.Now(); idle != nil {
 		waiting.Go(func() {
-			_ = idle.SetDeadline(began.Add(window))
+			_ = idle.SetDeadline(began.Add(idleWindow))
 			_, _ = io.Copy(io.Discard, idle) // any end frees the client
 			r.freed = time.Since(began)
-			_ = idle.Close()
 		})
 	}
 	failed := Repeat(t.Context(), window, every, s.Use)
@@ -150,7 +158,7 @@ func Repeat(ctx context.Context, long, every time.Duration, use func() error) (f
 
 // medians returns three cells of the table.
 func (s Side) medians(all []result) string {
-	seconds := func(d time.Duration, known bool) string {
+	seconds := func(d, window time.Duration, known bool) string {
 		switch {
 		case !known:
 			return "-"
@@ -160,8 +168,8 @@ func (s Side) medians(all []result) string {
 		return fmt.Sprintf("%.1f s", d.Seconds())
 	}
 	failed := median(all, func(r result) int { return r.failed })
-	return fmt.Sprintf("%d\t%s\t%s", failed, seconds(median(all, func(r result) time.Duration { return r.last }), failed > 0),
-		seconds(median(all, func(r result) time.Duration { return r.freed }), s.Idle != nil))
+	return fmt.Sprintf("%d\t%s\t%s", failed, seconds(median(all, func(r result) time.Duration { return r.last }), window, failed > 0),
+		seconds(median(all, func(r result) time.Duration { return r.freed }), idleWindow, s.Idle != nil))
 }
 
 func median[T cmp.Ordered](all []result, of func(result) T) T {
