@@ -815,7 +815,11 @@ type HeartbeatAck struct {
 	// What the target of that move reports, if the move has a to_daemon.
 	QueueTarget *QueueHandover `protobuf:"bytes,73,opt,name=queue_target,json=queueTarget,proto3" json:"queue_target,omitempty"`
 	// The nodes whose messages the agent must take. It takes those of no other.
-	QueueSources  []*QueueSource `protobuf:"bytes,74,rep,name=queue_sources,json=queueSources,proto3" json:"queue_sources,omitempty"`
+	QueueSources []*QueueSource `protobuf:"bytes,74,rep,name=queue_sources,json=queueSources,proto3" json:"queue_sources,omitempty"`
+	// The `domains` of smtp-outbound, if the node can run that service.
+	SenderDomains []string `protobuf:"bytes,75,rep,name=sender_domains,json=senderDomains,proto3" json:"sender_domains,omitempty"`
+	// With sender_domains and `dns`: the name that their SPF records can include.
+	SpfInclude    string `protobuf:"bytes,76,opt,name=spf_include,json=spfInclude,proto3" json:"spf_include,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -939,6 +943,20 @@ func (x *HeartbeatAck) GetQueueSources() []*QueueSource {
 		return x.QueueSources
 	}
 	return nil
+}
+
+func (x *HeartbeatAck) GetSenderDomains() []string {
+	if x != nil {
+		return x.SenderDomains
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetSpfInclude() string {
+	if x != nil {
+		return x.SpfInclude
+	}
+	return ""
 }
 
 // RefusedService is a service for which a node gets no new clients.
@@ -1074,7 +1092,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xa0\x05\n" +
+	"expireTime\"\xe8\x05\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1090,7 +1108,10 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"queue_move\x18H \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x12;\n" +
 	"\fqueue_target\x18I \x01(\v2\x18.roster.v1.QueueHandoverR\vqueueTarget\x12;\n" +
-	"\rqueue_sources\x18J \x03(\v2\x16.roster.v1.QueueSourceR\fqueueSources\x1a:\n" +
+	"\rqueue_sources\x18J \x03(\v2\x16.roster.v1.QueueSourceR\fqueueSources\x12%\n" +
+	"\x0esender_domains\x18K \x03(\tR\rsenderDomains\x12\x1f\n" +
+	"\vspf_include\x18L \x01(\tR\n" +
+	"spfInclude\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +

@@ -431,6 +431,9 @@ type ServiceReport struct {
 	Unplaced bool `protobuf:"varint,14,opt,name=unplaced,proto3" json:"unplaced,omitempty"`
 	// The task is ready, but does no work; see AssignmentSet.standby_tasks.
 	Standby bool `protobuf:"varint,15,opt,name=standby,proto3" json:"standby,omitempty"`
+	// By the agent's clock, the certificate of one of its endpoints is not valid.
+	// Inbound SMTP and port 25 do not count.
+	CertificateExpired bool `protobuf:"varint,16,opt,name=certificate_expired,json=certificateExpired,proto3" json:"certificate_expired,omitempty"`
 	// The set has stop_daemons, and no process that the agent manages is left of
 	// the service's daemon.
 	DaemonStopped bool `protobuf:"varint,60,opt,name=daemon_stopped,json=daemonStopped,proto3" json:"daemon_stopped,omitempty"`
@@ -569,6 +572,13 @@ func (x *ServiceReport) GetUnplaced() bool {
 func (x *ServiceReport) GetStandby() bool {
 	if x != nil {
 		return x.Standby
+	}
+	return false
+}
+
+func (x *ServiceReport) GetCertificateExpired() bool {
+	if x != nil {
+		return x.CertificateExpired
 	}
 	return false
 }
@@ -1053,7 +1063,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xf5\x04\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xa6\x05\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1073,7 +1083,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"portClosed\x12\x12\n" +
 	"\x04gone\x18\r \x01(\bR\x04gone\x12\x1a\n" +
 	"\bunplaced\x18\x0e \x01(\bR\bunplaced\x12\x18\n" +
-	"\astandby\x18\x0f \x01(\bR\astandby\x12%\n" +
+	"\astandby\x18\x0f \x01(\bR\astandby\x12/\n" +
+	"\x13certificate_expired\x18\x10 \x01(\bR\x12certificateExpired\x12%\n" +
 	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStoppedB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +

@@ -34,10 +34,13 @@ type Traffic struct {
 	// The regions that have names in the zone, sorted.
 	Regions []string `protobuf:"bytes,3,rep,name=regions,proto3" json:"regions,omitempty"`
 	// API addresses of the members.
-	Members       []string `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
-	DnsSerial     uint32   `protobuf:"varint,5,opt,name=dns_serial,json=dnsSerial,proto3" json:"dns_serial,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Members   []string `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
+	DnsSerial uint32   `protobuf:"varint,5,opt,name=dns_serial,json=dnsSerial,proto3" json:"dns_serial,omitempty"`
+	// The sending addresses of all nodes that may send, sorted. Empty unless
+	// smtp-outbound has `domains`.
+	SenderAddresses []string `protobuf:"bytes,6,rep,name=sender_addresses,json=senderAddresses,proto3" json:"sender_addresses,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Traffic) Reset() {
@@ -105,6 +108,13 @@ func (x *Traffic) GetDnsSerial() uint32 {
 	return 0
 }
 
+func (x *Traffic) GetSenderAddresses() []string {
+	if x != nil {
+		return x.SenderAddresses
+	}
+	return nil
+}
+
 // Backend has the nodes that can take each other's clients: those with one
 // service and store.
 type Backend struct {
@@ -117,7 +127,9 @@ type Backend struct {
 	Service string   `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
 	Store   string   `protobuf:"bytes,4,opt,name=store,proto3" json:"store,omitempty"`
 	// Every node that can serve it, assigned or not, sorted by id.
-	Servers       []*BackendServer `protobuf:"bytes,5,rep,name=servers,proto3" json:"servers,omitempty"`
+	Servers []*BackendServer `protobuf:"bytes,5,rep,name=servers,proto3" json:"servers,omitempty"`
+	// Several Dovecots share its store, and nothing keeps a user on one of them.
+	MixesUsers    bool `protobuf:"varint,6,opt,name=mixes_users,json=mixesUsers,proto3" json:"mixes_users,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -185,6 +197,13 @@ func (x *Backend) GetServers() []*BackendServer {
 		return x.Servers
 	}
 	return nil
+}
+
+func (x *Backend) GetMixesUsers() bool {
+	if x != nil {
+		return x.MixesUsers
+	}
+	return false
 }
 
 // BackendServer is one service on one node.
@@ -792,20 +811,23 @@ var File_roster_v1_backend_proto protoreflect.FileDescriptor
 
 const file_roster_v1_backend_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18roster/v1/endpoint.proto\x1a\x18roster/v1/topology.proto\"\xae\x01\n" +
+	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18roster/v1/endpoint.proto\x1a\x18roster/v1/topology.proto\"\xd9\x01\n" +
 	"\aTraffic\x12.\n" +
 	"\bbackends\x18\x01 \x03(\v2\x12.roster.v1.BackendR\bbackends\x12 \n" +
 	"\x03dns\x18\x02 \x01(\v2\x0e.roster.v1.DnsR\x03dns\x12\x18\n" +
 	"\aregions\x18\x03 \x03(\tR\aregions\x12\x18\n" +
 	"\amembers\x18\x04 \x03(\tR\amembers\x12\x1d\n" +
 	"\n" +
-	"dns_serial\x18\x05 \x01(\rR\tdnsSerial\"\x9b\x01\n" +
+	"dns_serial\x18\x05 \x01(\rR\tdnsSerial\x12)\n" +
+	"\x10sender_addresses\x18\x06 \x03(\tR\x0fsenderAddresses\"\xbc\x01\n" +
 	"\aBackend\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaliases\x18\x02 \x03(\tR\aaliases\x12\x18\n" +
 	"\aservice\x18\x03 \x01(\tR\aservice\x12\x14\n" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x122\n" +
-	"\aservers\x18\x05 \x03(\v2\x18.roster.v1.BackendServerR\aservers\"\xd2\x02\n" +
+	"\aservers\x18\x05 \x03(\v2\x18.roster.v1.BackendServerR\aservers\x12\x1f\n" +
+	"\vmixes_users\x18\x06 \x01(\bR\n" +
+	"mixesUsers\"\xd2\x02\n" +
 	"\rBackendServer\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x16\n" +

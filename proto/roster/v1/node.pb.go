@@ -221,6 +221,8 @@ type ServiceClaim struct {
 	// The service is work on a shared store, and has no port. Its daemon can give it
 	// up while it runs. If no node of the store has it assigned, all of them run it.
 	Task bool `protobuf:"varint,11,opt,name=task,proto3" json:"task,omitempty"`
+	// The config says that a proxy keeps each user on one node.
+	UserProxy bool `protobuf:"varint,12,opt,name=user_proxy,json=userProxy,proto3" json:"user_proxy,omitempty"`
 	// Addresses at which it answers while it serves.
 	Endpoints []*Endpoint `protobuf:"bytes,5,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
 	// Name of the driver that runs it, for people.
@@ -307,6 +309,13 @@ func (x *ServiceClaim) GetAlwaysOn() bool {
 func (x *ServiceClaim) GetTask() bool {
 	if x != nil {
 		return x.Task
+	}
+	return false
+}
+
+func (x *ServiceClaim) GetUserProxy() bool {
+	if x != nil {
+		return x.UserProxy
 	}
 	return false
 }
@@ -3301,7 +3310,7 @@ var File_roster_v1_node_proto protoreflect.FileDescriptor
 
 const file_roster_v1_node_proto_rawDesc = "" +
 	"\n" +
-	"\x14roster/v1/node.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/reason.proto\"\xc8\x02\n" +
+	"\x14roster/v1/node.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/reason.proto\"\xe7\x02\n" +
 	"\fServiceClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x126\n" +
 	"\vchange_mode\x18\x02 \x01(\x0e2\x15.roster.v1.ChangeModeR\n" +
@@ -3312,7 +3321,9 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"localQueue\x12\x1b\n" +
 	"\talways_on\x18\n" +
 	" \x01(\bR\balwaysOn\x12\x12\n" +
-	"\x04task\x18\v \x01(\bR\x04task\x121\n" +
+	"\x04task\x18\v \x01(\bR\x04task\x12\x1d\n" +
+	"\n" +
+	"user_proxy\x18\f \x01(\bR\tuserProxy\x121\n" +
 	"\tendpoints\x18\x05 \x03(\v2\x13.roster.v1.EndpointR\tendpoints\x12\x16\n" +
 	"\x06driver\x18\x06 \x01(\tR\x06driver\x12\x1d\n" +
 	"\n" +

@@ -102,7 +102,9 @@ type QueueSummary struct {
 	FlushError string `protobuf:"bytes,8,opt,name=flush_error,json=flushError,proto3" json:"flush_error,omitempty"`
 	// Held messages that another node may have already, because a move was
 	// interrupted.
-	Unconfirmed   []*QueueStay `protobuf:"bytes,9,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
+	Unconfirmed []*QueueStay `protobuf:"bytes,9,rep,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
+	// The number of deferred messages keeps growing.
+	Grows         bool `protobuf:"varint,10,opt,name=grows,proto3" json:"grows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -198,6 +200,13 @@ func (x *QueueSummary) GetUnconfirmed() []*QueueStay {
 		return x.Unconfirmed
 	}
 	return nil
+}
+
+func (x *QueueSummary) GetGrows() bool {
+	if x != nil {
+		return x.Grows
+	}
+	return false
 }
 
 // QueueDestination is a domain for which messages wait.
@@ -972,7 +981,7 @@ var File_roster_v1_queue_proto protoreflect.FileDescriptor
 
 const file_roster_v1_queue_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/queue.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xea\x02\n" +
+	"\x15roster/v1/queue.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x80\x03\n" +
 	"\fQueueSummary\x12\x1a\n" +
 	"\bmessages\x18\x01 \x01(\rR\bmessages\x12\x1a\n" +
 	"\bdeferred\x18\x02 \x01(\rR\bdeferred\x12\x12\n" +
@@ -985,7 +994,9 @@ const file_roster_v1_queue_proto_rawDesc = "" +
 	"list_error\x18\a \x01(\tR\tlistError\x12\x1f\n" +
 	"\vflush_error\x18\b \x01(\tR\n" +
 	"flushError\x126\n" +
-	"\vunconfirmed\x18\t \x03(\v2\x14.roster.v1.QueueStayR\vunconfirmed\"e\n" +
+	"\vunconfirmed\x18\t \x03(\v2\x14.roster.v1.QueueStayR\vunconfirmed\x12\x14\n" +
+	"\x05grows\x18\n" +
+	" \x01(\bR\x05grows\"e\n" +
 	"\x10QueueDestination\x12\x16\n" +
 	"\x06domain\x18\x01 \x01(\tR\x06domain\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x1d\n" +

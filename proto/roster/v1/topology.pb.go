@@ -719,7 +719,10 @@ type Service struct {
 	Requires map[string]*LabelValues `protobuf:"bytes,5,rep,name=requires,proto3" json:"requires,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// A draining node ends sessions that carried no data for this time. Not for
 	// SMTP, submission, LMTP and POP3. Default: they keep drain_timeout.
-	DrainIdle     *durationpb.Duration `protobuf:"bytes,6,opt,name=drain_idle,json=drainIdle,proto3" json:"drain_idle,omitempty"`
+	DrainIdle *durationpb.Duration `protobuf:"bytes,6,opt,name=drain_idle,json=drainIdle,proto3" json:"drain_idle,omitempty"`
+	// For smtp-outbound: the domains of the senders. A node begins to send only if
+	// it has a PTR record, and the SPF record of each domain allows it.
+	Domains       []string `protobuf:"bytes,7,rep,name=domains,proto3" json:"domains,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -792,6 +795,13 @@ func (x *Service) GetRequires() map[string]*LabelValues {
 func (x *Service) GetDrainIdle() *durationpb.Duration {
 	if x != nil {
 		return x.DrainIdle
+	}
+	return nil
+}
+
+func (x *Service) GetDomains() []string {
+	if x != nil {
+		return x.Domains
 	}
 	return nil
 }
@@ -2178,7 +2188,7 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x16.roster.v1.LabelValuesR\x05value:\x028\x01B\x06\n" +
 	"\x04sizeB\v\n" +
 	"\t_stand_inB\x06\n" +
-	"\x04_min\"\xf9\x02\n" +
+	"\x04_min\"\x93\x03\n" +
 	"\aService\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\x05floor\x18\x02 \x01(\rH\x00R\x05floor\x88\x01\x01\x12(\n" +
@@ -2186,7 +2196,8 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\rdrain_timeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\fdrainTimeout\x12<\n" +
 	"\brequires\x18\x05 \x03(\v2 .roster.v1.Service.RequiresEntryR\brequires\x128\n" +
 	"\n" +
-	"drain_idle\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x1aS\n" +
+	"drain_idle\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x12\x18\n" +
+	"\adomains\x18\a \x03(\tR\adomains\x1aS\n" +
 	"\rRequiresEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.roster.v1.LabelValuesR\x05value:\x028\x01B\b\n" +

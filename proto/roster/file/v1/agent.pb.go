@@ -294,7 +294,20 @@ type DaemonConfig struct {
 	// Prints the queue as `postqueue -j` does.
 	ListQueue []string `protobuf:"bytes,73,rep,name=list_queue,json=listQueue,proto3" json:"list_queue,omitempty"`
 	// Makes the daemon deliver its queue to ROSTER_TO_HOST at ROSTER_TO_PORT.
-	MoveQueue     []string `protobuf:"bytes,74,rep,name=move_queue,json=moveQueue,proto3" json:"move_queue,omitempty"`
+	MoveQueue []string `protobuf:"bytes,74,rep,name=move_queue,json=moveQueue,proto3" json:"move_queue,omitempty"`
+	// The PEM files that the daemon reads for TLS. Default: the agent asks
+	// Dovecot, Postfix and Stalwart. key_file defaults to certificate_file.
+	CertificateFile string `protobuf:"bytes,75,opt,name=certificate_file,json=certificateFile,proto3" json:"certificate_file,omitempty"`
+	KeyFile         string `protobuf:"bytes,76,opt,name=key_file,json=keyFile,proto3" json:"key_file,omitempty"`
+	// Reloads the daemon when its certificate file has been renewed.
+	ReloadCertificate bool `protobuf:"varint,77,opt,name=reload_certificate,json=reloadCertificate,proto3" json:"reload_certificate,omitempty"`
+	// The command for that. Dovecot, Postfix and Stalwart need none.
+	Reload []string `protobuf:"bytes,78,rep,name=reload,proto3" json:"reload,omitempty"`
+	// How the daemon appears to receivers. Default: the agent asks Postfix and
+	// Stalwart.
+	Sender *SenderConfig `protobuf:"bytes,79,opt,name=sender,proto3" json:"sender,omitempty"`
+	// For Dovecot on a shared store: a proxy keeps each user on one node.
+	UserProxy     bool `protobuf:"varint,80,opt,name=user_proxy,json=userProxy,proto3" json:"user_proxy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -455,6 +468,111 @@ func (x *DaemonConfig) GetMoveQueue() []string {
 	return nil
 }
 
+func (x *DaemonConfig) GetCertificateFile() string {
+	if x != nil {
+		return x.CertificateFile
+	}
+	return ""
+}
+
+func (x *DaemonConfig) GetKeyFile() string {
+	if x != nil {
+		return x.KeyFile
+	}
+	return ""
+}
+
+func (x *DaemonConfig) GetReloadCertificate() bool {
+	if x != nil {
+		return x.ReloadCertificate
+	}
+	return false
+}
+
+func (x *DaemonConfig) GetReload() []string {
+	if x != nil {
+		return x.Reload
+	}
+	return nil
+}
+
+func (x *DaemonConfig) GetSender() *SenderConfig {
+	if x != nil {
+		return x.Sender
+	}
+	return nil
+}
+
+func (x *DaemonConfig) GetUserProxy() bool {
+	if x != nil {
+		return x.UserProxy
+	}
+	return false
+}
+
+// SenderConfig replaces what the agent finds out about a daemon that sends.
+type SenderConfig struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The addresses that receivers see, as behind address translation.
+	Addresses []string `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	Helo      string   `protobuf:"bytes,2,opt,name=helo,proto3" json:"helo,omitempty"`
+	// The daemon gives all mail to this host.
+	RelayHost     string `protobuf:"bytes,3,opt,name=relay_host,json=relayHost,proto3" json:"relay_host,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SenderConfig) Reset() {
+	*x = SenderConfig{}
+	mi := &file_roster_file_v1_agent_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SenderConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SenderConfig) ProtoMessage() {}
+
+func (x *SenderConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_file_v1_agent_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SenderConfig.ProtoReflect.Descriptor instead.
+func (*SenderConfig) Descriptor() ([]byte, []int) {
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SenderConfig) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
+func (x *SenderConfig) GetHelo() string {
+	if x != nil {
+		return x.Helo
+	}
+	return ""
+}
+
+func (x *SenderConfig) GetRelayHost() string {
+	if x != nil {
+		return x.RelayHost
+	}
+	return ""
+}
+
 // CheckConfig tests that a daemon works. It runs a command, or logs in as a
 // user.
 type CheckConfig struct {
@@ -472,7 +590,7 @@ type CheckConfig struct {
 
 func (x *CheckConfig) Reset() {
 	*x = CheckConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[3]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -484,7 +602,7 @@ func (x *CheckConfig) String() string {
 func (*CheckConfig) ProtoMessage() {}
 
 func (x *CheckConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[3]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -497,7 +615,7 @@ func (x *CheckConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckConfig.ProtoReflect.Descriptor instead.
 func (*CheckConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{3}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CheckConfig) GetCommand() []string {
@@ -548,7 +666,7 @@ type SystemdConfig struct {
 
 func (x *SystemdConfig) Reset() {
 	*x = SystemdConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[4]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -560,7 +678,7 @@ func (x *SystemdConfig) String() string {
 func (*SystemdConfig) ProtoMessage() {}
 
 func (x *SystemdConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[4]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -573,7 +691,7 @@ func (x *SystemdConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SystemdConfig.ProtoReflect.Descriptor instead.
 func (*SystemdConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{4}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SystemdConfig) GetUnit() string {
@@ -647,7 +765,7 @@ type StalwartConfig struct {
 
 func (x *StalwartConfig) Reset() {
 	*x = StalwartConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[5]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -659,7 +777,7 @@ func (x *StalwartConfig) String() string {
 func (*StalwartConfig) ProtoMessage() {}
 
 func (x *StalwartConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[5]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -672,7 +790,7 @@ func (x *StalwartConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StalwartConfig.ProtoReflect.Descriptor instead.
 func (*StalwartConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StalwartConfig) GetProgram() string {
@@ -750,7 +868,7 @@ type CertificateFiles struct {
 
 func (x *CertificateFiles) Reset() {
 	*x = CertificateFiles{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[6]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -762,7 +880,7 @@ func (x *CertificateFiles) String() string {
 func (*CertificateFiles) ProtoMessage() {}
 
 func (x *CertificateFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[6]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -775,7 +893,7 @@ func (x *CertificateFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificateFiles.ProtoReflect.Descriptor instead.
 func (*CertificateFiles) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CertificateFiles) GetCa() string {
@@ -813,7 +931,7 @@ type ServiceConfig struct {
 
 func (x *ServiceConfig) Reset() {
 	*x = ServiceConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[7]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +943,7 @@ func (x *ServiceConfig) String() string {
 func (*ServiceConfig) ProtoMessage() {}
 
 func (x *ServiceConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[7]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +956,7 @@ func (x *ServiceConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceConfig.ProtoReflect.Descriptor instead.
 func (*ServiceConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ServiceConfig) GetName() string {
@@ -879,7 +997,7 @@ type MetricConfig struct {
 
 func (x *MetricConfig) Reset() {
 	*x = MetricConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -891,7 +1009,7 @@ func (x *MetricConfig) String() string {
 func (*MetricConfig) ProtoMessage() {}
 
 func (x *MetricConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -904,7 +1022,7 @@ func (x *MetricConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricConfig.ProtoReflect.Descriptor instead.
 func (*MetricConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MetricConfig) GetName() string {
@@ -945,7 +1063,7 @@ type EndpointConfig struct {
 
 func (x *EndpointConfig) Reset() {
 	*x = EndpointConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1075,7 @@ func (x *EndpointConfig) String() string {
 func (*EndpointConfig) ProtoMessage() {}
 
 func (x *EndpointConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1088,7 @@ func (x *EndpointConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointConfig.ProtoReflect.Descriptor instead.
 func (*EndpointConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *EndpointConfig) GetHost() string {
@@ -1041,7 +1159,7 @@ type ProcessConfig struct {
 
 func (x *ProcessConfig) Reset() {
 	*x = ProcessConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1053,7 +1171,7 @@ func (x *ProcessConfig) String() string {
 func (*ProcessConfig) ProtoMessage() {}
 
 func (x *ProcessConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[10]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1066,7 +1184,7 @@ func (x *ProcessConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessConfig.ProtoReflect.Descriptor instead.
 func (*ProcessConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ProcessConfig) GetArgv() []string {
@@ -1156,7 +1274,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +1286,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[11]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1299,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Command) GetArgv() []string {
@@ -1201,7 +1319,7 @@ type AdoptConfig struct {
 
 func (x *AdoptConfig) Reset() {
 	*x = AdoptConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1213,7 +1331,7 @@ func (x *AdoptConfig) String() string {
 func (*AdoptConfig) ProtoMessage() {}
 
 func (x *AdoptConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[12]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1226,7 +1344,7 @@ func (x *AdoptConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptConfig.ProtoReflect.Descriptor instead.
 func (*AdoptConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AdoptConfig) GetPidFile() string {
@@ -1258,7 +1376,7 @@ type ExecConfig struct {
 
 func (x *ExecConfig) Reset() {
 	*x = ExecConfig{}
-	mi := &file_roster_file_v1_agent_proto_msgTypes[13]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1388,7 @@ func (x *ExecConfig) String() string {
 func (*ExecConfig) ProtoMessage() {}
 
 func (x *ExecConfig) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_agent_proto_msgTypes[13]
+	mi := &file_roster_file_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1401,7 @@ func (x *ExecConfig) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecConfig.ProtoReflect.Descriptor instead.
 func (*ExecConfig) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_roster_file_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ExecConfig) GetStart() []string {
@@ -1399,7 +1517,7 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
 	"\x0eBalancerConfig\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x14\n" +
-	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xdb\x05\n" +
+	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xbd\a\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +
@@ -1423,8 +1541,20 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"list_queue\x18I \x03(\tR\tlistQueue\x12\x1d\n" +
 	"\n" +
-	"move_queue\x18J \x03(\tR\tmoveQueueB\x0f\n" +
-	"\r_keep_running\"\x97\x01\n" +
+	"move_queue\x18J \x03(\tR\tmoveQueue\x12)\n" +
+	"\x10certificate_file\x18K \x01(\tR\x0fcertificateFile\x12\x19\n" +
+	"\bkey_file\x18L \x01(\tR\akeyFile\x12-\n" +
+	"\x12reload_certificate\x18M \x01(\bR\x11reloadCertificate\x12\x16\n" +
+	"\x06reload\x18N \x03(\tR\x06reload\x124\n" +
+	"\x06sender\x18O \x01(\v2\x1c.roster.file.v1.SenderConfigR\x06sender\x12\x1d\n" +
+	"\n" +
+	"user_proxy\x18P \x01(\bR\tuserProxyB\x0f\n" +
+	"\r_keep_running\"_\n" +
+	"\fSenderConfig\x12\x1c\n" +
+	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x12\n" +
+	"\x04helo\x18\x02 \x01(\tR\x04helo\x12\x1d\n" +
+	"\n" +
+	"relay_host\x18\x03 \x01(\tR\trelayHost\"\x97\x01\n" +
 	"\vCheckConfig\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12#\n" +
@@ -1523,66 +1653,68 @@ func file_roster_file_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_file_v1_agent_proto_rawDescData
 }
 
-var file_roster_file_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_roster_file_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_roster_file_v1_agent_proto_goTypes = []any{
 	(*AgentConfig)(nil),         // 0: roster.file.v1.AgentConfig
 	(*BalancerConfig)(nil),      // 1: roster.file.v1.BalancerConfig
 	(*DaemonConfig)(nil),        // 2: roster.file.v1.DaemonConfig
-	(*CheckConfig)(nil),         // 3: roster.file.v1.CheckConfig
-	(*SystemdConfig)(nil),       // 4: roster.file.v1.SystemdConfig
-	(*StalwartConfig)(nil),      // 5: roster.file.v1.StalwartConfig
-	(*CertificateFiles)(nil),    // 6: roster.file.v1.CertificateFiles
-	(*ServiceConfig)(nil),       // 7: roster.file.v1.ServiceConfig
-	(*MetricConfig)(nil),        // 8: roster.file.v1.MetricConfig
-	(*EndpointConfig)(nil),      // 9: roster.file.v1.EndpointConfig
-	(*ProcessConfig)(nil),       // 10: roster.file.v1.ProcessConfig
-	(*Command)(nil),             // 11: roster.file.v1.Command
-	(*AdoptConfig)(nil),         // 12: roster.file.v1.AdoptConfig
-	(*ExecConfig)(nil),          // 13: roster.file.v1.ExecConfig
-	nil,                         // 14: roster.file.v1.AgentConfig.LabelsEntry
-	nil,                         // 15: roster.file.v1.StalwartConfig.EnvEntry
-	nil,                         // 16: roster.file.v1.ProcessConfig.EnvEntry
-	nil,                         // 17: roster.file.v1.ExecConfig.EnvEntry
-	(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
-	(v1.AgentMode)(0),           // 19: roster.v1.AgentMode
-	(v1.ChangeMode)(0),          // 20: roster.v1.ChangeMode
-	(v1.Tls)(0),                 // 21: roster.v1.Tls
-	(v1.ProxyProtocol)(0),       // 22: roster.v1.ProxyProtocol
+	(*SenderConfig)(nil),        // 3: roster.file.v1.SenderConfig
+	(*CheckConfig)(nil),         // 4: roster.file.v1.CheckConfig
+	(*SystemdConfig)(nil),       // 5: roster.file.v1.SystemdConfig
+	(*StalwartConfig)(nil),      // 6: roster.file.v1.StalwartConfig
+	(*CertificateFiles)(nil),    // 7: roster.file.v1.CertificateFiles
+	(*ServiceConfig)(nil),       // 8: roster.file.v1.ServiceConfig
+	(*MetricConfig)(nil),        // 9: roster.file.v1.MetricConfig
+	(*EndpointConfig)(nil),      // 10: roster.file.v1.EndpointConfig
+	(*ProcessConfig)(nil),       // 11: roster.file.v1.ProcessConfig
+	(*Command)(nil),             // 12: roster.file.v1.Command
+	(*AdoptConfig)(nil),         // 13: roster.file.v1.AdoptConfig
+	(*ExecConfig)(nil),          // 14: roster.file.v1.ExecConfig
+	nil,                         // 15: roster.file.v1.AgentConfig.LabelsEntry
+	nil,                         // 16: roster.file.v1.StalwartConfig.EnvEntry
+	nil,                         // 17: roster.file.v1.ProcessConfig.EnvEntry
+	nil,                         // 18: roster.file.v1.ExecConfig.EnvEntry
+	(*durationpb.Duration)(nil), // 19: google.protobuf.Duration
+	(v1.AgentMode)(0),           // 20: roster.v1.AgentMode
+	(v1.ChangeMode)(0),          // 21: roster.v1.ChangeMode
+	(v1.Tls)(0),                 // 22: roster.v1.Tls
+	(v1.ProxyProtocol)(0),       // 23: roster.v1.ProxyProtocol
 }
 var file_roster_file_v1_agent_proto_depIdxs = []int32{
-	6,  // 0: roster.file.v1.AgentConfig.tls:type_name -> roster.file.v1.CertificateFiles
-	14, // 1: roster.file.v1.AgentConfig.labels:type_name -> roster.file.v1.AgentConfig.LabelsEntry
-	18, // 2: roster.file.v1.AgentConfig.probe_interval:type_name -> google.protobuf.Duration
-	18, // 3: roster.file.v1.AgentConfig.heartbeat:type_name -> google.protobuf.Duration
-	19, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
+	7,  // 0: roster.file.v1.AgentConfig.tls:type_name -> roster.file.v1.CertificateFiles
+	15, // 1: roster.file.v1.AgentConfig.labels:type_name -> roster.file.v1.AgentConfig.LabelsEntry
+	19, // 2: roster.file.v1.AgentConfig.probe_interval:type_name -> google.protobuf.Duration
+	19, // 3: roster.file.v1.AgentConfig.heartbeat:type_name -> google.protobuf.Duration
+	20, // 4: roster.file.v1.AgentConfig.mode:type_name -> roster.v1.AgentMode
 	2,  // 5: roster.file.v1.AgentConfig.daemons:type_name -> roster.file.v1.DaemonConfig
 	1,  // 6: roster.file.v1.AgentConfig.balancer:type_name -> roster.file.v1.BalancerConfig
-	20, // 7: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
-	7,  // 8: roster.file.v1.DaemonConfig.services:type_name -> roster.file.v1.ServiceConfig
-	3,  // 9: roster.file.v1.DaemonConfig.check:type_name -> roster.file.v1.CheckConfig
-	10, // 10: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
-	4,  // 11: roster.file.v1.DaemonConfig.systemd:type_name -> roster.file.v1.SystemdConfig
-	13, // 12: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
-	5,  // 13: roster.file.v1.DaemonConfig.stalwart:type_name -> roster.file.v1.StalwartConfig
-	18, // 14: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
-	15, // 15: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
-	9,  // 16: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
-	8,  // 17: roster.file.v1.ServiceConfig.metrics:type_name -> roster.file.v1.MetricConfig
-	21, // 18: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
-	22, // 19: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
-	16, // 20: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
-	11, // 21: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
-	18, // 22: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
-	12, // 23: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
-	17, // 24: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
-	18, // 25: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
-	18, // 26: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
-	18, // 27: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
-	28, // [28:28] is the sub-list for method output_type
-	28, // [28:28] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	21, // 7: roster.file.v1.DaemonConfig.change_mode:type_name -> roster.v1.ChangeMode
+	8,  // 8: roster.file.v1.DaemonConfig.services:type_name -> roster.file.v1.ServiceConfig
+	4,  // 9: roster.file.v1.DaemonConfig.check:type_name -> roster.file.v1.CheckConfig
+	11, // 10: roster.file.v1.DaemonConfig.process:type_name -> roster.file.v1.ProcessConfig
+	5,  // 11: roster.file.v1.DaemonConfig.systemd:type_name -> roster.file.v1.SystemdConfig
+	14, // 12: roster.file.v1.DaemonConfig.exec:type_name -> roster.file.v1.ExecConfig
+	6,  // 13: roster.file.v1.DaemonConfig.stalwart:type_name -> roster.file.v1.StalwartConfig
+	3,  // 14: roster.file.v1.DaemonConfig.sender:type_name -> roster.file.v1.SenderConfig
+	19, // 15: roster.file.v1.CheckConfig.interval:type_name -> google.protobuf.Duration
+	16, // 16: roster.file.v1.StalwartConfig.env:type_name -> roster.file.v1.StalwartConfig.EnvEntry
+	10, // 17: roster.file.v1.ServiceConfig.endpoints:type_name -> roster.file.v1.EndpointConfig
+	9,  // 18: roster.file.v1.ServiceConfig.metrics:type_name -> roster.file.v1.MetricConfig
+	22, // 19: roster.file.v1.EndpointConfig.tls:type_name -> roster.v1.Tls
+	23, // 20: roster.file.v1.EndpointConfig.proxy_protocol:type_name -> roster.v1.ProxyProtocol
+	17, // 21: roster.file.v1.ProcessConfig.env:type_name -> roster.file.v1.ProcessConfig.EnvEntry
+	12, // 22: roster.file.v1.ProcessConfig.prepare:type_name -> roster.file.v1.Command
+	19, // 23: roster.file.v1.ProcessConfig.kill_after:type_name -> google.protobuf.Duration
+	13, // 24: roster.file.v1.ProcessConfig.adopt:type_name -> roster.file.v1.AdoptConfig
+	18, // 25: roster.file.v1.ExecConfig.env:type_name -> roster.file.v1.ExecConfig.EnvEntry
+	19, // 26: roster.file.v1.ExecConfig.start_within:type_name -> google.protobuf.Duration
+	19, // 27: roster.file.v1.ExecConfig.stop_within:type_name -> google.protobuf.Duration
+	19, // 28: roster.file.v1.ExecConfig.answer_within:type_name -> google.protobuf.Duration
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_agent_proto_init() }
@@ -1597,7 +1729,7 @@ func file_roster_file_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_file_v1_agent_proto_rawDesc), len(file_roster_file_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -111,7 +111,10 @@ type DaemonCheck struct {
 	Works *bool `protobuf:"varint,15,opt,name=works,proto3,oneof" json:"works,omitempty"`
 	// Addresses at which the daemon listens, but that belong to no service of the
 	// config. Roster neither closes them nor counts their sessions.
-	Unlisted      []string `protobuf:"bytes,16,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
+	Unlisted     []string              `protobuf:"bytes,16,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
+	Certificates []*v1.MailCertificate `protobuf:"bytes,17,rep,name=certificates,proto3" json:"certificates,omitempty"`
+	// Null unless the daemon has the service smtp-outbound.
+	Sender        *v1.Sender `protobuf:"bytes,18,opt,name=sender,proto3" json:"sender,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -254,6 +257,20 @@ func (x *DaemonCheck) GetWorks() bool {
 func (x *DaemonCheck) GetUnlisted() []string {
 	if x != nil {
 		return x.Unlisted
+	}
+	return nil
+}
+
+func (x *DaemonCheck) GetCertificates() []*v1.MailCertificate {
+	if x != nil {
+		return x.Certificates
+	}
+	return nil
+}
+
+func (x *DaemonCheck) GetSender() *v1.Sender {
+	if x != nil {
+		return x.Sender
 	}
 	return nil
 }
@@ -458,11 +475,11 @@ var File_roster_file_v1_check_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_check_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/check.proto\x12\x0eroster.file.v1\x1a\x1aroster/file/v1/agent.proto\x1a\x1aroster/v1/assignment.proto\x1a\x14roster/v1/node.proto\"W\n" +
+	"\x1aroster/file/v1/check.proto\x12\x0eroster.file.v1\x1a\x1aroster/file/v1/agent.proto\x1a\x1aroster/v1/assignment.proto\x1a roster/v1/mail_certificate.proto\x1a\x14roster/v1/node.proto\x1a\x16roster/v1/sender.proto\"W\n" +
 	"\n" +
 	"AgentCheck\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x125\n" +
-	"\adaemons\x18\x02 \x03(\v2\x1b.roster.file.v1.DaemonCheckR\adaemons\"\xcf\x04\n" +
+	"\adaemons\x18\x02 \x03(\v2\x1b.roster.file.v1.DaemonCheckR\adaemons\"\xba\x05\n" +
 	"\vDaemonCheck\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x124\n" +
 	"\x06config\x18\x02 \x01(\v2\x1c.roster.file.v1.DaemonConfigR\x06config\x126\n" +
@@ -481,7 +498,9 @@ const file_roster_file_v1_check_proto_rawDesc = "" +
 	"\x06detail\x18\r \x01(\tR\x06detail\x12+\n" +
 	"\anotices\x18\x0e \x03(\v2\x11.roster.v1.NoticeR\anotices\x12\x19\n" +
 	"\x05works\x18\x0f \x01(\bH\x01R\x05works\x88\x01\x01\x12\x1a\n" +
-	"\bunlisted\x18\x10 \x03(\tR\bunlistedB\x12\n" +
+	"\bunlisted\x18\x10 \x03(\tR\bunlisted\x12>\n" +
+	"\fcertificates\x18\x11 \x03(\v2\x1a.roster.v1.MailCertificateR\fcertificates\x12)\n" +
+	"\x06sender\x18\x12 \x01(\v2\x11.roster.v1.SenderR\x06senderB\x12\n" +
 	"\x10_queued_messagesB\b\n" +
 	"\x06_works\"\xc4\x01\n" +
 	"\fServiceCheck\x12\x12\n" +
@@ -514,14 +533,16 @@ func file_roster_file_v1_check_proto_rawDescGZIP() []byte {
 
 var file_roster_file_v1_check_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_roster_file_v1_check_proto_goTypes = []any{
-	(*AgentCheck)(nil),    // 0: roster.file.v1.AgentCheck
-	(*DaemonCheck)(nil),   // 1: roster.file.v1.DaemonCheck
-	(*ServiceCheck)(nil),  // 2: roster.file.v1.ServiceCheck
-	(*MetricCheck)(nil),   // 3: roster.file.v1.MetricCheck
-	(*EndpointCheck)(nil), // 4: roster.file.v1.EndpointCheck
-	(*DaemonConfig)(nil),  // 5: roster.file.v1.DaemonConfig
-	(v1.ChangeMode)(0),    // 6: roster.v1.ChangeMode
-	(*v1.Notice)(nil),     // 7: roster.v1.Notice
+	(*AgentCheck)(nil),         // 0: roster.file.v1.AgentCheck
+	(*DaemonCheck)(nil),        // 1: roster.file.v1.DaemonCheck
+	(*ServiceCheck)(nil),       // 2: roster.file.v1.ServiceCheck
+	(*MetricCheck)(nil),        // 3: roster.file.v1.MetricCheck
+	(*EndpointCheck)(nil),      // 4: roster.file.v1.EndpointCheck
+	(*DaemonConfig)(nil),       // 5: roster.file.v1.DaemonConfig
+	(v1.ChangeMode)(0),         // 6: roster.v1.ChangeMode
+	(*v1.Notice)(nil),          // 7: roster.v1.Notice
+	(*v1.MailCertificate)(nil), // 8: roster.v1.MailCertificate
+	(*v1.Sender)(nil),          // 9: roster.v1.Sender
 }
 var file_roster_file_v1_check_proto_depIdxs = []int32{
 	1, // 0: roster.file.v1.AgentCheck.daemons:type_name -> roster.file.v1.DaemonCheck
@@ -529,13 +550,15 @@ var file_roster_file_v1_check_proto_depIdxs = []int32{
 	6, // 2: roster.file.v1.DaemonCheck.change_mode:type_name -> roster.v1.ChangeMode
 	2, // 3: roster.file.v1.DaemonCheck.services:type_name -> roster.file.v1.ServiceCheck
 	7, // 4: roster.file.v1.DaemonCheck.notices:type_name -> roster.v1.Notice
-	4, // 5: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
-	3, // 6: roster.file.v1.ServiceCheck.metrics:type_name -> roster.file.v1.MetricCheck
-	7, // [7:7] is the sub-list for method output_type
-	7, // [7:7] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	8, // 5: roster.file.v1.DaemonCheck.certificates:type_name -> roster.v1.MailCertificate
+	9, // 6: roster.file.v1.DaemonCheck.sender:type_name -> roster.v1.Sender
+	4, // 7: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
+	3, // 8: roster.file.v1.ServiceCheck.metrics:type_name -> roster.file.v1.MetricCheck
+	9, // [9:9] is the sub-list for method output_type
+	9, // [9:9] is the sub-list for method input_type
+	9, // [9:9] is the sub-list for extension type_name
+	9, // [9:9] is the sub-list for extension extendee
+	0, // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_check_proto_init() }
