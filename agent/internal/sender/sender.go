@@ -117,6 +117,11 @@ func (c Config) repeat(ctx context.Context, q question, last record) record {
 	var written record
 	for rounds := 0; ; rounds++ {
 		next := c.round(ctx, q, last)
+		// A route may be missing for a moment, as at boot. That must not take its address out of SPF.
+		fewer := len(next.Sender.GetAddresses()) < len(last.Sender.GetAddresses())
+		if fewer && slices.Equal(q.Domains, last.Question.Domains) && pause.For(ctx, retryEvery) {
+			next = c.round(ctx, q, last)
+		}
 		if ctx.Err() != nil {
 			return last
 		}

@@ -205,3 +205,17 @@ func TestNewDomainsAreReportedSoonWithoutDNS(t *testing.T) {
 		}
 	})
 }
+
+func TestAnAddressEndsOnlyIfItIsMissingTwice(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, dir := goodHost(), t.TempDir()
+		r := run(t, h, dir)
+		r.after(0)
+		r.stop()
+		h.settings = &filev1.SenderConfig{}
+		r = run(t, h, dir)
+		if early, late := r.after(retryEvery/2), r.after(retryEvery); len(early.GetAddresses()) != 1 || len(late.GetAddresses()) != 0 {
+			t.Error(early, late)
+		}
+	})
+}
