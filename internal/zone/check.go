@@ -26,6 +26,7 @@ func Check(c *v1.Traffic) (faults, warnings []*v1.Reason) {
 	for _, b := range p.clashes {
 		faults = append(faults, reasons.New(reasons.DNSNameTaken, "name", p.name(b), "service", b.GetService()))
 	}
+	_, warnings = spfLines(c)
 	loopback := false
 	for _, b := range p.backends {
 		assigned := b.those((*v1.BackendServer).GetAssigned)

@@ -82,6 +82,9 @@ func Records(c *v1.Traffic, domain string) []byte {
 			text = fmt.Appendf(text, "%s%s\n", prefix, line)
 		}
 	}
+	if len(c.GetSenderAddresses()) > 0 { // a comment, because a second SPF record makes both invalid
+		text = fmt.Appendf(text, "; Add include:%[1]s to the domain's SPF record. If it has none, use:\n; %[2]s %[3]d IN TXT \"v=spf1 include:%[1]s ~all\"\n", SPFName(p.dns), domain, FixedTTL)
+	}
 	return text
 }
 

@@ -39,7 +39,7 @@ type Zone struct {
 	NameServers []string `json:"name_servers"`
 	// Addresses has at least one address for each name, sorted. Names may share a slice.
 	Addresses map[string][]netip.Addr `json:"addresses"`
-	// Fixed has the records of the topology, as lines of a master file.
+	// Fixed has the records of the topology and of SPF, as lines of a master file.
 	Fixed []string `json:"fixed,omitempty"`
 }
 
@@ -58,7 +58,8 @@ func Build(c *v1.Traffic) *Zone {
 		p.addNames(z, b, regions)
 	}
 	z.addNameServers(p.dns, c.GetMembers())
-	z.Fixed = slice.Map(p.dns.GetRecords(), z.line)
+	spf, _ := spfLines(c)
+	z.Fixed = append(slice.Map(p.dns.GetRecords(), z.line), spf...)
 	return z
 }
 

@@ -12,6 +12,8 @@ const (
 	DNSNamesEnd    = "DNS_NAMES_END"
 	DNSOneStore    = "DNS_ONE_STORE"
 	DNSZoneEnds    = "DNS_ZONE_ENDS"
+	DNSSPFFixed    = "DNS_SPF_FIXED"
+	DNSSPFTooLong  = "DNS_SPF_TOO_LONG"
 
 	DNSSecondaryBehind     = "DNS_SECONDARY_BEHIND"
 	DNSSecondaryAhead      = "DNS_SECONDARY_AHEAD"
@@ -35,6 +37,8 @@ var dnsTexts = map[string]string{
 	DNSNamesEnd:    `DNS no longer has {{list .names}}; change the records and clients that point there`,
 	DNSOneStore:    `the DNS name {{.name}} will lead only to the store of {{list .nodes}}; if its users have another store, put that pool first, or point them at that pool's name`,
 	DNSZoneEnds:    `members stop publishing the zone {{.zone}}, and secondaries keep its old addresses; fix: if clients use it, copy the key dns from the topology in force`,
+	DNSSPFFixed:    `the zone does not list the senders for SPF, because dns.records has {{.name}}; fix: remove or rename that record`,
+	DNSSPFTooLong:  `the senders do not fit into the SPF records of {{.name}}, so receivers may not see all of them; fix: let fewer nodes run smtp-outbound, or list their networks in your own SPF record`,
 
 	DNSSecondaryBehind: `the name server {{.address}} is behind: it has serial {{.serial}}, and the cluster has {{.ours}}; fix: read in its log why it does not transfer the zone`,
 	DNSSecondaryAhead: `the name server {{.address}} keeps another zone: its serial {{.serial}} counts as later than the cluster's {{.ours}}; ` +
