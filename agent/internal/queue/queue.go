@@ -94,6 +94,7 @@ type Keeper struct {
 	listedAs   *uint32
 	earlyAt    time.Time
 	flushError string
+	growth     growth
 	move       *move
 	// unconfirmed has the messages that another node may have, by id. settledAt is when they were found.
 	unconfirmed map[string]*handover.Stay
@@ -232,7 +233,7 @@ func (k *Keeper) flush(ctx context.Context, s State) {
 func (k *Keeper) summarize(ctx context.Context, s State) {
 	switch now := time.Now(); {
 	case isZero(s.Queued) || s.Queued == nil && !s.Running:
-		k.summary, k.listedAs = nil, nil
+		k.summary, k.listedAs, k.growth = nil, nil, growth{}
 		return
 	case len(k.c.List) == 0:
 		k.summary = &v1.QueueSummary{}
@@ -290,6 +291,14 @@ func (k *Keeper) list(ctx context.Context) (listing, error) {
 	l, err := list(ctx, k.postfix, k.c.List)
 	k.listedAt, k.listTook, k.summary = time.Now(), time.Since(began), l.summary()
 	k.summary.Unconfirmed = countStays(l.entries, func(e entry) *handover.Stay { return k.unconfirmed[e.id] })
+	if err == nil && !l.partial {
+		// A deferred message is active during each retry.
+		late := func(e entry) bool {
+			return e.deferred || e.delivering && began.Sub(time.Unix(e.arrival, 0)) > riseEvery
+		}
+		k.growth = k.growth.after(began, l.count(late))
+	}
+	k.summary.Grows = k.growth.grows()
 	if err != nil {
 		err = fmt.Errorf("%w; fix: correct the command `list_queue` of daemon %s", err, k.c.Runner.Spec.Name)
 		k.summary = &v1.QueueSummary{ListError: err.Error()}
