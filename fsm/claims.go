@@ -96,7 +96,7 @@ func normalizeClaim(s *v1.ServiceClaim) (*v1.ServiceClaim, error) {
 	}
 	return &v1.ServiceClaim{
 		Name: interned(s.GetName()), ChangeMode: mode, Daemon: interned(s.GetDaemon()),
-		Storage: s.GetStorage(), LocalQueue: s.GetLocalQueue(), AlwaysOn: s.GetAlwaysOn(), Task: s.GetTask(),
+		Storage: s.GetStorage(), LocalQueue: s.GetLocalQueue(), AlwaysOn: s.GetAlwaysOn(), Task: s.GetTask(), UserProxy: s.GetUserProxy(),
 		Endpoints: s.GetEndpoints(), Driver: s.GetDriver(), NeverStop: s.GetNeverStop(),
 	}, nil
 }

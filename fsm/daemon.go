@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/record"
+	"roster/proto/naming"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
@@ -24,6 +25,14 @@ const (
 // maxPushShards is the maximum number of processes of one daemon that send push.
 const maxPushShards = 8
 
+// Limits for the certificates of a daemon, the names of a certificate or a sender, and the
+// addresses or faults of a sender.
+const (
+	maxCertificates = 8
+	maxDNSNames     = 100
+	maxSenderParts  = 16
+)
+
 // CleanDaemons bounds an agent's reports on its daemons, removes control characters from them,
 // and sorts them. It changes the reports that it gets.
 func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
@@ -35,7 +44,8 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 	}
 	for _, r := range all {
 		short(&r.Name, &r.Software, &r.Version, &r.DiskVersion, &r.ChangedConfig)
-		r.VersionError = clip(r.GetVersionError())
+		r.VersionError, r.Certificates = clip(r.GetVersionError()), cleanCertificates(r.GetCertificates())
+		cleanSender(r.GetSender())
 		if use := r.GetStoreUse(); use != nil {
 			short(&use.Store, &use.Series, &use.Ticket)
 		}
@@ -69,12 +79,44 @@ func cleanStays(all []*v1.QueueStay) []*v1.QueueStay {
 	all = all[:min(len(all), maxStays)]
 	for _, s := range all {
 		s.Cause, s.Detail = readable.Line(s.GetCause(), maxIdentity), clip(s.GetDetail())
-		s.Ids = s.GetIds()[:min(len(s.GetIds()), maxStayIDs)]
-		for i, id := range s.GetIds() {
-			s.Ids[i] = readable.Line(id, maxIdentity)
+		s.Ids = cleanTexts(s.GetIds(), maxStayIDs, maxIdentity)
+	}
+	return all
+}
+
+func cleanTexts(all []string, most, longest int) []string {
+	all = all[:min(len(all), most)]
+	for i, text := range all {
+		all[i] = readable.Line(text, longest)
+	}
+	return all
+}
+
+func cleanCertificates(all []*v1.MailCertificate) []*v1.MailCertificate {
+	all = all[:min(len(all), maxCertificates)]
+	for _, c := range all {
+		c.Ports, c.Names = c.GetPorts()[:min(len(c.GetPorts()), maxServices)], cleanTexts(c.GetNames(), maxDNSNames, MaxText)
+		c.File, c.FileError, c.ReloadError, c.Unknown = clip(c.GetFile()), clip(c.GetFileError()), clip(c.GetReloadError()), clip(c.GetUnknown())
+		if c.GetBeginTime().CheckValid() != nil || c.GetEndTime().CheckValid() != nil {
+			c.BeginTime, c.EndTime = nil, nil
 		}
 	}
 	return all
+}
+
+func cleanSender(s *v1.Sender) {
+	if s == nil {
+		return
+	}
+	s.Addresses = slices.DeleteFunc(cleanTexts(s.GetAddresses(), maxSenderParts, MaxText), func(text string) bool {
+		_, ok := naming.Published(text) // they become a part of the zone
+		return !ok
+	})
+	s.Helo, s.RelayHost, s.Unknown = clip(s.GetHelo()), clip(s.GetRelayHost()), clip(s.GetUnknown())
+	s.Domains, s.Faults = cleanTexts(s.GetDomains(), maxDNSNames, MaxText), s.GetFaults()[:min(len(s.GetFaults()), maxSenderParts)]
+	for _, f := range s.GetFaults() {
+		f.Address, f.Name, f.Fix = clip(f.GetAddress()), clip(f.GetName()), clip(f.GetFix())
+	}
 }
 
 // recordDaemons stores the reports on a node's daemons, and admits them to their stores. Entries

@@ -156,17 +156,12 @@ func Reported(n *v1.Node, generation uint64, reports []*v1.ServiceReport) bool {
 	}
 	for _, r := range reports {
 		k := record.Report(n, r.GetService())
-		if k == nil || k.GetState() != r.GetState() || k.GetPid() != r.GetPid() || k.GetDetail() != clip(r.GetDetail()) ||
-			flagsOf(k) != flagsOf(r) || !proto.Equal(k.GetRetryTime(), r.GetRetryTime()) ||
+		if k == nil || !k.SameState(r) || k.GetDetail() != clip(r.GetDetail()) || !proto.Equal(k.GetRetryTime(), r.GetRetryTime()) ||
 			!slices.EqualFunc(k.GetNotices(), r.GetNotices(), func(a, b *v1.Notice) bool { return proto.Equal(a, b) }) {
 			return false
 		}
 	}
 	return true
-}
-
-func flagsOf(r *v1.ServiceReport) [6]bool {
-	return [...]bool{r.GetDaemonStopped(), r.GetGone(), r.GetStandby(), r.GetCheckFailed(), r.GetPortClosed(), r.GetRefusesClients()}
 }
 
 func sameReports(a, b []*v1.ServiceReport) bool {

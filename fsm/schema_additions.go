@@ -87,7 +87,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.SnapshotRecord.renderer":         {schema: schema3},
 	"roster.v1.DaemonReport.certificates":             {schema: schema3},
 	"roster.v1.DaemonReport.sender":                   {schema: schema3},
-	"roster.v1.ServiceReport.certificate_expired":     {schema: schema3},
+	"roster.v1.ServiceReport.certificate":             {schema: schema3},
 	"roster.v1.Service.domains":                       {schema: schema3},
 	"roster.v1.QueueSummary.grows":                    {schema: schema3},
 	"roster.v1.ServiceClaim.user_proxy":               {schema: schema3},

@@ -137,9 +137,13 @@ func sameForZone(a, b *v1.Node) bool {
 // sameVerdicts compares what the rule of traffic reads beyond sameForZone, which has compared the
 // services.
 func sameVerdicts(a, b *v1.Node) bool {
+	if !slices.Equal(record.SenderAddresses(a), record.SenderAddresses(b)) {
+		return false
+	}
 	return a.GetNeedsPool() == b.GetNeedsPool() && slices.EqualFunc(a.GetAssignments(), b.GetAssignments(), func(x, y *v1.Assignment) bool {
 		service := x.GetService()
-		return record.Report(a, service).GetState() == record.Report(b, service).GetState() && record.Gone(a, service) == record.Gone(b, service) &&
+		was, is := record.Report(a, service), record.Report(b, service)
+		return was.GetState() == is.GetState() && was.GetCertificate() == is.GetCertificate() && record.Gone(a, service) == record.Gone(b, service) &&
 			proto.Equal(x.GetUnreadyTime(), y.GetUnreadyTime()) && proto.Equal(x.GetRestartTime(), y.GetRestartTime())
 	})
 }

@@ -45,10 +45,14 @@ const (
 	// ofNode. Only placement checks them: a member still starts the services of its pool.
 	Frozen
 
-	// These are checked only for nodes on which a service has failed.
+	// These are checked only for nodes on which a service or a check has failed.
 	FailsHere
 	FailedLately
-	// Last is the greatest code.
+	// MayNotSend means that receivers would refuse the node's mail. Released codes keep their
+	// values, so a new one belongs here.
+	MayNotSend
+	last = MayNotSend
+	// Last is the greatest code of release 0.2.0.
 	Last = FailedLately
 )
 
@@ -78,7 +82,7 @@ type condition struct {
 type selector = map[string]*v1.LabelValues
 
 // conditions has the condition of each code.
-var conditions = [Last + 1]condition{
+var conditions = [last + 1]condition{
 	NotListed: {
 		reason:  reasons.NodeNotListed,
 		applies: func(_ *Rules, a Ask) bool { return a.Pool != nil && a.Pool.Listed != nil },
@@ -170,6 +174,15 @@ var conditions = [Last + 1]condition{
 		args: func(r *Rules, a Ask, s *Service) []string {
 			until, _ := record.BackoffUntil(a.Node.Node, s.GetName(), r.now)
 			return []string{"until", reasons.Time(until)}
+		},
+	},
+	MayNotSend: {
+		reason: reasons.NodeMayNotSend,
+		ofService: func(r *Rules, a Ask, s *Service) bool {
+			return SendingBlocks(a.Node.Node, s.GetName(), r.domains) != nil
+		},
+		args: func(r *Rules, a Ask, s *Service) []string {
+			return []string{"fix", SendingBlocks(a.Node.Node, s.GetName(), r.domains).GetFix()}
 		},
 	},
 }

@@ -15,7 +15,10 @@
 // [Rules.Start].
 package eligible
 
-import v1 "roster/proto/roster/v1"
+import (
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
 
 // Ask is a question about one node. If Pool is set, it asks whether all services of the
 // pool may start there, as a member or as a stand-in for a whole member. Otherwise it
@@ -57,12 +60,21 @@ func (r *Rules) Now(a Ask) Code {
 }
 
 // Failed returns FailsHere if one of the services fails on the node now, FailedLately if
-// it is in retry backoff there, or Yes.
+// it is in retry backoff there, MayNotSend, or Yes.
 func (r *Rules) Failed(a Ask) Code {
 	if !a.Node.failed {
 		return Yes
 	}
-	return r.first(a, FailsHere, FailedLately)
+	return r.first(a, FailsHere, FailedLately, MayNotSend)
+}
+
+// SendingBlocks returns the failed check for which a service must not start on a node, or nil. It
+// never concerns a service that the node has.
+func SendingBlocks(n *v1.Node, service string, domains []string) *v1.SenderFault {
+	if fault := record.SenderRefused(n, domains); fault != nil && record.BeginsToSend(n, service) {
+		return fault
+	}
+	return nil
 }
 
 // OnNode returns the condition in a node's record that prevents all services from

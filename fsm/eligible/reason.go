@@ -29,7 +29,7 @@ func (r *Rules) Reasons(a Ask) []Reason {
 		}
 		all = append(all, reason)
 	}
-	for code := Yes + 1; code <= Last; code++ {
+	for code := Yes + 1; code <= last; code++ {
 		switch c := &conditions[code]; {
 		case code < Drained && !slices.Contains(a.lasting(), code):
 			continue
@@ -85,7 +85,7 @@ func missing(n *v1.Node, where selector) []string {
 
 // String returns the code as package reasons writes it, such as NODE_CORDONED.
 func (c Code) String() string {
-	if c > Last {
+	if c > last {
 		return "" // package placement defines further codes
 	}
 	return conditions[c].reason
@@ -105,7 +105,7 @@ func NodeReason(code Code, n *v1.Node) *v1.Reason {
 // The conditions that last longest come first. args are added to each reason.
 func Count(counts map[Code]int, args ...string) []*v1.Reason {
 	var all []*v1.Reason
-	for c := Yes + 1; c <= Last; c++ {
+	for c := Yes + 1; c <= last; c++ {
 		if n := counts[c]; n > 0 {
 			all = append(all, reasons.New(c.String(), append([]string{"count", reasons.Number(n)}, args...)...))
 		}

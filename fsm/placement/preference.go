@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/fsm/record"
 	"roster/fsm/solver"
 	"roster/proto/reasons"
 )
@@ -144,9 +145,11 @@ func isNewWhileSlotsAreLost(x *choice, i, k int) int64 {
 	return 1 << (2 * max(5-o.level, 0))
 }
 
-// isBlocked reports whether a node is drained, cordoned or not up. Some of these nodes
-// can get slots that need no start, but other nodes are preferred.
-func isBlocked(n *nodeFacts) bool { return eligible.OperatorOrStateBlocks(n.Node) != eligible.Yes }
+// isBlocked reports whether a node is drained, cordoned or not up, or has an expired certificate.
+// Some of these nodes can get slots, but other nodes are preferred.
+func isBlocked(n *nodeFacts) bool {
+	return eligible.OperatorOrStateBlocks(n.Node) != eligible.Yes || slices.ContainsFunc(n.GetReports(), record.CertificateRefused)
+}
 
 // isNew returns 1 if node i has no slot in pool k, unless other slots give it all services.
 func isNew(x *choice, i, k int) int64 { return oneIf(!x.openings[k].hasSlot[i] && !x.givesAll(i, k)) }

@@ -11,7 +11,7 @@ import (
 // slots that nodes have now.
 const (
 	// The node has failed for replace_after, so another node may get its slot in the pool.
-	slotLost = eligible.Last + 1 + iota
+	slotLost eligible.Code = 100 + iota
 	// The node must first give up the slot that it has.
 	leavesFirst
 	// The node could join, but slots are open or lost, and the node is planned for

@@ -131,6 +131,14 @@ func (s *standIns) idle(k int, failing []standIn) []int {
 			idle = append(idle, i)
 		}
 	}
+	// A last choice is left to the floors, which also consider the nodes of other pools.
+	isLast := func(i int) bool { return s.isLastChoice(i, s.pools[k].services) }
+	isBetter := func(i int) bool {
+		return !isLast(i) && s.rules.Start(s.standsInFor(i, s.pools[k].services[0])) == eligible.Yes
+	}
+	if slices.ContainsFunc(idle, isLast) && slices.ContainsFunc(indexes(len(s.nodes)), isBetter) {
+		return slices.DeleteFunc(idle, isLast)
+	}
 	return idle
 }
 

@@ -26,6 +26,11 @@ func Fails(r *v1.ServiceReport) bool {
 // FailsOrDrainsSick is like Fails, and also holds for a service whose check fails while it drains.
 func FailsOrDrainsSick(r *v1.ServiceReport) bool { return Fails(r) || r.GetCheckFailed() }
 
+// MayLoseClients reports whether the other nodes decide if a service gets clients.
+func MayLoseClients(r *v1.ServiceReport) bool {
+	return FailsOrDrainsSick(r) || Serves(r) && CertificateRefused(r)
+}
+
 // checkFailedSince returns when the check first failed, by the leader's clock.
 func checkFailedSince(a *v1.Assignment) time.Time {
 	if a.GetUnreadyTime() != nil {

@@ -57,6 +57,18 @@ func Queues(n *v1.Node, now time.Time) (all []*v1.Reason) {
 	return all
 }
 
+// GrowingQueues names the queues of a node whose deferred messages keep growing, with their main error.
+func GrowingQueues(n *v1.Node) (all []*v1.Reason) {
+	for _, d := range n.GetDaemons() {
+		if q := d.GetQueue(); q.GetGrows() {
+			r := reasons.New(reasons.QueueGrows, "node", n.GetId(), "daemon", d.GetName(), "deferred", reasons.Number(q.GetDeferred()))
+			destinations := queueLeft(q, time.Time{}, nil).GetDetails()
+			all = append(all, reasons.With(r, destinations[:min(1, len(destinations))]...))
+		}
+	}
+	return all
+}
+
 // QueueStays says why messages cannot move from a node.
 func QueueStays(n *v1.Node, stays []*v1.QueueStay) (all []*v1.Reason) {
 	for _, s := range stays {

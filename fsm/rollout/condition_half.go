@@ -8,9 +8,9 @@ import (
 )
 
 // keepsHalf refuses a change that takes a ready service away while that would send clients to sick
-// nodes. The change waits until those are repaired or drained.
+// nodes, or to expired certificates. The change waits until those are repaired or drained.
 func keepsHalf(w *wave) rule[change] {
-	if w.Restraints.AllowBelowFloor || !slices.ContainsFunc(w.tasks, func(t *task) bool { return record.Fails(t.report) }) {
+	if w.Restraints.AllowBelowFloor || !slices.ContainsFunc(w.tasks, func(t *task) bool { return record.MayLoseClients(t.report) }) {
 		return rule[change]{}
 	}
 	half := traffic.CountHalf(w.Nodes)

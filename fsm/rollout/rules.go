@@ -11,6 +11,7 @@ var conditions = []func(*wave) rule[change]{
 	stateless(notHeard),
 	stateless(openSessions),
 	recentReturn,
+	mayNotSend,
 	stateless(belowFloor),
 	noReplacement,
 	stateless(heldRepair),

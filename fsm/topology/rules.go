@@ -41,6 +41,7 @@ const (
 	rulePartOnce    = "T408"
 	ruleDrainIdle   = "T409"
 	ruleIdleService = "T410"
+	ruleDomains     = "T411"
 
 	ruleShare        = "T501"
 	ruleDownAfter    = "T502"

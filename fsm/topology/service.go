@@ -69,8 +69,29 @@ func (f *findings) service(s *v1.Service, at path) {
 	} else {
 		f.duration(ruleDrainIdle, at.To("drain_idle"), "drain_idle", s.GetDrainIdle(), minDrain, maxDrain)
 	}
+	f.domains(s, at.To("domains"))
 	f.labels(s.GetRequires(), at.To("requires"))
 	f.parts(s, at.To("floors"))
+}
+
+// maxDomains bounds the DNS queries of each agent.
+const maxDomains = 100
+
+func (f *findings) domains(s *v1.Service, at path) {
+	if len(s.GetDomains()) > 0 && s.GetName() != "smtp-outbound" {
+		f.AddKey(ruleDomains, at, s.GetName()+" cannot have domains", "move them to an entry with `name: smtp-outbound`")
+		return
+	}
+	if f.tooMany(len(s.GetDomains()), maxDomains, "domains", at) {
+		return
+	}
+	seen := map[string]bool{}
+	for i, domain := range s.GetDomains() {
+		if f.check(ruleDomains, at.Item(i), domain, naming.Domain) && seen[naming.Absolute(domain)] {
+			f.Add(ruleDomains, at.Item(i), fmt.Sprintf("the domain %s is repeated", domain), "keep one of them")
+		}
+		seen[naming.Absolute(domain)] = true
+	}
 }
 
 // parts checks the entries under a service's `floors`. Each entry is for a part of the

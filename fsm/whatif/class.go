@@ -42,6 +42,7 @@ type rules struct {
 	wheres    []map[string]*v1.LabelValues
 	lists     []func(*v1.Node) bool // each reports whether a node is in one `nodes` or `exclude` of a pool
 	scopes    []string              // scopes of freezes
+	domains   []string              // those of smtp-outbound
 	policy    *v1.Policy
 	now       time.Time
 	preferred map[string]string // by node id: the pools that the node returns to after an abort
@@ -50,7 +51,7 @@ type rules struct {
 
 func (c *Cluster) rules() *rules {
 	r := &rules{labels: slices.Clone(eligible.BuiltinLabels), policy: c.Topology.GetPolicy(), now: c.Now, preferred: map[string]string{}}
-	r.servers = serversByNode(floor.FindShared(c.Nodes))
+	r.servers, r.domains = serversByNode(floor.FindShared(c.Nodes)), record.SenderDomains(c.Topology)
 	for _, p := range c.Topology.GetPools() {
 		for _, key := range p.GetSpread() {
 			// Ids are unique, so spreading over them has no effect.
@@ -130,8 +131,21 @@ func (r *rules) key(n *v1.Node) string {
 	for _, t := range n.GetBackoffs() {
 		write(t.GetService(), t.GetFailures(), t.GetLastFailureTime().AsTime().UnixNano())
 	}
+	r.identity(&b, n)
 	r.set(&b, n)
 	return b.String()
+}
+
+// identity writes to b whether clients and receivers accept a node.
+func (r *rules) identity(b *strings.Builder, n *v1.Node) {
+	for _, report := range n.GetReports() {
+		if is := report.GetCertificate(); is != v1.Validity_VALIDITY_UNSPECIFIED {
+			fmt.Fprint(b, "\x02", report.GetService(), is.Refused())
+		}
+	}
+	if len(r.domains) > 0 {
+		fmt.Fprint(b, record.SenderRefused(n, r.domains) != nil, record.SenderUnknown(n, r.domains), record.SenderUnchecked(n, r.domains))
+	}
 }
 
 // set writes a node's assignments and their states to b.

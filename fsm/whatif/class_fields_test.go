@@ -24,7 +24,7 @@ var alike = map[protoreflect.Name][]protoreflect.Name{
 		"process", "address", "second_agent", "renamed_to", "trust", "boot_id",
 	},
 	"NodeClaims":    {"region", "zone", "labels", "capacity", "mode", "balancer_address"},
-	"ServiceClaim":  {"local_queue", "task", "endpoints", "driver"},
+	"ServiceClaim":  {"local_queue", "task", "user_proxy", "endpoints", "driver"},
 	"NodeSettings":  {"region", "zone", "labels", "capacity", "cordon_reason", "activated"},
 	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason", "maintenance", "stop_daemons"},
 	"SetVersion":    {"epoch", "generation"},
@@ -39,7 +39,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		Id: "node-1", Instance: "i", Region: "a", Zone: "a1", Labels: labels, Capacity: 100, Mode: v1.AgentMode_AGENT_MODE_ACT,
 		State: v1.NodeState_NODE_STATE_SUSPECT, StateChangeTime: at, ReturnTime: at, Flaps: 1, RegisterTime: at,
 		Claims: &v1.NodeClaims{Region: "a", Zone: "a1", Labels: labels, Capacity: 100, Mode: v1.AgentMode_AGENT_MODE_ACT, BalancerAddress: ":1", Services: []*v1.ServiceClaim{{
-			Name: "imap", ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Daemon: "d", Storage: "local", LocalQueue: true, AlwaysOn: true, Task: true,
+			Name: "imap", ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Daemon: "d", Storage: "local", LocalQueue: true, AlwaysOn: true, Task: true, UserProxy: true,
 			Endpoints: []*v1.Endpoint{{}}, Driver: "exec", NeverStop: true,
 		}}},
 		Settings: &v1.NodeSettings{
@@ -54,6 +54,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		Reports: []*v1.ServiceReport{{
 			Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, ChangeTime: stamp(-24 * time.Hour), Sessions: proto.Uint32(1), Detail: "busy", Pid: 1,
 			QueuedMessages: proto.Uint32(1), RetryTime: at, CheckFailed: true, Notices: []*v1.Notice{{}}, RefusesClients: true, PortClosed: true, DaemonStopped: true, Gone: true, Unplaced: true, Standby: true,
+			Certificate: v1.Validity_VALIDITY_EXPIRED,
 		}},
 		Backoffs:   []*v1.Backoff{{Service: "imap", Failures: 1, LastFailureTime: at, Reason: why}},
 		Generation: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,

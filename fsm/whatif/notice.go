@@ -9,6 +9,7 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/background"
+	traits "roster/internal/service"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -17,7 +18,8 @@ import (
 // notices returns what an operator should know about a plan but need not consent
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
-	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.withoutDrainIdle(effective))
+	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.withoutDrainIdle(effective),
+		c.senders(effective, target), record.MixedUsers(c.Nodes))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
 			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", unregistered, c.Nodes))
@@ -38,6 +40,26 @@ func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (not
 	if effective != c.Topology {
 		for _, service := range c.Removes(effective) {
 			notices = append(notices, reasons.New(reasons.ServiceEnds, "service", service))
+		}
+	}
+	return notices
+}
+
+// senders returns the failed checks of senders. Without `domains`, it warns if a node without a slot
+// could begin to send.
+func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
+	out := slice.Find(effective.GetServices(), (*v1.Service).GetName, traits.Outbound)
+	if len(out.GetDomains()) > 0 {
+		refused := slice.Filter(c.Nodes, func(n *v1.Node) bool { return record.SenderRefused(n, out.GetDomains()) != nil })
+		if len(refused) > 0 {
+			notices = append(notices, reasons.New(reasons.NodeMayNotSend, "nodes", reasons.List(slice.Map(refused, (*v1.Node).GetId))))
+		}
+	} else if out != nil && len(out.GetRequires()) == 0 {
+		slots := target.Wanted(effective)
+		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool {
+			return slots[n.GetId()][traits.Outbound] == "" && record.Claim(n, traits.Outbound) != nil && record.Sender(n).GetRelayHost() == ""
+		}) {
+			notices = append(notices, reasons.New(reasons.SendingMayMove))
 		}
 	}
 	return notices

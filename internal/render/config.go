@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"roster/internal/service"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -90,6 +92,9 @@ func newConfig(in *v1.Traffic, o Options, can abilities) (*Config, error) {
 			continue
 		}
 		c.addBackends(from, o, can)
+		if from.GetMixesUsers() {
+			c.note(MixesUsers, "%s", reasons.Text(reasons.New(reasons.UsersMixed, "store", strconv.QuoteToASCII(from.GetStore()))))
+		}
 	}
 	o.noGuess = o.noGuess && !can.own // a template may use no port at all
 	if err := c.addListeners(o); err != nil {

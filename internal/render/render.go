@@ -85,6 +85,8 @@ const (
 	NotPublished
 	// NoAddress means that the name of a node has no address.
 	NoAddress
+	// MixesUsers means that balancing corrupts the mailboxes of a Dovecot.
+	MixesUsers
 )
 
 // Format makes a file from the backends of a cluster.

@@ -5,6 +5,9 @@
 // their results must not change under a released schema.
 package service
 
+// Outbound is the service that sends mail to other servers.
+const Outbound = "smtp-outbound"
+
 // Traits describes one service.
 type Traits struct {
 	// Known is false for an operator's own service.

@@ -64,7 +64,7 @@ func TestEveryCallHasTheArgumentsOfItsText(t *testing.T) {
 
 func comparesCodes(call *ast.CallExpr) bool {
 	callee, isSelector := call.Fun.(*ast.SelectorExpr)
-	return slices.Contains([]string{"is", "Is", "hasDetail", "Find", "Contains", "Only"}, lastName(call.Fun)) || isSelector && lastName(callee.X) == "problem"
+	return slices.Contains([]string{"is", "Is", "hasDetail", "Find", "Contains", "Only", "Says", "HasPrefix"}, lastName(call.Fun)) || isSelector && lastName(callee.X) == "problem"
 }
 
 // absent returns the arguments that the text of a code needs, and that are not given.

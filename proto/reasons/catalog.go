@@ -26,6 +26,7 @@ var catalogs = []map[string]string{
 	rendererTexts,
 	figureTexts,
 	daemonTexts,
+	identityTexts,
 	scaleTexts,
 	refusalTexts,
 	partTexts,

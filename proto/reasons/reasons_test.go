@@ -47,6 +47,9 @@ var samples = map[string]string{
 
 	"granted": "mail-3",
 
+	"validity": "expired", "file": "/etc/ssl/mail.pem", "MAIL_CERTIFICATE_NAME names": "imap.cluster.example.org", "SENDER_FAULT check": "ptr",
+	"SENDER_FAULT address": "192.0.2.7", "SENDER_UNCHECKED service": "smtp-outbound", "fix": "create the record `7.2.0.192.in-addr.arpa. PTR mail-3.example.org.`",
+
 	"INVALID_VALUE key": "zone", "INVALID_VALUE value": `"z1 "`,
 	"also": "smtp-outbound", "store": "files-b", "stores": "files-a", "placed": "true", "ALSO_SENDS service": "smtp-outbound", "ALWAYS_ON_NEEDS_FLOOR service": "smtp-outbound",
 	"OTHER_NODE_FIRST by": "capacity", "SERVICE_ON_NODE state": "serving", "REVERT_LATE_START timeout": "1m",

@@ -117,10 +117,11 @@ var statusTexts = map[string]string{
 	LeaderChanges:        `leadership changed {{.changes}} times in {{.duration}}{{with .slowest}}, and another member took up to {{.}} to answer{{end}}; members on busy hosts answer late`,
 	FloorBroken:          `{{.service}} is ready on {{plural .ready "node"}}, below its floor of {{.floor}}`,
 	FloorNotReached:      `{{.service}} is ready on {{plural .ready "node"}}, and has not reached its floor of {{.floor}} yet`,
-	GetsNoClients:        `{{.node}} gets no {{.service}} clients, because its {{if .check}}check{{else}}probe{{end}} fails{{if not .gone}} and enough other nodes are ready{{end}}`,
-	OddCapacity:          `{{.node}} has a capacity of {{.capacity}}, where {{.usual}} is usual; its weight counts it as {{.counted}}; correct ` + "`capacity`" + ` if it is wrong`,
-	OddProxy:             `{{.service}} on {{.node}} {{if .needs}}takes a{{else}}takes no{{end}} PROXY header, unlike the other nodes, and nginx can use only one kind; use the same ` + "`proxy_protocol`" + ` on all nodes`,
-	MoreLikeThis:         `{{.more}} more like this`,
+	GetsNoClients: `{{.node}} gets no {{.service}} clients, because ` +
+		`{{if .certificate}}other nodes have a valid certificate{{else}}its {{if .check}}check{{else}}probe{{end}} fails{{if not .gone}} and enough other nodes are ready{{end}}{{end}}`,
+	OddCapacity:  `{{.node}} has a capacity of {{.capacity}}, where {{.usual}} is usual; its weight counts it as {{.counted}}; correct ` + "`capacity`" + ` if it is wrong`,
+	OddProxy:     `{{.service}} on {{.node}} {{if .needs}}takes a{{else}}takes no{{end}} PROXY header, unlike the other nodes, and nginx can use only one kind; use the same ` + "`proxy_protocol`" + ` on all nodes`,
+	MoreLikeThis: `{{.more}} more like this`,
 
 	CanaryReverted: `the canary of revision {{.revision}} failed{{with .details}} ({{join . "; "}}){{end}}; the topology of revision {{.restored}} is in force again, as revision {{.current}}`,
 	StandInServes: `{{.node}} {{if .starting}}has been starting{{else}}has served{{end}} {{list .services}} ` +

@@ -87,6 +87,13 @@ groups:
         annotations:
           summary: a certificate ends soon
           description: After its end, its owner cannot connect. `roster status` names it and says what to do.
+      - alert: RosterMailCertificate
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_mail_certificate_warnings) > 0
+        for: 5m
+        labels: {severity: ticket, state: ok}
+        annotations:
+          summary: a mail server's certificate needs a renewal or a reload
+          description: Clients fail once it has expired. `roster status` names the node, the file and the time.
       - alert: RosterPlanWaits
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_plans_pending and on(job, instance) roster_leads == 1) > 0
         for: 5m

@@ -121,7 +121,7 @@ func (e *Endpoints) WatchEndpoints(r *v1.WatchEndpointsRequest, stream v1.Endpoi
 	})
 }
 
-// doubtfulNodes follows the sick and silent services for one watch. Whether they get clients
+// doubtfulNodes follows the sick, silent and expired services for one watch. Whether they get clients
 // depends on other nodes, so it can change while their own records stay the same.
 type doubtfulNodes struct {
 	source *backends.Source
@@ -140,7 +140,8 @@ func (d *doubtfulNodes) changed(state *fsm.State) (nodes []*v1.Node) {
 	for _, n := range state.Nodes() {
 		differs := false
 		for _, a := range n.GetAssignments() {
-			if verdict := record.Verdict(n, a.GetService()); verdict == v1.Verdict_VERDICT_SICK || verdict == v1.Verdict_VERDICT_SILENT {
+			verdict := record.Verdict(n, a.GetService())
+			if verdict == v1.Verdict_VERDICT_SICK || verdict == v1.Verdict_VERDICT_SILENT || record.CertificateRefused(record.Report(n, a.GetService())) {
 				key := [2]string{n.GetId(), a.GetService()}
 				d.told[key] = d.rule.GetsClients(n, a.GetService())
 				was, known := told[key]

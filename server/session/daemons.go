@@ -8,6 +8,9 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
+	"roster/internal/service"
+	"roster/internal/slice"
+	"roster/internal/zone"
 	"roster/proto/readable"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -45,7 +48,7 @@ func daemonsDiffer(node *v1.Node, beat *v1.Heartbeat) (most difference) {
 		case !proto.Equal(known, rest):
 			return diffState
 		case proto.Equal(known.GetQueue(), r.GetQueue()):
-		case countsOf(known.GetQueue()) != countsOf(r.GetQueue()):
+		case countsOf(known.GetQueue()) != countsOf(r.GetQueue()), known.GetQueue().GetGrows() != r.GetQueue().GetGrows():
 			return diffState // the agent limits how often it lists the queue
 		case drains:
 			most = max(most, diffTexts)
@@ -86,4 +89,32 @@ func storeAnswers(all *common, node *v1.Node) (answers []*v1.StoreAnswer) {
 // answersChanged reports whether a daemon waits for an answer that the last acknowledgement lacks.
 func answersChanged(all *common, node *v1.Node, acked *v1.HeartbeatAck) bool {
 	return !slices.EqualFunc(storeAnswers(all, node), acked.GetStoreAnswers(), func(a, b *v1.StoreAnswer) bool { return proto.Equal(a, b) })
+}
+
+// addIdentity adds what an agent needs for the checks of a sender, and for the reload of a certificate.
+func addIdentity(ack *v1.HeartbeatAck, all *common, node *v1.Node) {
+	if t := all.state.Effective(); record.Claim(node, service.Outbound) != nil {
+		if ack.SenderDomains = record.SenderDomains(t); len(ack.GetSenderDomains()) > 0 && t.GetDns() != nil {
+			ack.SpfInclude = zone.SPFName(t.GetDns())
+		}
+	}
+	for _, d := range node.GetDaemons() {
+		if d.GetStoreUse() != nil && len(d.GetCertificates()) > 0 {
+			harmed := all.badFiles()[d.GetStoreUse().GetStore()]
+			ack.ReloadHarms = append(ack.ReloadHarms, slice.Filter(harmed[:min(len(harmed), 5)], func(id string) bool { return id != node.GetId() })...)
+		}
+	}
+}
+
+// badFiles returns, by store, the nodes whose running Stalwart could not load its certificate.
+func badFiles(nodes []*v1.Node) map[string][]string {
+	all := map[string][]string{}
+	for _, n := range slice.Filter(nodes, record.Live) {
+		for _, d := range n.GetDaemons() {
+			if use := d.GetStoreUse(); use != nil && d.GetRunning() && record.CannotLoadCertificate(d) {
+				all[use.GetStore()] = append(all[use.GetStore()], n.GetId())
+			}
+		}
+	}
+	return all
 }

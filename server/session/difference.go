@@ -44,10 +44,7 @@ func (n difference) every() int {
 func compare(known, r *v1.ServiceReport) difference {
 	same := func(a, b *uint32) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
 	switch {
-	case known == nil, known.GetState() != r.GetState(), known.GetPid() != r.GetPid(), known.GetCheckFailed() != r.GetCheckFailed(),
-		known.GetPortClosed() != r.GetPortClosed(), known.GetGone() != r.GetGone(), known.GetDaemonStopped() != r.GetDaemonStopped(),
-		known.GetStandby() != r.GetStandby(),
-		known.GetRefusesClients() != r.GetRefusesClients(), !slices.EqualFunc(known.GetNotices(), r.GetNotices(), record.SameNotice):
+	case known == nil, !known.SameState(r), !slices.EqualFunc(known.GetNotices(), r.GetNotices(), record.SameNotice):
 		return diffState
 	case same(known.Sessions, r.Sessions) && same(known.QueuedMessages, r.QueuedMessages):
 		return diffNone

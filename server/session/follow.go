@@ -111,6 +111,7 @@ type common struct {
 	storeUsers  func() record.StoreUsers
 	taskHolders func() record.TaskHolders
 	pushSenders func() []*v1.Node
+	badFiles    func() map[string][]string
 }
 
 // commonNow returns the common part of the newest state.
@@ -123,6 +124,7 @@ func (h *Hub) commonNow() *common {
 	next.storeUsers = sync.OnceValue(func() record.StoreUsers { return record.UsersOfStores(state.Nodes()) })
 	next.taskHolders = sync.OnceValue(func() record.TaskHolders { return record.HoldersOfTasks(state.Nodes()) })
 	next.pushSenders = sync.OnceValue(func() []*v1.Node { return record.PushSenders(state.Nodes()) })
+	next.badFiles = sync.OnceValue(func() map[string][]string { return badFiles(state.Nodes()) })
 	if last != nil && last.authorities == next.authorities {
 		next.trust = last.trust
 	} else {

@@ -119,6 +119,7 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, node),
 		QueueMove: record.RunningQueueMove(node), QueueTarget: queueTarget(all.state, node), QueueSources: c.hub.queueSources(all.state, node),
 	}
+	addIdentity(c.acked, all, node)
 	for _, a := range node.GetAssignments() {
 		if weight := rule.Weight(node, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {
 			c.acked.Weights[a.GetService()] = weight
@@ -134,7 +135,7 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 // refusedServices returns the services for which a node must refuse new clients now. A member without
 // a leader may have an old state, so it confirms no failure.
 func (h *Hub) refusedServices(state *fsm.State, n *v1.Node) []*v1.RefusedService {
-	if !slices.ContainsFunc(n.GetReports(), record.FailsOrDrainsSick) || !h.cfg.HasLeader() {
+	if !slices.ContainsFunc(n.GetReports(), record.MayLoseClients) || !h.cfg.HasLeader() {
 		return nil
 	}
 	return h.cfg.Backends.Recent(state).Refused(n, state.Later(h.cfg.Clock()))

@@ -29,6 +29,9 @@ func sanitize(m *v1.SessionRequest) error {
 				n.Code, n.Text = readable.Line(n.GetCode(), maxCode), readable.Line(n.GetText(), fsm.MaxText)
 			}
 		}
+		if proto.Size(m) > fsm.MaxClaims { // a certificate with many names must not end the session
+			dropNames(beat)
+		}
 	}
 	if hello := m.GetHello(); hello != nil {
 		hello.Version = readable.Line(hello.GetVersion(), fsm.MaxText)
@@ -38,6 +41,14 @@ func sanitize(m *v1.SessionRequest) error {
 			"the agent sent a message of %d bytes; at most %d: configure fewer labels, services or endpoints on this node", size, fsm.MaxClaims)
 	}
 	return nil
+}
+
+func dropNames(beat *v1.Heartbeat) {
+	for _, d := range beat.GetDaemons() {
+		for _, c := range d.GetCertificates() {
+			c.Names = nil
+		}
+	}
 }
 
 // complete reports whether a heartbeat has a state for every service. An agent that has

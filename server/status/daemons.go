@@ -102,6 +102,7 @@ func (t *sentenceWriter) addQueues() {
 			all = append(all, awaited...)
 		} else {
 			all = append(all, record.UnconfirmedMessages(n)...) // they wait for an operator, also without a drain
+			all = append(all, record.GrowingQueues(n)...)
 		}
 		if m := record.RunningQueueMove(n); m != nil {
 			all = append(all, reasons.With(reasons.New(reasons.QueueMoving, "node", n.GetId(), "to", m.GetTo(),

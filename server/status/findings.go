@@ -24,10 +24,11 @@ type findings struct {
 	seriesConflicts []*v1.Reason
 	mixesSeries     bool
 	// push and pushFails are the result of pushProblems.
-	push      []*v1.Reason
-	pushFails bool
-	renderers []*v1.Reason
-	traffic   *whatif.Traffic
+	push       []*v1.Reason
+	pushFails  bool
+	renderers  []*v1.Reason
+	acceptance acceptance
+	traffic    *whatif.Traffic
 	// pools maps each pool to its services.
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.
@@ -125,6 +126,8 @@ func leftToOperator(r *v1.Reason) bool {
 // service is not ready, a node is down, or the rollout is paused.
 func (f *findings) alreadyReported(r *v1.Reason) bool {
 	switch r.GetCode() {
+	case reasons.SenderFault:
+		return true
 	case reasons.ChangesWaitForNode:
 		return r.GetArgs()["state"] == "down"
 	case reasons.StartsPending, reasons.DrainsPending:

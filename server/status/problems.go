@@ -48,6 +48,7 @@ func (t *sentenceWriter) addProblems() {
 	addEach(t, t.f.failing, t.failureReason)
 	t.addRepairWait()
 	t.addTraffic()
+	t.add(t.f.acceptance.sentences...)
 	addEach(t, t.f.notices, record.Notice.Reason)
 	addEach(t, t.f.push, itself)
 	addEach(t, t.f.renderers, itself)

@@ -65,6 +65,8 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
 	found.seriesConflicts, found.mixesSeries = seriesConflicts(nodes)
+	found.acceptance = acceptanceOf(nodes, found.traffic)
+	s.MailCertificateWarnings = found.acceptance.warned
 	found.push, found.pushFails = pushProblems(nodes)
 	found.dnsFaults, found.dnsWarnings = c.dnsProblems(in.State)
 	found.dnsFaults, found.dnsWarnings = slices.Concat(found.dnsFaults, in.SecondaryFaults), slices.Concat(found.dnsWarnings, in.SecondaryWarnings)
@@ -120,7 +122,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 // faulty reports whether the cluster is degraded by something that planned work does not excuse.
 func faulty(s *v1.Status, in Input, f findings) bool {
 	return f.impossible != nil || len(f.failing) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 || len(f.renderers) > 0 ||
-		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 ||
+		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 || f.acceptance.fail ||
 		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || f.pushFails || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
 }
 

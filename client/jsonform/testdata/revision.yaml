@@ -44,6 +44,7 @@ topology:
       drain_timeout: 1h30m
       requires: {}
       drain_idle: null
+      domains: []
   policy:
     max_moving: 25%
     down_after: 1s500ms

@@ -108,3 +108,4 @@ dns_serial: null
 expiring_certificates: []
 maintenance: null
 planned_work: false
+mail_certificate_warnings: 0

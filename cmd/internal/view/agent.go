@@ -43,6 +43,13 @@ func AgentCheck(look Look, c *filev1.AgentCheck, mode v1.AgentMode) string {
 			}
 		}
 		out.WriteString("\n" + t.String())
+		t = certificateTable(look, &v1.DaemonReport{Name: d.GetName(), Certificates: d.GetCertificates()})
+		t.Indent = "  "
+		section(&out, t)
+		if d.GetSender() != nil {
+			out.WriteString("\n")
+			look.sentences(&out, "  ", []string{"It would send " + sending(d.GetSender()) + "."})
+		}
 		if len(d.GetFaults()) > 0 {
 			out.WriteString("\n  " + look.Paint.Bad("What is wrong:") + "\n")
 			look.sentences(&out, "  ", d.GetFaults())

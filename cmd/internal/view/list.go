@@ -56,7 +56,7 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 		if verdict := endpoint.GetVerdict(); verdict == v1.Verdict_VERDICT_SICK || verdict == v1.Verdict_VERDICT_GONE {
 			state += ", " + word.Of(verdict)
 		} else if verdict == v1.Verdict_VERDICT_READY && !endpoint.GetGetsClients() {
-			state += ", in no pool"
+			state += ", gets no clients"
 		}
 		if endpoint.GetGetsClients() && endpoint.GetState() != v1.EndpointState_ENDPOINT_STATE_READY {
 			state += ", gets clients"

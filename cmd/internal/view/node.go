@@ -81,6 +81,7 @@ func Node(look Look, node *v1.Node) string {
 
 	section(&out, nodeServiceTable(look, node))
 	section(&out, daemonTable(look, node))
+	section(&out, certificateTable(look, node.GetDaemons()...))
 	section(&out, backoffTable(look, node))
 
 	rest := look.table("", "") // without a header
@@ -92,6 +93,9 @@ func Node(look Look, node *v1.Node) string {
 	}
 	if members := node.GetHostMembers(); len(members) > 0 {
 		rest.Row("member on its host", word.List(members))
+	}
+	if s := record.Sender(node); s != nil {
+		rest.Row("would send", sending(s))
 	}
 	rest.Row("registered", word.Time(node.GetRegisterTime()))
 	section(&out, rest)
@@ -137,7 +141,8 @@ func nodeSentences(node *v1.Node, settings *v1.NodeSettings) (all []string) {
 	for _, n := range record.Notices(node) {
 		say("%s", reasons.Text(n.Reason()))
 	}
-	all = append(all, reasons.Texts(record.Queues(node, time.Now()))...)
+	faults := slice.Map(record.Sender(node).GetFaults(), func(f *v1.SenderFault) *v1.Reason { return reasons.OfSenderFault(f, node.GetId()) })
+	all = append(all, reasons.Texts(slices.Concat(record.CertificateProblems(node), faults, record.Queues(node, time.Now())))...)
 	if record.RunningQueueMove(node) != nil {
 		all = append(all, QueueMoveLines(node)...)
 	}

@@ -27,9 +27,14 @@ func (r *Rule) Answer() *v1.Traffic {
 			b := &v1.Backend{Name: named.name, Aliases: named.aliases, Service: service, Store: named.store}
 			for _, n := range nodes[named.group] {
 				b.Servers = append(b.Servers, r.server(n, service))
+				b.MixesUsers = b.GetMixesUsers() || record.MixesUsers(n, service)
 			}
 			answer.Backends = append(answer.Backends, b)
 		}
+	}
+	if len(record.SenderDomains(r.Topology)) > 0 {
+		// Nodes that fail their checks are listed too, since they pass SPF only then.
+		answer.SenderAddresses = slices.Compact(slices.Sorted(slices.Values(slices.Concat(slice.Map(r.Nodes, record.SenderAddresses)...))))
 	}
 	return answer
 }

@@ -47,6 +47,18 @@ type health struct {
 	// lost counts the nodes that were ready and are not now. A start that never worked is not
 	// among them, and neither is a restart that Roster has ordered.
 	lost uint32
+	// valid and expired count the ready nodes whose certificates clients accept and refuse.
+	valid, expired uint32
+}
+
+// countReady adds 1 or subtracts 1 for a ready service.
+func (h *health) countReady(r *v1.ServiceReport, by int32) {
+	h.ready += uint32(by)
+	if r.GetCertificate().Accepted() {
+		h.valid += uint32(by)
+	} else if r.GetCertificate().Refused() {
+		h.expired += uint32(by)
+	}
 }
 
 // holds reports whether at least half of the nodes are ready. With fewer, sick nodes take clients,
@@ -69,7 +81,7 @@ func CountHalf(nodes []*v1.Node) Half {
 		g, verdict := groupOf(n, a.GetService()), record.Verdict(n, a.GetService())
 		h := all[g]
 		if verdict == v1.Verdict_VERDICT_READY {
-			h.ready++
+			h.countReady(record.Report(n, a.GetService()), 1)
 		} else if a.GetUnreadyTime() != nil && !restarts(n, a) {
 			h.lost++
 		}
@@ -91,9 +103,12 @@ func restarts(n *v1.Node, a *v1.Assignment) bool {
 }
 
 // Needs returns why planned work must leave a ready service on a node, or nil. Without that node,
-// sick nodes would get clients, or more of them.
+// sick nodes or expired certificates would get clients, or more of them.
 func (all Half) Needs(n *v1.Node, service string) *v1.Reason {
 	h := all[groupOf(n, service)]
+	if h.valid == 1 && h.expired > 0 && record.Report(n, service).GetCertificate().Accepted() {
+		return reasons.New(reasons.LastValidCertificate, "service", service, "node", n.GetId())
+	}
 	if h.sick == 0 || (health{ready: h.ready - 1, lost: h.lost}).holds() {
 		return nil
 	}
@@ -104,6 +119,6 @@ func (all Half) Needs(n *v1.Node, service string) *v1.Reason {
 func (all Half) Take(n *v1.Node, service string) {
 	g := groupOf(n, service)
 	h := all[g]
-	h.ready--
+	h.countReady(record.Report(n, service), -1)
 	all[g] = h
 }

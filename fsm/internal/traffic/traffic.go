@@ -45,6 +45,8 @@ func (r *Rule) GetsClients(n *v1.Node, service string) bool {
 	switch verdict := record.Verdict(n, service); {
 	case record.Unplaced(n, service):
 		return false
+	case record.CertificateRefused(record.Report(n, service)) && h.valid > 0 && !r.keepsClients(n, service):
+		return false
 	case verdict == v1.Verdict_VERDICT_SICK:
 		return !h.closes(n, service) || r.keepsClients(n, service)
 	case verdict == v1.Verdict_VERDICT_SILENT:
@@ -77,8 +79,8 @@ func (r *Rule) Refused(n *v1.Node, now time.Time) (all []*v1.RefusedService) {
 		if a.GetWanted() == v1.Wanted_WANTED_DRAINING { // its sessions must not wait for drain_timeout
 			since, closes = a.GetChangeTime(), h.holds()
 		}
-		if record.FailsOrDrainsSick(record.Report(n, service)) && !r.GetsClients(n, service) {
-			lasts := since != nil && now.Sub(since.AsTime()) >= downAfter
+		if report := record.Report(n, service); record.MayLoseClients(report) && !r.GetsClients(n, service) {
+			lasts := record.FailsOrDrainsSick(report) && since != nil && now.Sub(since.AsTime()) >= downAfter
 			all = append(all, &v1.RefusedService{Service: service, EndSessions: lasts && closes && !r.keepsClients(n, service)})
 		}
 	}

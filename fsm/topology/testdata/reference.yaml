@@ -52,6 +52,7 @@ services:
   - name: smtp-outbound
     drain_timeout: 1h30m
     requires: {egress: "yes"}     # labels that any node serving it must have
+    domains: [example.org]        # a node begins to send only with PTR and SPF
   - name: reports                 # no defaults of its own: drain_timeout is 5m
 
 policy:

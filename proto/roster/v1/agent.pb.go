@@ -819,7 +819,10 @@ type HeartbeatAck struct {
 	// The `domains` of smtp-outbound, if the node can run that service.
 	SenderDomains []string `protobuf:"bytes,75,rep,name=sender_domains,json=senderDomains,proto3" json:"sender_domains,omitempty"`
 	// With sender_domains and `dns`: the name that their SPF records can include.
-	SpfInclude    string `protobuf:"bytes,76,opt,name=spf_include,json=spfInclude,proto3" json:"spf_include,omitempty"`
+	SpfInclude string `protobuf:"bytes,76,opt,name=spf_include,json=spfInclude,proto3" json:"spf_include,omitempty"`
+	// Some other nodes whose Stalwart shares a store with this one, and could not
+	// load its certificate file. A reload reaches all of them.
+	ReloadHarms   []string `protobuf:"bytes,77,rep,name=reload_harms,json=reloadHarms,proto3" json:"reload_harms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -959,6 +962,13 @@ func (x *HeartbeatAck) GetSpfInclude() string {
 	return ""
 }
 
+func (x *HeartbeatAck) GetReloadHarms() []string {
+	if x != nil {
+		return x.ReloadHarms
+	}
+	return nil
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1092,7 +1102,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xe8\x05\n" +
+	"expireTime\"\x8b\x06\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1111,7 +1121,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\rqueue_sources\x18J \x03(\v2\x16.roster.v1.QueueSourceR\fqueueSources\x12%\n" +
 	"\x0esender_domains\x18K \x03(\tR\rsenderDomains\x12\x1f\n" +
 	"\vspf_include\x18L \x01(\tR\n" +
-	"spfInclude\x1a:\n" +
+	"spfInclude\x12!\n" +
+	"\freload_harms\x18M \x03(\tR\vreloadHarms\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +

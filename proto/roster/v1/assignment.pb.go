@@ -431,9 +431,9 @@ type ServiceReport struct {
 	Unplaced bool `protobuf:"varint,14,opt,name=unplaced,proto3" json:"unplaced,omitempty"`
 	// The task is ready, but does no work; see AssignmentSet.standby_tasks.
 	Standby bool `protobuf:"varint,15,opt,name=standby,proto3" json:"standby,omitempty"`
-	// By the agent's clock, the certificate of one of its endpoints is not valid.
-	// Inbound SMTP and port 25 do not count.
-	CertificateExpired bool `protobuf:"varint,16,opt,name=certificate_expired,json=certificateExpired,proto3" json:"certificate_expired,omitempty"`
+	// The worst among the certificates of its endpoints. Ports for other mail
+	// servers do not count, since those accept any certificate.
+	Certificate Validity `protobuf:"varint,16,opt,name=certificate,proto3,enum=roster.v1.Validity" json:"certificate,omitempty"`
 	// The set has stop_daemons, and no process that the agent manages is left of
 	// the service's daemon.
 	DaemonStopped bool `protobuf:"varint,60,opt,name=daemon_stopped,json=daemonStopped,proto3" json:"daemon_stopped,omitempty"`
@@ -576,11 +576,11 @@ func (x *ServiceReport) GetStandby() bool {
 	return false
 }
 
-func (x *ServiceReport) GetCertificateExpired() bool {
+func (x *ServiceReport) GetCertificate() Validity {
 	if x != nil {
-		return x.CertificateExpired
+		return x.Certificate
 	}
-	return false
+	return Validity_VALIDITY_UNSPECIFIED
 }
 
 func (x *ServiceReport) GetDaemonStopped() bool {
@@ -1040,7 +1040,7 @@ var File_roster_v1_assignment_proto protoreflect.FileDescriptor
 
 const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/v1/assignment.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xe0\x05\n" +
+	"\x1aroster/v1/assignment.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a roster/v1/mail_certificate.proto\x1a\x16roster/v1/reason.proto\"\xe0\x05\n" +
 	"\n" +
 	"Assignment\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x12\n" +
@@ -1063,7 +1063,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xa6\x05\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xac\x05\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1083,8 +1083,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"portClosed\x12\x12\n" +
 	"\x04gone\x18\r \x01(\bR\x04gone\x12\x1a\n" +
 	"\bunplaced\x18\x0e \x01(\bR\bunplaced\x12\x18\n" +
-	"\astandby\x18\x0f \x01(\bR\astandby\x12/\n" +
-	"\x13certificate_expired\x18\x10 \x01(\bR\x12certificateExpired\x12%\n" +
+	"\astandby\x18\x0f \x01(\bR\astandby\x125\n" +
+	"\vcertificate\x18\x10 \x01(\x0e2\x13.roster.v1.ValidityR\vcertificate\x12%\n" +
 	"\x0edaemon_stopped\x18< \x01(\bR\rdaemonStoppedB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"\xb4\x01\n" +
@@ -1177,6 +1177,7 @@ var file_roster_v1_assignment_proto_goTypes = []any{
 	(*Reason)(nil),                   // 11: roster.v1.Reason
 	(*timestamppb.Timestamp)(nil),    // 12: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),      // 13: google.protobuf.Duration
+	(Validity)(0),                    // 14: roster.v1.Validity
 }
 var file_roster_v1_assignment_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Assignment.wanted:type_name -> roster.v1.Wanted
@@ -1193,20 +1194,21 @@ var file_roster_v1_assignment_proto_depIdxs = []int32{
 	12, // 11: roster.v1.ServiceReport.change_time:type_name -> google.protobuf.Timestamp
 	12, // 12: roster.v1.ServiceReport.retry_time:type_name -> google.protobuf.Timestamp
 	5,  // 13: roster.v1.ServiceReport.notices:type_name -> roster.v1.Notice
-	2,  // 14: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
-	12, // 15: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
-	3,  // 16: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
-	6,  // 17: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	6,  // 18: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	7,  // 19: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
-	9,  // 20: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
-	8,  // 21: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
-	10, // 22: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
-	21, // [21:23] is the sub-list for method output_type
-	19, // [19:21] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	14, // 14: roster.v1.ServiceReport.certificate:type_name -> roster.v1.Validity
+	2,  // 15: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
+	12, // 16: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
+	3,  // 17: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
+	6,  // 18: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	6,  // 19: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	7,  // 20: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
+	9,  // 21: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
+	8,  // 22: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
+	10, // 23: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
+	22, // [22:24] is the sub-list for method output_type
+	20, // [20:22] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_assignment_proto_init() }
@@ -1214,6 +1216,7 @@ func file_roster_v1_assignment_proto_init() {
 	if File_roster_v1_assignment_proto != nil {
 		return
 	}
+	file_roster_v1_mail_certificate_proto_init()
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_assignment_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}

@@ -128,7 +128,7 @@ type Backend struct {
 	Store   string   `protobuf:"bytes,4,opt,name=store,proto3" json:"store,omitempty"`
 	// Every node that can serve it, assigned or not, sorted by id.
 	Servers []*BackendServer `protobuf:"bytes,5,rep,name=servers,proto3" json:"servers,omitempty"`
-	// Several Dovecots share its store, and nothing keeps a user on one of them.
+	// It has Dovecot on a shared store, and nothing keeps a user on one node.
 	MixesUsers    bool `protobuf:"varint,6,opt,name=mixes_users,json=mixesUsers,proto3" json:"mixes_users,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1242,9 +1242,12 @@ type Status struct {
 	Maintenance *Maintenance `protobuf:"bytes,60,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
 	// A node is drained or a maintenance runs, and nothing else is wrong. The
 	// state is ok or degraded.
-	PlannedWork   bool `protobuf:"varint,61,opt,name=planned_work,json=plannedWork,proto3" json:"planned_work,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	PlannedWork bool `protobuf:"varint,61,opt,name=planned_work,json=plannedWork,proto3" json:"planned_work,omitempty"`
+	// The number of nodes on which a mail server's certificate ends soon, is not
+	// valid, or has a file that is not in use.
+	MailCertificateWarnings uint32 `protobuf:"varint,80,opt,name=mail_certificate_warnings,json=mailCertificateWarnings,proto3" json:"mail_certificate_warnings,omitempty"`
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
@@ -1478,6 +1481,13 @@ func (x *Status) GetPlannedWork() bool {
 		return x.PlannedWork
 	}
 	return false
+}
+
+func (x *Status) GetMailCertificateWarnings() uint32 {
+	if x != nil {
+		return x.MailCertificateWarnings
+	}
+	return 0
 }
 
 // Requests the status of the cluster.
@@ -2447,8 +2457,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xce\n" +
-	"\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\x8a\v\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2482,7 +2491,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"dns_serial\x18\x1e \x01(\rH\x00R\tdnsSerial\x88\x01\x01\x12S\n" +
 	"\x15expiring_certificates\x18( \x03(\v2\x1e.roster.v1.ExpiringCertificateR\x14expiringCertificates\x128\n" +
 	"\vmaintenance\x18< \x01(\v2\x16.roster.v1.MaintenanceR\vmaintenance\x12!\n" +
-	"\fplanned_work\x18= \x01(\bR\vplannedWork\x1aU\n" +
+	"\fplanned_work\x18= \x01(\bR\vplannedWork\x12:\n" +
+	"\x19mail_certificate_warnings\x18P \x01(\rR\x17mailCertificateWarnings\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
 	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +

@@ -24,6 +24,70 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Validity says whether clients accept a certificate, by the agent's clock. A
+// greater value is worse.
+type Validity int32
+
+const (
+	// There is no certificate, or it is unknown.
+	Validity_VALIDITY_UNSPECIFIED Validity = 0
+	Validity_VALIDITY_VALID       Validity = 1
+	// It is in the last sixth of its lifetime.
+	Validity_VALIDITY_ENDS_SOON Validity = 2
+	// Clients refuse this one, and all that follow.
+	Validity_VALIDITY_NOT_YET_VALID Validity = 3
+	// The daemon has not loaded the file, or could not load it.
+	Validity_VALIDITY_UNUSABLE Validity = 4
+	Validity_VALIDITY_EXPIRED  Validity = 5
+)
+
+// Enum value maps for Validity.
+var (
+	Validity_name = map[int32]string{
+		0: "VALIDITY_UNSPECIFIED",
+		1: "VALIDITY_VALID",
+		2: "VALIDITY_ENDS_SOON",
+		3: "VALIDITY_NOT_YET_VALID",
+		4: "VALIDITY_UNUSABLE",
+		5: "VALIDITY_EXPIRED",
+	}
+	Validity_value = map[string]int32{
+		"VALIDITY_UNSPECIFIED":   0,
+		"VALIDITY_VALID":         1,
+		"VALIDITY_ENDS_SOON":     2,
+		"VALIDITY_NOT_YET_VALID": 3,
+		"VALIDITY_UNUSABLE":      4,
+		"VALIDITY_EXPIRED":       5,
+	}
+)
+
+func (x Validity) Enum() *Validity {
+	p := new(Validity)
+	*p = x
+	return p
+}
+
+func (x Validity) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Validity) Descriptor() protoreflect.EnumDescriptor {
+	return file_roster_v1_mail_certificate_proto_enumTypes[0].Descriptor()
+}
+
+func (Validity) Type() protoreflect.EnumType {
+	return &file_roster_v1_mail_certificate_proto_enumTypes[0]
+}
+
+func (x Validity) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Validity.Descriptor instead.
+func (Validity) EnumDescriptor() ([]byte, []int) {
+	return file_roster_v1_mail_certificate_proto_rawDescGZIP(), []int{0}
+}
+
 // MailCertificate is the certificate of some endpoints of one daemon.
 type MailCertificate struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -40,10 +104,13 @@ type MailCertificate struct {
 	File string `protobuf:"bytes,6,opt,name=file,proto3" json:"file,omitempty"`
 	// The file has a newer certificate than the daemon serves.
 	FileIsNewer bool `protobuf:"varint,7,opt,name=file_is_newer,json=fileIsNewer,proto3" json:"file_is_newer,omitempty"`
-	// Why the daemon cannot use the file, or why its reload failed.
+	// Why the daemon cannot use the file.
 	FileError string `protobuf:"bytes,8,opt,name=file_error,json=fileError,proto3" json:"file_error,omitempty"`
 	// Why the certificate is unknown, and the fix. Then it has no names or times.
-	Unknown       string `protobuf:"bytes,9,opt,name=unknown,proto3" json:"unknown,omitempty"`
+	Unknown  string   `protobuf:"bytes,9,opt,name=unknown,proto3" json:"unknown,omitempty"`
+	Validity Validity `protobuf:"varint,10,opt,name=validity,proto3,enum=roster.v1.Validity" json:"validity,omitempty"`
+	// Why `reload_certificate` does not work now, and the fix.
+	ReloadError   string `protobuf:"bytes,11,opt,name=reload_error,json=reloadError,proto3" json:"reload_error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -141,11 +208,25 @@ func (x *MailCertificate) GetUnknown() string {
 	return ""
 }
 
+func (x *MailCertificate) GetValidity() Validity {
+	if x != nil {
+		return x.Validity
+	}
+	return Validity_VALIDITY_UNSPECIFIED
+}
+
+func (x *MailCertificate) GetReloadError() string {
+	if x != nil {
+		return x.ReloadError
+	}
+	return ""
+}
+
 var File_roster_v1_mail_certificate_proto protoreflect.FileDescriptor
 
 const file_roster_v1_mail_certificate_proto_rawDesc = "" +
 	"\n" +
-	" roster/v1/mail_certificate.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbd\x02\n" +
+	" roster/v1/mail_certificate.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x91\x03\n" +
 	"\x0fMailCertificate\x12\x14\n" +
 	"\x05ports\x18\x01 \x03(\rR\x05ports\x12\x14\n" +
 	"\x05names\x18\x02 \x03(\tR\x05names\x129\n" +
@@ -157,7 +238,17 @@ const file_roster_v1_mail_certificate_proto_rawDesc = "" +
 	"\rfile_is_newer\x18\a \x01(\bR\vfileIsNewer\x12\x1d\n" +
 	"\n" +
 	"file_error\x18\b \x01(\tR\tfileError\x12\x18\n" +
-	"\aunknown\x18\t \x01(\tR\aunknownB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
+	"\aunknown\x18\t \x01(\tR\aunknown\x12/\n" +
+	"\bvalidity\x18\n" +
+	" \x01(\x0e2\x13.roster.v1.ValidityR\bvalidity\x12!\n" +
+	"\freload_error\x18\v \x01(\tR\vreloadError*\x99\x01\n" +
+	"\bValidity\x12\x18\n" +
+	"\x14VALIDITY_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eVALIDITY_VALID\x10\x01\x12\x16\n" +
+	"\x12VALIDITY_ENDS_SOON\x10\x02\x12\x1a\n" +
+	"\x16VALIDITY_NOT_YET_VALID\x10\x03\x12\x15\n" +
+	"\x11VALIDITY_UNUSABLE\x10\x04\x12\x14\n" +
+	"\x10VALIDITY_EXPIRED\x10\x05B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
 var (
 	file_roster_v1_mail_certificate_proto_rawDescOnce sync.Once
@@ -171,19 +262,22 @@ func file_roster_v1_mail_certificate_proto_rawDescGZIP() []byte {
 	return file_roster_v1_mail_certificate_proto_rawDescData
 }
 
+var file_roster_v1_mail_certificate_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_roster_v1_mail_certificate_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
 var file_roster_v1_mail_certificate_proto_goTypes = []any{
-	(*MailCertificate)(nil),       // 0: roster.v1.MailCertificate
-	(*timestamppb.Timestamp)(nil), // 1: google.protobuf.Timestamp
+	(Validity)(0),                 // 0: roster.v1.Validity
+	(*MailCertificate)(nil),       // 1: roster.v1.MailCertificate
+	(*timestamppb.Timestamp)(nil), // 2: google.protobuf.Timestamp
 }
 var file_roster_v1_mail_certificate_proto_depIdxs = []int32{
-	1, // 0: roster.v1.MailCertificate.begin_time:type_name -> google.protobuf.Timestamp
-	1, // 1: roster.v1.MailCertificate.end_time:type_name -> google.protobuf.Timestamp
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	2, // 0: roster.v1.MailCertificate.begin_time:type_name -> google.protobuf.Timestamp
+	2, // 1: roster.v1.MailCertificate.end_time:type_name -> google.protobuf.Timestamp
+	0, // 2: roster.v1.MailCertificate.validity:type_name -> roster.v1.Validity
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_mail_certificate_proto_init() }
@@ -196,13 +290,14 @@ func file_roster_v1_mail_certificate_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_mail_certificate_proto_rawDesc), len(file_roster_v1_mail_certificate_proto_rawDesc)),
-			NumEnums:      0,
+			NumEnums:      1,
 			NumMessages:   1,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_roster_v1_mail_certificate_proto_goTypes,
 		DependencyIndexes: file_roster_v1_mail_certificate_proto_depIdxs,
+		EnumInfos:         file_roster_v1_mail_certificate_proto_enumTypes,
 		MessageInfos:      file_roster_v1_mail_certificate_proto_msgTypes,
 	}.Build()
 	File_roster_v1_mail_certificate_proto = out.File

@@ -33,6 +33,8 @@ export function node(state, draw, id) {
         h("div", null,
           part("queue", "Queue", queues(n, row), "Nothing waits only on this node."),
           part("versions", "Versions", [["agent", n.agent_version || "unknown"], ...n.daemons.map(version)], ""),
+          part("certificates", "Certificates", n.daemons.flatMap((daemon) => daemon.certificates.map((one) => certificate(daemon, one))), "None is known."),
+          n.daemons.filter((daemon) => daemon.sender).map((daemon) => part("sender", "Sending", [sender(daemon)], "")),
           part("labels", "Labels", Object.entries(n.labels), "None."))),
       h("section", { id: "events" }, h("h2", null, "Events"), log(events.value?.events ?? [])),
     ],
@@ -103,4 +105,17 @@ function version(daemon) {
   return [daemon.name, line(daemon.running ? daemon.version || "unknown" : "does not run"), line(daemon.version_error, "dim"),
     daemon.program_changed && line(`needs a restart: the program on disk is ${daemon.disk_version || "newer"}`, "warn"),
     daemon.changed_config && line(`needs a restart: ${daemon.changed_config} has changed`, "warn")];
+}
+
+function certificate(daemon, one) {
+  const colour = { valid: "good", ends_soon: "warn" }[one.validity] ?? "bad";
+  return [daemon.name, one.end_time && line(`${one.validity.replaceAll("_", " ")}; its end is ${one.end_time.slice(0, 16).replace("T", " ")} UTC`, colour), line(one.names.join(", ")),
+    line(`${one.from_file ? "in the file for" : "served at"} port ${one.ports.join(", ")}`, "dim"),
+    one.file_is_newer && line(`needs a reload: ${one.file} is newer`, "warn"),
+    line(one.file_error, "bad"), line(one.reload_error, "warn"), line(one.unknown && `unknown: ${one.unknown}`, "warn")];
+}
+
+function sender({ name, sender }) {
+  return [name, line(sender.relay_host ? `through ${sender.relay_host}` : [sender.helo, ...sender.addresses].join(" ")), line(sender.unknown, "warn"),
+    sender.faults.map((fault) => line(`${fault.check.toUpperCase()} fails: ${fault.fix}`, fault.check === "helo" ? "warn" : "bad"))];
 }

@@ -132,7 +132,8 @@ func sameHost(a, b *v1.Node) bool {
 // sameHealth compares what placement reads of two reports.
 func sameHealth(a, b *v1.ServiceReport) bool {
 	return a.GetService() == b.GetService() && a.GetState() == b.GetState() && a.GetCheckFailed() == b.GetCheckFailed() && a.GetPortClosed() == b.GetPortClosed() &&
-		a.GetGone() == b.GetGone() && (a.GetChangeTime() == b.GetChangeTime() || proto.Equal(a.GetChangeTime(), b.GetChangeTime()))
+		a.GetGone() == b.GetGone() && a.GetCertificate() == b.GetCertificate() &&
+		(a.GetChangeTime() == b.GetChangeTime() || proto.Equal(a.GetChangeTime(), b.GetChangeTime()))
 }
 
 // movedCloser reports whether each assignment of a node is as before, or closer to the target.

@@ -307,9 +307,12 @@ type DaemonConfig struct {
 	// Stalwart.
 	Sender *SenderConfig `protobuf:"bytes,79,opt,name=sender,proto3" json:"sender,omitempty"`
 	// For Dovecot on a shared store: a proxy keeps each user on one node.
-	UserProxy     bool `protobuf:"varint,80,opt,name=user_proxy,json=userProxy,proto3" json:"user_proxy,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	UserProxy bool `protobuf:"varint,80,opt,name=user_proxy,json=userProxy,proto3" json:"user_proxy,omitempty"`
+	// The name that probes ask for (SNI), if the daemon has several certificates.
+	// Default: the endpoint's host.
+	CertificateName string `protobuf:"bytes,81,opt,name=certificate_name,json=certificateName,proto3" json:"certificate_name,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DaemonConfig) Reset() {
@@ -508,6 +511,13 @@ func (x *DaemonConfig) GetUserProxy() bool {
 		return x.UserProxy
 	}
 	return false
+}
+
+func (x *DaemonConfig) GetCertificateName() string {
+	if x != nil {
+		return x.CertificateName
+	}
+	return ""
 }
 
 // SenderConfig replaces what the agent finds out about a daemon that sends.
@@ -1517,7 +1527,7 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
 	"\x0eBalancerConfig\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x14\n" +
-	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xbd\a\n" +
+	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xe8\a\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +
@@ -1548,7 +1558,8 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x06reload\x18N \x03(\tR\x06reload\x124\n" +
 	"\x06sender\x18O \x01(\v2\x1c.roster.file.v1.SenderConfigR\x06sender\x12\x1d\n" +
 	"\n" +
-	"user_proxy\x18P \x01(\bR\tuserProxyB\x0f\n" +
+	"user_proxy\x18P \x01(\bR\tuserProxy\x12)\n" +
+	"\x10certificate_name\x18Q \x01(\tR\x0fcertificateNameB\x0f\n" +
 	"\r_keep_running\"_\n" +
 	"\fSenderConfig\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x12\n" +

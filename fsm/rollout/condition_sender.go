@@ -1,0 +1,31 @@
+package rollout
+
+import (
+	"roster/fsm/eligible"
+	"roster/fsm/record"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// mayNotSend refuses a start that makes a node send, until its checks have passed. Placement cannot
+// do that alone: a node keeps its slot when its pool gets the service, and agents check a domain only
+// once its topology is in force. So the plan of another topology does not wait.
+func mayNotSend(w *wave) rule[change] {
+	domains := record.SenderDomains(w.Topology)
+	if len(domains) == 0 {
+		return rule[change]{}
+	}
+	return rule[change]{check: func(c change) *refusal {
+		n := c.task.host.Node
+		for _, t := range append([]*task{c.task}, c.with...) {
+			switch fault := eligible.SendingBlocks(n, t.service, domains); {
+			case c.kind != v1.Action_ACTION_START:
+			case fault != nil:
+				return &refusal{why: reasons.OfSenderFault(fault, n.GetId()), temporary: true}
+			case w.Revision > 0 && record.SenderUnchecked(n, domains) && record.BeginsToSend(n, t.service):
+				return &refusal{why: reasons.New(reasons.SenderUnchecked, "service", t.service, "node", n.GetId()), temporary: true}
+			}
+		}
+		return nil
+	}}
+}

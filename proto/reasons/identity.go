@@ -1,0 +1,74 @@
+package reasons
+
+import (
+	"roster/proto/enum"
+	v1 "roster/proto/roster/v1"
+)
+
+// Certificates of mail servers, senders, and users on shared files.
+const (
+	MailCertificate        = "MAIL_CERTIFICATE"
+	MailCertificateFile    = "MAIL_CERTIFICATE_FILE"
+	MailCertificateOld     = "MAIL_CERTIFICATE_OLD"
+	MailCertificateReload  = "MAIL_CERTIFICATE_RELOAD"
+	MailCertificateName    = "MAIL_CERTIFICATE_NAME"
+	MailCertificateUnknown = "MAIL_CERTIFICATE_UNKNOWN"
+	LastValidCertificate   = "LAST_VALID_CERTIFICATE"
+	SenderFault            = "SENDER_FAULT"
+	SenderUnknown          = "SENDER_UNKNOWN"
+	SenderUnchecked        = "SENDER_UNCHECKED"
+	NodeMayNotSend         = "NODE_MAY_NOT_SEND"
+	SendingMayMove         = "SENDING_MAY_MOVE"
+	QueueGrows             = "QUEUE_GROWS"
+	UsersMixed             = "USERS_MIXED"
+)
+
+const ofDaemon = `{{.daemon}} on {{list .nodes}}`
+
+var identityTexts = map[string]string{
+	MailCertificate: `the certificate of ` + ofDaemon + ` {{if eq .validity "expired"}}expired at {{.until}}{{else if eq .validity "ends_soon"}}expires at {{.until}}` +
+		`{{else if eq .validity "unusable"}}is one that it made itself{{else}}is not valid yet{{end}}` +
+		`{{if not .renewed}}; fix: {{if eq .validity "not_yet_valid"}}check the host's clock{{else}}renew {{or .file "it"}}{{end}}{{end}}`,
+	MailCertificateFile:    ofDaemon + ` cannot load {{.file}}{{with .details}}: {{join . "; "}}{{end}}; fix: correct the files before its next reload or start`,
+	MailCertificateOld:     ofDaemon + " serves an older certificate than {{.file}}{{with .details}}: {{join . \"; \"}}{{else}}; fix: reload it, or let the agent do that with `reload_certificate: true`{{end}}",
+	MailCertificateReload:  "`reload_certificate` does not work for " + ofDaemon,
+	MailCertificateName:    `the certificate of ` + ofDaemon + ` lacks {{list .names}}, which clients dial; fix: renew it with all names`,
+	MailCertificateUnknown: `the certificate of ` + ofDaemon + " is unknown until it serves{{with .details}}: {{join . \"; \"}}{{end}}; fix: give the agent a `certificate_file` that it can read",
+	LastValidCertificate:   `{{.node}} must keep {{.service}}, because no other node that serves it has a valid certificate; renew theirs first`,
+	SenderFault: `{{if eq .check "helo"}}receivers may distrust{{else}}receivers refuse{{end}} mail from {{.node}}, because ` +
+		`{{if eq .check "ptr"}}no PTR record leads back to{{else if eq .check "spf"}}the SPF record of {{.name}} does not allow` +
+		`{{else}}its HELO name{{with .name}} {{.}}{{end}} does not resolve to{{end}} {{.address}}; fix: {{.fix}}`,
+	SenderUnknown:   `it is unknown whether receivers accept mail from {{list .nodes}}{{with .details}}: {{join . "; "}}{{else}}; fix: upgrade the agent{{end}}`,
+	SenderUnchecked: `{{.service}} starts on {{.node}} once its agent has checked PTR and SPF`,
+	NodeMayNotSend:  `{{nodes . "fails" "fail"}} the check of PTR or SPF{{with .fix}}; fix: {{.}}{{end}}`,
+	SendingMayMove:  "after a failure, sending can move to any node, also to one without PTR or SPF; to prevent that, give smtp-outbound `domains`",
+	QueueGrows:      `the queue of {{.daemon}} on {{.node}} keeps growing, and has {{plural .deferred "deferred message"}}`,
+	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open one user, and Roster's balancers and DNS do not prevent that; ` +
+		"fix: use a proxy that keeps each user on one node, and write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
+}
+
+// OfCertificate returns what is wrong with a certificate of a daemon.
+func OfCertificate(c *v1.MailCertificate, node, daemon string) (all []*v1.Reason) {
+	add := func(code, detail string, args ...string) {
+		all = append(all, With(New(code, append(args, "nodes", node, "daemon", daemon, "file", c.GetFile())...), Quote(detail)))
+	}
+	if c.GetValidity() > v1.Validity_VALIDITY_VALID && (!c.GetFromFile() || c.GetFileError() == "") {
+		add(MailCertificate, "", "validity", enum.Word(c.GetValidity()), "renewed", Flag(c.GetFileIsNewer()), "until", Time(c.GetEndTime().AsTime()))
+	}
+	switch {
+	case c.GetFileError() != "":
+		add(MailCertificateFile, c.GetFileError())
+	case c.GetFileIsNewer():
+		add(MailCertificateOld, c.GetReloadError())
+	case c.GetReloadError() != "":
+		add(MailCertificateReload, c.GetReloadError())
+	case c.GetUnknown() != "":
+		add(MailCertificateUnknown, c.GetUnknown())
+	}
+	return all
+}
+
+// OfSenderFault returns a failed check of a sender as a reason.
+func OfSenderFault(f *v1.SenderFault, node string) *v1.Reason {
+	return New(SenderFault, "node", node, "check", enum.Word(f.GetCheck()), "address", f.GetAddress(), "name", f.GetName(), "fix", f.GetFix())
+}

@@ -1,0 +1,15 @@
+package rosterv1
+
+// Refused reports whether clients refuse such a certificate.
+func (x Validity) Refused() bool { return x >= Validity_VALIDITY_NOT_YET_VALID }
+
+// Accepted reports whether clients are known to accept such a certificate.
+func (x Validity) Accepted() bool { return x != Validity_VALIDITY_UNSPECIFIED && !x.Refused() }
+
+// SameState reports whether two reports differ at most in their texts, notices, counts and times.
+func (x *ServiceReport) SameState(y *ServiceReport) bool {
+	flags := func(r *ServiceReport) [6]bool {
+		return [...]bool{r.GetDaemonStopped(), r.GetGone(), r.GetStandby(), r.GetCheckFailed(), r.GetPortClosed(), r.GetRefusesClients()}
+	}
+	return x.GetState() == y.GetState() && x.GetPid() == y.GetPid() && x.GetCertificate() == y.GetCertificate() && flags(x) == flags(y)
+}

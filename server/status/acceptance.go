@@ -1,0 +1,85 @@
+package status
+
+import (
+	"crypto/x509"
+	"slices"
+
+	"roster/fsm/record"
+	"roster/fsm/whatif"
+	"roster/internal/slice"
+	"roster/internal/zone"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// acceptance has the findings about the certificates and the senders of the nodes that are not down.
+type acceptance struct {
+	sentences []*v1.Reason
+	// fail is true if clients or receivers refuse a node, or a daemon could not load its certificate.
+	fail bool
+	// warned counts the nodes with a certificate that needs an operator.
+	warned uint32
+}
+
+func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic) (found acceptance) {
+	var certificates, closed, senders, unknown []*v1.Reason
+	domains, lacking := record.SenderDomains(rule.Topology), lackingNames(rule)
+	for _, n := range slice.Filter(nodes, record.Live) {
+		own := record.CertificateProblems(n)
+		if slices.ContainsFunc(own, func(r *v1.Reason) bool { return r.GetCode() != reasons.MailCertificateUnknown }) {
+			found.warned++
+		}
+		found.fail = found.fail || isRefused(n, domains) || slices.ContainsFunc(own, func(r *v1.Reason) bool { return r.GetCode() == reasons.MailCertificateFile })
+		certificates, closed = append(certificates, own...), append(closed, closedForCertificate(n, rule)...)
+		for _, d := range n.GetDaemons() {
+			if names := slices.Compact(lacking[d]); len(names) > 0 {
+				certificates = append(certificates, reasons.New(reasons.MailCertificateName, "nodes", n.GetId(), "daemon", d.GetName(), "names", reasons.List(names)))
+			}
+		}
+		for _, f := range record.SenderFaults(n, domains) {
+			senders = append(senders, reasons.OfSenderFault(f, n.GetId()))
+		}
+		if record.SenderUnknown(n, domains) {
+			unknown = append(unknown, reasons.With(reasons.New(reasons.SenderUnknown, "nodes", n.GetId()), reasons.Quote(record.Sender(n).GetUnknown())))
+		}
+	}
+	for _, kind := range [][]*v1.Reason{reasons.Merged(certificates), closed, senders, reasons.Merged(unknown), record.MixedUsers(nodes)} {
+		found.sentences = append(found.sentences, limitedReasons(kind, itself)...)
+	}
+	return found
+}
+
+// isRefused reports whether a node has an expired certificate, or sends although receivers refuse it.
+func isRefused(n *v1.Node, domains []string) bool {
+	sends := func(a *v1.Assignment) bool { return record.Sends(n, a.GetService()) }
+	return slices.ContainsFunc(n.GetReports(), record.CertificateRefused) || record.SenderRefused(n, domains) != nil && slices.ContainsFunc(n.GetAssignments(), sends)
+}
+
+func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {
+	for _, r := range slice.Filter(n.GetReports(), record.CertificateRefused) {
+		if record.Ready(n, r.GetService()) && !rule.GetsClients(n, r.GetService()) {
+			all = append(all, reasons.New(reasons.GetsNoClients, "service", r.GetService(), "node", n.GetId(), "certificate", "true"))
+		}
+	}
+	return all
+}
+
+// lackingNames returns the names of the zone that the certificates of each daemon lack.
+func lackingNames(rule *whatif.Traffic) map[*v1.DaemonReport][]string {
+	if rule.Topology.GetDns() == nil {
+		return nil
+	}
+	lacking, nodes := map[*v1.DaemonReport][]string{}, map[string]*v1.Node{}
+	for _, n := range rule.Nodes {
+		nodes[n.GetId()] = n
+	}
+	zone.Dialled(rule.Answer(), func(s *v1.BackendServer, port uint32, name string) {
+		d := record.Daemon(nodes[s.GetNode()], s.GetDaemon())
+		for _, c := range d.GetCertificates() {
+			if slices.Contains(c.GetPorts(), port) && c.GetEndTime() != nil && (&x509.Certificate{DNSNames: c.GetNames()}).VerifyHostname(name) != nil {
+				lacking[d] = append(lacking[d], name)
+			}
+		}
+	})
+	return lacking
+}
