@@ -179,16 +179,20 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	looked := make(chan struct{})
 	wait.Go(func() { (&hostMembers{a: a}).watch(ctx, looked) })
 	wait.Go(func() {
-		select {
-		case <-a.reports.seen:
-		case <-time.After(firstProbeWait):
-		case <-ctx.Done():
-		}
+		a.awaitFirstProbes(ctx)
 		<-looked // the first heartbeat must not take a member off the node's record
 		a.keepSession(ctx)
 	})
 	wait.Wait()
 	return nil
+}
+
+func (a *Agent) awaitFirstProbes(ctx context.Context) {
+	select {
+	case <-a.reports.seen:
+	case <-time.After(firstProbeWait):
+	case <-ctx.Done():
+	}
 }
 
 // Started returns a channel that is closed when Run has opened the data folder and the

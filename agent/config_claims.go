@@ -29,7 +29,7 @@ func (c Config) claims(modes map[string]changeMode) *v1.NodeClaims {
 				AlwaysOn: slices.Contains(always, s.GetName()) || len(s.GetEndpoints()) == 0 && hasFixedServices(d, modes[nameOf(d)].ChangeMode),
 			}
 			if keepsMailboxes(d) {
-				claim.Storage = d.GetStorage()
+				claim.Storage, claim.UserProxy = d.GetStorage(), d.GetUserProxy()
 			}
 			for _, e := range s.GetEndpoints() {
 				claim.Endpoints = append(claim.Endpoints, &v1.Endpoint{

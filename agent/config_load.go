@@ -28,6 +28,7 @@ var configFile = &strictyaml.Schema{
 		{Message: &filev1.ServiceConfig{}, Name: "service", Where: "a service, under `services:` of a daemon"},
 		{Message: &filev1.EndpointConfig{}, Name: "endpoint", Where: "an endpoint, under `endpoints:` of a service"},
 		{Message: &filev1.MetricConfig{}, Name: "metric", Where: "a metric, under `metrics:` of a service"},
+		{Message: &filev1.SenderConfig{}, Name: "sender", Where: "the sender of a daemon, under `sender:`"},
 		{Message: &filev1.CheckConfig{}, Name: "check", Where: "the check of a daemon, under `check:`"},
 	}, driverParts...),
 }
@@ -94,7 +95,7 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 		if d.GetCheck() != nil {
 			d.Check.PasswordFile = under(d.GetCheck().GetPasswordFile())
 		}
-		for _, path := range softwareOf(d).paths {
+		for _, path := range append(softwareOf(d).paths, &d.CertificateFile, &d.KeyFile) {
 			*path = under(*path)
 		}
 	}

@@ -49,6 +49,7 @@ func (c Config) missingPrograms(look func(string) (string, error)) (f strictyaml
 				check(c.argv, c.key)
 			}
 		}
+		check(d.GetReload(), "reload")
 		check(d.GetCheck().GetCommand(), "check", "command")
 		for j, s := range d.GetServices() {
 			for k, m := range s.GetMetrics() {

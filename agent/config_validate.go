@@ -120,6 +120,8 @@ func (c *checker) daemons() {
 		c.preset(d, at)
 		c.driver(d, at)
 		c.configFiles(d, at)
+		c.certificate(d, at)
+		c.sender(d, at.To("sender"))
 		for j, s := range d.GetServices() {
 			at := at.To("services").Item(j)
 			switch {

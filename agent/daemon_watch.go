@@ -12,15 +12,17 @@ import (
 	"roster/agent/daemon/procfs"
 	"roster/agent/internal/decide"
 	"roster/agent/internal/handover"
+	"roster/agent/internal/mailcert"
 	"roster/agent/internal/pidwatch"
 	"roster/agent/internal/queue"
+	"roster/agent/internal/sender"
 	"roster/agent/internal/versions"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
-// daemonWatch reports on a whole daemon: its versions, its permit and its queue. Without a call of
-// begin, it reports nothing.
+// daemonWatch reports on a whole daemon: its versions, permit, queue, certificates and sending. Without
+// a call of begin, it reports only the last two.
 type daemonWatch struct {
 	a        *Agent
 	spec     daemon.Spec
@@ -38,15 +40,24 @@ type daemonWatch struct {
 	// otherSeries is not nil while the program on disk has another series than the running one.
 	otherSeries error
 	// queue is nil unless the daemon has a queue on this host.
-	queue *queue.Keeper
+	queue        *queue.Keeper
+	certificates *mailcert.Watch
+	// sender is nil unless the daemon can send.
+	sender *sender.Watch
+}
+
+// runnerOf returns the runner for the commands that ask a daemon.
+func runnerOf(d *filev1.DaemonConfig, spec daemon.Spec) command.Runner {
+	runner := command.Runner{Spec: spec, Env: d.GetProcess().GetEnv()}
+	if d.GetDriver() == DriverExec {
+		runner.Env, runner.PassEnv = d.GetExec().GetEnv(), d.GetExec().GetPassEnv()
+	}
+	return runner
 }
 
 // begin prepares the reports.
 func (w *daemonWatch) begin(d *filev1.DaemonConfig, software daemon.Software) {
-	runner := command.Runner{Spec: w.spec, Env: d.GetProcess().GetEnv()}
-	if d.GetDriver() == DriverExec {
-		runner.Env, runner.PassEnv = d.GetExec().GetEnv(), d.GetExec().GetPassEnv()
-	}
+	runner := runnerOf(d, w.spec)
 	w.versions = versions.New(versionsConfig(d, software, runner))
 	w.writesConfig, w.configSeries = len(commands(d)["apply"]) > 0 || software.Own, software.ConfigSeries
 	if software.NeedsPermit && (software.Own || d.GetStorage() != localStorage) {
@@ -201,12 +212,15 @@ func (w *daemonWatch) tellQueue(d decide.Daemon, all decide.Choices) {
 	w.queue.Observe(s)
 }
 
-// hear passes an acknowledgement to the permit and the queue.
+// hear passes an acknowledgement to the parts that need it.
 func (w *daemonWatch) hear(ack *v1.HeartbeatAck) {
 	if w.permit != nil {
 		w.permit.Hear(ack)
 	}
 	if w.queue != nil {
 		w.queue.Hear(ack)
+	}
+	if w.sender != nil {
+		w.sender.Hear(ack)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -16,6 +17,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/daemon/sockets"
 	"roster/agent/daemon/stalwart"
+	"roster/agent/internal/mailcert"
 	"roster/agent/internal/measure"
 	"roster/agent/probe"
 	"roster/proto/hostport"
@@ -42,13 +44,17 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 	found := &filev1.AgentCheck{Node: cfg.Node}
 	lacksRights := !a.observes() && (a.observer || unitRunsAsObserver(ctx))
 	for _, d := range cfg.Daemons {
-		spec := a.specOf(d, dir, "check")
-		switch own := a.specOf(d, filepath.Join(cfg.Dir, "daemons"), ""); d.GetDriver() {
+		spec, own := a.specOf(d, dir, "check"), a.specOf(d, filepath.Join(cfg.Dir, "daemons"), "")
+		if err := os.MkdirAll(spec.Dir, 0o700); err != nil {
+			return nil, err
+		}
+		switch d.GetDriver() {
 		case DriverProcess:
 			copyRecord(own, spec)
 		case DriverStalwart:
 			copyFile(own, spec, stalwart.InheritedFile)
 		}
+		copyFile(own, spec, mailcert.RecordFile)
 		one, err := a.inspect(ctx, d, spec)
 		if err != nil {
 			return nil, err
@@ -65,14 +71,14 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 // find a process that a script has started.
 func copyRecord(from, to daemon.Spec) {
 	var record json.RawMessage
-	if (command.Runner{Spec: from}).ReadRecord(&record) == nil && record != nil && os.MkdirAll(to.Dir, 0o700) == nil {
+	if (command.Runner{Spec: from}).ReadRecord(&record) == nil && record != nil {
 		_ = command.Runner{Spec: to}.WriteRecord(record)
 	}
 }
 
 // copyFile copies a file in the folder of a daemon, if it can be read.
 func copyFile(from, to daemon.Spec, name string) {
-	if text, err := os.ReadFile(filepath.Join(from.Dir, name)); err == nil && os.MkdirAll(to.Dir, 0o700) == nil {
+	if text, err := os.ReadFile(filepath.Join(from.Dir, name)); err == nil {
 		_ = os.WriteFile(filepath.Join(to.Dir, name), text, 0o600)
 	}
 }
@@ -95,12 +101,18 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 		seen.AddUnknown(v1.Observed_OBSERVED_UNIT, "", err)
 	}
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, seen.Detail
+	watch := a.certificateConfig(d, spec, driver)
+	watch.Report, watch.ProbedWithin = func(all []*v1.MailCertificate) { c.Certificates = all }, time.Hour
+	certificates, prober := mailcert.New(watch), newProber(d)
+	prober.Saw = certificates.Saw
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
-		one.Endpoints = inspectEndpoints(ctx, c, s.GetEndpoints())
+		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints())
 		one.Metrics = inspectMetrics(ctx, c, spec, d.GetServices()[i])
 		c.Services = append(c.Services, one)
 	}
+	certificates.Once(ctx)
+	a.inspectIdentity(ctx, c, spec, driver)
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
 	for _, n := range seen.Notices {
 		if !slices.ContainsFunc(c.GetNotices(), func(o *v1.Notice) bool { return proto.Equal(o, n.Notice) }) {
@@ -151,10 +163,10 @@ func (a *Agent) inspectHealth(ctx context.Context, c *filev1.DaemonCheck, spec d
 
 // inspectEndpoints probes the endpoints of a service. A port without a listener is a fault
 // only if the daemon is running.
-func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, endpoints []*v1.Endpoint) (all []*filev1.EndpointCheck) {
+func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, prober *probe.Prober, endpoints []*v1.Endpoint) (all []*filev1.EndpointCheck) {
 	var results []error
 	for _, e := range endpoints {
-		err := newProber(c.GetConfig()).Check(ctx, e)
+		err := prober.Check(ctx, e)
 		one := &filev1.EndpointCheck{Address: hostport.Join(e.GetHost(), e.GetPort()), Answers: err == nil}
 		if err != nil {
 			one.Error = err.Error()
@@ -176,7 +188,6 @@ func inspectEndpoints(ctx context.Context, c *filev1.DaemonCheck, endpoints []*v
 // daemon runs.
 func inspectMetrics(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, s *filev1.ServiceConfig) (all []*filev1.MetricCheck) {
 	for _, m := range s.GetMetrics() {
-		_ = os.MkdirAll(spec.Dir, 0o700) // without the folder, the command fails
 		one := &filev1.MetricCheck{Name: m.GetName()}
 		if value, err := measure.Command(ctx, spec, s.GetName(), m); err == nil {
 			one.Value = &value

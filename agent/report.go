@@ -61,6 +61,7 @@ type serviceReport struct {
 	daemon *daemonState
 	// seen is true after the worker's first report. refuses is true while clients are kept away.
 	seen, refuses bool
+	certificate   v1.Validity
 	// answered is when the first probe of its start passed. It is zero once a newer check has ended.
 	answered time.Time
 	// closed and closedAlone are those of decide.Standing.
@@ -279,6 +280,7 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 		s.answered = time.Time{}
 	}
 	judged := withHealth(probed, health, !s.answered.IsZero())
+	judged.Certificate = s.certificate
 	if s.probed = probed; s.drainsSick() {
 		judged.CheckFailed = health.Status == check.Fails
 	}
@@ -298,10 +300,7 @@ func (r *reports) replace(s *serviceReport, probed *v1.ServiceReport) {
 
 // differs reports whether two reports differ in more than their counts and times.
 func differs(a, b *v1.ServiceReport) bool {
-	return a.GetState() != b.GetState() || a.GetPid() != b.GetPid() || a.GetDetail() != b.GetDetail() || a.GetCheckFailed() != b.GetCheckFailed() ||
-		a.GetGone() != b.GetGone() || a.GetStandby() != b.GetStandby() ||
-		a.GetDaemonStopped() != b.GetDaemonStopped() || a.GetRefusesClients() != b.GetRefusesClients() ||
-		len(a.GetNotices()) != len(b.GetNotices())
+	return !a.SameState(b) || a.GetDetail() != b.GetDetail() || len(a.GetNotices()) != len(b.GetNotices())
 }
 
 // publish replaces the report for members. It updates ChangeTime only if the state has changed.
@@ -328,7 +327,7 @@ func (s *serviceReport) publish() {
 }
 
 func isReady(r *v1.ServiceReport) bool {
-	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && !r.GetCheckFailed()
+	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING && !r.GetCheckFailed() && !r.GetCertificate().Refused()
 }
 
 // shortNotice shortens the cause in a notice, so that members store the fix whole.

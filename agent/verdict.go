@@ -10,6 +10,7 @@ import (
 
 	"roster/agent/check"
 	"roster/agent/internal/decide"
+	"roster/agent/internal/mailcert"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -29,8 +30,9 @@ type verdict struct {
 	State v1.ServiceState
 	PID   int64
 	// Down means that its daemon does not run.
-	Gone, Down bool
-	Refuses    bool
+	Gone, Down  bool
+	Refuses     bool
+	Certificate v1.Validity
 }
 
 // withHealth returns the report of a probe with the state of the checks. The service is not ready
@@ -81,6 +83,9 @@ func (r *reports) recall(was map[string]verdict, held *heldSet, daemons map[stri
 		}
 		s.probed, s.daemon = &v1.ServiceReport{State: v.State, Pid: v.PID, Gone: v.Gone}, daemons[s.claim.GetDaemon()]
 		s.daemon.down.Store(v.Down)
+		if len(mailcert.Ports(s.claim.GetEndpoints())) > 0 {
+			s.certificate = v.Certificate
+		}
 	}
 	r.refreshLocked()
 }
@@ -105,7 +110,7 @@ func (r *reports) keepVerdicts(ctx context.Context, file *stored[verdict]) {
 		running = ctx.Err() == nil
 		r.mu.Lock()
 		for _, s := range r.configured() {
-			all[s.claim.GetName()] = verdict{s.judged.GetState(), s.judged.GetPid(), s.judged.GetGone(), s.daemon.down.Load(), s.refuses}
+			all[s.claim.GetName()] = verdict{s.judged.GetState(), s.judged.GetPid(), s.judged.GetGone(), s.daemon.down.Load(), s.refuses, s.certificate}
 		}
 		r.mu.Unlock()
 		file.put(all)

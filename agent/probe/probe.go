@@ -17,6 +17,7 @@ package probe
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -100,6 +101,10 @@ type Prober struct {
 	// HeaderOptional is for a server that expects the PROXY header only from the proxies that
 	// it trusts, as Stalwart does. This host may then be none of them.
 	HeaderOptional bool
+	// ServerName is the name that TLS handshakes ask for. Default: the endpoint's host.
+	ServerName string
+	// Saw gets the server's certificate after each handshake. It may be nil.
+	Saw func(port uint32, leaf *x509.Certificate)
 
 	mu      sync.Mutex
 	records map[string]endpointRecord

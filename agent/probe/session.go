@@ -2,6 +2,7 @@ package probe
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -31,6 +32,7 @@ const (
 // Session is a connection to a server that has sent its greeting. It uses TLS
 // if the endpoint says so.
 type Session struct {
+	prober   *Prober
 	protocol protocol
 	endpoint *v1.Endpoint
 	raw      net.Conn
@@ -54,7 +56,7 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 		return nil, err
 	}
 	own.Note(raw)
-	s := &Session{protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, maxLine)}
+	s := &Session{prober: p, protocol: protocols[e.GetService()], endpoint: e, raw: raw, conn: raw, in: bufio.NewReaderSize(raw, maxLine)}
 	s.endWith(ctx)
 	if err := proxyheader.Write(raw, e.GetProxyProtocol()); err != nil {
 		s.disconnect()
@@ -75,7 +77,7 @@ func (s *Session) endWith(ctx context.Context) {
 // clients use, and rarely the address that the agent uses.
 func (s *Session) handshake() error {
 	t := tls.Client(s.raw, &tls.Config{
-		ServerName:         s.endpoint.GetHost(), // crypto/tls sends no SNI for an address
+		ServerName:         cmp.Or(s.prober.ServerName, s.endpoint.GetHost()), // crypto/tls sends no SNI for an address
 		InsecureSkipVerify: true,
 	})
 	if err := t.Handshake(); err != nil {
@@ -83,6 +85,9 @@ func (s *Session) handshake() error {
 			return err
 		}
 		return fmt.Errorf("TLS handshake: %w (%w)", ErrAnswer, err)
+	}
+	if s.prober.Saw != nil {
+		s.prober.Saw(s.endpoint.GetPort(), t.ConnectionState().PeerCertificates[0])
 	}
 	s.conn, s.in = t, bufio.NewReaderSize(t, maxLine)
 	return nil

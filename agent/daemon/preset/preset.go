@@ -60,10 +60,9 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 	}
 	if d.GetPreset() == "dovecot" {
 		usual.Check = &filev1.CheckConfig{Command: []string{"sh", "-c", dovecotCheck}}
-		argv := d.GetProcess().GetArgv()
-		if i := slices.Index(argv, "-c"); i >= 0 && i+1 < len(argv) && path.Base(argv[0]) == "dovecot" {
-			usual.Check.Command = append(usual.Check.Command, "sh", argv[i+1])
-			usual.ConfigFiles = []string{argv[i+1]}
+		if config := dovecotConfig(d); config != "" {
+			usual.Check.Command = append(usual.Check.Command, "sh", config)
+			usual.ConfigFiles = []string{config}
 		}
 	}
 	switch {
@@ -92,6 +91,23 @@ func Apply(d *filev1.DaemonConfig, booted bool, schema *strictyaml.Schema) bool 
 		completePostfix(d, own)
 	}
 	return true
+}
+
+// dovecotConfig returns the config file of a Dovecot, or "" for the default one.
+func dovecotConfig(d *filev1.DaemonConfig) string {
+	argv := d.GetProcess().GetArgv()
+	if i := slices.Index(argv, "-c"); i >= 0 && i+1 < len(argv) && path.Base(argv[0]) == "dovecot" {
+		return argv[i+1]
+	}
+	return ""
+}
+
+// DovecotTool returns the command that runs doveadm or doveconf for a daemon.
+func DovecotTool(d *filev1.DaemonConfig, tool string, args ...string) []string {
+	if config := dovecotConfig(d); config != "" {
+		return append([]string{tool, "-c", config}, args...)
+	}
+	return append([]string{tool}, args...)
 }
 
 // fill sets each unset field of `to` to its value in `from`. It merges nested messages,

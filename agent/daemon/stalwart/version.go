@@ -80,6 +80,8 @@ type version interface {
 	warnings(context.Context, serverProcess, api) map[string]error
 	// relayPorts returns the ports of the relay hosts to which Stalwart sends mail.
 	relayPorts(context.Context, api) ([]uint16, error)
+	// certificateFiles implements Driver.CertificateFiles.
+	certificateFiles(context.Context, api) (certificate, key string, err error)
 	// queued returns the number of messages in the store's queue.
 	queued(context.Context, api) (uint32, error)
 	// check returns an error if the process cannot read its store.

@@ -16,7 +16,7 @@ const (
 	NotServed Admission = iota
 	// Gone means that it has not finished its start, or that its failure is certain.
 	Gone
-	// Refused means that it is sick, and that enough other nodes are ready.
+	// Refused means that it is sick or has no valid certificate, and that enough other nodes are ready.
 	Refused
 	// Leaves means that it drains.
 	Leaves
@@ -78,12 +78,16 @@ func admit(known bool, asked Request, s Standing, confirmed bool) Admission {
 		return Leaves
 	case state == starting, s.Report.GetGone():
 		return Gone
-	case confirmed && Fails(s.Report):
+	case confirmed && s.mayBeRefused():
 		return Refused
 	case state == serving, state == failing:
 		return Takes
 	}
 	return NotServed
+}
+
+func (s Standing) mayBeRefused() bool {
+	return Fails(s.Report) || s.Report.GetState() == serving && s.Report.GetCertificate().Refused()
 }
 
 // confirmedFor returns how much longer a member's refusal lasts. It is not positive without one.

@@ -1,0 +1,133 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/preset"
+	"roster/agent/internal/decide"
+	"roster/agent/internal/mailcert"
+	"roster/agent/internal/sender"
+	"roster/agent/probe"
+	traits "roster/internal/service"
+	"roster/proto/reasons"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// A daemon shows a certificate to its clients, and an address and a name to receivers.
+
+func (a *Agent) certificateConfig(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) mailcert.Config {
+	return mailcert.Config{
+		Ports: mailcert.Ports(spec.Endpoints(nil)), Daemon: mailcert.Daemon{Config: d, Runner: runnerOf(d, spec), Driver: driver},
+		Reloads: d.GetReloadCertificate(), ProbedWithin: a.cfg.ProbeInterval + 2*probe.Timeout,
+	}
+}
+
+// senderConfig reports false for a daemon that does not send to other hosts.
+func senderConfig(d *filev1.DaemonConfig, spec daemon.Spec, driver daemon.Driver) (sender.Config, bool) {
+	sends := d.GetDriver() != DriverBuiltin && d.GetDriver() != "" || d.GetSender() != nil
+	return sender.Config{Runner: runnerOf(d, spec), Given: d.GetSender(), Postfix: preset.PostfixFolder(d), Driver: driver},
+		sends && slices.Contains(spec.Names(), traits.Outbound)
+}
+
+// beginIdentity prepares the reports on certificates and sending.
+func (w *daemonWatch) beginIdentity(d *filev1.DaemonConfig, driver daemon.Driver) {
+	c := w.a.certificateConfig(d, w.spec, driver)
+	c.MayReload = w.mayReload
+	c.Report = func(all []*v1.MailCertificate) { w.a.reports.putCertificates(w.spec, all) }
+	w.certificates = mailcert.New(c)
+	if c, sends := senderConfig(d, w.spec, driver); sends {
+		c.Report = func(s *v1.Sender) { w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Sender = s }) }
+		c.Report(&v1.Sender{}) // no start may pass before the first result
+		w.sender = sender.New(c)
+	}
+}
+
+// runCertificates reads no file before the first probes, since what a port serves counts more.
+func (w *daemonWatch) runCertificates(ctx context.Context) {
+	w.a.awaitFirstProbes(ctx)
+	w.certificates.Run(ctx)
+}
+
+func (w *daemonWatch) runSender(ctx context.Context) {
+	if w.sender != nil {
+		w.sender.Run(ctx)
+	}
+}
+
+// mayReload returns why the daemon must not be reloaded now, or nil.
+func (w *daemonWatch) mayReload() error {
+	t, _ := w.a.held.taskOf(w.spec.Name)
+	if !t.Known || slices.ContainsFunc(w.spec.Names(), func(name string) bool { return t.Services[name].Blocked.Forbids(v1.Wanted_WANTED_SERVING) }) {
+		return errors.New("the agent only observes, or is frozen; fix: reload the daemon yourself")
+	}
+	r := w.a.reports
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	changed, shared := r.daemons[w.spec.Name].GetChangedConfig(), w.permit != nil
+	switch {
+	case changed != "":
+		return fmt.Errorf("a reload would also apply the changes in %s; fix: reload the daemon yourself", changed)
+	case shared && (!r.ack.GetHasLeader() || time.Since(r.acked) > decide.ConfirmedFor):
+		return errors.New("a reload reaches all nodes of the store, and no leader confirms that their files are valid")
+	case shared && len(r.ack.GetReloadHarms()) > 0:
+		return fmt.Errorf("a reload reaches all nodes of the store; fix: renew the file on %s too", strings.Join(r.ack.GetReloadHarms(), ", "))
+	}
+	return nil
+}
+
+// putCertificates replaces the certificates of a daemon, and the validity in the reports of its services.
+func (r *reports) putCertificates(spec daemon.Spec, all []*v1.MailCertificate) {
+	r.putDaemon(spec.Name, func(d *v1.DaemonReport) { d.Certificates = all })
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, claim := range spec.Services {
+		s, is := r.services[claim.GetName()], mailcert.OfService(claim, all)
+		if is != s.certificate && (s.seen || is != v1.Validity_VALIDITY_UNSPECIFIED) {
+			s.certificate = is
+			r.replace(s, s.probed)
+		}
+	}
+}
+
+// inspectIdentity adds the findings about certificates, sending and users to those of `roster agent check`.
+func (a *Agent) inspectIdentity(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) {
+	add := func(isFault bool, all ...*v1.Reason) {
+		for _, r := range all {
+			if isFault {
+				c.Faults = append(c.Faults, reasons.Text(r))
+			} else {
+				c.Notices = append(c.Notices, &v1.Notice{Code: r.GetCode(), Text: "Warning: " + reasons.Text(r), Advice: true})
+			}
+		}
+	}
+	for i, one := range c.GetCertificates() {
+		refused := slices.ContainsFunc(spec.Services, func(s *v1.ServiceClaim) bool { return mailcert.OfService(s, c.GetCertificates()[i:i+1]).Refused() })
+		add(refused || one.GetFileError()+one.GetReloadError() != "", reasons.OfCertificate(one, a.cfg.Node, spec.Name)...)
+	}
+	if cfg, sends := senderConfig(c.GetConfig(), spec, driver); sends {
+		cfg.Runner.Spec.Dir = filepath.Join(a.cfg.Dir, "daemons", spec.Name) // for the domains that the agent has stored
+		c.Sender = sender.Once(ctx, cfg)
+		for _, f := range c.GetSender().GetFaults() {
+			add(f.GetCheck() != v1.SenderCheck_SENDER_CHECK_HELO, reasons.OfSenderFault(f, a.cfg.Node))
+		}
+	}
+	if why := MixesUsers(c.GetConfig()); why != nil {
+		add(false, why)
+	}
+}
+
+// MixesUsers returns a warning for a Dovecot whose users other nodes may open at the same time, or nil.
+func MixesUsers(d *filev1.DaemonConfig) *v1.Reason {
+	if d.GetPreset() != "dovecot" || !isSharedStorage(d.GetStorage()) || d.GetUserProxy() {
+		return nil
+	}
+	return reasons.New(reasons.UsersMixed, "store", d.GetStorage())
+}

@@ -1,0 +1,148 @@
+package mailcert
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/command"
+	"roster/internal/slice"
+	"roster/internal/testcert"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	valid    = v1.Validity_VALIDITY_VALID
+	endsSoon = v1.Validity_VALIDITY_ENDS_SOON
+	unusable = v1.Validity_VALIDITY_UNUSABLE
+	expired  = v1.Validity_VALIDITY_EXPIRED
+	day      = 24 * time.Hour
+)
+
+func onDisk(t *testing.T, p testcert.Pair) *file {
+	certificate, key := p.Write(t.TempDir())
+	return parse(read(Files{certificate, key}, nil), false)
+}
+
+func codes(c *v1.MailCertificate) []string {
+	return slice.Map(reasons.OfCertificate(c, "n", "d"), (*v1.Reason).GetCode)
+}
+
+func TestTheServedCertificateIsComparedWithItsFile(t *testing.T) {
+	old, soon, good, renewed := testcert.New(-day), testcert.New(6*day-time.Hour), testcert.New(6*day+time.Hour), testcert.New(60*day)
+	wrongKey := testcert.Pair{Certificate: renewed.Certificate, Key: good.Key}
+	windows := testcert.Pair{Certificate: "\ufeff" + strings.ReplaceAll(good.Certificate, "\n", "\r\n"), Key: good.Key}
+	const ends, newer, broken = reasons.MailCertificate, reasons.MailCertificateOld, reasons.MailCertificateFile
+	for name, c := range map[string]struct {
+		served, file testcert.Pair
+		want         v1.Validity
+		says         []string
+	}{
+		"valid":                  {good, good, valid, nil},
+		"saved on Windows":       {good, windows, valid, nil},
+		"key with a password":    {good, testcert.Pair{Certificate: good.Certificate, Key: "-----BEGIN ENCRYPTED PRIVATE KEY-----"}, valid, nil},
+		"last sixth":             {soon, soon, endsSoon, []string{ends}},
+		"expired":                {old, old, expired, []string{ends}},
+		"renewed":                {good, renewed, valid, []string{newer}},
+		"renewed too late":       {old, renewed, expired, []string{ends, newer}},
+		"wrong key":              {good, wrongKey, valid, []string{broken}},
+		"empty file":             {good, testcert.Pair{}, valid, []string{broken}},
+		"expired file":           {good, old, valid, []string{broken}},
+		"made by Stalwart":       {testcert.New(9000*day, selfMade), old, unusable, []string{ends, broken}},
+		"spare":                  {testcert.Pair{}, good, valid, nil},
+		"expired spare":          {testcert.Pair{}, old, expired, []string{ends}},
+		"spare with a wrong key": {testcert.Pair{}, wrongKey, unusable, []string{broken}},
+	} {
+		served := map[uint32]handshake{143: {leaf: c.served.Leaf}, 993: {leaf: c.served.Leaf}}
+		got := describe([]uint32{143, 993}, served, onDisk(t, c.file), time.Now())
+		if len(got) != 1 || len(got[0].GetPorts()) != 2 || got[0].GetValidity() != c.want || !slices.Equal(codes(got[0]), c.says) {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestAPortWithOtherNamesHasAnotherFile(t *testing.T) {
+	served := map[uint32]handshake{25: {leaf: testcert.New(testcert.Month).Leaf}, 587: {leaf: testcert.New(testcert.Month, "other.test").Leaf}}
+	got := describe([]uint32{25, 587}, served, onDisk(t, testcert.New(60*day)), time.Now())
+	if len(got) != 2 || !got[0].GetFileIsNewer() || got[1].GetFile() != "" {
+		t.Error(got)
+	}
+}
+
+func TestOnlyPortsForClientsCountForAService(t *testing.T) {
+	for _, c := range []struct {
+		service string
+		port    uint32
+		refused bool
+	}{{"smtp-inbound", 25, false}, {"smtp-inbound", 10025, false}, {"smtp-outbound", 25, false}, {"smtp-inbound", 587, true}, {"imap", 1143, true}} {
+		claim := &v1.ServiceClaim{Name: c.service, Endpoints: []*v1.Endpoint{{Port: c.port, Tls: v1.Tls_TLS_STARTTLS}}}
+		if got := OfService(claim, []*v1.MailCertificate{{Ports: []uint32{c.port}, Validity: expired}}); got.Refused() != c.refused {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
+
+// server counts its reloads, and ignores them.
+type server struct {
+	daemon.Driver
+	Files
+	sync.Mutex
+	reloads int
+	forbid  error
+	last    *v1.MailCertificate
+}
+
+func (s *server) CertificateFiles(context.Context) (certificate, key string, err error) {
+	return s.Certificate, s.Key, nil
+}
+
+func (s *server) ReloadCertificate(context.Context) error {
+	s.locked(func() { s.reloads++ })
+	return nil
+}
+
+func (s *server) locked(do func()) {
+	s.Lock()
+	defer s.Unlock()
+	do()
+}
+
+func TestAReloadNeedsAValidPairAndIsConfirmedByAProbe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, served, renewed, s := t.TempDir(), testcert.New(testcert.Month), testcert.New(60*day), &server{}
+		s.Certificate, s.Key = served.Write(dir)
+		w := New(Config{
+			Ports: []uint32{993}, Daemon: Daemon{Driver: s, Runner: command.Runner{Spec: daemon.Spec{Dir: dir}}}, Reloads: true, ProbedWithin: 20 * time.Second,
+			MayReload: func() (err error) { s.locked(func() { err = s.forbid }); return err },
+			Report:    func(all []*v1.MailCertificate) { s.locked(func() { s.last = all[0] }) },
+		})
+		go w.Run(t.Context())
+		step := func(name string, file testcert.Pair, reloads int, fails bool) {
+			file.Write(dir)
+			for range 12 {
+				w.Saw(993, served.Leaf)
+				time.Sleep(5 * time.Second)
+			}
+			s.locked(func() {
+				if s.reloads != reloads || (s.last.GetReloadError() != "") != fails {
+					t.Errorf("%s: %d reloads, and %v", name, s.reloads, s.last)
+				}
+			})
+		}
+		step("wrong key", testcert.Pair{Certificate: renewed.Certificate, Key: served.Key}, 0, false)
+		step("expired file", testcert.New(-day), 0, false)
+		s.locked(func() { s.forbid = errors.New("frozen") })
+		step("forbidden", renewed, 0, true)
+		s.locked(func() { s.forbid = nil })
+		step("no effect", renewed, 1, true)
+		served = renewed
+		step("confirmed", renewed, 1, false)
+	})
+}
