@@ -78,8 +78,13 @@ type Watch struct {
 	interrupt context.CancelFunc
 }
 
-// New returns a watch. It starts nothing.
-func New(c Config) *Watch { return &Watch{c: c, question: c.stored().Question, interrupt: func() {}} }
+// New returns a watch. It starts nothing, but reports the stored result: a first heartbeat without it
+// would take the addresses out of SPF.
+func New(c Config) *Watch {
+	last := c.stored()
+	c.Report(cmp.Or(last.Sender, &v1.Sender{}))
+	return &Watch{c: c, question: last.Question, interrupt: func() {}}
+}
 
 // Once checks the domains that a Watch has stored. It writes nothing.
 func Once(ctx context.Context, c Config) *v1.Sender {
@@ -98,10 +103,9 @@ func (w *Watch) Hear(ack *v1.HeartbeatAck) {
 	}
 }
 
-// Run reports the stored result, and then checks until ctx ends.
+// Run checks until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
 	last := w.c.stored()
-	w.c.Report(cmp.Or(proto.CloneOf(last.Sender), &v1.Sender{}))
 	for ctx.Err() == nil {
 		asked, cancel := context.WithCancel(ctx)
 		w.mu.Lock()
