@@ -16,17 +16,18 @@ import (
 )
 
 // threeReal starts three nodes, and skips the test without the real Stalwart.
-func threeReal(t *testing.T) *mailSite {
+func threeReal(t *testing.T, o scenario) *mailSite {
 	if os.Getenv("ROSTER_TEST_STALWART") == "" {
 		t.Skip("set ROSTER_TEST_STALWART to the path of Stalwart 0.16")
 	}
-	s, _ := scenario{nodes: 3, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: "0.16"}.start(t)
+	o.nodes, o.mode, o.model, o.as = 3, v1.ChangeMode_CHANGE_MODE_GATE, "unified", "0.16"
+	s, _ := o.start(t)
 	return s
 }
 
 func TestBenchFaultsOfStalwart(t *testing.T) {
 	outage.Require(t)
-	s := threeReal(t)
+	s := threeReal(t, scenario{})
 	if s == nil {
 		return
 	}
@@ -55,7 +56,7 @@ func TestBenchFaultsOfStalwart(t *testing.T) {
 // The database of one node stalls for 2 s in each 10 s. TCP's pauses make that about 3 s.
 func TestANodeWithASlowDatabaseStaysCalm(t *testing.T) {
 	long := outage.CalmTime(t)
-	s := threeReal(t)
+	s := threeReal(t, scenario{})
 	if s == nil {
 		return
 	}

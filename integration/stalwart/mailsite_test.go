@@ -78,6 +78,8 @@ type scenario struct {
 	settings func(program.Settings) error
 	// program is the path of roster, if that is not this build.
 	program string
+	// node changes the config of each node. It may be nil.
+	node func(*cluster.Node)
 }
 
 // start returns nil in the test's own process, which runs the test again in its own
@@ -149,6 +151,9 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 				Driver: "stalwart", Storage: "postgresql", ChangeMode: o.mode, Services: services, Stalwart: s.servers.config(i + 1),
 			}},
 		})
+		if o.node != nil {
+			o.node(&all[i])
+		}
 		if o.drivers != nil {
 			s.startForeign(&all[i], o.drivers[i])
 		}

@@ -1,6 +1,8 @@
 package stalwart
 
 import (
+	"crypto/sha512"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
@@ -102,6 +104,12 @@ func (s *mailServers) prepare(proxied bool, more func(program.Settings) error) e
 	})
 }
 
+// cheapHash returns a hash of the password. Without optimisation, Stalwart's own hash takes a second for each login.
+func cheapHash() string {
+	sum := sha512.Sum512([]byte(password + "salt"))
+	return "{SSHA512}" + base64.StdEncoding.EncodeToString(append(sum[:], "salt"...))
+}
+
 // addUsers creates accounts through any node that serves JMAP.
 func (s *mailServers) addUsers(users ...string) error {
 	if s.is016 {
@@ -113,7 +121,7 @@ func (s *mailServers) addUsers(users ...string) error {
 			}
 			name, _, _ := strings.Cut(user, "@")
 			_, err = now.Create("x:Account", program.Object{"@type": "User", "name": name, "domainId": domain,
-				"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": password}}})
+				"credentials": program.Object{"0": program.Object{"@type": "Password", "secret": cheapHash()}}})
 		}
 		return err
 	}
