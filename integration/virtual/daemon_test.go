@@ -60,11 +60,13 @@ type mailDaemon struct {
 	// unchecked names what has started since the last check ended.
 	unchecked string
 	flaps     flapping
+	// lacked has the records that were missing at the last query of its agent.
+	lacked map[fault]bool
 }
 
 func newDaemon(h *host, service string, port int) *mailDaemon {
 	starts := 200*time.Millisecond + time.Duration(h.w.rng.Int64N(int64(3*time.Second)))
-	return &mailDaemon{h: h, service: service, port: port, address: h.public.Address(port), starts: starts, taken: map[int]time.Time{}}
+	return &mailDaemon{h: h, service: service, port: port, address: h.public.Address(port), starts: starts, taken: map[int]time.Time{}, lacked: map[fault]bool{}}
 }
 
 // store returns the store with its mailboxes, or "" if it has none.

@@ -191,8 +191,7 @@ func (h *host) config(life context.Context) agent.Config {
 }
 
 func (d *mailDaemon) config() *filev1.DaemonConfig {
-	ip, _, _ := net.SplitHostPort(d.address)
-	endpoint := &filev1.EndpointConfig{Host: ip, Port: uint32(d.port)}
+	endpoint := &filev1.EndpointConfig{Host: d.ip(), Port: uint32(d.port)}
 	if d.h.claim == "proxy" {
 		endpoint.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V1
 	}
@@ -206,6 +205,7 @@ func (d *mailDaemon) config() *filev1.DaemonConfig {
 	if d.store() != "" {
 		c.Check = &filev1.CheckConfig{Interval: durationpb.New(checkInterval)}
 	}
+	d.addIdentity(c)
 	return c
 }
 

@@ -111,6 +111,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 			State: d.state(), Wants: d.wants, Pool: a.GetPool(), Told: d.told || d.checkFailed || d.flaps.holds(),
 			NeverPassed: d.lacksStore() && !d.passed, WrongCheck: (d.checkFails() || d.flaps.holds()) && !d.lacksStore(),
 			Flaps: d.flaps.holds(), Hangs: d.state() == judge.Sick && !d.greets(), Standby: d.standby,
+			Expired: d.refusedCertificate(), MayNotSend: d.mayNotSend(),
 		}
 		switch {
 		case n == nil || h.agent == nil:
@@ -139,6 +140,9 @@ func unconfirmed(n *v1.Node) bool { return n == nil || n.GetUnconfirmed() }
 func (w *world) observeSpare(look *judge.Observation, n *v1.Node, d *mailDaemon) {
 	if i := slices.IndexFunc(n.GetBackoffs(), func(b *v1.Backoff) bool { return b.GetService() == d.service }); i >= 0 {
 		look.Failed[d.service] = n.GetBackoffs()[i].GetReason().GetCode()
+		return
+	}
+	if d.mayNotSend() {
 		return
 	}
 	h := d.h

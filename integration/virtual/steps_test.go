@@ -31,6 +31,8 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.Claim:       (*world).claim,
 
 	story.HoldSecondary: (*world).holdSecondary,
+	story.Expire:        (*world).expire,
+	story.FailSender:    (*world).failSender,
 
 	story.Drain:        eachHost((*world).drain),
 	story.SwitchOff:    eachHost((*world).switchOff),

@@ -172,6 +172,8 @@ func (c *checker) looked(look *Observation) {
 	c.safeMode()
 	c.load()
 	c.push()
+	c.certificates()
+	c.senders()
 	c.periods = c.nextPeriods
 }
 

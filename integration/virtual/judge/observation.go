@@ -92,6 +92,10 @@ type Instance struct {
 	Flaps bool
 	// Standby is true for a task that could work, and is switched off.
 	Standby bool
+	// Expired is true if clients that check its certificate fail. State is what the others find.
+	Expired bool
+	// MayNotSend is true if its agent was told that PTR or SPF is missing.
+	MayNotSend bool
 }
 
 // State is what a new client of a service finds on a host.

@@ -63,6 +63,8 @@ func (d *drawing) drawHosts() {
 	second := pick(d, []string{"webdav", "smtp-inbound"})
 	if d.has(DeferMail, MoveQueue) {
 		second = "smtp-inbound"
+	} else if d.has(FailSender) {
+		second = Outbound
 	}
 	d.Cluster.Services = []string{"imap", second}
 	count := [...]int{onePool: 2, twoPools: 3, twoStores: 3, scaled: 5, models: 5}[d.shape]
@@ -108,6 +110,9 @@ func (d *drawing) addTopology(canary bool) string {
 			s := &v1.Service{Name: name, DrainTimeout: durationpb.New(d.seconds(5, 15))}
 			if d.oneIn(2) {
 				s.Floor = proto.Uint32(uint32(1 + d.rng.IntN(min(3, most, len(d.Hosts)-1))))
+			}
+			if name == Outbound && d.has(FailSender) && d.Cluster.Schema == 0 && !d.oneIn(5) {
+				s.Domains = []string{Domain}
 			}
 			t.Services = append(t.Services, s)
 		}

@@ -90,6 +90,8 @@ func (d *drawing) prepare(verb Verb, at time.Duration) {
 		d.add(pick(d, []Verb{Apply, Canary}), at-d.seconds(1, 4))
 	case BreakStarts:
 		d.add(pick(d, []Verb{Apply, Apply, Drain}), at+d.seconds(1, 5))
+	case Expire, FailSender:
+		d.add(pick(d, []Verb{Apply, Drain, PowerOff}), at+d.seconds(8, 25))
 	case Approve:
 		d.add(pick(d, []Verb{Join, Load, PowerOff}), at-d.seconds(5, 15))
 	}

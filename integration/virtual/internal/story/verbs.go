@@ -32,6 +32,8 @@ const (
 	Claim       Verb = "claim"
 
 	HoldSecondary Verb = "hold-secondary"
+	Expire        Verb = "expire"
+	FailSender    Verb = "fail-sender"
 )
 
 // Orders of the operator.
@@ -106,6 +108,8 @@ var (
 		Claim:       {targets: hosts, ways: []string{"proxy", "capacity", "figure", "figure-with-store"}},
 
 		HoldSecondary: {ways: []string{"mute", "stale"}},
+		Expire:        {targets: hosts, most: 6},
+		FailSender:    {targets: hosts, most: 5, ways: []string{"ptr", "spf", "ptr-and-dns"}},
 
 		Drain:        {targets: hosts, most: 2},
 		SwitchOff:    {targets: hosts, most: 4},
@@ -160,3 +164,6 @@ var pairs = Pairs()
 // Aim returns the pair of steps that the story of a seed begins at the same time. Seeds that
 // follow each other have unrelated pairs.
 func Aim(seed uint64) Pair { return pairs[random(seed, 1).IntN(len(pairs))] }
+
+// Outbound is the service that sends to other servers, for the users of Domain.
+const Outbound, Domain = "smtp-outbound", "example.org"

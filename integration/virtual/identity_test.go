@@ -1,0 +1,134 @@
+package virtual
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"roster/fsm/record"
+	"roster/integration/virtual/internal/story"
+	"roster/internal/testcert"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	expired fault = "certificate has expired"
+	noPTR   fault = "no PTR"
+	noSPF   fault = "not in SPF"
+	dnsDown fault = "DNS fails"
+)
+
+// readsWithin is how long an agent takes to notice a new certificate file.
+const readsWithin = 4 * time.Second
+
+// expire lets the certificate of imap end, and later renews it.
+func (w *world) expire(s story.Step) {
+	w.during(func() { w.lasts(s) }, func(n int) {
+		w.disturb(readsWithin)
+		w.addFault(s.Targets, expired, n)
+		for _, id := range s.Targets {
+			w.host(id).writeCertificate()
+		}
+	})
+}
+
+func (h *host) writeCertificate() (certificate, key string) {
+	left := testcert.Month
+	if h.has(expired) {
+		left = -time.Second
+	}
+	return testcert.New(left, "*."+story.Zone).Write(filepath.Join(h.w.dir, h.ID+"-tls"))
+}
+
+// failSender takes a record away. The agents restart, so that they check at once.
+func (w *world) failSender(s story.Step) {
+	f := noPTR
+	if s.How() == "spf" {
+		f = noSPF
+	}
+	restart := func() {
+		for _, id := range s.Targets {
+			w.restartAgent(w.host(id), func(*host) {})
+		}
+	}
+	w.during(func() {
+		if restart(); s.How() != "ptr-and-dns" {
+			w.lasts(s)
+			return
+		}
+		time.Sleep(aftermath)
+		w.during(func() { restart(); w.lasts(s) }, func(n int) { w.addFault(s.Targets, dnsDown, n) })
+	}, func(n int) { w.addFault(s.Targets, f, n) })
+}
+
+// addIdentity gives a daemon a certificate or a sender, if the story has a step for that.
+func (d *mailDaemon) addIdentity(c *filev1.DaemonConfig) {
+	switch is := d.h.w.story; {
+	case d.service == "imap" && is.Has(story.Expire):
+		c.Services[0].Endpoints[0].Tls = v1.Tls_TLS_STARTTLS
+		c.CertificateFile, c.KeyFile = d.h.writeCertificate()
+	case d.service == story.Outbound && is.Has(story.FailSender):
+		c.Sender = &filev1.SenderConfig{Addresses: []string{d.ip()}, Helo: d.h.ID + "." + story.Domain}
+	}
+}
+
+func (d *mailDaemon) ip() string {
+	ip, _, _ := net.SplitHostPort(d.address)
+	return ip
+}
+
+// resolve answers a query of the agent. lacks is the fault that takes its record away.
+func (r driver) resolve(lacks fault) (found bool, _ error) {
+	err := r.do(func(d *mailDaemon) error {
+		if d.h.has(dnsDown) {
+			return &net.DNSError{Err: "server misbehaving", IsTemporary: true}
+		}
+		found, d.lacked[lacks] = !d.h.has(lacks), d.h.has(lacks)
+		return nil
+	})
+	return found, err
+}
+
+var errNoRecord error = &net.DNSError{Err: "no such host", IsNotFound: true}
+
+func (r driver) LookupAddr(context.Context, string) ([]string, error) {
+	found, err := r.resolve(noPTR)
+	if !found {
+		return nil, cmp.Or(err, errNoRecord)
+	}
+	return []string{r.d.h.ID + "." + story.Domain + "."}, nil
+}
+
+func (r driver) LookupTXT(context.Context, string) ([]string, error) {
+	found, err := r.resolve(noSPF)
+	if !found {
+		return []string{"v=spf1 -all"}, err
+	}
+	return []string{"v=spf1 ip4:" + r.d.ip() + " -all"}, err
+}
+
+func (r driver) LookupIPAddr(_ context.Context, name string) ([]net.IPAddr, error) {
+	if !strings.HasPrefix(name, r.d.h.ID+".") {
+		return nil, errNoRecord
+	}
+	return []net.IPAddr{{IP: net.ParseIP(r.d.ip())}}, nil
+}
+
+func (driver) LookupMX(context.Context, string) ([]*net.MX, error) { return nil, errNoRecord }
+
+// mayNotSend reports whether the topology has domains, and DNS has last told the agent that a record is missing.
+func (d *mailDaemon) mayNotSend() bool {
+	if record.SenderDomains(d.h.w.state().Effective()) == nil {
+		clear(d.lacked) // the agent forgets its results
+	}
+	return d.lacked[noPTR] || d.lacked[noSPF]
+}
+
+// refusedCertificate reports whether its certificate has expired, and the cluster can store that.
+func (d *mailDaemon) refusedCertificate() bool {
+	return d.service == "imap" && d.h.has(expired) && d.h.w.state().Cluster().GetSchema() >= 3
+}

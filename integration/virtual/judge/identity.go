@@ -1,0 +1,74 @@
+package judge
+
+import "slices"
+
+// An expired certificate is not OK, and gets no clients while another node has a valid one. If all
+// have expired, none closes. A node that receivers refuse does not begin to send.
+
+func (c *checker) certificates() {
+	type expired Start
+	for node, h := range c.look.Hosts {
+		for service, i := range h.Services {
+			if i.Expired && h.Heard {
+				c.noteFailure(expired{node, service}, "expired-certificate", "the certificate of "+node+" has expired")
+			}
+		}
+	}
+	for _, a := range c.look.Attempts {
+		if c.calm() && (a.Path == Agent || a.Path == List) { // the other paths must agree with the list
+			c.expiredTargets(a)
+		}
+	}
+}
+
+func (c *checker) expiredTargets(a Attempt) {
+	type wrong struct {
+		Client
+		node string
+		gets bool
+	}
+	valid := c.look.hasValid(a.Client)
+	for node, h := range c.look.Hosts {
+		i, gets := h.Services[a.Service], slices.Contains(a.Targets, node)
+		if !i.Expired || !i.otherwiseReady() || !h.Heard || h.Observes || !h.serves(a.Client) {
+			continue
+		}
+		c.tally[RuleClients]++
+		switch {
+		case !valid && c.before.hasValid(a.Client) && c.before.Hosts[node].Services[a.Service].otherwiseReady() && !c.outage([]string{a.Store}):
+			c.breaks(RuleClients, "last-valid-certificate", "%s: Roster leaves only expired certificates", a.Client)
+		case gets != valid || c.lasted(wrong{a.Client, node, gets}) <= arrives:
+		case gets:
+			c.breaks(RuleClients, "expired-certificate", "%s gets %s, although another node has a valid certificate", a.Client, node)
+		default:
+			c.breaks(RuleClients, "all-expired-close", "%s: %s is closed, although no node has a valid certificate", a.Client, node)
+		}
+	}
+}
+
+func (i Instance) otherwiseReady() bool {
+	return i.Wants == Serving && !i.Told && !i.WrongCheck && (i.State == Works || i.State == Refused)
+}
+
+// hasValid reports whether a node of a pool is ready with a valid certificate.
+func (o *Observation) hasValid(c Client) bool {
+	for node, h := range o.Hosts {
+		if i := h.Services[c.Service]; o.ready(c, node) && !i.Expired && (!h.Observes || i.Pool != "") {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *checker) senders() {
+	type told string
+	for node, h := range c.look.Hosts {
+		is, was := h.Services["smtp-outbound"], c.before.Hosts[node].Services["smtp-outbound"]
+		if !is.MayNotSend || !h.Heard || h.Observes || h.Unconfirmed || c.look.Epoch != c.before.Epoch {
+			continue
+		}
+		if c.lasted(told(node)) > 2*c.h.Heartbeat && was.Wants == Nothing && is.Wants == Serving {
+			c.breaks(RuleMail, "refused-sender", "%s begins to send, although receivers refuse it", node)
+		}
+	}
+}
