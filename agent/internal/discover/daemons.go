@@ -1,10 +1,8 @@
 package discover
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -14,8 +12,6 @@ import (
 	"strings"
 	"syscall"
 
-	"roster/internal/service"
-	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -54,6 +50,10 @@ func readDovecot(ctx context.Context, p process, _ *Daemon) (offers, error) {
 		}
 		args = append(args, "-c", file)
 	}
+	return askDoveconf(ctx, args...)
+}
+
+func askDoveconf(ctx context.Context, args ...string) (offers, error) {
 	// Dovecot 2.4 prints the default ports only for a section that is named.
 	text, err := output(ctx, "doveconf", append(args, "ssl", "service")...)
 	return byPort(dovecotPorts(text)), err
@@ -93,77 +93,6 @@ func dovecotPorts(text string) map[int]offer {
 			}
 			blocks = blocks[:len(blocks)-1]
 		}
-	}
-	return ports
-}
-
-func readPostfix(ctx context.Context, p process, d *Daemon) (offers, error) {
-	if err := p.asRoot(); err != nil {
-		return nil, err
-	}
-	dir := cmp.Or(p.flag("-c"), p.Environment("MAIL_CONFIG"), "/etc/postfix")
-	text, err := output(ctx, "postconf", "-c", dir, "-x")
-	if err != nil {
-		return nil, err
-	}
-	settings := map[string]string{}
-	for line := range strings.Lines(text) {
-		key, value, _ := strings.Cut(line, " =")
-		settings[key] = strings.TrimSpace(value)
-	}
-	master, err := output(ctx, "postconf", "-c", dir, "-xM")
-	if err != nil {
-		return nil, err
-	}
-	second := dir != "/etc/postfix" && settings["multi_instance_name"] != ""
-	if second {
-		d.Config.Name = settings["multi_instance_name"]
-	}
-	if dir != "/etc/postfix" && d.Config.GetSystemd() == nil {
-		d.Config.Process = &filev1.ProcessConfig{Env: map[string]string{"MAIL_CONFIG": dir}}
-	}
-	d.service("smtp-outbound")
-	return byPort(postfixPorts(master, settings, second)), nil
-}
-
-// postfixPorts reads the output of postconf -M. A second instance takes mail to send at
-// every port except those of inbound mail and submission.
-func postfixPorts(master string, settings map[string]string, second bool) map[int]offer {
-	ports := map[int]offer{}
-	for line := range strings.Lines(master) {
-		f := strings.Fields(line)
-		if len(f) < 8 || f[1] != "inet" || f[7] != "smtpd" && f[7] != "postscreen" {
-			continue
-		}
-		get := func(key string) string {
-			for _, word := range f[8:] {
-				if value, ok := strings.CutPrefix(word, key+"="); ok {
-					return value
-				}
-			}
-			return settings[key]
-		}
-		port, err := net.LookupPort("tcp", f[0][strings.LastIndex(f[0], ":")+1:])
-		if err != nil {
-			continue
-		}
-		o := offer{service: "smtp-inbound"}
-		switch {
-		case service.Of("submission").HasPort(uint32(port)), port != 25 && strings.Contains(get("syslog_name"), "submission"):
-			o.service = "submission"
-		case second && port != 25:
-			o.service = "smtp-outbound"
-		}
-		switch level := get("smtpd_tls_security_level"); {
-		case get("smtpd_tls_wrappermode") == "yes":
-			o.tls = v1.Tls_TLS_IMPLICIT
-		case level == "may", level == "encrypt", level == "" && get("smtpd_use_tls") == "yes":
-			o.tls = v1.Tls_TLS_STARTTLS
-		}
-		if get(f[7]+"_upstream_proxy_protocol") == "haproxy" {
-			o.proxy = v1.ProxyProtocol_PROXY_PROTOCOL_V1
-		}
-		ports[port] = o
 	}
 	return ports
 }

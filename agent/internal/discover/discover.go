@@ -64,7 +64,12 @@ type offer struct {
 	tls     v1.Tls
 	proxy   v1.ProxyProtocol
 	path    string
+	// leftOut says why a port that answers has no service.
+	leftOut string
 }
+
+// usualSMTP has the SMTP ports whose number says what they are for.
+var usualSMTP = map[uint16]string{25: "smtp-inbound", 465: "submission", 587: "submission"}
 
 // offers returns the services at an address where a daemon listens.
 type offers func(netip.AddrPort) []offer
@@ -172,6 +177,10 @@ func (d *Daemon) addEndpoints(at offers, hosts []string) {
 			d.note("%s is left out, and stays open: no service of Roster was found there", address)
 		}
 		for _, o := range found {
+			if o.service == "" {
+				d.note("%s is left out, and stays open: %s", address, o.leftOut)
+				continue
+			}
 			s := d.service(o.service)
 			for _, host := range hostsAt(address, addresses, hosts) {
 				if !slices.ContainsFunc(s.Endpoints, func(e *filev1.EndpointConfig) bool { return e.Host == host && e.Port == uint32(address.Port()) }) {

@@ -166,10 +166,13 @@ func mailOffer(conn net.Conn, lines *bufio.Reader, greeting string, port uint16)
 		o.service = "lmtp"
 		until("QUIT\r\n", begins("221"))
 	case strings.HasPrefix(greeting, "220"):
-		if o.service = "smtp-inbound"; service.Of("submission").HasPort(uint32(port)) {
-			o.service = "submission"
+		endsReply := func(line string) bool { return len(line) < 4 || line[3] != '-' }
+		until("EHLO roster.invalid\r\n", endsReply)
+		if o.service = usualSMTP[port]; o.service == "" {
+			hello := said
+			until("MAIL FROM:<>\r\n", endsReply)
+			o = smtpOffer(said[len(hello):])
 		}
-		until("EHLO roster.invalid\r\n", func(line string) bool { return len(line) < 4 || line[3] != '-' })
 		until("QUIT\r\n", begins("221"))
 	default:
 		return nil
@@ -178,4 +181,15 @@ func mailOffer(conn net.Conn, lines *bufio.Reader, greeting string, port uint16)
 		o.tls = v1.Tls_TLS_STARTTLS
 	}
 	return []offer{o}
+}
+
+// smtpOffer finds the service of a port by its reply to a sender that has not logged in.
+func smtpOffer(reply string) offer {
+	switch {
+	case strings.HasPrefix(reply, "250"):
+		return offer{service: "smtp-inbound"}
+	case strings.HasPrefix(reply, "5") && strings.Contains(strings.ToLower(reply), "authenticat"):
+		return offer{service: "submission"}
+	}
+	return offer{leftOut: fmt.Sprintf("it answers a sender with %.80q; add it to smtp-inbound or submission if it is one of them", reply)}
 }
