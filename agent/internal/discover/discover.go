@@ -14,7 +14,6 @@ import (
 
 	"roster/agent/daemon/preset"
 	"roster/agent/daemon/sockets"
-	"roster/internal/samehost"
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -193,13 +192,19 @@ func (d *Daemon) addEndpoints(at offers, hosts []string) {
 
 // hostsAt returns the hosts that clients dial for a listener: one of each address family.
 func hostsAt(address netip.AddrPort, all []netip.AddrPort, given []string) (hosts []string) {
+	own := ownAddresses()
 	if !address.Addr().IsUnspecified() {
+		isOwn := func(a netip.AddrPort) bool {
+			return a.Port() == address.Port() && (slices.Contains(own, a.Addr()) || slices.Contains(given, a.Addr().String()))
+		}
+		if !isOwn(address) && slices.ContainsFunc(all, isOwn) {
+			return nil
+		}
 		return []string{address.Addr().String()}
 	}
 	if len(given) > 0 {
 		return given
 	}
-	own := samehost.Own()
 	four, six := slices.IndexFunc(own, netip.Addr.Is4), slices.IndexFunc(own, netip.Addr.Is6)
 	both := address.Addr().Is6() && !slices.Contains(all, netip.AddrPortFrom(netip.IPv4Unspecified(), address.Port())) && takesIPv4(address.Port())
 	if four >= 0 && (address.Addr().Is4() || both) {
