@@ -23,6 +23,9 @@ type Discovery struct {
 	// Balancers are the addresses or networks that may ask the agent's port for balancers. Empty:
 	// the agent has no such port.
 	Balancers []string
+	// Region, Zone and Labels are the keys of the config with these names.
+	Region, Zone string
+	Labels       map[string]string
 	// Answer returns the value for a question about a daemon. key is storage, admin or
 	// password-file.
 	Answer func(key, question string) (string, error)
@@ -35,7 +38,7 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 	if err != nil {
 		return nil, nil, err
 	}
-	config := &filev1.AgentConfig{Mode: v1.AgentMode_AGENT_MODE_OBSERVE, Node: q.Node, Dir: DefaultDir}
+	config := &filev1.AgentConfig{Mode: v1.AgentMode_AGENT_MODE_OBSERVE, Node: q.Node, Dir: DefaultDir, Region: q.Region, Zone: q.Zone, Labels: q.Labels}
 	if q.Node == "" {
 		config.Node, _ = os.Hostname() // an empty id is reported below
 	}

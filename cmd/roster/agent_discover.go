@@ -17,6 +17,7 @@ import (
 // discoverFlags has the answers that a script gives to the questions of a discovery.
 type discoverFlags struct {
 	agent.Discovery
+	labels  []string
 	answers map[string]*string
 }
 
@@ -24,6 +25,9 @@ func (f *discoverFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Node, "node", "", "`id` of the node (default: the host's name)")
 	cmd.Flags().StringSliceVar(&f.Hosts, "host", nil, "`address` that clients dial, for daemons that listen on all (default: the host's first address of each family)")
 	cmd.Flags().StringSliceVar(&f.Balancers, "balancer", nil, "`address` or network of the load balancers, which may then ask port 7410")
+	cmd.Flags().StringVar(&f.Region, "region", "", "`name` of the node's region")
+	cmd.Flags().StringVar(&f.Zone, "zone", "", "`name` of the node's zone")
+	cmd.Flags().StringSliceVar(&f.labels, "label", nil, "give the node the label `key=value`; separate several with commas")
 	f.answers = map[string]*string{
 		"storage":       cmd.Flags().String("storage", "", "where the mailboxes are: local, or the `name` of a store that other nodes use too"),
 		"admin":         cmd.Flags().String("admin", "", "`login` of Stalwart's administrator"),
@@ -33,11 +37,14 @@ func (f *discoverFlags) addTo(cmd *cobra.Command) {
 
 // given reports whether any flag describes the host.
 func (f *discoverFlags) given() bool {
-	return len(f.Hosts)+len(f.Balancers) > 0 || f.Node+*f.answers["storage"]+*f.answers["admin"]+*f.answers["password-file"] != ""
+	return len(f.Hosts)+len(f.Balancers)+len(f.labels) > 0 || f.Node+f.Region+f.Zone+*f.answers["storage"]+*f.answers["admin"]+*f.answers["password-file"] != ""
 }
 
 // discover describes the host. It calls askFor with each question that no flag answers.
-func (f *discoverFlags) discover(ctx context.Context, askFor func(question string) (string, error)) (*filev1.AgentConfig, []byte, error) {
+func (f *discoverFlags) discover(ctx context.Context, askFor func(question string) (string, error)) (_ *filev1.AgentConfig, _ []byte, err error) {
+	if f.Labels, err = parseLabels(f.labels, nil); err != nil {
+		return nil, nil, err
+	}
 	f.Answer = func(key, question string) (answer string, err error) {
 		for answer = *f.answers[key]; answer == "" && err == nil; {
 			answer, err = askFor(question)

@@ -87,8 +87,8 @@ const firstAnswerWithin = 15 * time.Second
 // nor an answer describes the host and the discovery fails, the config has no daemons.
 func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string) (bool, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		if err == nil && len(flags.Balancers) > 0 {
-			err = fmt.Errorf("%s exists, so --balancer would have no effect\n  fix: leave the flag out, and write `balancer:` into that file", path)
+		if err == nil && (len(flags.Balancers)+len(flags.labels) > 0 || flags.Region+flags.Zone != "") {
+			err = fmt.Errorf("%s exists, so --region, --zone, --label and --balancer would have no effect\n  fix: leave these flags out, and write the values into that file", path)
 		}
 		return false, err
 	}
