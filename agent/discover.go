@@ -27,9 +27,12 @@ type Discovery struct {
 	Region, Zone string
 	Labels       map[string]string
 	// Answer returns the value for a question about a daemon. key is storage, admin or
-	// password-file.
+	// password-file. After ErrUnanswered, the config has that daemon only as a comment.
 	Answer func(key, question string) (string, error)
 }
+
+// ErrUnanswered means that nobody can answer a question of a Discovery.
+var ErrUnanswered = errors.New("no answer")
 
 // Discover returns a config in observe mode for the daemons that run on this host, and its
 // text with comments. It changes nothing.
@@ -46,12 +49,15 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 		config.Balancer = &filev1.BalancerConfig{Listen: usualBalancerPort, Allow: q.Balancers}
 	}
 	for _, d := range found {
-		for _, question := range d.Questions(keepsMailboxes(d.Config)) {
-			if *question.Into, err = q.Answer(question.Key, question.Text); err != nil {
-				return nil, nil, err
-			}
+		missing, err := q.complete(ctx, d)
+		if err != nil {
+			return nil, nil, err
 		}
-		config.Daemons = append(config.Daemons, d.Config)
+		if len(missing) > 0 {
+			d.LeaveOut(missing, found)
+		} else {
+			config.Daemons = append(config.Daemons, d.Config)
+		}
 		notes = append(notes, d.Name()+": "+strings.Join(d.Notes, "\n#   "))
 	}
 	text := firstConfigHeading
@@ -67,6 +73,18 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 	checked := configOf(raw, "/")
 	checked.Members, checked.Dir = []string{"127.0.0.1:7401"}, os.DevNull // the host may not have joined yet
 	return config, []byte(text), file.Check(checked.findings())
+}
+
+// complete adds the operator's answers to a daemon, and returns the keys that have none.
+func (q Discovery) complete(ctx context.Context, d *discover.Daemon) (missing []string, err error) {
+	for _, question := range d.Questions(keepsMailboxes(d.Config)) {
+		if *question.Into, err = q.Answer(question.Key, question.Text); errors.Is(err, ErrUnanswered) {
+			missing = append(missing, question.Key)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return missing, nil
 }
 
 // formatDiscovered returns the text of a config. Scripts for 0.1.0 append their own daemons to it.

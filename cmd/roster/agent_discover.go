@@ -19,6 +19,8 @@ type discoverFlags struct {
 	agent.Discovery
 	labels  []string
 	answers map[string]*string
+	// missing has a line for each question without an answer.
+	missing string
 }
 
 func (f *discoverFlags) addTo(cmd *cobra.Command) {
@@ -50,6 +52,7 @@ func (f *discoverFlags) discover(ctx context.Context, askFor func(question strin
 			answer, err = askFor(question)
 		}
 		if err != nil {
+			f.missing += fmt.Sprintf("  --%s: %s\n", key, question)
 			return "", fmt.Errorf("%w: %s\n  fix: answer with --%s", err, question, key)
 		}
 		if key == "password-file" {

@@ -33,7 +33,8 @@ the config file needs neither "tls" nor "members". The agent renews the certific
 If there is no config file, the command writes the one of "roster agent discover". With this
 file, the agent only reports: it does not start or stop anything. If you append your own list
 "daemons" to the file, it replaces the discovered one. If no flag describes the host and nobody
-answers the first question within 15 s, the file gets no daemons.
+answers the first question within 15 s, a daemon that needs an answer is only a comment in the
+file. The command then names the flags that are missing.
 
 If the agent's certificate expired because it could not reach a member, run this command
 again with a new token. The node's services continue to run.`,
@@ -69,11 +70,15 @@ again with a new token. The node's services continue to run.`,
 			result.Files = append(result.Files, path)
 		}
 		sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
+		start := "roster agent --config " + path
 		if path == cmd.Flag("config").DefValue && hasUnit("roster-agent") {
-			sh.printLine("Start its agent:  roster agent enable")
-		} else {
-			sh.printLine("Start its agent:  roster agent --config %s", path)
+			start = "roster agent enable"
 		}
+		if flags.missing != "" {
+			sh.printLine("Warning: the config lacks daemons of this host, because nobody answered:\n%s"+
+				"First complete it with these flags:  rm %s && roster agent discover --write --config %[2]s FLAGS", flags.missing, path)
+		}
+		sh.printLine("Start its agent:  %s", start)
 		return sh.printData(result)
 	}
 	return cmd
@@ -84,7 +89,7 @@ const firstAnswerWithin = 15 * time.Second
 
 // writeDiscovered writes a config if path does not exist, and reports whether it wrote one.
 // Scripts for 0.1.0 answer no questions, even if they run on a terminal. So if neither a flag
-// nor an answer describes the host and the discovery fails, the config has no daemons.
+// nor an answer describes the host, the config has only the daemons that are known completely.
 func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string) (bool, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		if err == nil && (len(flags.Balancers)+len(flags.labels) > 0 || flags.Region+flags.Zone != "") {
@@ -97,9 +102,13 @@ func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path 
 		if described {
 			return ask.Line(ctx, sh.in, sh.err, question)
 		}
-		answer, err := ask.LineWithin(ctx, sh.in, sh.err, question, firstAnswerWithin)
-		described = err == nil
-		return answer, err
+		if flags.missing == "" {
+			if answer, err := ask.LineWithin(ctx, sh.in, sh.err, question, firstAnswerWithin); err == nil || ctx.Err() != nil {
+				described = true
+				return answer, err
+			}
+		}
+		return "", agent.ErrUnanswered
 	})
 	switch {
 	case err == nil:
@@ -108,7 +117,7 @@ func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path 
 	case described || ctx.Err() != nil:
 		return false, err
 	}
-	sh.printLine("Warning: the config gets no daemons: %v\n  Delete the config, and run `roster agent discover --write` with these flags.", err)
+	sh.printLine("Warning: the config gets no daemons: %v\n  Then delete the config, and run `roster agent discover --write`.", err)
 	return agent.WriteFirstConfig(path)
 }
 

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 
 	"roster/agent/daemon/preset"
@@ -17,6 +18,7 @@ import (
 	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
 )
 
 // Daemon is a daemon that runs on this host.
@@ -51,6 +53,16 @@ func (d *Daemon) Questions(mailboxes bool) (all []Question) {
 			Question{"password-file", "Which file has the administrator's password?", &s.PasswordFile})
 	}
 	return all
+}
+
+// LeaveOut writes the config of a daemon with unanswered questions into its notes. The others
+// cannot name it in `needs` then.
+func (d *Daemon) LeaveOut(missing []string, all []*Daemon) {
+	d.note("LEFT OUT: it needs --%s of `roster agent discover`. This much is known:", strings.Join(missing, ", --"))
+	d.Notes = append(d.Notes, strings.Split(strings.TrimSpace(string(strictyaml.Format(d.Config))), "\n")...)
+	for _, other := range all {
+		other.Config.Needs = slices.DeleteFunc(other.Config.Needs, func(name string) bool { return name == d.Name() })
+	}
 }
 
 func (d *Daemon) note(format string, args ...any) {
