@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"roster/agent/daemon/stalwart"
 	"roster/agent/internal/discover"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -83,6 +84,10 @@ func (q Discovery) complete(ctx context.Context, d *discover.Daemon) (missing []
 		} else if err != nil {
 			return nil, err
 		}
+	}
+	services := Config{Daemons: []*filev1.DaemonConfig{d.Config}}.claims(nil).GetServices()
+	if d.Config.GetStalwart() != nil && missing == nil && stalwart.MarkProxied(ctx, d.Config, services) != nil {
+		d.Notes = append(d.Notes, "if it trusts a proxy, its endpoints need `proxy_protocol: v2`; reading that setting needs 0.16 and a working login")
 	}
 	return missing, nil
 }

@@ -2,6 +2,7 @@ package adoption
 
 import (
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -141,7 +142,7 @@ func TestDiscoverAsksAndWritesOnlyANewFile(t *testing.T) {
 		t.Errorf("%v in %s", d.endpoints(), out)
 	}
 	written, err := os.ReadFile(path)
-	if err != nil || !strings.Contains(string(written), "password_file: "+password) {
+	if err != nil || !strings.Contains(string(written), "password_file: "+password) || !strings.Contains(string(written), "if it trusts a proxy") {
 		t.Errorf("%v: %s", err, written)
 	}
 	again := cluster.Run(t, append(write, "--storage", "other", "--admin", "admin", "--password-file", password)...)
@@ -153,6 +154,53 @@ func TestDiscoverAsksAndWritesOnlyANewFile(t *testing.T) {
 func discover(t *testing.T, password string) discovered {
 	t.Helper()
 	return onlyDaemon(t, cluster.Run(t, "agent", "discover", "--storage", "local", "--admin", "admin", "--password-file", password, "-o", "json").OK(t).Stdout)
+}
+
+func TestDiscoverReadsThePortsAndTrustedProxiesOfStalwart16(t *testing.T) {
+	require.Slow(t)
+	if _, inside := netns.Enter(t); !inside {
+		return
+	}
+	dir := t.TempDir()
+	config, password, store := filepath.Join(dir, "config.json"), filepath.Join(dir, "password"), "FAKE_STORE="+dir+"/store"
+	stalwart, err := program.Find(dir)
+	var stores program.Stores
+	if stalwart.Real() {
+		var stop func()
+		if stores, stop, err = program.StartStores("127.0.0.1"); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(stop)
+		stores, err = stores.NewDatabase()
+	}
+	err = errors.Join(err, os.WriteFile(password, []byte("secret"), 0o600), os.WriteFile(config, []byte(stores.Config16()), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	stalwart.Need(t, "0.16")
+	err = stalwart.Prepare(config, "secret", []string{store}, func(s program.Settings) error {
+		listen := func(name, protocol, bind string, trusted program.Object) error {
+			_, err := s.Create("x:NetworkListener", program.Object{"name": name, "protocol": protocol, "bind": program.Object{bind: true}, "overrideProxyTrustedNetworks": trusted})
+			return err
+		}
+		inherited, nobody := program.Object{}, program.Object{"255.255.255.255": true}
+		domain, err := s.Create("x:Domain", program.Object{"name": "example.test"})
+		return errors.Join(err, s.Update("x:SpamPyzor", "singleton", program.Object{"enable": false}),
+			s.Update("x:SystemSettings", "singleton", program.Object{"defaultHostname": "mail.example.test", "defaultDomainId": domain, "proxyTrustedNetworks": program.Object{"192.0.2.9": true}}),
+			listen("mx", "smtp", "0.0.0.0:25", inherited), listen("users", "smtp", "0.0.0.0:2587", inherited),
+			listen("imap", "imap", "0.0.0.0:143", nobody), listen("admin", "http", "127.0.0.1:8080", inherited))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	background(t, "env", store, "STALWART_HOSTNAME=mail.example.test", "STALWART_RECOVERY_ADMIN=admin:secret", stalwart.Path, "--config", config)
+	cluster.Until(t, 3*time.Minute, "Stalwart answers", func() error {
+		_, err := program.Settings{Base: "http://127.0.0.1:8080", Password: "secret"}.List("x:NetworkListener")
+		return err
+	})
+	if got := discover(t, password).endpoints(); !slices.Equal(got, []string{"imap:143", "smtp-inbound:25+proxy", "submission:2587+proxy"}) {
+		t.Error(got)
+	}
 }
 
 var container = []string{"unshare", "--pid", "--fork", "--kill-child"}

@@ -1,10 +1,15 @@
 package stalwart
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"net/netip"
 	"slices"
 
+	"roster/agent/daemon"
+	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -26,15 +31,11 @@ var (
 func (v v016) headerMismatch(ctx context.Context, a api) error {
 	trusts := a.trustsProxies.Load()
 	if trusts == nil {
-		system, err := a.singleton(ctx, "x:SystemSettings")
-		listeners, err2 := a.list(ctx, "x:NetworkListener")
-		if err != nil || err2 != nil {
+		ports, err := a.proxiedPorts(ctx)
+		if err != nil {
 			return nil // the check reports a lost database
 		}
-		trusts = new(len(system.inner("proxyTrustedNetworks")) > 0 || slices.ContainsFunc(listeners, func(l object) bool {
-			own := l.inner("overrideProxyTrustedNetworks")
-			return len(own) > 0 && !own.has(noNetwork)
-		}))
+		trusts = new(slices.Contains(slices.Collect(maps.Values(ports)), true))
 		a.trustsProxies.Store(trusts)
 	}
 	switch says := slices.ContainsFunc(v.spec.Endpoints(nil), func(e *v1.Endpoint) bool { return e.GetProxyProtocol() > 0 }); {
@@ -44,4 +45,34 @@ func (v v016) headerMismatch(ctx context.Context, a api) error {
 		return errHeaderUnexpected
 	}
 	return nil
+}
+
+// proxiedPorts says for each port whether it trusts a proxy. Port 0 has what listeners inherit.
+func (a api) proxiedPorts(ctx context.Context) (map[uint32]bool, error) {
+	system, err := a.singleton(ctx, "x:SystemSettings")
+	listeners, err2 := a.list(ctx, "x:NetworkListener")
+	ports := map[uint32]bool{0: len(system.inner("proxyTrustedNetworks")) > 0}
+	for _, l := range listeners {
+		own := l.inner("overrideProxyTrustedNetworks")
+		for bind := range l.inner("bind") {
+			if address, err := netip.ParseAddrPort(bind); err == nil {
+				ports[uint32(address.Port())] = (ports[0] || len(own) > 0) && !own.has(noNetwork)
+			}
+		}
+	}
+	return ports, cmp.Or(err, err2)
+}
+
+// MarkProxied sets `proxy_protocol` in c at the endpoints where a running Stalwart 0.16 trusts a proxy.
+func MarkProxied(ctx context.Context, c *filev1.DaemonConfig, services []*v1.ServiceClaim) error {
+	f := Foreign{d: &Driver{config: c.GetStalwart(), spec: daemon.Spec{Services: services}, apis: make(apis)}}
+	ports, err := f.d.api(f.find(0)).proxiedPorts(ctx)
+	for _, s := range c.GetServices() {
+		for _, e := range s.GetEndpoints() {
+			if proxied, known := ports[e.GetPort()]; err == nil && (proxied || !known && ports[0]) { // a container may publish another port
+				e.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V2
+			}
+		}
+	}
+	return err
 }

@@ -88,8 +88,7 @@ func managementPort(listens []netip.AddrPort) uint32 {
 
 // tryEndpoints dials each endpoint of a Stalwart as the agent's probes will. It drops those
 // that have their service only for loopback, which Stalwart exempts from its rules for paths.
-// It marks those that answer this host only after a PROXY header. Where Stalwart trusts only
-// a balancer, the probes must send none.
+// It marks those that answer this host only after a PROXY header.
 func (d *Daemon) tryEndpoints() {
 	var asking sync.WaitGroup
 	var refused sync.Map
