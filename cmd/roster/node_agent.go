@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,21 +15,38 @@ func newNodeActivate(sh *shell) *cobra.Command {
 	var write nodeWrite
 	var allowStop bool
 	cmd := &cobra.Command{
-		Use:   "activate NODE",
+		Use:   "activate NODE…",
 		Short: "Let Roster manage a node's services",
 		Long: `Let Roster manage a node's services. Until now, the node's agent only reported. It takes
 control of the services that already run, without a restart.
 
 The command fails if the node runs a service that the topology does not place there, because
-Roster would stop this service. To allow this, add --allow-stop.`,
+Roster would stop this service. To allow this, add --allow-stop.
+
+Several nodes are activated in order, until one fails. JSON and YAML show the last one.`,
 	}
 	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "allow Roster to stop services that the topology does not place on this node")
-	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
-		response, err := call(ctx, sh, v1.NewNodeServiceClient(link).ActivateNode, &v1.ActivateNodeRequest{
-			RequestId: write.id(link), Id: args[0], ExpectedGeneration: write.expected.get(), AllowStop: allowStop,
-		})
-		return write.printResult(sh, err, response, "Roster now manages %s. Its agent starts and stops services from now on. Those that run continue without a restart.", args[0])
+	cmd = write.command(sh, cmd, func(ctx context.Context, link *connect.Link, nodes []string) (err error) {
+		if len(nodes) > 1 && len(givenFlags(cmd, "request-id", "expected-generation")) > 0 {
+			return errors.New("--request-id and --expected-generation are for one node\n  fix: leave them out, or name one node")
+		}
+		var response *v1.ActivateNodeResponse
+		for i, node := range nodes {
+			one := write // each node has a request id of its own
+			response, err = call(ctx, sh, v1.NewNodeServiceClient(link).ActivateNode, &v1.ActivateNodeRequest{
+				RequestId: one.id(link), Id: node, ExpectedGeneration: write.expected.get(), AllowStop: allowStop,
+			})
+			if err != nil && len(nodes) > 1 {
+				sh.printLine("Activated %d of %d nodes. Still to do: %s", i, len(nodes), strings.Join(nodes[i:], " "))
+				return err
+			} else if err != nil {
+				return one.outcome(err)
+			}
+		}
+		return sh.printResult(response, "Roster now manages %s, and starts and stops services there. Those that run continue without a restart.", strings.Join(nodes, ", "))
 	})
+	cmd.Args, cmd.ValidArgsFunction = arguments(1, 100_000), sh.completeNodes
+	return cmd
 }
 
 func newNodeDeactivate(sh *shell) *cobra.Command {
