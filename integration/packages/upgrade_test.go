@@ -88,7 +88,9 @@ daemons:
 	h.Run("systemctl", "restart", "roster-server", "roster-agent")
 	untouched("restarted")
 
-	h.Run("dpkg", "--remove", "roster")
+	if out := h.Run("dpkg", "--remove", "roster"); !strings.Contains(out, "nothing starts dovecot any more") {
+		t.Errorf("the removal does not name the agent's daemon: %s", out)
+	}
 	if out, err := h.Command("systemctl", "is-active", "roster-server", "roster-agent").Output(); err == nil {
 		t.Errorf("after the removal: %s", out)
 	}

@@ -1,0 +1,105 @@
+package packages
+
+import (
+	"errors"
+	"net"
+	"net/smtp"
+	"strings"
+	"testing"
+
+	"roster/integration/await"
+	"roster/integration/netns"
+	"roster/integration/require"
+	"roster/integration/systemd"
+)
+
+// No command has a terminal, as over ssh. Roster closes Postfix's port and stops Dovecot.
+func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
+	require.Slow(t)
+	require.Debian(t)
+	deb := build(t, "1.0.0")
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	on := network.Host()
+	h := systemd.Boot(t, on, map[string]string{
+		"/srv/roster.deb": read(t, deb),
+		"/srv/mail.yaml":  "name: mail\npools: [{name: out, services: [smtp-outbound], count: 1}]\n",
+	}, "postfix.service", "dovecot.service")
+	sh := func(script string, want ...string) {
+		t.Helper()
+		out := h.Run("sh", "-ec", script)
+		for _, text := range want {
+			if !strings.Contains(out, text) {
+				t.Errorf("%s: the output lacks %q:\n%s", script, text, out)
+			}
+		}
+	}
+	until := func(script string) {
+		t.Helper()
+		await.Within(t, bound/2, pace, script, func() error {
+			if out, err := h.Command("sh", "-ec", script).CombinedOutput(); err != nil {
+				return errors.New(string(out))
+			}
+			return nil
+		})
+	}
+	send := func() error {
+		c, err := smtp.Dial(on.Address + ":25")
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		if err := errors.Join(c.Mail(""), c.Rcpt("ann@localhost")); err != nil {
+			return err
+		}
+		message, err := c.Data()
+		if err != nil {
+			return err
+		}
+		return message.Close()
+	}
+	works := func() {
+		t.Helper()
+		await.Within(t, bound/2, pace, "Postfix takes mail", send)
+		until("rm /var/mail/ann")
+		conn, err := net.Dial("tcp", on.Address+":143")
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn.Close()
+	}
+	sh(`hostname mail-1; useradd -m ann; systemctl enable postfix dovecot
+		postconf inet_interfaces=all mydestination=localhost smtpd_peername_lookup=no smtpd_sasl_type=dovecot; systemctl restart postfix@-
+		dpkg --install /srv/roster.deb
+		roster init --cluster mail --name m1 --data ` + data + " --address " + on.Address + ":7401 --raft-address " + on.Address + `:7400
+		systemctl enable --now roster-server`)
+	works()
+	until("roster token create agent | grep ^roster- >/srv/token")
+	sh("roster agent join - </srv/token", "lacks daemons", "--storage: Where are the mailboxes of dovecot")
+	sh("roster agent check; cat /etc/roster/agent.yaml", "- preset: postfix", "#   preset: dovecot")
+	sh("! roster agent join - --zone a1 </srv/token", "would have no effect")
+	sh(`rm /etc/roster/agent.yaml; postconf -X smtpd_sasl_type
+		roster agent discover --write --storage local --region north --zone a1 --label disk=fast
+		roster agent enable --act`)
+	until("roster node get mail-1")
+	sh("roster node get mail-1", "north", "a1", "disk=fast")
+	sh("mv /bin/kill /srv; systemctl reload roster-agent; mv /srv/kill /bin")
+	until("test $(roster node get mail-1 | grep -c ' serving ') -ge 4")
+	sh("roster topology import -f /srv/all.yaml; roster topology apply -f /srv/all.yaml --yes; roster node activate mail-1")
+	until("grep -r adopted /var/lib/roster/agent/daemons/dovecot")
+	sh("roster topology apply -f /srv/mail.yaml --yes --allow-stop")
+	until("roster node get mail-1; ! systemctl is-active dovecot && nft list ruleset | grep postfix && nft list ruleset | grep dovecot")
+	if send() == nil {
+		t.Fatal("port 25 is open")
+	}
+
+	sh("dpkg --purge roster", "started dovecot.service")
+	if left := h.Run("sh", "-c", "nft list tables; find /etc/systemd -name '*roster*'"); left != "" {
+		t.Fatalf("the purge left:\n%s", left)
+	}
+	works()
+	h.Reboot()
+	works()
+}
