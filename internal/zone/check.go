@@ -117,10 +117,13 @@ func sameStore(a, b backend) bool {
 	return a.GetStore() == b.GetStore() && (a.GetStore() != "local" || a.GetServers()[0].GetNode() == b.GetServers()[0].GetNode())
 }
 
-// names returns the names of the backends, sorted.
+// names returns the names of the backends and of the SPF record, sorted.
 func names(c *v1.Traffic) (all []string) {
 	p := newPublisher(c)
 	all = slice.Map(slices.Concat(p.backends, p.aliases), p.name)
+	if len(c.GetSenderAddresses()) > 0 {
+		all = append(all, SPFName(c.GetDns())+".")
+	}
 	slices.Sort(all)
 	return all
 }
