@@ -45,7 +45,6 @@ func (w *daemonWatch) beginIdentity(d *filev1.DaemonConfig, driver daemon.Driver
 	w.certificates = mailcert.New(c)
 	if c, sends := senderConfig(d, w.spec, driver); sends {
 		c.Report = func(s *v1.Sender) { w.a.reports.putDaemon(w.spec.Name, func(r *v1.DaemonReport) { r.Sender = s }) }
-		c.Report(&v1.Sender{}) // no start may pass before the first result
 		w.sender = sender.New(c)
 	}
 }

@@ -3,14 +3,16 @@ package record
 import (
 	"slices"
 
-	"roster/internal/service"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
+// Outbound is the service that sends mail to other servers.
+const Outbound = "smtp-outbound"
+
 // SenderDomains returns the `domains` of smtp-outbound. Without them, no sender is checked.
 func SenderDomains(t *v1.Topology) []string {
-	return slice.Find(t.GetServices(), (*v1.Service).GetName, service.Outbound).GetDomains()
+	return slice.Find(t.GetServices(), (*v1.Service).GetName, Outbound).GetDomains()
 }
 
 // Sender returns how a node appears to receivers, or nil if its agent does not say.
@@ -56,15 +58,15 @@ func SenderUnchecked(n *v1.Node, domains []string) bool {
 
 // SenderUnknown reports whether a node could send, and its agent cannot tell whether receivers accept that.
 func SenderUnknown(n *v1.Node, domains []string) bool {
-	return len(domains) > 0 && Claim(n, service.Outbound) != nil && (Sender(n) == nil || Sender(n).GetUnknown() != "")
+	return len(domains) > 0 && Claim(n, Outbound) != nil && (Sender(n) == nil || Sender(n).GetUnknown() != "")
 }
 
 // Sends reports whether a service makes a node send the mail of users. Most daemons send what is
 // submitted to them. One that cannot turn a shared queue off sends whenever it runs.
 func Sends(n *v1.Node, name string) bool {
-	out := Claim(n, service.Outbound)
+	out := Claim(n, Outbound)
 	switch {
-	case name == service.Outbound:
+	case name == Outbound:
 		return true
 	case out.GetDaemon() == "" || out.GetDaemon() != Claim(n, name).GetDaemon():
 		return false

@@ -9,7 +9,6 @@ import (
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/background"
-	traits "roster/internal/service"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -48,7 +47,7 @@ func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (not
 // senders returns the failed checks of senders. Without `domains`, it warns if a node without a slot
 // could begin to send.
 func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
-	out := slice.Find(effective.GetServices(), (*v1.Service).GetName, traits.Outbound)
+	out := slice.Find(effective.GetServices(), (*v1.Service).GetName, record.Outbound)
 	if len(out.GetDomains()) > 0 {
 		refused := slice.Filter(c.Nodes, func(n *v1.Node) bool { return record.SenderRefused(n, out.GetDomains()) != nil })
 		if len(refused) > 0 {
@@ -57,7 +56,7 @@ func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (not
 	} else if out != nil && len(out.GetRequires()) == 0 {
 		slots := target.Wanted(effective)
 		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool {
-			return slots[n.GetId()][traits.Outbound] == "" && record.Claim(n, traits.Outbound) != nil && record.Sender(n).GetRelayHost() == ""
+			return slots[n.GetId()][record.Outbound] == "" && record.Claim(n, record.Outbound) != nil && record.Sender(n).GetRelayHost() == ""
 		}) {
 			notices = append(notices, reasons.New(reasons.SendingMayMove))
 		}

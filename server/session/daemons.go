@@ -8,7 +8,6 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/record"
-	"roster/internal/service"
 	"roster/internal/slice"
 	"roster/internal/zone"
 	"roster/proto/readable"
@@ -93,7 +92,7 @@ func answersChanged(all *common, node *v1.Node, acked *v1.HeartbeatAck) bool {
 
 // addIdentity adds what an agent needs for the checks of a sender, and for the reload of a certificate.
 func addIdentity(ack *v1.HeartbeatAck, all *common, node *v1.Node) {
-	if t := all.state.Effective(); record.Claim(node, service.Outbound) != nil {
+	if t := all.state.Effective(); record.Claim(node, record.Outbound) != nil {
 		if ack.SenderDomains = record.SenderDomains(t); len(ack.GetSenderDomains()) > 0 && t.GetDns() != nil {
 			ack.SpfInclude = zone.SPFName(t.GetDns())
 		}

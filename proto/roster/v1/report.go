@@ -1,3 +1,5 @@
+// Package rosterv1 has the messages and services of the API. All other files are generated. This one
+// has the comparisons of reports that agents and members share, and must not know any rule of either.
 package rosterv1
 
 // Refused reports whether clients refuse such a certificate.
