@@ -54,7 +54,7 @@ func (c *cluster) stateCodes(i, k int) string {
 	if len(codes) == 0 {
 		return eligible.FailedLately.String()
 	}
-	return reasons.List(codes)
+	return reasons.List(slices.Compact(codes))
 }
 
 // stateRule returns the reason that describes the state of some nodes.

@@ -76,6 +76,15 @@ func Sends(n *v1.Node, name string) bool {
 	return out.GetAlwaysOn() && !out.GetTask() && !out.GetLocalQueue()
 }
 
+// SendsAlthoughRefused returns a fault of a node that sends, or nil.
+func SendsAlthoughRefused(n *v1.Node, domains []string) *v1.SenderFault {
+	fault := SenderRefused(n, domains)
+	if fault == nil || !slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return Sends(n, a.GetService()) }) {
+		return nil
+	}
+	return fault
+}
+
 // BeginsToSend reports whether the start of a service would make a node send mail that it does not send now.
 func BeginsToSend(n *v1.Node, name string) bool {
 	return Sends(n, name) && Assignment(n, name) == nil

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/eligible"
 	"roster/fsm/record"
 	"roster/fsm/topology"
 	"roster/internal/slice"
@@ -43,15 +44,15 @@ func (m *fixer) shortages() int {
 	return m.short
 }
 
-// fixes returns changes that make the losses of g survivable. The list begins with starting
-// nodes that are down and with sharing a store, where these apply. Then it has one change
+// fixes returns changes that make the losses of g survivable. The list begins with a missing DNS
+// record, nodes that are down, and a shared store, where these apply. Then it has one change
 // that protects all services or, if there is none, one change for each service that can be
 // protected.
 func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
 	broken := slices.Concat(g.atOnce, g.after)
 	slices.Sort(broken)
 	broken = slices.Compact(broken)
-	var each []*v1.Reason
+	each := m.refusedSender(g)
 	if down := m.down(g, broken); len(down) > 0 {
 		each = append(each, reasons.New(reasons.FixStartNodes, "nodes", reasons.List(down)))
 	}
@@ -70,6 +71,19 @@ func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
 		}
 	}
 	return each
+}
+
+// refusedSender returns the fix for the first node that may not replace a lost service, because it may not send.
+func (m *fixer) refusedSender(g *lossGroup) []*v1.Reason {
+	domains := record.SenderDomains(m.s.c.Topology)
+	for i, n := range m.s.nodes {
+		for _, key := range g.after {
+			if fault := eligible.SendingBlocks(n, m.s.c.Floors[m.s.keys[key]].GetService(), domains); fault != nil && !slices.Contains(g.nodes, i) {
+				return []*v1.Reason{reasons.Quote(fault.GetFix())}
+			}
+		}
+	}
+	return nil
 }
 
 // down returns the nodes that are down now, can run one of the services, and are not part

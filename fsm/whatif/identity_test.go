@@ -31,7 +31,7 @@ func withSenders(c *Cluster, results string) *Cluster {
 		case letter == '-':
 			s.Domains = nil
 		case letter != '.':
-			s.Faults = []*v1.SenderFault{{Check: checks[letter], Name: "example.org"}}
+			s.Faults = []*v1.SenderFault{{Check: checks[letter], Name: "example.org", Fix: "a record"}}
 		}
 		c.Nodes[i] = proto.CloneOf(c.Nodes[i])
 		c.Nodes[i].Daemons = []*v1.DaemonReport{{Sender: s}}
@@ -65,6 +65,13 @@ func TestOnlyANodeThatReceiversAcceptStandsIn(t *testing.T) {
 	}
 	if got := standIn(t, withSenders(offline(t, oneSender, []byte(fourNodes)), ".PSP")); got != "n-2" {
 		t.Errorf("without domains, the stand-in is %q", got)
+	}
+}
+
+func TestSurviveNamesTheMissingRecord(t *testing.T) {
+	fatal := withSenders(offline(t, oneSender+domains, []byte(fourNodes)), ".PSP").Survive(SurviveOptions{}).GetFatal()
+	if len(fatal) == 0 || !slices.Contains(reasons.Texts(fatal[0].GetFixes()), "a record") {
+		t.Error(fatal)
 	}
 }
 

@@ -53,6 +53,9 @@ func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (not
 		if len(refused) > 0 {
 			notices = append(notices, reasons.New(reasons.NodeMayNotSend, "nodes", reasons.List(slice.Map(refused, (*v1.Node).GetId))))
 		}
+		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return record.SenderUnchecked(n, out.GetDomains()) }) {
+			notices = append(notices, reasons.New(reasons.DomainsUnchecked))
+		}
 	} else if out != nil && len(out.GetRequires()) == 0 {
 		slots := target.Wanted(effective)
 		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool {

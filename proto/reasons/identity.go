@@ -18,6 +18,8 @@ const (
 	SenderUnknown          = "SENDER_UNKNOWN"
 	SenderUnchecked        = "SENDER_UNCHECKED"
 	NodeMayNotSend         = "NODE_MAY_NOT_SEND"
+	NodeWouldNotReturn     = "NODE_WOULD_NOT_RETURN"
+	DomainsUnchecked       = "DOMAINS_UNCHECKED"
 	SendingMayMove         = "SENDING_MAY_MOVE"
 	QueueGrows             = "QUEUE_GROWS"
 	UsersMixed             = "USERS_MIXED"
@@ -29,7 +31,7 @@ var identityTexts = map[string]string{
 	MailCertificate: `the certificate of ` + ofDaemon + ` {{if eq .validity "expired"}}expired at {{.until}}{{else if eq .validity "ends_soon"}}expires at {{.until}}` +
 		`{{else if eq .validity "unusable"}}is one that it made itself{{else}}is not valid yet{{end}}` +
 		`{{if not .renewed}}; fix: {{if eq .validity "not_yet_valid"}}check the host's clock{{else}}renew {{or .file "it"}}{{end}}{{end}}`,
-	MailCertificateFile:    ofDaemon + ` cannot load {{.file}}{{with .details}}: {{join . "; "}}{{end}}; fix: correct the files before its next reload or start`,
+	MailCertificateFile:    ofDaemon + ` has an unusable {{.file}}{{with .details}}: {{join . "; "}}{{end}}; fix: correct the files before its next reload or start`,
 	MailCertificateOld:     ofDaemon + " serves an older certificate than {{.file}}{{with .details}}: {{join . \"; \"}}{{else}}; fix: reload it, or let the agent do that with `reload_certificate: true`{{end}}",
 	MailCertificateReload:  "`reload_certificate` does not work for " + ofDaemon,
 	MailCertificateName:    `the certificate of ` + ofDaemon + ` lacks {{list .names}}, which clients dial; fix: renew it with all names`,
@@ -38,11 +40,13 @@ var identityTexts = map[string]string{
 	SenderFault: `{{if eq .check "helo"}}receivers may distrust{{else}}receivers refuse{{end}} mail from {{.node}}, because ` +
 		`{{if eq .check "ptr"}}no PTR record leads back to{{else if eq .check "spf"}}the SPF record of {{.name}} does not allow` +
 		`{{else}}its HELO name{{with .name}} {{.}}{{end}} does not resolve to{{end}} {{.address}}; fix: {{.fix}}`,
-	SenderUnknown:   `it is unknown whether receivers accept mail from {{list .nodes}}{{with .details}}: {{join . "; "}}{{else}}; fix: upgrade the agent{{end}}`,
-	SenderUnchecked: `{{.service}} starts on {{.node}} once its agent has checked PTR and SPF`,
-	NodeMayNotSend:  `{{nodes . "fails" "fail"}} the check of PTR or SPF{{with .fix}}; fix: {{.}}{{end}}`,
-	SendingMayMove:  "after a failure, sending can move to any node, also to one without PTR or SPF; to prevent that, give smtp-outbound `domains`",
-	QueueGrows:      `the queue of {{.daemon}} on {{.node}} keeps growing, and has {{plural .deferred "deferred message"}}`,
+	SenderUnknown:      `it is unknown whether receivers accept mail from {{list .nodes}}{{with .details}}: {{join . "; "}}{{else}}; fix: upgrade the agent{{end}}`,
+	SenderUnchecked:    `{{.service}} starts on {{.node}} once its agent has checked PTR and SPF`,
+	NodeMayNotSend:     `{{nodes . "fails" "fail"}} the check of PTR or SPF{{with .fix}}; fix: {{.}}{{end}}`,
+	NodeWouldNotReturn: `{{.node}} would not serve again after a drain`,
+	DomainsUnchecked:   "agents check new `domains` once the topology is in force, so other nodes may send than this plan says",
+	SendingMayMove:     "after a failure, sending can move to any node, also to one without PTR or SPF; to prevent that, give smtp-outbound `domains`",
+	QueueGrows:         `the queue of {{.daemon}} on {{.node}} keeps growing, and has {{plural .deferred "deferred message"}}`,
 	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open one user, and Roster's balancers and DNS do not prevent that; ` +
 		"fix: use a proxy that keeps each user on one node, and write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
 }

@@ -165,7 +165,7 @@ func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.Explain
 		case errors.Is(err, whatif.ErrUnknownPool):
 			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster topology get` shows the pools", err)
 		case errors.Is(err, placement.ErrUnknownNode):
-			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: `roster node list` shows those that registered", err)
+			return nil, problem.New(codes.NotFound, problem.NotFound, "%s", err)
 		case errors.Is(err, placement.ErrUnknownService):
 			return nil, problem.New(codes.NotFound, problem.NotFound, "%s: no pool of the topology has it, and no node serves it", err)
 		}

@@ -51,8 +51,7 @@ func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic) (found acceptance) {
 
 // isRefused reports whether a node has an expired certificate, or sends although receivers refuse it.
 func isRefused(n *v1.Node, domains []string) bool {
-	sends := func(a *v1.Assignment) bool { return record.Sends(n, a.GetService()) }
-	return slices.ContainsFunc(n.GetReports(), record.CertificateRefused) || record.SenderRefused(n, domains) != nil && slices.ContainsFunc(n.GetAssignments(), sends)
+	return slices.ContainsFunc(n.GetReports(), record.CertificateRefused) || record.SendsAlthoughRefused(n, domains) != nil
 }
 
 func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {

@@ -121,7 +121,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 
 // faulty reports whether the cluster is degraded by something that planned work does not excuse.
 func faulty(s *v1.Status, in Input, f findings) bool {
-	return f.impossible != nil || len(f.failing) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 || len(f.renderers) > 0 ||
+	return f.impossible != nil || len(f.failing)+len(f.renderers) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
 		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 || f.acceptance.fail ||
 		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || f.pushFails || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
 }

@@ -67,7 +67,11 @@ func (c *checker) senders() {
 		if !is.MayNotSend || !h.Heard || h.Observes || h.Unconfirmed || c.look.Epoch != c.before.Epoch {
 			continue
 		}
-		if c.lasted(told(node)) > 2*c.h.Heartbeat && was.Wants == Nothing && is.Wants == Serving {
+		switch {
+		case c.lasted(told(node)) <= 2*c.h.Heartbeat:
+		case was.Wants == Serving && h.Drain == ByMaintenance && c.before.Hosts[node].Drain == "":
+			c.breaks(RuleProgress, "takes-a-refused-sender", "a maintenance drains %s, which may not send again", node)
+		case was.Wants == Nothing && is.Wants == Serving:
 			c.breaks(RuleMail, "refused-sender", "%s begins to send, although receivers refuse it", node)
 		}
 	}

@@ -53,7 +53,8 @@ type Answer struct {
 	Against []*v1.Reason
 	// Notes say what is kept, and what is accepted.
 	Notes []*v1.Reason
-	// Warnings name the pools that would be above their target, and a maintenance's command on the nodes.
+	// Warnings name the pools that would be above their target, the nodes that would not return, and a
+	// maintenance's command on the nodes.
 	Warnings []*v1.Reason
 	// Ready counts the nodes that would be ready, by service.
 	Ready map[string]uint32
@@ -99,9 +100,24 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	if record.GoesOnSending(n) {
 		a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
 	}
+	if why := WouldNotReturn(n, s.Cluster.Topology); why != nil {
+		a.Warnings = append(a.Warnings, why)
+	}
 	if maintenance.MayRunOn(s.Maintenance, n) {
 		a.Warnings = append(a.Warnings, reasons.New(reasons.CommandMayRun, "actor", s.Maintenance.GetActor(), "granted", n.GetId()))
 	}
+}
+
+// WouldNotReturn says why a node would not get its services back after a drain, or returns nil.
+func WouldNotReturn(n *v1.Node, t *v1.Topology) *v1.Reason {
+	why := Only(record.CertificateProblems(n), reasons.MailCertificateFile)
+	if fault := record.SendsAlthoughRefused(n, record.SenderDomains(t)); fault != nil {
+		why = append(why, reasons.OfSenderFault(fault, n.GetId()))
+	}
+	if len(why) == 0 || len(n.GetAssignments()) == 0 {
+		return nil
+	}
+	return reasons.With(reasons.New(reasons.NodeWouldNotReturn, "node", n.GetId()), why[0])
 }
 
 func (a *Answer) add(ok bool, why ...*v1.Reason) {
