@@ -16,7 +16,7 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 )
 
-// RecordFile has the last answer of a daemon that names its files only while it runs.
+// RecordFile has the files that a daemon has last named.
 const RecordFile = "certificate.json"
 
 var (
@@ -42,18 +42,23 @@ func (d Daemon) files(ctx context.Context) (Files, error) {
 	var err error
 	switch own, has := d.Driver.(managed); {
 	case d.Config.GetCertificateFile() != "":
-		return Files{d.Config.GetCertificateFile(), d.Config.GetKeyFile()}, nil
+		return Files{Certificate: d.Config.GetCertificateFile(), Key: d.Config.GetKeyFile()}, nil
 	case has:
-		return d.remembered(own.CertificateFiles(ctx))
+		certificate, key, err := own.CertificateFiles(ctx)
+		return d.remembered(Files{Certificate: certificate, Key: key, Elsewhere: d.Config.GetDriver() != "stalwart"}, err)
 	case d.Config.GetPreset() == "dovecot":
 		s, err = d.settings(ctx, preset.DovecotTool(d.Config, "doveconf", "-nP"))
 	case d.Config.GetPreset() == "postfix":
 		s, err = d.settings(ctx, []string{"postconf", "-c", preset.PostfixFolder(d.Config), "-nx"})
 	}
 	if err != nil {
-		return Files{}, err
+		return d.remembered(Files{}, err) // doveconf fails if a file is missing
 	}
-	return filesIn(s)
+	found, err := filesIn(s)
+	if err != nil {
+		return found, err
+	}
+	return d.remembered(found, nil)
 }
 
 // filesIn finds the files in the settings of Dovecot 2.3, Dovecot 2.4 or Postfix.
@@ -62,14 +67,14 @@ func filesIn(s map[string]string) (Files, error) {
 		// The first file has the key. The certificate follows in that file, or in the next one.
 		first, _ := readFile(chain[0])
 		if _, err := firstCertificate([]byte(first)); err != nil && len(chain) > 1 {
-			return Files{chain[1], chain[0]}, nil
+			return Files{Certificate: chain[1], Key: chain[0]}, nil
 		}
 		return Files{Certificate: chain[0]}, nil
 	}
 	for _, name := range []string{"ssl_%", "ssl_server_%_file", "smtpd_tls_ec%_file", "smtpd_tls_%_file"} {
 		path := func(kind string) string { return strings.TrimPrefix(s[strings.Replace(name, "%", kind, 1)], "<") }
 		if key := path("key"); filepath.IsAbs(path("cert")) && (key == "" || filepath.IsAbs(key)) {
-			return Files{path("cert"), key}, nil
+			return Files{Certificate: path("cert"), Key: key}, nil
 		}
 	}
 	return Files{}, errNoFile
@@ -94,8 +99,8 @@ func (d Daemon) settings(ctx context.Context, argv []string) (map[string]string,
 }
 
 // remembered stores an answer, or returns the last one.
-func (d Daemon) remembered(certificate, key string, err error) (Files, error) {
-	path, is := filepath.Join(d.Runner.Spec.Dir, RecordFile), Files{certificate, key}
+func (d Daemon) remembered(is Files, err error) (Files, error) {
+	path := filepath.Join(d.Runner.Spec.Dir, RecordFile)
 	var was *Files
 	_ = jsonfile.Read(path, &was) // a damaged record is replaced
 	switch {

@@ -16,7 +16,11 @@ import (
 const largestFile = 1 << 20
 
 // Files names a certificate and its key. Both are empty if the daemon keeps them in a database.
-type Files struct{ Certificate, Key string }
+type Files struct {
+	Certificate, Key string
+	// Elsewhere is true if the paths may be those of a container.
+	Elsewhere bool
+}
 
 // content is the result of one read.
 type content struct {
@@ -24,26 +28,29 @@ type content struct {
 	certificate, key string
 	// unknown and unknownKey say why a file was not read.
 	unknown, unknownKey string
+	missing             bool
 }
 
 // read reads both files, unless their names are unknown.
 func read(names Files, unknown error) content {
 	c := content{Files: names, unknown: text(unknown)}
 	if c.Key = cmp.Or(c.Key, c.Certificate); c.Certificate != "" {
-		c.certificate, c.unknown = readFile(c.Certificate)
-		c.key, c.unknownKey = readFile(c.Key)
+		var err, keyErr error
+		c.certificate, err = readFile(c.Certificate)
+		c.key, keyErr = readFile(c.Key)
+		c.unknown, c.unknownKey, c.missing = text(err), text(keyErr), !c.Elsewhere && errors.Is(errors.Join(err, keyErr), os.ErrNotExist)
 	}
 	return c
 }
 
-func readFile(path string) (content, failure string) {
+func readFile(path string) (string, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		return "", err.Error()
+		return "", err
 	}
 	defer func() { _ = f.Close() }()
 	all, err := io.ReadAll(io.LimitReader(f, largestFile))
-	return strings.TrimPrefix(string(all), "\ufeff"), text(err)
+	return strings.TrimPrefix(string(all), "\ufeff"), err
 }
 
 // file is a certificate on disk.
@@ -54,11 +61,11 @@ type file struct {
 	fault string
 }
 
-// parse decodes the files. One that the agent cannot read is a fault only if it must prove them good:
-// an observer may not read keys, and a container has paths of its own.
+// parse decodes the files. One that the agent cannot read is a fault only if it is missing, or if the
+// agent must prove them good. An observer may not read keys.
 func parse(c content, mustProve bool) *file {
 	f := &file{content: c}
-	if mustProve && c.Certificate != "" {
+	if c.missing || mustProve && c.Certificate != "" {
 		f.fault = cmp.Or(c.unknown, c.unknownKey)
 	}
 	if c.Certificate == "" || c.unknown != "" {

@@ -4,6 +4,7 @@
 package mailcert
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -113,7 +114,6 @@ func (w *Watch) Once(ctx context.Context) {
 func (w *Watch) Run(ctx context.Context) {
 	var (
 		is    settings
-		f     *file
 		last  content
 		tried attempt
 	)
@@ -121,19 +121,35 @@ func (w *Watch) Run(ctx context.Context) {
 		if time.Since(is.asked) >= askEvery || is.served != w.serves() { // Stalwart answers only while it runs
 			is = w.ask(ctx)
 		}
-		now := read(is.names, is.err)
-		known := f != nil && f.content == now
-		if !known && (f == nil || now == last) {
-			f, tried = parse(now, w.cfg.Reloads), attempt{}
+		now, failure := read(is.names, is.err), is.unsafe
+		switch was := w.file; { // only this goroutine changes it
+		case was != nil && was.content == now:
+			// Members have heard of the file one read ago, so they can forbid the reload.
+			if w.cfg.Reloads {
+				failure = cmp.Or(w.follow(ctx, &tried), failure)
+			}
+		case was == nil || now == last:
+			tried = attempt{repairs: was != nil && was.fault != ""}
+			w.update(func() { w.file = parse(now, w.cfg.Reloads) })
 		}
 		last = now
-		failure := is.unsafe
-		// Members hear of a new file one read before the reload, so that they can forbid it.
-		if behind := w.update(func() { w.file = f }); behind && known && w.cfg.Reloads {
-			failure = w.reload(ctx, &tried)
-		}
 		w.update(func() { w.reloadError = failure })
 	}
+}
+
+// follow reloads a daemon that lacks the certificate in its file, and returns why that fails.
+func (w *Watch) follow(ctx context.Context, tried *attempt) error {
+	if behind := w.update(func() {}); behind {
+		tried.repairs = false
+		return w.reload(ctx, tried)
+	}
+	// A daemon that has started with a wrong key serves no certificate at all.
+	if tried.repairs && !w.serves() && w.file.unserved(time.Now()).GetValidity().Accepted() {
+		once := attempt{}
+		_ = w.reload(ctx, &once) // it may not run
+		tried.repairs = once.at.IsZero()
+	}
+	return nil
 }
 
 func (w *Watch) serves() bool {
@@ -146,6 +162,8 @@ func (w *Watch) serves() bool {
 type attempt struct {
 	at  time.Time
 	err error
+	// repairs is true if the file has replaced an unusable one.
+	repairs bool
 }
 
 // reload reloads the daemon if that is due. It returns why the daemon has the old certificate, or nil

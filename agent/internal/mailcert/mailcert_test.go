@@ -28,7 +28,7 @@ const (
 
 func onDisk(t *testing.T, p testcert.Pair) *file {
 	certificate, key := p.Write(t.TempDir())
-	return parse(read(Files{certificate, key}, nil), false)
+	return parse(read(Files{Certificate: certificate, Key: key}, nil), false)
 }
 
 func codes(c *v1.MailCertificate) []string {
@@ -64,6 +64,14 @@ func TestTheServedCertificateIsComparedWithItsFile(t *testing.T) {
 		got := describe([]uint32{143, 993}, served, onDisk(t, c.file), time.Now())
 		if len(got) != 1 || len(got[0].GetPorts()) != 2 || got[0].GetValidity() != c.want || !slices.Equal(codes(got[0]), c.says) {
 			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestAMissingFileIsAFaultUnlessAContainerMayHaveIt(t *testing.T) {
+	for _, elsewhere := range []bool{false, true} {
+		if f := parse(read(Files{Certificate: t.TempDir() + "/gone.pem", Elsewhere: elsewhere}, nil), false); (f.fault == "") != elsewhere {
+			t.Errorf("%+v", f)
 		}
 	}
 }
@@ -127,7 +135,9 @@ func TestAReloadNeedsAValidPairAndIsConfirmedByAProbe(t *testing.T) {
 		step := func(name string, file testcert.Pair, reloads int, fails bool) {
 			file.Write(dir)
 			for range 12 {
-				w.Saw(993, served.Leaf)
+				if served.Leaf != nil {
+					w.Saw(993, served.Leaf)
+				}
 				time.Sleep(5 * time.Second)
 			}
 			s.locked(func() {
@@ -144,5 +154,8 @@ func TestAReloadNeedsAValidPairAndIsConfirmedByAProbe(t *testing.T) {
 		step("no effect", renewed, 1, true)
 		served = renewed
 		step("confirmed", renewed, 1, false)
+		served.Leaf = nil
+		step("started without a key", testcert.Pair{Certificate: renewed.Certificate}, 1, false)
+		step("repaired", renewed, 2, false)
 	})
 }
