@@ -136,7 +136,7 @@ func (d Daemon) Probed(s Service, c Choice, p Probe, h Probes, usual time.Durati
 		return &v1.ServiceReport{State: serving, Detail: detailUnmanaged}, usual
 	case p.passed():
 		return &v1.ServiceReport{State: serving, Detail: c.Why}, usual
-	case p.Was == serving && h.Failures < 2:
+	case h.mayBeChance(s, p):
 		return nil, QuickProbe // a single failed probe is not reported
 	case observes:
 		return &v1.ServiceReport{State: stopped, Detail: p.Err.Error()}, usual
@@ -148,6 +148,12 @@ func (d Daemon) Probed(s Service, c Choice, p Probe, h Probes, usual time.Durati
 		return &v1.ServiceReport{State: stopped}, usual
 	}
 	return &v1.ServiceReport{State: stopped, Detail: c.Why}, usual
+}
+
+// mayBeChance reports whether a failed probe is the first of a service that served. A new agent does
+// not wait for a second timeout, since members store none of its reports meanwhile.
+func (h Probes) mayBeChance(s Service, p Probe) bool {
+	return p.Was == serving && h.Failures < 2 && (s.State != unseen || !errors.Is(p.Err, probe.ErrTimeout))
 }
 
 // noAnswer returns the results of Probed for a service whose daemon runs.
