@@ -95,6 +95,7 @@ do not know, such as the store. It changes nothing, unless you add --write. Run 
 			return err
 		}
 		sh.printLine("%s was written.", path)
+		warnOfMixedUsers(sh, path)
 		return sh.printData(config)
 	}
 	return cmd

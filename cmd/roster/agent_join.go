@@ -15,6 +15,7 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/ask"
+	"roster/proto/reasons"
 )
 
 func newAgentJoin(sh *shell) *cobra.Command {
@@ -70,6 +71,7 @@ again with a new token. The node's services continue to run.`,
 			result.Files = append(result.Files, path)
 		}
 		sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
+		warnOfMixedUsers(sh, path)
 		start := "roster agent --config " + path
 		if path == cmd.Flag("config").DefValue && hasUnit("roster-agent") {
 			start = "roster agent enable"
@@ -82,6 +84,15 @@ again with a new token. The node's services continue to run.`,
 		return sh.printData(result)
 	}
 	return cmd
+}
+
+func warnOfMixedUsers(sh *shell, path string) {
+	config, _ := agent.LoadConfig(path) // the agent names its mistakes
+	for _, d := range config.Daemons {
+		if why := agent.MixesUsers(d); why != nil {
+			sh.printLine("Warning: %s", reasons.Text(why))
+		}
+	}
 }
 
 // firstAnswerWithin is how long `agent join` waits for a sign that a person is at the terminal.
