@@ -34,7 +34,7 @@ func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, fa
 	}
 	request := &v1.ReportRendererRequest{Name: r.Name}
 	if failure != nil {
-		text := readable.Text(strings.Join(strings.Fields(failure.Error()), " "))
+		text := readable.Text(strings.Join(strings.Fields(strings.ReplaceAll(failure.Error(), "\n", "; ")), " "))
 		request.Failure = strings.ToValidUTF8(text[:min(len(text), longestFailure)], "")
 	}
 	_, err := v1.NewBackendServiceClient(conn).ReportRenderer(ctx, request)
