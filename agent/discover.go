@@ -71,9 +71,16 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 	text += formatDiscovered(config)
 	raw := &filev1.AgentConfig{}
 	file := configFile.Read("the discovered config", []byte(text), raw)
-	checked := configOf(raw, "/")
-	checked.Members, checked.Dir = []string{"127.0.0.1:7401"}, os.DevNull // the host may not have joined yet
-	return config, []byte(text), file.Check(checked.findings())
+	return config, []byte(text), file.Check(findingsOfNew(raw))
+}
+
+// findingsOfNew checks a config for a host that may not have joined yet. It tolerates no value.
+func findingsOfNew(raw *filev1.AgentConfig) strictyaml.Findings {
+	c := &checker{Config: configOf(raw, "/")}
+	c.Members, c.Dir = []string{"127.0.0.1:7401"}, os.DevNull
+	c.Findings = c.findings()
+	c.addNew(c.limitFindings())
+	return c.Findings
 }
 
 // complete adds the operator's answers to a daemon, and returns the keys that have none.
