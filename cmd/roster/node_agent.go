@@ -45,7 +45,7 @@ Several nodes are activated in order, until one fails. JSON and YAML show the la
 		}
 		return sh.printResult(response, "Roster now manages %s, and starts and stops services there. Those that run continue without a restart.", strings.Join(nodes, ", "))
 	})
-	cmd.Args, cmd.ValidArgsFunction = arguments(1, 100_000), sh.completeNodes
+	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1000), sh.completeNodes
 	return cmd
 }
 
