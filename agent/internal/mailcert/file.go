@@ -75,11 +75,20 @@ func parse(c content, mustProve bool) *file {
 	if f.leaf, err = firstCertificate([]byte(c.certificate)); err != nil {
 		f.fault = err.Error()
 	} else if c.unknownKey == "" && (mustProve || !strings.Contains(c.key, "ENCRYPTED")) {
-		if _, err := tls.X509KeyPair([]byte(c.certificate), []byte(c.key)); err != nil {
-			f.fault = c.Key + " does not have its key (" + err.Error() + ")"
-		}
+		f.fault = c.keyFault()
 	}
 	return f
+}
+
+func (c content) keyFault() string {
+	switch _, err := tls.X509KeyPair([]byte(c.certificate), []byte(c.key)); {
+	case err == nil:
+		return ""
+	case c.Key == c.Certificate:
+		return "it does not have its key, and no `key_file` is set"
+	default:
+		return c.Key + " does not have its key (" + err.Error() + ")"
+	}
 }
 
 func firstCertificate(text []byte) (*x509.Certificate, error) {
