@@ -131,8 +131,10 @@ func (w *world) lastStatus() (s *v1.Status) {
 
 func (w *world) approvePlans(s *v1.Status) (any bool) {
 	for _, p := range s.GetPlans() {
-		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING {
-			any = approveAll(w, v1.NewPlanServiceClient(w.api).ApprovePlan, &v1.ApprovePlanRequest{RequestId: w.api.RequestID(), Id: p.GetId()}) || any
+		if p.GetState() == v1.PlanState_PLAN_STATE_PENDING &&
+			approveAll(w, v1.NewPlanServiceClient(w.api).ApprovePlan, &v1.ApprovePlanRequest{RequestId: w.api.RequestID(), Id: p.GetId()}) {
+			any = true
+			w.log.note(judge.Fact{Kind: judge.Ordered, Order: judge.Other, Starts: startsOf(p.GetPlan())})
 		}
 	}
 	return any

@@ -17,9 +17,12 @@ type consentState struct {
 	ordered map[string]time.Time
 	// ended has the maintenances that were done or aborted.
 	ended map[uint64]bool
+	// granted has the starts of approved plans that have not happened yet. A freeze may hold them.
+	granted []Start
 }
 
 func (c *checker) order(f Fact) {
+	c.granted = append(c.granted, f.Starts...)
 	switch f.Order {
 	case Change:
 		c.approvedAt = later(c.approvedAt, f.At.Add(f.Unnoticed))
@@ -55,6 +58,9 @@ func (c *checker) work() {
 
 // approved judges the starts of a new set.
 func (c *checker) approved(set Fact) {
+	defer func() {
+		c.granted = slices.DeleteFunc(c.granted, func(s Start) bool { return s.Node == set.Node && set.Wants[s.Service] == Serving })
+	}()
 	if c.said == nil || !c.look.NeedsApproval && len(c.said.Waiting) == 0 || !c.done.After(c.approvedAt) {
 		return
 	}
@@ -81,7 +87,7 @@ func (c *checker) unapproved(s Start) string {
 		return "order-for-another-node"
 	case waited:
 		return "it-waited"
-	case c.look.NeedsApproval && len(c.ordered) == 0 && c.now.Sub(c.approvedAt) > c.h.CheckWithin:
+	case c.look.NeedsApproval && len(c.ordered) == 0 && c.now.Sub(c.approvedAt) > c.h.CheckWithin && !slices.Contains(c.granted, s):
 		return "no-order"
 	}
 	return ""

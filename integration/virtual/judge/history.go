@@ -82,9 +82,11 @@ type Fact struct {
 	Floors               map[string]int
 	Order                Order
 	Message              int
-	Look                 *Observation
-	Status               *Status
-	What                 string
+	// Starts are those of a plan that the operator has approved.
+	Starts []Start
+	Look   *Observation
+	Status *Status
+	What   string
 	// Unnoticed is how long the node's own agent may take to notice the fact, or an order to arrive.
 	Unnoticed time.Duration
 	// SafeMode is true if the cluster was already in safe mode when this set was

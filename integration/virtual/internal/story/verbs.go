@@ -166,4 +166,7 @@ var pairs = Pairs()
 func Aim(seed uint64) Pair { return pairs[random(seed, 1).IntN(len(pairs))] }
 
 // Outbound is the service that sends to other servers, for the users of Domain.
-const Outbound, Domain = "smtp-outbound", "example.org"
+const (
+	Outbound = "smtp-outbound"
+	Domain   = "example.org"
+)
