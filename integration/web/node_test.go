@@ -11,7 +11,9 @@ import (
 
 	"roster/integration/cluster"
 	"roster/integration/require"
+	"roster/internal/testcert"
 	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 const bound = 2 * time.Minute
@@ -29,11 +31,15 @@ func hostileCluster(t *testing.T) (c *cluster.Cluster, broken string) {
 		nodes = append(nodes, cluster.Builtin(t, fmt.Sprintf("mail-node-%d", i+1), markup("region"), markup("zone"), "imap", "jmap", "webdav", "smtp-inbound", "submission"))
 	}
 	queue := c.File("queue", `{"queue_name":"deferred","queue_id":"1","arrival_time":1700000000,"recipients":[{"address":"a@`+markup("domain")+`","delay_reason":"450 `+markup("remote")+`"}]}`+"\n")
+	certificate, key := testcert.New(time.Hour, "mail.test", markup("certificate")).Write(c.Dir)
 	nodes[0].Daemons = []*filev1.DaemonConfig{{
 		Name: "other", Driver: "process", Version: []string{"echo", "1.2.3" + markup("version")}, ListQueue: []string{"cat", queue},
 		Check:    &filev1.CheckConfig{Command: []string{"sh", "-c", `! test -e "$0" || { echo "$1"; exit 1; }`, broken, markup("check")}, Interval: durationpb.New(time.Second)},
 		Process:  &filev1.ProcessConfig{Argv: []string{"sh", "-c", `while [ -e "$0" ]; do sleep 1; done`, queue}, Queue: []string{"echo", "1"}},
-		Services: []*filev1.ServiceConfig{{Name: "smtp-outbound"}},
+		Services: []*filev1.ServiceConfig{{Name: "smtp-outbound"}}, Sender: &filev1.SenderConfig{RelayHost: markup("relay")},
+	}, {
+		Name: "spare", Driver: "process", Process: &filev1.ProcessConfig{Argv: []string{"false"}}, CertificateFile: certificate, KeyFile: key,
+		Services: []*filev1.ServiceConfig{{Name: "pop3", Endpoints: []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: 1, Tls: v1.Tls_TLS_IMPLICIT}}}},
 	}}
 	c.StartAgents(bound, nodes...)
 	c.CLI("node", "update", "mail-node-1", "--label", "note="+markup("label")).OK(t)
@@ -134,6 +140,7 @@ func TestAnOperatorActsOnANodeAfterSeeingTheEffectAndAViewerCannot(t *testing.T)
 		b.click("tr[data-key=mail-node-1] a")
 		for selector, text := range map[string]string{
 			".headline": markup("zone"), "#labels": markup("label"), "#endpoints": "127.0.0.1:", "#load": "sessions", "#versions": "1.2.3", "#queue": markup("remote"), "#events": "mail-node-1",
+			"#certificates": markup("certificate"), "#sender": markup("relay"),
 		} {
 			b.shows(selector, text)
 		}
