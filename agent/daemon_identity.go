@@ -74,8 +74,8 @@ func (w *daemonWatch) mayReload() error {
 	switch {
 	case changed != "":
 		return fmt.Errorf("a reload would also apply the changes in %s; fix: reload the daemon yourself", changed)
-	case shared && (!r.ack.GetHasLeader() || time.Since(r.acked) > decide.ConfirmedFor):
-		return errors.New("a reload reaches all nodes of the store, and no leader confirms that their files are valid")
+	case shared && (!r.ack.GetGuardsReloads() || time.Since(r.acked) > decide.ConfirmedFor):
+		return errors.New("a reload reaches all nodes of the store, and no leader with schema 3 confirms that their files are valid")
 	case shared && len(r.ack.GetReloadHarms()) > 0:
 		return fmt.Errorf("a reload reaches all nodes of the store; fix: renew the file on %s too", strings.Join(r.ack.GetReloadHarms(), ", "))
 	}

@@ -99,6 +99,7 @@ func addIdentity(ack *v1.HeartbeatAck, all *common, node *v1.Node) {
 	}
 	for _, d := range node.GetDaemons() {
 		if d.GetStoreUse() != nil && len(d.GetCertificates()) > 0 {
+			ack.GuardsReloads = ack.GetHasLeader()
 			harmed := all.badFiles()[d.GetStoreUse().GetStore()]
 			ack.ReloadHarms = append(ack.ReloadHarms, slice.Filter(harmed[:min(len(harmed), 5)], func(id string) bool { return id != node.GetId() })...)
 		}

@@ -822,7 +822,9 @@ type HeartbeatAck struct {
 	SpfInclude string `protobuf:"bytes,76,opt,name=spf_include,json=spfInclude,proto3" json:"spf_include,omitempty"`
 	// Some other nodes whose Stalwart shares a store with this one, and could not
 	// load its certificate file. A reload reaches all of them.
-	ReloadHarms   []string `protobuf:"bytes,77,rep,name=reload_harms,json=reloadHarms,proto3" json:"reload_harms,omitempty"`
+	ReloadHarms []string `protobuf:"bytes,77,rep,name=reload_harms,json=reloadHarms,proto3" json:"reload_harms,omitempty"`
+	// The cluster stores the certificates of this Stalwart, so reload_harms is set.
+	GuardsReloads bool `protobuf:"varint,78,opt,name=guards_reloads,json=guardsReloads,proto3" json:"guards_reloads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -969,6 +971,13 @@ func (x *HeartbeatAck) GetReloadHarms() []string {
 	return nil
 }
 
+func (x *HeartbeatAck) GetGuardsReloads() bool {
+	if x != nil {
+		return x.GuardsReloads
+	}
+	return false
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1102,7 +1111,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\x8b\x06\n" +
+	"expireTime\"\xb2\x06\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1122,7 +1131,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0esender_domains\x18K \x03(\tR\rsenderDomains\x12\x1f\n" +
 	"\vspf_include\x18L \x01(\tR\n" +
 	"spfInclude\x12!\n" +
-	"\freload_harms\x18M \x03(\tR\vreloadHarms\x1a:\n" +
+	"\freload_harms\x18M \x03(\tR\vreloadHarms\x12%\n" +
+	"\x0eguards_reloads\x18N \x01(\bR\rguardsReloads\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
