@@ -21,9 +21,9 @@ type acceptance struct {
 	warned uint32
 }
 
-func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic) (found acceptance) {
+func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic, lacking map[*v1.DaemonReport][]string) (found acceptance) {
 	var certificates, closed, senders, unknown []*v1.Reason
-	domains, lacking := record.SenderDomains(rule.Topology), lackingNames(rule)
+	domains := record.SenderDomains(rule.Topology)
 	for _, n := range slice.Filter(nodes, record.Live) {
 		own := record.CertificateProblems(n)
 		if slices.ContainsFunc(own, func(r *v1.Reason) bool { return r.GetCode() != reasons.MailCertificateUnknown }) {
@@ -64,16 +64,13 @@ func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {
 }
 
 // lackingNames returns the names of the zone that the certificates of each daemon lack.
-func lackingNames(rule *whatif.Traffic) map[*v1.DaemonReport][]string {
-	if rule.Topology.GetDns() == nil {
+func lackingNames(traffic *v1.Traffic, node func(id string) *v1.Node) map[*v1.DaemonReport][]string {
+	if traffic.GetDns() == nil {
 		return nil
 	}
-	lacking, nodes := map[*v1.DaemonReport][]string{}, map[string]*v1.Node{}
-	for _, n := range rule.Nodes {
-		nodes[n.GetId()] = n
-	}
-	zone.Dialled(rule.Answer(), func(s *v1.BackendServer, port uint32, name string) {
-		d := record.Daemon(nodes[s.GetNode()], s.GetDaemon())
+	lacking := map[*v1.DaemonReport][]string{}
+	zone.Dialled(traffic, func(s *v1.BackendServer, port uint32, name string) {
+		d := record.Daemon(node(s.GetNode()), s.GetDaemon())
 		for _, c := range d.GetCertificates() {
 			if slices.Contains(c.GetPorts(), port) && c.GetEndTime() != nil && (&x509.Certificate{DNSNames: c.GetNames()}).VerifyHostname(name) != nil {
 				lacking[d] = append(lacking[d], name)

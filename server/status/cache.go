@@ -95,16 +95,17 @@ func refilled(view placement.View, now *placement.Target) map[string]int {
 type checkedZone struct {
 	version          uint64
 	faults, warnings []*v1.Reason
+	traffic          *v1.Traffic
 }
 
-// dnsProblems returns the names that lead to no assigned node, and the nodes that DNS leaves out.
-// A plan shows them too, but a node can join or change its endpoints later.
-func (c *Cache) dnsProblems(state *fsm.State) (faults, warnings []*v1.Reason) {
+// checkZone returns the backends of the zone and its problems. It computes them once for each version.
+func (c *Cache) checkZone(state *fsm.State) checkedZone {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.zone.version != state.ZoneVersion() {
-		faults, warnings = zone.Check(c.backends.Answer(state))
-		c.zone = checkedZone{state.ZoneVersion(), faults, slices.DeleteFunc(warnings, func(r *v1.Reason) bool { return r.GetCode() == reasons.DNSLoopback })}
+		traffic := c.backends.Answer(state)
+		faults, warnings := zone.Check(traffic)
+		c.zone = checkedZone{state.ZoneVersion(), faults, slices.DeleteFunc(warnings, func(r *v1.Reason) bool { return r.GetCode() == reasons.DNSLoopback }), traffic}
 	}
-	return c.zone.faults, c.zone.warnings
+	return c.zone
 }

@@ -65,11 +65,11 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		paused:       in.State.RolloutOrder().GetPause() != nil,
 	}
 	found.seriesConflicts, found.mixesSeries = seriesConflicts(nodes)
-	found.acceptance = acceptanceOf(nodes, found.traffic)
+	zone := c.checkZone(in.State)
+	found.acceptance = acceptanceOf(nodes, found.traffic, lackingNames(zone.traffic, in.State.Node))
 	s.MailCertificateWarnings = found.acceptance.warned
 	found.push, found.pushFails = pushProblems(nodes)
-	found.dnsFaults, found.dnsWarnings = c.dnsProblems(in.State)
-	found.dnsFaults, found.dnsWarnings = slices.Concat(found.dnsFaults, in.SecondaryFaults), slices.Concat(found.dnsWarnings, in.SecondaryWarnings)
+	found.dnsFaults, found.dnsWarnings = slices.Concat(zone.faults, in.SecondaryFaults), slices.Concat(zone.warnings, in.SecondaryWarnings)
 	for _, row := range slice.Filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {
 		found.away[row.GetId()] = true
 	}
