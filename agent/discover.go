@@ -32,7 +32,7 @@ type Discovery struct {
 	Answer func(key, question string) (string, error)
 }
 
-// ErrUnanswered means that nobody can answer a question of a Discovery.
+// ErrUnanswered means that a question of a Discovery has no answer.
 var ErrUnanswered = errors.New("no answer")
 
 // Discover returns a config in observe mode for the daemons that run on this host, and its

@@ -77,7 +77,7 @@ again with a new token. The node's services continue to run.`,
 			start = "roster agent enable"
 		}
 		if flags.missing != "" {
-			sh.printLine("Warning: the config lacks daemons of this host, because nobody answered:\n%s"+
+			sh.printLine("Warning: the config lacks daemons of this host, because these answers are missing:\n%s"+
 				"First complete it with these flags:  rm %s && roster agent discover --write --config %[2]s FLAGS", flags.missing, path)
 		}
 		sh.printLine("Start its agent:  %s", start)
