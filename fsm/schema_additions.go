@@ -91,6 +91,12 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Service.domains":                       {schema: schema3},
 	"roster.v1.QueueSummary.grows":                    {schema: schema3},
 	"roster.v1.ServiceClaim.user_proxy":               {schema: schema3},
+	"roster.v1.Pool.users":                            {schema: schema3},
+	"roster.v1.DaemonReport.users":                    {schema: schema3},
+	"roster.v1.Node.user_groups":                      {schema: schema3},
+	"roster.store.v1.Command.put_user_table":          {schema: schema3},
+	"roster.store.v1.Command.confirm_fenced":          {schema: schema3},
+	"roster.store.v1.SnapshotRecord.user_table":       {schema: schema3},
 	"roster.v1.TOKEN_KIND_VIEWER":                     {schema: schema3},
 }
 

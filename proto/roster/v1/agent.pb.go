@@ -825,6 +825,9 @@ type HeartbeatAck struct {
 	ReloadHarms []string `protobuf:"bytes,77,rep,name=reload_harms,json=reloadHarms,proto3" json:"reload_harms,omitempty"`
 	// The cluster stores the certificates of this Stalwart, so reload_harms is set.
 	GuardsReloads bool `protobuf:"varint,78,opt,name=guards_reloads,json=guardsReloads,proto3" json:"guards_reloads,omitempty"`
+	// The table of the node's store. Null once the agent has reported that
+	// version, unless it must run the table's fence.
+	UserTable     *UserTable `protobuf:"bytes,79,opt,name=user_table,json=userTable,proto3" json:"user_table,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -978,6 +981,13 @@ func (x *HeartbeatAck) GetGuardsReloads() bool {
 	return false
 }
 
+func (x *HeartbeatAck) GetUserTable() *UserTable {
+	if x != nil {
+		return x.UserTable
+	}
+	return nil
+}
+
 // RefusedService is a service for which a node gets no new clients.
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1036,7 +1046,7 @@ var File_roster_v1_agent_proto protoreflect.FileDescriptor
 
 const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x15roster/v1/queue.proto\x1a\x1aroster/v1/revocation.proto\"{\n" +
+	"\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x15roster/v1/queue.proto\x1a\x1aroster/v1/revocation.proto\x1a\x1aroster/v1/user_group.proto\"{\n" +
 	"\x0eSessionRequest\x12(\n" +
 	"\x05hello\x18\x01 \x01(\v2\x10.roster.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.roster.v1.HeartbeatH\x00R\theartbeatB\t\n" +
@@ -1111,7 +1121,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xb2\x06\n" +
+	"expireTime\"\xe7\x06\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1132,7 +1142,9 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\vspf_include\x18L \x01(\tR\n" +
 	"spfInclude\x12!\n" +
 	"\freload_harms\x18M \x03(\tR\vreloadHarms\x12%\n" +
-	"\x0eguards_reloads\x18N \x01(\bR\rguardsReloads\x1a:\n" +
+	"\x0eguards_reloads\x18N \x01(\bR\rguardsReloads\x123\n" +
+	"\n" +
+	"user_table\x18O \x01(\v2\x14.roster.v1.UserTableR\tuserTable\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"M\n" +
@@ -1179,6 +1191,7 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*QueueMove)(nil),             // 20: roster.v1.QueueMove
 	(*QueueHandover)(nil),         // 21: roster.v1.QueueHandover
 	(*QueueSource)(nil),           // 22: roster.v1.QueueSource
+	(*UserTable)(nil),             // 23: roster.v1.UserTable
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
@@ -1204,13 +1217,14 @@ var file_roster_v1_agent_proto_depIdxs = []int32{
 	20, // 20: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
 	21, // 21: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
 	22, // 22: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
-	0,  // 23: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 24: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	24, // [24:25] is the sub-list for method output_type
-	23, // [23:24] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	23, // 23: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
+	0,  // 24: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 25: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	25, // [25:26] is the sub-list for method output_type
+	24, // [24:25] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1224,6 +1238,7 @@ func file_roster_v1_agent_proto_init() {
 	file_roster_v1_node_proto_init()
 	file_roster_v1_queue_proto_init()
 	file_roster_v1_revocation_proto_init()
+	file_roster_v1_user_group_proto_init()
 	file_roster_v1_agent_proto_msgTypes[0].OneofWrappers = []any{
 		(*SessionRequest_Hello)(nil),
 		(*SessionRequest_Heartbeat)(nil),

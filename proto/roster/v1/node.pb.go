@@ -917,7 +917,9 @@ type Node struct {
 	BootId string `protobuf:"bytes,60,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	// The node joined a cluster with a topology, and has only observed since. Its
 	// services get clients, and count for floors, only once they are in a pool.
-	NeedsPool     bool `protobuf:"varint,61,opt,name=needs_pool,json=needsPool,proto3" json:"needs_pool,omitempty"`
+	NeedsPool bool `protobuf:"varint,61,opt,name=needs_pool,json=needsPool,proto3" json:"needs_pool,omitempty"`
+	// How many of the 256 groups of users the node has open, or is about to get.
+	UserGroups    uint32 `protobuf:"varint,72,opt,name=user_groups,json=userGroups,proto3" json:"user_groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1216,6 +1218,13 @@ func (x *Node) GetNeedsPool() bool {
 		return x.NeedsPool
 	}
 	return false
+}
+
+func (x *Node) GetUserGroups() uint32 {
+	if x != nil {
+		return x.UserGroups
+	}
+	return 0
 }
 
 // Lists all nodes.
@@ -3380,7 +3389,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\xac\f\n" +
+	"refuseTime\"\xcd\f\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3430,7 +3439,9 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"queue_move\x18G \x01(\v2\x14.roster.v1.QueueMoveR\tqueueMove\x12\x17\n" +
 	"\aboot_id\x18< \x01(\tR\x06bootId\x12\x1d\n" +
 	"\n" +
-	"needs_pool\x18= \x01(\bR\tneedsPool\x1a9\n" +
+	"needs_pool\x18= \x01(\bR\tneedsPool\x12\x1f\n" +
+	"\vuser_groups\x18H \x01(\rR\n" +
+	"userGroups\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"d\n" +

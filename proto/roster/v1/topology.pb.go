@@ -523,7 +523,10 @@ type Pool struct {
 	Shared bool `protobuf:"varint,12,opt,name=shared,proto3" json:"shared,omitempty"`
 	// If the pool has fewer nodes than this, that is a shortage. 0 allows an
 	// empty pool. Default 1.
-	Min           *uint32 `protobuf:"varint,13,opt,name=min,proto3,oneof" json:"min,omitempty"`
+	Min *uint32 `protobuf:"varint,13,opt,name=min,proto3,oneof" json:"min,omitempty"`
+	// Keeps each user of the pool's store on one node, for Dovecot on shared
+	// files. Once it is on, only `off` ends it.
+	Users         Grouping `protobuf:"varint,15,opt,name=users,proto3,enum=roster.v1.Grouping" json:"users,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -669,6 +672,13 @@ func (x *Pool) GetMin() uint32 {
 		return *x.Min
 	}
 	return 0
+}
+
+func (x *Pool) GetUsers() Grouping {
+	if x != nil {
+		return x.Users
+	}
+	return Grouping_GROUPING_UNSPECIFIED
 }
 
 type isPool_Size interface {
@@ -2139,7 +2149,7 @@ var File_roster_v1_topology_proto protoreflect.FileDescriptor
 
 const file_roster_v1_topology_proto_rawDesc = "" +
 	"\n" +
-	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x15roster/v1/scale.proto\"\x8d\x02\n" +
+	"\x18roster/v1/topology.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14roster/v1/plan.proto\x1a\x15roster/v1/scale.proto\x1a\x1aroster/v1/user_group.proto\"\x8d\x02\n" +
 	"\bTopology\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
@@ -2165,7 +2175,7 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\vLabelValues\x12\x16\n" +
 	"\x06values\x18\x01 \x03(\tR\x06values\"\x1f\n" +
 	"\aPercent\x12\x14\n" +
-	"\x05value\x18\x01 \x01(\rR\x05value\"\xfa\x03\n" +
+	"\x05value\x18\x01 \x01(\rR\x05value\"\xa5\x04\n" +
 	"\x04Pool\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bservices\x18\x02 \x03(\tR\bservices\x12\x16\n" +
@@ -2181,7 +2191,8 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	" \x01(\x05R\bpriority\x12\x1e\n" +
 	"\bstand_in\x18\v \x01(\bH\x01R\astandIn\x88\x01\x01\x12\x16\n" +
 	"\x06shared\x18\f \x01(\bR\x06shared\x12\x15\n" +
-	"\x03min\x18\r \x01(\rH\x02R\x03min\x88\x01\x01\x1aP\n" +
+	"\x03min\x18\r \x01(\rH\x02R\x03min\x88\x01\x01\x12)\n" +
+	"\x05users\x18\x0f \x01(\x0e2\x13.roster.v1.GroupingR\x05users\x1aP\n" +
 	"\n" +
 	"WhereEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
@@ -2378,8 +2389,9 @@ var file_roster_v1_topology_proto_goTypes = []any{
 	nil,                                   // 30: roster.v1.Floor.WhereEntry
 	(*durationpb.Duration)(nil),           // 31: google.protobuf.Duration
 	(*Scale)(nil),                         // 32: roster.v1.Scale
-	(*timestamppb.Timestamp)(nil),         // 33: google.protobuf.Timestamp
-	(*Plan)(nil),                          // 34: roster.v1.Plan
+	(Grouping)(0),                         // 33: roster.v1.Grouping
+	(*timestamppb.Timestamp)(nil),         // 34: google.protobuf.Timestamp
+	(*Plan)(nil),                          // 35: roster.v1.Plan
 }
 var file_roster_v1_topology_proto_depIdxs = []int32{
 	7,  // 0: roster.v1.Topology.pools:type_name -> roster.v1.Pool
@@ -2392,52 +2404,53 @@ var file_roster_v1_topology_proto_depIdxs = []int32{
 	4,  // 7: roster.v1.Dns.records:type_name -> roster.v1.DnsRecord
 	32, // 8: roster.v1.Pool.scale:type_name -> roster.v1.Scale
 	28, // 9: roster.v1.Pool.where:type_name -> roster.v1.Pool.WhereEntry
-	9,  // 10: roster.v1.Service.floors:type_name -> roster.v1.Floor
-	31, // 11: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
-	29, // 12: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
-	31, // 13: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
-	30, // 14: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
-	6,  // 15: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
-	31, // 16: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
-	31, // 17: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
-	31, // 18: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
-	6,  // 19: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
-	31, // 20: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
-	1,  // 21: roster.v1.Policy.repair:type_name -> roster.v1.Automation
-	1,  // 22: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
-	11, // 23: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
-	31, // 24: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
-	31, // 25: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
-	0,  // 26: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
-	2,  // 27: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
-	33, // 28: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
-	34, // 29: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
-	26, // 30: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	13, // 31: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
-	2,  // 32: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
-	13, // 33: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
-	26, // 34: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
-	5,  // 35: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
-	5,  // 36: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
-	5,  // 37: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
-	5,  // 38: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
-	14, // 39: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
-	16, // 40: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
-	18, // 41: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
-	20, // 42: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
-	22, // 43: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
-	24, // 44: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
-	15, // 45: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
-	17, // 46: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
-	19, // 47: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
-	21, // 48: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
-	23, // 49: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
-	25, // 50: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
-	45, // [45:51] is the sub-list for method output_type
-	39, // [39:45] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	33, // 10: roster.v1.Pool.users:type_name -> roster.v1.Grouping
+	9,  // 11: roster.v1.Service.floors:type_name -> roster.v1.Floor
+	31, // 12: roster.v1.Service.drain_timeout:type_name -> google.protobuf.Duration
+	29, // 13: roster.v1.Service.requires:type_name -> roster.v1.Service.RequiresEntry
+	31, // 14: roster.v1.Service.drain_idle:type_name -> google.protobuf.Duration
+	30, // 15: roster.v1.Floor.where:type_name -> roster.v1.Floor.WhereEntry
+	6,  // 16: roster.v1.Policy.max_moving:type_name -> roster.v1.Percent
+	31, // 17: roster.v1.Policy.down_after:type_name -> google.protobuf.Duration
+	31, // 18: roster.v1.Policy.replace_after:type_name -> google.protobuf.Duration
+	31, // 19: roster.v1.Policy.return_after:type_name -> google.protobuf.Duration
+	6,  // 20: roster.v1.Policy.safe_mode_above:type_name -> roster.v1.Percent
+	31, // 21: roster.v1.Policy.safe_mode_max:type_name -> google.protobuf.Duration
+	1,  // 22: roster.v1.Policy.repair:type_name -> roster.v1.Automation
+	1,  // 23: roster.v1.Policy.rebalance:type_name -> roster.v1.Automation
+	11, // 24: roster.v1.Policy.rollout:type_name -> roster.v1.RolloutPolicy
+	31, // 25: roster.v1.Policy.drain_delay:type_name -> google.protobuf.Duration
+	31, // 26: roster.v1.RolloutPolicy.bake:type_name -> google.protobuf.Duration
+	0,  // 27: roster.v1.RolloutPolicy.on_fail:type_name -> roster.v1.OnFail
+	2,  // 28: roster.v1.TopologyRevision.topology:type_name -> roster.v1.Topology
+	34, // 29: roster.v1.TopologyRevision.create_time:type_name -> google.protobuf.Timestamp
+	35, // 30: roster.v1.PlanTopologyResponse.plan:type_name -> roster.v1.Plan
+	26, // 31: roster.v1.PlanTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	13, // 32: roster.v1.GetTopologyResponse.revision:type_name -> roster.v1.TopologyRevision
+	2,  // 33: roster.v1.GetTopologyResponse.effective:type_name -> roster.v1.Topology
+	13, // 34: roster.v1.ListTopologyRevisionsResponse.revisions:type_name -> roster.v1.TopologyRevision
+	26, // 35: roster.v1.DiffTopologyResponse.changes:type_name -> roster.v1.TopologyChange
+	5,  // 36: roster.v1.Dns.BalancersEntry.value:type_name -> roster.v1.LabelValues
+	5,  // 37: roster.v1.Pool.WhereEntry.value:type_name -> roster.v1.LabelValues
+	5,  // 38: roster.v1.Service.RequiresEntry.value:type_name -> roster.v1.LabelValues
+	5,  // 39: roster.v1.Floor.WhereEntry.value:type_name -> roster.v1.LabelValues
+	14, // 40: roster.v1.TopologyService.PlanTopology:input_type -> roster.v1.PlanTopologyRequest
+	16, // 41: roster.v1.TopologyService.ApplyTopology:input_type -> roster.v1.ApplyTopologyRequest
+	18, // 42: roster.v1.TopologyService.GetTopology:input_type -> roster.v1.GetTopologyRequest
+	20, // 43: roster.v1.TopologyService.ListTopologyRevisions:input_type -> roster.v1.ListTopologyRevisionsRequest
+	22, // 44: roster.v1.TopologyService.DiffTopology:input_type -> roster.v1.DiffTopologyRequest
+	24, // 45: roster.v1.TopologyService.RollbackTopology:input_type -> roster.v1.RollbackTopologyRequest
+	15, // 46: roster.v1.TopologyService.PlanTopology:output_type -> roster.v1.PlanTopologyResponse
+	17, // 47: roster.v1.TopologyService.ApplyTopology:output_type -> roster.v1.ApplyTopologyResponse
+	19, // 48: roster.v1.TopologyService.GetTopology:output_type -> roster.v1.GetTopologyResponse
+	21, // 49: roster.v1.TopologyService.ListTopologyRevisions:output_type -> roster.v1.ListTopologyRevisionsResponse
+	23, // 50: roster.v1.TopologyService.DiffTopology:output_type -> roster.v1.DiffTopologyResponse
+	25, // 51: roster.v1.TopologyService.RollbackTopology:output_type -> roster.v1.RollbackTopologyResponse
+	46, // [46:52] is the sub-list for method output_type
+	40, // [40:46] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_topology_proto_init() }
@@ -2447,6 +2460,7 @@ func file_roster_v1_topology_proto_init() {
 	}
 	file_roster_v1_plan_proto_init()
 	file_roster_v1_scale_proto_init()
+	file_roster_v1_user_group_proto_init()
 	file_roster_v1_topology_proto_msgTypes[5].OneofWrappers = []any{
 		(*Pool_Count)(nil),
 		(*Pool_Weight)(nil),

@@ -55,7 +55,10 @@ type AgentConfig struct {
 	FreezeFile string          `protobuf:"bytes,13,opt,name=freeze_file,json=freezeFile,proto3" json:"freeze_file,omitempty"`
 	Daemons    []*DaemonConfig `protobuf:"bytes,14,rep,name=daemons,proto3" json:"daemons,omitempty"`
 	// A port that answers the health checks of load balancers. Default: none.
-	Balancer      *BalancerConfig `protobuf:"bytes,15,opt,name=balancer,proto3" json:"balancer,omitempty"`
+	Balancer *BalancerConfig `protobuf:"bytes,15,opt,name=balancer,proto3" json:"balancer,omitempty"`
+	// Powers another host off, and exits with 0 only once it is off. {node} stands
+	// for the id of its node. Only pools with `users` need it.
+	Fence         []string `protobuf:"bytes,16,rep,name=fence,proto3" json:"fence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -195,6 +198,13 @@ func (x *AgentConfig) GetBalancer() *BalancerConfig {
 	return nil
 }
 
+func (x *AgentConfig) GetFence() []string {
+	if x != nil {
+		return x.Fence
+	}
+	return nil
+}
+
 // BalancerConfig opens a port for HAProxy's agent-check and for
 // GET /ready/SERVICE.
 type BalancerConfig struct {
@@ -311,8 +321,12 @@ type DaemonConfig struct {
 	// The name that probes ask for (SNI), if the daemon has several certificates.
 	// Default: the endpoint's host.
 	CertificateName string `protobuf:"bytes,81,opt,name=certificate_name,json=certificateName,proto3" json:"certificate_name,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// For Dovecot in a pool with `users`: where other nodes pass sessions to, as
+	// host:port of the first of six ports. Default: the host of the first
+	// endpoint, and 7420.
+	PeerAddress   string `protobuf:"bytes,82,opt,name=peer_address,json=peerAddress,proto3" json:"peer_address,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DaemonConfig) Reset() {
@@ -516,6 +530,13 @@ func (x *DaemonConfig) GetUserProxy() bool {
 func (x *DaemonConfig) GetCertificateName() string {
 	if x != nil {
 		return x.CertificateName
+	}
+	return ""
+}
+
+func (x *DaemonConfig) GetPeerAddress() string {
+	if x != nil {
+		return x.PeerAddress
 	}
 	return ""
 }
@@ -1502,7 +1523,7 @@ var File_roster_file_v1_agent_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/agent.proto\x12\x0eroster.file.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/node.proto\"\x9e\x05\n" +
+	"\x1aroster/file/v1/agent.proto\x12\x0eroster.file.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/node.proto\"\xb4\x05\n" +
 	"\vAgentConfig\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\tR\x03dir\x12\x18\n" +
@@ -1521,13 +1542,14 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\vfreeze_file\x18\r \x01(\tR\n" +
 	"freezeFile\x126\n" +
 	"\adaemons\x18\x0e \x03(\v2\x1c.roster.file.v1.DaemonConfigR\adaemons\x12:\n" +
-	"\bbalancer\x18\x0f \x01(\v2\x1e.roster.file.v1.BalancerConfigR\bbalancer\x1a9\n" +
+	"\bbalancer\x18\x0f \x01(\v2\x1e.roster.file.v1.BalancerConfigR\bbalancer\x12\x14\n" +
+	"\x05fence\x18\x10 \x03(\tR\x05fence\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
 	"\x0eBalancerConfig\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x14\n" +
-	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xe8\a\n" +
+	"\x05allow\x18\x02 \x03(\tR\x05allow\"\x8b\b\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +
@@ -1559,7 +1581,8 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x06sender\x18O \x01(\v2\x1c.roster.file.v1.SenderConfigR\x06sender\x12\x1d\n" +
 	"\n" +
 	"user_proxy\x18P \x01(\bR\tuserProxy\x12)\n" +
-	"\x10certificate_name\x18Q \x01(\tR\x0fcertificateNameB\x0f\n" +
+	"\x10certificate_name\x18Q \x01(\tR\x0fcertificateName\x12!\n" +
+	"\fpeer_address\x18R \x01(\tR\vpeerAddressB\x0f\n" +
 	"\r_keep_running\"_\n" +
 	"\fSenderConfig\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x12\n" +

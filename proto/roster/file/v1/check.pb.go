@@ -114,7 +114,11 @@ type DaemonCheck struct {
 	Unlisted     []string              `protobuf:"bytes,16,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
 	Certificates []*v1.MailCertificate `protobuf:"bytes,17,rep,name=certificates,proto3" json:"certificates,omitempty"`
 	// Null unless the daemon has the service smtp-outbound.
-	Sender        *v1.Sender `protobuf:"bytes,18,opt,name=sender,proto3" json:"sender,omitempty"`
+	Sender *v1.Sender `protobuf:"bytes,18,opt,name=sender,proto3" json:"sender,omitempty"`
+	// Null unless the daemon is a Dovecot with a shared store.
+	UserGuard *v1.UserGuard `protobuf:"bytes,19,opt,name=user_guard,json=userGuard,proto3" json:"user_guard,omitempty"`
+	// What Dovecot's config needs before a pool can have `users`.
+	UserLines     []string `protobuf:"bytes,20,rep,name=user_lines,json=userLines,proto3" json:"user_lines,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -271,6 +275,20 @@ func (x *DaemonCheck) GetCertificates() []*v1.MailCertificate {
 func (x *DaemonCheck) GetSender() *v1.Sender {
 	if x != nil {
 		return x.Sender
+	}
+	return nil
+}
+
+func (x *DaemonCheck) GetUserGuard() *v1.UserGuard {
+	if x != nil {
+		return x.UserGuard
+	}
+	return nil
+}
+
+func (x *DaemonCheck) GetUserLines() []string {
+	if x != nil {
+		return x.UserLines
 	}
 	return nil
 }
@@ -475,11 +493,11 @@ var File_roster_file_v1_check_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_check_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/check.proto\x12\x0eroster.file.v1\x1a\x1aroster/file/v1/agent.proto\x1a\x1aroster/v1/assignment.proto\x1a roster/v1/mail_certificate.proto\x1a\x14roster/v1/node.proto\x1a\x16roster/v1/sender.proto\"W\n" +
+	"\x1aroster/file/v1/check.proto\x12\x0eroster.file.v1\x1a\x1aroster/file/v1/agent.proto\x1a\x1aroster/v1/assignment.proto\x1a roster/v1/mail_certificate.proto\x1a\x14roster/v1/node.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"W\n" +
 	"\n" +
 	"AgentCheck\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x125\n" +
-	"\adaemons\x18\x02 \x03(\v2\x1b.roster.file.v1.DaemonCheckR\adaemons\"\xba\x05\n" +
+	"\adaemons\x18\x02 \x03(\v2\x1b.roster.file.v1.DaemonCheckR\adaemons\"\x8e\x06\n" +
 	"\vDaemonCheck\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x124\n" +
 	"\x06config\x18\x02 \x01(\v2\x1c.roster.file.v1.DaemonConfigR\x06config\x126\n" +
@@ -500,7 +518,11 @@ const file_roster_file_v1_check_proto_rawDesc = "" +
 	"\x05works\x18\x0f \x01(\bH\x01R\x05works\x88\x01\x01\x12\x1a\n" +
 	"\bunlisted\x18\x10 \x03(\tR\bunlisted\x12>\n" +
 	"\fcertificates\x18\x11 \x03(\v2\x1a.roster.v1.MailCertificateR\fcertificates\x12)\n" +
-	"\x06sender\x18\x12 \x01(\v2\x11.roster.v1.SenderR\x06senderB\x12\n" +
+	"\x06sender\x18\x12 \x01(\v2\x11.roster.v1.SenderR\x06sender\x123\n" +
+	"\n" +
+	"user_guard\x18\x13 \x01(\v2\x14.roster.v1.UserGuardR\tuserGuard\x12\x1d\n" +
+	"\n" +
+	"user_lines\x18\x14 \x03(\tR\tuserLinesB\x12\n" +
 	"\x10_queued_messagesB\b\n" +
 	"\x06_works\"\xc4\x01\n" +
 	"\fServiceCheck\x12\x12\n" +
@@ -543,22 +565,24 @@ var file_roster_file_v1_check_proto_goTypes = []any{
 	(*v1.Notice)(nil),          // 7: roster.v1.Notice
 	(*v1.MailCertificate)(nil), // 8: roster.v1.MailCertificate
 	(*v1.Sender)(nil),          // 9: roster.v1.Sender
+	(*v1.UserGuard)(nil),       // 10: roster.v1.UserGuard
 }
 var file_roster_file_v1_check_proto_depIdxs = []int32{
-	1, // 0: roster.file.v1.AgentCheck.daemons:type_name -> roster.file.v1.DaemonCheck
-	5, // 1: roster.file.v1.DaemonCheck.config:type_name -> roster.file.v1.DaemonConfig
-	6, // 2: roster.file.v1.DaemonCheck.change_mode:type_name -> roster.v1.ChangeMode
-	2, // 3: roster.file.v1.DaemonCheck.services:type_name -> roster.file.v1.ServiceCheck
-	7, // 4: roster.file.v1.DaemonCheck.notices:type_name -> roster.v1.Notice
-	8, // 5: roster.file.v1.DaemonCheck.certificates:type_name -> roster.v1.MailCertificate
-	9, // 6: roster.file.v1.DaemonCheck.sender:type_name -> roster.v1.Sender
-	4, // 7: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
-	3, // 8: roster.file.v1.ServiceCheck.metrics:type_name -> roster.file.v1.MetricCheck
-	9, // [9:9] is the sub-list for method output_type
-	9, // [9:9] is the sub-list for method input_type
-	9, // [9:9] is the sub-list for extension type_name
-	9, // [9:9] is the sub-list for extension extendee
-	0, // [0:9] is the sub-list for field type_name
+	1,  // 0: roster.file.v1.AgentCheck.daemons:type_name -> roster.file.v1.DaemonCheck
+	5,  // 1: roster.file.v1.DaemonCheck.config:type_name -> roster.file.v1.DaemonConfig
+	6,  // 2: roster.file.v1.DaemonCheck.change_mode:type_name -> roster.v1.ChangeMode
+	2,  // 3: roster.file.v1.DaemonCheck.services:type_name -> roster.file.v1.ServiceCheck
+	7,  // 4: roster.file.v1.DaemonCheck.notices:type_name -> roster.v1.Notice
+	8,  // 5: roster.file.v1.DaemonCheck.certificates:type_name -> roster.v1.MailCertificate
+	9,  // 6: roster.file.v1.DaemonCheck.sender:type_name -> roster.v1.Sender
+	10, // 7: roster.file.v1.DaemonCheck.user_guard:type_name -> roster.v1.UserGuard
+	4,  // 8: roster.file.v1.ServiceCheck.endpoints:type_name -> roster.file.v1.EndpointCheck
+	3,  // 9: roster.file.v1.ServiceCheck.metrics:type_name -> roster.file.v1.MetricCheck
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_roster_file_v1_check_proto_init() }

@@ -335,6 +335,8 @@ type Command struct {
 	//	*Command_ReportRenderer
 	//	*Command_ForgetRenderer
 	//	*Command_ConfirmZone
+	//	*Command_PutUserTable
+	//	*Command_ConfirmFenced
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -800,6 +802,24 @@ func (x *Command) GetConfirmZone() *ConfirmZone {
 	return nil
 }
 
+func (x *Command) GetPutUserTable() *PutUserTable {
+	if x != nil {
+		if x, ok := x.Command.(*Command_PutUserTable); ok {
+			return x.PutUserTable
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetConfirmFenced() *ConfirmFenced {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ConfirmFenced); ok {
+			return x.ConfirmFenced
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -992,6 +1012,14 @@ type Command_ConfirmZone struct {
 	ConfirmZone *ConfirmZone `protobuf:"bytes,73,opt,name=confirm_zone,json=confirmZone,proto3,oneof"`
 }
 
+type Command_PutUserTable struct {
+	PutUserTable *PutUserTable `protobuf:"bytes,74,opt,name=put_user_table,json=putUserTable,proto3,oneof"`
+}
+
+type Command_ConfirmFenced struct {
+	ConfirmFenced *ConfirmFenced `protobuf:"bytes,75,opt,name=confirm_fenced,json=confirmFenced,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Command() {}
 
 func (*Command_PutMember) isCommand_Command() {}
@@ -1085,6 +1113,10 @@ func (*Command_ReportRenderer) isCommand_Command() {}
 func (*Command_ForgetRenderer) isCommand_Command() {}
 
 func (*Command_ConfirmZone) isCommand_Command() {}
+
+func (*Command_PutUserTable) isCommand_Command() {}
+
+func (*Command_ConfirmFenced) isCommand_Command() {}
 
 // ConfirmZone begins the drain_delay of the drains that DNS knows of.
 type ConfirmZone struct {
@@ -5217,11 +5249,102 @@ func (x *AbortMaintenance) GetReason() string {
 	return ""
 }
 
+// PutUserTable replaces the table of a store, if that still has the version in
+// the new one. A table without hosts is deleted, unless its groups are on.
+type PutUserTable struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Table         *v1.UserTable          `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutUserTable) Reset() {
+	*x = PutUserTable{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutUserTable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutUserTable) ProtoMessage() {}
+
+func (x *PutUserTable) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutUserTable.ProtoReflect.Descriptor instead.
+func (*PutUserTable) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *PutUserTable) GetTable() *v1.UserTable {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
+// ConfirmFenced is an operator's statement that the host of a node is off.
+type ConfirmFenced struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfirmFenced) Reset() {
+	*x = ConfirmFenced{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfirmFenced) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfirmFenced) ProtoMessage() {}
+
+func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfirmFenced.ProtoReflect.Descriptor instead.
+func (*ConfirmFenced) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *ConfirmFenced) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
 var File_roster_store_v1_command_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"4\n" +
+	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\"4\n" +
 	"\x05Entry\x12+\n" +
 	"\x05items\x18\x01 \x03(\v2\x15.roster.store.v1.ItemR\x05items\":\n" +
 	"\x04Item\x12\x1a\n" +
@@ -5242,7 +5365,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xae\x1a\n" +
+	"generation\"\xbe\x1b\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -5304,7 +5427,9 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"move_queue\x18F \x01(\v2\x1a.roster.store.v1.MoveQueueH\x00R\tmoveQueue\x12J\n" +
 	"\x0freport_renderer\x18G \x01(\v2\x1f.roster.store.v1.ReportRendererH\x00R\x0ereportRenderer\x12J\n" +
 	"\x0fforget_renderer\x18H \x01(\v2\x1f.roster.store.v1.ForgetRendererH\x00R\x0eforgetRenderer\x12A\n" +
-	"\fconfirm_zone\x18I \x01(\v2\x1c.roster.store.v1.ConfirmZoneH\x00R\vconfirmZoneB\t\n" +
+	"\fconfirm_zone\x18I \x01(\v2\x1c.roster.store.v1.ConfirmZoneH\x00R\vconfirmZone\x12E\n" +
+	"\x0eput_user_table\x18J \x01(\v2\x1d.roster.store.v1.PutUserTableH\x00R\fputUserTable\x12G\n" +
+	"\x0econfirm_fenced\x18K \x01(\v2\x1e.roster.store.v1.ConfirmFencedH\x00R\rconfirmFencedB\t\n" +
 	"\acommand\"P\n" +
 	"\vConfirmZone\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
@@ -5632,7 +5757,11 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x11ResumeMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"*\n" +
 	"\x10AbortMaintenance\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reasonB&Z$roster/proto/roster/store/v1;storev1b\x06proto3"
+	"\x06reason\x18\x01 \x01(\tR\x06reason\":\n" +
+	"\fPutUserTable\x12*\n" +
+	"\x05table\x18\x01 \x01(\v2\x14.roster.v1.UserTableR\x05table\"\x1f\n" +
+	"\rConfirmFenced\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02idB&Z$roster/proto/roster/store/v1;storev1b\x06proto3"
 
 var (
 	file_roster_store_v1_command_proto_rawDescOnce sync.Once
@@ -5646,7 +5775,7 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
@@ -5715,38 +5844,41 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*ReportMaintenance)(nil),      // 64: roster.store.v1.ReportMaintenance
 	(*ResumeMaintenance)(nil),      // 65: roster.store.v1.ResumeMaintenance
 	(*AbortMaintenance)(nil),       // 66: roster.store.v1.AbortMaintenance
-	nil,                            // 67: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 68: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 69: google.protobuf.Timestamp
-	(*v1.PoolSize)(nil),            // 70: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 71: roster.v1.Cluster
-	(*v1.Member)(nil),              // 72: roster.v1.Member
-	(*v1.Topology)(nil),            // 73: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 74: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 75: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 76: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 77: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 78: roster.v1.SafeMode
-	(*v1.Reason)(nil),              // 79: roster.v1.Reason
-	(v1.NodeState)(0),              // 80: roster.v1.NodeState
-	(*durationpb.Duration)(nil),    // 81: google.protobuf.Duration
-	(*v1.Freeze)(nil),              // 82: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 83: roster.v1.Approval
-	(*v1.Pause)(nil),               // 84: roster.v1.Pause
-	(*v1.Slot)(nil),                // 85: roster.v1.Slot
-	(*v1.Canary)(nil),              // 86: roster.v1.Canary
-	(*v1.Move)(nil),                // 87: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 88: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 89: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 90: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 91: roster.v1.MaintenanceSettings
-	(v1.MaintenancePhase)(0),       // 92: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 93: roster.v1.MaintenanceOutcome
-	(*v1.LabelValues)(nil),         // 94: roster.v1.LabelValues
+	(*PutUserTable)(nil),           // 67: roster.store.v1.PutUserTable
+	(*ConfirmFenced)(nil),          // 68: roster.store.v1.ConfirmFenced
+	nil,                            // 69: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 70: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 71: google.protobuf.Timestamp
+	(*v1.PoolSize)(nil),            // 72: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 73: roster.v1.Cluster
+	(*v1.Member)(nil),              // 74: roster.v1.Member
+	(*v1.Topology)(nil),            // 75: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 76: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 77: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 78: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 79: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 80: roster.v1.SafeMode
+	(*v1.Reason)(nil),              // 81: roster.v1.Reason
+	(v1.NodeState)(0),              // 82: roster.v1.NodeState
+	(*durationpb.Duration)(nil),    // 83: google.protobuf.Duration
+	(*v1.Freeze)(nil),              // 84: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 85: roster.v1.Approval
+	(*v1.Pause)(nil),               // 86: roster.v1.Pause
+	(*v1.Slot)(nil),                // 87: roster.v1.Slot
+	(*v1.Canary)(nil),              // 88: roster.v1.Canary
+	(*v1.Move)(nil),                // 89: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 90: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 91: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 92: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 93: roster.v1.MaintenanceSettings
+	(v1.MaintenancePhase)(0),       // 94: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 95: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 96: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 97: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	69,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	71,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,   // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,   // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
 	9,   // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
@@ -5796,73 +5928,76 @@ var file_roster_store_v1_command_proto_depIdxs = []int32{
 	6,   // 48: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
 	7,   // 49: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
 	5,   // 50: roster.store.v1.Command.confirm_zone:type_name -> roster.store.v1.ConfirmZone
-	70,  // 51: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	71,  // 52: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	72,  // 53: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	73,  // 54: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	74,  // 55: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	75,  // 56: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	76,  // 57: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	77,  // 58: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	18,  // 59: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	17,  // 60: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	78,  // 61: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	79,  // 62: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	80,  // 63: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	79,  // 64: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	67,  // 65: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	69,  // 66: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	81,  // 67: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	82,  // 68: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	81,  // 69: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	69,  // 70: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	81,  // 71: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	83,  // 72: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	79,  // 73: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	79,  // 74: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	84,  // 75: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	85,  // 76: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	86,  // 77: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	69,  // 78: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	79,  // 79: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	42,  // 80: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	43,  // 81: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	47,  // 82: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	43,  // 83: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	87,  // 84: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	80,  // 85: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	79,  // 86: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	44,  // 87: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	46,  // 88: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	79,  // 89: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	68,  // 90: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	45,  // 91: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	69,  // 92: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	51,  // 93: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	81,  // 94: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	69,  // 95: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	50,  // 96: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	88,  // 97: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	53,  // 98: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	81,  // 99: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	89,  // 100: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	79,  // 101: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	90,  // 102: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	91,  // 103: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	92,  // 104: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	92,  // 105: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	69,  // 106: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	69,  // 107: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	79,  // 108: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	79,  // 109: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	63,  // 110: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	93,  // 111: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	94,  // 112: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	113, // [113:113] is the sub-list for method output_type
-	113, // [113:113] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	67,  // 51: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
+	68,  // 52: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
+	72,  // 53: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	73,  // 54: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	74,  // 55: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	75,  // 56: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	76,  // 57: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	77,  // 58: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	78,  // 59: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	79,  // 60: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	18,  // 61: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	17,  // 62: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	80,  // 63: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	81,  // 64: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	82,  // 65: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	81,  // 66: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	69,  // 67: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	71,  // 68: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	83,  // 69: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	84,  // 70: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	83,  // 71: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	71,  // 72: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	83,  // 73: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	85,  // 74: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	81,  // 75: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	81,  // 76: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	86,  // 77: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	87,  // 78: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	88,  // 79: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	71,  // 80: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	81,  // 81: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	42,  // 82: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	43,  // 83: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	47,  // 84: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	43,  // 85: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	89,  // 86: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	82,  // 87: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	81,  // 88: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	44,  // 89: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	46,  // 90: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	81,  // 91: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	70,  // 92: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	45,  // 93: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	71,  // 94: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	51,  // 95: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	83,  // 96: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	71,  // 97: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	50,  // 98: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	90,  // 99: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	53,  // 100: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	83,  // 101: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	91,  // 102: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	81,  // 103: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	92,  // 104: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	93,  // 105: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	94,  // 106: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	94,  // 107: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	71,  // 108: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	71,  // 109: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	81,  // 110: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	81,  // 111: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	63,  // 112: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	95,  // 113: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	96,  // 114: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	97,  // 115: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	116, // [116:116] is the sub-list for method output_type
+	116, // [116:116] is the sub-list for method input_type
+	116, // [116:116] is the sub-list for extension type_name
+	116, // [116:116] is the sub-list for extension extendee
+	0,   // [0:116] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -5918,6 +6053,8 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_ReportRenderer)(nil),
 		(*Command_ForgetRenderer)(nil),
 		(*Command_ConfirmZone)(nil),
+		(*Command_PutUserTable)(nil),
+		(*Command_ConfirmFenced)(nil),
 	}
 	file_roster_store_v1_command_proto_msgTypes[13].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[19].OneofWrappers = []any{}
@@ -5934,7 +6071,7 @@ func file_roster_store_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   69,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -249,6 +249,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_RolloutOrder
 	//	*SnapshotRecord_PoolSize
 	//	*SnapshotRecord_Maintenance
+	//	*SnapshotRecord_UserTable
 	//	*SnapshotRecord_Authorities
 	//	*SnapshotRecord_Token
 	//	*SnapshotRecord_ExpiringCertificate
@@ -449,6 +450,15 @@ func (x *SnapshotRecord) GetMaintenance() *v1.Maintenance {
 	return nil
 }
 
+func (x *SnapshotRecord) GetUserTable() *v1.UserTable {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_UserTable); ok {
+			return x.UserTable
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetAuthorities() *Authorities {
 	if x != nil {
 		if x, ok := x.Record.(*SnapshotRecord_Authorities); ok {
@@ -567,6 +577,10 @@ type SnapshotRecord_Maintenance struct {
 	Maintenance *v1.Maintenance `protobuf:"bytes,17,opt,name=maintenance,proto3,oneof"`
 }
 
+type SnapshotRecord_UserTable struct {
+	UserTable *v1.UserTable `protobuf:"bytes,18,opt,name=user_table,json=userTable,proto3,oneof"`
+}
+
 type SnapshotRecord_Authorities struct {
 	Authorities *Authorities `protobuf:"bytes,40,opt,name=authorities,proto3,oneof"`
 }
@@ -620,6 +634,8 @@ func (*SnapshotRecord_RolloutOrder) isSnapshotRecord_Record() {}
 func (*SnapshotRecord_PoolSize) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Maintenance) isSnapshotRecord_Record() {}
+
+func (*SnapshotRecord_UserTable) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Authorities) isSnapshotRecord_Record() {}
 
@@ -834,7 +850,7 @@ var File_roster_store_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\"\xdf\x03\n" +
+	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\"\xdf\x03\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05magic\x18\x01 \x01(\tR\x05magic\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\rR\x06schema\x12\x14\n" +
@@ -856,7 +872,8 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
 	"\x04pool\x18\x03 \x01(\tR\x04pool\x12\x14\n" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xfc\t\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xb3\n" +
+	"\n" +
 	"\x0eSnapshotRecord\x129\n" +
 	"\x06header\x18\x01 \x01(\v2\x1f.roster.store.v1.SnapshotHeaderH\x00R\x06header\x12.\n" +
 	"\acluster\x18\x02 \x01(\v2\x12.roster.v1.ClusterH\x00R\acluster\x12+\n" +
@@ -875,7 +892,9 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\bapproval\x18\x0e \x01(\v2\x13.roster.v1.ApprovalH\x00R\bapproval\x12D\n" +
 	"\rrollout_order\x18\x0f \x01(\v2\x1d.roster.store.v1.RolloutOrderH\x00R\frolloutOrder\x122\n" +
 	"\tpool_size\x18\x10 \x01(\v2\x13.roster.v1.PoolSizeH\x00R\bpoolSize\x12:\n" +
-	"\vmaintenance\x18\x11 \x01(\v2\x16.roster.v1.MaintenanceH\x00R\vmaintenance\x12@\n" +
+	"\vmaintenance\x18\x11 \x01(\v2\x16.roster.v1.MaintenanceH\x00R\vmaintenance\x125\n" +
+	"\n" +
+	"user_table\x18\x12 \x01(\v2\x14.roster.v1.UserTableH\x00R\tuserTable\x12@\n" +
 	"\vauthorities\x18( \x01(\v2\x1c.roster.store.v1.AuthoritiesH\x00R\vauthorities\x12.\n" +
 	"\x05token\x18) \x01(\v2\x16.roster.store.v1.TokenH\x00R\x05token\x12S\n" +
 	"\x14expiring_certificate\x18* \x01(\v2\x1e.roster.v1.ExpiringCertificateH\x00R\x13expiringCertificate\x127\n" +
@@ -940,13 +959,14 @@ var file_roster_store_v1_snapshot_proto_goTypes = []any{
 	(*RolloutOrder)(nil),           // 18: roster.store.v1.RolloutOrder
 	(*v1.PoolSize)(nil),            // 19: roster.v1.PoolSize
 	(*v1.Maintenance)(nil),         // 20: roster.v1.Maintenance
-	(*Authorities)(nil),            // 21: roster.store.v1.Authorities
-	(*Token)(nil),                  // 22: roster.store.v1.Token
-	(*v1.ExpiringCertificate)(nil), // 23: roster.v1.ExpiringCertificate
-	(*v1.Revocation)(nil),          // 24: roster.v1.Revocation
-	(*v1.Renderer)(nil),            // 25: roster.v1.Renderer
-	(*timestamppb.Timestamp)(nil),  // 26: google.protobuf.Timestamp
-	(*v1.StatusTopology)(nil),      // 27: roster.v1.StatusTopology
+	(*v1.UserTable)(nil),           // 21: roster.v1.UserTable
+	(*Authorities)(nil),            // 22: roster.store.v1.Authorities
+	(*Token)(nil),                  // 23: roster.store.v1.Token
+	(*v1.ExpiringCertificate)(nil), // 24: roster.v1.ExpiringCertificate
+	(*v1.Revocation)(nil),          // 25: roster.v1.Revocation
+	(*v1.Renderer)(nil),            // 26: roster.v1.Renderer
+	(*timestamppb.Timestamp)(nil),  // 27: google.protobuf.Timestamp
+	(*v1.StatusTopology)(nil),      // 28: roster.v1.StatusTopology
 }
 var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
 	5,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
@@ -968,20 +988,21 @@ var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
 	18, // 16: roster.store.v1.SnapshotRecord.rollout_order:type_name -> roster.store.v1.RolloutOrder
 	19, // 17: roster.store.v1.SnapshotRecord.pool_size:type_name -> roster.v1.PoolSize
 	20, // 18: roster.store.v1.SnapshotRecord.maintenance:type_name -> roster.v1.Maintenance
-	21, // 19: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
-	22, // 20: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
-	23, // 21: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
-	24, // 22: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
-	25, // 23: roster.store.v1.SnapshotRecord.renderer:type_name -> roster.v1.Renderer
-	6,  // 24: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
-	26, // 25: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
-	7,  // 26: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
-	27, // 27: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
-	28, // [28:28] is the sub-list for method output_type
-	28, // [28:28] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	21, // 19: roster.store.v1.SnapshotRecord.user_table:type_name -> roster.v1.UserTable
+	22, // 20: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
+	23, // 21: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
+	24, // 22: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
+	25, // 23: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
+	26, // 24: roster.store.v1.SnapshotRecord.renderer:type_name -> roster.v1.Renderer
+	6,  // 25: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
+	27, // 26: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
+	7,  // 27: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
+	28, // 28: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_snapshot_proto_init() }
@@ -1008,6 +1029,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 		(*SnapshotRecord_RolloutOrder)(nil),
 		(*SnapshotRecord_PoolSize)(nil),
 		(*SnapshotRecord_Maintenance)(nil),
+		(*SnapshotRecord_UserTable)(nil),
 		(*SnapshotRecord_Authorities)(nil),
 		(*SnapshotRecord_Token)(nil),
 		(*SnapshotRecord_ExpiringCertificate)(nil),

@@ -1,0 +1,37 @@
+package usergroup
+
+import (
+	"context"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// Server is a mail server that opens only the users of its own groups, and passes other sessions on.
+// After a boot it owns nothing and has no routes. All methods also work while it is stopped.
+//
+// One goroutine calls Route, Own and Release, about once a second and usually with the same
+// arguments. Others call Guard and Answers.
+type Server interface {
+	// Route replaces the routes. It returns once every new login follows them.
+	Route(ctx context.Context, routes Routes) error
+	// Own replaces the groups that the server may open. It returns once Release would find every
+	// process that the old groups have let in.
+	Own(ctx context.Context, by v1.Grouping, groups Set) error
+	// Release asks the processes of the groups in end to finish, and does not wait for them. It
+	// returns the groups that this host may still write to. A process of an unknown user counts for all.
+	Release(ctx context.Context, by v1.Grouping, end Set) (open Set, err error)
+	// Guard says whether the server follows Route and Own. peers has the addresses of the other hosts.
+	// It is called once a second, and repeats its last answer until something has changed.
+	Guard(ctx context.Context, peers []string) *v1.UserGuard
+	// Answers reports whether the server of another host greets this one.
+	Answers(ctx context.Context, address string) bool
+}
+
+// Routes says where the sessions of each group go.
+type Routes struct {
+	By v1.Grouping
+	// To has the address of another host, as in UserReport, or "" for this one.
+	To [Count]string
+	// Wait has the groups that this host is about to own. Their logins wait.
+	Wait Set
+}
