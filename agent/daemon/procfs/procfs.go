@@ -13,6 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"roster/internal/slice"
 )
 
@@ -48,6 +50,13 @@ func (id ID) Alive() bool {
 // Began returns the start time of the process.
 func (id ID) Began() time.Time {
 	return bootTime().Add(time.Duration(id.Start) * tick)
+}
+
+// Now returns the Start of a process that begins now. Setting the clock does not change it.
+func Now() uint64 {
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) // every kernel has this clock
+	return uint64(time.Duration(now.Nano()) / tick)
 }
 
 // Family returns the process itself, then its descendants and the other processes in its
@@ -114,6 +123,7 @@ func (id ID) Parent() (ID, error) {
 // proc_pid_stat(5).
 type stat struct {
 	pid     int
+	name    string
 	state   byte
 	parent  int
 	session int
@@ -153,6 +163,8 @@ func parseStat(pid int, text string) (stat, error) {
 		return stat{}, fmt.Errorf("stat of process %d has %d fields", pid, len(fields))
 	}
 	s := stat{pid: pid, state: fields[0][0], cpu: cpuOf(fields[times-state:][:4]), noEnvironment: hasNoEnvironment(fields)}
+	_, name, _ := strings.Cut(text[:max(0, strings.LastIndex(text, ")"))], "(")
+	s.name = strings.Clone(name)
 	if len(fields) > caught-state {
 		s.caught, _ = strconv.ParseUint(fields[caught-state], 10, 64)
 	}

@@ -34,13 +34,13 @@ func (id ID) Runs(argv []string) error {
 		// The script is among the first arguments, after the interpreter and
 		// its options.
 		return slices.ContainsFunc(words[:min(6, len(words))], func(word string) bool {
-			return filepath.IsAbs(word) && sameFile(file, word)
+			return filepath.IsAbs(word) && SameFile(file, word)
 		})
 	}
 	// After an upgrade of the package, the path has a new file, but the process
 	// still runs the old one.
 	resolved, _ := filepath.EvalSymlinks(want)
-	if sameFile(want, filepath.Join(dir, "exe")) || strings.TrimSuffix(is, " (deleted)") == resolved {
+	if SameFile(want, filepath.Join(dir, "exe")) || strings.TrimSuffix(is, " (deleted)") == resolved {
 		if script := scriptOf(argv); script == "" || given(script) {
 			return nil
 		}
@@ -66,7 +66,8 @@ func scriptOf(argv []string) string {
 	return ""
 }
 
-func sameFile(x, y string) bool {
+// SameFile reports whether two paths lead to one file.
+func SameFile(x, y string) bool {
 	a, err := os.Stat(x)
 	if err != nil {
 		return false
@@ -80,6 +81,29 @@ func sameFile(x, y string) bool {
 func (id ID) Program() string {
 	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", id.PID)) // after an error, it is empty
 	return strings.TrimSuffix(path, " (deleted)")
+}
+
+// Name returns the first 15 bytes of the name of the process's program, or "" if it is gone.
+func (id ID) Name() string {
+	s, _ := readStat(id.PID)
+	return s.name
+}
+
+// Named returns the processes with a wanted name, and their names.
+func Named(wanted func(name string) bool) map[ID]string {
+	found := make(map[ID]string)
+	for _, s := range processes() {
+		if wanted(s.name) {
+			found[s.id()] = s.name
+		}
+	}
+	return found
+}
+
+// Sleeps reports whether the process waits for an event. It does not while it waits for a disk.
+func (id ID) Sleeps() bool {
+	s, _ := readStat(id.PID)
+	return s.state == 'S'
 }
 
 // Suspended reports whether a signal has stopped the process with a pid.

@@ -80,20 +80,15 @@ func among(inodes []string, sessions map[string]session) []string {
 // masterOf returns the Dovecot whose child holds one of the sessions, or the zero ID.
 func masterOf(sessions map[string]session) procfs.ID {
 	for _, id := range procfs.All() {
-		if name := nameOf(id); name != "imap" && name != "imap-login" {
+		if name := id.Name(); name != "imap" && name != "imap-login" {
 			continue
 		}
 		parent, err := id.Parent()
-		if err == nil && nameOf(parent) == "dovecot" && len(among(slices.Collect(maps.Keys(sockets.HeldBy(id.PID))), sessions)) > 0 {
+		if err == nil && parent.Name() == "dovecot" && len(among(slices.Collect(maps.Keys(sockets.HeldBy(id.PID))), sessions)) > 0 {
 			return parent
 		}
 	}
 	return procfs.ID{}
-}
-
-func nameOf(id procfs.ID) string {
-	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", id.PID)) // the process may have ended
-	return strings.TrimSpace(string(name))
 }
 
 // who returns the user of each process that serves exactly one IMAP session.
@@ -138,7 +133,7 @@ func (d *dovecot) throughLogins(sessions map[string]session) map[string][]string
 		foreign[s.Inode] = !own && (s.IP.IsLoopback() || !ports[s.Port])
 	}
 	for _, id := range d.master.Family() {
-		if nameOf(id) != "imap-login" {
+		if id.Name() != "imap-login" {
 			continue
 		}
 		held := slices.Collect(maps.Keys(sockets.HeldBy(id.PID)))
