@@ -13,7 +13,7 @@
 # own folders.
 set -u -o pipefail
 
-packages=(dovecot-imapd dovecot-pop3d dovecot-managesieved postfix apache2 haproxy bind9 bind9-utils knot nsd unbound nginx-light libnginx-mod-stream prometheus swaks curl iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap chromium python3-grpcio protobuf-compiler-grpc libprotobuf-dev)
+packages=(dovecot-imapd dovecot-pop3d dovecot-managesieved dovecot-lmtpd dovecot-submissiond postfix apache2 haproxy bind9 bind9-utils knot nsd unbound nginx-light libnginx-mod-stream prometheus swaks curl iproute2 iptables nftables systemd-container systemd-sysv mmdebstrap chromium python3-grpcio protobuf-compiler-grpc libprotobuf-dev)
 
 missing=()
 for package in "${packages[@]}"; do

@@ -1,0 +1,107 @@
+package dovecot
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"maps"
+	"net/netip"
+	"os"
+	"strings"
+	"text/template"
+
+	"github.com/google/renameio/v2"
+)
+
+//go:embed include.tmpl
+var includeText string
+
+var includeTemplate = template.Must(template.New("").Parse(includeText))
+
+// refusal is the reason in the answer for a user of another node. The preset's check knows it too.
+const refusal = "roster-user-is-on-another-node"
+
+// database is a passdb or a userdb.
+type database struct {
+	Kind, Name string
+	Settings   settings
+}
+
+// databases returns Roster's passdbs and userdbs. None of them can accept a password or a user that
+// the operator's databases have not accepted.
+func (s *Server) databases(series string, own netip.AddrPort) []database {
+	p := own.Port()
+	peerPorts := fmt.Sprintf("^(%d|%d|%d|%d)$", p, p+1, p+2, p+3)
+	name, domain := "%{user | md5 | hexlify(2)}", "%{user | domain | md5 | hexlify(2)}"
+	entry := ".%{protocol}.%{real_local_port | if('~', '" + peerPorts + "', 'peer', 'client')}"
+	refuse := settings{"static_allow_all_users": "yes", "userdb_fields/tempfail": "yes", "userdb_fields/reason": refusal}
+	if series == series23 {
+		name, domain, entry = "%2Mu", "%2Md", ".%s.%{if;%{real_lport};~;"+peerPorts+";peer;client}"
+		refuse = settings{"args": "tempfail allow_all_users=yes reason=" + refusal}
+	}
+	lookup := func(file, key string) settings {
+		if series == series23 {
+			return settings{"driver": "passwd-file", "args": "username_format=" + key + " " + s.path(file)}
+		}
+		return settings{"driver": "passwd-file", "auth_username_format": key, "passwd_file_path": s.path(file), "use_cache": "no"}
+	}
+	db := func(kind, name string, more settings) database {
+		skip := map[string]string{"passdb": "unauthenticated", "userdb": "notfound"}[kind]
+		all := settings{"driver": "static", "skip": skip, "result_success": "return", "result_failure": "continue", "result_internalfail": "continue"}
+		maps.Copy(all, more)
+		if series == series23 {
+			all["name"] = name
+		}
+		return database{kind, name, all}
+	}
+	all := []database{
+		db("userdb", "roster-name", lookup(ownedFile, "roster-name-"+name)),
+		db("userdb", "roster-domain", lookup(ownedFile, "roster-domain-"+domain)),
+		db("userdb", "roster-refuse", refuse),
+		db("passdb", "roster-name", lookup(routesFile, "name-"+name+entry)),
+		db("passdb", "roster-domain", lookup(routesFile, "domain-"+domain+entry)),
+	}
+	if series == series23 {
+		// The last passdb of 2.3 must not return noauthenticate. This one leaves the result as it is.
+		all = append(all, db("passdb", "roster-end", settings{"args": "nopassword=y fail=y"}))
+	}
+	return all
+}
+
+// writeInclude writes Roster's part of Dovecot's config, unless the file has it.
+func (s *Server) writeInclude(series string) error {
+	own, err := parseAddress(s.cfg.Address)
+	if err != nil || s.cfg.ReadOnly {
+		return err
+	}
+	ports := make(map[string]int)
+	for i, p := range protocols {
+		ports[p.service] = int(own.Port()) + i
+	}
+	var text strings.Builder
+	values := map[string]any{"Series": series, "Host": own.Addr(), "Ports": ports, "Databases": s.databases(series, own)}
+	if err := includeTemplate.Execute(&text, values); err != nil {
+		return err
+	}
+	if was, _ := os.ReadFile(s.cfg.Include); string(was) == text.String() {
+		return nil
+	}
+	if err := renameio.WriteFile(s.cfg.Include, []byte(text.String()), 0o644, renameio.IgnoreUmask()); err != nil {
+		return fmt.Errorf("write Roster's part of Dovecot's config: %w", err)
+	}
+	return nil
+}
+
+// Lines returns what the operator must add to Dovecot's config. Both series take the same lines.
+func (s *Server) Lines(context.Context) []string {
+	return []string{
+		"# In each passdb and each userdb (in a master passdb, write continue):",
+		"result_success = continue-ok",
+		"# With several, add skip = authenticated to the later passdbs, and skip = found to the later userdbs.",
+		"# In unix_listener auth-userdb of service auth, set user to the owner of the mail, such as vmail.",
+		"# At the end of dovecot.conf, with the network of the nodes, and one secret for all nodes:",
+		"login_trusted_networks = NETWORK",
+		"doveadm_password = SECRET",
+		"!include " + s.cfg.Include,
+	}
+}

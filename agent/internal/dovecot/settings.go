@@ -1,0 +1,107 @@
+package dovecot
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"io"
+	"net"
+	"net/netip"
+	"strings"
+	"time"
+)
+
+// settings are those of one protocol that differ from the defaults. The keys are as in
+// `doveconf -S` of 2.3: "userdb" lists the sections, and "userdb/NAME/driver" is in one of them.
+type settings map[string]string
+
+// views are the protocols whose settings matter.
+var views = []string{"imap", "pop3", "sieve", "submission", "lmtp", "doveadm", "lda", "indexer-worker"}
+
+// readSettings returns the settings of each view, for a session between nodes. They are those of the
+// running Dovecot, or else those of its files.
+func (s *Server) readSettings(ctx context.Context, in instance, own netip.Addr) (map[string]settings, error) {
+	if in.series != series23 {
+		return s.readBinary(ctx, in, own)
+	}
+	all := make(map[string]settings)
+	for _, view := range views {
+		filter := []string{"service=" + view, "lip=" + own.String(), "rip=" + own.String()}
+		var lines []string
+		var err error
+		if in.running() {
+			// Never ask for module=master: Dovecot would read its files again.
+			lines, err = ask(in.base+"/config", "VERSION\tconfig\t2\t0\nREQ\t"+strings.Join(filter, "\t")+"\n", func(line string) bool { return line == "" })
+		} else {
+			var text string
+			text, err = s.output(ctx, s.doveconf("-nSP", "-f", filter[0], "-f", filter[1], "-f", filter[2]))
+			lines = strings.Split(text, "\n")
+		}
+		if err != nil {
+			return nil, err
+		}
+		all[view] = make(settings)
+		for _, line := range lines {
+			key, value, _ := strings.Cut(line, "=")
+			all[view][key] = value
+		}
+	}
+	return all, nil
+}
+
+// output returns the whole standard output of a command.
+func (s *Server) output(ctx context.Context, argv []string) (string, error) {
+	var text []byte
+	err := s.cfg.Runner.Stream(ctx, argv, func(r io.Reader) { text, _ = io.ReadAll(r) })
+	return string(text), err
+}
+
+// send connects to a socket of Dovecot, and sends a request.
+func send(socket, request string) (*net.UnixConn, error) {
+	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: socket})
+	if err == nil {
+		_ = conn.SetDeadline(time.Now().Add(askWithin))
+		_, _ = io.WriteString(conn, request) // after an error, reading fails too
+	}
+	return conn, err
+}
+
+// ask returns the lines of an answer, from the second to the last one.
+func ask(socket, request string, isLast func(line string) bool) (lines []string, err error) {
+	conn, err := send(socket, request)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = conn.Close() }()
+	scanner := bufio.NewScanner(conn)
+	scanner.Buffer(nil, 16<<20) // a line may have all certificates of a file
+	for scanner.Scan(); scanner.Scan(); {
+		lines = append(lines, scanner.Text())
+		if isLast(scanner.Text()) {
+			return lines, nil
+		}
+	}
+	return nil, cmp.Or(scanner.Err(), io.ErrUnexpectedEOF)
+}
+
+// list returns the words of a setting.
+func (set settings) list(key string) []string {
+	return strings.FieldsFunc(set[key], func(r rune) bool { return r == ' ' || r == ',' })
+}
+
+// databases returns the passdbs or userdbs in the order of a lookup.
+func (set settings) databases(kind string) (all []database) {
+	for _, section := range set.list(kind) {
+		own := settings{"result_success": "return-ok", "result_failure": "continue", "result_internalfail": "continue", "skip": "never"}
+		for key, usual := range own {
+			own[key] = cmp.Or(set[kind+"_"+key], usual) // 2.4 takes these outside a section too
+		}
+		for key, value := range set {
+			if key, ok := strings.CutPrefix(key, kind+"/"+section+"/"); ok && value != "" {
+				own[key] = value
+			}
+		}
+		all = append(all, database{kind, cmp.Or(own["name"], own["driver"]), own})
+	}
+	return all
+}
