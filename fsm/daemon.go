@@ -46,6 +46,7 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 		short(&r.Name, &r.Software, &r.Version, &r.DiskVersion, &r.ChangedConfig)
 		r.VersionError, r.Certificates = clip(r.GetVersionError()), cleanCertificates(r.GetCertificates())
 		cleanSender(r.GetSender())
+		r.Users = cleanUsers(r.GetUsers())
 		if use := r.GetStoreUse(); use != nil {
 			short(&use.Store, &use.Series, &use.Ticket)
 		}

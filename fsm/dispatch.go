@@ -118,6 +118,8 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetReportRenderer, (*draft).reportRenderer),
 	on((*storev1.Command).GetForgetRenderer, (*draft).forgetRenderer),
 	on((*storev1.Command).GetConfirmZone, (*draft).confirmZone),
+	on((*storev1.Command).GetPutUserTable, (*draft).putUserTable),
+	on((*storev1.Command).GetConfirmFenced, (*draft).confirmFenced),
 }
 
 // on builds an entry of handlers from a getter and a handler for one type of command. The

@@ -103,6 +103,16 @@ const (
 	EventMaintenanceDone     = "maintenance.done"
 )
 
+// Kinds of the events about the users of Dovecot.
+const (
+	EventUsersRegrouped = "users.regrouped"
+	EventUsersMoved     = "users.moved"
+	EventFenceOrdered   = "fence.ordered"
+	EventFenceDone      = "fence.done"
+	EventFenceFailed    = "fence.failed"
+	EventFenceConfirmed = "fence.confirmed"
+)
+
 // Kinds of the events that NoteAccess records.
 const (
 	EventSnapshotSaved = "snapshot.saved"
@@ -138,7 +148,7 @@ var operatorEvents = map[string]bool{
 	EventPlanApproved: true, EventPlanRejected: true, EventCertificateRevoked: true, EventSnapshotSaved: true, EventUserCreated: true,
 	EventAuthorityCreated: true, EventAuthorityAdded: true, EventAuthorityIssues: true, EventAuthorityReplaced: true,
 	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true, EventRendererForgotten: true,
-	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true,
+	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true, EventFenceConfirmed: true,
 	EventTokenRepeated: true, EventMaintenanceStarted: true, EventMaintenanceResumed: true, EventMaintenanceAborted: true, EventQueueMove: true, EventQueueMoveCancelled: true,
 }
 

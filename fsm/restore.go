@@ -168,6 +168,8 @@ func (l *loader) take(record *storev1.SnapshotRecord) error {
 		return appendSorted(&l.sizes, r.PoolSize, (*v1.PoolSize).GetPool, maxRecord)
 	case *storev1.SnapshotRecord_Maintenance:
 		return l.takeMaintenance(r.Maintenance)
+	case *storev1.SnapshotRecord_UserTable:
+		return appendSorted(&l.userTables, r.UserTable, (*v1.UserTable).GetStore, maxRecord)
 	}
 	return l.takeAccess(record, field.Name())
 }

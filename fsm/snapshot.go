@@ -103,7 +103,13 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 			put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Event{Event: j.at(i)}})
 		}
 	}
-	// Freezes, safe mode, decisions on plans, and the rollout order.
+	s.walkWork(put)
+	s.walkAccess(put)
+	return err
+}
+
+// walkWork passes the records about restraints and work in progress to put.
+func (s *State) walkWork(put func(*storev1.SnapshotRecord)) {
 	for _, f := range s.Freezes() {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Freeze{Freeze: f}})
 	}
@@ -125,8 +131,9 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 	if s.maintenance != nil {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Maintenance{Maintenance: s.maintenance}})
 	}
-	s.walkAccess(put)
-	return err
+	for _, t := range s.userTables {
+		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_UserTable{UserTable: t}})
+	}
 }
 
 // walkAccess passes the records about certificates and their owners to put.

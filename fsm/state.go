@@ -67,6 +67,7 @@ type core struct {
 	sizes []*v1.PoolSize
 
 	maintenance *v1.Maintenance
+	userTables  []*v1.UserTable // sorted by store
 
 	authorities *storev1.Authorities
 

@@ -51,7 +51,9 @@ const (
 	// MayNotSend means that receivers would refuse the node's mail. Released codes keep their
 	// values, so a new one belongs here.
 	MayNotSend
-	last = MayNotSend
+	// NoUserGuard means that a pool has `users`, and the node would open those of other nodes.
+	NoUserGuard
+	last = NoUserGuard
 	// Last is the greatest code of release 0.2.0.
 	Last = FailedLately
 )
@@ -176,6 +178,18 @@ var conditions = [last + 1]condition{
 			return []string{"until", reasons.Time(until)}
 		},
 	},
+	NoUserGuard: {
+		reason: reasons.NoUserGuard,
+		ofService: func(_ *Rules, a Ask, s *Service) bool {
+			n := a.Node.Node
+			return record.Assignment(n, s.GetName()) == nil && slices.ContainsFunc(s.pools, func(p *Pool) bool {
+				if a.Pool == nil { // a stand-in may use another daemon, or another store
+					return record.IsDovecot(n, record.Claim(n, s.GetName())) && unguarded(n, p)
+				}
+				return p == a.Pool && unguarded(n, p)
+			})
+		},
+	},
 	MayNotSend: {
 		reason: reasons.NodeMayNotSend,
 		ofService: func(r *Rules, a Ask, s *Service) bool {
@@ -185,6 +199,10 @@ var conditions = [last + 1]condition{
 			return []string{"fix", SendingBlocks(a.Node.Node, s.GetName(), r.domains).GetFix()}
 		},
 	},
+}
+
+func unguarded(n *v1.Node, p *Pool) bool {
+	return record.LacksUsers(n, p.Pool) || record.GuardFault(n, p.GetUsers()) != ""
 }
 
 func anyService(is func(*Service) bool) func(*Rules, Ask) bool {

@@ -23,6 +23,7 @@ type Rules struct {
 
 	settings    map[string]*v1.Service // by name; only services that the topology configures
 	hasAlwaysOn bool                   // the result of alwaysOn
+	hasUsers    bool                   // a pool has `users`
 
 	domains []string // those of smtp-outbound
 	policy  *v1.Policy
@@ -64,7 +65,7 @@ type Node struct {
 	Fails []bool // by number of a service: the service is lost there, although the node is not down
 	// blocked is the condition that prevents all services from starting on the node.
 	blocked Code
-	failed  bool // true if any service fails there or has a backoff, or if the node may not send
+	failed  bool // false if none of the conditions of Failed can hold
 }
 
 // New prepares the rules once, so that callers can ask about many nodes. frozen reports
@@ -97,7 +98,7 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 		}
 		r.Pools = append(r.Pools, p)
 	}
-	r.hasAlwaysOn, r.domains = r.alwaysOn(nodes), record.SenderDomains(top)
+	r.hasAlwaysOn, r.hasUsers, r.domains = r.alwaysOn(nodes), record.AsksForUsers(top), record.SenderDomains(top)
 	r.findMailboxes(nodes)
 	for _, p := range r.Pools {
 		p.lasting = r.applicable(Ask{Pool: p})
@@ -158,7 +159,7 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 		f := flags[3*services*i : 3*services*(i+1)]
 		n := &out[i]
 		*n = Node{Node: msg, Runs: f[:services], Ready: f[services : 2*services], Fails: f[2*services:], blocked: OnNode(msg)}
-		n.failed = len(msg.GetBackoffs()) > 0 || record.SenderRefused(msg, r.domains) != nil
+		n.failed = len(msg.GetBackoffs()) > 0 || record.SenderRefused(msg, r.domains) != nil || r.hasUsers
 		if i > 0 && msg.GetClaims() == nodes[i-1].GetClaims() { // simulations share equal claims
 			n.Runs = out[i-1].Runs
 		} else {

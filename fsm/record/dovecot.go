@@ -2,7 +2,9 @@ package record
 
 import (
 	"cmp"
+	"slices"
 
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -11,7 +13,13 @@ import (
 // from opening its users.
 func MixesUsers(n *v1.Node, service string) bool {
 	c := Claim(n, service)
-	return c.GetStorage() != "" && c.GetStorage() != Local && !c.GetUserProxy() && cmp.Or(Daemon(n, c.GetDaemon()).GetSoftware(), c.GetDaemon()) == "dovecot"
+	return c.GetStorage() != "" && c.GetStorage() != Local && !c.GetUserProxy() && IsDovecot(n, c) &&
+		!usergroup.On(Daemon(n, c.GetDaemon()).GetUsers().GetGrouping())
+}
+
+// IsDovecot reports whether Dovecot serves a service of a node.
+func IsDovecot(n *v1.Node, c *v1.ServiceClaim) bool {
+	return cmp.Or(Daemon(n, c.GetDaemon()).GetSoftware(), c.GetDaemon()) == "dovecot"
 }
 
 // MixedUsers returns a warning for each store with such a Dovecot.
@@ -24,4 +32,48 @@ func MixedUsers(nodes []*v1.Node) (all []*v1.Reason) {
 		}
 	}
 	return reasons.Merged(all)
+}
+
+// Users returns the report on the users of a node, or nil.
+func Users(n *v1.Node) *v1.UserReport {
+	for _, d := range n.GetDaemons() {
+		if d.GetUsers() != nil && n.GetRenamedTo() == "" {
+			return d.GetUsers()
+		}
+	}
+	return nil
+}
+
+// HasUsers reports whether a service belongs to the daemon of that report.
+func HasUsers(n *v1.Node, service string) bool {
+	return Daemon(n, Claim(n, service).GetDaemon()).GetUsers() != nil
+}
+
+// HasUsersIn is HasUsers for any service of a pool.
+func HasUsersIn(n *v1.Node, p *v1.Pool) bool {
+	return slices.ContainsFunc(p.GetServices(), func(service string) bool { return HasUsers(n, service) })
+}
+
+// LacksUsers reports whether a pool has `users`, and the agent of a node cannot keep any. The nodes of
+// a file have no agent.
+func LacksUsers(n *v1.Node, p *v1.Pool) bool {
+	return usergroup.On(p.GetUsers()) && n.GetInstance() != "" && !HasUsersIn(n, p)
+}
+
+// AsksForUsers reports whether a pool of a topology keeps each user on one node.
+func AsksForUsers(t *v1.Topology) bool {
+	return slices.ContainsFunc(t.GetPools(), func(p *v1.Pool) bool { return usergroup.On(p.GetUsers()) })
+}
+
+// GuardFault returns why a node must get no users under a grouping, or "".
+func GuardFault(n *v1.Node, by v1.Grouping) string {
+	if !usergroup.On(by) {
+		return ""
+	}
+	return cmp.Or(usergroup.Fault(Users(n).GetGuard(), by), Users(n).GetError())
+}
+
+// CanFence reports whether the agent of a node may power other hosts off.
+func CanFence(n *v1.Node) bool {
+	return Users(n).GetCanFence() && !Observes(n) && n.GetHostFreeze() == ""
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/internal/slice"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -18,13 +19,15 @@ type Remaining struct {
 	Uncounted bool
 	// UncountedSessions lists the services whose sessions or deliveries are unknown.
 	UncountedSessions []string
+	// UserGroups counts the groups of users that must still leave.
+	UserGroups uint32
 
 	node *v1.Node
 }
 
 // None reports whether nothing is left.
 func (l Remaining) None() bool {
-	return len(l.Sessions)+len(l.UncountedSessions) == 0 && l.Queued == 0 && !l.Uncounted
+	return len(l.Sessions)+len(l.UncountedSessions) == 0 && l.Queued+l.UserGroups == 0 && !l.Uncounted
 }
 
 // InUse returns the open sessions and queued messages of all services on a node.
@@ -36,9 +39,14 @@ func InUse(n *v1.Node) Remaining {
 // a node. This includes services without an assignment: their daemon keeps running
 // without a port until its queue is empty.
 func Ending(n *v1.Node) Remaining {
-	return leftOf(n, func(r *v1.ServiceReport) bool {
+	ends := func(r *v1.ServiceReport) bool {
 		return Assignment(n, r.GetService()).GetWanted() != v1.Wanted_WANTED_SERVING
-	})
+	}
+	l := leftOf(n, ends)
+	if n.GetUserGroups() > 0 && !slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return HasUsers(n, r.GetService()) && !ends(r) }) {
+		l.UserGroups = n.GetUserGroups()
+	}
+	return l
 }
 
 // leftOf adds up the sessions and messages of the chosen services. All services of a
@@ -112,5 +120,6 @@ func (l Remaining) Reason(node string) *v1.Reason {
 	}
 	isTask := func(service string) bool { return Claim(l.node, service).GetTask() }
 	tasks := slice.Filter(append(slices.Sorted(maps.Keys(l.Sessions)), l.UncountedSessions...), isTask)
-	return reasons.New(reasons.LeftOnNode, "node", node, "open", reasons.List(open), "tasks", reasons.List(tasks), "messages", l.messages())
+	return reasons.New(reasons.LeftOnNode, "node", node, "open", reasons.List(open), "tasks", reasons.List(tasks), "messages", l.messages(),
+		"percent", reasons.NumberOrEmpty(usergroup.Percent(int(l.UserGroups))))
 }

@@ -12,6 +12,7 @@ var conditions = []func(*wave) rule[change]{
 	stateless(openSessions),
 	recentReturn,
 	mayNotSend,
+	opensEveryUser,
 	stateless(belowFloor),
 	noReplacement,
 	stateless(heldRepair),

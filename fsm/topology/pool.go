@@ -26,6 +26,7 @@ func (f *findings) pools(t *v1.Topology) []nodeSet {
 		f.poolName(t, i, names, looks, at)
 		f.poolServices(t, pool, at)
 		f.poolSize(pool, at)
+		f.enumValue(pool.GetUsers(), at.To("users"))
 		f.labels(pool.GetWhere(), at.To("where"))
 		f.spread(pool.GetSpread(), at.To("spread"))
 		if pool.GetPriority() > maxPriority || pool.GetPriority() < -maxPriority {

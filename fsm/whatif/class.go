@@ -136,13 +136,17 @@ func (r *rules) key(n *v1.Node) string {
 	return b.String()
 }
 
-// identity writes to b whether clients and receivers accept a node.
+// identity writes to b whether clients and receivers accept a node, and whether it can have users.
 func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 	for _, report := range n.GetReports() {
 		if is := report.GetCertificate(); is != v1.Validity_VALIDITY_UNSPECIFIED {
 			fmt.Fprint(b, "\x02", report.GetService(), is.Refused())
 		}
 	}
+	if u := record.Users(n); u != nil {
+		fmt.Fprint(b, u.GetCanFence(), u.GetGrouping(), record.GuardFault(n, v1.Grouping_GROUPING_BY_NAME))
+	}
+	fmt.Fprint(b, n.GetUserGroups() > 0)
 	if len(r.domains) > 0 {
 		fmt.Fprint(b, record.SenderRefused(n, r.domains) != nil, record.SenderUnknown(n, r.domains), record.SenderUnchecked(n, r.domains))
 	}

@@ -212,4 +212,6 @@ func (s *lossAnalysis) gone(lost []int) []record.Mailboxes {
 }
 
 // costless reports whether a loss is harmless and leaves all mailboxes available.
-func (s *lossAnalysis) costless(lost []int) bool { return s.harmless(lost) && len(s.gone(lost)) == 0 }
+func (s *lossAnalysis) costless(lost []int) bool {
+	return s.harmless(lost) && len(s.gone(lost))+len(s.c.stranded(slice.Map(lost, s.node))) == 0
+}

@@ -23,11 +23,12 @@ type lossGroup struct {
 	outcome
 	atOnce, after []int              // floors that the loss breaks, see broken
 	gone          []record.Mailboxes // mailboxes that no node serves, even after failover
+	stranded      []*v1.Reason       // users that no fence frees
 	fixes         []*v1.Reason
 	shortages     []*v1.Reason // why floors stay broken
 }
 
-func (g *lossGroup) fatal() bool { return len(g.atOnce)+len(g.after)+len(g.gone) > 0 }
+func (g *lossGroup) fatal() bool { return len(g.atOnce)+len(g.after)+len(g.gone)+len(g.stranded) > 0 }
 
 // labelOf has the label that names the lost place. Losses of nodes and members
 // have none.
@@ -151,7 +152,7 @@ func (s *lossAnalysis) examine(groups []*lossGroup, o SurviveOptions) bool {
 // examineOne changes only g.
 func (s *lossAnalysis) examineOne(g *lossGroup) {
 	end, after := s.simulateLoss(g.nodes)
-	g.outcome = end
+	g.outcome, g.stranded = end, s.c.stranded(slice.Map(g.nodes, s.node))
 	g.atOnce, g.after = s.broken(end)
 	g.shortages = s.shortages(after, g.after)
 	if g.gone = s.gone(g.nodes); len(g.gone) > 0 && after != nil {
@@ -203,5 +204,5 @@ func (s *lossAnalysis) unreachable(g *lossGroup, lost []string) []*v1.Reason {
 			gone = append(gone, m)
 		}
 	}
-	return append(unreachable(gone), undelivered(nodes)...)
+	return slices.Concat(unreachable(gone), s.c.stranded(nodes), undelivered(nodes))
 }

@@ -1,11 +1,16 @@
 package whatif
 
 import (
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -31,7 +36,11 @@ func (c *Cluster) judged(plan *v1.Plan, effective *v1.Topology, target *placemen
 	if err != nil {
 		return nil, err
 	}
-	plan.Notices, plan.Needs = append(c.notices(effective, target), ofDNS...), c.needs(effective, target, plan)
+	ofUsers, err := c.checkUsers(effective, target)
+	if err != nil {
+		return nil, err
+	}
+	plan.Notices, plan.Needs = slices.Concat(c.notices(effective, target), ofUsers, ofDNS), c.needs(effective, target, plan)
 	if plan.Unkept, err = c.BrokenPromises(effective); err != nil {
 		return nil, err
 	}
@@ -40,4 +49,27 @@ func (c *Cluster) judged(plan *v1.Plan, effective *v1.Topology, target *placemen
 
 func restartsServices(n *v1.Node) bool {
 	return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return record.RestartDaemon(c) != "" })
+}
+
+// refuseNew returns faults as an error only for a new topology: the plan of the one in force must stay readable.
+func (c *Cluster) refuseNew(effective *v1.Topology, kind error, faults, notices []*v1.Reason) ([]*v1.Reason, error) {
+	if len(faults) == 0 || effective == c.Topology {
+		return append(faults, notices...), nil
+	}
+	const named = 5
+	return nil, fmt.Errorf("%w:\n  %s", kind, strings.Join(reasons.Texts(faults[:min(len(faults), named)]), "\n  "))
+}
+
+// assigned returns the nodes with other assignments. Each map has their pools by node and service.
+func assigned(nodes []*v1.Node, wanted ...map[string]map[string]string) []*v1.Node {
+	return slice.Map(nodes, func(n *v1.Node) *v1.Node {
+		n = record.Copy(n)
+		n.Assignments = nil
+		for _, pools := range wanted {
+			for _, service := range slices.Sorted(maps.Keys(pools[n.GetId()])) {
+				n.Assignments = append(n.Assignments, &v1.Assignment{Service: service, Pool: pools[n.GetId()][service], Wanted: v1.Wanted_WANTED_SERVING})
+			}
+		}
+		return n
+	})
 }

@@ -103,7 +103,7 @@ func (s *simulation) conclude() {
 	recovered := readyCounts(s.now.Nodes, s.begin.Floors, s.keys)
 	s.answer.Loss.Services = s.begin.serviceLosses(s.keys, s.before, s.ready, recovered)
 	lost := slices.DeleteFunc(slices.Clone(s.begin.Nodes), func(n *v1.Node) bool { return !s.subject.nodes[n.GetId()] })
-	s.answer.Loss.Unreachable = append(unreachable(missing(served(s.begin.Nodes), served(s.now.Nodes))), undelivered(lost)...)
+	s.answer.Loss.Unreachable = slices.Concat(unreachable(missing(served(s.begin.Nodes), served(s.now.Nodes))), s.begin.stranded(lost), undelivered(lost))
 }
 
 // comeBack adds the stage in which the lost nodes return and become stable.

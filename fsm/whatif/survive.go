@@ -70,7 +70,7 @@ func (c *Cluster) survive(o SurviveOptions) *v1.SurviveResponse {
 		}
 	}
 	fatalAtOnce := slice.Filter(groups, func(g *lossGroup) bool { return len(g.atOnce) > 0 })
-	fatal := slice.Filter(groups, func(g *lossGroup) bool { return len(g.after)+len(g.gone) > 0 })
+	fatal := slice.Filter(groups, func(g *lossGroup) bool { return len(g.after)+len(g.gone)+len(g.stranded) > 0 })
 	answer.Losses = append(s.listLosses(groups, len(s.nodes) <= maxConcrete), s.lostMembers()...)
 	answer.FatalAtOnce = s.listLosses(fatalAtOnce, fewEnoughToList(fatalAtOnce))
 	answer.Fatal = s.listLosses(fatal, fewEnoughToList(fatal))

@@ -17,9 +17,13 @@ type Traffic = traffic.Rule
 // Traffic returns the rule for the cluster, whose nodes must be sorted by id. leaves reports whether
 // planned work drains a service on a node later. It may be nil.
 func (c *Cluster) Traffic(leaves func(node, service string) bool) *Traffic {
-	return traffic.New(traffic.Cluster{
+	return traffic.New(c.forTraffic(leaves))
+}
+
+func (c *Cluster) forTraffic(leaves func(node, service string) bool) traffic.Cluster {
+	return traffic.Cluster{
 		Nodes: c.Nodes, Topology: c.Topology, SafeMode: c.Restraints.SafeMode, Freezes: c.Restraints.Freezes, Former: c.Former, Leaves: leaves,
-	})
+	}
 }
 
 // Drains has the services that planned work takes from nodes. The key is a node and a service.

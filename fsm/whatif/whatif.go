@@ -68,6 +68,9 @@ type Cluster struct {
 	Sizes []*v1.PoolSize
 	// The regions and stores that nodes have left.
 	Former []*storev1.FormerPlace
+	// The owners of users, and the epoch of the cluster.
+	UserTables []*v1.UserTable
+	Epoch      uint64
 }
 
 // Offline returns a cluster of nodes that topology.ParseNodes has read. All nodes
@@ -90,7 +93,7 @@ func Offline(nodes []*v1.Node, from *v1.Topology, now time.Time) (*Cluster, erro
 
 // Plan returns what applying a topology would do now. If top is nil, it returns
 // what is still to be done under the topology in force. The error wraps
-// placement.ErrImpossible or ErrDNS.
+// placement.ErrImpossible, ErrDNS or ErrUsers.
 func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	effective := c.Topology
 	if top != nil {

@@ -5,15 +5,17 @@ package usergroup
 
 import (
 	"crypto/md5"
-	"iter"
-	"math/bits"
 	"strings"
+	"time"
 
 	v1 "roster/proto/roster/v1"
 )
 
 // Count is the number of groups.
 const Count = 256
+
+// FenceWithin is the time limit of the command that powers a host off.
+const FenceWithin = time.Minute
 
 // On reports whether a grouping keeps each user on one node.
 func On(by v1.Grouping) bool { return by > v1.Grouping_GROUPING_OFF }
@@ -34,69 +36,19 @@ func Percent(groups int) int {
 	return min(max(1, (groups*100+Count/2)/Count), 99)
 }
 
-// Set is a set of groups.
-type Set [Count / 8]byte
-
-// All returns the set of all groups.
-func All() Set { return Set{}.combine(Set{}, func(byte, byte) byte { return 0xff }) }
-
-// From returns the set in a field of a message.
-func From(field []byte) (s Set) {
-	copy(s[:], field)
-	return s
-}
-
-// Bytes returns the set as a field of a message.
-func (s Set) Bytes() []byte {
-	if s.Empty() {
-		return nil
+// Fault returns why a guard is not enough for a grouping, or "".
+func Fault(guard *v1.UserGuard, by v1.Grouping) string {
+	switch {
+	case !On(by):
+		return ""
+	case guard.GetFault() == "" && guard.GetSharesMailboxes() && by == v1.Grouping_GROUPING_BY_NAME:
+		return "Dovecot has a shared namespace, so a user can open mailboxes of other groups; fix: use `users: by-domain`"
 	}
-	return s[:]
+	return guard.GetFault()
 }
 
-// Empty reports whether the set has no group.
-func (s Set) Empty() bool { return s == Set{} }
+// Peer returns the name of a host in UserReport.peers.
+func Peer(h *v1.UserHost) string { return h.GetNode() + "/" + h.GetInstance() }
 
-// Has reports whether the set has a group.
-func (s Set) Has(group int) bool { return s[group/8]&(1<<(group%8)) != 0 }
-
-// With returns the set with one more group.
-func (s Set) With(group int) Set {
-	s[group/8] |= 1 << (group % 8)
-	return s
-}
-
-// Or returns the union of two sets.
-func (s Set) Or(t Set) Set { return s.combine(t, func(a, b byte) byte { return a | b }) }
-
-// And returns the groups that both sets have.
-func (s Set) And(t Set) Set { return s.combine(t, func(a, b byte) byte { return a & b }) }
-
-// Without returns the groups that t does not have.
-func (s Set) Without(t Set) Set { return s.combine(t, func(a, b byte) byte { return a &^ b }) }
-
-func (s Set) combine(t Set, op func(a, b byte) byte) Set {
-	for i := range s {
-		s[i] = op(s[i], t[i])
-	}
-	return s
-}
-
-// Len returns the number of groups.
-func (s Set) Len() (n int) {
-	for _, b := range s {
-		n += bits.OnesCount8(b)
-	}
-	return n
-}
-
-// Groups yields the groups in ascending order.
-func (s Set) Groups() iter.Seq[int] {
-	return func(yield func(int) bool) {
-		for group := range Count {
-			if s.Has(group) && !yield(group) {
-				return
-			}
-		}
-	}
-}
+// Local returns the groups that a host routes to itself.
+func Local(h *v1.UserHost) Set { return From(h.GetRouted()).Or(From(h.GetIncoming())) }

@@ -27,6 +27,7 @@ var catalogs = []map[string]string{
 	figureTexts,
 	daemonTexts,
 	identityTexts,
+	userTexts,
 	scaleTexts,
 	refusalTexts,
 	partTexts,

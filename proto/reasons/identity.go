@@ -5,7 +5,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Certificates of mail servers, senders, and users on shared files.
+// Certificates of mail servers, and senders.
 const (
 	MailCertificate        = "MAIL_CERTIFICATE"
 	MailCertificateFile    = "MAIL_CERTIFICATE_FILE"
@@ -22,7 +22,6 @@ const (
 	DomainsUnchecked       = "DOMAINS_UNCHECKED"
 	SendingMayMove         = "SENDING_MAY_MOVE"
 	QueueGrows             = "QUEUE_GROWS"
-	UsersMixed             = "USERS_MIXED"
 )
 
 const ofDaemon = `{{.daemon}} on {{list .nodes}}`
@@ -47,8 +46,6 @@ var identityTexts = map[string]string{
 	DomainsUnchecked:   "agents check new `domains` once the topology is in force, so other nodes may send than this plan says",
 	SendingMayMove:     "after a failure, sending can move to any node, also to one without PTR or SPF; to prevent that, give smtp-outbound `domains`",
 	QueueGrows:         `the queue of {{.daemon}} on {{.node}} keeps growing, and has {{plural .deferred "deferred message"}}`,
-	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open one user, and Roster's balancers and DNS do not prevent that; ` +
-		"fix: use a proxy that keeps each user on one node, and write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
 }
 
 // OfCertificate returns what is wrong with a certificate of a daemon.

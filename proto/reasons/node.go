@@ -60,7 +60,7 @@ var nodeTexts = map[string]string{
 	ServiceInBackoff:    `{{or .service "a service"}} failed{{with .failures}} {{plural . "time"}}{{end}} on {{nodes .}} and is in retry backoff{{if .until}} until {{.until}}` + inLeft + `{{end}}`,
 	ServiceNeverStopped: `the configuration of {{.node}} says that {{.service}} must never stop`,
 	StoreNotServed:      `no other node serves {{list .services}}{{with .stores}} from store {{either .}}{{end}}`,
-	LeftOnNode:          `{{or (left (or .open "") (or .tasks "") (or .messages "")) "nothing"}} on {{.node}}`,
+	LeftOnNode:          `{{$left := left (or .open "") (or .tasks "") (or .messages "")}}{{with .percent}}{{.}} % of the users{{with $left}}, {{.}}{{end}}{{else}}{{or $left "nothing"}}{{end}} on {{.node}}`,
 	MailStranded:        `{{.node}} is down, and last reported {{left "" "" .messages}}; fix: start its host and agent, so that the mail is delivered`,
 	DataOnNodes:         `the mailboxes of {{list .services}} on {{list .nodes}} exist there only`,
 	Frozen:              `{{scope .scope}} is frozen until {{.until}}` + inLeft + `{{if .actor}} by {{.actor}}{{end}}`,

@@ -114,7 +114,7 @@ func FormatValue(field protoreflect.FieldDescriptor, v protoreflect.Value) strin
 		if field.Enum().Values().ByNumber(v.Enum()) == nil {
 			return strconv.Itoa(int(v.Enum()))
 		}
-		return Quote(enum.WordOf(field.Enum(), v.Enum()))
+		return Quote(hyphens(enum.WordOf(field.Enum(), v.Enum())))
 	case protoreflect.MessageKind:
 		return formatMessage(field, v.Message())
 	}

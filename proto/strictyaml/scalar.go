@@ -191,15 +191,18 @@ func (r *reader) number(n ast.Node, least, most int64) (int64, bool) {
 	return i, true
 }
 
+// hyphens returns the word of an enum as files have it. JSON has by_name for by-name.
+func hyphens(word string) string { return strings.ReplaceAll(word, "_", "-") }
+
 func (r *reader) word(n ast.Node, d protoreflect.EnumDescriptor) (v protoreflect.Value, ok bool) {
 	v = protoreflect.ValueOfEnum(0)
-	words := enum.Words(d)
-	want := strings.Join(words, ", ")
+	want := hyphens(strings.Join(enum.Words(d), ", "))
+	words := strings.Split(want, ", ")
 	w, ok := r.take(n, "one of "+want)
 	if !ok {
 		return v, false
 	}
-	if i := slices.Index(words, w.text); i >= 0 {
+	if i := slices.Index(words, hyphens(w.text)); i >= 0 {
 		return protoreflect.ValueOfEnum(d.Values().Get(i + 1).Number()), true
 	}
 	fix := "write one of " + want

@@ -105,6 +105,9 @@ var table = map[string][]identity.Role{
 	v1.BackendService_ReportRenderer_FullMethodName:  identity.UserRoles(),
 	v1.BackendService_ForgetRenderer_FullMethodName:  operators,
 
+	v1.UserGroupService_ExplainUser_FullMethodName:   readers,
+	v1.UserGroupService_ConfirmFenced_FullMethodName: operators,
+
 	v1.ClusterService_GetStatus_FullMethodName:          readers,
 	v1.ClusterService_GetPastStatus_FullMethodName:      readers,
 	v1.ClusterService_ListMembers_FullMethodName:        readers,

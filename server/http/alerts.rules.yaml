@@ -27,7 +27,14 @@ groups:
         labels: {severity: page, state: floor_broken}
         annotations:
           summary: FLOOR BROKEN
-          description: A service has fewer ready nodes than its floor. `roster status` says which and why.
+          description: A service has fewer ready nodes than its floor, or users are offline. `roster status` says which and why.
+      - alert: RosterUsersOffline
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_offline_user_groups and on(job, instance) roster_leads == 1) > 0
+        for: 15s
+        labels: {severity: page, state: floor_broken}
+        annotations:
+          summary: some of Dovecot's users cannot log in
+          description: Their node is lost or sick. `roster status` names it, and says what to type once its host is off.
       - alert: RosterServiceUnserved
         expr: |
           max by (job, cluster, service) (

@@ -141,6 +141,7 @@ func (g gauges) collect(f MemberMetrics, s *v1.Status) {
 	}
 	g.put("canary_failed", "1 where a rollout waits because the nodes that went first are not well.", flag(status.CanaryFailed(s.GetRollout())))
 	g.put("certificates_expiring", "Certificates that end soon or have ended.", float64(len(s.GetExpiringCertificates())))
+	g.put("offline_user_groups", "Groups of Dovecot's users that cannot log in. Each store has 256.", float64(s.GetOfflineUserGroups()))
 	g.put("mail_certificate_warnings", "Nodes with a mail certificate that ends soon, is not valid, or is not loaded.", float64(s.GetMailCertificateWarnings()))
 	ends := map[string]time.Time{}
 	for _, c := range s.GetExpiringCertificates() {

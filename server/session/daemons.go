@@ -87,7 +87,21 @@ func storeAnswers(all *common, node *v1.Node) (answers []*v1.StoreAnswer) {
 
 // answersChanged reports whether a daemon waits for an answer that the last acknowledgement lacks.
 func answersChanged(all *common, node *v1.Node, acked *v1.HeartbeatAck) bool {
+	if t := userTable(all.state, node); t != nil && t != acked.GetUserTable() {
+		return true
+	}
 	return !slices.EqualFunc(storeAnswers(all, node), acked.GetStoreAnswers(), func(a, b *v1.StoreAnswer) bool { return proto.Equal(a, b) })
+}
+
+// userTable returns the value of HeartbeatAck.user_table.
+func userTable(state *fsm.State, node *v1.Node) *v1.UserTable {
+	r := record.Users(node)
+	t := state.UserTable(r.GetStore())
+	has := r.GetEpoch() == t.GetEpoch() && r.GetVersion() == t.GetVersion()
+	if t.GetEpoch() != state.Cluster().GetEpoch() || has && t.GetFence().GetBy() != node.GetId() {
+		return nil
+	}
+	return t
 }
 
 // addIdentity adds what an agent needs for the checks of a sender, and for the reload of a certificate.

@@ -58,6 +58,13 @@ func (h *Hub) concerned(before, after *fsm.State) (all []*sessionEntry) {
 	for _, n := range removed {
 		add(n.GetId())
 	}
+	for _, t := range after.UserTables() {
+		if t != before.UserTable(t.GetStore()) {
+			for _, host := range t.GetHosts() {
+				add(host.GetNode())
+			}
+		}
+	}
 	if everyone {
 		return slices.Collect(maps.Values(h.sessions))
 	}

@@ -116,7 +116,7 @@ func (c *agentSession) ack(all *common, node *v1.Node, sequence uint64) *v1.Sess
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
 		Refused: c.hub.refusedServices(all.state, node), FailedChecks: rule.FailedChecks(node), Weights: map[string]uint32{},
-		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, node),
+		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, node), UserTable: userTable(all.state, node),
 		QueueMove: record.RunningQueueMove(node), QueueTarget: queueTarget(all.state, node), QueueSources: c.hub.queueSources(all.state, node),
 	}
 	addIdentity(c.acked, all, node)

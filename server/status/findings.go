@@ -28,6 +28,7 @@ type findings struct {
 	pushFails  bool
 	renderers  []*v1.Reason
 	acceptance acceptance
+	users      whatif.UserFindings
 	traffic    *whatif.Traffic
 	// pools maps each pool to its services.
 	pools map[string][]string

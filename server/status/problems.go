@@ -48,6 +48,7 @@ func (t *sentenceWriter) addProblems() {
 	addEach(t, t.f.failing, t.failureReason)
 	t.addRepairWait()
 	t.addTraffic()
+	addEach(t, slices.Concat(t.f.users.Faults, t.f.users.Notes), itself)
 	t.add(t.f.acceptance.sentences...)
 	addEach(t, t.f.notices, record.Notice.Reason)
 	addEach(t, t.f.push, itself)

@@ -24,7 +24,7 @@ func nodeRows(nodes []*v1.Node, freezes []*v1.Freeze, now time.Time) []*v1.NodeS
 		row := &v1.NodeStatus{
 			Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState(),
 			QueuedMessages: left.Queued, QueueUnknown: left.Uncounted,
-			Cordoned: n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: record.Drained(n), BeingDrained: isDrained(n) && !record.Drained(n),
+			UserGroups: n.GetUserGroups(), Cordoned: n.GetSettings().GetCordoned(), Mode: n.GetMode(), Drained: record.Drained(n), BeingDrained: isDrained(n) && !record.Drained(n),
 			Frozen:       n.GetHostFreeze() != "" || freeze.Covering(freezes, n, nil, now) != nil,
 			AgentVersion: n.GetAgentVersion(), AgentCapability: n.GetAgentCapability(),
 		}

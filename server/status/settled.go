@@ -18,7 +18,7 @@ import (
 // A cluster that has lost a node permanently can be settled although slots are empty. A
 // cluster with a drain in progress, or with a stand-in that will end, is not settled.
 func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
-	if in.Leader == "" || len(f.moves) > 0 || anyBelow(s, (*v1.ServiceStatus).GetFloorInForce) {
+	if in.Leader == "" || len(f.moves)+len(f.users.Moves)+f.users.Offline > 0 || anyBelow(s, (*v1.ServiceStatus).GetFloorInForce) {
 		return false
 	}
 	for _, r := range waiting {

@@ -68,6 +68,8 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	zone := c.checkZone(in.State)
 	found.acceptance = acceptanceOf(nodes, found.traffic, lackingNames(zone.traffic, in.State.Node))
 	s.MailCertificateWarnings = found.acceptance.warned
+	found.users = in.cluster().Users().Findings()
+	s.OfflineUserGroups = uint32(found.users.Offline)
 	found.push, found.pushFails = pushProblems(nodes)
 	found.dnsFaults, found.dnsWarnings = slices.Concat(zone.faults, in.SecondaryFaults), slices.Concat(zone.warnings, in.SecondaryWarnings)
 	for _, row := range slice.Filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {
@@ -84,15 +86,17 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	return s
 }
 
-// describe fills in s.Sentences, in this order: what prevents Roster from acting, planned work, what is
-// wrong, what Roster did, what Roster waits for, how far an upgrade is, and what the operator can do.
+// describe fills in s.Sentences, in this order: which users are offline, what prevents Roster from acting, planned
+// work, what is wrong, what Roster did, what Roster waits for, how far an upgrade is, and what the operator can do.
 func describe(s *v1.Status, in Input, f findings) {
 	t := &sentenceWriter{s: s, in: in, f: f}
+	addEach(t, f.users.Outages, itself)
 	t.addRestraints()
 	t.addPlannedWork()
 	t.addProblems()
 	t.addActionsTaken()
 	t.addWaits()
+	t.add(f.users.Moves...)
 	t.addMissingFigures()
 	t.addVersions()
 	t.addDaemonVersions()
@@ -105,7 +109,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 	switch {
 	case in.Leader == "":
 		return v1.StatusState_STATUS_STATE_NO_QUORUM
-	case anyBelow(s, (*v1.ServiceStatus).GetFloorInForce):
+	case anyBelow(s, (*v1.ServiceStatus).GetFloorInForce), f.users.Offline > 0:
 		return v1.StatusState_STATUS_STATE_FLOOR_BROKEN
 	case len(s.GetFreezes()) > 0:
 		return v1.StatusState_STATUS_STATE_FROZEN
@@ -121,7 +125,7 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 
 // faulty reports whether the cluster is degraded by something that planned work does not excuse.
 func faulty(s *v1.Status, in Input, f findings) bool {
-	return f.impossible != nil || len(f.failing)+len(f.renderers) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
+	return f.impossible != nil || len(f.failing)+len(f.renderers)+len(f.users.Faults) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
 		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 || f.acceptance.fail ||
 		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || f.pushFails || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
 }

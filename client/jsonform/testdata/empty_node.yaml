@@ -36,3 +36,4 @@ daemons: []
 queue_move: null
 boot_id: ""
 needs_pool: false
+user_groups: 0

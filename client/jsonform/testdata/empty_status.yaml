@@ -28,3 +28,4 @@ expiring_certificates: []
 maintenance: null
 planned_work: false
 mail_certificate_warnings: 0
+offline_user_groups: 0

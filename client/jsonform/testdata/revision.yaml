@@ -22,6 +22,7 @@ topology:
       stand_in: false
       shared: false
       min: 0
+      users: unspecified
     - name: rest
       services:
         - imap
@@ -37,6 +38,7 @@ topology:
       stand_in: null
       shared: false
       min: null
+      users: unspecified
   services:
     - name: imap
       floor: 0

@@ -45,6 +45,7 @@ nodes:
     agent_capability: 0
     queued_messages: 0
     queue_unknown: false
+    user_groups: 0
     planned_outage: false
   - id: node-2
     region: ""
@@ -63,6 +64,7 @@ nodes:
     agent_capability: 0
     queued_messages: 0
     queue_unknown: false
+    user_groups: 0
     planned_outage: false
 endpoints:
   ready: 0
@@ -109,3 +111,4 @@ expiring_certificates: []
 maintenance: null
 planned_work: false
 mail_certificate_warnings: 0
+offline_user_groups: 0

@@ -21,6 +21,12 @@ type shares struct {
 	leave, stay uint64
 }
 
+// Capacities returns the median of some capacities, and the largest one that counts.
+func Capacities(list []uint32) (usual, largest uint64) {
+	usual = uint64(slices.Sorted(slices.Values(list))[(len(list)-1)/2])
+	return usual, min(uint64(slices.Max(list)), mostTimesUsual*usual)
+}
+
 func sharesOf(c Cluster) map[group]*shares {
 	capacities := make(map[group][]uint32)
 	for n, a := range serving(c.Nodes) {
@@ -29,9 +35,8 @@ func sharesOf(c Cluster) map[group]*shares {
 	}
 	all := make(map[group]*shares)
 	for g, list := range capacities {
-		slices.Sort(list)
-		usual := uint64(list[(len(list)-1)/2])
-		all[g] = &shares{usual: usual, largest: min(uint64(slices.Max(list)), mostTimesUsual*usual)}
+		usual, largest := Capacities(list)
+		all[g] = &shares{usual: usual, largest: largest}
 	}
 	if c.Leaves == nil {
 		return all

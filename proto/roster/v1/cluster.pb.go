@@ -833,6 +833,8 @@ type NodeStatus struct {
 	// The length of a queue on this node is unknown. queued_messages has only the
 	// messages of its other queues.
 	QueueUnknown bool `protobuf:"varint,17,opt,name=queue_unknown,json=queueUnknown,proto3" json:"queue_unknown,omitempty"`
+	// As Node.user_groups.
+	UserGroups uint32 `protobuf:"varint,18,opt,name=user_groups,json=userGroups,proto3" json:"user_groups,omitempty"`
 	// It is suspect or down for planned work, and not overdue.
 	PlannedOutage bool `protobuf:"varint,60,opt,name=planned_outage,json=plannedOutage,proto3" json:"planned_outage,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -986,6 +988,13 @@ func (x *NodeStatus) GetQueueUnknown() bool {
 		return x.QueueUnknown
 	}
 	return false
+}
+
+func (x *NodeStatus) GetUserGroups() uint32 {
+	if x != nil {
+		return x.UserGroups
+	}
+	return 0
 }
 
 func (x *NodeStatus) GetPlannedOutage() bool {
@@ -1246,8 +1255,10 @@ type Status struct {
 	// The number of nodes on which a mail server's certificate ends soon, is not
 	// valid, or has a file that is not in use.
 	MailCertificateWarnings uint32 `protobuf:"varint,80,opt,name=mail_certificate_warnings,json=mailCertificateWarnings,proto3" json:"mail_certificate_warnings,omitempty"`
-	unknownFields           protoimpl.UnknownFields
-	sizeCache               protoimpl.SizeCache
+	// The groups of users that cannot log in. Each store with `users` has 256.
+	OfflineUserGroups uint32 `protobuf:"varint,81,opt,name=offline_user_groups,json=offlineUserGroups,proto3" json:"offline_user_groups,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
@@ -1486,6 +1497,13 @@ func (x *Status) GetPlannedWork() bool {
 func (x *Status) GetMailCertificateWarnings() uint32 {
 	if x != nil {
 		return x.MailCertificateWarnings
+	}
+	return 0
+}
+
+func (x *Status) GetOfflineUserGroups() uint32 {
+	if x != nil {
+		return x.OfflineUserGroups
 	}
 	return 0
 }
@@ -2417,7 +2435,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\bsessions\x18\a \x01(\rH\x00R\bsessions\x88\x01\x01\x12,\n" +
 	"\x0fqueued_messages\x18\b \x01(\rH\x01R\x0equeuedMessages\x88\x01\x01B\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\xc1\x04\n" +
+	"\x10_queued_messages\"\xe2\x04\n" +
 	"\n" +
 	"NodeStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -2437,7 +2455,9 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\ragent_version\x18\x0e \x01(\tR\fagentVersion\x12)\n" +
 	"\x10agent_capability\x18\x0f \x01(\rR\x0fagentCapability\x12'\n" +
 	"\x0fqueued_messages\x18\x10 \x01(\rR\x0equeuedMessages\x12#\n" +
-	"\rqueue_unknown\x18\x11 \x01(\bR\fqueueUnknown\x12%\n" +
+	"\rqueue_unknown\x18\x11 \x01(\bR\fqueueUnknown\x12\x1f\n" +
+	"\vuser_groups\x18\x12 \x01(\rR\n" +
+	"userGroups\x12%\n" +
 	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"y\n" +
 	"\x0eEndpointCounts\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\rR\x05ready\x12\x1b\n" +
@@ -2457,7 +2477,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\x8a\v\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xba\v\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2492,7 +2512,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x15expiring_certificates\x18( \x03(\v2\x1e.roster.v1.ExpiringCertificateR\x14expiringCertificates\x128\n" +
 	"\vmaintenance\x18< \x01(\v2\x16.roster.v1.MaintenanceR\vmaintenance\x12!\n" +
 	"\fplanned_work\x18= \x01(\bR\vplannedWork\x12:\n" +
-	"\x19mail_certificate_warnings\x18P \x01(\rR\x17mailCertificateWarnings\x1aU\n" +
+	"\x19mail_certificate_warnings\x18P \x01(\rR\x17mailCertificateWarnings\x12.\n" +
+	"\x13offline_user_groups\x18Q \x01(\rR\x11offlineUserGroups\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
 	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +

@@ -86,16 +86,15 @@ type UserTable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Store string                 `protobuf:"bytes,1,opt,name=store,proto3" json:"store,omitempty"`
 	// An agent never goes back to a lower (epoch, version).
-	Epoch uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// Raft index of the last change.
+	Epoch    uint64      `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Version  uint64      `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
 	Grouping Grouping    `protobuf:"varint,4,opt,name=grouping,proto3,enum=roster.v1.Grouping" json:"grouping,omitempty"`
 	Hosts    []*UserHost `protobuf:"bytes,5,rep,name=hosts,proto3" json:"hosts,omitempty"`
 	// The owners are unknown, as after a restore. Agents keep what they have, and
 	// report it.
 	Recovering bool `protobuf:"varint,6,opt,name=recovering,proto3" json:"recovering,omitempty"`
-	// The revision of the topology at the last recovery. Only a later one can turn
-	// the groups off.
+	// The revision of the topology at the last recovery. Only a later one can change
+	// a grouping that is on.
 	RecoveryRevision uint64 `protobuf:"varint,7,opt,name=recovery_revision,json=recoveryRevision,proto3" json:"recovery_revision,omitempty"`
 	// The groups of planned moves that have not ended.
 	Moving []byte `protobuf:"bytes,8,opt,name=moving,proto3" json:"moving,omitempty"`
@@ -224,8 +223,7 @@ type UserHost struct {
 	Owned []byte `protobuf:"bytes,7,opt,name=owned,proto3" json:"owned,omitempty"`
 	// It may still have these groups open, so no other host gets them.
 	Open []byte `protobuf:"bytes,8,opt,name=open,proto3" json:"open,omitempty"`
-	// Its report counts once the agent has applied this version. In a command, 0
-	// stands for the version that the command makes.
+	// Its report counts once the agent has applied this version.
 	AwaitedVersion uint64 `protobuf:"varint,9,opt,name=awaited_version,json=awaitedVersion,proto3" json:"awaited_version,omitempty"`
 	// Its agent is not heard. The other agents test whether it answers them.
 	Silent bool `protobuf:"varint,10,opt,name=silent,proto3" json:"silent,omitempty"`
@@ -371,13 +369,15 @@ func (x *UserHost) GetNotFenced() *Reason {
 // Fence orders an agent to power a host off.
 type Fence struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The version of the table before the order.
+	// The version of the table that gave the order.
 	Id uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The host.
 	Node   string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	Ticket string `protobuf:"bytes,3,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	// The node whose agent runs the command.
-	By            string `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	By string `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	// The agent must end the command, and report that.
+	Cancelled     bool `protobuf:"varint,5,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -438,6 +438,13 @@ func (x *Fence) GetBy() string {
 		return x.By
 	}
 	return ""
+}
+
+func (x *Fence) GetCancelled() bool {
+	if x != nil {
+		return x.Cancelled
+	}
+	return false
 }
 
 // UserReport is an agent's report on a Dovecot with a shared store.
@@ -1010,12 +1017,13 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\vfence_error\x18\r \x01(\tR\n" +
 	"fenceError\x120\n" +
 	"\n" +
-	"not_fenced\x18\x0e \x01(\v2\x11.roster.v1.ReasonR\tnotFenced\"S\n" +
+	"not_fenced\x18\x0e \x01(\v2\x11.roster.v1.ReasonR\tnotFenced\"q\n" +
 	"\x05Fence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x0e\n" +
-	"\x02by\x18\x04 \x01(\tR\x02by\"\x8a\x04\n" +
+	"\x02by\x18\x04 \x01(\tR\x02by\x12\x1c\n" +
+	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\x8a\x04\n" +
 	"\n" +
 	"UserReport\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +

@@ -26,7 +26,7 @@ export function matrix(status, draw) {
   const width = services.length + 1;
 
   const nodeRow = (node) => h("tr", { "data-key": node.id },
-    h("th", { scope: "row" }, nodeLink(node.id), note(node)),
+    h("th", { scope: "row" }, nodeLink(node.id), note(node), userShare(node) && h("small", { class: "dim" }, userShare(node))),
     services.map((service) => cell(node.id, service, markOf(node, service))));
 
   return [
@@ -118,6 +118,11 @@ export function notes(node) {
     (node.drained && "drained") || (node.being_drained && "draining") || (node.cordoned && "cordoned"),
     node.mode === "observe" && "observes", node.frozen && "frozen",
   ].filter(Boolean);
+}
+
+// userShare says how many of Dovecot's users a node has. A store has 256 groups.
+export function userShare(node) {
+  return node.user_groups > 0 && `${Math.max(1, Math.round(node.user_groups / 2.56))} % of users`;
 }
 
 function note(node) {

@@ -4,7 +4,7 @@ import { actions } from "./actions.js";
 import { call } from "./api.js";
 import { h } from "./dom.js";
 import { log } from "./history.js";
-import { notes } from "./matrix.js";
+import { notes, userShare } from "./matrix.js";
 import { polled } from "./poll.js";
 import { count, figure, moment, unit } from "./words.js";
 
@@ -17,7 +17,7 @@ export function node(state, draw, id) {
   const events = polled("node events", id, () => call("EventService/ListEvents", { node: id, stale: true, page_size: mostEvents }), draw);
   const load = polled("node load", id, () => call("LoadService/ListLoad", { node: id }), draw);
   const n = record.value?.node;
-  const place = [row.region && `region ${row.region}`, row.zone && `zone ${row.zone}`, row.pools.length > 0 && `pool ${row.pools.join(", ")}`, n && `capacity ${n.capacity}`];
+  const place = [row.region && `region ${row.region}`, row.zone && `zone ${row.zone}`, row.pools.length > 0 && `pool ${row.pools.join(", ")}`, n && `capacity ${n.capacity}`, userShare(row)];
   return [
     h("section", { class: "headline" },
       h("h1", null, id, " ", h("small", { class: row.state === "down" ? "bad" : notes(row).length > 0 ? "warn" : "good" }, notes(row).join(", ") || "up")),

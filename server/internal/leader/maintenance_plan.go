@@ -194,7 +194,7 @@ const readyWithin = 5 * time.Minute
 
 // limit returns how long a node may stay in a phase. It is 0 for the caller's work.
 func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Duration {
-	settings := v.m.GetSettings()
+	settings, users := v.m.GetSettings(), min(time.Duration(n.GetUserGroups()), 1)*usersMoveWithin
 	switch {
 	case phase == maintenance.Baking:
 		return readyWithin + settings.GetBakeDuration().AsDuration()
@@ -203,9 +203,9 @@ func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Dura
 	case phase != maintenance.Draining:
 		return 0
 	case settings.GetDrainTimeout() != nil:
-		return settings.GetDrainTimeout().AsDuration() + rollout.StopGrace
+		return settings.GetDrainTimeout().AsDuration() + users + rollout.StopGrace
 	}
-	var sessions time.Duration
+	sessions := users
 	for _, s := range v.cluster.Topology.GetServices() {
 		if record.Claim(n, s.GetName()) != nil {
 			sessions = max(sessions, s.GetDrainTimeout().AsDuration())

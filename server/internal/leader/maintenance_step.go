@@ -28,6 +28,8 @@ const (
 	// outlivesBy is how long after the end of a command its host must be heard. A host that shuts
 	// down still sends heartbeats for a moment.
 	outlivesBy = 3 * time.Second
+	// usersMoveWithin is how long the users of a node may take to leave it.
+	usersMoveWithin = 5 * time.Minute
 	// keptDaemonDown is the code of an agent's notice that a daemon with `keep_running` does not start.
 	keptDaemonDown = "KEPT_DAEMON_DOWN"
 )
@@ -161,6 +163,9 @@ func (v *maintenanceView) pending(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		return verdict{waiting: e.GetWaiting()}
 	}
 	why := v.against(e, n)
+	if users := v.cluster.Users().Findings(); why == nil && len(users.Outages) > 0 {
+		why = notTaken(n, users.Outages[0])
+	}
 	return verdict{advance: why == nil, waiting: why}
 }
 

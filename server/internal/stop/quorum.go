@@ -32,6 +32,16 @@ func (s Site) quorum(stopping, nodes []string, drain bool) (ok bool, why *v1.Rea
 	return votes.Enough(), votes.Reason(code, "spare", reasons.Flag(spare))
 }
 
+// NeededForQuorum returns why the members need the host of a node, or nil. They do not need one whose
+// members are lost already.
+func (s Site) NeededForQuorum(n *v1.Node) *v1.Reason {
+	answering := slice.Filter(s.membersOn([]*v1.Node{n}), func(id string) bool { return !slices.Contains(s.Unavailable(), id) })
+	if ok, why := s.quorum(answering, nil, false); !ok {
+		return why
+	}
+	return nil
+}
+
 // membersOn returns the members on the hosts of nodes, also those that the maintenance remembers.
 func (s Site) membersOn(nodes []*v1.Node) []string {
 	members := s.On(nodes...)

@@ -14,6 +14,7 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -96,6 +97,9 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	// Sessions that do not drain yet are only cut.
 	if used := record.InUse(n); !used.None() {
 		a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
+	}
+	if groups := int(n.GetUserGroups()); groups > 0 && !q.Drain && record.Live(n) {
+		a.add(q.AllowStop, reasons.New(reasons.UsersOnNode, "node", n.GetId(), "percent", reasons.Number(usergroup.Percent(groups))))
 	}
 	if record.GoesOnSending(n) {
 		a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))

@@ -323,7 +323,7 @@ type DaemonConfig struct {
 	CertificateName string `protobuf:"bytes,81,opt,name=certificate_name,json=certificateName,proto3" json:"certificate_name,omitempty"`
 	// For Dovecot in a pool with `users`: where other nodes pass sessions to, as
 	// host:port of the first of six ports. Default: the host of the first
-	// endpoint, and 7420.
+	// endpoint, and 7430.
 	PeerAddress   string `protobuf:"bytes,82,opt,name=peer_address,json=peerAddress,proto3" json:"peer_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -5249,13 +5249,14 @@ func (x *AbortMaintenance) GetReason() string {
 	return ""
 }
 
-// PutUserTable replaces the table of a store, if that still has the version in
-// the new one. A table without hosts is deleted, unless its groups are on.
+// PutUserTable replaces the table of a store. A table without hosts is deleted.
 type PutUserTable struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Table         *v1.UserTable          `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Table *v1.UserTable          `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	// The version that it replaces.
+	ExpectedVersion uint64 `protobuf:"varint,2,opt,name=expected_version,json=expectedVersion,proto3" json:"expected_version,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *PutUserTable) Reset() {
@@ -5293,6 +5294,13 @@ func (x *PutUserTable) GetTable() *v1.UserTable {
 		return x.Table
 	}
 	return nil
+}
+
+func (x *PutUserTable) GetExpectedVersion() uint64 {
+	if x != nil {
+		return x.ExpectedVersion
+	}
+	return 0
 }
 
 // ConfirmFenced is an operator's statement that the host of a node is off.
@@ -5757,9 +5765,10 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x11ResumeMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"*\n" +
 	"\x10AbortMaintenance\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reason\":\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\"e\n" +
 	"\fPutUserTable\x12*\n" +
-	"\x05table\x18\x01 \x01(\v2\x14.roster.v1.UserTableR\x05table\"\x1f\n" +
+	"\x05table\x18\x01 \x01(\v2\x14.roster.v1.UserTableR\x05table\x12)\n" +
+	"\x10expected_version\x18\x02 \x01(\x04R\x0fexpectedVersion\"\x1f\n" +
 	"\rConfirmFenced\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02idB&Z$roster/proto/roster/store/v1;storev1b\x06proto3"
 

@@ -1,0 +1,136 @@
+package users
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/eligible"
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	v1 "roster/proto/roster/v1"
+)
+
+// readReports takes from each current report which groups are still open.
+func (t *table) readReports() {
+	for _, h := range slice.Filter(t.hosts, t.reported) {
+		h.open = h.owned.Or(usergroup.From(h.report.GetOpen()))
+	}
+}
+
+// route takes groups from their old hosts, once the new host routes them to itself. So a route
+// always leads to a host with newer routes, and never into a loop.
+func (t *table) route() {
+	for _, to := range t.hosts {
+		switch groups := to.incoming; {
+		case groups.Empty():
+		case !t.able(to):
+			to.incoming = set{}
+		case t.reported(to):
+			t.take(groups)
+			to.incoming, to.routed = set{}, to.routed.Or(groups)
+		}
+	}
+}
+
+// take tells the hosts that have some groups to close them.
+func (t *table) take(groups set) {
+	for _, h := range t.hosts {
+		if !h.owned.And(groups).Empty() {
+			t.await(h)
+		}
+		h.routed, h.owned = h.routed.Without(groups), h.owned.Without(groups)
+	}
+}
+
+// grant gives each host the groups that are routed to it, and that no other host has open. With the
+// groups off, all hosts get all of them, once the owners have closed theirs.
+func (t *table) grant() {
+	closing := t.union(func(h *host) set { return h.open.Without(h.owned) })
+	everything := !t.on() && (closing.Empty() || !t.union(owned).Empty())
+	for _, h := range t.hosts {
+		var gains set
+		switch {
+		case everything && !h.GetSilent():
+			gains = usergroup.All()
+		case h.routed != h.owned && t.able(h):
+			gains = h.routed.Without(t.openBesides(h))
+		}
+		if !gains.Without(h.owned).Empty() {
+			h.owned, h.open = h.owned.Or(gains), h.open.Or(gains)
+			t.await(h)
+		}
+	}
+	arrived := t.union(t.serves).Without(t.union(incoming))
+	t.Moving = usergroup.From(t.GetMoving()).Without(arrived).Bytes()
+}
+
+// serves returns the groups that a host owns, and that its agent has given to Dovecot.
+func (t *table) serves(h *host) set {
+	if t.GetRecovering() {
+		return t.claims(h)
+	}
+	if h.report == nil {
+		return h.owned
+	}
+	return h.owned.And(usergroup.From(h.report.GetOwned()))
+}
+
+func (t *table) openBesides(h *host) (all set) {
+	for _, other := range t.hosts {
+		if other != h {
+			all = all.Or(other.open)
+		}
+	}
+	return all
+}
+
+// regroup begins the grouping that the topology asks for. The groups then have other users, so all
+// hosts close everything first.
+func (t *table) regroup() {
+	by := t.wanted()
+	if by == t.GetGrouping() || slices.ContainsFunc(t.hosts, func(h *host) bool { return !h.open.Empty() && t.holds(h) != nil }) {
+		return
+	}
+	t.Grouping, t.Moving, t.MoveTime = by, usergroup.All().Bytes(), timestamppb.New(t.c.Now)
+	for _, h := range t.hosts {
+		if h.incoming, h.routed, h.owned = (set{}), (set{}), (set{}); !h.open.Empty() {
+			h.open = usergroup.All()
+		}
+		t.await(h)
+	}
+}
+
+// wanted returns the grouping that the store should have. A topology from before a recovery may be
+// older than the groups, so it does not change them.
+func (t *table) wanted() v1.Grouping {
+	by := t.asked()
+	if by == v1.Grouping_GROUPING_UNSPECIFIED || t.on() && t.c.Revision <= t.GetRecoveryRevision() {
+		return t.GetGrouping()
+	}
+	return by
+}
+
+// asked returns the safest grouping that the pools of the store name.
+func (t *table) asked() (by v1.Grouping) {
+	for _, p := range t.pools() {
+		by = max(by, p.GetUsers())
+	}
+	return by
+}
+
+// pools returns the pools that use the store's Dovecot. One without nodes counts if it could.
+func (t *table) pools() []*v1.Pool {
+	return slice.Filter(t.c.Topology.GetPools(), func(p *v1.Pool) bool {
+		nodes := slice.Filter(t.c.Nodes, func(n *v1.Node) bool {
+			return slice.Find(n.GetAssignments(), (*v1.Assignment).GetPool, p.GetName()) != nil
+		})
+		if len(nodes) == 0 {
+			nodes = slice.Filter(t.c.Nodes, eligible.Selects(p))
+		}
+		return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
+			return record.Users(n).GetStore() == t.GetStore() && record.HasUsersIn(n, p)
+		})
+	})
+}

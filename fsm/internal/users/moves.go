@@ -1,0 +1,197 @@
+package users
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/eligible"
+	"roster/fsm/internal/traffic"
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// drainBatch is how many groups leave hosts at once. returnBatch groups move every returnEvery
+	// to even out the shares.
+	drainBatch  = 16
+	returnBatch = 8
+	returnEvery = 12 * time.Second
+	// startsWithin is how long the first owners wait for other hosts.
+	startsWithin = 10 * time.Second
+)
+
+// moves has the groups that are not where they should be.
+type moves struct {
+	to    []*host
+	gains []set
+	// offline groups move at once. leaving ones are on hosts that leave the pool, and overdue
+	// ones also past the deadline of that drain.
+	offline, leaving, overdue set
+	// held says why planned moves wait. It may be nil.
+	held *v1.Reason
+}
+
+// beginMoves begins the moves that are due.
+func (t *table) beginMoves() {
+	if !t.on() || t.awaitsStarts() {
+		return
+	}
+	m := t.plan()
+	if !slices.ContainsFunc(t.hosts, func(h *host) bool { return len(h.assignments()) > 0 }) {
+		t.take(m.leaving) // the services have ended everywhere, so Dovecot may stop
+	}
+	batch := t.batch(m)
+	if !batch.Empty() {
+		t.Moving, t.MoveTime = batch.Bytes(), timestamppb.New(t.c.Now)
+	}
+	for i, h := range m.to {
+		if groups := m.gains[i].And(m.offline.Or(batch)); !groups.Empty() {
+			h.incoming = h.incoming.Or(groups)
+			t.await(h)
+		}
+	}
+}
+
+// awaitsStarts reports whether the first owners wait for hosts that start. Otherwise the fastest one would get all groups.
+func (t *table) awaitsStarts() bool {
+	return t.union(owned).Empty() && t.sinceMove() < startsWithin &&
+		slices.ContainsFunc(t.hosts, func(h *host) bool { return !h.GetSilent() && !t.able(h) && h.inPool(t.pools()) })
+}
+
+// batch returns the groups whose planned move begins now.
+func (t *table) batch(m moves) set {
+	if m.held != nil || len(m.to) == 0 || !m.offline.Empty() || t.union(t.serves).Without(t.union(incoming)) != usergroup.All() {
+		return set{}
+	}
+	if !m.leaving.Empty() {
+		return m.overdue.Or(m.leaving.First(drainBatch))
+	}
+	var due set
+	for i, h := range m.to {
+		if record.StableAfterReturn(h.node, t.c.Topology.GetPolicy(), t.c.Now) && t.sinceMove() >= returnEvery {
+			due = due.Or(m.gains[i])
+		}
+	}
+	return due.First(returnBatch)
+}
+
+// sinceMove returns the age of the last planned moves. A clock that was set back makes it longer.
+func (t *table) sinceMove() time.Duration { return t.c.Now.Sub(t.GetMoveTime().AsTime()).Abs() }
+
+// plan spreads the groups that may move over the hosts that should get them.
+func (t *table) plan() (m moves) {
+	var has []set
+	arriving, pools, placed := t.union(incoming), t.pools(), t.union(incoming)
+	to, well := t.receivers(pools)
+	for _, h := range t.hosts {
+		groups := h.routed.Without(arriving)
+		if !t.able(h) {
+			groups = groups.And(h.owned)
+		}
+		placed = placed.Or(groups)
+		leaves := !h.inPool(pools)
+		switch why := t.holds(h); {
+		case slices.Contains(to, h):
+			m.to, has = append(m.to, h), append(has, groups.Or(h.incoming))
+		case groups.Empty():
+		case why != nil && (leaves || h.GetSilent()): // a silent host would keep its old routes
+			m.held = cmp.Or(m.held, why)
+		case why == nil && well && t.givesUp(h, leaves):
+			m.offline = m.offline.Or(groups)
+		case leaves:
+			m.addLeaving(h, groups, t.c.Now)
+		}
+	}
+	m.offline = m.offline.Or(usergroup.All().Without(placed))
+	m.gains = Spread(slice.Map(m.to, func(h *host) uint32 { return h.node.GetCapacity() }), has, m.offline.Or(m.leaving))
+	if !well {
+		m.held = cmp.Or(m.held, t.noReceiver(to))
+	}
+	return m
+}
+
+func (t *table) noReceiver(unwell []*host) *v1.Reason {
+	return cmp.Or(append(slice.Map(unwell, t.holds), reasons.New(reasons.NoNodeForUsers))...)
+}
+
+func (m *moves) addLeaving(h *host, groups set, now time.Time) {
+	m.leaving = m.leaving.Or(groups)
+	if end := h.node.GetSettings().GetDrain().GetDeadlineTime(); end != nil && now.After(end.AsTime()) {
+		m.overdue = m.overdue.Or(groups)
+	}
+}
+
+// receivers returns the best hosts for groups. Unless they are well, they get only groups without an owner.
+func (t *table) receivers(pools []*v1.Pool) (to []*host, well bool) {
+	able := slice.Filter(t.hosts, func(h *host) bool { return t.able(h) && h.inPool(pools) })
+	ready := slice.Filter(able, func(h *host) bool { return t.holds(h) == nil && !h.fails() })
+	if stay := slice.Filter(ready, func(h *host) bool { return h.node.GetSettings().GetDrain() == nil }); len(stay) > 0 {
+		return stay, true
+	}
+	if len(ready) > 0 {
+		return ready, true
+	}
+	return able, false
+}
+
+// able reports whether a host can take groups now.
+func (t *table) able(h *host) bool {
+	return !h.GetSilent() && h.report.GetGuard().GetProven() && record.GuardFault(h.node, t.GetGrouping()) == "" && !record.Observes(h.node) &&
+		slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+			state := record.Report(h.node, a.GetService()).GetState()
+			return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING
+		})
+}
+
+// holds returns why the groups of a host must stay as they are, or nil.
+func (t *table) holds(h *host) *v1.Reason {
+	if h.GetSilent() {
+		return reasons.New(reasons.UserHostSilent, "nodes", h.GetNode())
+	}
+	if code := eligible.AgentBlocks(h.node); code != eligible.Yes {
+		return eligible.NodeReason(code, h.node)
+	}
+	return t.restraint(h.node)
+}
+
+// givesUp reports whether a host is so sick that all its groups move at once. That is when the
+// rule for clients ends its sessions.
+func (t *table) givesUp(h *host, leaves bool) bool {
+	if !h.fails() {
+		return false
+	}
+	rule, downAfter := traffic.New(t.c.Cluster), t.c.Topology.GetPolicy().GetDownAfter().AsDuration()
+	return leaves || slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+		return !record.Serving(h.node, a.GetService()) && !rule.GetsClients(h.node, a.GetService()) && t.c.Now.Sub(a.GetUnreadyTime().AsTime()) >= downAfter
+	})
+}
+
+// assignments returns those of the host's Dovecot.
+func (h *host) assignments() []*v1.Assignment {
+	return slice.Filter(h.node.GetAssignments(), func(a *v1.Assignment) bool { return record.HasUsers(h.node, a.GetService()) })
+}
+
+// fails reports whether a service of the host's Dovecot has stopped working.
+func (h *host) fails() bool {
+	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+		r := record.Report(h.node, a.GetService())
+		awaited := r.GetChangeTime().AsTime().Equal(h.node.GetReturnTime().AsTime()) // its agent has just returned
+		return record.FailsOrDrainsSick(r) || record.WasReady(h.node, a.GetService()) && !record.Serves(r) && !awaited
+	})
+}
+
+// inPool reports whether a host should have groups. If only some pools of the store have `users`, the
+// nodes of the others just pass sessions on.
+func (h *host) inPool(pools []*v1.Pool) bool {
+	keeps := func(p *v1.Pool) bool { return usergroup.On(p.GetUsers()) }
+	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+		p := slice.Find(pools, (*v1.Pool).GetName, a.GetPool())
+		return a.GetWanted() == v1.Wanted_WANTED_SERVING && (p == nil || keeps(p) || !slices.ContainsFunc(pools, keeps))
+	})
+}

@@ -1,0 +1,108 @@
+package users
+
+import (
+	"slices"
+
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// Preview says what a topology does to the users. after has the nodes with their planned assignments.
+// against has the reasons why its `users` cannot begin: one node that opens every user, or cannot
+// close them, would keep all users from the others.
+func (c Cluster) Preview(top *v1.Topology, after []*v1.Node) (notices, against []*v1.Reason) {
+	then := c
+	if then.Topology, then.Nodes = top, after; top != c.Topology {
+		then.Revision++
+	}
+	for _, store := range c.stores() {
+		switch t := then.table(store); {
+		case len(t.pools()) == 0:
+		case t.wanted() != t.GetGrouping():
+			notices = append(notices, reasons.New(reasons.UsersRegroup, "store", store, "on", reasons.Flag(usergroup.On(t.wanted()))))
+			against = append(against, c.table(store).obstacles(t.wanted())...)
+		case t.on():
+			notices = append(notices, t.preview()...)
+		}
+	}
+	for _, n := range after {
+		for _, a := range n.GetAssignments() {
+			if p := slice.Find(top.GetPools(), (*v1.Pool).GetName, a.GetPool()); record.LacksUsers(n, p) {
+				against = append(against, reasons.New(reasons.NoUserGuard, "nodes", n.GetId()))
+			}
+		}
+	}
+	return notices, reasons.Merged(against)
+}
+
+// obstacles returns why a grouping cannot begin now.
+func (t *table) obstacles(by v1.Grouping) (all []*v1.Reason) {
+	for _, h := range t.hosts {
+		switch fault := record.GuardFault(h.node, by); {
+		case h.open.Empty():
+		case h.GetSilent():
+			all = append(all, reasons.New(reasons.UserHostSilent, "nodes", h.GetNode()))
+		case record.Observes(h.node):
+			all = append(all, reasons.New(reasons.NodeObserves, "nodes", h.GetNode()))
+		case fault != "":
+			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", h.GetNode()), reasons.Quote(fault)))
+		}
+	}
+	for _, n := range t.c.Nodes {
+		unreported := func(c *v1.ServiceClaim) bool {
+			return c.GetStorage() == t.GetStore() && record.IsDovecot(n, c) && !record.HasUsers(n, c.GetName())
+		}
+		if usergroup.On(by) && n.GetRenamedTo() == "" && slices.ContainsFunc(n.GetClaims().GetServices(), unreported) {
+			all = append(all, reasons.New(reasons.NoUserGuard, "nodes", n.GetId()))
+		}
+	}
+	return all
+}
+
+// preview says which share of the users gets another node.
+func (t *table) preview() (all []*v1.Reason) {
+	pools, free := t.pools(), usergroup.All()
+	var capacities []uint32
+	var has []set
+	for _, h := range slice.Filter(t.hosts, func(h *host) bool { return h.inPool(pools) }) {
+		capacities, has, free = append(capacities, h.node.GetCapacity()), append(has, h.routed), free.Without(h.routed)
+	}
+	if moved := usergroup.Union(Spread(capacities, has, free)); !moved.Empty() {
+		all = append(all, t.share(reasons.UsersMove, moved))
+	}
+	if t.wanted() != t.asked() {
+		all = append(all, t.staysOn())
+	}
+	return all
+}
+
+// Stranded says which users stay offline after the loss of some nodes, until an operator acts.
+// safeMode means that the loss begins safe mode.
+func Stranded(top *v1.Topology, nodes, lost []*v1.Node, safeMode bool) (all []*v1.Reason) {
+	for _, n := range slice.Filter(lost, func(n *v1.Node) bool { return MayOwn(top, n) }) {
+		store, why := record.Users(n).GetStore(), reasons.New(reasons.SafeModeHolds)
+		fences := func(o *v1.Node) bool {
+			return record.CanFence(o) && record.Users(o).GetStore() == store && record.Live(o) && !slices.Contains(lost, o)
+		}
+		switch {
+		case !slices.ContainsFunc(nodes, fences):
+			why = reasons.New(reasons.NoFence, "cause", "no_command")
+		case top.GetPolicy().GetRepair() > v1.Automation_AUTOMATION_AUTO:
+			why = reasons.New(reasons.NoFence, "cause", "policy")
+		case !safeMode:
+			continue
+		}
+		all = append(all, reasons.With(reasons.New(reasons.UsersStranded, "nodes", n.GetId()), why))
+	}
+	return reasons.Merged(all)
+}
+
+// MayOwn reports whether a node has groups, or gets some under a topology.
+func MayOwn(top *v1.Topology, n *v1.Node) bool {
+	return record.Users(n) != nil && slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+		return n.GetUserGroups() > 0 || usergroup.On(slice.Find(top.GetPools(), (*v1.Pool).GetName, a.GetPool()).GetUsers())
+	})
+}

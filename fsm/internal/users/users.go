@@ -1,0 +1,131 @@
+// Package users decides which host owns which groups of users. One rule keeps a mailbox from being
+// open on two hosts: a host gets a group only if no other host has it in UserHost.open. A group leaves
+// that set when the host's agent reports it as closed, or when the host is known to be off.
+//
+// The package is pure. It must not know Dovecot, sessions or Raft. Begin reading at [Cluster.Next].
+package users
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm/internal/traffic"
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	v1 "roster/proto/roster/v1"
+)
+
+type set = usergroup.Set
+
+// Cluster is the state about which the package decides.
+type Cluster struct {
+	traffic.Cluster
+	Tables          []*v1.UserTable
+	Epoch, Revision uint64
+	Now             time.Time
+}
+
+// Next returns the next version of the first table that must change, or nil.
+func (c Cluster) Next(f Fencing) *v1.UserTable {
+	for _, store := range c.stores() {
+		t := c.table(store)
+		before := t.message()
+		t.admit()
+		t.endFence(f)
+		if t.recover(); !t.GetRecovering() {
+			t.readReports()
+			t.regroup()
+			t.route()
+			t.grant()
+			t.beginMoves()
+		}
+		t.beginFence(f)
+		t.forget()
+		if after := t.message(); !proto.Equal(before, after) {
+			after.Version = t.next
+			return after
+		}
+	}
+	return nil
+}
+
+// stores returns the stores that have a table or need one, sorted.
+func (c Cluster) stores() []string {
+	all := slice.Map(c.Tables, (*v1.UserTable).GetStore)
+	for _, n := range c.Nodes {
+		if r := record.Users(n); r.GetTicket() != "" && heard(n) && !slices.Contains(all, r.GetStore()) {
+			all = append(all, r.GetStore())
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+func heard(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_UP && !n.GetUnconfirmed() }
+
+// table is a working copy of a stored table.
+type table struct {
+	*v1.UserTable
+	c     Cluster
+	hosts []*host
+	// nodes are those whose agents report on the store.
+	nodes []*v1.Node
+	// next is the version that a change gets. No agent has seen it.
+	next uint64
+}
+
+// host is a host of a table, with its sets decoded.
+type host struct {
+	*v1.UserHost
+	incoming, routed, owned, open set
+	// node and report are nil unless a node reports the host's ticket.
+	node   *v1.Node
+	report *v1.UserReport
+}
+
+func (c Cluster) table(store string) *table {
+	stored := slice.Find(c.Tables, (*v1.UserTable).GetStore, store)
+	t := &table{UserTable: cmp.Or(proto.CloneOf(stored), &v1.UserTable{Store: store}), c: c, next: stored.GetVersion() + 1}
+	byTicket := map[string]*v1.Node{}
+	for _, n := range c.Nodes {
+		if r := record.Users(n); r.GetStore() == store && r.GetTicket() != "" {
+			t.nodes, t.next, byTicket[r.GetTicket()] = append(t.nodes, n), max(t.next, r.GetVersion()+1), n
+		}
+	}
+	for _, h := range t.GetHosts() {
+		n := byTicket[h.GetTicket()]
+		t.hosts = append(t.hosts, &host{
+			UserHost: h, node: n, report: record.Users(n),
+			incoming: usergroup.From(h.GetIncoming()), routed: usergroup.From(h.GetRouted()), owned: usergroup.From(h.GetOwned()), open: usergroup.From(h.GetOpen()),
+		})
+	}
+	return t
+}
+
+func (t *table) message() *v1.UserTable {
+	t.Hosts = slice.Map(t.hosts, func(h *host) *v1.UserHost {
+		h.Incoming, h.Routed, h.Owned, h.Open = h.incoming.Bytes(), h.routed.Bytes(), h.owned.Bytes(), h.open.Bytes()
+		return h.UserHost
+	})
+	return proto.CloneOf(t.UserTable)
+}
+
+func (t *table) on() bool { return usergroup.On(t.GetGrouping()) }
+
+// union returns the union of one set of each host.
+func (t *table) union(of func(*host) set) set { return usergroup.Union(slice.Map(t.hosts, of)) }
+
+func incoming(h *host) set { return h.incoming }
+func owned(h *host) set    { return h.owned }
+
+// await makes the reports of a host count only once its agent has applied this change.
+func (t *table) await(h *host) { h.AwaitedVersion = t.next }
+
+// reported reports whether the agent of a host has applied all changes that concern it.
+func (t *table) reported(h *host) bool {
+	return h.report.GetEpoch() == t.GetEpoch() && h.report.GetVersion() >= h.GetAwaitedVersion() && !h.GetOff()
+}

@@ -1,0 +1,24 @@
+package rollout
+
+import (
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// opensEveryUser refuses a start in a pool with `users` until the node's Dovecot keeps to its groups.
+// Those begin only once their topology is in force, so the plan of another topology does not wait.
+func opensEveryUser(w *wave) rule[change] {
+	if !record.AsksForUsers(w.Topology) || w.Kept == nil || !record.AsksForUsers(w.Kept(w.Revision)) {
+		return rule[change]{}
+	}
+	return rule[change]{check: func(c change) *refusal {
+		n, pool := c.task.host.Node, slice.Find(w.Topology.GetPools(), (*v1.Pool).GetName, c.task.pool)
+		if c.kind != v1.Action_ACTION_START || !usergroup.On(pool.GetUsers()) || !record.HasUsers(n, c.task.service) || usergroup.On(record.Users(n).GetGrouping()) {
+			return nil
+		}
+		return &refusal{why: reasons.New(reasons.UsersNotBegun, "service", c.task.service, "node", n.GetId()), temporary: true}
+	}}
+}

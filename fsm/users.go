@@ -1,0 +1,132 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/fsm/internal/traffic"
+	"roster/fsm/internal/users"
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	"roster/proto/enum"
+	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+)
+
+// UserTables returns the owners of the users of each store, sorted by store. Callers must not change them.
+func (s *State) UserTables() []*v1.UserTable { return s.userTables }
+
+// UserTable returns the table of a store, or nil.
+func (s *State) UserTable(store string) *v1.UserTable { return s.userTable(store) }
+
+func (c *core) userTable(store string) *v1.UserTable {
+	return slice.Find(c.userTables, (*v1.UserTable).GetStore, store)
+}
+
+// putUserTable stores the leader's next table. The reports that it relies on stay true while the table
+// is unchanged. A fence also relies on freezes and safe mode, so those are checked again.
+func (d *draft) putUserTable(c *storev1.PutUserTable) *storev1.Result {
+	after, before := c.GetTable(), d.userTable(c.GetTable().GetStore())
+	if err := checkIdentifier("store", after.GetStore()); err != nil {
+		return invalid(err)
+	}
+	fences := after.GetFence() != nil && before.GetFence() == nil
+	if before.GetVersion() != c.GetExpectedVersion() || after.GetEpoch() != d.cluster.GetEpoch() ||
+		fences && users.Restraint(d.safeMode, d.freezes.list(), d.nodes.get(after.GetFence().GetNode()), d.now()) != nil {
+		return refused(codeAborted, reasons.ChangedWhilePlanning)
+	}
+	if fences {
+		d.emitUsers(EventFenceOrdered, after.GetFence().GetNode(), nil, "by", after.GetFence().GetBy())
+	}
+	d.replaceUserTable(after, EventFenceDone)
+	return &storev1.Result{Changed: true}
+}
+
+func (d *draft) confirmFenced(c *storev1.ConfirmFenced) *storev1.Result {
+	changed, why := users.Cluster{Cluster: traffic.Cluster{Nodes: d.nodes.list()}, Tables: d.userTables}.Fenced(clip(c.GetId()))
+	if why != nil {
+		return &storev1.Result{Refusal: &storev1.Refusal{Code: uint32(codeFailedPrecondition), Reason: why}}
+	}
+	for _, t := range changed {
+		d.replaceUserTable(t, EventFenceConfirmed)
+	}
+	return &storev1.Result{Changed: len(changed) > 0}
+}
+
+// replaceUserTable stores a table, with its events. off is the kind of event for a host that is now off.
+func (d *draft) replaceUserTable(after *v1.UserTable, off string) {
+	before := d.userTable(after.GetStore())
+	d.userTables = slice.Filter(d.userTables, func(t *v1.UserTable) bool { return t != before })
+	if len(after.GetHosts()) > 0 {
+		d.userTables = append(d.userTables, after)
+		slices.SortFunc(d.userTables, func(a, b *v1.UserTable) int { return cmp.Compare(a.GetStore(), b.GetStore()) })
+	}
+	on := usergroup.On(after.GetGrouping())
+	if before.GetGrouping() != after.GetGrouping() && (on || usergroup.On(before.GetGrouping())) {
+		d.emitUsers(EventUsersRegrouped, "", nil, "store", after.GetStore(), "grouping", enum.Word(after.GetGrouping()))
+	}
+	for _, h := range after.GetHosts() {
+		was := slice.Find(before.GetHosts(), usergroup.Peer, usergroup.Peer(h))
+		switch gained := usergroup.From(h.GetOwned()).Without(usergroup.From(was.GetOwned())); {
+		case h.GetOff() && !was.GetOff():
+			d.emitUsers(off, h.GetNode(), nil)
+		case h.GetFenceFailures() > was.GetFenceFailures():
+			d.emitUsers(EventFenceFailed, h.GetNode(), reasons.Quote(clip(h.GetFenceError())))
+		case on && !gained.Empty():
+			d.emitUsers(EventUsersMoved, h.GetNode(), nil, "count", reasons.Number(gained.Len()))
+		}
+	}
+	for _, h := range slices.Concat(before.GetHosts(), after.GetHosts()) {
+		d.countUserGroups(d.nodes.get(h.GetNode()))
+	}
+}
+
+func (d *draft) emitUsers(kind, node string, why *v1.Reason, args ...string) {
+	d.emit(&v1.Event{Kind: kind, Node: node, Reason: why, Message: reasons.OfEvent(kind, args...)})
+}
+
+// countUserGroups updates Node.user_groups. It also voids the last report of a host that is off, which
+// would count again between its next registration and its next report.
+func (d *draft) countUserGroups(before *v1.Node) {
+	if before == nil {
+		return
+	}
+	r, after := record.Users(before), record.Copy(before)
+	t := d.userTable(r.GetStore())
+	h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket())
+	switch {
+	case h.GetOff():
+		after = proto.CloneOf(before)
+		void := record.Users(after)
+		after.UserGroups, void.Ticket, void.Owned, void.Open = 0, "", nil, nil
+	case t.GetRecovering():
+	case usergroup.On(t.GetGrouping()):
+		after.UserGroups = uint32(usergroup.From(h.GetOpen()).Or(usergroup.Local(h)).Len())
+	default:
+		after.UserGroups = 0
+	}
+	if after.GetUserGroups() != before.GetUserGroups() || record.Users(after).GetTicket() != r.GetTicket() {
+		d.putNode(before, after)
+	}
+}
+
+// maxPeers is the maximum number of other hosts in a report on users.
+const maxPeers = 2 * usergroup.Count
+
+// cleanUsers bounds a report on users, or returns nil for one that cannot be stored.
+func cleanUsers(r *v1.UserReport) *v1.UserReport {
+	if r == nil || cmp.Or(checkIdentifier("store", r.GetStore()), checkIdentifier("ticket", r.GetTicket())) != nil ||
+		r.GetVersion() > maxVersion || proto.Size(r) > maxPeers*2*maxIdentity {
+		return nil
+	}
+	r.Address, r.Error, r.FenceError = clip(r.GetAddress()), clip(r.GetError()), clip(r.GetFenceError())
+	r.Peers = cleanTexts(r.GetPeers(), maxPeers, MaxText)
+	if g := r.GetGuard(); g != nil {
+		g.Fault, g.Unknown = clip(g.GetFault()), clip(g.GetUnknown())
+	}
+	return r
+}

@@ -1,0 +1,53 @@
+package whatif
+
+import (
+	"errors"
+	"slices"
+
+	"roster/fsm/internal/users"
+	"roster/fsm/placement"
+	"roster/fsm/record"
+	v1 "roster/proto/roster/v1"
+)
+
+type (
+	// Users decides which node owns which users.
+	Users = users.Cluster
+	// Fencing has what only the leader knows about fences.
+	Fencing = users.Fencing
+	// UserFindings is what status says about users.
+	UserFindings = users.Findings
+)
+
+// ErrUsers says that some node of a store cannot keep to its own users.
+var ErrUsers = errors.New("`users` cannot be put in force")
+
+// Users returns the rules for the users of the cluster.
+func (c *Cluster) Users() Users {
+	return Users{Cluster: c.forTraffic(nil), Tables: c.UserTables, Epoch: c.Epoch, Revision: c.Revision, Now: c.Now}
+}
+
+// checkUsers is like checkDNS, for the users of Dovecot.
+func (c *Cluster) checkUsers(effective *v1.Topology, target *placement.Target) ([]*v1.Reason, error) {
+	if len(c.UserTables) == 0 && !record.AsksForUsers(effective) {
+		return record.MixedUsers(c.Nodes), nil
+	}
+	after := assigned(c.Nodes, target.Wanted(effective), target.StandInServices())
+	notices, against := c.Users().Preview(effective, after)
+	if !record.AsksForUsers(effective) {
+		notices = append(notices, record.MixedUsers(c.Nodes)...)
+	}
+	return c.refuseNew(effective, ErrUsers, against, notices)
+}
+
+// stranded says which users stay offline after the loss of some of the cluster's nodes.
+func (c *Cluster) stranded(lost []*v1.Node) []*v1.Reason {
+	if !slices.ContainsFunc(lost, func(n *v1.Node) bool { return users.MayOwn(c.Topology, n) }) {
+		return nil
+	}
+	ids := map[string]bool{}
+	for _, n := range lost {
+		ids[n.GetId()] = true
+	}
+	return users.Stranded(c.Topology, c.Nodes, lost, c.withNodesDown(ids).Restraints.SafeMode != nil)
+}

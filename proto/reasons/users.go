@@ -1,0 +1,58 @@
+package reasons
+
+// The users of Dovecot on shared files.
+const (
+	UsersMixed     = "USERS_MIXED"
+	UsersOffline   = "USERS_OFFLINE"
+	UsersMove      = "USERS_MOVE"
+	UsersArrive    = "USERS_ARRIVE"
+	UsersRegroup   = "USERS_REGROUP"
+	UsersStayOn    = "USERS_STAY_ON"
+	UsersStillOpen = "USERS_STILL_OPEN"
+	UsersStranded  = "USERS_STRANDED"
+	UsersOnNode    = "USERS_ON_NODE"
+	UsersNotBegun  = "USERS_NOT_BEGUN"
+	UserHostLost   = "USER_HOST_LOST"
+	UserHostSilent = "USER_HOST_SILENT"
+	UserHostFails  = "USER_HOST_FAILS"
+	OwnersUnknown  = "OWNERS_UNKNOWN"
+	NoNodeForUsers = "NO_NODE_FOR_USERS"
+	NoUserGuard    = "NO_USER_GUARD"
+	NoFence        = "NO_FENCE"
+	FenceFailed    = "FENCE_FAILED"
+	HostNotOff     = "HOST_NOT_OFF"
+)
+
+const (
+	userShare   = `{{.percent}} % of the users of store {{.store}}`
+	fenceByHand = "power its host off, and then run `roster node fenced {{if .node}}{{.node}}{{else if several .nodes}}NODE{{else}}{{.nodes}}{{end}}`"
+)
+
+var userTexts = map[string]string{
+	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open one user; ` +
+		"fix: give its pool `users: by-name`, or, if your own proxy prevents that, write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
+	UsersOffline: userShare + ` are offline`,
+	UsersMove:    userShare + ` {{if .details}}wait for their move: {{join .details "; "}}{{else}}move to another node{{end}}`,
+	UsersArrive:  `other nodes are taking them over`,
+	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +
+		`{{if .on}}each user is on one node{{else}}every node opens every user, which corrupts mailboxes unless a proxy prevents it{{end}}`,
+	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, unlike the topology; fix: apply one with that key, or with `users: off`",
+	UsersStillOpen: "{{.node}} has not ended their processes yet; if that lasts, " + fenceByHand,
+	UsersStranded:  `the users of {{list .nodes}} stay offline until an operator acts`,
+	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
+	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
+	UserHostLost: `{{.node}} does not answer{{with .details}}, and is not fenced: {{join . "; "}}{{end}}` +
+		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: ` + fenceByHand + `{{end}}`,
+	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent is heard there; fix: repair the agent, or ` + fenceByHand,
+	UserHostFails:  `Dovecot fails on {{.node}}`,
+	OwnersUnknown: `no user of store {{.store}} moves until {{with .nodes}}{{nodes $ "reports its" "report their"}}{{else}}the agents report their{{end}} users` +
+		`{{if .nodes}}; fix: start the agent, or ` + fenceByHand + `{{end}}`,
+	NoNodeForUsers: `no ready node can take them`,
+	NoUserGuard: `{{nodes .}} cannot get users{{with .details}}: {{join . "; "}}{{else}}; ` +
+		"fix: run `roster agent check` there; it needs a current agent, `preset: dovecot` and a shared `storage`{{end}}",
+	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "`fence`" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
+		`{{else}}its name may belong to another machine by now{{end}}`,
+	FenceFailed: "`fence` has failed",
+	HostNotOff: `{{if eq (or .cause "") "unknown_host"}}{{.node}} is not a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
+		`{{else}}{{.node}} is not off: its {{if eq .cause "heard"}}agent is heard{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,
+}
