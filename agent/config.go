@@ -52,6 +52,8 @@ type Config struct {
 	Heartbeat time.Duration
 	// Balancer opens a port for the health checks of load balancers. Default: none.
 	Balancer *filev1.BalancerConfig
+	// Fence is the command that powers another host off. {node} stands for its node. Default: none.
+	Fence []string
 	// Version is the agent's version. It is only displayed.
 	Version string
 	// Logger is where the agent logs. Default: slog.Default.

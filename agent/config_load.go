@@ -88,7 +88,7 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 		TLS:           identity.Files{CA: under(raw.GetTls().GetCa()), Cert: under(raw.GetTls().GetCert()), Key: under(raw.GetTls().GetKey())},
 		ProbeInterval: raw.GetProbeInterval().AsDuration(), Heartbeat: raw.GetHeartbeat().AsDuration(),
 		Claims:  &v1.NodeClaims{Region: raw.GetRegion(), Zone: raw.GetZone(), Labels: raw.GetLabels(), Capacity: raw.GetCapacity(), Mode: raw.GetMode()},
-		Daemons: raw.GetDaemons(), NeverStop: raw.GetNeverStop(), Balancer: raw.GetBalancer(),
+		Daemons: raw.GetDaemons(), NeverStop: raw.GetNeverStop(), Balancer: raw.GetBalancer(), Fence: raw.GetFence(),
 	}
 	for _, d := range cfg.Daemons {
 		preset.Apply(d, systemd.Booted(), configFile) // findings reports an unknown preset

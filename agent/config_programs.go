@@ -19,20 +19,21 @@ import (
 // operator would notice only when, for example, a drain needs the command. look
 // finds programs like exec.LookPath.
 func (c Config) missingPrograms(look func(string) (string, error)) (f strictyaml.Findings) {
-	for i, d := range c.Daemons {
-		at := strictyaml.Path{"daemons"}.Item(i)
-		check := func(argv []string, keys ...string) {
-			path := slices.Concat(at, keys, strictyaml.Path{"0"})
-			switch {
-			case len(argv) == 0 || argv[0] == "": // optional, or reported elsewhere
-			case strings.Contains(argv[0], "/") && !filepath.IsAbs(argv[0]):
-				f.Add("", path, argv[0]+" is a relative path, and commands run in a folder of the agent's", "write its whole path, or its name alone to have it found in PATH")
-			default:
-				if _, err := look(argv[0]); err != nil {
-					f.Add("", path, argv[0]+" cannot be run: "+whyNot(err), "correct the path, or install the program on this host")
-				}
+	find := func(argv []string, path strictyaml.Path) {
+		switch {
+		case len(argv) == 0 || argv[0] == "": // optional, or reported elsewhere
+		case strings.Contains(argv[0], "/") && !filepath.IsAbs(argv[0]):
+			f.Add("", path, argv[0]+" is a relative path, and commands run in a folder of the agent's", "write its whole path, or its name alone to have it found in PATH")
+		default:
+			if _, err := look(argv[0]); err != nil {
+				f.Add("", path, argv[0]+" cannot be run: "+whyNot(err), "correct the path, or install the program on this host")
 			}
 		}
+	}
+	find(c.Fence, strictyaml.Path{"fence", "0"})
+	for i, d := range c.Daemons {
+		at := strictyaml.Path{"daemons"}.Item(i)
+		check := func(argv []string, keys ...string) { find(argv, slices.Concat(at, keys, strictyaml.Path{"0"})) }
 		all := commands(d)
 		for _, key := range slices.Sorted(maps.Keys(all)) {
 			check(all[key], d.GetDriver(), key)

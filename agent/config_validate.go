@@ -48,6 +48,7 @@ func (c Config) findings() strictyaml.Findings {
 	f.members()
 	f.location()
 	f.balancer()
+	f.users()
 	f.daemons()
 	if limits := c.limitFindings(); len(limits) > 0 && !c.ranBefore() {
 		f.addNew(limits)

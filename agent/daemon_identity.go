@@ -96,7 +96,7 @@ func (r *reports) putCertificates(spec daemon.Spec, all []*v1.MailCertificate) {
 	}
 }
 
-// inspectIdentity adds the findings about certificates, sending and users to those of `roster agent check`.
+// inspectIdentity adds the findings about certificates and sending to those of `roster agent check`.
 func (a *Agent) inspectIdentity(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec, driver daemon.Driver) {
 	add := func(isFault bool, all ...*v1.Reason) {
 		for _, r := range all {
@@ -118,15 +118,4 @@ func (a *Agent) inspectIdentity(ctx context.Context, c *filev1.DaemonCheck, spec
 			add(f.GetCheck() != v1.SenderCheck_SENDER_CHECK_HELO, reasons.OfSenderFault(f, a.cfg.Node))
 		}
 	}
-	if why := MixesUsers(c.GetConfig()); why != nil {
-		add(false, why)
-	}
-}
-
-// MixesUsers returns a warning for a Dovecot whose users other nodes may open at the same time, or nil.
-func MixesUsers(d *filev1.DaemonConfig) *v1.Reason {
-	if d.GetPreset() != "dovecot" || !isSharedStorage(d.GetStorage()) || d.GetUserProxy() {
-		return nil
-	}
-	return reasons.New(reasons.UsersMixed, "store", d.GetStorage())
 }

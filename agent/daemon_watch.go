@@ -16,6 +16,7 @@ import (
 	"roster/agent/internal/pidwatch"
 	"roster/agent/internal/queue"
 	"roster/agent/internal/sender"
+	"roster/agent/internal/users"
 	"roster/agent/internal/versions"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -44,6 +45,8 @@ type daemonWatch struct {
 	certificates *mailcert.Watch
 	// sender is nil unless the daemon can send.
 	sender *sender.Watch
+	// users is nil unless the daemon is a Dovecot with a shared store.
+	users *users.Keeper
 }
 
 // runnerOf returns the runner for the commands that ask a daemon.
@@ -219,6 +222,9 @@ func (w *daemonWatch) hear(ack *v1.HeartbeatAck) {
 	}
 	if w.queue != nil {
 		w.queue.Hear(ack)
+	}
+	if w.users != nil {
+		w.users.Hear(ack)
 	}
 	if w.sender != nil {
 		w.sender.Hear(ack)

@@ -113,6 +113,7 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	}
 	certificates.Once(ctx)
 	a.inspectIdentity(ctx, c, spec, driver)
+	a.inspectUsers(ctx, c, spec)
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
 	for _, n := range seen.Notices {
 		if !slices.ContainsFunc(c.GetNotices(), func(o *v1.Notice) bool { return proto.Equal(o, n.Notice) }) {

@@ -37,6 +37,10 @@ type daemonState struct {
 	checking, down atomic.Bool
 	// lingers is true while a service is in its drain_delay, if the check passed when that began.
 	lingers atomic.Bool
+	// hasUsers is true while it owns groups of users. closed is what its services report while it
+	// must get no clients because of those groups, or nil.
+	hasUsers atomic.Bool
+	closed   atomic.Pointer[v1.ServiceReport]
 }
 
 // newDaemonStates returns the state of each daemon, without its check. The config has no cycle of needs.
@@ -79,6 +83,9 @@ func (d *daemonState) put(runs, shouldRun, down bool) {
 
 // need says why the daemon must run without a service.
 func (d *daemonState) need() (need decide.Need) {
+	if d.hasUsers.Load() {
+		return decide.Need{Why: "its users have not moved yet", Sure: true}
+	}
 	if d.keepRunning {
 		return decide.Need{Why: "it has `keep_running`", Sure: true}
 	}

@@ -100,6 +100,7 @@ func (a *Agent) newWorker(d *filev1.DaemonConfig, table *gate.Table) (_ *worker,
 	}
 	w.prober, w.meter = newProber(d), a.newMeter(d, spec, w.driver)
 	w.watch.beginIdentity(d, w.driver)
+	w.watch.beginUsers(d, w.driver)
 	w.prober.Saw = w.watch.certificates.Saw
 	if w.mode == v1.ChangeMode_CHANGE_MODE_GATE {
 		w.driver = gate.New(w.driver, table, spec)
@@ -120,7 +121,7 @@ func (w *worker) start(ctx context.Context, wait *sync.WaitGroup) {
 		s.resetProbes(decide.HadAnswered(last) && !isNew)
 		wait.Go(func() { w.endSickSessions(ctx, s) })
 	}
-	for _, run := range []func(context.Context){w.run, w.meter.run, w.state.runCheck, w.gate.run, w.watch.run, w.watch.runCertificates, w.watch.runSender} {
+	for _, run := range []func(context.Context){w.run, w.meter.run, w.state.runCheck, w.gate.run, w.watch.run, w.watch.runCertificates, w.watch.runSender, w.watch.runUsers} {
 		wait.Go(func() { run(ctx) })
 	}
 }

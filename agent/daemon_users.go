@@ -1,0 +1,167 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"roster/agent/daemon"
+	"roster/agent/daemon/command"
+	"roster/agent/internal/dovecot"
+	"roster/agent/internal/users"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	"roster/proto/hostport"
+	"roster/proto/reasons"
+	filev1 "roster/proto/roster/file/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/proto/strictyaml"
+)
+
+// This file connects a Dovecot on a shared store to the packages that keep each user on one node.
+
+const (
+	defaultPeerPort = 7430
+	// fencedNode stands for the node in the command `fence`.
+	fencedNode = "{node}"
+)
+
+func sharesUsers(d *filev1.DaemonConfig) bool {
+	return d.GetPreset() == "dovecot" && isSharedStorage(d.GetStorage())
+}
+
+// keepsUsers reports whether a daemon is the one that can be in a pool with `users`.
+func (c Config) keepsUsers(d *filev1.DaemonConfig) bool {
+	return sharesUsers(d) && c.Daemons[slices.IndexFunc(c.Daemons, sharesUsers)] == d
+}
+
+// MixesUsers returns a warning for a Dovecot whose users other nodes may open at the same time, or nil.
+func MixesUsers(d *filev1.DaemonConfig) *v1.Reason {
+	if !sharesUsers(d) || d.GetUserProxy() {
+		return nil
+	}
+	return reasons.New(reasons.UsersMixed, "store", d.GetStorage())
+}
+
+func (a *Agent) dovecotConfig(d *filev1.DaemonConfig, spec daemon.Spec) dovecot.Config {
+	dir, _ := filepath.Abs(a.cfg.Dir) // it fails only without a working folder
+	return dovecot.Config{
+		Daemon: d, Runner: runnerOf(d, spec), Include: filepath.Join(dir, "dovecot-users.conf"),
+		Dir:     filepath.Join("/run/roster-users", fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:12]),
+		Address: cmp.Or(d.GetPeerAddress(), hostport.Join(cmp.Or(spec.Endpoints(nil)...).GetHost(), defaultPeerPort)),
+	}
+}
+
+// simulatedUsers is a driver that simulates a Dovecot, and the command `fence`.
+type simulatedUsers interface {
+	usergroup.Server
+	Fence(ctx context.Context, node string) error
+}
+
+// beginUsers prepares the keeper of the daemon's users, if it needs one.
+func (w *daemonWatch) beginUsers(d *filev1.DaemonConfig, driver daemon.Driver) {
+	a, state := w.a, w.a.daemons[w.spec.Name]
+	simulated, isSimulated := driver.(simulatedUsers)
+	if !isSimulated && !a.cfg.keepsUsers(d) {
+		return
+	}
+	own := a.dovecotConfig(d, w.spec)
+	c := users.Config{
+		Node: a.cfg.Node, Store: d.GetStorage(), Address: own.Address, RunDir: own.Dir, DataDir: a.cfg.Dir, BootID: a.cfg.bootID(),
+		Server: dovecot.New(own), Fence: w.fence, Acts: a.held.mayEndUsers, Report: state.putUsers, Logger: a.log.With("daemon", w.spec.Name),
+	}
+	if isSimulated {
+		c.Server, c.Fence, c.RunDir = simulated, simulated.Fence, w.spec.Dir
+	}
+	if len(a.cfg.Fence) == 0 {
+		c.Fence = nil
+	}
+	w.users = users.New(c)
+}
+
+func (w *daemonWatch) runUsers(ctx context.Context) {
+	if w.users != nil {
+		w.users.Run(ctx)
+	}
+}
+
+func (w *daemonWatch) fence(ctx context.Context, node string) error {
+	argv := slice.Map(w.a.cfg.Fence, func(word string) string { return strings.ReplaceAll(word, fencedNode, node) })
+	return command.Runner{Spec: w.spec, Within: usergroup.FenceWithin}.Run(ctx, argv)
+}
+
+// mayEndUsers reports whether the agent neither observes nor has a freeze file.
+func (h *heldSet) mayEndUsers() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return !h.limits.observe && h.limits.host == ""
+}
+
+// putUsers takes a report of the keeper.
+func (d *daemonState) putUsers(r *v1.UserReport, closed error) {
+	var instead *v1.ServiceReport
+	if errors.Is(closed, users.ErrUnconfirmed) {
+		instead = &v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_STARTING, Detail: closed.Error()}
+	} else if closed != nil {
+		instead = &v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_FAILING, Gone: true, Detail: "it may open the users of other nodes"}
+	}
+	if d.closed.Swap(instead).GetState() != instead.GetState() {
+		d.a.reports.refresh()
+	}
+	if has := usergroup.On(r.GetGrouping()) && len(r.GetOwned()) > 0; d.hasUsers.Swap(has) != has {
+		signal(d.changed)
+	}
+	d.a.reports.putDaemon(d.name, func(report *v1.DaemonReport) { report.Users = r })
+}
+
+// closeForUsers keeps a service from being ready while its daemon, or one that it needs, must get no clients.
+func (d *daemonState) closeForUsers(r *v1.ServiceReport) {
+	for _, other := range append([]*daemonState{d}, d.needs...) {
+		answers := r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING || r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING && !r.GetGone()
+		if instead := other.closed.Load(); instead != nil && answers {
+			r.State, r.Gone, r.CheckFailed, r.Detail = instead.GetState(), instead.GetGone(), false, "daemon "+other.name+": "+instead.GetDetail()
+		}
+	}
+}
+
+// inspectUsers adds the guard to the findings of `roster agent check`. Its lack is a fault only with `users` in force.
+func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec daemon.Spec) {
+	by := v1.Grouping_GROUPING_OFF
+	if a.cfg.keepsUsers(c.GetConfig()) {
+		cfg := a.dovecotConfig(c.GetConfig(), spec)
+		cfg.ReadOnly, by = true, users.Grouping(a.cfg.Dir)
+		server := dovecot.New(cfg)
+		if c.UserGuard = server.Guard(ctx, nil); c.GetUserGuard().GetFault() != "" {
+			c.UserLines = server.Lines(ctx)
+		}
+	}
+	if fault := usergroup.Fault(c.GetUserGuard(), by); fault != "" {
+		c.Faults = append(c.Faults, fault)
+	}
+	if why := MixesUsers(c.GetConfig()); why != nil && !usergroup.On(by) {
+		c.Notices = append(c.Notices, &v1.Notice{Code: why.GetCode(), Text: "Warning: " + reasons.Text(why), Advice: true})
+	}
+}
+
+// users checks `fence` and `peer_address`.
+func (c *checker) users() {
+	if len(c.Fence) > 0 && (c.Fence[0] == "" || !slices.ContainsFunc(c.Fence[1:], func(word string) bool { return strings.Contains(word, fencedNode) })) {
+		c.add(strictyaml.Path{"fence"}, `write a list such as [/usr/local/sbin/power-off, "{node}"]`, "no argument of the command names the node to power off")
+	}
+	for i, d := range c.Daemons {
+		at := strictyaml.Path{"daemons"}.Item(i).To("peer_address")
+		switch address, err := netip.ParseAddrPort(d.GetPeerAddress()); {
+		case d.GetPeerAddress() == "":
+		case !c.keepsUsers(d):
+			c.add(at, "remove it", "only the first daemon with `preset: dovecot` and a shared `storage` has peers")
+		case err != nil || address.Addr().IsUnspecified() || address.Port() == 0 || address.Port() > 65530:
+			c.add(at, "write an IP address of this host and the first of six free ports, as 10.0.0.11:7430", "%q is not an address for peers", d.GetPeerAddress())
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package users
+
+import (
+	"context"
+
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	v1 "roster/proto/roster/v1"
+)
+
+// follow applies the newest table. It stores that first, so that a new process never goes back.
+func (k *Keeper) follow(ctx context.Context) error {
+	s := &k.state
+	if s.Newest, s.Guard = k.current(); s.Newest != nil && !s.Newest.GetRecovering() {
+		s.Table = s.Newest
+		s.Open = s.Open.Or(usergroup.From(k.own(s.Table).GetOwned()))
+	}
+	if err := s.save(k.cfg); err != nil {
+		return err
+	}
+	if s.Table != nil {
+		if err := k.write(ctx, s.Table); err != nil {
+			return err
+		}
+		if err := k.release(ctx, usergroup.Local(k.own(s.Table))); err != nil {
+			return err
+		}
+	}
+	s.Epoch, s.Version = s.Newest.GetEpoch(), s.Newest.GetVersion()
+	return s.save(k.cfg)
+}
+
+// write gives the server its groups and routes. No login finds a route to this host for a group that
+// it does not own, unless that login waits: new groups come first, and old ones go last.
+func (k *Keeper) write(ctx context.Context, t *v1.UserTable) error {
+	s, by, owned := &k.state, t.GetGrouping(), usergroup.From(k.own(t).GetOwned())
+	if by == s.Grouping && !owned.Without(s.Owned).Empty() {
+		if err := k.cfg.Server.Own(ctx, by, owned.Or(s.Owned)); err != nil {
+			return err
+		}
+	}
+	if err := k.cfg.Server.Route(ctx, routes(t, k.own(t))); err != nil {
+		return err
+	}
+	if err := k.cfg.Server.Own(ctx, by, owned); err != nil {
+		return err
+	}
+	if by != s.Grouping {
+		s.Open = usergroup.All()
+	}
+	if owned != s.Owned && usergroup.On(by) {
+		k.cfg.Logger.Info("groups of users", "owned", owned.Len(), "version", t.GetVersion())
+	}
+	if s.Grouping, s.Peers, s.Owned, s.Confirmed = by, nil, owned, true; usergroup.On(by) {
+		s.Peers = slice.Map(t.GetHosts(), usergroup.Peer)
+	}
+	return nil
+}
+
+// routes returns the routes of one host.
+func routes(t *v1.UserTable, own *v1.UserHost) usergroup.Routes {
+	r := usergroup.Routes{By: t.GetGrouping()}
+	r.Wait = usergroup.Local(own).Or(usergroup.From(t.GetMoving())).Without(usergroup.From(own.GetOwned()))
+	for _, h := range t.GetHosts() {
+		there := usergroup.From(h.GetRouted()).Without(usergroup.Local(own))
+		for group := range there.Groups() {
+			r.To[group] = h.GetAddress()
+		}
+		r.Wait = r.Wait.Without(there)
+	}
+	return r
+}
+
+// release ends the processes of the groups that this host neither owns nor gets. Without the guard, any
+// group can have new ones.
+func (k *Keeper) release(ctx context.Context, local usergroup.Set) error {
+	s := &k.state
+	left := s.Open.Without(s.Owned)
+	if usergroup.Fault(s.Guard, s.Grouping) != "" {
+		left = usergroup.All().Without(s.Owned)
+	}
+	if left.Empty() {
+		return nil
+	}
+	end := left.Without(local)
+	if !k.cfg.Acts() {
+		end = usergroup.Set{}
+	}
+	open, err := k.cfg.Server.Release(ctx, s.Grouping, end)
+	if err == nil {
+		s.Open = s.Owned.Or(left.And(open))
+	}
+	return err
+}

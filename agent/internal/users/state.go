@@ -1,0 +1,77 @@
+package users
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"os"
+	"path/filepath"
+
+	"roster/agent/internal/jsonfile"
+	"roster/internal/usergroup"
+	v1 "roster/proto/roster/v1"
+)
+
+// stateFile is in the folder that a boot empties, and memoryFile in the data folder.
+const (
+	stateFile  = "state.json"
+	memoryFile = "users.json"
+)
+
+// memory is what a restored cluster must learn from this host, also after a boot.
+type memory struct {
+	Grouping v1.Grouping
+	Peers    []string
+}
+
+// state outlasts the agent's process, but not a boot.
+type state struct {
+	memory
+	BootID, Ticket string
+	// Newest is the newest table. Table is the newest one with owners.
+	Newest, Table *v1.UserTable
+	// Epoch and Version are those of the last table that is wholly in force.
+	Epoch, Version uint64
+	Confirmed      bool
+	Owned, Open    usergroup.Set
+	Guard          *v1.UserGuard
+
+	// saved has the content of each file.
+	saved map[string]string
+}
+
+// load returns the stored state. Without one, any user may have a process here.
+func load(cfg Config) (s state) {
+	if err := jsonfile.Read(filepath.Join(cfg.RunDir, stateFile), &s); err != nil || s.Ticket == "" || s.BootID != cfg.BootID {
+		s = state{memory: recall(cfg.DataDir), BootID: cfg.BootID, Ticket: rand.Text(), Open: usergroup.All()}
+	}
+	s.saved = map[string]string{}
+	return s
+}
+
+func recall(dataDir string) (m memory) {
+	_ = jsonfile.Read(filepath.Join(dataDir, memoryFile), &m) // the next table replaces a damaged file
+	return m
+}
+
+// Grouping returns the last grouping of the agent with a data folder.
+func Grouping(dataDir string) v1.Grouping { return recall(dataDir).Grouping }
+
+// save writes the state if it has changed. A full disk must not keep the host from closing its groups,
+// so the memory is only tried.
+func (s *state) save(cfg Config) error {
+	_ = s.write(cfg.DataDir, memoryFile, s.memory)
+	return s.write(cfg.RunDir, stateFile, s)
+}
+
+func (s *state) write(dir, name string, v any) error {
+	text, err := json.Marshal(v)
+	if err != nil || string(text) == s.saved[name] {
+		return err
+	}
+	if err := cmp.Or(os.MkdirAll(dir, 0o755), jsonfile.Write(filepath.Join(dir, name), v)); err != nil {
+		return err
+	}
+	s.saved[name] = string(text)
+	return nil
+}

@@ -1,0 +1,169 @@
+// Package users makes a mail server follow the table of users, and reports what it has open. It also
+// tests silent peers, and runs the fences that the leader orders.
+//
+// The package must not know Dovecot, or how owners are chosen. Begin reading at [Keeper.Run]. All
+// methods are safe for concurrent use.
+package users
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// lookEvery is the usual pause of each loop. closingEvery is that while logins wait for this host.
+	lookEvery    = time.Second
+	closingEvery = 200 * time.Millisecond
+)
+
+// Config is the configuration of a Keeper.
+type Config struct {
+	Node, Store, Address string
+	// RunDir is a folder that a boot empties. DataDir is one that it keeps.
+	RunDir, DataDir string
+	BootID          string
+	Server          usergroup.Server
+	// Fence powers the host of a node off. It may be nil.
+	Fence func(ctx context.Context, node string) error
+	// Acts reports whether the agent may end processes, and run fences.
+	Acts func() bool
+	// Report gets each new report. closed says why the server must get no clients, or is nil.
+	Report func(r *v1.UserReport, closed error)
+	Logger *slog.Logger
+}
+
+// ErrUnconfirmed means that the server has no routes since the host has booted.
+var ErrUnconfirmed = errors.New("the host has booted, and opens no mailbox until a member confirms its users")
+
+// Keeper keeps the users of one mail server.
+type Keeper struct {
+	cfg Config
+	// state is used only by New and follow.
+	state   state
+	changed chan struct{}
+
+	mu     sync.Mutex
+	report *v1.UserReport
+	// newest is the newest table that names this host. A member with a leader last sent it at heard.
+	newest *v1.UserTable
+	heard  time.Time
+	// confirmed is true once the server has had routes since the boot.
+	confirmed bool
+}
+
+// New reads what the last agent process stored, and makes the first report.
+func New(cfg Config) *Keeper {
+	k := &Keeper{cfg: cfg, changed: make(chan struct{}, 1), state: load(cfg)}
+	k.newest = k.state.Newest
+	k.report = &v1.UserReport{Store: cfg.Store, Ticket: k.state.Ticket, Address: cfg.Address, CanFence: cfg.Fence != nil, Guard: k.state.Guard}
+	k.publish(nil)
+	return k
+}
+
+// Hear takes the table from an acknowledgement. One without this boot's ticket may be from before a
+// fence, since a member can lag.
+func (k *Keeper) Hear(ack *v1.HeartbeatAck) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	t := ack.GetUserTable()
+	older := cmp.Or(cmp.Compare(t.GetEpoch(), k.newest.GetEpoch()), cmp.Compare(t.GetVersion(), k.newest.GetVersion())) < 0
+	if older || t.GetStore() != k.cfg.Store || k.own(t) == nil {
+		return
+	}
+	if t.GetEpoch() != k.newest.GetEpoch() {
+		k.report.FenceId, k.report.FenceError = 0, ""
+	}
+	if k.newest, k.heard = t, (time.Time{}); ack.GetHasLeader() {
+		k.heard = time.Now()
+	}
+	select {
+	case k.changed <- struct{}{}:
+	default:
+	}
+}
+
+// own returns this host's entry in a table, or nil.
+func (k *Keeper) own(t *v1.UserTable) *v1.UserHost {
+	return slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, k.state.Ticket)
+}
+
+// Run works until ctx ends.
+func (k *Keeper) Run(ctx context.Context) {
+	var wait sync.WaitGroup
+	defer wait.Wait()
+	for _, look := range []func(context.Context){k.checkGuard, k.testPeers, k.fence} {
+		wait.Go(func() {
+			for look(ctx); pause.For(ctx, lookEvery); {
+				look(ctx)
+			}
+		})
+	}
+	for ctx.Err() == nil {
+		if err := k.follow(ctx); ctx.Err() == nil {
+			k.publish(err)
+		}
+		rest := lookEvery
+		if k.state.Table != nil && k.state.Open != k.state.Owned {
+			rest = closingEvery
+		}
+		select {
+		case <-ctx.Done():
+		case <-k.changed:
+		case <-time.After(rest):
+		}
+	}
+}
+
+// current returns the newest table and the state of the guard.
+func (k *Keeper) current() (*v1.UserTable, *v1.UserGuard) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.newest, k.report.GetGuard()
+}
+
+func (k *Keeper) checkGuard(ctx context.Context) {
+	t, _ := k.current()
+	// A new node with an odd address must not close the others, so only hosts with users count.
+	peers := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool {
+		return h != k.own(t) && !h.GetSilent() && (!usergroup.On(t.GetGrouping()) || len(h.GetOwned()) > 0)
+	})
+	if guard := k.cfg.Server.Guard(ctx, slice.Map(peers, (*v1.UserHost).GetAddress)); ctx.Err() == nil {
+		k.update(func(r *v1.UserReport) { r.Guard = guard })
+	}
+}
+
+// publish reports the state, and the error of the last attempt to follow the table.
+func (k *Keeper) publish(err error) {
+	s := &k.state
+	k.update(func(r *v1.UserReport) {
+		k.confirmed = s.Confirmed
+		r.Epoch, r.Version, r.Grouping, r.Peers = s.Epoch, s.Version, s.Grouping, s.Peers
+		if r.Owned, r.Open, r.Error = s.Owned.Bytes(), s.Open.Bytes(), ""; err != nil {
+			r.Error = err.Error()
+		}
+	})
+}
+
+func (k *Keeper) update(change func(*v1.UserReport)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	change(k.report)
+	var closed error
+	if fault := usergroup.Fault(k.report.GetGuard(), k.report.GetGrouping()); fault != "" {
+		closed = errors.New(fault)
+	} else if usergroup.On(k.report.GetGrouping()) && !k.confirmed {
+		closed = ErrUnconfirmed
+	}
+	k.cfg.Report(proto.CloneOf(k.report), closed)
+}
