@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/view"
@@ -15,15 +17,17 @@ func newExplain(sh *shell) *cobra.Command {
 	var input offlineFlags
 	request := &v1.ExplainRequest{}
 	cmd := &cobra.Command{
-		Use:   "explain {SERVICE NODE | POOL}",
-		Short: "Explain why a service is on a node, or why a pool has its size",
+		Use:   "explain {SERVICE NODE | POOL | user NAME}",
+		Short: "Explain why a service is on a node, the size of a pool, or where a user is",
 		Long: `Explain why a service is on a node, or why it is not. The answer names the pool that needs
 the service there, and says why Roster chose this node. For each other pool with the
 service, it says why the node is not in that pool.
 
-With the name of a pool, explain why it has its size, and why it cannot grow.` + offlineHelp,
+With the name of a pool, explain why it has its size, and why it cannot grow.
+With "user" and a login name, show the group and the node of that user of Dovecot.` + offlineHelp,
 		Example: `  roster explain imap node-3
   roster explain mailbox
+  roster explain user ann@example.org
   roster explain webdav node-9 --nodes nodes.yaml -f mail.yaml`,
 		Args: arguments(1, 2),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
@@ -58,6 +62,10 @@ With the name of a pool, explain why it has its size, and why it cannot grow.` +
 			request.Service, request.Node = args[0], args[1]
 		}
 		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
+		// A topology may have a service with the name "user".
+		if code := status.Code(err); request.GetService() == "user" && !input.enabled(cmd) && (code == codes.NotFound || code == codes.InvalidArgument) {
+			return sh.withLink(explainUser(sh, request.GetStale()))(cmd, args)
+		}
 		if err != nil {
 			return explainUnsupported(err)
 		}

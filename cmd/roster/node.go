@@ -15,7 +15,7 @@ func newNode(sh *shell) *cobra.Command {
 		"A node is a mail host with one agent. A node joins the cluster when its agent first connects.",
 		newNodeList(sh), newNodeGet(sh),
 		newNodeCordon(sh), newNodeUncordon(sh), newNodeDrain(sh), newNodeUndrain(sh),
-		newNodeOKToStop(sh), newNodeActivate(sh), newNodeDeactivate(sh), newNodeRetry(sh), newNodeAdopt(sh), newNodeReplace(sh), newNodeUpdate(sh), newNodeRemove(sh))
+		newNodeOKToStop(sh), newNodeActivate(sh), newNodeDeactivate(sh), newNodeRetry(sh), newNodeFenced(sh), newNodeAdopt(sh), newNodeReplace(sh), newNodeUpdate(sh), newNodeRemove(sh))
 }
 
 func newNodeList(sh *shell) *cobra.Command {

@@ -50,6 +50,7 @@ func AgentCheck(look Look, c *filev1.AgentCheck, mode v1.AgentMode) string {
 			out.WriteString("\n")
 			look.sentences(&out, "  ", []string{"It would send " + sending(d.GetSender()) + "."})
 		}
+		userGuard(&out, look, d)
 		if len(d.GetFaults()) > 0 {
 			out.WriteString("\n  " + look.Paint.Bad("What is wrong:") + "\n")
 			look.sentences(&out, "  ", d.GetFaults())

@@ -13,6 +13,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/record"
 	"roster/internal/slice"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -93,6 +94,9 @@ func Node(look Look, node *v1.Node) string {
 	}
 	if members := node.GetHostMembers(); len(members) > 0 {
 		rest.Row("member on its host", word.List(members))
+	}
+	if groups := int(node.GetUserGroups()); usergroup.On(record.Users(node).GetGrouping()) {
+		rest.Row("users", fmt.Sprintf("%d %% of store %s (%d of %d groups)", usergroup.Percent(groups), record.Users(node).GetStore(), groups, usergroup.Count))
 	}
 	if s := record.Sender(node); s != nil {
 		rest.Row("would send", sending(s))

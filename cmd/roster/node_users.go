@@ -1,0 +1,43 @@
+package main
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"roster/cmd/internal/connect"
+	"roster/cmd/internal/view"
+	v1 "roster/proto/roster/v1"
+)
+
+func newNodeFenced(sh *shell) *cobra.Command {
+	var write writeFlags
+	cmd := &cobra.Command{
+		Use:   "fenced NODE",
+		Short: "State that a lost host is powered off, so that other nodes get its users",
+		Long: `State that a lost host is powered off, so that other nodes get its users.
+
+Power the host off first. A host that is only frozen, paused or cut off can still write to
+the mailboxes later, and corrupts them. It is safe to boot the host again at any time.`,
+		Example:           "  roster node fenced mail-2",
+		Args:              arguments(1, 1),
+		ValidArgsFunction: sh.complete(nodeIDs),
+	}
+	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		response, err := call(ctx, sh, v1.NewUserGroupServiceClient(link).ConfirmFenced, &v1.ConfirmFencedRequest{RequestId: write.id(link), Id: args[0]})
+		return write.printResult(sh, explainUnsupported(err), response, "%s counts as powered off. Other nodes get its users.", args[0])
+	})
+}
+
+// explainUser prints where a user is served. Dovecot turns names into lower case by default.
+func explainUser(sh *shell, stale bool) action {
+	return func(ctx context.Context, link *connect.Link, args []string) error {
+		name := strings.ToLower(args[1])
+		response, err := call(ctx, sh, v1.NewUserGroupServiceClient(link).ExplainUser, &v1.ExplainUserRequest{User: name, Stale: stale})
+		if err != nil {
+			return explainUnsupported(err)
+		}
+		return sh.print(response, func(look view.Look) string { return view.UserPlaces(look, name, response.GetPlaces()) })
+	}
+}
