@@ -24,6 +24,8 @@ type campaign struct {
 	// lasts is 0 for a run with a fixed number of seeds.
 	lasts    time.Duration
 	progress io.Writer
+	// onlyUsers skips the seeds without Dovecot.
+	onlyUsers bool
 
 	mu sync.Mutex
 	// seed is the next seed. left is how many schedules may still begin.
@@ -60,7 +62,7 @@ func (c *campaign) next() (uint64, bool) {
 	if c.left == 0 || c.lasts > 0 && time.Since(c.began) > c.lasts {
 		return 0, false
 	}
-	for c.lasts > 0 && len(c.met) < len(pairs) && c.met[story.Aim(c.seed)] {
+	for c.lasts > 0 && len(c.met) < len(pairs) && c.met[story.Aim(c.seed)] && !c.onlyUsers || c.onlyUsers && story.Draw(c.seed).Cluster.Users == "" {
 		c.seed++
 	}
 	c.seed++
@@ -132,7 +134,7 @@ func (c *campaign) report(t *testing.T) {
 	}
 	must(table.Flush())
 	t.Log("\n" + text.String())
-	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.played >= longRun {
+	if never := slices.DeleteFunc(slices.Clone(pairs), func(p story.Pair) bool { return c.met[p] }); len(never) > 0 && c.lasts > 0 && c.played >= longRun && !c.onlyUsers {
 		t.Errorf("these steps never overlapped: %v", never)
 	}
 }

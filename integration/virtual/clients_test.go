@@ -132,7 +132,7 @@ func (w *world) weightInFile(s listed, service string) int {
 }
 
 // accepts reports whether a daemon passes a balancer's own check, which speaks the protocol.
-func (d *mailDaemon) accepts() bool { return d.greets() && d.state() != judge.Refused }
+func (d *mailDaemon) accepts() bool { return d.greets() && !time.Now().Before(d.refusedUntil) }
 
 // showFailures adds a line to the timeline when other clients fail than before.
 func (w *world) showFailures(look *judge.Observation) {

@@ -62,11 +62,19 @@ type mailDaemon struct {
 	flaps     flapping
 	// lacked has the records that were missing at the last query of its agent.
 	lacked map[fault]bool
+
+	// idle is true while it runs only for its users. grouped is true if it last had the groups on.
+	idle, grouped bool
+	// files becomes written, at readBy at the latest.
+	files, written userFiles
+	readBy         time.Time
+	// processes outlive a crash of the daemon. The key is the user.
+	processes map[string]*mailProcess
 }
 
 func newDaemon(h *host, service string, port int) *mailDaemon {
 	starts := 200*time.Millisecond + time.Duration(h.w.rng.Int64N(int64(3*time.Second)))
-	return &mailDaemon{h: h, service: service, port: port, address: h.public.Address(port), starts: starts, taken: map[int]time.Time{}, lacked: map[fault]bool{}}
+	return &mailDaemon{h: h, service: service, port: port, address: h.public.Address(port), starts: starts, taken: map[int]time.Time{}, lacked: map[fault]bool{}, processes: map[string]*mailProcess{}}
 }
 
 // store returns the store with its mailboxes, or "" if it has none.
@@ -91,13 +99,13 @@ func (d *mailDaemon) checkFails() bool {
 
 // state returns what a new client finds.
 func (d *mailDaemon) state() judge.State {
-	open := d.listens() && !d.h.has(frozen)
+	open := d.listens() && !d.h.has(frozen) && !d.unfit()
 	switch {
 	case open && time.Now().Before(d.refusedUntil):
 		return judge.Refused
 	case open && d.worked && (d.h.has(hung(d.service)) || d.lacksStore()):
 		return judge.Sick
-	case d.greets():
+	case d.greets() && open:
 		return judge.Works
 	case d.wants != judge.Serving || d.closed || d.reopens:
 		return judge.Closed
@@ -128,7 +136,7 @@ const (
 // counts as failed for a time.
 func (d *mailDaemon) refresh(how judge.Kind) {
 	d.worked = d.worked || d.greets()
-	answers := d.greets() && !(d.passed && d.checkFails()) && !d.flaps.holds()
+	answers := d.greets() && !d.unfit() && !(d.passed && d.checkFails()) && !d.flaps.holds()
 	f := judge.Fact{Node: d.h.ID, Service: d.service, Store: d.store()}
 	hidden := d.hidesAFault()
 	d.greeted = d.greets()
@@ -211,7 +219,7 @@ func (d *mailDaemon) end(how judge.Kind) {
 	d.number++
 	d.running, d.up, d.closed, d.crashed, d.sessions = false, false, false, how == judge.Fails, nil
 	d.refresh(how)
-	d.failed = false
+	d.failed, d.idle = false, false
 	d.interruptDeliveries(how)
 }
 

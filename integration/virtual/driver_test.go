@@ -41,6 +41,10 @@ func (r driver) Set(ctx context.Context, want daemon.Set) error {
 		if d.standby = d.service == story.Push && want[d.service] == daemon.Closed && d.wants == judge.Serving; d.standby {
 			return d.run()
 		}
+		if d.idle = want[daemon.Idle] == daemon.Closed; d.idle {
+			d.sessions = nil
+			return d.drain()
+		}
 		switch want[d.service] {
 		case daemon.Open:
 			return d.open()
@@ -150,6 +154,9 @@ func (r driver) Observe(context.Context) (o daemon.Observation, _ error) {
 		}
 		if d.closed || d.running && d.standby {
 			one.Mode = daemon.Closed
+		}
+		if d.idle {
+			one.Mode = daemon.Absent
 		}
 		o.Services = map[string]daemon.Service{d.service: one}
 		return nil

@@ -42,6 +42,8 @@ type host struct {
 	observes bool
 	// moveBegan is when the last move of its queue was ordered.
 	moveBegan time.Time
+	// fencedBy has the hosts whose fence of this one runs.
+	fencedBy []*host
 	// changed is closed and replaced after each change of the faults.
 	changed chan struct{}
 
@@ -114,6 +116,7 @@ func (h *host) refresh() {
 	for _, d := range h.daemons {
 		if h.down {
 			d.end(judge.Fails)
+			d.files, d.written, d.processes = userFiles{}, userFiles{}, map[string]*mailProcess{}
 		} else if h.observes && h.joined && !d.running {
 			d.start() // its unit does that
 		}
@@ -173,6 +176,9 @@ func (h *host) config(life context.Context) agent.Config {
 	if h.observes {
 		cfg.Claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
 	}
+	if w.story.Cluster.Users == "fence" {
+		cfg.Fence = []string{"true", "{node}"}
+	}
 	if h.claim == "capacity" {
 		cfg.Claims.Capacity = 16000
 	}
@@ -181,6 +187,9 @@ func (h *host) config(life context.Context) agent.Config {
 	}
 	for _, d := range h.daemons {
 		cfg.Drivers[d.service], cfg.Daemons = driver{d}, append(cfg.Daemons, d.config())
+		if d.isDovecot() {
+			cfg.Drivers[d.service] = dovecot{driver{d}}
+		}
 		if d.store() != "" {
 			cfg.Host.Checks[d.service] = d.check
 		} else if w.story.Has(story.MoveQueue) { // a listing in each round makes a story slower

@@ -53,6 +53,7 @@ func (w *world) observe() {
 		w.observeHost(look, h)
 	}
 	w.attempts(look)
+	w.observeUsers(look)
 	w.learnt.look = look
 	w.log.note(judge.Fact{Kind: judge.Looked, Look: look})
 }
@@ -98,7 +99,7 @@ func (w *world) heard(h *host) bool {
 func (w *world) observeHost(look *judge.Observation, h *host) {
 	n := w.state().Node(h.ID)
 	seen := judge.Host{
-		Store: h.Store, Heard: n != nil && w.heard(h), Healthy: h.healthy(), Observes: h.observes, Claim: h.claim,
+		Store: h.Store, Heard: n != nil && w.heard(h), Healthy: h.healthy(), Observes: h.observes, Claim: h.claim, Dovecot: h.dovecot(),
 		Registered: n != nil, Unconfirmed: unconfirmed(n),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Drain: drainer(n), Granted: granted(w.state().Maintenance(), n), Services: map[string]judge.Instance{},
 	}

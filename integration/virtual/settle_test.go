@@ -52,6 +52,9 @@ func (w *world) settled(since time.Time) (is bool) {
 // followStatus gives the orders that a status asks for.
 func (w *world) followStatus(s *v1.Status, impatient bool) {
 	w.approvePlans(s)
+	if impatient {
+		w.followUsers(s.GetSentences())
+	}
 	if s.GetRollout().GetState() == v1.RolloutState_ROLLOUT_STATE_PAUSED {
 		approveAll(w, v1.NewRolloutServiceClient(w.api).ResumeRollout, &v1.ResumeRolloutRequest{RequestId: w.api.RequestID()})
 	}

@@ -33,6 +33,9 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.HoldSecondary: (*world).holdSecondary,
 	story.Expire:        (*world).expire,
 	story.FailSender:    (*world).failSender,
+	story.BreakGuard:    onHosts(unguarded),
+	story.FailFence:     (*world).failFence,
+	story.ConfirmOff:    eachHost((*world).confirmOff),
 
 	story.Drain:        eachHost((*world).drain),
 	story.SwitchOff:    eachHost((*world).switchOff),

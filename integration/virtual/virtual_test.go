@@ -125,6 +125,7 @@ func TestRandomSchedulesKeepEveryPromise(t *testing.T) {
 
 func newCampaign(t *testing.T) *campaign {
 	c := &campaign{known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout}
+	c.onlyUsers = os.Getenv("ROSTER_ONLY_USERS") != ""
 	first, count := uint64(1), uint64(fixedSchedules)
 	if text := os.Getenv("ROSTER_SIMULATION_TIME"); text != "" {
 		var err error

@@ -12,7 +12,7 @@ import (
 // Rule is a promise. docs/develop/simulation.md has the words of each.
 type Rule string
 
-// The seven promises that clients and operators see.
+// The eight promises that clients and operators see.
 const (
 	RuleFloor    Rule = "floor"
 	RuleRepair   Rule = "repair"
@@ -21,6 +21,7 @@ const (
 	RuleStatus   Rule = "status"
 	RuleConsent  Rule = "consent"
 	RuleProgress Rule = "progress"
+	RuleUsers    Rule = "users"
 )
 
 // The promises of single features.
@@ -31,7 +32,7 @@ const (
 )
 
 // Rules has all rules.
-var Rules = []Rule{RuleFloor, RuleRepair, RuleMail, RuleClients, RuleStatus, RuleConsent, RuleProgress, RuleSafeMode, RuleLoad, RuleSets}
+var Rules = []Rule{RuleFloor, RuleRepair, RuleMail, RuleClients, RuleStatus, RuleConsent, RuleProgress, RuleUsers, RuleSafeMode, RuleLoad, RuleSets}
 
 // Violation is one violation of a rule.
 type Violation struct {
@@ -97,6 +98,7 @@ type checker struct {
 	consentState
 	progressState
 	guardState
+	userState
 }
 
 func newChecker(h History) *checker {
@@ -174,6 +176,7 @@ func (c *checker) looked(look *Observation) {
 	c.push()
 	c.certificates()
 	c.senders()
+	c.users()
 	c.periods = c.nextPeriods
 }
 

@@ -30,6 +30,10 @@ type Observation struct {
 	// Failed has the stated reason of a start that failed, by service.
 	Failed map[string]string
 
+	// UsersOff is true if a pool has `users: off`. Frozen is true if a freeze covers all of imap.
+	UsersOff, Frozen bool
+
+	Users       []User
 	Hosts       map[string]Host
 	Attempts    []Attempt
 	Pools       []Pool
@@ -63,6 +67,7 @@ type Host struct {
 	// Off is true while it has no power since the end of such a command.
 	Off      bool
 	Move     Move
+	Dovecot  Dovecot
 	Services map[string]Instance
 }
 

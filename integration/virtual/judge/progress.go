@@ -85,6 +85,8 @@ func Unsettled(look *Observation, said *Status) (cause, text string) {
 		return "maintenance", said.Text
 	case !said.Settled:
 		return "status", said.Text
+	case slices.ContainsFunc(look.Users, func(u User) bool { return u.Login != LoginWorks }):
+		return "users", said.Text
 	}
 	for _, node := range sortedKeys(look.Hosts) {
 		if look.Hosts[node].Move.Running {

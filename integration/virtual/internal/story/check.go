@@ -40,6 +40,9 @@ func (s *Story) checkWhole() error {
 	if s.Cluster.Local && len(s.Stores()) < len(s.Hosts) {
 		return errors.New("with local=yes, no two hosts share a store; fix: give each host its own `store`")
 	}
+	if s.Cluster.Users != "" && !slices.Contains(s.Cluster.Services, "imap") {
+		return errors.New("`users` needs imap; fix: add it to the line `cluster`")
+	}
 	for _, file := range s.Topologies {
 		t, err := topology.Parse(file.Name, file.Source)
 		if err == nil {
@@ -129,7 +132,7 @@ func (s *Story) check(o Options, keys ...string) error {
 
 // expected describes the values of an option, or returns "" if value is one of them.
 func (s *Story) expected(key, value string) string {
-	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}}
+	choices := map[string][]string{"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"}, "local": {"yes"}, "late": {"yes"}, "users": {"fence", "manual"}}
 	switch key {
 	case "for", "after", "by", "bake", "deadline", "takes":
 		if _, err := time.ParseDuration(value); err != nil {

@@ -55,8 +55,29 @@ func (d *drawing) drawCluster(seed uint64) {
 		choice := pick(d, [][2]v1.Automation{{auto, approve}, {approve, auto}, {approve, approve}, {approve, approve}})
 		d.policy.repair, d.policy.rebalance = choice[0], choice[1]
 	}
+	d.drawUsers()
 	d.drawHosts()
 	d.addTopology(false)
+}
+
+func (d *drawing) drawUsers() {
+	if !d.has(MaxSchema) && (d.has(BreakGuard, FailFence, ConfirmOff) || d.oneIn(6)) {
+		d.Cluster.Users = pick(d, []string{"fence", "fence", "manual"})
+	}
+}
+
+// withUsers gives the pools of imap one grouping, if the story has users.
+func (d *drawing) withUsers(pools []*v1.Pool) []*v1.Pool {
+	by := v1.Grouping_GROUPING_BY_NAME
+	if d.oneIn(4) {
+		by = pick(d, []v1.Grouping{v1.Grouping_GROUPING_UNSPECIFIED, v1.Grouping_GROUPING_OFF, v1.Grouping_GROUPING_BY_DOMAIN})
+	}
+	for _, p := range pools {
+		if d.Cluster.Users != "" && slices.Contains(p.GetServices(), "imap") {
+			p.Users = by
+		}
+	}
+	return pools
 }
 
 func (d *drawing) drawHosts() {
@@ -104,7 +125,7 @@ func (d *drawing) addHost(late bool) string {
 
 // addTopology adds a topology, and returns its name.
 func (d *drawing) addTopology(canary bool) string {
-	t := &v1.Topology{Name: fmt.Sprint("t", len(d.Topologies)+1), Pools: d.pools()}
+	t := &v1.Topology{Name: fmt.Sprint("t", len(d.Topologies)+1), Pools: d.withUsers(d.pools())}
 	for _, name := range d.Cluster.Services {
 		if most := certain(t, name); most > 0 {
 			s := &v1.Service{Name: name, DrainTimeout: durationpb.New(d.seconds(5, 15))}

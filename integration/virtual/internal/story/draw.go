@@ -69,7 +69,7 @@ func (d *drawing) add(verb Verb, at time.Duration) {
 	for _, key := range k.needs {
 		step.Options[key] = d.value(key)
 	}
-	if len(k.ways) > 0 && verb != HoldSecondary { // beside a fault or a deadline, a stale zone fails clients
+	if len(k.ways) > 0 && verb != HoldSecondary && verb != ConfirmOff { // beside other faults, a stale zone or a wrong statement does harm
 		step.Options["how"] = pick(d, k.ways)
 	}
 	if slices.Contains([]Verb{Crash, Apply, Canary, Rollback, RestartAgent, Restore, MaxSchema, MoveQueue, Maintain, Resume, Abort}, verb) {

@@ -40,6 +40,8 @@ type Cluster struct {
 	Patient bool
 	// Local means that the store of each host is its own disk.
 	Local bool
+	// Users makes imap a Dovecot on shared files. It is "fence" if the agents have that command, else "manual".
+	Users string
 }
 
 // Host is a mail host.

@@ -34,6 +34,8 @@ const (
 	HoldSecondary Verb = "hold-secondary"
 	Expire        Verb = "expire"
 	FailSender    Verb = "fail-sender"
+	BreakGuard    Verb = "break-guard"
+	FailFence     Verb = "fail-fence"
 )
 
 // Orders of the operator.
@@ -53,6 +55,7 @@ const (
 	Restore      Verb = "restore"
 	MaxSchema    Verb = "max-schema"
 	MoveQueue    Verb = "move-queue"
+	ConfirmOff   Verb = "confirm-off"
 	Maintain     Verb = "maintain"
 	FailWork     Verb = "fail-work"
 	Vanish       Verb = "vanish"
@@ -110,6 +113,9 @@ var (
 		HoldSecondary: {ways: []string{"mute", "stale"}},
 		Expire:        {targets: hosts, most: 6},
 		FailSender:    {targets: hosts, most: 5, ways: []string{"ptr", "spf", "ptr-and-dns"}},
+		BreakGuard:    {targets: hosts, most: 2},
+		FailFence:     {targets: hosts, most: 2, ways: []string{"exit", "hang", "late"}},
+		ConfirmOff:    {targets: hosts, ways: []string{"truly", "wrongly"}},
 
 		Drain:        {targets: hosts, most: 2},
 		SwitchOff:    {targets: hosts, most: 4},

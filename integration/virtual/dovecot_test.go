@@ -1,0 +1,160 @@
+package virtual
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/integration/virtual/judge"
+	"roster/internal/usergroup"
+	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
+)
+
+// mailUsers are the users of each store.
+var mailUsers = func() (all []string) {
+	for i := range 48 {
+		all = append(all, fmt.Sprintf("u%d@d%d.test", i, i/2))
+	}
+	return all
+}()
+
+// userFiles is what a Dovecot has read of the agent's files. A boot empties it.
+type userFiles struct {
+	routes usergroup.Routes
+	by     v1.Grouping
+	owned  usergroup.Set
+}
+
+// mailProcess has the mailbox of a user open.
+type mailProcess struct {
+	judge.Opening
+	ends time.Time
+}
+
+// dovecot is the driver of imap in a story with `users`.
+type dovecot struct{ driver }
+
+var _ usergroup.Server = dovecot{}
+
+func (d *mailDaemon) isDovecot() bool { return d.service == "imap" && d.h.w.story.Cluster.Users != "" }
+
+// rereadsWithin is how long Dovecot may use an old file.
+const rereadsWithin = time.Second
+
+// write changes a file. Dovecot reads it at some time before write returns, even if the agent ends.
+func (r dovecot) write(ctx context.Context, change func(*userFiles)) error {
+	var read time.Time
+	err := r.do(func(d *mailDaemon) error {
+		was, boot := d.written, d.h.boots
+		if change(&d.written); d.written != was {
+			d.readBy = time.Now().Add(rereadsWithin)
+			time.AfterFunc(time.Duration(d.h.w.rng.Int64N(int64(rereadsWithin))), func() { d.reread(boot) })
+		}
+		read = d.readBy
+		return nil
+	})
+	if wait := time.Until(read); wait > 0 && !pause.For(ctx, wait) {
+		return ctx.Err()
+	}
+	return err
+}
+
+func (d *mailDaemon) reread(boot int) {
+	d.h.w.locked(func() {
+		if d.h.boots == boot && !d.h.down {
+			if d.files = d.written; d.files.by != 0 {
+				d.grouped = usergroup.On(d.files.by)
+			}
+			d.refresh(judge.Fails)
+		}
+	})
+}
+
+func (r dovecot) Route(ctx context.Context, routes usergroup.Routes) error {
+	return r.write(ctx, func(f *userFiles) { f.routes = routes })
+}
+
+func (r dovecot) Own(ctx context.Context, by v1.Grouping, groups usergroup.Set) error {
+	return r.write(ctx, func(f *userFiles) { f.by, f.owned = by, groups })
+}
+
+// Release lets some processes take seconds, as deliveries do.
+func (r dovecot) Release(_ context.Context, by v1.Grouping, end usergroup.Set) (open usergroup.Set, _ error) {
+	err := r.do(func(d *mailDaemon) error {
+		d.endProcesses()
+		for user, p := range d.processes {
+			group := usergroup.Of(by, user)
+			if open = open.With(group); end.Has(group) && p.ends.IsZero() {
+				p.ends = time.Now().Add([]time.Duration{0, 0, 0, 4 * time.Second}[d.h.w.rng.IntN(4)])
+			}
+		}
+		return nil
+	})
+	return open, err
+}
+
+// endProcesses drops the processes that have ended. None ends while its store hangs.
+func (d *mailDaemon) endProcesses() {
+	maps.DeleteFunc(d.processes, func(_ string, p *mailProcess) bool {
+		return !p.ends.IsZero() && time.Now().After(p.ends) && !d.h.has(frozen, storeHung)
+	})
+}
+
+func (r dovecot) Guard(context.Context, []string) (guard *v1.UserGuard) {
+	_ = r.do(func(d *mailDaemon) error { // an agent that is gone needs no answer
+		if guard = (&v1.UserGuard{Proven: d.up}); d.h.has(unguarded) {
+			guard = &v1.UserGuard{Fault: "a line is missing"}
+		}
+		return nil
+	})
+	return guard
+}
+
+func (r dovecot) Answers(ctx context.Context, address string) (answers bool) {
+	_ = r.do(func(d *mailDaemon) error { answers = d.h.w.dovecotAt(address).greetsPeers(); return nil }) // as above
+	if !answers {
+		pause.For(ctx, 2*time.Second)
+	}
+	return answers
+}
+
+func (w *world) dovecotAt(address string) *mailDaemon {
+	return w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return strings.HasPrefix(address, h.daemon("imap").ip()+":") })].daemon("imap")
+}
+
+// greetsPeers is like greets, for the ports that no drain closes.
+func (d *mailDaemon) greetsPeers() bool { return d.up && !d.mute && !d.h.has(frozen, hung(d.service)) }
+
+// unfit reports whether a Dovecot must get no clients, because it lacks its guard or its files.
+func (d *mailDaemon) unfit() bool { return d.grouped && (d.h.has(unguarded) || d.files.by == 0) }
+
+// opens reports whether the files let a user in, and on what terms.
+func (d *mailDaemon) opens(user string) (judge.Opening, bool) {
+	return judge.Opening{Node: d.h.ID, Alone: usergroup.On(d.files.by)}, d.running && d.files.owned.Has(usergroup.Of(d.files.by, user))
+}
+
+// login follows the routes from a host, and opens the mailbox where they end.
+func (d *mailDaemon) login(user string) judge.Login {
+	for range d.h.w.hosts {
+		routes := &d.files.routes
+		group := usergroup.Of(routes.By, user)
+		switch how, opens := d.opens(user); {
+		case !d.greetsPeers():
+			return judge.LoginFails
+		case routes.To[group] != "":
+			d = d.h.w.dovecotAt(routes.To[group])
+		case opens && !d.lacksStore():
+			d.processes[user] = &mailProcess{Opening: how}
+			return judge.LoginWorks
+		case routes.Wait.Has(group):
+			return judge.LoginWaits
+		default:
+			return judge.LoginFails
+		}
+	}
+	return judge.LoginLoops
+}

@@ -1,0 +1,146 @@
+package virtual
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"roster/integration/virtual/internal/story"
+	"roster/integration/virtual/judge"
+	"roster/internal/slice"
+	"roster/proto/pause"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+const (
+	unguarded fault = "guard is missing"
+	// bootsAfter is how long a fenced host stays off.
+	bootsAfter = 20 * time.Second
+)
+
+func fenceFault(how string) fault { return fault("its fence: " + how) }
+
+// observeUsers lets each user log in through each host that takes clients.
+func (w *world) observeUsers(look *judge.Observation) {
+	if w.story.Cluster.Users == "" {
+		return
+	}
+	look.UsersOff = slices.ContainsFunc(w.state().Effective().GetPools(), func(p *v1.Pool) bool { return p.GetUsers() == v1.Grouping_GROUPING_OFF })
+	look.Frozen = slices.ContainsFunc(w.state().Freezes(), func(f *v1.Freeze) bool { return f.GetScope() == "all" || f.GetScope() == "service:imap" })
+	for _, store := range w.story.Stores() {
+		hosts := slice.Filter(w.hosts, func(h *host) bool { return h.Store == store })
+		doors := slice.Filter(hosts, func(h *host) bool { return w.inPool(h, "imap") && h.daemon("imap").accepts() })
+		for _, name := range mailUsers {
+			u := judge.User{Name: name, Store: store}
+			for _, h := range doors {
+				u.Login = max(u.Login, h.daemon("imap").login(name))
+			}
+			for _, h := range hosts {
+				if how, opens := h.daemon("imap").opens(name); opens {
+					u.Open = append(u.Open, how)
+				} else if p := h.daemon("imap").processes[name]; p != nil {
+					u.Open = append(u.Open, p.Opening)
+				}
+			}
+			look.Users = append(look.Users, u)
+		}
+	}
+}
+
+var errFence = errors.New("the power switch does not answer")
+
+// Fence powers a host off. With the fault `late`, the host has booted again before the command ends.
+func (r dovecot) Fence(ctx context.Context, node string) error {
+	w, h := r.d.h.w, r.d.h.w.host(node)
+	var exits, hangs, late bool
+	if err := r.do(func(*mailDaemon) error {
+		exits, hangs, late = h.has(fenceFault("exit")), h.has(fenceFault("hang")), h.has(fenceFault("late"))
+		h.fencedBy = append(h.fencedBy, r.d.h)
+		return nil
+	}); err != nil {
+		return err
+	}
+	over := func() { h.fencedBy = slices.DeleteFunc(h.fencedBy, func(by *host) bool { return by == r.d.h }) }
+	defer w.locked(over)
+	w.log.say("host", "%s runs the fence of %s", r.d.h.ID, node)
+	if hangs {
+		<-ctx.Done()
+	}
+	if !pause.For(ctx, 2*time.Second) || exits {
+		return errFence
+	}
+	off := make(chan struct{})
+	w.running.Go(func() { w.cutPower(h, func() { close(off); pause.For(w.ctx, bootsAfter) }) })
+	select {
+	case <-off:
+	case <-ctx.Done():
+		return errFence
+	}
+	if late {
+		var life context.Context
+		w.locked(func() { over(); life = r.d.h.life })
+		pause.For(life, 2*bootsAfter)
+	}
+	return nil
+}
+
+// cutPower keeps a host off while do runs.
+func (w *world) cutPower(h *host, do func()) {
+	w.powerOff(h, func() { w.disturb(0); do(); w.disturb(0) })
+}
+
+// failFence also freezes the hosts, so that they need the fence.
+func (w *world) failFence(s story.Step) {
+	w.during(func() { w.fault(s, frozen) }, func(n int) { w.addFault(s.Targets, fenceFault(s.How()), n) })
+}
+
+// confirmOff powers a host off, and states that. With `wrongly`, the host only loses the members.
+func (w *world) confirmOff(s story.Step, h *host) {
+	defer w.log.inEffect(s.Verb)()
+	state := func() {
+		time.Sleep(2 * story.DownAfter)
+		w.stateOff(h.ID)
+		time.Sleep(s.For())
+	}
+	if s.How() == "wrongly" {
+		w.during(state, func(n int) { w.disturb(0); h.faults[cutOff] += n })
+	} else {
+		w.cutPower(h, state)
+	}
+}
+
+func (w *world) stateOff(node string) {
+	give(w, patience, v1.NewUserGroupServiceClient(w.api).ConfirmFenced, &v1.ConfirmFencedRequest{RequestId: w.api.RequestID(), Id: node})
+}
+
+// followUsers states that a host is off, if status asks for that and the machine is gone.
+func (w *world) followUsers(said []*v1.Reason) {
+	for _, r := range said {
+		if w.followUsers(r.GetDetails()); !slices.Contains([]string{reasons.UserHostLost, reasons.UserHostSilent, reasons.OwnersUnknown}, r.GetCode()) {
+			continue
+		}
+		for id := range strings.SplitSeq(r.GetArgs()["node"]+r.GetArgs()["nodes"], ",") {
+			var gone bool
+			if w.locked(func() {
+				gone = id != "" && w.host(id).disks > 0 && (!w.host(id).joined || w.host(id).daemon("imap").files.by != 0 || r.GetCode() == reasons.OwnersUnknown)
+			}); gone {
+				w.stateOff(id)
+			}
+		}
+	}
+}
+
+// dovecot returns what the judge must know about the users of a host.
+func (h *host) dovecot() (is judge.Dovecot) {
+	if h.w.story.Cluster.Users == "" {
+		return is
+	}
+	d := h.daemon("imap")
+	return judge.Dovecot{
+		Grouped: d.grouped, Answers: d.greetsPeers(), Unguarded: d.unfit() && d.accepts() && h.agent != nil && !h.observes,
+		Fenced: slices.ContainsFunc(h.fencedBy, func(by *host) bool { return !by.has(frozen) }),
+	}
+}
