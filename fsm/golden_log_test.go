@@ -43,6 +43,11 @@ func goldenLog(t *testing.T) []logEntry {
 	b.mustDo(&storev1.ForgetRenderer{Name: "lb-2"})
 	b.do(&storev1.ForgetRenderer{Name: "lb-2"})
 	b.mustDo(&storev1.ConfirmZone{HasSecondaries: true})
+	b.mustDo(&storev1.PutUserTable{Table: &v1.UserTable{
+		Store: "nfs", Epoch: b.m.State().Cluster().GetEpoch(), Version: 1, Grouping: v1.Grouping_GROUPING_BY_NAME,
+		Hosts: []*v1.UserHost{{Node: "mail-9", Ticket: "t", Owned: []byte{1}, Open: []byte{1}}},
+	}})
+	b.mustDo(&storev1.ConfirmFenced{Id: "mail-9"})
 	return b.log
 }
 

@@ -99,7 +99,7 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	t := d.userTable(r.GetStore())
 	h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket())
 	switch {
-	case h.GetOff():
+	case h.GetOff() && r != nil:
 		after = proto.CloneOf(before)
 		void := record.Users(after)
 		after.UserGroups, void.Ticket, void.Owned, void.Open = 0, "", nil, nil

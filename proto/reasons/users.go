@@ -2,25 +2,26 @@ package reasons
 
 // The users of Dovecot on shared files.
 const (
-	UsersMixed     = "USERS_MIXED"
-	UsersOffline   = "USERS_OFFLINE"
-	UsersMove      = "USERS_MOVE"
-	UsersArrive    = "USERS_ARRIVE"
-	UsersRegroup   = "USERS_REGROUP"
-	UsersStayOn    = "USERS_STAY_ON"
-	UsersStillOpen = "USERS_STILL_OPEN"
-	UsersStranded  = "USERS_STRANDED"
-	UsersOnNode    = "USERS_ON_NODE"
-	UsersNotBegun  = "USERS_NOT_BEGUN"
-	UserHostLost   = "USER_HOST_LOST"
-	UserHostSilent = "USER_HOST_SILENT"
-	UserHostFails  = "USER_HOST_FAILS"
-	OwnersUnknown  = "OWNERS_UNKNOWN"
-	NoNodeForUsers = "NO_NODE_FOR_USERS"
-	NoUserGuard    = "NO_USER_GUARD"
-	NoFence        = "NO_FENCE"
-	FenceFailed    = "FENCE_FAILED"
-	HostNotOff     = "HOST_NOT_OFF"
+	UsersMixed      = "USERS_MIXED"
+	UsersOffline    = "USERS_OFFLINE"
+	UsersMove       = "USERS_MOVE"
+	UsersArrive     = "USERS_ARRIVE"
+	UsersRegroup    = "USERS_REGROUP"
+	UsersStayOn     = "USERS_STAY_ON"
+	UsersStillOpen  = "USERS_STILL_OPEN"
+	UsersStranded   = "USERS_STRANDED"
+	UsersOnNode     = "USERS_ON_NODE"
+	UsersNotBegun   = "USERS_NOT_BEGUN"
+	UserHostLost    = "USER_HOST_LOST"
+	UserHostSilent  = "USER_HOST_SILENT"
+	UserHostFails   = "USER_HOST_FAILS"
+	OwnersUnknown   = "OWNERS_UNKNOWN"
+	NoNodeForUsers  = "NO_NODE_FOR_USERS"
+	NoUserGuard     = "NO_USER_GUARD"
+	SamePeerAddress = "SAME_PEER_ADDRESS"
+	NoFence         = "NO_FENCE"
+	FenceFailed     = "FENCE_FAILED"
+	HostNotOff      = "HOST_NOT_OFF"
 )
 
 const (
@@ -52,7 +53,8 @@ var userTexts = map[string]string{
 		"fix: run `roster agent check` there; it needs a current agent, `preset: dovecot` and a shared `storage`{{end}}",
 	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "`fence`" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
 		`{{else}}its name may belong to another machine by now{{end}}`,
-	FenceFailed: "`fence` has failed",
-	HostNotOff: `{{if eq (or .cause "") "unknown_host"}}{{.node}} is not a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
-		`{{else}}{{.node}} is not off: its {{if eq .cause "heard"}}agent is heard{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,
+	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",
+	FenceFailed:     "`fence` has failed",
+	HostNotOff: `{{.node}} is not {{if eq .cause "unknown_host"}}a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
+		`{{else}}off: its {{if eq .cause "heard"}}agent is heard{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,
 }

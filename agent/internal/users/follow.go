@@ -64,7 +64,9 @@ func routes(t *v1.UserTable, own *v1.UserHost) usergroup.Routes {
 	for _, h := range t.GetHosts() {
 		there := usergroup.From(h.GetRouted()).Without(usergroup.Local(own))
 		for group := range there.Groups() {
-			r.To[group] = h.GetAddress()
+			if h.GetAddress() != own.GetAddress() { // a machine that this one has replaced
+				r.To[group] = h.GetAddress()
+			}
 		}
 		r.Wait = r.Wait.Without(there)
 	}

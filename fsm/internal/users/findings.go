@@ -136,13 +136,13 @@ func (t *table) recovery() *v1.Reason {
 func (t *table) faults() (all []*v1.Reason) {
 	for _, h := range t.hosts {
 		guard := h.report.GetGuard()
-		fault := record.GuardFault(h.node, max(t.GetGrouping(), t.wanted()))
+		fault := t.fault(h, max(t.GetGrouping(), t.wanted()))
 		if !guard.GetProven() && slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool { return record.Serving(h.node, a.GetService()) }) {
-			fault = cmp.Or(fault, guard.GetUnknown())
+			fault = cmp.Or(fault, noGuard(h, reasons.Quote(guard.GetUnknown())))
 		}
 		switch {
-		case !h.GetSilent() && fault != "":
-			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", h.GetNode()), reasons.Quote(fault)))
+		case !h.GetSilent() && fault != nil:
+			all = append(all, fault)
 		case h.GetSilent() && !record.Live(h.node) && !t.works(h).Empty():
 			all = append(all, reasons.New(reasons.UserHostSilent, "nodes", h.GetNode()))
 		}

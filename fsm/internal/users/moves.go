@@ -7,8 +7,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/fsm/eligible"
-	"roster/fsm/internal/traffic"
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -138,60 +136,4 @@ func (t *table) receivers(pools []*v1.Pool) (to []*host, well bool) {
 		return ready, true
 	}
 	return able, false
-}
-
-// able reports whether a host can take groups now.
-func (t *table) able(h *host) bool {
-	return !h.GetSilent() && h.report.GetGuard().GetProven() && record.GuardFault(h.node, t.GetGrouping()) == "" && !record.Observes(h.node) &&
-		slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-			state := record.Report(h.node, a.GetService()).GetState()
-			return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING
-		})
-}
-
-// holds returns why the groups of a host must stay as they are, or nil.
-func (t *table) holds(h *host) *v1.Reason {
-	if h.GetSilent() {
-		return reasons.New(reasons.UserHostSilent, "nodes", h.GetNode())
-	}
-	if code := eligible.AgentBlocks(h.node); code != eligible.Yes {
-		return eligible.NodeReason(code, h.node)
-	}
-	return t.restraint(h.node)
-}
-
-// givesUp reports whether a host is so sick that all its groups move at once. That is when the
-// rule for clients ends its sessions.
-func (t *table) givesUp(h *host, leaves bool) bool {
-	if !h.fails() {
-		return false
-	}
-	rule, downAfter := traffic.New(t.c.Cluster), t.c.Topology.GetPolicy().GetDownAfter().AsDuration()
-	return leaves || slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-		return !record.Serving(h.node, a.GetService()) && !rule.GetsClients(h.node, a.GetService()) && t.c.Now.Sub(a.GetUnreadyTime().AsTime()) >= downAfter
-	})
-}
-
-// assignments returns those of the host's Dovecot.
-func (h *host) assignments() []*v1.Assignment {
-	return slice.Filter(h.node.GetAssignments(), func(a *v1.Assignment) bool { return record.HasUsers(h.node, a.GetService()) })
-}
-
-// fails reports whether a service of the host's Dovecot has stopped working.
-func (h *host) fails() bool {
-	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-		r := record.Report(h.node, a.GetService())
-		awaited := r.GetChangeTime().AsTime().Equal(h.node.GetReturnTime().AsTime()) // its agent has just returned
-		return record.FailsOrDrainsSick(r) || record.WasReady(h.node, a.GetService()) && !record.Serves(r) && !awaited
-	})
-}
-
-// inPool reports whether a host should have groups. If only some pools of the store have `users`, the
-// nodes of the others just pass sessions on.
-func (h *host) inPool(pools []*v1.Pool) bool {
-	keeps := func(p *v1.Pool) bool { return usergroup.On(p.GetUsers()) }
-	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-		p := slice.Find(pools, (*v1.Pool).GetName, a.GetPool())
-		return a.GetWanted() == v1.Wanted_WANTED_SERVING && (p == nil || keeps(p) || !slices.ContainsFunc(pools, keeps))
-	})
 }

@@ -41,14 +41,14 @@ func (c Cluster) Preview(top *v1.Topology, after []*v1.Node) (notices, against [
 // obstacles returns why a grouping cannot begin now.
 func (t *table) obstacles(by v1.Grouping) (all []*v1.Reason) {
 	for _, h := range t.hosts {
-		switch fault := record.GuardFault(h.node, by); {
+		switch fault := t.fault(h, by); {
 		case h.open.Empty():
 		case h.GetSilent():
 			all = append(all, reasons.New(reasons.UserHostSilent, "nodes", h.GetNode()))
 		case record.Observes(h.node):
 			all = append(all, reasons.New(reasons.NodeObserves, "nodes", h.GetNode()))
-		case fault != "":
-			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", h.GetNode()), reasons.Quote(fault)))
+		case fault != nil:
+			all = append(all, fault)
 		}
 	}
 	for _, n := range t.c.Nodes {

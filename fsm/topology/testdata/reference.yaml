@@ -19,6 +19,7 @@ pools:
     spread: [region, zone]        # nodes are spread over these, outer first
     priority: 10                  # filled first in a shortage; default 0
     stand_in: false                   # its nodes are not borrowed; default true
+    users: by-name                    # one node for each user of Dovecot
     shared: false
   - name: files
     services: [webdav]

@@ -1,0 +1,259 @@
+package users
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+const byName, byDomain, off = v1.Grouping_GROUPING_BY_NAME, v1.Grouping_GROUPING_BY_DOMAIN, v1.Grouping_GROUPING_OFF
+
+// site has four nodes, whose agents apply each table at once while they are up.
+type site struct {
+	Cluster
+	quorum *v1.Reason
+	// answers is what the agents find when they test a silent host.
+	answers bool
+}
+
+func poolWith(by v1.Grouping) *v1.Topology {
+	return &v1.Topology{Pools: []*v1.Pool{{Name: "mailbox", Services: []string{"imap"}, Users: by}}}
+}
+
+func newSite(by v1.Grouping) *site {
+	s := &site{Cluster: Cluster{Epoch: 1, Revision: 1, Now: time.Unix(1e9, 0)}}
+	s.Topology = poolWith(by)
+	for i := range 4 {
+		id := fmt.Sprint("n", i)
+		s.Nodes = append(s.Nodes, &v1.Node{
+			Id: id, Instance: id, State: v1.NodeState_NODE_STATE_UP, Capacity: 100,
+			Claims:      &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap", Daemon: "dovecot", Storage: "nfs"}}},
+			Assignments: []*v1.Assignment{{Service: "imap", Pool: "mailbox", Wanted: v1.Wanted_WANTED_SERVING}},
+			Reports:     []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}},
+			Daemons: []*v1.DaemonReport{{
+				Name: "dovecot", Software: "dovecot", Users: &v1.UserReport{Store: "nfs", Ticket: id, Address: id, CanFence: true, Guard: &v1.UserGuard{Proven: true}},
+			}},
+		})
+	}
+	s.settle()
+	return s
+}
+
+func (s *site) report(i int) *v1.UserReport { return record.Users(s.Nodes[i]) }
+
+func (s *site) step() bool {
+	t := s.Next(Fencing{Age: time.Minute, NeededForQuorum: func(*v1.Node) *v1.Reason { return s.quorum }})
+	if t == nil {
+		return false
+	}
+	s.Tables = []*v1.UserTable{t}
+	for _, r := range slice.Map(slice.Filter(s.Nodes, heard), record.Users) {
+		r.Epoch, r.Version, r.Answers = t.GetEpoch(), t.GetVersion(), map[string]bool{}
+		for _, h := range t.GetHosts() {
+			if h.GetSilent() {
+				r.Answers[h.GetTicket()] = s.answers
+			} else if h.GetTicket() == r.GetTicket() && !t.GetRecovering() {
+				r.Grouping, r.Owned, r.Open, r.Peers = t.GetGrouping(), h.GetOwned(), h.GetOwned(), slice.Map(t.GetHosts(), usergroup.Peer)
+			}
+		}
+	}
+	return true
+}
+
+func (s *site) settle() {
+	for s.step() {
+		s.Now = s.Now.Add(returnEvery)
+	}
+}
+
+func (s *site) lose(nodes ...int) {
+	for _, i := range nodes {
+		s.Nodes[i].State = v1.NodeState_NODE_STATE_DOWN
+	}
+	s.settle()
+}
+
+func (s *site) wantShares(t *testing.T, want ...int) {
+	t.Helper()
+	if got := slice.Map(s.Tables[0].GetHosts(), func(h *v1.UserHost) int { return usergroup.From(h.GetOwned()).Len() }); !slices.Equal(got, want) {
+		t.Fatalf("the hosts own %v groups, want %v", got, want)
+	}
+}
+
+func wantReasons(t *testing.T, got []*v1.Reason, want ...string) {
+	t.Helper()
+	if !slices.EqualFunc(reasons.Keys(got), want, strings.HasPrefix) {
+		t.Errorf("got %q, want %q", reasons.Keys(got), want)
+	}
+}
+
+func TestADrainMovesSmallBatches(t *testing.T) {
+	s := newSite(byName)
+	s.Nodes[0].Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING
+	wantReasons(t, s.Findings().Moves, "USERS_MOVE percent=25")
+	for s.step() {
+		if without := usergroup.Count - s.table("nfs").union(owned).Len(); without > drainBatch || s.Findings().Offline > 0 {
+			t.Fatalf("%d groups have no owner, and %d are offline", without, s.Findings().Offline)
+		}
+	}
+	s.wantShares(t, 0, 86, 85, 85)
+}
+
+func TestWhatForbidsAFence(t *testing.T) {
+	for want, change := range map[string]func(*site){
+		reasons.SafeModeHolds: func(s *site) { s.SafeMode = &v1.SafeMode{} },
+		reasons.Frozen: func(s *site) {
+			s.Freezes = []*v1.Freeze{{Scope: "pool:mailbox", ExpireTime: timestamppb.New(s.Now.Add(time.Hour))}}
+		},
+		reasons.NodeFrozenByHost:    func(s *site) { s.Nodes[0].HostFreeze = "work" },
+		reasons.StopBreaksQuorum:    func(s *site) { s.quorum = reasons.New(reasons.StopBreaksQuorum) },
+		"NO_FENCE cause=policy":     func(s *site) { s.Topology.Policy = &v1.Policy{Repair: v1.Automation_AUTOMATION_APPROVE} },
+		"NO_FENCE cause=no_command": func(s *site) { s.report(1).CanFence, s.report(2).CanFence, s.report(3).CanFence = false, false, false },
+	} {
+		s := newSite(byName)
+		change(s)
+		if s.lose(0); s.Tables[0].GetFence() != nil {
+			t.Errorf("it is fenced despite %s", want)
+		}
+		wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=25 store=nfs (USER_HOST_LOST node=n0 ("+want)
+		s.Tables, _ = s.Fenced("n0")
+		s.settle()
+		s.wantShares(t, 0, 86, 85, 85)
+	}
+}
+
+func TestAHostThatAnswersKeepsItsGroups(t *testing.T) {
+	s := newSite(byName)
+	s.answers = true
+	if s.lose(0); s.Tables[0].GetFence() != nil || s.Findings().Offline > 0 {
+		t.Errorf("fence %v, findings %v", s.Tables[0].GetFence(), s.Findings())
+	}
+	for node, cause := range map[string]string{"n0": "answers", "n1": "heard", "n9": "unknown_host"} {
+		_, why := s.Fenced(node)
+		wantReasons(t, []*v1.Reason{why}, "HOST_NOT_OFF cause="+cause)
+	}
+}
+
+func TestFencesTakeTurns(t *testing.T) {
+	s := newSite(byName)
+	s.lose(0, 1)
+	for _, turn := range []struct {
+		node, result string
+		by           int
+	}{{"n0", "no answer", 2}, {"n1", "", 2}, {"n0", "", 3}} {
+		f := s.Tables[0].GetFence()
+		if f.GetNode() != turn.node || f.GetBy() != s.Nodes[turn.by].GetId() {
+			t.Fatalf("the fence is %v, want %v", f, turn)
+		}
+		s.report(turn.by).FenceId, s.report(turn.by).FenceError = f.GetId(), turn.result
+		s.settle()
+	}
+	s.wantShares(t, 0, 0, 128, 128)
+}
+
+func TestOnlyTheSameMachineGetsItsGroupsBack(t *testing.T) {
+	for name, change := range map[string]func(*site){
+		"boot":        func(*site) {},
+		"new host":    func(s *site) { s.Nodes[0].Instance = "new" },
+		"copied disk": func(s *site) { s.report(0).Address = "new" },
+	} {
+		s := newSite(byName)
+		r := s.report(0)
+		r.Ticket, r.Epoch, r.Version, r.Owned = "new", 0, 0, nil
+		change(s)
+		if s.settle(); (len(r.GetOwned()) > 0) != (name == "boot") || s.Tables[0].GetFence() != nil {
+			t.Errorf("%s: it owns %x, and the fence is %v", name, r.GetOwned(), s.Tables[0].GetFence())
+		}
+	}
+}
+
+// Without a new epoch, the members have been copied back from older disks.
+func TestAnOlderTableLearnsTheOwners(t *testing.T) {
+	for _, epoch := range []uint64{1, 2} {
+		s := newSite(byName)
+		old := s.Tables
+		s.Nodes[0].Assignments = nil
+		s.settle()
+		s.Tables, s.Epoch = old, epoch
+		for s.step() {
+			if len(s.report(0).GetOwned()) > 0 {
+				t.Fatalf("epoch %d: the old owner got its groups", epoch)
+			}
+		}
+		s.wantShares(t, 0, 86, 85, 85)
+	}
+}
+
+func TestARecoveryWaitsForAHostThatOnlyAgentsKnow(t *testing.T) {
+	s := newSite(byName)
+	s.Tables, s.Epoch, s.Nodes, s.Topology = nil, 2, s.Nodes[:3], poolWith(off)
+	s.settle()
+	wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=25 store=nfs (OWNERS_UNKNOWN nodes=n3")
+	s.Tables, _ = s.Fenced("n3")
+	s.settle()
+	s.wantShares(t, 86, 85, 85)
+	wantReasons(t, s.Findings().Notes, reasons.UsersStayOn)
+}
+
+func TestWhatKeepsUsersFromBeginning(t *testing.T) {
+	const unguarded = "NO_USER_GUARD nodes=n1"
+	for _, c := range []struct {
+		by     v1.Grouping
+		change func(*site)
+		want   []string
+	}{
+		{byName, func(*site) {}, nil},
+		{byName, func(s *site) { s.report(1).Guard.Fault = "a line is missing" }, []string{unguarded}},
+		{byName, func(s *site) { s.report(1).Guard.SharesMailboxes = true }, []string{unguarded}},
+		{byDomain, func(s *site) { s.report(1).Guard.SharesMailboxes = true }, nil},
+		{byName, func(s *site) { s.report(1).Address = "n0"; s.settle() }, []string{unguarded}},
+		{byName, func(s *site) { s.Nodes[1].Daemons = nil; s.Tables[0].Hosts[1].Open = nil }, []string{unguarded}},
+		{byName, func(s *site) { s.Nodes[1].Mode = v1.AgentMode_AGENT_MODE_OBSERVE }, []string{reasons.NodeObserves}},
+		{byName, func(s *site) { s.lose(1) }, []string{reasons.UserHostSilent}},
+	} {
+		s := newSite(0)
+		c.change(s)
+		notices, against := s.Preview(poolWith(c.by), s.Nodes)
+		wantReasons(t, notices, "USERS_REGROUP on=true")
+		wantReasons(t, against, c.want...)
+	}
+}
+
+func TestAPlanSaysWhichShareMoves(t *testing.T) {
+	s := newSite(byName)
+	after := slice.Map(s.Nodes, proto.CloneOf)
+	after[3].Assignments = nil
+	notices, _ := s.Preview(poolWith(0), after)
+	wantReasons(t, notices, "USERS_MOVE percent=25", reasons.UsersStayOn)
+}
+
+func TestALossWithoutAFenceStrandsUsers(t *testing.T) {
+	s := newSite(byName)
+	wantReasons(t, Stranded(s.Topology, s.Nodes, s.Nodes[:2], false))
+	wantReasons(t, Stranded(s.Topology, s.Nodes, s.Nodes[:3], true), "USERS_STRANDED nodes=n0,n1,n2 (SAFE_MODE_HOLDS")
+	s.report(2).CanFence, s.report(3).CanFence = false, false
+	wantReasons(t, Stranded(s.Topology, s.Nodes, s.Nodes[:2], false), "USERS_STRANDED nodes=n0,n1 (NO_FENCE")
+}
+
+// Dovecot 2.3 and 2.4 compute 8b for this name.
+func TestThePlaceOfAUser(t *testing.T) {
+	s := newSite(byName)
+	p := s.Places("ann@example.org")[0]
+	owner := slices.IndexFunc(s.Nodes, func(n *v1.Node) bool { return usergroup.From(record.Users(n).GetOwned()).Has(0x8b) })
+	if p.GetGroup() != "8b" || p.GetNode() != s.Nodes[owner].GetId() || p.GetOffline() != nil {
+		t.Errorf("got %v, want node %d", p, owner)
+	}
+	s.lose(owner)
+	wantReasons(t, []*v1.Reason{s.Places("ann@example.org")[0].GetOffline()}, reasons.UserHostLost)
+}
