@@ -35,7 +35,7 @@ for monitoring:
     1  DEGRADED, floors kept       something failed, but all services have enough nodes
     1  SAFE MODE                   see "roster safe-mode"
     1  FROZEN                      see "roster freeze"
-    2  FLOOR BROKEN                a service has fewer ready nodes than its floor
+    2  FLOOR BROKEN                a service is below its floor, or users are offline
     2  NO QUORUM, nodes keep serving   the members have no leader; services continue to run
     3  UNKNOWN                     no member answered
 
