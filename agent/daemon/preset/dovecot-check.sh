@@ -9,9 +9,10 @@ pass() {
   test -z "$d" || echo "roster-watch $d"
   exit 0
 }
-answer=$(doveadm ${config:+-c "$config"} user roster-check 2>&1)
 # A static userdb may know every name. With `users`, only the owner of its group accepts it.
-case $?:$answer in 0:*|67:*|*roster-user-is-on-another-node*) ;; *) fail "it cannot look up users; if logins work, write another check";; esac
+elsewhere() { doveadm ${config:+-c "$config"} user -u roster-check 2>&1 | grep -q roster-user-is-on-another-node; }
+doveadm ${config:+-c "$config"} user roster-check >/dev/null 2>&1
+case $? in 0|67) ;; *) elsewhere || fail "it cannot look up users; if logins work, write another check";; esac
 test "$(id -u)" = 0 || pass
 find_path() { doveconf ${config:+-c "$config"} -n 2>/dev/null | sed -nE "s#$1(/[^%: ]*).*#\2#p" | head -n 1; }
 d=$(find_path '^(mail_location = [a-z]+:|mail_path = )')
