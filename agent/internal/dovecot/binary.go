@@ -21,7 +21,7 @@ import (
 var errFormat = errors.New("the settings of this version of Dovecot have an unknown format")
 
 // blocks are the groups of settings that the guard needs.
-var blocks = strings.Fields("auth auth_passdb auth_userdb auth_userdb_post auth_static passwd_file login lmtp doveadm mail_namespace master inet_listener")
+var blocks = strings.Fields("auth auth_passdb auth_userdb auth_userdb_post auth_static passwd_file login lmtp doveadm mail_namespace master ssl_server inet_listener")
 
 func (s *Server) readBinary(ctx context.Context, in instance, own netip.Addr) (map[string]settings, error) {
 	var dump string
@@ -48,7 +48,7 @@ func (s *Server) readBinary(ctx context.Context, in instance, own netip.Addr) (m
 }
 
 func receiveDump(socket string) (string, error) {
-	conn, err := send(socket, "VERSION\tconfig\t3\t0\nREQ\n")
+	conn, err := send(socket, "VERSION\tconfig\t3\t0\nREQ\n", askWithin)
 	if err != nil {
 		return "", err
 	}
@@ -150,8 +150,10 @@ func (d *decoder) values(keys []string) settings {
 			if value[0] == '$' {
 				values[key] = strings.TrimPrefix(values[key], "+")
 			}
+		case strings.HasPrefix(value, "\x01"): // a compiled form comes first
+			values[key] = value[strings.LastIndexByte(value, '\n')+1:]
 		default:
-			values[key] = value[strings.LastIndexByte(value, '\n')+1:] // a compiled form may come first
+			values[key], _, _ = strings.Cut(value, "\n") // the content of a file follows its path
 		}
 	}
 	return values
@@ -165,7 +167,7 @@ func place(filter, view string, own netip.Addr) (path string, applies bool) {
 		switch not, field, value := term[1] != "", term[2], term[3]; {
 		case field == "protocol" && (value == view) == not, strings.HasSuffix(field, "_ip") && !contains(value, own), field == "local_name":
 			return "", false
-		case field == "settings_filter_name" && value != "service/auth" && !strings.HasPrefix(value, "@"):
+		case field == "settings_filter_name" && value != "service/auth" && value != "ssl_server" && !strings.HasPrefix(value, "@"):
 			path = value + "/" + path
 		}
 	}

@@ -61,6 +61,7 @@ func (s *Server) Route(ctx context.Context, routes usergroup.Routes) error {
 // auth_verbose, Dovecot logs a missing line as an unknown user, and fail2ban counts that.
 func (s *Server) routesText(routes usergroup.Routes, owned string) string {
 	var text strings.Builder
+	text.WriteString("end:::::::nopassword=y fail=y\n")
 	for group := range usergroup.Count {
 		used := key(routes.By, group)
 		isOwned := strings.Contains(owned, used)

@@ -1,9 +1,11 @@
 package dovecot
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net"
+	"net/smtp"
 	"os"
 	"regexp"
 	"strings"
@@ -62,7 +64,7 @@ func passesOn(t *testing.T, first, owner *node) {
 	if strings.Contains(owner.log(), "unknown user") {
 		t.Error("a valid user was logged as unknown")
 	}
-	if first.login("imap", ann, "wrong").ok() || owner.login("imap", ann, "wrong").ok() {
+	if first.login("imap", ann, "wrong").ok() {
 		t.Error("a wrong password was accepted")
 	}
 	if homes, _ := os.ReadDir(first.dir + "/mail"); len(homes) > 0 {
@@ -146,6 +148,44 @@ func TestGroupingsSwitchWithoutAReloadAndAgreeWithRoster(t *testing.T) {
 	must(t, first.Route(t.Context(), routes))
 	for _, user := range users {
 		first.mustLogin("imap", user)
+	}
+}
+
+func TestAliasesMasterUsersAndCachesFollowTheGroups(t *testing.T) {
+	t.Parallel()
+	config := "auth_cache_size = 1M\nauth_master_user_separator = *\n" +
+		db("passdb", "masters", "FILE/masters;master = yes;result_success = continue") + db("passdb", "aliases", "FILE/aliases"+goOn) +
+		db("passdb", "own", "FILE/users;skip = authenticated"+goOn) + userdb() + include
+	first, owner := newNode(t, config), newNode(t, config)
+	for _, n := range []*node{first, owner} {
+		n.put("masters", "admin:{PLAIN}pw\n")
+		n.put("aliases", "annie:{PLAIN}pw::::::user="+ann+"\n"+ann+":{PLAIN}pw\n")
+		n.start().own(anns).routeTo(n, none).mustLogin("imap", ann)
+	}
+	if opens(first.own(none)) {
+		t.Error("the cache kept a group")
+	}
+	first.routeTo(owner, none)
+	for _, user := range []string{ann, "annie", ann + "*admin"} {
+		first.mustLogin("imap", user)
+	}
+}
+
+func TestOnlyTheRightPasswordIsAccepted(t *testing.T) {
+	t.Parallel()
+	n := owner(t, "auth_mechanisms = plain cram-md5\nservice anvil {\nunix_listener anvil-auth-penalty {\nmode = 0\n}\n}\n")
+	for range 2 {
+		for _, password := range []string{"pw", "", "wrong"} {
+			c := n.dial("pop3").say("").say("AUTH CRAM-MD5")
+			challenge, _ := base64.StdEncoding.DecodeString(strings.TrimPrefix(c.answer, "+ "))
+			response, _ := smtp.CRAMMD5Auth(ann, password).Next(challenge, true)
+			for _, c := range []*client{c.say(base64.StdEncoding.EncodeToString(response)), n.login("imap", ann, password)} {
+				if c.ok() != (password == "pw") {
+					t.Errorf("password %q: %q", password, c.answer)
+				}
+			}
+		}
+		n.routeTo(n, none)
 	}
 }
 

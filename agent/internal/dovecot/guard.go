@@ -10,11 +10,21 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
+)
+
+const (
+	// rereadAfter is the time between two readings of a proven config. A reload that fails halfway,
+	// or a new config process, changes it within a generation. That can only add a fault.
+	rereadAfter = 10 * time.Second
+	// lookupWithin exceeds the delay of 2.4.1 after a failure of a passdb. Its auth process
+	// crashes if the client leaves during that delay.
+	lookupWithin = 5 * time.Second
 )
 
 var (
@@ -88,43 +98,53 @@ func (s *Server) current(ctx context.Context, own netip.AddrPort) (finding, erro
 	} else if os.Geteuid() != 0 && stamp(in.base+"/master.pid") != "" {
 		return finding{}, errHidden
 	}
-	return s.guard.finding.get(in.generation, retry, func() (f finding, err error) {
-		f.settings, err = s.readSettings(ctx, in, own.Addr())
-		s.listsDeliveries.Store(in.series != series23 || f.settings["lmtp"].on("lmtp_user_concurrency_limit"))
-		if err != nil {
-			return f, err
-		}
-		for _, set := range f.settings {
-			f.shares = f.shares || set.namespace("shared") != ""
-		}
-		f.fault = s.judge(in.series, f.settings, own)
+	m := &s.guard.finding
+	f, err := m.get(in.generation, retry, func() (finding, error) {
+		f, err := s.examine(ctx, in, own)
 		if !in.running() {
 			f.unknown = errStopped
-		} else if f.fault == nil {
-			f.fault = s.judgeLookups(ctx, in)
+		} else if err == nil && f.fault == nil {
+			f.fault = s.judgeLookup(ctx, in)
 		}
-		return f, nil
+		return f, err
 	})
+	if err == nil && f.fault == nil && in.running() && time.Since(m.at) > rereadAfter {
+		m.at = time.Now()
+		if again, err := s.examine(ctx, in, own); err == nil {
+			m.value, f = again, again
+		}
+	}
+	if errors.Is(f.fault, errNotIncluded) {
+		f.fault = cmp.Or(in.unwritten, f.fault)
+	}
+	return f, err
 }
 
-// judgeLookups asks the auth process for a user who has a session, or else for an invented one.
+// examine reads and judges the settings.
+func (s *Server) examine(ctx context.Context, in instance, own netip.AddrPort) (f finding, err error) {
+	if f.settings, err = s.readSettings(ctx, in, own.Addr()); err != nil {
+		return f, err
+	}
+	s.listsDeliveries.Store(in.series != series23 || f.settings["lmtp"].on("lmtp_user_concurrency_limit"))
+	for _, set := range f.settings {
+		f.shares = f.shares || set.namespace("shared") != ""
+	}
+	f.fault = s.judge(in.series, f.settings, own)
+	return f, nil
+}
+
+// judgeLookup asks the auth process for a user who has a session, or else for an invented one.
 // Only a clear answer is a fault.
-func (s *Server) judgeLookups(ctx context.Context, in instance) error {
+func (s *Server) judgeLookup(ctx context.Context, in instance) error {
 	user := "roster-check"
 	sessions, _ := s.who(ctx, in)
 	for _, users := range sessions {
 		user = users[0]
 	}
-	lookup := func(verb string) string {
-		request := fmt.Sprintf("VERSION\t1\t0\n%s\t1\t%s\tservice=lmtp\tprotocol=lmtp\n", verb, user)
-		lines, _ := ask(in.base+"/auth-userdb", request, func(line string) bool { return !strings.HasPrefix(line, "SPID") })
-		return strings.Join(lines, "\n")
-	}
-	if answer := lookup("USER"); strings.Contains(answer, "\nUSER\t") && !strings.Contains(answer, "\tuser_group=") {
+	request := "VERSION\t1\t0\nUSER\t1\t" + user + "\tservice=doveadm\tprotocol=doveadm\n"
+	lines, _ := ask(in.base+"/auth-userdb", request, lookupWithin, func(line string) bool { return !strings.HasPrefix(line, "SPID") })
+	if answer := strings.Join(lines, "\n"); strings.Contains(answer, "\nUSER\t") && !strings.Contains(answer, "\tuser_group=") {
 		return fmt.Errorf("a userdb of Dovecot %w; fix: set `result_success = continue-ok` in each one", errBypass)
-	}
-	if strings.Contains(lookup("PASS"), "support credentials lookups") {
-		return fmt.Errorf("the passdb of Dovecot %w; fix: add one that can, such as passwd-file, sql or ldap", errNoLookups)
 	}
 	return nil
 }

@@ -46,8 +46,10 @@ func (s *Server) databases(series string, own netip.AddrPort) []database {
 		return settings{"driver": "passwd-file", "auth_username_format": key, "passwd_file_path": s.path(file), "use_cache": "no"}
 	}
 	db := func(kind, name string, more settings) database {
-		skip := map[string]string{"passdb": "unauthenticated", "userdb": "notfound"}[kind]
-		all := settings{"driver": "static", "skip": skip, "result_success": "return", "result_failure": "continue", "result_internalfail": "continue"}
+		all := settings{"driver": "static", "skip": "notfound", "result_success": "return-ok", "result_failure": "continue", "result_internalfail": "continue"}
+		if kind == "passdb" { // they only add fields, and never succeed
+			all["skip"], all["result_success"] = "unauthenticated", "return-fail"
+		}
 		maps.Copy(all, more)
 		if series == series23 {
 			all["name"] = name
@@ -63,7 +65,8 @@ func (s *Server) databases(series string, own netip.AddrPort) []database {
 	}
 	if series == series23 {
 		// The last passdb of 2.3 must not return noauthenticate. This one leaves the result as it is.
-		all = append(all, db("passdb", "roster-end", settings{"args": "nopassword=y fail=y"}))
+		// A static one would not: for CRAM-MD5, it replaces the password.
+		all = append(all, db("passdb", "roster-end", lookup(routesFile, "end")))
 	}
 	return all
 }
@@ -87,7 +90,7 @@ func (s *Server) writeInclude(series string) error {
 		return nil
 	}
 	if err := renameio.WriteFile(s.cfg.Include, []byte(text.String()), 0o644, renameio.IgnoreUmask()); err != nil {
-		return fmt.Errorf("write Roster's part of Dovecot's config: %w", err)
+		return fmt.Errorf("write Roster's part of Dovecot's config: %w; fix: let the agent write to its data folder", err)
 	}
 	return nil
 }

@@ -37,6 +37,8 @@ type instance struct {
 	master procfs.ID
 	// generation changes at each start and reload. While Dovecot is stopped, it changes with the files.
 	generation string
+	// unwritten says why the include could not be written.
+	unwritten error
 }
 
 type finder struct {
@@ -90,9 +92,7 @@ func (s *Server) find(ctx context.Context) (instance, error) {
 	if f.last.running() {
 		f.last.generation = fmt.Sprint(f.last.master, stamp(f.last.base+"/config")) // a reload makes new sockets
 	}
-	if stamp(s.cfg.Include) == "" && !f.last.running() {
-		return f.last, unwritten
-	}
+	f.last.unwritten = unwritten
 	return f.last, nil
 }
 

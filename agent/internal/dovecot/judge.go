@@ -108,8 +108,8 @@ func judgeListener(set settings, view string, own netip.AddrPort) error {
 		if p.name != view {
 			continue
 		}
-		if set["ssl"] == "no" {
-			return fmt.Errorf("%w, which Dovecot has off for %s; fix: set `ssl = yes` and a certificate", errNoTLS, view)
+		if set["ssl"] == "no" || set["ssl_cert"]+set["ssl_server_cert_file"] == "" {
+			return fmt.Errorf("%w, which Dovecot lacks for %s; fix: set `ssl = yes` and a certificate", errNoTLS, view)
 		}
 		at := "service/" + p.service + "/inet_listener/roster-" + p.service + "/"
 		host := strings.TrimSpace(set[at+"address"] + set[at+"listen"])
@@ -135,10 +135,19 @@ func judgeOthers(set settings, view, series string) error {
 		return fmt.Errorf("the namespace %.60s of Dovecot %w; fix: remove it", public, errPublic)
 	case view == "imap" && series == series23 && set.on("imap_hibernate_timeout"):
 		return fmt.Errorf("%w; fix: set `imap_hibernate_timeout = 0`", errHibernation)
+	case view == "lmtp" && !slices.ContainsFunc(set.databases("passdb"), database.looksUp):
+		return fmt.Errorf("the passdb of Dovecot %w; fix: add one that can, such as passwd-file, sql or ldap", errNoLookups)
 	case view == "doveadm" && set["doveadm_password"] == "":
 		return fmt.Errorf("%w; fix: set the same doveadm_password on all nodes", errNoPassword)
 	}
 	return nil
+}
+
+// looksUp reports whether a passdb of the operator may find a user without a password.
+func (db database) looksUp() bool {
+	set := db.Settings
+	return set["skip"] != "unauthenticated" && !set.on("master") && !set.on("deny") &&
+		!slices.Contains([]string{"pam", "bsdauth", "imap", "oauth2"}, cmp.Or(set["driver"], db.Name))
 }
 
 // judgePeers checks that Dovecot takes the address of a client from each node.

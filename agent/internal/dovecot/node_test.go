@@ -230,7 +230,7 @@ func (n *node) reload() {
 		if stamp(n.dir+"/run/config") == was {
 			return false
 		}
-		_, err := ask(n.dir+"/run/auth-userdb", "VERSION\t1\t0\n", func(string) bool { return true })
+		_, err := ask(n.dir+"/run/auth-userdb", "VERSION\t1\t0\n", askWithin, func(string) bool { return true })
 		return err == nil
 	})
 }
@@ -310,14 +310,18 @@ func (c *client) say(line string) *client {
 
 func (c *client) ok() bool { return regexp.MustCompile(`^(a OK|\+OK|OK|2\d\d)`).MatchString(c.answer) }
 
-// login logs in. For LMTP, it names the recipient.
-func (n *node) login(protocol, user, password string) *client {
+func (n *node) dial(protocol string) *client {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(clientIP)}}
 	conn, err := dialer.Dial("tcp", net.JoinHostPort(n.ip, strconv.Itoa(ports[protocol])))
 	must(n.t, err)
 	n.t.Cleanup(func() { _ = conn.Close() })
 	must(n.t, conn.SetDeadline(time.Now().Add(time.Minute)))
-	c := &client{Conn: conn, lines: bufio.NewReader(conn)}
+	return &client{Conn: conn, lines: bufio.NewReader(conn)}
+}
+
+// login logs in. For LMTP, it names the recipient.
+func (n *node) login(protocol, user, password string) *client {
+	c := n.dial(protocol)
 	plain := base64.StdEncoding.EncodeToString([]byte("\x00" + user + "\x00" + password))
 	for _, line := range map[string][]string{
 		"imap":       {"a AUTHENTICATE PLAIN " + plain},

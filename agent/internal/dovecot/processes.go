@@ -63,8 +63,8 @@ func (in instance) processes() (found []process, anvilStart uint64) {
 		if ours && name == "anvil" {
 			anvilStart = id.Start
 		}
-		if p.kind != 0 && !ours && parent.Name() != "dovecot" {
-			p, ours = in.attribute(p, logs)
+		if p.kind != 0 && !ours {
+			p, ours = in.attribute(p, parent, logs)
 		}
 		if p.kind != 0 && ours {
 			found = append(found, p)
@@ -73,8 +73,11 @@ func (in instance) processes() (found []process, anvilStart uint64) {
 	return found, anvilStart
 }
 
-// attribute reports whether a process without a master may belong to this Dovecot.
-func (in instance) attribute(p process, logs map[string]bool) (process, bool) {
+// attribute reports whether a process that is no child of the master may belong to this Dovecot.
+func (in instance) attribute(p process, parent procfs.ID, logs map[string]bool) (process, bool) {
+	if parent.Name() == "dovecot" { // its pid file may be missing
+		return p, runsIn(parent, in.base)
+	}
 	stderr, _ := os.Readlink(proc(p.ID, "fd/2"))
 	if ours, known := logs[stderr]; known && strings.HasPrefix(stderr, "pipe:") {
 		p.orphan = true

@@ -30,7 +30,9 @@ type release struct {
 	// cut is when Dovecot last lost groups, in clock ticks since boot. It is 0 if that is unknown.
 	cut     uint64
 	tracked map[procfs.ID]*tracked
-	flush   flush
+	// looked is when tracked was last updated.
+	looked time.Time
+	flush  flush
 }
 
 // tracked is what earlier calls found out about a process.
@@ -48,8 +50,11 @@ func (r *release) cutNow() {
 	r.cut = procfs.Now()
 	for _, t := range r.tracked {
 		t.cleared = false
-		if len(t.users) > 0 && t.terminated.IsZero() {
+		if t.terminated.IsZero() {
 			t.users = nil // the process may serve another user by now
+		}
+		if time.Since(r.looked) > r.goodbyeWithin {
+			t.wanted = time.Time{} // that was for an earlier move
 		}
 	}
 }
@@ -94,18 +99,14 @@ func (s *Server) track(ctx context.Context, in instance) {
 		users, _ = s.who(ctx, in) // without the list, the users are unknown
 	}
 	was, services := r.tracked, sync.OnceValue(serviceSockets)
-	r.tracked = make(map[procfs.ID]*tracked)
+	r.tracked, r.looked = make(map[procfs.ID]*tracked), time.Now()
 	for _, p := range found {
 		t := cmp.Or(was[p.ID], &tracked{})
 		t.process, r.tracked[p.ID] = p, t
-		if p.orphan || p.kind == tool {
-			t.cleared = t.cleared || p.Start > r.cut
-			continue
-		}
+		t.cleared = t.cleared || p.Start > r.cut
 		// A new anvil does not know older processes.
 		listed := users != nil && p.Start >= anvilStart && (p.kind != delivery || s.listsDeliveries.Load())
 		t.update(users[p.PID], listed, services)
-		t.cleared = t.cleared || p.Start > r.cut
 	}
 	for id, t := range was {
 		if r.tracked[id] == nil && id.Alive() { // a process that exits shows neither its files nor its arguments
@@ -114,10 +115,10 @@ func (s *Server) track(ctx context.Context, in instance) {
 	}
 }
 
-// update takes the users that Dovecot lists for a child of the master. listed says whether Dovecot
+// update takes the users that Dovecot lists for a process. listed says whether Dovecot
 // would list a delivery or a hibernated session of this process.
 func (t *tracked) update(users []string, listed bool, services func() map[string]bool) {
-	if !t.terminated.IsZero() {
+	if !t.terminated.IsZero() || t.orphan || t.kind == tool {
 		return // it counts until it is gone
 	}
 	if len(users) > 0 {
@@ -179,6 +180,6 @@ func (p process) signal(sig unix.Signal) error {
 func kick(in instance, users []string) {
 	if left := len(users); left > 0 {
 		request := "VERSION\tanvil-client\t2\t0\n\nKICK-USER\t" + strings.Join(users, "\nKICK-USER\t") + "\n"
-		_, _ = ask(in.base+"/anvil", request, func(string) bool { left--; return left == 0 })
+		_, _ = ask(in.base+"/anvil", request, askWithin, func(string) bool { left--; return left == 0 })
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -26,15 +27,15 @@ func (s *Server) readSettings(ctx context.Context, in instance, own netip.Addr) 
 	}
 	all := make(map[string]settings)
 	for _, view := range views {
-		filter := []string{"service=" + view, "lip=" + own.String(), "rip=" + own.String()}
 		var lines []string
 		var err error
 		if in.running() {
 			// Never ask for module=master: Dovecot would read its files again.
-			lines, err = ask(in.base+"/config", "VERSION\tconfig\t2\t0\nREQ\t"+strings.Join(filter, "\t")+"\n", func(line string) bool { return line == "" })
+			request := fmt.Sprintf("VERSION\tconfig\t2\t0\nREQ\tservice=%s\tlip=%s\trip=%[2]s\n", view, own)
+			lines, err = ask(in.base+"/config", request, askWithin, func(line string) bool { return line == "" })
 		} else {
 			var text string
-			text, err = s.output(ctx, s.doveconf("-nSP", "-f", filter[0], "-f", filter[1], "-f", filter[2]))
+			text, err = s.output(ctx, s.doveconf("-nSP", "-f", "service="+view, "-f", "local="+own.String(), "-f", "remote="+own.String()))
 			lines = strings.Split(text, "\n")
 		}
 		if err != nil {
@@ -57,18 +58,18 @@ func (s *Server) output(ctx context.Context, argv []string) (string, error) {
 }
 
 // send connects to a socket of Dovecot, and sends a request.
-func send(socket, request string) (*net.UnixConn, error) {
+func send(socket, request string, within time.Duration) (*net.UnixConn, error) {
 	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: socket})
 	if err == nil {
-		_ = conn.SetDeadline(time.Now().Add(askWithin))
+		_ = conn.SetDeadline(time.Now().Add(within))
 		_, _ = io.WriteString(conn, request) // after an error, reading fails too
 	}
 	return conn, err
 }
 
 // ask returns the lines of an answer, from the second to the last one.
-func ask(socket, request string, isLast func(line string) bool) (lines []string, err error) {
-	conn, err := send(socket, request)
+func ask(socket, request string, within time.Duration, isLast func(line string) bool) (lines []string, err error) {
+	conn, err := send(socket, request, within)
 	if err != nil {
 		return nil, err
 	}

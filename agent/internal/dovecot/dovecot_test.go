@@ -1,0 +1,32 @@
+package dovecot
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"roster/integration/require"
+	"roster/integration/systemd"
+)
+
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "8") // the tests mostly wait until Dovecot sees a file
+	os.Exit(m.Run())
+}
+
+// The other tests use the Dovecot of this host. This one repeats them in Debian 13.
+func TestEverythingHoldsWithDovecot24(t *testing.T) {
+	require.Long(t)
+	require.Debian(t)
+	root := systemd.Install(t, "trixie", "dovecot-submissiond,dovecot-imapd,dovecot-pop3d,dovecot-lmtpd,dovecot-managesieved")
+	self, err := os.Executable()
+	must(t, err)
+	const script = `ip link set lo up; mount --bind "$0" "$0"; mount -t proc proc "$0/proc"; mount -t tmpfs shm "$0/dev/shm"
+		cp "$1" "$0/dev/shm/test"; TMPDIR=/tmp chroot "$0" /dev/shm/test -test.v -test.skip "$2"; exit`
+	out, err := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "--pid", "--kill-child", "sh", "-ec", script, root, self, t.Name()).CombinedOutput()
+	if t.Logf("%s", out); err != nil || strings.Contains(string(out), "\n--- SKIP") {
+		t.Errorf("a test failed or was skipped: %v", err)
+	}
+}
