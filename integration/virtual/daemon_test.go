@@ -12,6 +12,7 @@ import (
 	"roster/agent/probe"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	v1 "roster/proto/roster/v1"
 )
 
 // mailDaemon is the daemon of one service on one host. It records what it really does. Unless a
@@ -63,8 +64,9 @@ type mailDaemon struct {
 	// lacked has the records that were missing at the last query of its agent.
 	lacked map[fault]bool
 
-	// idle is true while it runs only for its users. grouped is true if it last had the groups on.
-	idle, grouped bool
+	// idle is true while it runs only for its users. grouping is the last one in its files.
+	idle     bool
+	grouping v1.Grouping
 	// files becomes written, at readBy at the latest.
 	files, written userFiles
 	readBy         time.Time

@@ -67,7 +67,7 @@ func (d *mailDaemon) reread(boot int) {
 	d.h.w.locked(func() {
 		if d.h.boots == boot && !d.h.down {
 			if d.files = d.written; d.files.by != 0 {
-				d.grouped = usergroup.On(d.files.by)
+				d.grouping = d.files.by
 			}
 			d.refresh(judge.Fails)
 		}
@@ -130,11 +130,17 @@ func (w *world) dovecotAt(address string) *mailDaemon {
 func (d *mailDaemon) greetsPeers() bool { return d.up && !d.mute && !d.h.has(frozen, hung(d.service)) }
 
 // unfit reports whether a Dovecot must get no clients, because it lacks its guard or its files.
-func (d *mailDaemon) unfit() bool { return d.grouped && (d.h.has(unguarded) || d.files.by == 0) }
+func (d *mailDaemon) unfit() bool {
+	if usergroup.On(d.grouping) {
+		return d.h.has(unguarded) || d.files.by == 0
+	}
+	return d.grouping != d.files.by && !d.h.has(unguarded)
+}
 
 // opens reports whether the files let a user in, and on what terms.
 func (d *mailDaemon) opens(user string) (judge.Opening, bool) {
-	return judge.Opening{Node: d.h.ID, Alone: usergroup.On(d.files.by)}, d.running && d.files.owned.Has(usergroup.Of(d.files.by, user))
+	p := d.processes[user]
+	return judge.Opening{Node: d.h.ID, Alone: usergroup.On(d.files.by) || p != nil && p.Alone}, d.running && d.files.owned.Has(usergroup.Of(d.files.by, user))
 }
 
 // login follows the routes from a host, and opens the mailbox where they end.

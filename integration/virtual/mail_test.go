@@ -94,7 +94,7 @@ func (h *host) wipe(forced bool) {
 			}
 		}
 		d.queue, d.crashed, d.passed, d.told, d.checkFailed = nil, false, false, false, false
-		d.flaps, d.grouped = flapping{}, false
+		d.flaps, d.grouping = flapping{}, 0
 		clear(d.lacked)
 		d.assign(judge.Nothing)
 	}

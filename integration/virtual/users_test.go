@@ -10,6 +10,7 @@ import (
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/slice"
+	"roster/internal/usergroup"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -140,7 +141,7 @@ func (h *host) dovecot() (is judge.Dovecot) {
 	}
 	d := h.daemon("imap")
 	return judge.Dovecot{
-		Grouped: d.grouped, Answers: d.greetsPeers(), Unguarded: d.unfit() && d.accepts() && h.agent != nil && !h.observes,
+		Grouped: usergroup.On(d.grouping), Answers: d.greetsPeers(), Unguarded: d.unfit() && d.accepts() && h.agent != nil && !h.observes,
 		Fenced: slices.ContainsFunc(h.fencedBy, func(by *host) bool { return !by.has(frozen) }),
 	}
 }

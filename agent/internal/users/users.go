@@ -66,7 +66,8 @@ type Keeper struct {
 func New(cfg Config) *Keeper {
 	k := &Keeper{cfg: cfg, changed: make(chan struct{}, 1), state: load(cfg)}
 	k.newest = k.state.Newest
-	k.report = &v1.UserReport{Store: cfg.Store, Ticket: k.state.Ticket, Address: cfg.Address, CanFence: cfg.Fence != nil, Guard: k.state.Guard}
+	k.report = &v1.UserReport{Store: cfg.Store, Ticket: k.state.Ticket, Address: cfg.Address, CanFence: cfg.Fence != nil}
+	k.report.Guard = cmp.Or(k.state.Guard, &v1.UserGuard{Unknown: "its agent has not verified the guard yet"})
 	k.publish(nil)
 	return k
 }
@@ -132,7 +133,14 @@ func (k *Keeper) current() (*v1.UserTable, *v1.UserGuard) {
 	return k.newest, k.report.GetGuard()
 }
 
+// checkGuard begins after the first table. The server then writes its part of the config, and an
+// operator who included that earlier would refuse all users.
 func (k *Keeper) checkGuard(ctx context.Context) {
+	k.mu.Lock()
+	begun := k.report.GetGrouping() != v1.Grouping_GROUPING_UNSPECIFIED
+	if k.mu.Unlock(); !begun {
+		return
+	}
 	t, _ := k.current()
 	// A new node with an odd address must not close the others, so only hosts with users count.
 	peers := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool {
@@ -162,7 +170,7 @@ func (k *Keeper) update(change func(*v1.UserReport)) {
 	var closed error
 	if fault := usergroup.Fault(k.report.GetGuard(), k.report.GetGrouping()); fault != "" {
 		closed = errors.New(fault)
-	} else if usergroup.On(k.report.GetGrouping()) && !k.confirmed {
+	} else if !k.confirmed && (usergroup.On(k.report.GetGrouping()) || k.report.GetGuard().GetProven()) {
 		closed = ErrUnconfirmed
 	}
 	k.cfg.Report(proto.CloneOf(k.report), closed)

@@ -135,11 +135,7 @@ func (t *table) recovery() *v1.Reason {
 // faults names the hosts that cannot get groups, and those that keep groups without an agent.
 func (t *table) faults() (all []*v1.Reason) {
 	for _, h := range t.hosts {
-		guard := h.report.GetGuard()
 		fault := t.fault(h, max(t.GetGrouping(), t.wanted()))
-		if !guard.GetProven() && slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool { return record.Serving(h.node, a.GetService()) }) {
-			fault = cmp.Or(fault, noGuard(h, reasons.Quote(guard.GetUnknown())))
-		}
 		switch {
 		case !h.GetSilent() && fault != nil:
 			all = append(all, fault)

@@ -23,15 +23,17 @@ func (t *table) able(h *host) bool {
 
 // fault returns why a host must get no groups under a grouping, or nil.
 func (t *table) fault(h *host, by v1.Grouping) *v1.Reason {
+	if !usergroup.On(by) {
+		return nil
+	}
 	why := reasons.Quote(record.GuardFault(h.node, by))
+	if why == nil && slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool { return record.Serving(h.node, a.GetService()) }) {
+		why = reasons.Quote(h.report.GetGuard().GetUnknown())
+	}
 	first := t.hosts[slices.IndexFunc(t.hosts, func(o *host) bool { return o == h || !o.GetSilent() && o.GetAddress() == h.GetAddress() })]
-	if first != h && usergroup.On(by) {
+	if first != h {
 		why = reasons.New(reasons.SamePeerAddress, "node", first.GetNode(), "address", h.GetAddress())
 	}
-	return noGuard(h, why)
-}
-
-func noGuard(h *host, why *v1.Reason) *v1.Reason {
 	if why == nil {
 		return nil
 	}
