@@ -22,9 +22,9 @@ const (
 	// rereadAfter is the time between two readings of a proven config. A reload that fails halfway,
 	// or a new config process, changes it within a generation. That can only add a fault.
 	rereadAfter = 10 * time.Second
-	// lookupWithin exceeds the delay of 2.4.1 after a failure of a passdb. Its auth process
-	// crashes if the client leaves during that delay.
-	lookupWithin = 5 * time.Second
+	// lookupWithin is how long a lookup stays connected, although Guard waits only for askWithin.
+	// The auth process of 2.4.1 crashes if a client leaves before a passdb has reported its failure.
+	lookupWithin = 3 * time.Minute
 )
 
 var (
@@ -142,8 +142,17 @@ func (s *Server) judgeLookup(ctx context.Context, in instance) error {
 		user = users[0]
 	}
 	request := "VERSION\t1\t0\nUSER\t1\t" + user + "\tservice=doveadm\tprotocol=doveadm\n"
-	lines, _ := ask(in.base+"/auth-userdb", request, lookupWithin, func(line string) bool { return !strings.HasPrefix(line, "SPID") })
-	if answer := strings.Join(lines, "\n"); strings.Contains(answer, "\nUSER\t") && !strings.Contains(answer, "\tuser_group=") {
+	answered := make(chan string, 1)
+	go func() {
+		lines, _ := ask(in.base+"/auth-userdb", request, lookupWithin, func(line string) bool { return !strings.HasPrefix(line, "SPID") })
+		answered <- strings.Join(lines, "\n")
+	}()
+	var answer string
+	select {
+	case answer = <-answered:
+	case <-time.After(askWithin):
+	}
+	if strings.Contains(answer, "\nUSER\t") && !strings.Contains(answer, "\tuser_group=") {
 		return fmt.Errorf("a userdb of Dovecot %w; fix: set `result_success = continue-ok` in each one", errBypass)
 	}
 	return nil

@@ -25,7 +25,7 @@ const sieve, lmtp, doveadm = 2, 4, 5
 func parseAddress(address string) (netip.AddrPort, error) {
 	a, err := netip.ParseAddrPort(address)
 	if err != nil || a.Addr().Zone() != "" || a.Addr().IsUnspecified() || a.Port() == 0 || int(a.Port())+len(protocols)-1 > math.MaxUint16 {
-		return netip.AddrPort{}, fmt.Errorf("%.80q %w; fix: set one such as 10.0.0.11:7430 in the config of that node's agent", address, errAddress)
+		return netip.AddrPort{}, fmt.Errorf("%.80q %w; fix: set peer_address, such as 10.0.0.11:7430, in the config of that node's agent", address, errAddress)
 	}
 	return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()), nil
 }

@@ -161,12 +161,19 @@ func (s *Server) end(in instance, t *tracked, by v1.Grouping, end usergroup.Set)
 			return s.kill(t, t.groups(by))
 		}
 	case late || t.kind == session && (t.orphan || len(t.users) > 0):
-		t.terminated = time.Now()
-		return cmp.Or(t.signal(unix.SIGTERM), t.signal(unix.SIGCONT))
+		return s.terminate(t, t.groups(by))
 	case t.kind == hibernator && in.series != series23:
 		kick(in, slices.DeleteFunc(slices.Clone(t.users), func(user string) bool { return !end.Has(usergroup.Of(by, user)) }))
 	}
 	return nil
+}
+
+func (s *Server) terminate(t *tracked, groups usergroup.Set) error {
+	t.terminated = time.Now()
+	if !t.Catches(unix.SIGTERM) && t.Alive() {
+		return s.kill(t, groups) // SIGTERM would leave unwritten pages too
+	}
+	return cmp.Or(t.signal(unix.SIGTERM), t.signal(unix.SIGCONT))
 }
 
 func (p process) signal(sig unix.Signal) error {
