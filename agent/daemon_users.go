@@ -106,7 +106,7 @@ func (h *heldSet) mayEndUsers() bool {
 // putUsers takes a report of the keeper.
 func (d *daemonState) putUsers(r *v1.UserReport, closed error) {
 	var instead *v1.ServiceReport
-	if errors.Is(closed, users.ErrUnconfirmed) {
+	if errors.Is(closed, users.ErrNotYet) {
 		instead = &v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_STARTING, Detail: closed.Error()}
 	} else if closed != nil {
 		instead = &v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_FAILING, Gone: true, Detail: "it may open the users of other nodes"}
@@ -137,6 +137,7 @@ func (a *Agent) inspectUsers(ctx context.Context, c *filev1.DaemonCheck, spec da
 		cfg := a.dovecotConfig(c.GetConfig(), spec)
 		cfg.ReadOnly, by = true, users.Grouping(a.cfg.Dir)
 		server := dovecot.New(cfg)
+		c.Unlisted = slices.DeleteFunc(c.GetUnlisted(), func(address string) bool { return dovecot.IsPeerPort(cfg.Address, address) })
 		if c.UserGuard = server.Guard(ctx, nil); c.GetUserGuard().GetFault() != "" {
 			c.UserLines = server.Lines(ctx)
 		}

@@ -113,8 +113,8 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	}
 	certificates.Once(ctx)
 	a.inspectIdentity(ctx, c, spec, driver)
-	a.inspectUsers(ctx, c, spec)
 	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
+	a.inspectUsers(ctx, c, spec)
 	for _, n := range seen.Notices {
 		if !slices.ContainsFunc(c.GetNotices(), func(o *v1.Notice) bool { return proto.Equal(o, n.Notice) }) {
 			c.Notices = append(c.Notices, n.Notice)

@@ -6,8 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"roster/fsm/internal/traffic"
-	"roster/fsm/internal/users"
+	"roster/fsm/internal/fence"
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -36,18 +35,18 @@ func (d *draft) putUserTable(c *storev1.PutUserTable) *storev1.Result {
 	}
 	fences := after.GetFence() != nil && before.GetFence() == nil
 	if before.GetVersion() != c.GetExpectedVersion() || after.GetEpoch() != d.cluster.GetEpoch() ||
-		fences && users.Restraint(d.safeMode, d.freezes.list(), d.nodes.get(after.GetFence().GetNode()), d.now()) != nil {
+		fences && fence.Restraint(d.safeMode, d.freezes.list(), d.nodes.get(after.GetFence().GetNode()), d.now()) != nil {
 		return refused(codeAborted, reasons.ChangedWhilePlanning)
 	}
 	if fences {
-		d.emitUsers(EventFenceOrdered, after.GetFence().GetNode(), nil, "by", after.GetFence().GetBy())
+		d.emitUsers(EventFenceOrdered, after.GetFence().GetNode(), nil, "by", after.GetFence().GetRunner())
 	}
 	d.replaceUserTable(after, EventFenceDone)
 	return &storev1.Result{Changed: true}
 }
 
 func (d *draft) confirmFenced(c *storev1.ConfirmFenced) *storev1.Result {
-	changed, why := users.Cluster{Cluster: traffic.Cluster{Nodes: d.nodes.list()}, Tables: d.userTables}.Fenced(clip(c.GetId()))
+	changed, why := fence.Confirm(d.userTables, d.nodes.list(), clip(c.GetId()))
 	if why != nil {
 		return &storev1.Result{Refusal: &storev1.Refusal{Code: uint32(codeFailedPrecondition), Reason: why}}
 	}
@@ -65,12 +64,23 @@ func (d *draft) replaceUserTable(after *v1.UserTable, off string) {
 		d.userTables = append(d.userTables, after)
 		slices.SortFunc(d.userTables, func(a, b *v1.UserTable) int { return cmp.Compare(a.GetStore(), b.GetStore()) })
 	}
+	d.emitUserChanges(before, after, off)
+	for _, h := range slices.Concat(before.GetHosts(), after.GetHosts()) {
+		d.countUserGroups(d.nodes.get(h.GetNode()))
+	}
+}
+
+func (d *draft) emitUserChanges(before, after *v1.UserTable, off string) {
 	on := usergroup.On(after.GetGrouping())
 	if before.GetGrouping() != after.GetGrouping() && (on || usergroup.On(before.GetGrouping())) {
 		d.emitUsers(EventUsersRegrouped, "", nil, "store", after.GetStore(), "grouping", enum.Word(after.GetGrouping()))
 	}
+	known := map[string]*v1.UserHost{}
+	for _, h := range before.GetHosts() {
+		known[usergroup.Peer(h)] = h
+	}
 	for _, h := range after.GetHosts() {
-		was := slice.Find(before.GetHosts(), usergroup.Peer, usergroup.Peer(h))
+		was := known[usergroup.Peer(h)]
 		switch gained := usergroup.From(h.GetOwned()).Without(usergroup.From(was.GetOwned())); {
 		case h.GetOff() && !was.GetOff():
 			d.emitUsers(off, h.GetNode(), nil)
@@ -79,9 +89,6 @@ func (d *draft) replaceUserTable(after *v1.UserTable, off string) {
 		case on && !gained.Empty():
 			d.emitUsers(EventUsersMoved, h.GetNode(), nil, "count", reasons.Number(gained.Len()))
 		}
-	}
-	for _, h := range slices.Concat(before.GetHosts(), after.GetHosts()) {
-		d.countUserGroups(d.nodes.get(h.GetNode()))
 	}
 }
 
@@ -124,9 +131,9 @@ func cleanUsers(r *v1.UserReport) *v1.UserReport {
 		return nil
 	}
 	r.Address, r.Error, r.FenceError = clip(r.GetAddress()), clip(r.GetError()), clip(r.GetFenceError())
-	r.Peers = cleanTexts(r.GetPeers(), maxPeers, MaxText)
+	r.Peers, r.Unreached = cleanTexts(r.GetPeers(), maxPeers, MaxText), cleanTexts(r.GetUnreached(), maxPeers, MaxText)
 	if g := r.GetGuard(); g != nil {
-		g.Fault, g.Unknown = clip(g.GetFault()), clip(g.GetUnknown())
+		g.Fault, g.Unknown, g.Untrusted = clip(g.GetFault()), clip(g.GetUnknown()), cleanTexts(g.GetUntrusted(), maxPeers, MaxText)
 	}
 	return r
 }

@@ -1,10 +1,12 @@
 package eligible
 
 import (
+	"cmp"
 	"slices"
 
 	"roster/fsm/location"
 	"roster/fsm/record"
+	"roster/internal/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -179,16 +181,8 @@ var conditions = [last + 1]condition{
 		},
 	},
 	NoUserGuard: {
-		reason: reasons.NoUserGuard,
-		ofService: func(_ *Rules, a Ask, s *Service) bool {
-			n := a.Node.Node
-			return record.Assignment(n, s.GetName()) == nil && slices.ContainsFunc(s.pools, func(p *Pool) bool {
-				if a.Pool == nil { // a stand-in may use another daemon, or another store
-					return record.IsDovecot(n, record.Claim(n, s.GetName())) && unguarded(n, p)
-				}
-				return p == a.Pool && unguarded(n, p)
-			})
-		},
+		reason:    reasons.NoUserGuard,
+		ofService: (*Rules).unguarded,
 	},
 	MayNotSend: {
 		reason: reasons.NodeMayNotSend,
@@ -201,8 +195,22 @@ var conditions = [last + 1]condition{
 	},
 }
 
-func unguarded(n *v1.Node, p *Pool) bool {
-	return record.LacksUsers(n, p.Pool) || record.GuardFault(n, p.GetUsers()) != ""
+// unguarded reports whether a start would let a node open the users of other nodes.
+func (r *Rules) unguarded(a Ask, s *Service) bool {
+	n, c := a.Node.Node, record.Claim(a.Node.Node, s.GetName())
+	by := r.groupings[c.GetStorage()]
+	if record.Assignment(n, s.GetName()) != nil {
+		return false
+	}
+	if a.Pool != nil {
+		if by = cmp.Or(a.Pool.GetUsers(), by); record.LacksUsers(n, a.Pool.Pool) {
+			return true
+		}
+	}
+	if record.HasUsers(n, s.GetName()) {
+		return record.GuardFault(n, by) != ""
+	}
+	return usergroup.On(r.groupings[c.GetStorage()]) && record.IsDovecot(n, c)
 }
 
 func anyService(is func(*Service) bool) func(*Rules, Ask) bool {

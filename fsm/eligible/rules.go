@@ -23,7 +23,8 @@ type Rules struct {
 
 	settings    map[string]*v1.Service // by name; only services that the topology configures
 	hasAlwaysOn bool                   // the result of alwaysOn
-	hasUsers    bool                   // a pool has `users`
+	hasUsers    bool                   // a pool or a store has `users`
+	groupings   map[string]v1.Grouping
 
 	domains []string // those of smtp-outbound
 	policy  *v1.Policy
@@ -98,7 +99,8 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 		}
 		r.Pools = append(r.Pools, p)
 	}
-	r.hasAlwaysOn, r.hasUsers, r.domains = r.alwaysOn(nodes), record.AsksForUsers(top), record.SenderDomains(top)
+	r.hasAlwaysOn, r.domains, r.groupings = r.alwaysOn(nodes), record.SenderDomains(top), record.Groupings(nodes)
+	r.hasUsers = record.AsksForUsers(top) || len(r.groupings) > 0
 	r.findMailboxes(nodes)
 	for _, p := range r.Pools {
 		p.lasting = r.applicable(Ask{Pool: p})

@@ -77,3 +77,14 @@ func GuardFault(n *v1.Node, by v1.Grouping) string {
 func CanFence(n *v1.Node) bool {
 	return Users(n).GetCanFence() && !Observes(n) && n.GetHostFreeze() == ""
 }
+
+// Groupings returns the grouping of each store for which a live node has the groups on.
+func Groupings(nodes []*v1.Node) map[string]v1.Grouping {
+	all := map[string]v1.Grouping{}
+	for _, n := range nodes {
+		if r := Users(n); usergroup.On(r.GetGrouping()) && Live(n) {
+			all[r.GetStore()] = max(all[r.GetStore()], r.GetGrouping())
+		}
+	}
+	return all
+}

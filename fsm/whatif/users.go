@@ -24,7 +24,7 @@ var ErrUsers = errors.New("`users` cannot be put in force")
 
 // Users returns the rules for the users of the cluster.
 func (c *Cluster) Users() Users {
-	return Users{Cluster: c.forTraffic(nil), Tables: c.UserTables, Epoch: c.Epoch, Revision: c.Revision, Now: c.Now}
+	return Users{Cluster: c.forTraffic(nil), Tables: c.UserTables, Epoch: c.Epoch, Revision: c.Revision, RolledBack: c.RolledBack, Now: c.Now}
 }
 
 // checkUsers is like checkDNS, for the users of Dovecot.
@@ -34,9 +34,6 @@ func (c *Cluster) checkUsers(effective *v1.Topology, target *placement.Target) (
 	}
 	after := assigned(c.Nodes, target.Wanted(effective), target.StandInServices())
 	notices, against := c.Users().Preview(effective, after)
-	if !record.AsksForUsers(effective) {
-		notices = append(notices, record.MixedUsers(c.Nodes)...)
-	}
 	return c.refuseNew(effective, ErrUsers, against, notices)
 }
 

@@ -55,6 +55,8 @@ type Cluster struct {
 	Override *v1.SafeModeOverride
 	// Revision of the topology in force; 0 if none is.
 	Revision uint64
+	// RolledBack is true if that revision repeats an older one.
+	RolledBack bool
 	// Kept returns an older topology with every default filled in, or nil if that
 	// revision was not kept. Kept itself may be nil.
 	Kept func(revision uint64) *v1.Topology

@@ -23,8 +23,8 @@ const root = "../.."
 // rules are the packages for one topology or one record. shared are the packages that
 // both the state machine and the planner use.
 var (
-	rules  = []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
-	shared = []string{"proto", "internal/slice", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
+	rules  = []string{"proto", "internal/slice", "internal/usergroup", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record"}
+	shared = []string{"proto", "internal/slice", "internal/usergroup", "fsm/internal/poolsize", "fsm/internal/schema", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze"}
 )
 
 // mayImport lists, for each folder, the folders that its packages may import. The first entry that
@@ -37,16 +37,17 @@ var mayImport = []struct {
 	{"fsm/solver", nil},
 	{"fsm/topology", []string{"proto", "internal/slice", "fsm/internal/schema", "fsm/solver", "internal/metric", "internal/background"}},
 	{"fsm/location", []string{"proto", "internal/slice"}},
-	{"fsm/record", []string{"proto", "internal/slice", "internal/background"}},
+	{"fsm/record", []string{"proto", "internal/slice", "internal/background", "internal/usergroup"}},
 	{"fsm/canonical", nil},
 	{"fsm/effect", rules},
 	{"fsm/eligible", append(rules, "fsm/effect")},
 	{"fsm/floor", append(rules, "fsm/effect")},
 	{"fsm/freeze", append(rules, "fsm/effect", "fsm/eligible")},
+	{"fsm/internal/users", append(shared, "fsm/internal/fence", "fsm/internal/traffic")},
 	{"fsm/placement", shared},
 	{"fsm/rollout", append(shared, "fsm/internal/traffic", "fsm/placement")},
 	{"fsm/safemode", append(shared, "fsm/placement")},
-	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/internal/traffic", "internal/zone", "internal/background")},
+	{"fsm/whatif", append(shared, "fsm/safemode", "fsm/canonical", "fsm/placement", "fsm/rollout", "fsm/internal/traffic", "fsm/internal/users", "internal/zone", "internal/background")},
 	{"fsm/planner", []string{"proto", "fsm"}},
 	{"server/internal/scale", []string{"proto", "internal/slice", "fsm/floor", "fsm/location", "fsm/placement", "fsm/record", "fsm/whatif", "internal/metric"}},
 	{"server/internal/replay", append(shared, "fsm/placement", "fsm/rollout", "fsm/whatif", "internal/loadfile", "internal/metric", "server/internal/moment", "server/internal/scale")},
@@ -57,7 +58,7 @@ var mayImport = []struct {
 	{"proto", []string{"proto"}},
 	{"client", []string{"proto", "client"}},
 	{"internal", []string{"proto", "client", "internal"}},
-	{"fsm", append(shared, "internal/maintenance", "fsm/canonical")}, // what Apply may use
+	{"fsm", append(shared, "internal/maintenance", "fsm/internal/fence", "fsm/canonical")}, // what Apply may use
 	{"server", []string{"proto", "client", "internal", "fsm", "server"}},
 	{"agent", []string{"proto", "client", "internal", "agent"}},
 	{"cmd", []string{"proto", "client", "internal", "fsm", "server", "agent", "cmd"}},
@@ -69,7 +70,7 @@ var topLevel = []string{"proto", "server", "fsm", "agent", "client", "scripts", 
 
 // pure packages make decisions. They get the time as an argument and never read a
 // clock.
-var pure = []string{"internal/slice", "internal/background", "agent/internal/decide", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "fsm/internal/traffic", "internal/maintenance"}
+var pure = []string{"internal/slice", "internal/background", "agent/internal/decide", "internal/service", "server/internal/moment", "server/internal/scale", "server/internal/replay", "fsm/solver", "fsm/topology", "fsm/location", "fsm/record", "fsm/effect", "fsm/eligible", "fsm/floor", "fsm/freeze", "fsm/placement", "fsm/rollout", "fsm/safemode", "fsm/whatif", "fsm/internal/traffic", "fsm/internal/users", "fsm/internal/fence", "internal/usergroup", "internal/maintenance"}
 
 var impure = []string{
 	"os", "io", "bufio", "net", "log", "math/rand", "crypto/rand", "sync", "runtime", "syscall",

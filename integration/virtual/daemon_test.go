@@ -99,9 +99,11 @@ func (d *mailDaemon) checkFails() bool {
 	return d.lacksStore() || d.store() != "" && d.h.has(wrongCheck)
 }
 
+func (d *mailDaemon) usable() bool { return d.listens() && !d.h.has(frozen) && !d.unfit() }
+
 // state returns what a new client finds.
 func (d *mailDaemon) state() judge.State {
-	open := d.listens() && !d.h.has(frozen) && !d.unfit()
+	open := d.usable()
 	switch {
 	case open && time.Now().Before(d.refusedUntil):
 		return judge.Refused

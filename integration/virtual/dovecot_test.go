@@ -94,6 +94,9 @@ func (r dovecot) Release(_ context.Context, by v1.Grouping, end usergroup.Set) (
 		}
 		return nil
 	})
+	if err != nil {
+		open = usergroup.All()
+	}
 	return open, err
 }
 
@@ -121,6 +124,8 @@ func (r dovecot) Answers(ctx context.Context, address string) (answers bool) {
 	}
 	return answers
 }
+
+func (dovecot) Disconnect(string) error { return nil }
 
 func (w *world) dovecotAt(address string) *mailDaemon {
 	return w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return strings.HasPrefix(address, h.daemon("imap").ip()+":") })].daemon("imap")

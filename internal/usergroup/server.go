@@ -18,13 +18,16 @@ type Server interface {
 	// process that the old groups have let in.
 	Own(ctx context.Context, by v1.Grouping, groups Set) error
 	// Release asks the processes of the groups in end to finish, and does not wait for them. It
-	// returns the groups that this host may still write to. A process of an unknown user counts for all.
+	// returns the groups that this host may still write to, also with an error. A process of an unknown
+	// user counts for all.
 	Release(ctx context.Context, by v1.Grouping, end Set) (open Set, err error)
 	// Guard says whether the server follows Route and Own. peers has the addresses of the other hosts.
 	// It is called once a second, and repeats its last answer until something has changed.
 	Guard(ctx context.Context, peers []string) *v1.UserGuard
 	// Answers reports whether the server of another host greets this one.
 	Answers(ctx context.Context, address string) bool
+	// Disconnect ends the sessions that the server has passed to a host that has since lost its power.
+	Disconnect(address string) error
 }
 
 // Routes says where the sessions of each group go.

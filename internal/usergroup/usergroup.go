@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -52,3 +53,8 @@ func Peer(h *v1.UserHost) string { return h.GetNode() + "/" + h.GetInstance() }
 
 // Local returns the groups that a host routes to itself.
 func Local(h *v1.UserHost) Set { return From(h.GetRouted()).Or(From(h.GetIncoming())) }
+
+// Names reports whether a table has the host of a report.
+func Names(t *v1.UserTable, r *v1.UserReport) bool {
+	return slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket()) != nil
+}

@@ -19,6 +19,8 @@ const (
 	NoNodeForUsers  = "NO_NODE_FOR_USERS"
 	NoUserGuard     = "NO_USER_GUARD"
 	SamePeerAddress = "SAME_PEER_ADDRESS"
+	PeerUnreached   = "PEER_UNREACHED"
+	PeerUntrusted   = "PEER_UNTRUSTED"
 	NoFence         = "NO_FENCE"
 	FenceFailed     = "FENCE_FAILED"
 	HostNotOff      = "HOST_NOT_OFF"
@@ -37,7 +39,7 @@ var userTexts = map[string]string{
 	UsersArrive:  `other nodes are taking them over`,
 	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +
 		`{{if .on}}each user is on one node{{else}}every node opens every user, which corrupts mailboxes unless a proxy prevents it{{end}}`,
-	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, unlike the topology; fix: apply one with that key, or with `users: off`",
+	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, unlike the topology; fix: apply a new one with that key, or with `users: off`",
 	UsersStillOpen: "{{.node}} has not ended their processes yet; if that lasts, " + fenceByHand,
 	UsersStranded:  `the users of {{list .nodes}} stay offline until an operator acts`,
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
@@ -54,6 +56,8 @@ var userTexts = map[string]string{
 	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "`fence`" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
 		`{{else}}its name may belong to another machine by now{{end}}`,
 	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",
+	PeerUnreached:   `{{list .nodes}} cannot pass sessions to {{.peer}}; fix: open the six ports from {{.address}} to the other nodes`,
+	PeerUntrusted:   `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add it to login_trusted_networks, and reload`,
 	FenceFailed:     "`fence` has failed",
 	HostNotOff: `{{.node}} is not {{if eq .cause "unknown_host"}}a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
 		`{{else}}off: its {{if eq .cause "heard"}}agent is heard{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,

@@ -26,6 +26,10 @@ for file in /etc/nftables.conf /etc/sysconfig/nftables.conf; do
     echo "roster: $file closes mail ports at each boot; fix: delete the table roster_gate from it"
   fi
 done
+if grep -rqs '^[^#]*include.*/dovecot-users.conf' /etc/dovecot; then
+  echo "roster: Dovecot refuses all users after the next boot; fix: once no other host opens its mailboxes," \
+    "remove the include of dovecot-users.conf from its config"
+fi
 
 # daemons prints the name, driver, unit, software and state of each daemon of the agent.
 daemons() {

@@ -9,6 +9,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/record"
 	"roster/internal/slice"
+	"roster/internal/usergroup"
 	"roster/internal/zone"
 	"roster/proto/readable"
 	"roster/proto/reasons"
@@ -98,7 +99,7 @@ func userTable(state *fsm.State, node *v1.Node) *v1.UserTable {
 	r := record.Users(node)
 	t := state.UserTable(r.GetStore())
 	has := r.GetEpoch() == t.GetEpoch() && r.GetVersion() == t.GetVersion()
-	if t.GetEpoch() != state.Cluster().GetEpoch() || has && t.GetFence().GetBy() != node.GetId() {
+	if t.GetEpoch() != state.Cluster().GetEpoch() || has && t.GetFence().GetRunner() != node.GetId() || !usergroup.Names(t, r) {
 		return nil
 	}
 	return t

@@ -117,3 +117,9 @@ func destroy(conn *netlink.Conn, family byte, id []byte) (bool, error) {
 	}
 	return false, fmt.Errorf("ending a connection: %w", err)
 }
+
+// DestroyOutgoing is like Destroy, for the connections that this host has opened to some addresses.
+func DestroyOutgoing(to func(netip.AddrPort) bool) error {
+	found, err := connectionsIn(0, nil, func(s Socket) bool { return to(s.connection().client) })
+	return errors.Join(err, Reset(found))
+}

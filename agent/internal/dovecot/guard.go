@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"roster/internal/slice"
 	"roster/proto/readable"
 	v1 "roster/proto/roster/v1"
 )
@@ -36,6 +37,8 @@ var (
 type verdict struct {
 	fault, unknown error
 	shares         bool
+	// untrusted peers are not a fault, since one new node would then close all others.
+	untrusted []string
 }
 
 // finding is what one generation of Dovecot's config has shown.
@@ -59,7 +62,7 @@ func (s *Server) Guard(ctx context.Context, peers []string) *v1.UserGuard {
 		return readable.Line(strings.ReplaceAll(err.Error(), "\n", "; "), 390)
 	}
 	v := s.verify(ctx, peers)
-	return &v1.UserGuard{Proven: v.fault == nil && v.unknown == nil, Fault: text(v.fault), Unknown: text(v.unknown), SharesMailboxes: v.shares}
+	return &v1.UserGuard{Proven: v.fault == nil && v.unknown == nil, Fault: text(v.fault), Unknown: text(v.unknown), SharesMailboxes: v.shares, Untrusted: v.untrusted}
 }
 
 func (s *Server) verify(ctx context.Context, peers []string) verdict {
@@ -75,11 +78,15 @@ func (s *Server) verify(ctx context.Context, peers []string) verdict {
 		g.last.unknown = fmt.Errorf("read the config of Dovecot: %w", err) // a fault holds until it is disproved
 	} else {
 		g.last = f.verdict
-		if fault := cmp.Or(f.fault, judgePeers(f.settings, append([]string{s.cfg.Address}, peers...))); fault != nil {
+		g.last.untrusted = slice.Filter(peers, func(peer string) bool { return judgePeer(f.settings, peer) != nil })
+		if fault := cmp.Or(f.fault, judgePeer(f.settings, s.cfg.Address)); fault != nil {
 			g.last.fault = fmt.Errorf("%w, and reload Dovecot", fault)
 		}
 	}
 	v := g.last
+	if s.cfg.Daemon.GetCheck().GetUser() != "" {
+		v.fault = cmp.Or(v.fault, errCheckLogsIn)
+	}
 	if v.fault = cmp.Or(v.fault, judgeFolder(s.cfg.Dir)); v.fault != nil {
 		v.unknown = nil
 	}

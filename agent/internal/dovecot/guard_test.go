@@ -103,7 +103,9 @@ func TestTheGuardFollowsTheRunningDovecotAndNotItsFile(t *testing.T) {
 	t.Parallel()
 	n := newNode(t, correct()).start()
 	n.expect(nil)
-	n.expect(errUntrusted, "127.99.0.1:7430")
+	if v := n.verdict("127.99.0.1:7430"); v.fault != nil || len(v.untrusted) != 1 {
+		t.Errorf("with an untrusted peer, the verdict is %v", v)
+	}
 	for _, config := range []string{"invalid {", passdb() + userdb()} {
 		n.configure(config)
 		n.Server = New(n.cfg)

@@ -24,6 +24,7 @@ var (
 	errNoTLS       = errors.New("sessions between nodes need TLS")
 	errNoPassword  = errors.New("doveadm cannot reach other nodes without a password")
 	errPublic      = errors.New("is public, so several nodes would open its mailboxes")
+	errCheckLogsIn = errors.New("the check logs in, and would fail on all nodes with that user's node; fix: remove `check` from the agent's config")
 	errHibernation = errors.New("hibernated sessions of Dovecot 2.3 cannot be ended for one user")
 )
 
@@ -150,18 +151,16 @@ func (db database) looksUp() bool {
 		!slices.Contains([]string{"pam", "bsdauth", "imap", "oauth2"}, cmp.Or(set["driver"], db.Name))
 }
 
-// judgePeers checks that Dovecot takes the address of a client from each node.
-func judgePeers(all map[string]settings, addresses []string) error {
+// judgePeer checks that Dovecot takes the address of a client from a node.
+func judgePeer(all map[string]settings, address string) error {
 	for _, view := range enabled(all) {
 		if view == "doveadm" {
 			break // from here on, the views have no clients
 		}
 		networks := all[view].list("login_trusted_networks")
-		for _, address := range addresses {
-			a, err := parseAddress(address) // an error is the fault of that node
-			if err == nil && !slices.ContainsFunc(networks, func(network string) bool { return contains(network, a.Addr()) }) {
-				return fmt.Errorf("the node at %s %w for %s; fix: add the network of the nodes there", a.Addr(), errUntrusted, view)
-			}
+		a, err := parseAddress(address) // an error is the fault of that node
+		if err == nil && !slices.ContainsFunc(networks, func(network string) bool { return contains(network, a.Addr()) }) {
+			return fmt.Errorf("the node at %s %w for %s; fix: add the network of the nodes there", a.Addr(), errUntrusted, view)
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"math"
 	"net/netip"
 	"regexp"
+	"roster/agent/daemon/sockets"
 )
 
 // protocols are in the order of their ports. The first four have logins.
@@ -59,4 +60,16 @@ func greets(ctx context.Context, at netip.AddrPort) bool {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	line, _ := bufio.NewReader(conn).ReadSlice('\n')
 	return greeting.Match(line)
+}
+
+// Disconnect resets the connections to another host. A client in IDLE would not notice that host's loss.
+func (s *Server) Disconnect(address string) error {
+	return sockets.DestroyOutgoing(func(to netip.AddrPort) bool { return IsPeerPort(address, to.String()) })
+}
+
+// IsPeerPort reports whether an address is one of the six ports that begin at another.
+func IsPeerPort(first, address string) bool {
+	from, err := parseAddress(first)
+	a, _ := netip.ParseAddrPort(address)
+	return err == nil && a.Addr().Unmap() == from.Addr() && int(a.Port()-from.Port()) < len(protocols)
 }

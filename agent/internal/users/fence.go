@@ -21,38 +21,13 @@ var (
 	errAnswers   = errors.New("the host answers again")
 )
 
-// testPeers reports whether the silent hosts that have users answer this one.
-func (k *Keeper) testPeers(ctx context.Context) {
-	t, _ := k.current()
-	silent := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool {
-		return h.GetSilent() && h != k.own(t) && h.GetAddress() != "" && len(h.GetOpen()) > 0
-	})
-	if !usergroup.On(t.GetGrouping()) && len(t.GetMoving()) == 0 {
-		silent = nil
-	}
-	var wait sync.WaitGroup
-	answers := make([]bool, len(silent))
-	for i, h := range silent {
-		wait.Go(func() { answers[i] = k.cfg.Server.Answers(ctx, h.GetAddress()) })
-	}
-	if wait.Wait(); ctx.Err() != nil {
-		return
-	}
-	k.update(func(r *v1.UserReport) {
-		r.Answers = map[string]bool{}
-		for i, h := range silent {
-			r.Answers[h.GetTicket()] = answers[i]
-		}
-	})
-}
-
 // order returns the table if it has a fence for this agent without a result. holds reports whether
 // that fence may run now.
 func (k *Keeper) order() (t *v1.UserTable, holds bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	f := k.newest.GetFence()
-	if f.GetBy() != k.cfg.Node || f.GetId() == k.report.GetFenceId() {
+	if f.GetRunner() != k.cfg.Node || f.GetId() == k.report.GetFenceId() {
 		return nil, false
 	}
 	return k.newest, !f.GetCancelled() && time.Since(k.heard) < orderLasts && k.cfg.Fence != nil && k.cfg.Acts()

@@ -1,6 +1,7 @@
 package users
 
 import (
+	"cmp"
 	"context"
 
 	"roster/internal/slice"
@@ -9,8 +10,8 @@ import (
 )
 
 // follow applies the newest table. It stores that first, so that a new process never goes back.
-func (k *Keeper) follow(ctx context.Context) error {
-	s := &k.state
+func (k *Keeper) follow(ctx context.Context) (err error) {
+	s, before := &k.state, k.state.Table
 	if s.Newest, s.Guard = k.current(); s.Newest != nil && !s.Newest.GetRecovering() {
 		s.Table = s.Newest
 		s.Open = s.Open.Or(usergroup.From(k.own(s.Table).GetOwned()))
@@ -22,12 +23,13 @@ func (k *Keeper) follow(ctx context.Context) error {
 		if err := k.write(ctx, s.Table); err != nil {
 			return err
 		}
-		if err := k.release(ctx, usergroup.Local(k.own(s.Table))); err != nil {
-			return err
-		}
+		k.disconnect(before, s.Table)
+		err = k.release(ctx, usergroup.Local(k.own(s.Table)))
+	} else if s.Grouping != v1.Grouping_GROUPING_UNSPECIFIED {
+		err = k.cfg.Server.Route(ctx, usergroup.Routes{By: s.Grouping}) // without routes, a refusal may look like a wrong password
 	}
 	s.Epoch, s.Version = s.Newest.GetEpoch(), s.Newest.GetVersion()
-	return s.save(k.cfg)
+	return cmp.Or(err, s.save(k.cfg))
 }
 
 // write gives the server its groups and routes. No login finds a route to this host for a group that
@@ -89,7 +91,7 @@ func (k *Keeper) release(ctx context.Context, local usergroup.Set) error {
 		end = usergroup.Set{}
 	}
 	open, err := k.cfg.Server.Release(ctx, s.Grouping, end)
-	if err == nil {
+	if ctx.Err() == nil {
 		s.Open = s.Owned.Or(left.And(open))
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync"
 	"time"
@@ -43,8 +44,8 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// ErrUnconfirmed means that the server has no routes since the host has booted.
-var ErrUnconfirmed = errors.New("the host has booted, and opens no mailbox until a member confirms its users")
+// ErrNotYet means that the server is closed until something happens that needs no operator.
+var ErrNotYet = errors.New("it takes no clients")
 
 // Keeper keeps the users of one mail server.
 type Keeper struct {
@@ -60,6 +61,8 @@ type Keeper struct {
 	heard  time.Time
 	// confirmed is true once the server has had routes since the boot.
 	confirmed bool
+	// decided is the last state of the guard that was not unknown.
+	decided *v1.UserGuard
 }
 
 // New reads what the last agent process stored, and makes the first report.
@@ -68,7 +71,7 @@ func New(cfg Config) *Keeper {
 	k.newest = k.state.Newest
 	k.report = &v1.UserReport{Store: cfg.Store, Ticket: k.state.Ticket, Address: cfg.Address, CanFence: cfg.Fence != nil}
 	k.report.Guard = cmp.Or(k.state.Guard, &v1.UserGuard{Unknown: "its agent has not verified the guard yet"})
-	k.publish(nil)
+	k.publish(k.state.save(cfg))
 	return k
 }
 
@@ -83,6 +86,9 @@ func (k *Keeper) Hear(ack *v1.HeartbeatAck) {
 		return
 	}
 	if t.GetEpoch() != k.newest.GetEpoch() {
+		if k.own(t).GetSilent() {
+			return // the restored cluster has not read this host's report yet
+		}
 		k.report.FenceId, k.report.FenceError = 0, ""
 	}
 	if k.newest, k.heard = t, (time.Time{}); ack.GetHasLeader() {
@@ -103,7 +109,7 @@ func (k *Keeper) own(t *v1.UserTable) *v1.UserHost {
 func (k *Keeper) Run(ctx context.Context) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
-	for _, look := range []func(context.Context){k.checkGuard, k.testPeers, k.fence} {
+	for _, look := range []func(context.Context){k.checkGuard, k.testSilent, (&links{Keeper: k}).test, k.fence} {
 		wait.Go(func() {
 			for look(ctx); pause.For(ctx, lookEvery); {
 				look(ctx)
@@ -126,11 +132,11 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// current returns the newest table and the state of the guard.
+// current returns the newest table and the last known state of the guard.
 func (k *Keeper) current() (*v1.UserTable, *v1.UserGuard) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.newest, k.report.GetGuard()
+	return k.newest, k.decided
 }
 
 // checkGuard begins after the first table. The server then writes its part of the config, and an
@@ -142,10 +148,7 @@ func (k *Keeper) checkGuard(ctx context.Context) {
 		return
 	}
 	t, _ := k.current()
-	// A new node with an odd address must not close the others, so only hosts with users count.
-	peers := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool {
-		return h != k.own(t) && !h.GetSilent() && (!usergroup.On(t.GetGrouping()) || len(h.GetOwned()) > 0)
-	})
+	peers := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool { return h != k.own(t) && !h.GetSilent() })
 	if guard := k.cfg.Server.Guard(ctx, slice.Map(peers, (*v1.UserHost).GetAddress)); ctx.Err() == nil {
 		k.update(func(r *v1.UserReport) { r.Guard = guard })
 	}
@@ -166,12 +169,16 @@ func (k *Keeper) publish(err error) {
 func (k *Keeper) update(change func(*v1.UserReport)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	change(k.report)
+	if change(k.report); k.report.GetGuard().GetProven() || k.report.GetGuard().GetFault() != "" {
+		k.decided = k.report.GetGuard()
+	}
 	var closed error
 	if fault := usergroup.Fault(k.report.GetGuard(), k.report.GetGrouping()); fault != "" {
 		closed = errors.New(fault)
 	} else if !k.confirmed && (usergroup.On(k.report.GetGrouping()) || k.report.GetGuard().GetProven()) {
-		closed = ErrUnconfirmed
+		closed = fmt.Errorf("%w until a member confirms its users, since the host has booted", ErrNotYet)
+	} else if usergroup.On(k.report.GetGrouping()) && !k.decided.GetProven() {
+		closed = fmt.Errorf("%w until its guard is proven: %s", ErrNotYet, k.report.GetGuard().GetUnknown())
 	}
 	k.cfg.Report(proto.CloneOf(k.report), closed)
 }

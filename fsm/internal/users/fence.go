@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"roster/fsm/freeze"
+	"roster/fsm/internal/fence"
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -30,32 +30,33 @@ type Fencing struct {
 
 // endFence takes the result of the fence, or cancels one that is no longer allowed.
 func (t *table) endFence(f Fencing) {
-	fence := t.GetFence()
-	if fence == nil {
+	order := t.GetFence()
+	if order == nil {
 		return
 	}
 	// After a boot the host has another ticket, and the result says nothing about that.
-	h := slice.Find(t.hosts, (*host).GetTicket, fence.GetTicket())
-	r := record.Users(slice.Find(t.nodes, (*v1.Node).GetId, fence.GetBy()))
-	ended := r.GetEpoch() == t.GetEpoch() && r.GetFenceId() == fence.GetId()
+	h := slice.Find(t.hosts, (*host).GetTicket, order.GetTicket())
+	r := record.Users(slice.Find(t.nodes, (*v1.Node).GetId, order.GetRunner()))
+	ended := r.GetEpoch() == t.GetEpoch() && r.GetFenceId() == order.GetId()
 	if !ended && f.Age < fenceGivenUp {
-		fence.Cancelled = fence.GetCancelled() || h == nil || !t.lost(h) || t.forbidsFence(h, f) != nil
+		order.Cancelled = order.GetCancelled() || h == nil || !t.lost(h) || t.forbidsFence(h, f) != nil
 		return
 	}
 	switch t.Fence = nil; {
 	case h == nil:
 	case ended && r.GetFenceError() == "":
 		h.powerOff()
-	case fence.GetCancelled():
+	case order.GetCancelled():
 	case ended:
 		h.FenceFailures, h.FenceError = h.GetFenceFailures()+1, r.GetFenceError()
 	default:
-		h.FenceFailures, h.FenceError = h.GetFenceFailures()+1, "the agent of "+fence.GetBy()+" has reported no result"
+		h.FenceFailures, h.FenceError = h.GetFenceFailures()+1, "the agent of "+order.GetRunner()+" has reported no result"
 	}
 }
 
 func (h *host) powerOff() {
-	h.Off, h.Silent, h.NotFenced, h.incoming, h.routed, h.owned, h.open = true, true, nil, set{}, set{}, set{}, set{}
+	fence.PowerOff(h.UserHost)
+	h.incoming, h.routed, h.owned, h.open = set{}, set{}, set{}, set{}
 }
 
 // beginFence orders the fence of one lost host, and notes why others get none. Each failure passes
@@ -67,10 +68,13 @@ func (t *table) beginFence(f Fencing) {
 		if h.NotFenced = nil; !t.lost(h) {
 			continue
 		}
+		if _, tested := t.answers(h); tested {
+			h.WasLost = true
+		}
 		by := slice.Filter(t.fencers(), func(o *host) bool { _, tested := o.report.GetAnswers()[h.GetTicket()]; return tested })
 		failures := int(h.GetFenceFailures())
 		if h.NotFenced = t.forbidsFence(h, f); h.GetNotFenced() == nil && !busy && len(by) > 0 && f.Age >= min(time.Duration(failures)*fenceRetry, time.Minute) {
-			t.Fence, busy = &v1.Fence{Id: t.next, Node: h.GetNode(), Ticket: h.GetTicket(), By: by[failures%len(by)].GetNode()}, true
+			t.Fence, busy = &v1.Fence{Id: t.next, Node: h.GetNode(), Ticket: h.GetTicket(), Runner: by[failures%len(by)].GetNode()}, true
 		}
 	}
 }
@@ -82,22 +86,14 @@ func (t *table) fencers() []*host {
 
 // lost reports whether a host keeps groups from other hosts, and neither members nor peers reach it.
 func (t *table) lost(h *host) bool {
+	if record.Live(h.node) || h.open.Empty() || !t.on() && !h.owned.Empty() {
+		return false
+	}
 	answers, _ := t.answers(h)
-	return !record.Live(h.node) && !h.open.Empty() && (t.on() || h.owned.Empty()) && !answers
+	return !answers
 }
 
-// answers reports whether the Dovecot of a silent host greets some other host, and whether any has tested that.
-func (t *table) answers(h *host) (answers, tested bool) {
-	for _, other := range t.hosts {
-		if !other.GetSilent() && other.GetAddress() == h.GetAddress() {
-			return false, true // a new machine answers there
-		}
-		if does, has := other.report.GetAnswers()[h.GetTicket()]; has && !other.GetSilent() {
-			answers, tested = answers || does, true
-		}
-	}
-	return answers, tested
-}
+func (t *table) answers(h *host) (answers, tested bool) { return fence.Answers(h.UserHost, t.nodes) }
 
 // forbidsFence returns why only an operator may give the groups of a lost host away, or nil.
 func (t *table) forbidsFence(h *host, f Fencing) *v1.Reason {
@@ -108,6 +104,8 @@ func (t *table) forbidsFence(h *host, f Fencing) *v1.Reason {
 		return reasons.New(reasons.NoFence, "cause", "no_command")
 	case t.c.Topology.GetPolicy().GetRepair() > v1.Automation_AUTOMATION_AUTO:
 		return reasons.New(reasons.NoFence, "cause", "policy")
+	case record.Observes(h.node):
+		return reasons.New(reasons.NodeObserves, "node", h.GetNode())
 	case h.node.GetHostFreeze() != "":
 		return reasons.New(reasons.NodeFrozenByHost, "node", h.GetNode())
 	case t.restraint(h.node) != nil:
@@ -117,56 +115,5 @@ func (t *table) forbidsFence(h *host, f Fencing) *v1.Reason {
 }
 
 func (t *table) restraint(n *v1.Node) *v1.Reason {
-	return Restraint(t.c.SafeMode, t.c.Freezes, n, t.c.Now)
-}
-
-// Restraint returns the safe mode, or a freeze that covers the Dovecot of a node, or nil.
-func Restraint(mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Time) *v1.Reason {
-	if mode != nil {
-		return reasons.New(reasons.SafeModeHolds)
-	}
-	for _, f := range freezes {
-		if freeze.InForce(f, now) && slices.ContainsFunc(freeze.Services(f, n), func(s string) bool { return record.HasUsers(n, s) }) {
-			return freeze.Reason(f)
-		}
-	}
-	return nil
-}
-
-// Fenced returns the tables that change if an operator states that the host of a node is off. It
-// refuses a statement that is known to be wrong. Apply calls it, so a change needs a schema.
-func (c Cluster) Fenced(node string) (changed []*v1.UserTable, refusal *v1.Reason) {
-	refusal = reasons.New(reasons.HostNotOff, "node", node, "cause", "unknown_host")
-	for _, stored := range c.Tables {
-		t := c.table(stored.GetStore())
-		for _, h := range t.named(node) {
-			switch answers, _ := t.answers(h); {
-			case h.GetOff():
-				refusal = nil
-			case heard(h.node):
-				refusal = reasons.New(reasons.HostNotOff, "node", node, "cause", "heard")
-			case answers:
-				return nil, reasons.New(reasons.HostNotOff, "node", node, "cause", "answers")
-			default:
-				h.powerOff()
-				t.Version = t.next
-			}
-		}
-		if t.GetVersion() != stored.GetVersion() {
-			changed = append(changed, t.message())
-		}
-	}
-	if len(changed) > 0 {
-		return changed, nil
-	}
-	return nil, refusal
-}
-
-// named returns the hosts that an operator means by a node. If a new machine has its id, that is the old one.
-func (t *table) named(node string) []*host {
-	all := slice.Filter(t.hosts, func(h *host) bool { return h.GetNode() == node })
-	if old := slice.Filter(all, func(h *host) bool { return h.node == nil && !h.GetOff() }); len(old) > 0 {
-		return old
-	}
-	return all
+	return fence.Restraint(t.c.SafeMode, t.c.Freezes, n, t.c.Now)
 }

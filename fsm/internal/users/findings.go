@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"roster/fsm/record"
 	"roster/internal/slice"
@@ -14,9 +13,6 @@ import (
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
-
-// loginsWait is how long a planned move may take before its users count as offline.
-const loginsWait = 30 * time.Second
 
 // Findings is what status says about the users of all stores.
 type Findings struct {
@@ -61,77 +57,6 @@ func (t *table) staysOn() *v1.Reason {
 	return reasons.New(reasons.UsersStayOn, "store", t.GetStore(), "grouping", strings.ReplaceAll(enum.Word(t.GetGrouping()), "_", "-"))
 }
 
-// outage has groups whose users cannot log in, for one cause.
-type outage struct {
-	groups set
-	why    *v1.Reason
-}
-
-func (t *table) outages() (all []outage) {
-	left := usergroup.All().Without(t.union(t.works))
-	add := func(groups set, why *v1.Reason) {
-		if groups = groups.And(left); !groups.Empty() {
-			all, left = append(all, outage{groups, why}), left.Without(groups)
-		}
-	}
-	if !t.on() && len(t.GetMoving()) == 0 {
-		return nil
-	}
-	if t.GetRecovering() {
-		if slices.ContainsFunc(t.hosts, t.lost) {
-			add(left, t.recovery())
-		}
-		return all
-	}
-	for _, h := range t.hosts {
-		if h.GetSilent() {
-			add(h.open, t.silence(h))
-		} else if h.fails() {
-			add(h.owned, reasons.With(reasons.New(reasons.UserHostFails, "node", h.GetNode()), t.holds(h)))
-		}
-	}
-	if m := t.plan(); len(m.to) == 0 && t.on() {
-		add(left, reasons.New(reasons.NoNodeForUsers))
-	}
-	if t.sinceMove() < loginsWait {
-		left = left.Without(usergroup.From(t.GetMoving()))
-	}
-	for _, h := range t.hosts {
-		add(h.open.Without(h.owned), reasons.New(reasons.UsersStillOpen, "node", h.GetNode()))
-	}
-	add(left, reasons.New(reasons.UsersArrive))
-	return all
-}
-
-// works returns the groups whose users can log in at a host.
-func (t *table) works(h *host) set {
-	if answers, tested := t.answers(h); h.GetSilent() && !answers && (tested || !record.Live(h.node)) || !h.GetSilent() && h.fails() {
-		return set{}
-	}
-	return t.serves(h)
-}
-
-// silence says what happens to a silent host that has groups open.
-func (t *table) silence(h *host) *v1.Reason {
-	if answers, _ := t.answers(h); answers {
-		return reasons.New(reasons.UserHostSilent, "nodes", h.GetNode())
-	}
-	why := h.GetNotFenced()
-	if why == nil && h.GetFenceError() != "" {
-		why = reasons.With(reasons.New(reasons.FenceFailed), reasons.Quote(h.GetFenceError()))
-	}
-	by := ""
-	if t.GetFence().GetTicket() == h.GetTicket() {
-		by = t.GetFence().GetBy()
-	}
-	return reasons.With(reasons.New(reasons.UserHostLost, "node", h.GetNode(), "by", by), why)
-}
-
-func (t *table) recovery() *v1.Reason {
-	silent := slice.Filter(t.unreported(), (*host).GetSilent)
-	return reasons.New(reasons.OwnersUnknown, "store", t.GetStore(), "nodes", reasons.List(slice.Map(silent, (*host).GetNode)))
-}
-
 // faults names the hosts that cannot get groups, and those that keep groups without an agent.
 func (t *table) faults() (all []*v1.Reason) {
 	for _, h := range t.hosts {
@@ -141,9 +66,37 @@ func (t *table) faults() (all []*v1.Reason) {
 			all = append(all, fault)
 		case h.GetSilent() && !record.Live(h.node) && !t.works(h).Empty():
 			all = append(all, reasons.New(reasons.UserHostSilent, "nodes", h.GetNode()))
+		case !h.GetSilent() && !h.fails() && (!t.cutOff(h) || h.owned.Empty()): // otherwise an outage names it
+			all = append(all, t.brokenLinks(h)...)
 		}
 	}
-	return reasons.Merged(all)
+	return reasons.Merged(append(all, t.outsiders()...))
+}
+
+// brokenLinks names the hosts that cannot reach a host, or do not trust it.
+func (t *table) brokenLinks(h *host) (all []*v1.Reason) {
+	add := func(code string, list func(*v1.UserReport) []string) {
+		if nodes := t.listing(h, list); len(nodes) > 0 {
+			all = append(all, reasons.New(code, "nodes", reasons.List(nodes), "peer", h.GetNode(), "address", h.GetAddress()))
+		}
+	}
+	add(reasons.PeerUnreached, (*v1.UserReport).GetUnreached)
+	add(reasons.PeerUntrusted, func(r *v1.UserReport) []string { return r.GetGuard().GetUntrusted() })
+	return all
+}
+
+// outsiders names the nodes that have a Dovecot on the store, and cannot follow its table.
+func (t *table) outsiders() (all []*v1.Reason) {
+	for _, n := range t.c.Nodes {
+		r := record.Users(n)
+		follows := r.GetTicket() == "" || takesPart(r) && (len(t.hosts) < usergroup.Count || usergroup.Names(t.stored, r))
+		if n.GetRenamedTo() == "" && len(n.GetReports()) > 0 && slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool {
+			return c.GetStorage() == t.GetStore() && record.IsDovecot(n, c) && !(follows && record.HasUsers(n, c.GetName()))
+		}) {
+			all = append(all, reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), reasons.Quote(r.GetError())))
+		}
+	}
+	return all
 }
 
 // progress says how many users still move, or returns nil.

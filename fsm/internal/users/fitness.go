@@ -14,7 +14,7 @@ import (
 
 // able reports whether a host can take groups now.
 func (t *table) able(h *host) bool {
-	return !h.GetSilent() && h.report.GetGuard().GetProven() && t.fault(h, t.GetGrouping()) == nil && !record.Observes(h.node) &&
+	return !h.GetSilent() && h.report.GetGuard().GetProven() && t.fault(h, t.GetGrouping()) == nil && !record.Observes(h.node) && !t.cutOff(h) &&
 		slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
 			state := record.Report(h.node, a.GetService()).GetState()
 			return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING
@@ -58,8 +58,8 @@ func (t *table) givesUp(h *host, leaves bool) bool {
 		return false
 	}
 	rule, downAfter := traffic.New(t.c.Cluster), t.c.Topology.GetPolicy().GetDownAfter().AsDuration()
-	return leaves || slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
-		return !record.Serving(h.node, a.GetService()) && !rule.GetsClients(h.node, a.GetService()) && t.c.Now.Sub(a.GetUnreadyTime().AsTime()) >= downAfter
+	return leaves || !h.everReady() || slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+		return a.GetUnreadyTime() != nil && !rule.GetsClients(h.node, a.GetService()) && t.c.Now.Sub(a.GetUnreadyTime().AsTime()) >= downAfter
 	})
 }
 
@@ -70,19 +70,44 @@ func (h *host) assignments() []*v1.Assignment {
 
 // fails reports whether a service of the host's Dovecot has stopped working.
 func (h *host) fails() bool {
+	if len(h.assignments()) == 0 { // it runs only for its users, and is not probed
+		return !h.report.GetGuard().GetProven()
+	}
 	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
 		r := record.Report(h.node, a.GetService())
 		awaited := r.GetChangeTime().AsTime().Equal(h.node.GetReturnTime().AsTime()) // its agent has just returned
-		return record.FailsOrDrainsSick(r) || record.WasReady(h.node, a.GetService()) && !record.Serves(r) && !awaited
+		if record.WasReady(h.node, a.GetService()) {
+			return !record.Serves(r) && (record.Fails(r) || !awaited)
+		}
+		return record.FailsOrDrainsSick(r) && !h.everReady() // the failed start of one more service harms no user
 	})
 }
 
+func (h *host) everReady() bool {
+	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool { return record.WasReady(h.node, a.GetService()) })
+}
+
+// listing returns the heard hosts that have the address of h in a list of their report.
+func (t *table) listing(h *host, list func(*v1.UserReport) []string) []string {
+	return slice.Map(slice.Filter(t.hosts, func(o *host) bool { return !o.GetSilent() && slices.Contains(list(o.report), h.GetAddress()) }), (*host).GetNode)
+}
+
+// cutOff reports whether most other hosts cannot pass sessions to a host.
+func (t *table) cutOff(h *host) bool {
+	others := slice.Filter(t.hosts, func(o *host) bool { return o != h && !o.GetSilent() && o.GetGuarded() })
+	return 2*len(t.listing(h, (*v1.UserReport).GetUnreached)) > len(others)
+}
+
 // inPool reports whether a host should have groups. If only some pools of the store have `users`, the
-// nodes of the others just pass sessions on.
-func (h *host) inPool(pools []*v1.Pool) bool {
+// nodes of the others just pass sessions on. So does a stand-in whose Dovecot lacks a protocol of the pool.
+func (t *table) inPool(h *host, pools []*v1.Pool) bool {
+	lacks := func(service string) bool {
+		return !record.HasUsers(h.node, service) && slices.ContainsFunc(t.nodes, func(n *v1.Node) bool { return record.HasUsers(n, service) })
+	}
 	keeps := func(p *v1.Pool) bool { return usergroup.On(p.GetUsers()) }
 	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
 		p := slice.Find(pools, (*v1.Pool).GetName, a.GetPool())
-		return a.GetWanted() == v1.Wanted_WANTED_SERVING && (p == nil || keeps(p) || !slices.ContainsFunc(pools, keeps))
+		return a.GetWanted() == v1.Wanted_WANTED_SERVING && (p == nil || keeps(p) || !slices.ContainsFunc(pools, keeps)) &&
+			!(a.GetStandIn() && slices.ContainsFunc(p.GetServices(), lacks))
 	})
 }

@@ -102,11 +102,11 @@ func (t *table) regroup() {
 	}
 }
 
-// wanted returns the grouping that the store should have. A topology from before a recovery may be
-// older than the groups, so it does not change them.
+// wanted returns the grouping that the store should have. A topology that a rollback or a restore has
+// brought back may be older than the groups, so it does not change them.
 func (t *table) wanted() v1.Grouping {
 	by := t.asked()
-	if by == v1.Grouping_GROUPING_UNSPECIFIED || t.on() && t.c.Revision <= t.GetRecoveryRevision() {
+	if by == v1.Grouping_GROUPING_UNSPECIFIED || t.on() && (t.c.RolledBack || t.c.Revision <= t.GetRecoveryRevision()) {
 		return t.GetGrouping()
 	}
 	return by

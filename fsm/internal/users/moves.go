@@ -59,7 +59,7 @@ func (t *table) beginMoves() {
 // awaitsStarts reports whether the first owners wait for hosts that start. Otherwise the fastest one would get all groups.
 func (t *table) awaitsStarts() bool {
 	return t.union(owned).Empty() && t.sinceMove() < startsWithin &&
-		slices.ContainsFunc(t.hosts, func(h *host) bool { return !h.GetSilent() && !t.able(h) && h.inPool(t.pools()) })
+		slices.ContainsFunc(t.hosts, func(h *host) bool { return !h.GetSilent() && !t.able(h) && t.inPool(h, t.pools()) })
 }
 
 // batch returns the groups whose planned move begins now.
@@ -93,7 +93,7 @@ func (t *table) plan() (m moves) {
 			groups = groups.And(h.owned)
 		}
 		placed = placed.Or(groups)
-		leaves := !h.inPool(pools)
+		leaves := !t.inPool(h, pools)
 		switch why := t.holds(h); {
 		case slices.Contains(to, h):
 			m.to, has = append(m.to, h), append(has, groups.Or(h.incoming))
@@ -107,11 +107,22 @@ func (t *table) plan() (m moves) {
 		}
 	}
 	m.offline = m.offline.Or(usergroup.All().Without(placed))
-	m.gains = Spread(slice.Map(m.to, func(h *host) uint32 { return h.node.GetCapacity() }), has, m.offline.Or(m.leaving))
-	if !well {
+	m.gains = spread(slice.Map(m.to, func(h *host) uint32 { return h.node.GetCapacity() }), has, m.offline.Or(m.leaving))
+	if m.held = cmp.Or(m.held, t.intruder()); !well {
 		m.held = cmp.Or(m.held, t.noReceiver(to))
 	}
 	return m
+}
+
+// intruder names a host that has users of another one open, or returns nil. Those could not get a new owner.
+func (t *table) intruder() *v1.Reason {
+	all := t.union(owned)
+	for _, h := range t.hosts {
+		if !h.open.Without(h.owned).And(all).Empty() {
+			return reasons.New(reasons.UsersStillOpen, "node", h.GetNode())
+		}
+	}
+	return nil
 }
 
 func (t *table) noReceiver(unwell []*host) *v1.Reason {
@@ -127,7 +138,7 @@ func (m *moves) addLeaving(h *host, groups set, now time.Time) {
 
 // receivers returns the best hosts for groups. Unless they are well, they get only groups without an owner.
 func (t *table) receivers(pools []*v1.Pool) (to []*host, well bool) {
-	able := slice.Filter(t.hosts, func(h *host) bool { return t.able(h) && h.inPool(pools) })
+	able := slice.Filter(t.hosts, func(h *host) bool { return t.able(h) && t.inPool(h, pools) })
 	ready := slice.Filter(able, func(h *host) bool { return t.holds(h) == nil && !h.fails() })
 	if stay := slice.Filter(ready, func(h *host) bool { return h.node.GetSettings().GetDrain() == nil }); len(stay) > 0 {
 		return stay, true

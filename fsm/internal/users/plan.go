@@ -16,10 +16,12 @@ import (
 func (c Cluster) Preview(top *v1.Topology, after []*v1.Node) (notices, against []*v1.Reason) {
 	then := c
 	if then.Topology, then.Nodes = top, after; top != c.Topology {
-		then.Revision++
+		then.Revision, then.RolledBack = c.Revision+1, false
 	}
+	covered := map[string]bool{}
 	for _, store := range c.stores() {
-		switch t := then.table(store); {
+		t := then.table(store)
+		switch covered[store] = usergroup.On(t.wanted()); {
 		case len(t.pools()) == 0:
 		case t.wanted() != t.GetGrouping():
 			notices = append(notices, reasons.New(reasons.UsersRegroup, "store", store, "on", reasons.Flag(usergroup.On(t.wanted()))))
@@ -35,7 +37,8 @@ func (c Cluster) Preview(top *v1.Topology, after []*v1.Node) (notices, against [
 			}
 		}
 	}
-	return notices, reasons.Merged(against)
+	mixed := slice.Filter(record.MixedUsers(c.Nodes), func(r *v1.Reason) bool { return !covered[r.GetArgs()["store"]] })
+	return append(notices, mixed...), reasons.Merged(against)
 }
 
 // obstacles returns why a grouping cannot begin now.
@@ -49,15 +52,12 @@ func (t *table) obstacles(by v1.Grouping) (all []*v1.Reason) {
 			all = append(all, reasons.New(reasons.NodeObserves, "nodes", h.GetNode()))
 		case fault != nil:
 			all = append(all, fault)
+		case usergroup.On(by):
+			all = append(all, t.brokenLinks(h)...)
 		}
 	}
-	for _, n := range t.c.Nodes {
-		unreported := func(c *v1.ServiceClaim) bool {
-			return c.GetStorage() == t.GetStore() && record.IsDovecot(n, c) && !record.HasUsers(n, c.GetName())
-		}
-		if usergroup.On(by) && n.GetRenamedTo() == "" && slices.ContainsFunc(n.GetClaims().GetServices(), unreported) {
-			all = append(all, reasons.New(reasons.NoUserGuard, "nodes", n.GetId()))
-		}
+	if usergroup.On(by) {
+		all = append(all, t.outsiders()...)
 	}
 	return all
 }
@@ -67,10 +67,10 @@ func (t *table) preview() (all []*v1.Reason) {
 	pools, free := t.pools(), usergroup.All()
 	var capacities []uint32
 	var has []set
-	for _, h := range slice.Filter(t.hosts, func(h *host) bool { return h.inPool(pools) }) {
+	for _, h := range slice.Filter(t.hosts, func(h *host) bool { return t.inPool(h, pools) }) {
 		capacities, has, free = append(capacities, h.node.GetCapacity()), append(has, h.routed), free.Without(h.routed)
 	}
-	if moved := usergroup.Union(Spread(capacities, has, free)); !moved.Empty() {
+	if moved := usergroup.Union(spread(capacities, has, free)); !moved.Empty() {
 		all = append(all, t.share(reasons.UsersMove, moved))
 	}
 	if t.wanted() != t.asked() {

@@ -7,9 +7,9 @@ import (
 	"roster/fsm/internal/traffic"
 )
 
-// Spread returns the groups that each host gains, so that its share follows its capacity. Each host
+// spread returns the groups that each host gains, so that its share follows its capacity. Each host
 // begins with those in has, and free are without a host. No other fair result moves fewer groups.
-func Spread(capacities []uint32, has []set, free set) (gains []set) {
+func spread(capacities []uint32, has []set, free set) (gains []set) {
 	if len(has) == 0 {
 		return nil
 	}

@@ -17,7 +17,7 @@ func TestSpreadIsFairWithTheFewestMoves(t *testing.T) {
 			has[i] = has[i].With(group)
 		}
 		has, free := has[1:], has[0]
-		gains := Spread(capacities, has, free)
+		gains := spread(capacities, has, free)
 		moved, after, sum := usergroup.Union(gains), make([]set, len(has)), 0
 		for i := range has {
 			after[i] = has[i].Without(moved).Or(gains[i])
@@ -29,7 +29,7 @@ func TestSpreadIsFairWithTheFewestMoves(t *testing.T) {
 		if want := fewestMoves(capacities, has); sum != usergroup.Count || usergroup.Union(after) != usergroup.All() || moved.Len() != want {
 			t.Fatalf("%d groups have a host, and %d move; want %d moves", sum, moved.Len(), want)
 		}
-		if again := usergroup.Union(Spread(capacities, after, set{})); !again.Empty() {
+		if again := usergroup.Union(spread(capacities, after, set{})); !again.Empty() {
 			t.Fatalf("%d groups move again", again.Len())
 		}
 	})
@@ -63,7 +63,7 @@ func fewestMoves(capacities []uint32, has []set) int {
 }
 
 func TestOneWrongCapacityDoesNotTakeAllGroups(t *testing.T) {
-	if gains := Spread([]uint32{100, 100, 1e6}, make([]set, 3), usergroup.All()); gains[0].Len() < usergroup.Count/12 {
+	if gains := spread([]uint32{100, 100, 1e6}, make([]set, 3), usergroup.All()); gains[0].Len() < usergroup.Count/12 {
 		t.Errorf("a usual host gets %d groups", gains[0].Len())
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/internal/fence"
 	"roster/fsm/internal/traffic"
 	"roster/fsm/record"
 	"roster/internal/slice"
@@ -26,14 +27,15 @@ type Cluster struct {
 	traffic.Cluster
 	Tables          []*v1.UserTable
 	Epoch, Revision uint64
-	Now             time.Time
+	// RolledBack is true if that revision comes from a rollback or an abort.
+	RolledBack bool
+	Now        time.Time
 }
 
 // Next returns the next version of the first table that must change, or nil.
 func (c Cluster) Next(f Fencing) *v1.UserTable {
 	for _, store := range c.stores() {
 		t := c.table(store)
-		before := t.message()
 		t.admit()
 		t.endFence(f)
 		if t.recover(); !t.GetRecovering() {
@@ -45,7 +47,8 @@ func (c Cluster) Next(f Fencing) *v1.UserTable {
 		}
 		t.beginFence(f)
 		t.forget()
-		if after := t.message(); !proto.Equal(before, after) {
+		t.keepQuiet()
+		if after := t.message(); !proto.Equal(t.stored, after) {
 			after.Version = t.next
 			return after
 		}
@@ -57,7 +60,7 @@ func (c Cluster) Next(f Fencing) *v1.UserTable {
 func (c Cluster) stores() []string {
 	all := slice.Map(c.Tables, (*v1.UserTable).GetStore)
 	for _, n := range c.Nodes {
-		if r := record.Users(n); r.GetTicket() != "" && heard(n) && !slices.Contains(all, r.GetStore()) {
+		if r := record.Users(n); takesPart(r) && fence.Heard(n) && !slices.Contains(all, r.GetStore()) {
 			all = append(all, r.GetStore())
 		}
 	}
@@ -65,13 +68,17 @@ func (c Cluster) stores() []string {
 	return all
 }
 
-func heard(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_UP && !n.GetUnconfirmed() }
+// takesPart is false for a void report, and for an agent that has never been able to write its files.
+func takesPart(r *v1.UserReport) bool {
+	return r.GetTicket() != "" && (r.GetError() == "" || r.GetGrouping() != v1.Grouping_GROUPING_UNSPECIFIED)
+}
 
 // table is a working copy of a stored table.
 type table struct {
 	*v1.UserTable
-	c     Cluster
-	hosts []*host
+	stored *v1.UserTable
+	c      Cluster
+	hosts  []*host
 	// nodes are those whose agents report on the store.
 	nodes []*v1.Node
 	// next is the version that a change gets. No agent has seen it.
@@ -89,15 +96,16 @@ type host struct {
 
 func (c Cluster) table(store string) *table {
 	stored := slice.Find(c.Tables, (*v1.UserTable).GetStore, store)
-	t := &table{UserTable: cmp.Or(proto.CloneOf(stored), &v1.UserTable{Store: store}), c: c, next: stored.GetVersion() + 1}
+	t := &table{UserTable: cmp.Or(proto.CloneOf(stored), &v1.UserTable{Store: store}), stored: stored, c: c, next: stored.GetVersion() + 1}
 	byTicket := map[string]*v1.Node{}
 	for _, n := range c.Nodes {
-		if r := record.Users(n); r.GetStore() == store && r.GetTicket() != "" {
+		if r := record.Users(n); r.GetStore() == store && takesPart(r) {
 			t.nodes, t.next, byTicket[r.GetTicket()] = append(t.nodes, n), max(t.next, r.GetVersion()+1), n
 		}
 	}
 	for _, h := range t.GetHosts() {
 		n := byTicket[h.GetTicket()]
+		h.Silent = !fence.Heard(n)
 		t.hosts = append(t.hosts, &host{
 			UserHost: h, node: n, report: record.Users(n),
 			incoming: usergroup.From(h.GetIncoming()), routed: usergroup.From(h.GetRouted()), owned: usergroup.From(h.GetOwned()), open: usergroup.From(h.GetOpen()),

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/internal/fence"
 	"roster/fsm/record"
 	"roster/internal/slice"
 	"roster/internal/usergroup"
@@ -58,7 +59,7 @@ func (s *site) step() bool {
 		return false
 	}
 	s.Tables = []*v1.UserTable{t}
-	for _, r := range slice.Map(slice.Filter(s.Nodes, heard), record.Users) {
+	for _, r := range slice.Map(slice.Filter(s.Nodes, fence.Heard), record.Users) {
 		r.Epoch, r.Version, r.Answers = t.GetEpoch(), t.GetVersion(), map[string]bool{}
 		for _, h := range t.GetHosts() {
 			if h.GetSilent() {
@@ -117,6 +118,7 @@ func TestWhatForbidsAFence(t *testing.T) {
 			s.Freezes = []*v1.Freeze{{Scope: "pool:mailbox", ExpireTime: timestamppb.New(s.Now.Add(time.Hour))}}
 		},
 		reasons.NodeFrozenByHost:    func(s *site) { s.Nodes[0].HostFreeze = "work" },
+		reasons.NodeObserves:        func(s *site) { s.Nodes[0].Mode = v1.AgentMode_AGENT_MODE_OBSERVE },
 		reasons.StopBreaksQuorum:    func(s *site) { s.quorum = reasons.New(reasons.StopBreaksQuorum) },
 		"NO_FENCE cause=policy":     func(s *site) { s.Topology.Policy = &v1.Policy{Repair: v1.Automation_AUTOMATION_APPROVE} },
 		"NO_FENCE cause=no_command": func(s *site) { s.report(1).CanFence, s.report(2).CanFence, s.report(3).CanFence = false, false, false },
@@ -127,7 +129,7 @@ func TestWhatForbidsAFence(t *testing.T) {
 			t.Errorf("it is fenced despite %s", want)
 		}
 		wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=25 store=nfs (USER_HOST_LOST node=n0 ("+want)
-		s.Tables, _ = s.Fenced("n0")
+		s.Tables, _ = fence.Confirm(s.Tables, s.Nodes, "n0")
 		s.settle()
 		s.wantShares(t, 0, 86, 85, 85)
 	}
@@ -140,7 +142,7 @@ func TestAHostThatAnswersKeepsItsGroups(t *testing.T) {
 		t.Errorf("fence %v, findings %v", s.Tables[0].GetFence(), s.Findings())
 	}
 	for node, cause := range map[string]string{"n0": "answers", "n1": "heard", "n9": "unknown_host"} {
-		_, why := s.Fenced(node)
+		_, why := fence.Confirm(s.Tables, s.Nodes, node)
 		wantReasons(t, []*v1.Reason{why}, "HOST_NOT_OFF cause="+cause)
 	}
 }
@@ -153,7 +155,7 @@ func TestFencesTakeTurns(t *testing.T) {
 		by           int
 	}{{"n0", "no answer", 2}, {"n1", "", 2}, {"n0", "", 3}} {
 		f := s.Tables[0].GetFence()
-		if f.GetNode() != turn.node || f.GetBy() != s.Nodes[turn.by].GetId() {
+		if f.GetNode() != turn.node || f.GetRunner() != s.Nodes[turn.by].GetId() {
 			t.Fatalf("the fence is %v, want %v", f, turn)
 		}
 		s.report(turn.by).FenceId, s.report(turn.by).FenceError = f.GetId(), turn.result
@@ -200,7 +202,7 @@ func TestARecoveryWaitsForAHostThatOnlyAgentsKnow(t *testing.T) {
 	s.Tables, s.Epoch, s.Nodes, s.Topology = nil, 2, s.Nodes[:3], poolWith(off)
 	s.settle()
 	wantReasons(t, s.Findings().Outages, "USERS_OFFLINE percent=25 store=nfs (OWNERS_UNKNOWN nodes=n3")
-	s.Tables, _ = s.Fenced("n3")
+	s.Tables, _ = fence.Confirm(s.Tables, s.Nodes, "n3")
 	s.settle()
 	s.wantShares(t, 86, 85, 85)
 	wantReasons(t, s.Findings().Notes, reasons.UsersStayOn)
@@ -220,6 +222,7 @@ func TestWhatKeepsUsersFromBeginning(t *testing.T) {
 		{byName, func(s *site) { s.report(1).Address = "n0"; s.settle() }, []string{unguarded}},
 		{byName, func(s *site) { s.Nodes[1].Daemons = nil; s.Tables[0].Hosts[1].Open = nil }, []string{unguarded}},
 		{byName, func(s *site) { s.Nodes[1].Mode = v1.AgentMode_AGENT_MODE_OBSERVE }, []string{reasons.NodeObserves}},
+		{byName, func(s *site) { s.Nodes = s.Nodes[:3]; s.settle() }, []string{reasons.UserHostSilent}},
 		{byName, func(s *site) { s.lose(1) }, []string{reasons.UserHostSilent}},
 	} {
 		s := newSite(0)
@@ -256,4 +259,68 @@ func TestThePlaceOfAUser(t *testing.T) {
 	}
 	s.lose(owner)
 	wantReasons(t, []*v1.Reason{s.Places("ann@example.org")[0].GetOffline()}, reasons.UserHostLost)
+}
+
+func TestAgentsThatComeLateKeepTheirGroups(t *testing.T) {
+	s := newSite(0)
+	old := s.Tables
+	s.Topology = poolWith(byName)
+	s.settle()
+	s.Tables, s.Epoch, s.Topology = old, 2, poolWith(0)
+	s.lose(0, 1, 2, 3)
+	for _, n := range s.Nodes {
+		n.State = v1.NodeState_NODE_STATE_UP
+		s.settle()
+	}
+	s.wantShares(t, 64, 64, 64, 64)
+}
+
+func TestARollbackKeepsTheGroups(t *testing.T) {
+	s := newSite(byName)
+	s.Topology, s.Revision, s.RolledBack = poolWith(off), 2, true
+	s.settle()
+	s.wantShares(t, 64, 64, 64, 64)
+	s.RolledBack = false
+	s.settle()
+	s.wantShares(t, 256, 256, 256, 256)
+}
+
+func TestWithoutUsersASilentNodeCausesNoWrite(t *testing.T) {
+	s := newSite(0)
+	if s.Nodes[0].State = v1.NodeState_NODE_STATE_DOWN; s.step() {
+		t.Errorf("the table changes to %v", s.Tables[0])
+	}
+}
+
+func TestWhatStatusSaysAboutOneOddNode(t *testing.T) {
+	const offline = "USERS_OFFLINE percent=25 store=nfs ("
+	cut := func(s *site, from ...int) {
+		for _, i := range from {
+			s.report(i).Unreached = []string{"n0"}
+		}
+	}
+	for _, c := range []struct {
+		change func(*site)
+		want   []string
+	}{
+		{func(s *site) { cut(s, 1) }, []string{"PEER_UNREACHED address=n0 nodes=n1"}},
+		{func(s *site) { cut(s, 1, 2, 3) }, []string{offline + reasons.PeerUnreached}},
+		{func(s *site) { s.report(1).Guard.Untrusted = []string{"n0"} }, []string{reasons.PeerUntrusted}},
+		{func(s *site) { s.lose(0); s.answers, s.report(1).Answers["n0"] = true, true }, []string{offline + reasons.UserHostSilent}}, // it may have booted
+		{func(s *site) {
+			s.Nodes = append(s.Nodes, &v1.Node{Id: "old", Claims: s.Nodes[0].GetClaims(), Reports: s.Nodes[0].GetReports()})
+		}, []string{"NO_USER_GUARD nodes=old"}},
+		{func(s *site) {
+			n := s.Nodes[0]
+			n.Claims.Services = append(n.Claims.Services, &v1.ServiceClaim{Name: "pop3", Daemon: "dovecot"})
+			n.Assignments = append(n.Assignments, &v1.Assignment{Service: "pop3", Wanted: v1.Wanted_WANTED_SERVING})
+			n.Reports = append(n.Reports, &v1.ServiceReport{Service: "pop3", State: v1.ServiceState_SERVICE_STATE_FAILING})
+		}, nil},
+	} {
+		s := newSite(byName)
+		c.change(s)
+		s.settle()
+		s.wantShares(t, 64, 64, 64, 64)
+		wantReasons(t, append(s.Findings().Outages, s.Findings().Faults...), c.want...)
+	}
 }

@@ -233,7 +233,11 @@ type UserHost struct {
 	FenceFailures uint32 `protobuf:"varint,12,opt,name=fence_failures,json=fenceFailures,proto3" json:"fence_failures,omitempty"`
 	FenceError    string `protobuf:"bytes,13,opt,name=fence_error,json=fenceError,proto3" json:"fence_error,omitempty"`
 	// Why no fence is ordered for it, although it is lost.
-	NotFenced     *Reason `protobuf:"bytes,14,opt,name=not_fenced,json=notFenced,proto3" json:"not_fenced,omitempty"`
+	NotFenced *Reason `protobuf:"bytes,14,opt,name=not_fenced,json=notFenced,proto3" json:"not_fenced,omitempty"`
+	// Its guard was proven at its last report, so it should answer its peers.
+	Guarded bool `protobuf:"varint,15,opt,name=guarded,proto3" json:"guarded,omitempty"`
+	// It has been lost since it went silent. If it answers now, it may have booted.
+	WasLost       bool `protobuf:"varint,16,opt,name=was_lost,json=wasLost,proto3" json:"was_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -366,6 +370,20 @@ func (x *UserHost) GetNotFenced() *Reason {
 	return nil
 }
 
+func (x *UserHost) GetGuarded() bool {
+	if x != nil {
+		return x.Guarded
+	}
+	return false
+}
+
+func (x *UserHost) GetWasLost() bool {
+	if x != nil {
+		return x.WasLost
+	}
+	return false
+}
+
 // Fence orders an agent to power a host off.
 type Fence struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -375,7 +393,7 @@ type Fence struct {
 	Node   string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	Ticket string `protobuf:"bytes,3,opt,name=ticket,proto3" json:"ticket,omitempty"`
 	// The node whose agent runs the command.
-	By string `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	Runner string `protobuf:"bytes,4,opt,name=runner,proto3" json:"runner,omitempty"`
 	// The agent must end the command, and report that.
 	Cancelled     bool `protobuf:"varint,5,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -433,9 +451,9 @@ func (x *Fence) GetTicket() string {
 	return ""
 }
 
-func (x *Fence) GetBy() string {
+func (x *Fence) GetRunner() string {
 	if x != nil {
-		return x.By
+		return x.Runner
 	}
 	return ""
 }
@@ -473,8 +491,10 @@ type UserReport struct {
 	// The agent's config has `fence`.
 	CanFence bool `protobuf:"varint,13,opt,name=can_fence,json=canFence,proto3" json:"can_fence,omitempty"`
 	// The last fence that the agent has finished. Without an error, that host is off.
-	FenceId       uint64 `protobuf:"varint,14,opt,name=fence_id,json=fenceId,proto3" json:"fence_id,omitempty"`
-	FenceError    string `protobuf:"bytes,15,opt,name=fence_error,json=fenceError,proto3" json:"fence_error,omitempty"`
+	FenceId    uint64 `protobuf:"varint,14,opt,name=fence_id,json=fenceId,proto3" json:"fence_id,omitempty"`
+	FenceError string `protobuf:"bytes,15,opt,name=fence_error,json=fenceError,proto3" json:"fence_error,omitempty"`
+	// The addresses of guarded hosts that keep failing to answer this one.
+	Unreached     []string `protobuf:"bytes,16,rep,name=unreached,proto3" json:"unreached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -614,6 +634,13 @@ func (x *UserReport) GetFenceError() string {
 	return ""
 }
 
+func (x *UserReport) GetUnreached() []string {
+	if x != nil {
+		return x.Unreached
+	}
+	return nil
+}
+
 // UserGuard says whether a Dovecot refuses the users of other nodes.
 type UserGuard struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -625,8 +652,10 @@ type UserGuard struct {
 	Unknown string `protobuf:"bytes,3,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	// It has a shared namespace, so only by-domain is safe.
 	SharesMailboxes bool `protobuf:"varint,4,opt,name=shares_mailboxes,json=sharesMailboxes,proto3" json:"shares_mailboxes,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The peers from which it does not take the address of a client.
+	Untrusted     []string `protobuf:"bytes,5,rep,name=untrusted,proto3" json:"untrusted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UserGuard) Reset() {
@@ -685,6 +714,13 @@ func (x *UserGuard) GetSharesMailboxes() bool {
 		return x.SharesMailboxes
 	}
 	return false
+}
+
+func (x *UserGuard) GetUntrusted() []string {
+	if x != nil {
+		return x.Untrusted
+	}
+	return nil
 }
 
 // The user to look up.
@@ -999,7 +1035,7 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x06moving\x18\b \x01(\fR\x06moving\x127\n" +
 	"\tmove_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\bmoveTime\x12&\n" +
 	"\x05fence\x18\n" +
-	" \x01(\v2\x10.roster.v1.FenceR\x05fence\"\x97\x03\n" +
+	" \x01(\v2\x10.roster.v1.FenceR\x05fence\"\xcc\x03\n" +
 	"\bUserHost\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12\x16\n" +
@@ -1017,13 +1053,15 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\vfence_error\x18\r \x01(\tR\n" +
 	"fenceError\x120\n" +
 	"\n" +
-	"not_fenced\x18\x0e \x01(\v2\x11.roster.v1.ReasonR\tnotFenced\"q\n" +
+	"not_fenced\x18\x0e \x01(\v2\x11.roster.v1.ReasonR\tnotFenced\x12\x18\n" +
+	"\aguarded\x18\x0f \x01(\bR\aguarded\x12\x19\n" +
+	"\bwas_lost\x18\x10 \x01(\bR\awasLost\"y\n" +
 	"\x05Fence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
-	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x0e\n" +
-	"\x02by\x18\x04 \x01(\tR\x02by\x12\x1c\n" +
-	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\x8a\x04\n" +
+	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x16\n" +
+	"\x06runner\x18\x04 \x01(\tR\x06runner\x12\x1c\n" +
+	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\xa8\x04\n" +
 	"\n" +
 	"UserReport\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
@@ -1042,15 +1080,17 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\tcan_fence\x18\r \x01(\bR\bcanFence\x12\x19\n" +
 	"\bfence_id\x18\x0e \x01(\x04R\afenceId\x12\x1f\n" +
 	"\vfence_error\x18\x0f \x01(\tR\n" +
-	"fenceError\x1a:\n" +
+	"fenceError\x12\x1c\n" +
+	"\tunreached\x18\x10 \x03(\tR\tunreached\x1a:\n" +
 	"\fAnswersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"~\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\x9c\x01\n" +
 	"\tUserGuard\x12\x16\n" +
 	"\x06proven\x18\x01 \x01(\bR\x06proven\x12\x14\n" +
 	"\x05fault\x18\x02 \x01(\tR\x05fault\x12\x18\n" +
 	"\aunknown\x18\x03 \x01(\tR\aunknown\x12)\n" +
-	"\x10shares_mailboxes\x18\x04 \x01(\bR\x0fsharesMailboxes\">\n" +
+	"\x10shares_mailboxes\x18\x04 \x01(\bR\x0fsharesMailboxes\x12\x1c\n" +
+	"\tuntrusted\x18\x05 \x03(\tR\tuntrusted\">\n" +
 	"\x12ExplainUserRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"Y\n" +

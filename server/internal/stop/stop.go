@@ -98,7 +98,7 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	if used := record.InUse(n); !used.None() {
 		a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
 	}
-	if groups := int(n.GetUserGroups()); groups > 0 && !q.Drain && record.Live(n) {
+	if groups := int(n.GetUserGroups()); groups > 0 && !q.Drain && s.answers(n) {
 		a.add(q.AllowStop, reasons.New(reasons.UsersOnNode, "node", n.GetId(), "percent", reasons.Number(usergroup.Percent(groups))))
 	}
 	if record.GoesOnSending(n) {
@@ -110,6 +110,11 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	if maintenance.MayRunOn(s.Maintenance, n) {
 		a.Warnings = append(a.Warnings, reasons.New(reasons.CommandMayRun, "actor", s.Maintenance.GetActor(), "granted", n.GetId()))
 	}
+}
+
+// answers reports whether the members hear a node, or its Dovecot answers another node.
+func (s Site) answers(n *v1.Node) bool {
+	return record.Live(n) || slices.ContainsFunc(s.Cluster.Nodes, func(o *v1.Node) bool { return record.Users(o).GetAnswers()[record.Users(n).GetTicket()] })
 }
 
 // WouldNotReturn says why a node would not get its services back after a drain, or returns nil.

@@ -1,0 +1,93 @@
+package users
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/internal/usergroup"
+	v1 "roster/proto/roster/v1"
+)
+
+func (t *table) beginRecovery() {
+	t.Epoch, t.Recovering, t.RecoveryRevision, t.Moving, t.Fence = t.c.Epoch, true, t.c.Revision, nil, nil
+	for _, h := range t.hosts {
+		h.incoming, h.routed, h.owned, h.open, h.Off = set{}, set{}, set{}, usergroup.All(), false
+		t.await(h)
+	}
+}
+
+// recover takes the owners from the reports. A group that no agent claims may be on any silent host,
+// also on one that only the agents know. So the recovery then waits for all hosts.
+func (t *table) recover() {
+	if !t.GetRecovering() {
+		return
+	}
+	t.addPeers()
+	t.Grouping = t.reportedGrouping()
+	claimed, done := t.union(t.claims), len(t.unreported()) == 0
+	unknown := slices.ContainsFunc(t.c.Nodes, func(n *v1.Node) bool { return n.GetUnconfirmed() && record.Live(n) })
+	lags := slices.ContainsFunc(t.unreported(), func(h *host) bool { return !h.GetSilent() && h.report.GetError() == "" })
+	if lags || !slices.ContainsFunc(t.hosts, t.reported) || claimed != usergroup.All() && (unknown || t.on() && !done) {
+		return
+	}
+	t.endRecovery()
+}
+
+func (t *table) endRecovery() {
+	t.Recovering = false
+	for _, h := range t.hosts {
+		if h.open = (set{}); t.reported(h) && len(h.report.GetOpen()) > 0 {
+			h.open = usergroup.All() // until it reports under this grouping
+		}
+		if t.await(h); t.on() {
+			h.owned = t.claims(h).Without(t.union(owned))
+			h.routed = h.owned
+		} else if !h.GetOff() {
+			h.owned, h.open = usergroup.All(), usergroup.All()
+		}
+	}
+}
+
+// unreported returns the hosts that a recovery knows nothing about.
+func (t *table) unreported() []*host {
+	return slice.Filter(t.hosts, func(h *host) bool { return !t.reported(h) && !h.GetOff() })
+}
+
+// claims returns the groups that a host says it owns.
+func (t *table) claims(h *host) set {
+	if !t.reported(h) || h.report.GetGrouping() != t.GetGrouping() {
+		return set{}
+	}
+	return usergroup.From(h.report.GetOwned())
+}
+
+// reportedGrouping returns the safest grouping among the hosts that own something. Without one, groups stay on.
+func (t *table) reportedGrouping() v1.Grouping {
+	by, ofOwners := max(t.GetGrouping(), v1.Grouping_GROUPING_OFF), v1.Grouping_GROUPING_UNSPECIFIED
+	for _, h := range slice.Filter(t.hosts, t.reported) {
+		if len(h.report.GetOwned()) > 0 {
+			ofOwners = max(ofOwners, h.report.GetGrouping())
+		}
+		by = max(by, h.report.GetGrouping())
+	}
+	return cmp.Or(ofOwners, by)
+}
+
+// addPeers adds the hosts that only agents know.
+func (t *table) addPeers() {
+	known := map[string]bool{}
+	for _, h := range t.hosts {
+		known[usergroup.Peer(h.UserHost)] = true
+	}
+	for _, n := range t.nodes {
+		for _, peer := range record.Users(n).GetPeers() {
+			if node, instance, _ := strings.Cut(peer, "/"); !known[peer] {
+				known[peer] = true
+				t.hosts = append(t.hosts, &host{UserHost: &v1.UserHost{Node: node, Instance: instance, Silent: true}, open: usergroup.All()})
+			}
+		}
+	}
+}
