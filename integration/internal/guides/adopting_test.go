@@ -12,9 +12,9 @@ var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "ma
 	{page: "mail-servers/cyrus.md", language: "sh", on: "mail-3"},
 	{page: "mail-servers/postfix.md", language: "sh", on: "mail-1 and mail-5"},
 	{page: "mail-servers/postfix.md", section: "A second instance", language: "sh", on: "mail-1", then: func(s *site) {
-		for _, b := range blocksOf(s.t, "mail-servers/postfix.md") {
-			if b.section != "" && b.language == "sh" {
-				s.sh("mail-5", strings.ReplaceAll(b.text, "postfix@postfix-out", "postfix@out"), "")
+		for _, b := range BlocksOf(s.t, "mail-servers/postfix.md") {
+			if b.Section != "" && b.Language == "sh" {
+				s.sh("mail-5", strings.ReplaceAll(b.Text, "postfix@postfix-out", "postfix@out"), "")
 			}
 		}
 		s.sh("mail-4", stalwartUnderItsUnit, "")

@@ -41,8 +41,8 @@ func prepare(t *testing.T) string {
 	}
 	installs := regexp.MustCompile(`(?m)^apt install (?:\./roster\.deb )?(.*)`)
 	for _, page := range pages(t) {
-		for _, b := range blocksOf(t, page) {
-			for _, m := range installs.FindAllStringSubmatch(b.text, -1) {
+		for _, b := range BlocksOf(t, page) {
+			for _, m := range installs.FindAllStringSubmatch(b.Text, -1) {
 				run(append([]string{"chroot", root, "apt-get", "install", "--yes", "--download-only"}, strings.Fields(m[1])...)...)
 			}
 		}

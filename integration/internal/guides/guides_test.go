@@ -33,9 +33,9 @@ type step struct {
 	then func(*site)
 }
 
-func (s step) has(b block) bool {
-	return b.page == s.page && strings.HasPrefix(b.section, s.section) && (b.section == "") == (s.section == "") &&
-		(s.language == "" || s.language == b.language)
+func (s step) has(b Block) bool {
+	return b.Page == s.page && strings.HasPrefix(b.Section, s.section) && (b.Section == "") == (s.section == "") &&
+		(s.language == "" || s.language == b.Language)
 }
 
 // guide is one way through the pages.
@@ -171,9 +171,9 @@ func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
 			s := boot(t, network, dir, g)
 			s.changes = changes
 			for _, step := range g.steps {
-				for _, b := range blocksOf(t, step.page) {
+				for _, b := range BlocksOf(t, step.page) {
 					if step.has(b) {
-						b.where = cmp.Or(step.on, b.where)
+						b.Where = cmp.Or(step.on, b.Where)
 						s.follow(b)
 					}
 				}
@@ -218,7 +218,9 @@ func pages(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		all = append(all, "mail-servers/"+filepath.Base(file))
+		if name := filepath.Base(file); name != "dovecot-failover.md" { // package users follows it, with clients
+			all = append(all, "mail-servers/"+name)
+		}
 	}
 	return all
 }
@@ -230,14 +232,14 @@ func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
 		steps = append(steps, g.steps...)
 	}
 	for _, step := range steps {
-		if !slices.ContainsFunc(blocksOf(t, step.page), step.has) {
+		if !slices.ContainsFunc(BlocksOf(t, step.page), step.has) {
 			t.Errorf("%s has no block in a section %q", step.page, step.section)
 		}
 	}
 	for _, page := range pages(t) {
-		for _, b := range blocksOf(t, page) {
+		for _, b := range BlocksOf(t, page) {
 			if !slices.ContainsFunc(steps, func(s step) bool { return s.has(b) }) {
-				t.Errorf("no guide follows this block of %s, %q:\n%s", page, b.section, b.text)
+				t.Errorf("no guide follows this block of %s, %q:\n%s", page, b.Section, b.Text)
 			}
 		}
 	}
@@ -246,13 +248,13 @@ func TestEveryBlockOfTheGuidesIsFollowed(t *testing.T) {
 // The first cluster is complete in itself, so it repeats the shared steps.
 func TestTheFirstClusterSetsUpAgentsAsTheSharedStepsDo(t *testing.T) {
 	var rest string
-	for _, b := range blocksOf(t, first) {
-		rest += strings.ReplaceAll(b.text, "$node", "mail-1")
+	for _, b := range BlocksOf(t, first) {
+		rest += strings.ReplaceAll(b.Text, "$node", "mail-1")
 	}
-	for _, b := range blocksOf(t, shared) {
+	for _, b := range BlocksOf(t, shared) {
 		var found bool
-		if _, rest, found = strings.Cut(rest, strings.TrimSpace(b.text)); !found {
-			t.Fatalf("%s lacks this, or has it in another order:\n%s", first, b.text)
+		if _, rest, found = strings.Cut(rest, strings.TrimSpace(b.Text)); !found {
+			t.Fatalf("%s lacks this, or has it in another order:\n%s", first, b.Text)
 		}
 	}
 }

@@ -80,36 +80,36 @@ var (
 )
 
 // follow does what a block says, on each of its hosts.
-func (s *site) follow(b block) {
+func (s *site) follow(b Block) {
 	s.t.Helper()
-	hosts := strings.Split(b.where, " and ")
-	if b.where == "each node" {
+	hosts := strings.Split(b.Where, " and ")
+	if b.Where == "each node" {
 		hosts = s.nodes
 	}
 	// The block is written for the first of its hosts. The others use their own names.
-	own := func(host string) string { return ownNames(hosts[0], host).Replace(b.text) }
-	if b.perNode {
+	own := func(host string) string { return ownNames(hosts[0], host).Replace(b.Text) }
+	if b.PerNode {
 		for _, node := range s.nodes {
-			s.sh(hosts[0], ownNames("mail-1", node).Replace(b.text), "")
+			s.sh(hosts[0], ownNames("mail-1", node).Replace(b.Text), "")
 		}
 		return
 	}
 	for _, host := range hosts {
 		text := s.typed(host, own(host))
 		switch {
-		case b.shown:
-			file, _ := s.try(host, "cat "+b.file, "")
+		case b.Shown:
+			file, _ := s.try(host, "cat "+b.File, "")
 			for _, want := range setting.FindAllString(text, -1) {
 				if !strings.Contains(strings.ReplaceAll(file, `"`, ""), want) {
-					s.t.Errorf("%s on %s lacks `%s`:\n%s", b.file, host, want, file)
+					s.t.Errorf("%s on %s lacks `%s`:\n%s", b.File, host, want, file)
 				}
 			}
-		case b.file == "":
+		case b.File == "":
 			s.sh(host, text, "")
-		case b.add:
-			s.sh(host, "cat >>"+b.file, text)
+		case b.Add:
+			s.sh(host, "cat >>"+b.File, text)
 		default:
-			s.sh(host, "cat >"+b.file, text)
+			s.sh(host, "cat >"+b.File, text)
 		}
 	}
 }

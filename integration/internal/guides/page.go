@@ -5,6 +5,8 @@
 //   - A block of sh is typed there.
 //   - Any other block is a file. The last "write `PATH`" or "add to `PATH`" names it.
 //     After "into `PATH`", a command has written it, and the file must have its values.
+//
+// The package owns these rules, and must not know how Roster works inside.
 package guides
 
 import (
@@ -17,16 +19,16 @@ import (
 
 const docs = "../../../docs"
 
-// block is a fenced block of a page.
-type block struct {
-	page, section string
-	language      string
-	text          string
-	where         string // as in the page: "mail-1", "mail-2 and mail-3" or "each node"
-	perNode       bool   // it is typed "once for each node", with that node's name
-	file          string // empty for commands
-	add           bool   // the text is added to the file
-	shown         bool   // the text shows what a command has put into the file
+// Block is a fenced block of a page.
+type Block struct {
+	Page, Section string
+	Language      string
+	Text          string
+	Where         string // as in the page: "mail-1", "mail-2 and mail-3" or "each node"
+	PerNode       bool   // it is typed "once for each node", with that node's name
+	File          string // empty for commands
+	Add           bool   // the text is added to the file
+	Shown         bool   // the text shows what a command has put into the file
 }
 
 var (
@@ -35,8 +37,8 @@ var (
 	heading      = regexp.MustCompile(`(?m)^##+ (.*)`)
 )
 
-// blocksOf returns the blocks of a page, in their order.
-func blocksOf(t *testing.T, page string) (all []block) {
+// BlocksOf returns the blocks of a page, in their order.
+func BlocksOf(t *testing.T, page string) (all []Block) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(docs, page))
 	if err != nil {
@@ -52,17 +54,17 @@ func blocksOf(t *testing.T, page string) (all []block) {
 		if m := lastMatch(hostsInProse, prose); m != nil {
 			where = m[1]
 		}
-		b := block{page: page, section: section, where: where, perNode: strings.Contains(prose, "once for each node")}
-		b.language, b.text, _ = strings.Cut(parts[i], "\n")
+		b := Block{Page: page, Section: section, Where: where, PerNode: strings.Contains(prose, "once for each node")}
+		b.Language, b.Text, _ = strings.Cut(parts[i], "\n")
 		if where == "" {
-			t.Fatalf("%s does not say in bold on which hosts this belongs:\n%s", page, b.text)
+			t.Fatalf("%s does not say in bold on which hosts this belongs:\n%s", page, b.Text)
 		}
-		if b.language != "sh" {
+		if b.Language != "sh" {
 			m := lastMatch(fileInProse, prose)
 			if m == nil {
-				t.Fatalf("%s does not say into which file this belongs:\n%s", page, b.text)
+				t.Fatalf("%s does not say into which file this belongs:\n%s", page, b.Text)
 			}
-			b.file, b.add, b.shown = m[2], strings.EqualFold(m[1], "add to"), m[1] == "into"
+			b.File, b.Add, b.Shown = m[2], strings.EqualFold(m[1], "add to"), m[1] == "into"
 		}
 		all = append(all, b)
 	}
