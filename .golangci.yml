@@ -19,7 +19,7 @@ linters:
     - wastedassign
   settings:
     misspell:
-      ignore-rules: [proces]
+      ignore-rules: [proces, exportfs]
     nolintlint:
       require-explanation: true
       require-specific: true

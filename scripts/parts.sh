@@ -66,7 +66,7 @@ promises() {
   run_long "$(grep '^\./' .ci/promises.txt | while read -r pattern; do grep -xE "$pattern" <<<"$all"; done)"
 }
 # One package at a time, since these tests watch how quickly a cluster reacts.
-slow() { ROSTER_TEST_SLOW=1 tests -p 1 -timeout 60m $(packages 'require.Slow('); }
+slow() { ROSTER_TEST_SLOW=1 tests -p 1 -timeout 120m $(packages 'require.Slow('); }
 simulation() { go test -count=1 -timeout 30m ./integration/virtual/; }
 schedules() { make simulation; }
 properties() { RAPID_CHECKS=${RAPID_CHECKS:-20000} tests -timeout 24h $(packages 'rapid.Check('); }

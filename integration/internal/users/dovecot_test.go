@@ -1,0 +1,93 @@
+package users
+
+import (
+	"fmt"
+	"strings"
+)
+
+const (
+	included      = "/var/lib/roster/agent/dovecot-users.conf"
+	localConf     = "/etc/dovecot/local.conf"
+	databasesConf = "/etc/dovecot/conf.d/auth-passwdfile.conf.ext"
+)
+
+const commonSettings = `protocols = imap pop3 lmtp
+listen = *
+log_path = /shared/log/NAME.dovecot
+mmap_disable = yes
+mail_fsync = always
+mail_home = ` + mailRoot + `/USER
+mail_max_userip_connections = 100
+postmaster_address = postmaster@example.org
+service lmtp {
+  process_min_avail = 3
+  inet_listener lmtp {
+    port = 24
+  }
+}
+`
+
+const settings23 = `disable_plaintext_auth = no
+mail_location = FORMAT:~/mail
+service imap-login {
+  service_count = 0
+}
+service pop3-login {
+  service_count = 0
+}
+`
+
+const settings24 = `auth_allow_cleartext = yes
+mail_driver = FORMAT
+mail_path = ~/mail
+service imap-login {
+  restart_request_count = unlimited
+}
+`
+
+const databases24 = `passdb passwd-file {
+  passwd_file_path = /etc/dovecot/users
+}
+userdb passwd-file {
+  passwd_file_path = /etc/dovecot/users
+}
+`
+
+// configure changes Debian's config of Dovecot to virtual users on the shared store. It knows nothing of Roster.
+func (s *site) configure(h *host, format string) {
+	s.t.Helper()
+	var users strings.Builder
+	for i := range s.users {
+		fmt.Fprintf(&users, "%s:{PLAIN}%s:65534:65534::::\n", userName(i), password)
+	}
+	h.write("/etc/dovecot/users", users.String())
+	h.write("/etc/dovecot/conf.d/10-auth.conf", "!include auth-passwdfile.conf.ext")
+	settings, user := settings23, "%u"
+	if strings.HasPrefix(h.sh("dovecot --version"), "2.4") {
+		settings, user = settings24, "%{user}"
+		h.write(databasesConf, databases24)
+		h.sh("sed -i '/^ *auth_username_format/d; /^mail_inbox_path/d' /etc/dovecot/conf.d/{20-lmtp,10-mail}.conf")
+	}
+	h.write(localConf, strings.NewReplacer("NAME", h.name, "FORMAT", format, "USER", user).Replace(commonSettings+settings))
+}
+
+// guard adds the operator's lines to Dovecot's config, and reloads it.
+func (h *host) guard() {
+	h.t.Helper()
+	h.until("test -e " + included)
+	h.sh("sed -i -E '/^(passdb|userdb) /a result_success = continue-ok' " + databasesConf)
+	h.addTo(localConf, "login_trusted_networks = 10.77.0.8/29\ndoveadm_password = walnut\n!include "+included)
+	h.sh("doveconf -n >/dev/null; doveadm reload")
+}
+
+// turnOn takes nodes with active agents to one node for each user, behind HAProxy.
+func (s *site) turnOn() {
+	s.t.Helper()
+	s.apply("")
+	for _, h := range s.nodes {
+		h.guard()
+	}
+	s.apply("by-name")
+	s.awaitOwners(s.nodes...)
+	s.balance()
+}

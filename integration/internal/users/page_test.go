@@ -1,0 +1,133 @@
+package users
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"roster/integration/internal/guides"
+	"roster/integration/require"
+	"roster/integration/systemd"
+)
+
+func TestThePageLeadsToTheFirstFailover(t *testing.T) {
+	require.Long(t)
+	require.Systemd(t)
+	t.Parallel() // it waits most of the time
+	if s := newSite(t, smallDemand); s != nil {
+		followPage(s, "/")
+	}
+}
+
+func TestThePageWorksWithDovecot24(t *testing.T) {
+	require.Slow(t)
+	require.Debian(t)
+	root := systemd.Install(t, "trixie", dovecotPackages)
+	if s := newSite(t, smallDemand); s != nil {
+		followPage(s, root)
+	}
+}
+
+const adminContext = `current: mail
+contexts: [{name: mail, members: ["%s"], ca: /shared/ca.pem, cert: /shared/certificate.pem, key: /shared/certificate.pem}]
+`
+
+func followPage(s *site, root string) {
+	for range 3 {
+		s.addContainer(root)
+	}
+	power := s.powerSwitch("/usr/local/bin/fence_ipmilan")
+	s.run("cp", s.Admin().CA, s.Admin().Cert, s.shared)
+	s.nodes[0].write("/root/.config/roster/config.yaml", fmt.Sprintf(adminContext, s.Members[0].Address))
+	r := &reader{site: s, rest: guides.BlocksOf(s.t, "mail-servers/dovecot-failover.md")}
+	s.start(s.nodes[0].address)
+
+	s.planned("steps 1 and 2", func() {
+		r.followTo("agent enable")
+		for _, h := range s.nodes {
+			s.nodes[0].until("test $(roster node get -o json " + h.name + ` | grep -c '"state": *"serving"') -ge 3`)
+		}
+		r.followTo("node activate")
+		for _, h := range s.nodes {
+			h.until("test -e " + included)
+		}
+	})
+	s.outage("step 3", func() { r.followTo("doveadm reload") }) // Dovecot's reload can cut a delivery
+	s.phase("step 4", func() {
+		r.followTo("users: by-name")
+		s.nodes[0].until("roster topology plan -f mail.yaml") // a reader is slower than the agents' reports
+		r.followTo("explain user")
+	})
+	s.planned("clients use all nodes", func() { s.everyUserWorks(s.nodes...) })
+	s.outage("step 5", func() {
+		users := s.usersOn(s.nodes[2])
+		r.followTo("fence mail-3")
+		cut := time.Now()
+		s.awaitUsers(s.nodes[1], users)
+		s.t.Logf("the users of mail-3 were back after %v", since(cut))
+		if calls := power.calls.Load(); calls != 2 {
+			s.t.Errorf("the fence ran %d times, not once for the reader and once for Roster", calls)
+		}
+		s.awaitOwners(s.nodes[:2]...)
+		s.everyUserWorks(s.nodes[:2]...)
+		s.awaitIdlers(s.nodes[:2]...)
+		r.followTo("node get")
+	})
+	s.phase("turning it off", func() {
+		user := s.usersOn(s.nodes[1])[0]
+		r.followTo("users: off")
+		s.nodes[0].until("doveadm user " + user) // it fails for the user of another node
+		s.everyUserWorks(s.nodes[0])
+	})
+	if len(r.rest) > 0 {
+		s.t.Errorf("the test does not follow this block:\n%s", r.rest[0].Text)
+	}
+	s.judge()
+}
+
+// reader follows the page from its top.
+type reader struct {
+	*site
+	rest  []guides.Block
+	token string
+}
+
+var printedToken = regexp.MustCompile(`(?m)^roster-agent-\S+`)
+
+// followTo follows the next blocks, up to the one with a text.
+func (r *reader) followTo(text string) {
+	r.t.Helper()
+	for i, b := range r.rest {
+		for _, h := range r.nodes {
+			if b.Where == "each node" || b.Where == h.name {
+				r.follow(h, b)
+			}
+		}
+		if strings.Contains(b.Text, text) {
+			r.rest = r.rest[i+1:]
+			return
+		}
+	}
+	r.t.Fatalf("the page has no further block with %q", text)
+}
+
+func (r *reader) follow(h *host, b guides.Block) {
+	r.t.Helper()
+	text := strings.NewReplacer("TOKEN", r.token, "10.0.0.11", h.address, "10.0.0.", "10.77.0.",
+		"topology apply", "topology apply --yes").Replace(b.Text)
+	switch {
+	case b.Add:
+		h.addTo(b.File, text)
+	case b.File != "":
+		h.write(b.File, text)
+	default:
+		out := h.sh(text)
+		if token := printedToken.FindString(out); token != "" {
+			r.token = token
+		} else if h == r.nodes[0] {
+			r.t.Logf("%s# %s%s", h.name, b.Text, out)
+		}
+	}
+}
