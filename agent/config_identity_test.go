@@ -11,6 +11,8 @@ func TestANewConfigNamesTheKeyOfEachMistake(t *testing.T) {
 	const daemon = "daemons: [{driver: external, storage: s, services: [{name: smtp-outbound, endpoints: [{host: a, port: 1, tls: implicit}]}], "
 	for text, want := range map[string]string{
 		"region: eu/x":                                 "region",
+		"fence: [power-off, mail-1]":                   "fence",
+		daemon + "peer_address: 10.0.0.1:7430}]":       "daemons.0.peer_address",
 		daemon + "key_file: k}]":                       "daemons.0.key_file",
 		daemon + "certificate_name: a b}]":             "daemons.0.certificate_name",
 		daemon + "reload: [x]}]":                       "daemons.0.reload",

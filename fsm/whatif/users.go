@@ -7,6 +7,7 @@ import (
 	"roster/fsm/internal/users"
 	"roster/fsm/placement"
 	"roster/fsm/record"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -46,5 +47,13 @@ func (c *Cluster) stranded(lost []*v1.Node) []*v1.Reason {
 	for _, n := range lost {
 		ids[n.GetId()] = true
 	}
-	return users.Stranded(c.Topology, c.Nodes, lost, c.withNodesDown(ids).Restraints.SafeMode != nil)
+	return c.Users().Stranded(lost, c.withNodesDown(ids).Restraints.SafeMode != nil)
+}
+
+// assumesFence returns a note if a pool has `users`, and no agent says whether it can fence.
+func (c *Cluster) assumesFence() []*v1.Reason {
+	if len(c.UserTables) > 0 || !record.AsksForUsers(c.Topology) {
+		return nil
+	}
+	return []*v1.Reason{reasons.New(reasons.FenceAssumed)}
 }

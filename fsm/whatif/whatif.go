@@ -155,6 +155,9 @@ func (c *Cluster) Proposed(target *placement.Target) []*v1.ProposedPlan {
 			continue
 		}
 		plan.Plan.Basis, plan.Plan.Revision = c.basis(c.Topology), c.Revision
+		if len(c.UserTables) > 0 {
+			plan.Plan.Notices, _ = c.checkUsers(c.Topology, target) // it refuses only a new topology
+		}
 		plans = append(plans, plan)
 	}
 	return plans

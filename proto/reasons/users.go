@@ -21,6 +21,7 @@ const (
 	SamePeerAddress = "SAME_PEER_ADDRESS"
 	PeerUnreached   = "PEER_UNREACHED"
 	PeerUntrusted   = "PEER_UNTRUSTED"
+	FenceAssumed    = "FENCE_ASSUMED"
 	NoFence         = "NO_FENCE"
 	FenceFailed     = "FENCE_FAILED"
 	HostNotOff      = "HOST_NOT_OFF"
@@ -35,7 +36,7 @@ var userTexts = map[string]string{
 	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open one user; ` +
 		"fix: give its pool `users: by-name`, or, if your own proxy prevents that, write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
 	UsersOffline: userShare + ` are offline`,
-	UsersMove:    userShare + ` {{if .details}}wait for their move: {{join .details "; "}}{{else}}move to another node{{end}}`,
+	UsersMove:    userShare + ` {{if .details}}wait for their move: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
 	UsersArrive:  `other nodes are taking them over`,
 	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +
 		`{{if .on}}each user is on one node{{else}}every node opens every user, which corrupts mailboxes unless a proxy prevents it{{end}}`,
@@ -44,7 +45,7 @@ var userTexts = map[string]string{
 	UsersStranded:  `the users of {{list .nodes}} stay offline until an operator acts`,
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
 	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
-	UserHostLost: `{{.node}} does not answer{{with .details}}, and is not fenced: {{join . "; "}}{{end}}` +
+	UserHostLost: `{{.node}} does not answer{{with .details}}, and is not fenced because {{join . "; "}}{{end}}` +
 		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: ` + fenceByHand + `{{end}}`,
 	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent is heard there; fix: repair the agent, or ` + fenceByHand,
 	UserHostFails:  `Dovecot fails on {{.node}}`,
@@ -58,7 +59,8 @@ var userTexts = map[string]string{
 	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",
 	PeerUnreached:   `{{list .nodes}} cannot pass sessions to {{.peer}}; fix: open the six ports from {{.address}} to the other nodes`,
 	PeerUntrusted:   `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add it to login_trusted_networks, and reload`,
-	FenceFailed:     "`fence` has failed",
+	FenceAssumed:    "this assumes that the agents have `fence`; without it, the users of a lost node stay offline until an operator acts",
+	FenceFailed:     "`fence` has failed{{with .details}} ({{join . \"; \"}}){{end}}",
 	HostNotOff: `{{.node}} is not {{if eq .cause "unknown_host"}}a node with users of Dovecot; fix: use the name that ` + "`roster status`" + ` gives` +
 		`{{else}}off: its {{if eq .cause "heard"}}agent is heard{{else}}Dovecot answers other nodes{{end}}; fix: power it off, wait some seconds, and try again{{end}}`,
 }

@@ -46,7 +46,7 @@ func (k *Keeper) fence(ctx context.Context) {
 			return
 		}
 		if r.FenceId, r.FenceError = t.GetFence().GetId(), ""; err != nil {
-			r.FenceError = fmt.Sprintf("on %s: %v", k.cfg.Node, err)
+			r.FenceError = fmt.Sprintf("on %s, %v", k.cfg.Node, err)
 		}
 	})
 }

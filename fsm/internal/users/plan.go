@@ -81,17 +81,20 @@ func (t *table) preview() (all []*v1.Reason) {
 
 // Stranded says which users stay offline after the loss of some nodes, until an operator acts.
 // safeMode means that the loss begins safe mode.
-func Stranded(top *v1.Topology, nodes, lost []*v1.Node, safeMode bool) (all []*v1.Reason) {
-	for _, n := range slice.Filter(lost, func(n *v1.Node) bool { return MayOwn(top, n) }) {
+func (c Cluster) Stranded(lost []*v1.Node, safeMode bool) (all []*v1.Reason) {
+	failed := func(h *v1.UserHost) bool { return h.GetFenceFailures() > 0 && !h.GetOff() }
+	for _, n := range slice.Filter(lost, func(n *v1.Node) bool { return MayOwn(c.Topology, n) }) {
 		store, why := record.Users(n).GetStore(), reasons.New(reasons.SafeModeHolds)
 		fences := func(o *v1.Node) bool {
 			return record.CanFence(o) && record.Users(o).GetStore() == store && record.Live(o) && !slices.Contains(lost, o)
 		}
 		switch {
-		case !slices.ContainsFunc(nodes, fences):
+		case !slices.ContainsFunc(c.Nodes, fences):
 			why = reasons.New(reasons.NoFence, "cause", "no_command")
-		case top.GetPolicy().GetRepair() > v1.Automation_AUTOMATION_AUTO:
+		case c.Topology.GetPolicy().GetRepair() > v1.Automation_AUTOMATION_AUTO:
 			why = reasons.New(reasons.NoFence, "cause", "policy")
+		case slices.ContainsFunc(slice.Find(c.Tables, (*v1.UserTable).GetStore, store).GetHosts(), failed):
+			why = reasons.New(reasons.FenceFailed)
 		case !safeMode:
 			continue
 		}

@@ -63,7 +63,7 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 		longest = min(longest, 100*365*24*time.Hour) // it must not overflow
 	}
 	plan.LongestDuration = durationpb.New(longest)
-	plan.Notices = append(plan.Notices, after.loadWarnings(plan.GetNodes(), figures)...)
+	plan.Notices = append(plan.Notices, after.drainWarnings(plan.GetNodes(), figures)...)
 	return plan
 }
 
@@ -85,9 +85,9 @@ func (v *maintenanceView) addToPlan(plan *v1.PlanMaintenanceResponse, n *v1.Node
 	}
 }
 
-// loadWarnings returns the first warning of each kind for each pool, if the nodes are taken in this order.
-func (v *maintenanceView) loadWarnings(order []string, figures scale.Figures) (warnings []*v1.Reason) {
-	if len(v.cluster.Sizes) == 0 {
+// drainWarnings returns the first warning of each kind for each pool, if the nodes are taken in this order.
+func (v *maintenanceView) drainWarnings(order []string, figures scale.Figures) (warnings []*v1.Reason) {
+	if len(v.cluster.Sizes)+len(record.Groupings(v.cluster.Nodes)) == 0 {
 		return nil
 	}
 	site, seen := v.site, map[[2]string]bool{}

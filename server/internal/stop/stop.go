@@ -54,8 +54,8 @@ type Answer struct {
 	Against []*v1.Reason
 	// Notes say what is kept, and what is accepted.
 	Notes []*v1.Reason
-	// Warnings name the pools that would be above their target, the nodes that would not return, and a
-	// maintenance's command on the nodes.
+	// Warnings name the pools that would be above their target, the nodes that would not return, the
+	// users that move, and a maintenance's command on the nodes.
 	Warnings []*v1.Reason
 	// Ready counts the nodes that would be ready, by service.
 	Ready map[string]uint32
@@ -98,9 +98,7 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	if used := record.InUse(n); !used.None() {
 		a.add(q.Drain || used.Queued == 0 && !used.Uncounted && record.Ending(n).None(), used.Reason(n.GetId()))
 	}
-	if groups := int(n.GetUserGroups()); groups > 0 && !q.Drain && s.answers(n) {
-		a.add(q.AllowStop, reasons.New(reasons.UsersOnNode, "node", n.GetId(), "percent", reasons.Number(usergroup.Percent(groups))))
-	}
+	s.checkUsers(a, n, q)
 	if record.GoesOnSending(n) {
 		a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
 	}
@@ -109,6 +107,19 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	}
 	if maintenance.MayRunOn(s.Maintenance, n) {
 		a.Warnings = append(a.Warnings, reasons.New(reasons.CommandMayRun, "actor", s.Maintenance.GetActor(), "granted", n.GetId()))
+	}
+}
+
+// checkUsers adds the share of Dovecot's users that a drain moves, or that a stop takes offline.
+func (s Site) checkUsers(a *Answer, n *v1.Node, q Question) {
+	if n.GetUserGroups() == 0 || !s.answers(n) {
+		return
+	}
+	share := []string{"node", n.GetId(), "store", record.Users(n).GetStore(), "percent", reasons.Number(usergroup.Percent(int(n.GetUserGroups())))}
+	if q.Drain {
+		a.Warnings = append(a.Warnings, reasons.New(reasons.UsersMove, share...))
+	} else {
+		a.add(q.AllowStop, reasons.New(reasons.UsersOnNode, share...))
 	}
 }
 

@@ -1,0 +1,152 @@
+package users
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"roster/internal/usergroup"
+	v1 "roster/proto/roster/v1"
+)
+
+// host has a server without processes.
+type host struct {
+	*Keeper
+	stop func()
+
+	sync.Mutex
+	owned        usergroup.Set
+	guard        *v1.UserGuard
+	last         *v1.UserReport
+	closed       error
+	disconnected []string
+	fences       int
+}
+
+func (h *host) with(do func()) { h.Lock(); defer h.Unlock(); do() }
+
+func (*host) Route(context.Context, usergroup.Routes) error { return nil }
+func (*host) Answers(context.Context, string) bool          { return false }
+
+func (h *host) Own(_ context.Context, _ v1.Grouping, groups usergroup.Set) error {
+	h.with(func() { h.owned = groups })
+	return nil
+}
+
+func (*host) Release(context.Context, v1.Grouping, usergroup.Set) (usergroup.Set, error) {
+	return usergroup.Set{}, nil
+}
+
+func (h *host) Guard(context.Context, []string) (guard *v1.UserGuard) {
+	h.with(func() { guard = h.guard })
+	return guard
+}
+
+func (h *host) Disconnect(address string) error {
+	h.with(func() { h.disconnected = append(h.disconnected, address) })
+	return nil
+}
+
+func start(t *testing.T, dir, boot string) *host {
+	h := &host{guard: &v1.UserGuard{Proven: true}}
+	h.Keeper = New(Config{
+		Node: "a", Store: "nfs", Address: "a", RunDir: dir, DataDir: dir, BootID: boot, Server: h, Logger: slog.New(slog.DiscardHandler),
+		Acts:   func() bool { return true },
+		Report: func(r *v1.UserReport, closed error) { h.with(func() { h.last, h.closed = r, closed }) },
+		Fence: func(ctx context.Context, _ string) error {
+			h.with(func() { h.fences++ })
+			<-ctx.Done()
+			return ctx.Err()
+		},
+	})
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { h.Run(ctx) })
+	h.stop = func() { cancel(); running.Wait() }
+	t.Cleanup(h.stop)
+	return h
+}
+
+// table gives the host its first groups, and host b the others.
+func (h *host) table(version uint64, groups int) *v1.UserTable {
+	own := usergroup.All().First(groups)
+	return &v1.UserTable{Store: "nfs", Epoch: 1, Version: version, Grouping: v1.Grouping_GROUPING_BY_NAME, Hosts: []*v1.UserHost{
+		{Node: "a", Ticket: h.state.Ticket, Address: "a", Routed: own.Bytes(), Owned: own.Bytes(), Guarded: true},
+		{Node: "b", Ticket: "b", Address: "b", Routed: usergroup.All().Without(own).Bytes(), Guarded: true},
+	}}
+}
+
+// after passes a table on, waits, and runs a check.
+func (h *host) after(t *v1.UserTable, check func()) {
+	h.Hear(&v1.HeartbeatAck{UserTable: t, HasLeader: true})
+	time.Sleep(2 * orderLasts)
+	h.with(check)
+}
+
+func TestOnlyANewerTableOfThisBootCounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		h := start(t, dir, "first")
+		want := func(when string, table *v1.UserTable, groups int, closed error) {
+			h.after(table, func() {
+				if h.owned.Len() != groups || !errors.Is(h.closed, closed) {
+					t.Errorf("%s: it owns %d groups, and is closed for %v", when, h.owned.Len(), h.closed)
+				}
+			})
+		}
+		want("first table", h.table(5, 10), 10, nil)
+		h.stop()
+		h = start(t, dir, "first")
+		want("older table after a restart", h.table(4, 20), 10, nil)
+		restored := h.table(1, usergroup.Count)
+		restored.Epoch, restored.Hosts[0].Silent = 2, true
+		want("restored table without its report", restored, 10, nil)
+		beforeBoot := h.table(6, 10)
+		h.stop()
+		h = start(t, dir, "second")
+		want("table from before the boot", beforeBoot, 0, ErrNotYet)
+		want("confirmed", h.table(7, 10), 10, nil)
+	})
+}
+
+func TestClientsNeedAGuardThatWasProven(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(t, t.TempDir(), "boot")
+		unknown := &v1.UserGuard{Unknown: "it hangs"}
+		for i, step := range []struct {
+			guard *v1.UserGuard
+			open  bool
+		}{{unknown, false}, {&v1.UserGuard{Proven: true}, true}, {unknown, true}, {&v1.UserGuard{Fault: "a line"}, false}, {unknown, false}} {
+			h.with(func() { h.guard = step.guard })
+			h.after(h.table(1, 10), func() {
+				if (h.closed == nil) != step.open {
+					t.Errorf("step %d: closed for %v", i, h.closed)
+				}
+			})
+		}
+	})
+}
+
+func TestALostPeerIsReportedFencedOnceAndDisconnected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(t, t.TempDir(), "boot")
+		ordered, done := h.table(1, 10), h.table(2, 10)
+		ordered.Fence, done.Hosts[1].Off, done.Hosts[1].Routed = &v1.Fence{Id: 1, Node: "b", Ticket: "b", Runner: "a"}, true, nil
+		for range 2 { // no member repeats the order in time, so the command is ended
+			h.after(ordered, func() {
+				if h.fences != 1 || h.last.GetFenceId() != 1 || h.last.GetFenceError() == "" || len(h.last.GetUnreached()) != 1 || h.disconnected != nil {
+					t.Errorf("%d fences, disconnected %v, report %v", h.fences, h.disconnected, h.last)
+				}
+			})
+		}
+		h.after(done, func() {
+			if len(h.disconnected) != 1 {
+				t.Errorf("disconnected %v", h.disconnected)
+			}
+		})
+	})
+}

@@ -1,0 +1,83 @@
+package whatif_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"roster/fsm/topology"
+	"roster/fsm/whatif"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+func mailboxPool(t *testing.T, keys string) *v1.Topology {
+	parsed, err := topology.Parse("t.yaml", []byte("name: t\npools: [{name: p, services: [imap], "+keys+"}]\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return parsed
+}
+
+// dovecots returns a cluster in which a and b serve, and c and d are spares. report may be nil.
+func dovecots(t *testing.T, report func(node string) *v1.UserReport) *whatif.Cluster {
+	nodes, err := topology.ParseNodes("nodes.yaml", []byte("[{id: a}, {id: b}, {id: c}, {id: d}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range nodes {
+		if n.Claims.Services = []*v1.ServiceClaim{{Name: "imap", Daemon: "dovecot", Storage: "nfs"}}; report != nil {
+			n.Instance, n.Daemons = n.GetId(), []*v1.DaemonReport{{Name: "dovecot", Users: report(n.GetId())}}
+		}
+	}
+	c, err := whatif.Offline(nodes, mailboxPool(t, "count: 2, nodes: [a, b]"), time.Unix(1e9, 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestSurviveKnowsWhetherAgentsCanFence(t *testing.T) {
+	survive := func(c *whatif.Cluster) *v1.SurviveResponse {
+		c, err := c.Under(mailboxPool(t, "count: 2, users: by-name"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c.Survive(whatif.SurviveOptions{})
+	}
+	for can, want := range map[bool]int{true: 0, false: 2} {
+		fatal := survive(dovecots(t, func(string) *v1.UserReport { return &v1.UserReport{Store: "nfs", CanFence: can} })).GetFatal()
+		if len(fatal) != want || want > 0 && fatal[0].GetUnreachable()[0].GetCode() != reasons.UsersStranded {
+			t.Errorf("with fence %v, the fatal losses are %v", can, fatal)
+		}
+	}
+	if notes := reasons.Keys(survive(dovecots(t, nil)).GetLeftOut()); !slices.Contains(notes, reasons.FenceAssumed) {
+		t.Errorf("for the nodes of a file, the notes are %v", notes)
+	}
+}
+
+func TestANodeWithoutTheGuardGetsNoSlot(t *testing.T) {
+	for name, odd := range map[string]*v1.UserReport{"old agent": nil, "fault": {Store: "nfs", Guard: &v1.UserGuard{Fault: "a line"}}} {
+		c := dovecots(t, func(node string) *v1.UserReport {
+			if node == "c" {
+				return odd
+			}
+			return &v1.UserReport{Store: "nfs", Grouping: v1.Grouping_GROUPING_BY_NAME}
+		})
+		for _, keys := range []string{"count: 3, users: by-name", "count: 3"} {
+			plan, err := c.Plan(mailboxPool(t, keys))
+			if got := slice.Map(plan.GetSlots(), (*v1.Slot).GetNode); err != nil || !slices.Equal(got, []string{"a", "b", "d"}) {
+				t.Errorf("%s, %s: %v, %v", name, keys, got, err)
+			}
+		}
+	}
+}
+
+func TestUsersAreRefusedOnNodesWithOldAgents(t *testing.T) {
+	c := dovecots(t, func(string) *v1.UserReport { return nil })
+	if _, err := c.Plan(mailboxPool(t, "count: 2, users: by-name")); !errors.Is(err, whatif.ErrUsers) {
+		t.Errorf("got %v", err)
+	}
+}
