@@ -113,11 +113,20 @@ func (d *daemonState) putUsers(r *v1.UserReport, closed error) {
 	}
 	if d.closed.Swap(instead).GetState() != instead.GetState() {
 		d.a.reports.refresh()
+		signal(d.changed)
 	}
 	if has := usergroup.On(r.GetGrouping()) && len(r.GetOwned()) > 0; d.hasUsers.Swap(has) != has {
 		signal(d.changed)
 	}
 	d.a.reports.putDaemon(d.name, func(report *v1.DaemonReport) { report.Users = r })
+}
+
+// unsafe returns the value of decide.Daemon.Unsafe.
+func (d *daemonState) unsafe() string {
+	if instead := d.closed.Load(); instead.GetGone() {
+		return instead.GetDetail()
+	}
+	return ""
 }
 
 // closeForUsers keeps a service from being ready while its daemon, or one that it needs, must get no clients.

@@ -46,7 +46,7 @@ func (w *worker) observe(ctx context.Context, t decide.Task) decide.Daemon {
 	}
 	d := decide.Daemon{
 		Task: t, Now: time.Now(), Seen: seen, Unseen: err != nil, Mode: w.mode, Observes: w.a.observes(), Unmanaged: w.unmanaged.set,
-		Emptied: w.emptied, Need: w.state.need(), Last: w.retry.Attempt,
+		Emptied: w.emptied, Need: w.state.need(), Unsafe: w.state.unsafe(), Last: w.retry.Attempt,
 	}
 	for _, s := range w.services {
 		d.Services = append(d.Services, decide.Service{

@@ -110,9 +110,12 @@ func (d *draft) countUserGroups(before *v1.Node) {
 		after = proto.CloneOf(before)
 		void := record.Users(after)
 		after.UserGroups, void.Ticket, void.Owned, void.Open = 0, "", nil, nil
+	case t.GetRecovering() && usergroup.On(r.GetGrouping()):
+		after.UserGroups = uint32(usergroup.From(r.GetOwned()).Len())
 	case t.GetRecovering():
 	case usergroup.On(t.GetGrouping()):
-		after.UserGroups = uint32(usergroup.From(h.GetOpen()).Or(usergroup.Local(h)).Len())
+		owned := usergroup.Union(slice.Map(t.GetHosts(), func(o *v1.UserHost) usergroup.Set { return usergroup.From(o.GetOwned()) }))
+		after.UserGroups = uint32(usergroup.From(h.GetOpen()).Without(owned).Or(usergroup.Local(h)).Len())
 	default:
 		after.UserGroups = 0
 	}
@@ -131,7 +134,7 @@ func cleanUsers(r *v1.UserReport) *v1.UserReport {
 		return nil
 	}
 	r.Address, r.Error, r.FenceError = clip(r.GetAddress()), clip(r.GetError()), clip(r.GetFenceError())
-	r.Peers, r.Unreached = cleanTexts(r.GetPeers(), maxPeers, MaxText), cleanTexts(r.GetUnreached(), maxPeers, MaxText)
+	r.Peers = cleanTexts(r.GetPeers(), maxPeers, MaxText)
 	if g := r.GetGuard(); g != nil {
 		g.Fault, g.Unknown, g.Untrusted = clip(g.GetFault()), clip(g.GetUnknown()), cleanTexts(g.GetUntrusted(), maxPeers, MaxText)
 	}

@@ -67,6 +67,8 @@ type mailDaemon struct {
 	// idle is true while it runs only for its users. grouping is the last one in its files.
 	idle     bool
 	grouping v1.Grouping
+	// barred is true if its agent was last told that the guard is missing.
+	barred bool
 	// files becomes written, at readBy at the latest.
 	files, written userFiles
 	readBy         time.Time

@@ -109,7 +109,8 @@ func (d *mailDaemon) endProcesses() {
 
 func (r dovecot) Guard(context.Context, []string) (guard *v1.UserGuard) {
 	_ = r.do(func(d *mailDaemon) error { // an agent that is gone needs no answer
-		if guard = (&v1.UserGuard{Proven: d.up}); d.h.has(unguarded) {
+		d.barred = d.h.has(unguarded)
+		if guard = (&v1.UserGuard{Proven: d.up}); d.barred {
 			guard = &v1.UserGuard{Fault: "a line is missing"}
 		}
 		return nil
@@ -119,10 +120,7 @@ func (r dovecot) Guard(context.Context, []string) (guard *v1.UserGuard) {
 
 func (r dovecot) Answers(ctx context.Context, address string) (answers bool) {
 	_ = r.do(func(d *mailDaemon) error { answers = d.h.w.dovecotAt(address).greetsPeers(); return nil }) // as above
-	if !answers {
-		pause.For(ctx, 2*time.Second)
-	}
-	return answers
+	return answers || pause.For(ctx, time.Second) && r.Answers(ctx, address)
 }
 
 func (dovecot) Disconnect(string) error { return nil }

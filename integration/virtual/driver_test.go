@@ -9,6 +9,7 @@ import (
 	"roster/agent/daemon/gate"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/internal/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -107,6 +108,10 @@ func (d *mailDaemon) drain() error {
 }
 
 func (d *mailDaemon) remove() error {
+	if d.barred && usergroup.On(d.grouping) {
+		d.end(judge.Fails)
+		return nil
+	}
 	d.acts(judge.Remove)
 	if d.running && d.h.has(ignoresStop(d.service)) {
 		return errors.New("it ignores every signal")

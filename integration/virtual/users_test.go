@@ -141,7 +141,7 @@ func (h *host) dovecot() (is judge.Dovecot) {
 	}
 	d := h.daemon("imap")
 	return judge.Dovecot{
-		Grouped: usergroup.On(d.grouping), Answers: d.greetsPeers(), Unguarded: d.unfit() && d.accepts() && h.agent != nil && !h.observes,
+		Grouped: usergroup.On(d.grouping), Answers: d.greetsPeers(), Unguarded: d.unfit() && (d.accepts() || h.has(unguarded) && d.greetsPeers()) && h.agent != nil && !h.observes,
 		Fenced: slices.ContainsFunc(h.fencedBy, func(by *host) bool { return !by.has(frozen) }),
 	}
 }

@@ -24,7 +24,7 @@ type Server interface {
 	// Guard says whether the server follows Route and Own. peers has the addresses of the other hosts.
 	// It is called once a second, and repeats its last answer until something has changed.
 	Guard(ctx context.Context, peers []string) *v1.UserGuard
-	// Answers reports whether the server of another host greets this one.
+	// Answers reports whether the server of another host greets this one before ctx ends.
 	Answers(ctx context.Context, address string) bool
 	// Disconnect ends the sessions that the server has passed to a host that has since lost its power.
 	Disconnect(address string) error

@@ -41,7 +41,7 @@ var userTexts = map[string]string{
 	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +
 		`{{if .on}}each user is on one node{{else}}every node opens every user, which corrupts mailboxes unless a proxy prevents it{{end}}`,
 	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, unlike the topology; fix: apply a new one with that key, or with `users: off`",
-	UsersStillOpen: "{{.node}} has not ended their processes yet; if that lasts, " + fenceByHand,
+	UsersStillOpen: "{{.node}} has not confirmed yet that it has closed them{{if .stuck}}; if that lasts, " + fenceByHand + "{{end}}",
 	UsersStranded:  `the users of {{list .nodes}} stay offline until an operator acts`,
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
 	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
@@ -57,7 +57,7 @@ var userTexts = map[string]string{
 	NoFence: `{{if eq .cause "no_command"}}no other agent has ` + "`fence`" + `{{else if eq .cause "policy"}}the policy leaves repairs to an operator` +
 		`{{else}}its name may belong to another machine by now{{end}}`,
 	SamePeerAddress: "{{.node}} has the address {{.address}} too; fix: give each node its own `peer_address`",
-	PeerUnreached:   `{{list .nodes}} cannot pass sessions to {{.peer}}; fix: open the six ports from {{.address}} to the other nodes`,
+	PeerUnreached:   `{{list .nodes}} cannot pass sessions to {{.peer}}; fix: open the six ports from {{.address}} to the other nodes, unless its host is overloaded`,
 	PeerUntrusted:   `Dovecot on {{list .nodes}} does not trust {{.peer}}, and loses the addresses of clients; fix: add it to login_trusted_networks, and reload`,
 	FenceAssumed:    "this assumes that the agents have `fence`; without it, the users of a lost node stay offline until an operator acts",
 	FenceFailed:     "`fence` has failed{{with .details}} ({{join . \"; \"}}){{end}}",

@@ -48,6 +48,9 @@ func (d Daemon) choose() Choices {
 		return d.asIs(detailNotAdoptable)
 	}
 	all := make(Choices)
+	if d.stopsAsUnsafe() {
+		return all
+	}
 	for _, s := range d.Services {
 		all[s.Name] = d.chooseOne(s)
 	}
@@ -55,6 +58,13 @@ func (d Daemon) choose() Choices {
 	d.keepProcess(all)
 	d.keepRunning(all)
 	return all
+}
+
+// stopsAsUnsafe reports whether the daemon must not run, and the agent may stop it.
+func (d Daemon) stopsAsUnsafe() bool {
+	return d.Unsafe != "" && d.Task.Known && !d.Seen.Adoptable && !slices.ContainsFunc(d.Services, func(s Service) bool {
+		return s.Asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Claim.GetNeverStop()
+	})
 }
 
 // asIs returns choices that change no service.

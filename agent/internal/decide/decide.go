@@ -40,8 +40,11 @@ type Daemon struct {
 	Observes, Unmanaged bool
 	// Emptied is true if the daemon had no queued message and could accept none when it last ran.
 	Emptied bool
-	Need    Need
-	Last    Attempt
+	// Unsafe says why the daemon damages mail while it runs, or is "". A gate is not enough then,
+	// since programs on its own host reach it too.
+	Unsafe string
+	Need   Need
+	Last   Attempt
 }
 
 // Service has the facts about one service of a daemon.

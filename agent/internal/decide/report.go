@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -33,7 +34,7 @@ func (d Daemon) Announce(s Service, all Choices) *v1.ServiceReport {
 	case want == daemon.Open && (is != daemon.Open || restarts):
 		return &v1.ServiceReport{State: starting, Detail: d.Seen.Detail}
 	case want == daemon.Absent && is != daemon.Absent:
-		return &v1.ServiceReport{State: draining, Detail: "it is being stopped"}
+		return cmp.Or(d.unsafeReport(s), &v1.ServiceReport{State: draining, Detail: "it is being stopped"})
 	case is == daemon.Absent && s.State == unseen:
 		// The agent has just started. Members store a node's reports only when every
 		// service has a state.
@@ -45,6 +46,9 @@ func (d Daemon) Announce(s Service, all Choices) *v1.ServiceReport {
 // Report returns the report of a service whose state the driver shows, or nil if only a probe can
 // tell. It also returns the pause until the next step, which is usual unless something is due sooner.
 func (d Daemon) Report(s Service, c Choice, usual time.Duration) (*v1.ServiceReport, time.Duration) {
+	if r := d.unsafeReport(s); r != nil {
+		return r, usual
+	}
 	switch is := s.Is.Mode; {
 	case c.Mode != is && !c.Kept && d.lastChangeFailed():
 		return d.failedChange(s, c), d.Last.NotBefore.Sub(d.Now)
@@ -62,6 +66,14 @@ func (d Daemon) Report(s Service, c Choice, usual time.Duration) (*v1.ServiceRep
 		return &v1.ServiceReport{State: drained, Detail: c.Why}, usual
 	}
 	return &v1.ServiceReport{State: draining, Detail: c.Why}, usual
+}
+
+// unsafeReport returns the report of a service that should serve, and whose daemon is stopped as unsafe, or nil.
+func (d Daemon) unsafeReport(s Service) *v1.ServiceReport {
+	if !d.stopsAsUnsafe() || s.Asked.Wanted != v1.Wanted_WANTED_SERVING {
+		return nil
+	}
+	return &v1.ServiceReport{State: failing, Gone: true, Detail: "the agent keeps its daemon stopped, because " + d.Unsafe}
 }
 
 // lastChangeFailed reports whether the driver returned an error, or the new process has already ended.

@@ -214,7 +214,7 @@ func TestAnInvalidAddressNeverReachesTheRoutes(t *testing.T) {
 func TestOnlyADovecotThatGreetsAnswers(t *testing.T) {
 	t.Parallel()
 	n := newNode(t, correct()+"protocols = lmtp\n")
-	answers := func() bool { return n.Answers(t.Context(), n.cfg.Address) }
+	answers := func() bool { return !silent(n) }
 	if answers() {
 		t.Error("a stopped Dovecot answers")
 	}

@@ -80,7 +80,7 @@ func (s *Server) verify(ctx context.Context, peers []string) verdict {
 		g.last = f.verdict
 		g.last.untrusted = slice.Filter(peers, func(peer string) bool { return judgePeer(f.settings, peer) != nil })
 		if fault := cmp.Or(f.fault, judgePeer(f.settings, s.cfg.Address)); fault != nil {
-			g.last.fault = fmt.Errorf("%w, and reload Dovecot", fault)
+			g.last.fault = fmt.Errorf("%w, and reload Dovecot if it runs", fault)
 		}
 	}
 	v := g.last

@@ -1,6 +1,7 @@
 package dovecot
 
 import (
+	"context"
 	"errors"
 	"os"
 	"strings"
@@ -26,7 +27,11 @@ func stranded(protocol string) func(*node) bool {
 	}
 }
 
-func silent(n *node) bool { return !n.Answers(n.t.Context(), n.cfg.Address) }
+func silent(n *node) bool {
+	ctx, cancel := context.WithTimeout(n.t.Context(), 3*askWithin)
+	defer cancel()
+	return !n.Answers(ctx, n.cfg.Address)
+}
 
 func losesTheClientsAddress(n *node) bool {
 	newNode(n.t, correct()).start().routeTo(n.own(all), none).mustLogin("imap", ann)

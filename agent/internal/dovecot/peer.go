@@ -33,14 +33,12 @@ func parseAddress(address string) (netip.AddrPort, error) {
 
 var greeting = regexp.MustCompile(`^(\* OK|\+OK|220)`)
 
-// Answers reports whether the Dovecot of another host greets this one.
+// Answers reports whether the Dovecot of another host greets this one before ctx ends.
 func (s *Server) Answers(ctx context.Context, address string) bool {
 	first, err := parseAddress(address)
 	if err != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
-	defer cancel()
 	// A protocol that is off refuses the connection at once. doveadm has no greeting.
 	for i := range uint16(doveadm) {
 		if i != sieve && greets(ctx, netip.AddrPortFrom(first.Addr(), first.Port()+i)) {

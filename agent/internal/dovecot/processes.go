@@ -130,7 +130,7 @@ func arguments(args []string) (config, verb string) {
 
 // who returns the users of each process that Dovecot lists.
 func (s *Server) who(ctx context.Context, in instance) (map[int][]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	ctx, cancel := context.WithTimeout(ctx, 3*askWithin) // a busy host is slow to start a program
 	defer cancel()
 	text, err := s.output(ctx, []string{"doveadm", "-O", "-f", "tab", "who", "-1", "-a", in.base + "/anvil"})
 	if err != nil {

@@ -57,7 +57,7 @@ func (k *Keeper) powerOff(ctx context.Context, t *v1.UserTable) error {
 		now, holds := k.order()
 		return holds && now.GetEpoch() == t.GetEpoch() && now.GetFence().GetId() == t.GetFence().GetId()
 	}
-	if h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, t.GetFence().GetTicket()); h == nil || k.cfg.Server.Answers(ctx, h.GetAddress()) {
+	if h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, t.GetFence().GetTicket()); h == nil || k.ask(ctx, silentAnswersWithin, h)[h.GetTicket()] {
 		return errAnswers
 	}
 	if !holds() {

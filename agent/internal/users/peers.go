@@ -14,11 +14,16 @@ const (
 	// linksEvery is the pause between the tests of a host that answers. Its Dovecot logs each one.
 	linksEvery = time.Minute
 	// A host is unreached after this many failed tests in a row.
-	unreachedAfter = 5
+	unreachedAfter = 3
+	// A host whose agent is heard may only be busy, so it gets more time.
+	silentAnswersWithin = 3 * time.Second
+	heardAnswersWithin  = 10 * time.Second
 )
 
 // ask returns whether some hosts answer, by ticket.
-func (k *Keeper) ask(ctx context.Context, hosts []*v1.UserHost) map[string]bool {
+func (k *Keeper) ask(ctx context.Context, within time.Duration, hosts ...*v1.UserHost) map[string]bool {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
 	var wait sync.WaitGroup
 	var mu sync.Mutex
 	all := map[string]bool{}
@@ -41,7 +46,7 @@ func (k *Keeper) testSilent(ctx context.Context) {
 	silent := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool {
 		return grouped && h.GetSilent() && h != k.own(t) && h.GetAddress() != "" && len(h.GetOpen()) > 0
 	})
-	if answers := k.ask(ctx, silent); ctx.Err() == nil {
+	if answers := k.ask(ctx, silentAnswersWithin, silent...); ctx.Err() == nil {
 		k.update(func(r *v1.UserReport) { r.Answers = answers })
 	}
 }
@@ -63,10 +68,10 @@ func (l *links) test(ctx context.Context) {
 	peers := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool {
 		return l.own(t).GetGuarded() && h != l.own(t) && h.GetGuarded() && !h.GetSilent()
 	})
-	answers := l.ask(ctx, slice.Filter(peers, func(h *v1.UserHost) bool {
+	answers := l.ask(ctx, heardAnswersWithin, slice.Filter(peers, func(h *v1.UserHost) bool {
 		count, tested := l.failures[h.GetTicket()]
 		return all || !tested || count > 0
-	}))
+	})...)
 	failures := map[string]int{}
 	for _, ticket := range slice.Map(peers, (*v1.UserHost).GetTicket) {
 		failures[ticket] = 0
@@ -75,8 +80,15 @@ func (l *links) test(ctx context.Context) {
 		}
 	}
 	l.failures = failures
-	unreached := slice.Filter(peers, func(h *v1.UserHost) bool { return failures[h.GetTicket()] >= unreachedAfter })
-	l.update(func(r *v1.UserReport) { r.Unreached = slice.Map(unreached, (*v1.UserHost).GetAddress) })
+	l.update(func(r *v1.UserReport) {
+		was := r.GetReaches()
+		r.Reaches = map[string]bool{}
+		for _, h := range peers {
+			if count := failures[h.GetTicket()]; count == 0 || count >= unreachedAfter || was[h.GetAddress()] {
+				r.Reaches[h.GetAddress()] = count < unreachedAfter
+			}
+		}
+	})
 }
 
 // disconnect ends the sessions that lead to hosts that have lost their power between two tables.

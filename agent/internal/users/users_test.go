@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -138,7 +139,7 @@ func TestALostPeerIsReportedFencedOnceAndDisconnected(t *testing.T) {
 		ordered.Fence, done.Hosts[1].Off, done.Hosts[1].Routed = &v1.Fence{Id: 1, Node: "b", Ticket: "b", Runner: "a"}, true, nil
 		for range 2 { // no member repeats the order in time, so the command is ended
 			h.after(ordered, func() {
-				if h.fences != 1 || h.last.GetFenceId() != 1 || h.last.GetFenceError() == "" || len(h.last.GetUnreached()) != 1 || h.disconnected != nil {
+				if h.fences != 1 || h.last.GetFenceId() != 1 || h.last.GetFenceError() == "" || !maps.Equal(h.last.GetReaches(), map[string]bool{"b": false}) || h.disconnected != nil {
 					t.Errorf("%d fences, disconnected %v, report %v", h.fences, h.disconnected, h.last)
 				}
 			})

@@ -26,12 +26,13 @@ type Findings struct {
 // Findings returns the findings.
 func (c Cluster) Findings() (f Findings) {
 	for _, t := range c.inUse() {
-		for _, o := range t.outages() {
+		outages := t.outages()
+		for _, o := range outages {
 			f.Offline += o.groups.Len()
 			f.Outages = append(f.Outages, reasons.With(t.share(reasons.UsersOffline, o.groups), o.why))
 		}
 		f.Faults = append(f.Faults, t.faults()...)
-		if why := t.progress(); why != nil {
+		if why := t.progress(); why != nil && len(outages) == 0 {
 			f.Moves = append(f.Moves, why)
 		}
 		if t.on() && t.wanted() != t.asked() {
@@ -75,13 +76,14 @@ func (t *table) faults() (all []*v1.Reason) {
 
 // brokenLinks names the hosts that cannot reach a host, or do not trust it.
 func (t *table) brokenLinks(h *host) (all []*v1.Reason) {
-	add := func(code string, list func(*v1.UserReport) []string) {
-		if nodes := t.listing(h, list); len(nodes) > 0 {
-			all = append(all, reasons.New(code, "nodes", reasons.List(nodes), "peer", h.GetNode(), "address", h.GetAddress()))
+	add := func(code string, hosts []*host) {
+		if len(hosts) > 0 {
+			all = append(all, reasons.New(code, "nodes", reasons.List(slice.Map(hosts, (*host).GetNode)), "peer", h.GetNode(), "address", h.GetAddress()))
 		}
 	}
-	add(reasons.PeerUnreached, (*v1.UserReport).GetUnreached)
-	add(reasons.PeerUntrusted, func(r *v1.UserReport) []string { return r.GetGuard().GetUntrusted() })
+	peers, _, miss := t.links(h)
+	add(reasons.PeerUnreached, miss)
+	add(reasons.PeerUntrusted, slice.Filter(peers, func(o *host) bool { return slices.Contains(o.report.GetGuard().GetUntrusted(), h.GetAddress()) }))
 	return all
 }
 

@@ -14,7 +14,7 @@ import (
 
 // able reports whether a host can take groups now.
 func (t *table) able(h *host) bool {
-	return !h.GetSilent() && h.report.GetGuard().GetProven() && t.fault(h, t.GetGrouping()) == nil && !record.Observes(h.node) && !t.cutOff(h) &&
+	return !h.GetSilent() && h.report.GetGuard().GetProven() && t.fault(h, t.GetGrouping()) == nil && !record.Observes(h.node) && t.reached(h) &&
 		slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
 			state := record.Report(h.node, a.GetService()).GetState()
 			return state == v1.ServiceState_SERVICE_STATE_SERVING || state == v1.ServiceState_SERVICE_STATE_DRAINING
@@ -52,10 +52,10 @@ func (t *table) holds(h *host) *v1.Reason {
 }
 
 // givesUp reports whether a host is so sick that all its groups move at once. That is when the
-// rule for clients ends its sessions.
+// rule for clients ends its sessions, or when its peers cannot reach it.
 func (t *table) givesUp(h *host, leaves bool) bool {
 	if !h.fails() {
-		return false
+		return t.cutOff(h)
 	}
 	rule, downAfter := traffic.New(t.c.Cluster), t.c.Topology.GetPolicy().GetDownAfter().AsDuration()
 	return leaves || !h.everReady() || slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
@@ -87,15 +87,29 @@ func (h *host) everReady() bool {
 	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool { return record.WasReady(h.node, a.GetService()) })
 }
 
-// listing returns the heard hosts that have the address of h in a list of their report.
-func (t *table) listing(h *host, list func(*v1.UserReport) []string) []string {
-	return slice.Map(slice.Filter(t.hosts, func(o *host) bool { return !o.GetSilent() && slices.Contains(list(o.report), h.GetAddress()) }), (*host).GetNode)
+// links returns the other guarded hosts, those of them that reach a host, and those that do not.
+func (t *table) links(h *host) (peers, reach, miss []*host) {
+	peers = slice.Filter(t.hosts, func(o *host) bool { return o != h && !o.GetSilent() && o.GetGuarded() })
+	for _, o := range peers {
+		if does, tested := o.report.GetReaches()[h.GetAddress()]; does {
+			reach = append(reach, o)
+		} else if tested {
+			miss = append(miss, o)
+		}
+	}
+	return peers, reach, miss
 }
 
 // cutOff reports whether most other hosts cannot pass sessions to a host.
 func (t *table) cutOff(h *host) bool {
-	others := slice.Filter(t.hosts, func(o *host) bool { return o != h && !o.GetSilent() && o.GetGuarded() })
-	return 2*len(t.listing(h, (*v1.UserReport).GetUnreached)) > len(others)
+	peers, _, miss := t.links(h)
+	return 2*len(miss) > len(peers)
+}
+
+// reached reports whether a host is not cut off, and has had users or has passed a test.
+func (t *table) reached(h *host) bool {
+	peers, reach, _ := t.links(h)
+	return !t.cutOff(h) && (len(peers) == 0 || len(reach) > 0 || !h.routed.Empty())
 }
 
 // inPool reports whether a host should have groups. If only some pools of the store have `users`, the

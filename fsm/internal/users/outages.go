@@ -46,7 +46,9 @@ func (t *table) outages() (all []outage) {
 		left = left.Without(usergroup.From(t.GetMoving()))
 	}
 	for _, h := range t.hosts {
-		add(h.open.Without(h.owned), reasons.New(reasons.UsersStillOpen, "node", h.GetNode()))
+		closing := h.open.Without(h.owned)
+		stuck := h.fails() || !closing.And(usergroup.From(t.GetMoving())).Empty()
+		add(closing, reasons.New(reasons.UsersStillOpen, "node", h.GetNode(), "stuck", reasons.Flag(stuck)))
 	}
 	add(left, reasons.New(reasons.UsersArrive))
 	return all

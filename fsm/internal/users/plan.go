@@ -88,12 +88,14 @@ func (c Cluster) Stranded(lost []*v1.Node, safeMode bool) (all []*v1.Reason) {
 		fences := func(o *v1.Node) bool {
 			return record.CanFence(o) && record.Users(o).GetStore() == store && record.Live(o) && !slices.Contains(lost, o)
 		}
-		switch {
+		switch t := slice.Find(c.Tables, (*v1.UserTable).GetStore, store); {
 		case !slices.ContainsFunc(c.Nodes, fences):
 			why = reasons.New(reasons.NoFence, "cause", "no_command")
 		case c.Topology.GetPolicy().GetRepair() > v1.Automation_AUTOMATION_AUTO:
 			why = reasons.New(reasons.NoFence, "cause", "policy")
-		case slices.ContainsFunc(slice.Find(c.Tables, (*v1.UserTable).GetStore, store).GetHosts(), failed):
+		case t.GetRecovering():
+			why = reasons.New(reasons.OwnersUnknown, "store", store)
+		case slices.ContainsFunc(t.GetHosts(), failed):
 			why = reasons.New(reasons.FenceFailed)
 		case !safeMode:
 			continue

@@ -39,8 +39,11 @@ func (t *table) recover() {
 func (t *table) endRecovery() {
 	t.Recovering = false
 	for _, h := range t.hosts {
-		if h.open = (set{}); t.reported(h) && len(h.report.GetOpen()) > 0 {
-			h.open = usergroup.All() // until it reports under this grouping
+		if h.open = (set{}); t.reported(h) {
+			h.open = usergroup.From(h.report.GetOpen())
+		}
+		if !h.open.Empty() && h.report.GetGrouping() != t.GetGrouping() {
+			h.open = usergroup.All()
 		}
 		if t.await(h); t.on() {
 			h.owned = t.claims(h).Without(t.union(owned))

@@ -46,6 +46,7 @@ func newSite(by v1.Grouping) *site {
 				Name: "dovecot", Software: "dovecot", Users: &v1.UserReport{Store: "nfs", Ticket: id, Address: id, CanFence: true, Guard: &v1.UserGuard{Proven: true}},
 			}},
 		})
+		s.report(i).Reaches = map[string]bool{"n0": true, "n1": true, "n2": true, "n3": true}
 	}
 	s.settle()
 	return s
@@ -298,7 +299,7 @@ func TestWhatStatusSaysAboutOneOddNode(t *testing.T) {
 	const offline = "USERS_OFFLINE percent=25 store=nfs ("
 	cut := func(s *site, from ...int) {
 		for _, i := range from {
-			s.report(i).Unreached = []string{"n0"}
+			s.report(i).Reaches["n0"] = false
 		}
 	}
 	for _, c := range []struct {
@@ -306,7 +307,7 @@ func TestWhatStatusSaysAboutOneOddNode(t *testing.T) {
 		want   []string
 	}{
 		{func(s *site) { cut(s, 1) }, []string{"PEER_UNREACHED address=n0 nodes=n1"}},
-		{func(s *site) { cut(s, 1, 2, 3) }, []string{offline + reasons.PeerUnreached}},
+		{func(s *site) { cut(s, 1, 2, 3); s.SafeMode = &v1.SafeMode{} }, []string{offline + reasons.PeerUnreached}},
 		{func(s *site) { s.report(1).Guard.Untrusted = []string{"n0"} }, []string{reasons.PeerUntrusted}},
 		{func(s *site) { s.lose(0); s.answers, s.report(1).Answers["n0"] = true, true }, []string{offline + reasons.UserHostSilent}}, // it may have booted
 		{func(s *site) {
@@ -325,4 +326,16 @@ func TestWhatStatusSaysAboutOneOddNode(t *testing.T) {
 		s.wantShares(t, 64, 64, 64, 64)
 		wantReasons(t, append(s.Findings().Outages, s.Findings().Faults...), c.want...)
 	}
+}
+
+func TestGroupsStayOnlyWherePeersReachThem(t *testing.T) {
+	s := newSite(byName)
+	for _, reaches := range []map[string]bool{{"n0": false}, nil} {
+		s.report(1).Reaches, s.report(2).Reaches, s.report(3).Reaches = reaches, reaches, reaches
+		s.settle()
+		s.wantShares(t, 0, 86, 85, 85)
+	}
+	s.report(1).Reaches = map[string]bool{"n0": true}
+	s.settle()
+	s.wantShares(t, 64, 64, 64, 64)
 }

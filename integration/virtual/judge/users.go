@@ -38,7 +38,7 @@ const (
 type Dovecot struct {
 	// Grouped is true if it last had the groups on. Answers is true if it greets its peers.
 	Grouped, Answers bool
-	// Unguarded is true if it takes clients although its agent should keep them away.
+	// Unguarded is true if it runs without its guard, or takes clients without its routes, beside an agent that acts.
 	Unguarded bool
 	// Fenced is true while a command is about to power its host off.
 	Fenced bool

@@ -493,8 +493,9 @@ type UserReport struct {
 	// The last fence that the agent has finished. Without an error, that host is off.
 	FenceId    uint64 `protobuf:"varint,14,opt,name=fence_id,json=fenceId,proto3" json:"fence_id,omitempty"`
 	FenceError string `protobuf:"bytes,15,opt,name=fence_error,json=fenceError,proto3" json:"fence_error,omitempty"`
-	// The addresses of guarded hosts that keep failing to answer this one.
-	Unreached     []string `protobuf:"bytes,16,rep,name=unreached,proto3" json:"unreached,omitempty"`
+	// Whether each other guarded host answers this one, by address. It is false
+	// only after several failures, and absent before the first result.
+	Reaches       map[string]bool `protobuf:"bytes,16,rep,name=reaches,proto3" json:"reaches,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -634,9 +635,9 @@ func (x *UserReport) GetFenceError() string {
 	return ""
 }
 
-func (x *UserReport) GetUnreached() []string {
+func (x *UserReport) GetReaches() map[string]bool {
 	if x != nil {
-		return x.Unreached
+		return x.Reaches
 	}
 	return nil
 }
@@ -1061,7 +1062,7 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x16\n" +
 	"\x06runner\x18\x04 \x01(\tR\x06runner\x12\x1c\n" +
-	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\xa8\x04\n" +
+	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\x84\x05\n" +
 	"\n" +
 	"UserReport\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
@@ -1080,9 +1081,12 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\tcan_fence\x18\r \x01(\bR\bcanFence\x12\x19\n" +
 	"\bfence_id\x18\x0e \x01(\x04R\afenceId\x12\x1f\n" +
 	"\vfence_error\x18\x0f \x01(\tR\n" +
-	"fenceError\x12\x1c\n" +
-	"\tunreached\x18\x10 \x03(\tR\tunreached\x1a:\n" +
+	"fenceError\x12<\n" +
+	"\areaches\x18\x10 \x03(\v2\".roster.v1.UserReport.ReachesEntryR\areaches\x1a:\n" +
 	"\fAnswersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a:\n" +
+	"\fReachesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\x9c\x01\n" +
 	"\tUserGuard\x12\x16\n" +
@@ -1132,7 +1136,7 @@ func file_roster_v1_user_group_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_user_group_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_roster_v1_user_group_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_roster_v1_user_group_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_roster_v1_user_group_proto_goTypes = []any{
 	(Grouping)(0),                 // 0: roster.v1.Grouping
 	(*UserTable)(nil),             // 1: roster.v1.UserTable
@@ -1146,30 +1150,32 @@ var file_roster_v1_user_group_proto_goTypes = []any{
 	(*ConfirmFencedRequest)(nil),  // 9: roster.v1.ConfirmFencedRequest
 	(*ConfirmFencedResponse)(nil), // 10: roster.v1.ConfirmFencedResponse
 	nil,                           // 11: roster.v1.UserReport.AnswersEntry
-	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
-	(*Reason)(nil),                // 13: roster.v1.Reason
+	nil,                           // 12: roster.v1.UserReport.ReachesEntry
+	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
+	(*Reason)(nil),                // 14: roster.v1.Reason
 }
 var file_roster_v1_user_group_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.UserTable.grouping:type_name -> roster.v1.Grouping
 	2,  // 1: roster.v1.UserTable.hosts:type_name -> roster.v1.UserHost
-	12, // 2: roster.v1.UserTable.move_time:type_name -> google.protobuf.Timestamp
+	13, // 2: roster.v1.UserTable.move_time:type_name -> google.protobuf.Timestamp
 	3,  // 3: roster.v1.UserTable.fence:type_name -> roster.v1.Fence
-	13, // 4: roster.v1.UserHost.not_fenced:type_name -> roster.v1.Reason
+	14, // 4: roster.v1.UserHost.not_fenced:type_name -> roster.v1.Reason
 	0,  // 5: roster.v1.UserReport.grouping:type_name -> roster.v1.Grouping
 	5,  // 6: roster.v1.UserReport.guard:type_name -> roster.v1.UserGuard
 	11, // 7: roster.v1.UserReport.answers:type_name -> roster.v1.UserReport.AnswersEntry
-	8,  // 8: roster.v1.ExplainUserResponse.places:type_name -> roster.v1.UserPlace
-	0,  // 9: roster.v1.UserPlace.grouping:type_name -> roster.v1.Grouping
-	13, // 10: roster.v1.UserPlace.offline:type_name -> roster.v1.Reason
-	6,  // 11: roster.v1.UserGroupService.ExplainUser:input_type -> roster.v1.ExplainUserRequest
-	9,  // 12: roster.v1.UserGroupService.ConfirmFenced:input_type -> roster.v1.ConfirmFencedRequest
-	7,  // 13: roster.v1.UserGroupService.ExplainUser:output_type -> roster.v1.ExplainUserResponse
-	10, // 14: roster.v1.UserGroupService.ConfirmFenced:output_type -> roster.v1.ConfirmFencedResponse
-	13, // [13:15] is the sub-list for method output_type
-	11, // [11:13] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	12, // 8: roster.v1.UserReport.reaches:type_name -> roster.v1.UserReport.ReachesEntry
+	8,  // 9: roster.v1.ExplainUserResponse.places:type_name -> roster.v1.UserPlace
+	0,  // 10: roster.v1.UserPlace.grouping:type_name -> roster.v1.Grouping
+	14, // 11: roster.v1.UserPlace.offline:type_name -> roster.v1.Reason
+	6,  // 12: roster.v1.UserGroupService.ExplainUser:input_type -> roster.v1.ExplainUserRequest
+	9,  // 13: roster.v1.UserGroupService.ConfirmFenced:input_type -> roster.v1.ConfirmFencedRequest
+	7,  // 14: roster.v1.UserGroupService.ExplainUser:output_type -> roster.v1.ExplainUserResponse
+	10, // 15: roster.v1.UserGroupService.ConfirmFenced:output_type -> roster.v1.ConfirmFencedResponse
+	14, // [14:16] is the sub-list for method output_type
+	12, // [12:14] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_user_group_proto_init() }
@@ -1184,7 +1190,7 @@ func file_roster_v1_user_group_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_user_group_proto_rawDesc), len(file_roster_v1_user_group_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

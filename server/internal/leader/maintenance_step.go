@@ -163,10 +163,15 @@ func (v *maintenanceView) pending(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		return verdict{waiting: e.GetWaiting()}
 	}
 	why := v.against(e, n)
-	if users := v.cluster.Users().Findings(); why == nil && len(users.Outages) > 0 {
-		why = notTaken(n, users.Outages[0])
+	if offline := v.offlineUsers(); why == nil && offline != nil {
+		why = notTaken(n, offline)
 	}
 	return verdict{advance: why == nil, waiting: why}
+}
+
+// offlineUsers returns an outage of Dovecot's users, or nil. No users move for planned work meanwhile.
+func (v *maintenanceView) offlineUsers() *v1.Reason {
+	return cmp.Or(v.cluster.Users().Findings().Outages...)
 }
 
 func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
@@ -178,7 +183,7 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		serving := slice.Map(slice.Filter(n.GetAssignments(), serves), (*v1.Assignment).GetService)
 		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
 		late = reasons.With(late, unreachable(n), record.Ending(n).Reason(n.GetId()))
-		return verdict{timed: true, late: reasons.With(late, record.QueueFixes(n)...)}
+		return verdict{timed: true, waiting: v.offlineUsers(), late: reasons.With(late, record.QueueFixes(n)...)}
 	}
 	stops := slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return record.Runs(n, r.GetService()) })
 	switch why := v.against(e, n); {
