@@ -63,6 +63,8 @@ func (s *site) bootGuest(root, name string, number int, options ...string) *gues
 		kernel.Env = []string{"TMPDIR=" + dir} // for its memory
 		kernel.Stdout, kernel.Stderr, kernel.SysProcAttr = log, log, &syscall.SysProcAttr{Setsid: true}
 		must(s.t, kernel.Start())
+		// A starved guest fails its probes. Its session shares the processors with others; see sched(7).
+		_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", kernel.Process.Pid), []byte("-5"), 0)
 		g.mu.Lock()
 		g.kernel = kernel
 		g.mu.Unlock()

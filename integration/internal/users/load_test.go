@@ -18,6 +18,8 @@ type demand struct {
 	idlers int
 	// pause is the time between two logins, and between two messages.
 	pause time.Duration
+	// most limits the logins and messages that are under way. 0: no limit.
+	most int
 }
 
 // tally is what clients saw in one phase of a test.
@@ -64,11 +66,20 @@ func startLoad(ctx context.Context, front string, d demand) *load {
 	l.running.Go(func() {
 		// Each client has its own goroutine, so that users who wait do not lower the load of the others.
 		for n := 0; rest(starting, d.pause); n++ {
+			if l.full() {
+				continue
+			}
 			l.running.Go(func() { l.visit(l.user(n)) })
 			l.running.Go(func() { l.send(ctx, l.user(n), n) })
 		}
 	})
 	return l
+}
+
+func (l *load) full() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.most > 0 && len(l.busy) >= l.most
 }
 
 func (l *load) user(n int) string {

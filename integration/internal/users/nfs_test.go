@@ -13,7 +13,7 @@ import (
 )
 
 // nfsDemand is small, since each system call of a guest is slow.
-var nfsDemand = demand{users: 24, idlers: 12, pause: time.Second}
+var nfsDemand = demand{users: 24, idlers: 12, pause: time.Second, most: 10}
 
 // onNFS runs a test for each format of mailboxes.
 func onNFS(t *testing.T, test func(*site, []*guest, *powerSwitch)) {
