@@ -52,7 +52,9 @@ func (s *session) do(commands ...string) (lines []string, err error) {
 			switch {
 			case err != nil:
 				return nil, fmt.Errorf("%s: %w", verb, err)
-			case strings.HasPrefix(line, "* BYE") && verb != "LOGOUT":
+			case strings.HasPrefix(line, "* BYE") && verb == "LOGOUT":
+				return lines, nil
+			case strings.HasPrefix(line, "* BYE"):
 				return nil, fmt.Errorf("%s: %w: %s", verb, errGoodbye, line)
 			case strings.HasPrefix(line, "a NO"), strings.HasPrefix(line, "a BAD"):
 				return nil, fmt.Errorf("%s: %s", verb, line)

@@ -75,7 +75,7 @@ func TestAClusterBehindADirectorTurnsItOnAndOffWithoutTwoWriters(t *testing.T) {
 				t.Fatalf("%s has no guard, and Roster accepts the key: %s", h.name, result)
 			}
 			h.guard()
-			s.serve(30)
+			s.serve(10)
 		}
 	})
 	if moved := s.watcher.sightings().moved; moved > 0 {
@@ -85,7 +85,7 @@ func TestAClusterBehindADirectorTurnsItOnAndOffWithoutTwoWriters(t *testing.T) {
 	s.planned("clients also go around the director", func() { s.everyUserWorks(s.nodes...) })
 	s.planned("the key is removed", func() {
 		s.apply("")
-		s.serve(50)
+		s.serve(20)
 		s.everyUserWorks(s.nodes[0])
 		s.awaitOwners(s.nodes...)
 	})

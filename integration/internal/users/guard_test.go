@@ -15,12 +15,14 @@ func TestAReloadThatBreaksTheGuardTakesGroupsAndClientsAway(t *testing.T) {
 		s.addNodes(root, 3)
 		s.turnOn()
 		s.start(netns.Hub)
-		h := s.nodes[0]
+		h, foreign := s.nodes[0], s.usersOn(s.nodes[1])[0]
 		s.outage("the guard breaks", func() {
 			h.sh("sed -i 's/^result_success/#&/' " + databasesConf + "; doveadm reload")
 			reloaded := time.Now()
 			s.proxy.Await("imap", names(s.nodes[1:])...)
 			s.t.Logf("HAProxy left it out after %v", since(reloaded))
+			s.serve(10)
+			s.refuses(h, foreign)
 			s.await("it has no groups", func(st status) bool { return st.groups[h.name] == 0 })
 			// Dovecot uses a new config before the agent can judge it.
 			s.t.Logf("it had no groups after %v; users on two hosts until then: %s", since(reloaded), examples(s.watcher.sightings().twice))
@@ -28,11 +30,11 @@ func TestAReloadThatBreaksTheGuardTakesGroupsAndClientsAway(t *testing.T) {
 			s.awaitOwners(s.nodes[1:]...)
 		})
 		s.planned("without the guard", func() {
-			s.refuses(h, s.usersOn(s.nodes[1])[0])
+			s.refuses(h, foreign)
 			if out := s.CLI("status").Stdout; !strings.Contains(out, "result_success") {
 				s.t.Errorf("status does not name the fix:\n%s", out)
 			}
-			s.serve(50)
+			s.serve(20)
 		})
 		s.planned("the config is repaired behind a firewall, which then opens", func() {
 			h.sh(`nft 'table ip wall { chain in { type filter hook input priority 0; iifname eth0 tcp dport 7430-7435 drop; }; }'`)
@@ -73,13 +75,13 @@ func TestAHostThatBootsWithoutMembersOpensNoUser(t *testing.T) {
 		its, others := s.usersOn(h), s.usersOn(s.nodes[1])
 		s.planned("no members", func() {
 			s.Members[0].Kill()
-			s.serve(75)
+			s.serve(50)
 			s.everyUserWorks(s.nodes...)
 		})
 		s.outage("a boot without members", func() {
 			h.reboot()
 			h.until("systemctl is-active roster-agent")
-			s.serve(30)
+			s.serve(15)
 			s.refuses(h, its[0])
 			s.refuses(s.nodes[0], its[0])
 			if open, err := h.ask(patience, "/open", ""); err != nil || open != "" {

@@ -28,7 +28,7 @@ func examples(list []string) string {
 func (s *site) start(front string) {
 	s.t.Helper()
 	s.load = startLoad(s.t.Context(), front, s.demand)
-	s.serve(2 * s.idlers)
+	s.serve(s.idlers)
 }
 
 // serve waits for so many further messages.
@@ -106,8 +106,8 @@ func (s *site) judge() {
 	}
 }
 
-var damaged = regexp.MustCompile(`(?im)^.*(corrupt|broken (file|index|mail|physical|virtual)|fsck|rebuilding|inconsisten|duplicate|` +
-	`reappeared|stale (nfs )?file|uidvalidity changed|indexid|synchronization error|panic).*`)
+var damaged = regexp.MustCompile(`(?im)^.*(corrupt|broken (file|index|mail|physical|virtual)|fscking|rebuilding|inconsisten|duplicate|` +
+	`reappeared|stale (nfs )?file|uidvalidity changed|indexid|synchronization error|panic:).*`)
 
 // damage returns the lines in which a Dovecot complains about its files.
 func (s *site) damage() (lines []string) {

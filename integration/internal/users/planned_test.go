@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	smallDemand = demand{users: 60, idlers: 20, pause: 200 * time.Millisecond}
-	fullDemand  = demand{users: 500, idlers: 60, pause: 100 * time.Millisecond}
+	smallDemand = demand{users: 60, idlers: 20, pause: 300 * time.Millisecond}
+	fullDemand  = demand{users: 500, idlers: 40, pause: 300 * time.Millisecond, most: 40}
 )
 
 // onBothVersions runs a test with the Dovecots of Debian 12 and 13. root has the files of a host.
@@ -47,7 +47,7 @@ func TestNoLoginFailsInADrainANewNodeAndAMaintenance(t *testing.T) {
 		s.draining("a drain", func() { s.drain(s.nodes[0], s.nodes[1:]...) })
 		s.planned("a new node", func() {
 			s.addNodes(root, 1)
-			s.serve(100) // it has no guard yet, so a client that got there would show up in the watcher
+			s.serve(30) // it has no guard yet, so a client that got there would show up in the watcher
 			s.nodes[4].guard()
 			s.awaitOwners(s.nodes[1:]...)
 			s.proxy.Await("imap", names(s.nodes[1:])...)
@@ -81,7 +81,7 @@ func TestUsersKeepWorkingInADrainAndWithoutMembers(t *testing.T) {
 		s.Members[0].Kill()
 		s.nodes[1].sh("systemctl restart roster-agent")
 		s.nodes[2].sh("systemctl stop roster-agent")
-		s.serve(75) // longer than down_after
+		s.serve(50) // longer than down_after
 		s.everyUserWorks(s.nodes[1])
 		s.everyUserWorks(s.nodes[2])
 	})

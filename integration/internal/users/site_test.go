@@ -55,7 +55,10 @@ func newSite(t *testing.T, d demand) *site {
 	s.run("install", "-D", self, s.shared+"/bin/console")
 	s.run("install", cluster.Binary(t), s.shared+"/bin/roster")
 	s.run("install", "-d", "-m", "777", s.shared+"/mail", s.shared+"/log")
+	// On a disk, each fsync would wait for the writes of other tests.
+	s.run("mount", "-t", "tmpfs", "-o", "mode=777", "none", s.shared+"/mail")
 	t.Cleanup(func() {
+		s.run("umount", "--lazy", s.shared+"/mail")
 		if t.Failed() {
 			out, _ := exec.Command("sh", "-c", `cd "$0"/log; for f in *; do grep -Hv Info: $f | tail -n 12; done`, s.shared).Output()
 			t.Logf("ends of the logs in %s:\n%s", s.shared, out)
