@@ -115,6 +115,10 @@ func proxy(from, to netip.AddrPort, protocol int) string {
 		host = fmt.Sprintf("%x.invalid hostip=%s", to.Addr().AsSlice(), host)
 	}
 	fields := fmt.Sprintf(" proxy=y host=%s port=%d %s=any-cert", host, int(to.Port())+protocol, tls)
+	if protocols[protocol].name == "imap" {
+		// With its multiplexed stream, a busy 2.4.1 sometimes never passes an answer on. 2.3 ignores the field.
+		fields += " proxy_no_multiplex=y"
+	}
 	if from.Addr().BitLen() == to.Addr().BitLen() {
 		fields += " source_ip=" + from.Addr().String()
 	}
