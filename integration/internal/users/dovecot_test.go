@@ -77,7 +77,7 @@ func (h *host) guard() {
 	h.until("test -e " + included)
 	h.sh("sed -i -E '/^(passdb|userdb) /a result_success = continue-ok' " + databasesConf)
 	h.addTo(localConf, "login_trusted_networks = 10.77.0.8/29\ndoveadm_password = walnut\n!include "+included)
-	h.sh("doveconf -n >/dev/null; doveadm reload")
+	h.sh("doveconf -n >/dev/null; doveadm reload || true") // on a new node, the agent has stopped Dovecot
 }
 
 // turnOn takes nodes with active agents to one node for each user, behind HAProxy.
