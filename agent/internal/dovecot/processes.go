@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,7 +64,7 @@ func (in instance) processes() (found []process, anvilStart uint64) {
 		if ours && name == "anvil" {
 			anvilStart = id.Start
 		}
-		if p.kind != 0 && !ours {
+		if p.kind != 0 && !ours && isDovecots(id) {
 			p, ours = in.attribute(p, parent, logs)
 		}
 		if p.kind != 0 && ours {
@@ -72,6 +73,14 @@ func (in instance) processes() (found []process, anvilStart uint64) {
 	}
 	return found, anvilStart
 }
+
+// isDovecots reports whether a process runs a program of Dovecot. Postfix has an lmtp too.
+func isDovecots(id procfs.ID) bool {
+	mapped, err := os.ReadFile(proc(id, "maps"))
+	return ownFile.Match(mapped) || err == nil && len(mapped) == 0 // one that exits may still write its files
+}
+
+var ownFile = regexp.MustCompile(`/libdovecot|/dovecot/|/doveadm`)
 
 // attribute reports whether a process that is no child of the master may belong to this Dovecot.
 func (in instance) attribute(p process, parent procfs.ID, logs map[string]bool) (process, bool) {

@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -86,6 +88,20 @@ func (n *node) reading(cmd *exec.Cmd) procfs.ID {
 	_, err := cmd.StdinPipe()
 	must(n.t, err)
 	return n.spawn(cmd)
+}
+
+func TestPostfixsLMTPClientIsLeftAlone(t *testing.T) {
+	t.Parallel()
+	n := owner(t, "")
+	program := filepath.Join(t.TempDir(), "lmtp")
+	must(t, os.Symlink("/bin/cat", program))
+	id := n.reading(exec.Command(program))
+	in, err := n.find(t.Context())
+	must(t, err)
+	in.defaultConfig = in.config // as on a host with one Dovecot
+	if found, _ := in.processes(); id.Name() != "lmtp" || slices.ContainsFunc(found, func(p process) bool { return p.ID == id }) {
+		t.Errorf("%s counts as a process of Dovecot", id.Name())
+	}
 }
 
 // blocked makes the next process that opens Ann's inbox wait.
