@@ -237,10 +237,11 @@ func (o *Observation) ready(c Client, node string) bool {
 }
 
 // count returns how many nodes are ready for a client, and how many others should be. A start that
-// never worked counts for neither.
+// never worked counts for neither, and nor does an observer that no pool has taken.
 func (o *Observation) count(c Client) (ready, others int) {
 	for node, h := range o.Hosts {
 		switch i := h.Services[c.Service]; {
+		case h.Observes && i.Pool == "":
 		case o.ready(c, node):
 			ready++
 		case h.serves(c) && i.Wants == Serving && i.State != NeverWorked:
