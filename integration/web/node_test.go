@@ -206,3 +206,18 @@ func TestRolloutsAndMaintenanceShowWavesAndProgress(t *testing.T) {
 	b.untilValue("{ const bar = document.querySelector('.rollout progress'); String(bar.value > 0 && bar.value < bar.max) }", "true")
 	b.isSound("rollout-1200")
 }
+
+// `roster dev` has no Dovecot, so the test draws the table from a status with a changed row.
+func TestTheTableOfNodesShowsTheShareOfUsers(t *testing.T) {
+	require.Long(t)
+	require.Browser(t)
+	b := openBrowser(t)
+	b.open(cluster.Dev(t).PageLink())
+	b.shows("h1", "OK")
+	b.run(`Promise.all([import("./api.js"), import("./matrix.js")]).then(async ([{ call }, { matrix }]) => {
+		const { status } = await call("ClusterService/GetStatus", {});
+		status.nodes[0].user_groups += 64;
+		window.drawn = matrix(status, () => {})[1].textContent;
+	})`)
+	b.untilValue("String(window.drawn)", "node-125 % of users")
+}
