@@ -104,7 +104,7 @@ func (h *heldSet) mayEndUsers() bool {
 }
 
 // putUsers takes a report of the keeper.
-func (d *daemonState) putUsers(r *v1.UserReport, closed error) {
+func (d *daemonState) putUsers(r *v1.UserReport, closed error, needed bool) {
 	var instead *v1.ServiceReport
 	if errors.Is(closed, users.ErrNotYet) {
 		instead = &v1.ServiceReport{State: v1.ServiceState_SERVICE_STATE_STARTING, Detail: closed.Error()}
@@ -115,7 +115,7 @@ func (d *daemonState) putUsers(r *v1.UserReport, closed error) {
 		d.a.reports.refresh()
 		signal(d.changed)
 	}
-	if has := usergroup.On(r.GetGrouping()) && len(r.GetOwned()) > 0; d.hasUsers.Swap(has) != has {
+	if d.hasUsers.Swap(needed) != needed {
 		signal(d.changed)
 	}
 	d.a.reports.putDaemon(d.name, func(report *v1.DaemonReport) { report.Users = r })

@@ -40,7 +40,8 @@ type Config struct {
 	// Acts reports whether the agent may end processes, and run fences.
 	Acts func() bool
 	// Report gets each new report. closed says why the server must get no clients, or is nil.
-	Report func(r *v1.UserReport, closed error)
+	// needed is true while the server has users, or other hosts may already pass some to it.
+	Report func(r *v1.UserReport, closed error, needed bool)
 	Logger *slog.Logger
 }
 
@@ -94,6 +95,11 @@ func (k *Keeper) Hear(ack *v1.HeartbeatAck) {
 	if k.newest, k.heard = t, (time.Time{}); ack.GetHasLeader() {
 		k.heard = time.Now()
 	}
+	k.wake()
+}
+
+// wake makes Run follow the table, and store the state, now.
+func (k *Keeper) wake() {
 	select {
 	case k.changed <- struct{}{}:
 	default:
@@ -170,6 +176,9 @@ func (k *Keeper) update(change func(*v1.UserReport)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if change(k.report); k.report.GetGuard().GetProven() || k.report.GetGuard().GetFault() != "" {
+		if k.decided.GetFault() != k.report.GetGuard().GetFault() {
+			k.wake()
+		}
 		k.decided = k.report.GetGuard()
 	}
 	var closed error
@@ -180,5 +189,7 @@ func (k *Keeper) update(change func(*v1.UserReport)) {
 	} else if usergroup.On(k.report.GetGrouping()) && !k.decided.GetProven() {
 		closed = fmt.Errorf("%w until its guard is proven: %s", ErrNotYet, k.report.GetGuard().GetUnknown())
 	}
-	k.cfg.Report(proto.CloneOf(k.report), closed)
+	has := usergroup.On(k.report.GetGrouping()) && len(k.report.GetOwned()) > 0
+	gets := usergroup.On(k.newest.GetGrouping()) && !usergroup.Local(k.own(k.newest)).Empty()
+	k.cfg.Report(proto.CloneOf(k.report), closed, has || gets)
 }

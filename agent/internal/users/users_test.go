@@ -23,6 +23,7 @@ type host struct {
 	owned        usergroup.Set
 	guard        *v1.UserGuard
 	last         *v1.UserReport
+	needed       bool
 	closed       error
 	disconnected []string
 	fences       int
@@ -56,8 +57,10 @@ func start(t *testing.T, dir, boot string) *host {
 	h := &host{guard: &v1.UserGuard{Proven: true}}
 	h.Keeper = New(Config{
 		Node: "a", Store: "nfs", Address: "a", RunDir: dir, DataDir: dir, BootID: boot, Server: h, Logger: slog.New(slog.DiscardHandler),
-		Acts:   func() bool { return true },
-		Report: func(r *v1.UserReport, closed error) { h.with(func() { h.last, h.closed = r, closed }) },
+		Acts: func() bool { return true },
+		Report: func(r *v1.UserReport, closed error, needed bool) {
+			h.with(func() { h.last, h.closed, h.needed = r, closed, needed })
+		},
 		Fence: func(ctx context.Context, _ string) error {
 			h.with(func() { h.fences++ })
 			<-ctx.Done()
@@ -111,6 +114,21 @@ func TestOnlyANewerTableOfThisBootCounts(t *testing.T) {
 		h = start(t, dir, "second")
 		want("table from before the boot", beforeBoot, 0, ErrNotYet)
 		want("confirmed", h.table(7, 10), 10, nil)
+	})
+}
+
+func TestAServerIsNeededBeforeItOwnsItsNewGroups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(t, t.TempDir(), "boot")
+		for i, incoming := range []int{0, 2, 0} {
+			table := h.table(uint64(i+1), 0)
+			table.Hosts[0].Incoming = usergroup.All().First(incoming).Bytes()
+			h.after(table, func() {
+				if h.needed != (incoming > 0) {
+					t.Errorf("with %d incoming groups, needed is %t", incoming, h.needed)
+				}
+			})
+		}
 	})
 }
 
