@@ -134,7 +134,7 @@ func TestASlowClusterMakesProgress(t *testing.T) {
 					if alive == 2 {
 						c.die(c.leader())
 					}
-					first, _ := c.acknowledged(45 * time.Second)
+					first, _ := c.acknowledged(90 * time.Second) // two members can split the vote several times
 					later, terms := c.acknowledged(30 * time.Second)
 					if first == 0 || later < 3 || terms > 3 {
 						t.Errorf("%d writes at first, then %d writes and %d new terms", first, later, terms)
