@@ -58,6 +58,7 @@ type mailDaemon struct {
 	worked, greeted bool
 	// passed is true if its check has ever passed. told is true if the last check or probe failed.
 	passed, told, checkFailed bool
+	checkFailedAt             time.Time
 	// unchecked names what has started since the last check ended.
 	unchecked string
 	flaps     flapping
@@ -67,7 +68,7 @@ type mailDaemon struct {
 	// idle is true while it runs only for its users. grouping is the last one in its files.
 	idle     bool
 	grouping v1.Grouping
-	// barred is true if its agent was last told that the guard is missing.
+	// barred is true if its agent was told that the guard is missing, and has had no proof since.
 	barred bool
 	// files becomes written, at readBy at the latest.
 	files, written userFiles
@@ -272,6 +273,7 @@ func (d *mailDaemon) check(ctx context.Context) error {
 		d.refresh(judge.Fails)
 	}
 	if d.checkFailed {
+		d.checkFailedAt = time.Now()
 		return fmt.Errorf("%w: its store does not answer", check.ErrUnhealthy)
 	}
 	d.passed = true

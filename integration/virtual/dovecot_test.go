@@ -109,8 +109,8 @@ func (d *mailDaemon) endProcesses() {
 
 func (r dovecot) Guard(context.Context, []string) (guard *v1.UserGuard) {
 	_ = r.do(func(d *mailDaemon) error { // an agent that is gone needs no answer
-		d.barred = d.h.has(unguarded)
-		if guard = (&v1.UserGuard{Proven: d.up}); d.barred {
+		d.barred = d.h.has(unguarded) || d.barred && !d.up
+		if guard = (&v1.UserGuard{Proven: d.up}); d.h.has(unguarded) {
 			guard = &v1.UserGuard{Fault: "a line is missing"}
 		}
 		return nil

@@ -112,7 +112,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 			State: d.state(), Wants: d.wants, Pool: a.GetPool(), Told: d.told || d.checkFailed || d.flaps.holds(),
 			NeverPassed: d.lacksStore() && !d.passed, WrongCheck: (d.checkFails() || d.flaps.holds()) && !d.lacksStore(),
 			Flaps: d.flaps.holds(), Hangs: d.state() == judge.Sick && !d.greets(), Standby: d.standby,
-			Expired: d.refusedCertificate(), MayNotSend: d.mayNotSend(),
+			Expired: d.refusedCertificate(), MayNotSend: d.mayNotSend(), WasTold: time.Since(d.checkFailedAt) <= tick,
 		}
 		switch {
 		case n == nil || h.agent == nil:

@@ -75,7 +75,7 @@ func (c *checker) planned(before, a Attempt) {
 	}
 	was, is := c.before.Failing(before), c.look.Failing(a)
 	tooSoon := c.h.DrainDelay < slowestPath && c.now.Sub(c.taken[a.Service]) < slowestPath+slack
-	if is <= was || c.outage([]string{a.Store}) || tooSoon || c.now.Sub(c.removed[a.Service]) < c.h.DrainDelay+slack { // the operator has chosen that
+	if is <= was || c.accepted(before) || tooSoon || c.now.Sub(c.removed[a.Service]) < c.h.DrainDelay+slack { // the operator has chosen that
 		return
 	}
 	report := func(cause string) {
@@ -94,6 +94,15 @@ func (c *checker) planned(before, a Attempt) {
 	if len(fresh) == 0 && slices.ContainsFunc(old, func(node string) bool { return c.whyFails(a, node) != "" }) {
 		report("takes-a-node-beside-failing-ones")
 	}
+}
+
+// accepted reports whether the operator has accepted an outage for a client's store. For a service
+// without a store, that must hold for every node that the client had.
+func (c *checker) accepted(a Attempt) bool {
+	if a.Store != "" {
+		return c.outage([]string{a.Store})
+	}
+	return !slices.ContainsFunc(a.Targets, func(node string) bool { return !c.look.Hosts[node].Outage })
 }
 
 // splitFailing returns the targets that fail: those that failed such clients before, and the others.

@@ -78,20 +78,16 @@ func TestOnlyDoubtFailsOpen(t *testing.T) {
 
 func TestStatusIsNotFineWhileClientsFail(t *testing.T) {
 	failing := func() *builder { return newBuilder().looks(1, 40, 0, nodes([]State{Closed})) }
-	failing().says(20, Status{Fine: "ok"}).says(40, Status{}).breaks(t)
-	failing().says(40, Status{Fine: "planned-work"}).breaks(t, "status/no-node/floor-not-reached")
-	answered := func(store string) *builder {
-		return failing().at(40.2, Fact{Kind: Answers, Node: "n1", Service: "imap", Store: store}).says(41, Status{Fine: "ok"})
-	}
-	answered("a").breaks(t)
-	answered("b").breaks(t, "status/no-node/floor-not-reached")
+	failing().says(20, Status{Fine: "ok"}).says(40, Status{}).look(41, 0, nodes([]State{Closed})).breaks(t)
+	failing().says(40, Status{Fine: "planned-work"}).look(41, 0, nodes([]State{Closed})).breaks(t, "status/no-node/floor-not-reached")
+	failing().says(40, Status{Fine: "ok"}).look(41, 0, nodes([]State{Works}, "n1")).breaks(t)
 	overloaded := both(nodes([]State{Works}, "n1"), func(l *Observation) { l.Pools = []Pool{{Services: []string{"imap"}, Needed: 3}} })
-	newBuilder().looks(1, 40, 0, overloaded).says(40, Status{Fine: "ok"}).breaks(t, "status/overload")
+	newBuilder().looks(1, 40, 0, overloaded).says(40, Status{Fine: "ok"}).look(41, 0, overloaded).breaks(t, "status/overload")
 	unheard := func() *builder {
 		return newBuilder().looks(1, 40, 0, both(overloaded, host("n1", func(h *Host) { h.Heard = false })))
 	}
-	unheard().looks(41, 55, 0, overloaded).says(55, Status{Fine: "ok"}).breaks(t)
-	unheard().looks(41, 75, 0, overloaded).says(75, Status{Fine: "ok"}).breaks(t, "status/overload")
+	unheard().looks(41, 55, 0, overloaded).says(55, Status{Fine: "ok"}).look(56, 0, overloaded).breaks(t)
+	unheard().looks(41, 75, 0, overloaded).says(75, Status{Fine: "ok"}).look(76, 0, overloaded).breaks(t, "status/overload")
 }
 
 func TestNoMessageIsLostOrDoubled(t *testing.T) {

@@ -63,7 +63,6 @@ func (c *checker) instanceChanged(f Fact) {
 	case f.Kind == Unchecked:
 		s.unchecked = f
 	case f.Kind == Answers:
-		c.endLack(f)
 		s.store, s.answers, s.known = f.Store, true, f.At.Add(f.Unnoticed)
 	case !s.answers:
 	case f.Kind == Fails:

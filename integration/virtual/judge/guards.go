@@ -69,7 +69,7 @@ func (c *checker) safeMode() {
 func summary(h Host) (empty, told bool) {
 	empty = true
 	for _, i := range h.Services {
-		empty, told = empty && i.Wants == Nothing, told || i.Told
+		empty, told = empty && i.Wants == Nothing, told || i.Told || i.WasTold
 	}
 	return empty, told
 }

@@ -177,6 +177,7 @@ func (c *checker) looked(look *Observation) {
 	c.certificates()
 	c.senders()
 	c.users()
+	c.confirmHidden()
 	c.periods = c.nextPeriods
 }
 

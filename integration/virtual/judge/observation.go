@@ -87,6 +87,8 @@ type Instance struct {
 	Pool  string
 	// Told is true if the last probe or check has told the agent of a failure.
 	Told bool
+	// WasTold is true if a check has failed since the last observation.
+	WasTold bool
 	// NeverPassed is true if it has a check that has never passed.
 	NeverPassed bool
 	// WrongCheck is true if its check fails although its users can work.

@@ -12,28 +12,21 @@ import (
 type statusState struct {
 	// failing has the ways in which clients failed at the last observation.
 	failing []failure
+	// hidden has those of them that a status has not shown since.
+	hidden []failure
 }
 
 type failure struct {
 	since       time.Time
 	cause, text string
-	// lacks is the client, if no node worked for it.
-	lacks Client
+	key         any
 }
 
 // overload is the multiple of their target at which nodes fail their clients.
 const overload = 2
 
 func (c *checker) noteFailure(key any, cause, text string) {
-	c.failing = append(c.failing, failure{since: c.now.Add(-c.lasted(key)), cause: cause, text: text})
-}
-
-// endLack ends the failures of the clients that lacked a node like the one that has begun to answer.
-// Status may know of it before the next observation.
-func (c *checker) endLack(answers Fact) {
-	c.failing = slices.DeleteFunc(c.failing, func(f failure) bool {
-		return f.lacks.Service == answers.Service && (f.lacks.Store == "" || f.lacks.Store == answers.Store)
-	})
+	c.failing = append(c.failing, failure{since: c.now.Add(-c.lasted(key)), cause: cause, text: text, key: key})
 }
 
 // noteFailures notes each way in which an attempt may fail.
@@ -50,9 +43,6 @@ func (c *checker) noteFailures(a Attempt) {
 	if len(a.Targets) == 0 {
 		if cause := c.whyNoTarget(a); cause != "" {
 			c.noteFailure(fails{Client: a.Client, cause: cause, repaired: c.anyWorks(a.Client)}, cause, text)
-			if !c.anyWorks(a.Client) {
-				c.failing[len(c.failing)-1].lacks = a.Client
-			}
 		}
 	}
 	for _, node := range a.Targets {
@@ -100,9 +90,19 @@ func (c *checker) status() {
 			continue
 		}
 		c.tally[RuleStatus]++
-		// The fault may have ended since the last observation, or just before it.
 		if c.said.Fine != "" && c.now.After(c.noticed.Add(arrives/2)) {
-			c.breaks(RuleStatus, f.cause, "status says %s, and for %s %s", c.said.Fine, c.now.Sub(f.since).Round(time.Second), f.text)
+			f.text = fmt.Sprintf("status says %s, and for %s %s", c.said.Fine, c.now.Sub(f.since).Round(time.Second), f.text)
+			c.hidden = append(c.hidden, f)
 		}
 	}
+}
+
+// confirmHidden reports the hidden failures that still last. The others may have ended before the status.
+func (c *checker) confirmHidden() {
+	for _, f := range c.hidden {
+		if _, lasts := c.nextPeriods[f.key]; lasts {
+			c.breaks(RuleStatus, f.cause, "%s", f.text)
+		}
+	}
+	c.hidden = nil
 }
