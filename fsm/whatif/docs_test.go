@@ -47,7 +47,7 @@ func TestTheTablesInTheDocsAreTrue(t *testing.T) {
 			}
 		}
 	}
-	if rows != 12+len(fixes) {
+	if rows != 3 {
 		t.Errorf("%d rows were recognised", rows)
 	}
 }

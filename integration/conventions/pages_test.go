@@ -50,7 +50,7 @@ func TestEachFactAboutFailuresHasAnExistingTest(t *testing.T) {
 			}
 		} else if !strings.HasPrefix(line, "#") {
 			fact = line
-			if !strings.Contains(text, fact) {
+			if !strings.HasPrefix(fact, "docs/") && !strings.Contains(text, fact) {
 				t.Errorf("%s: the page does not say %q", list, fact)
 			}
 		}

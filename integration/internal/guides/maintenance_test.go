@@ -12,6 +12,7 @@ import (
 
 const (
 	maintenancePage = "docs/operate/maintenance.md"
+	scriptsPage     = "docs/operate/maintenance-scripts.md"
 	// operatorsTools are what the page's script and playbook need.
 	operatorsTools = "jq uuid-runtime ansible-core python3-apt"
 )
@@ -46,8 +47,8 @@ var hurried = strings.NewReplacer(
 	"{settings: {", "{settings: {bake_duration: 1s, ",
 )
 
-func (s *site) recipe(with string) string {
-	return hurried.Replace(recipes(s.t, maintenancePage, with)[0])
+func (s *site) recipe(page, with string) string {
+	return hurried.Replace(recipes(s.t, page, with)[0])
 }
 
 func (s *site) setUpForMaintenance() {
@@ -104,16 +105,16 @@ type job struct {
 }
 
 func (s *site) followMaintenance() {
-	s.sh("store", "cat >maintain.sh", s.recipe("uuidgen"))
-	s.sh("store", "cat >maintain.yml", s.recipe("- hosts: localhost"))
-	s.sh("store", "cat >next-node.yml", s.recipe("Wait for a grant"))
+	s.sh("store", "cat >maintain.sh", s.recipe(scriptsPage, "uuidgen"))
+	s.sh("store", "cat >maintain.yml", s.recipe(scriptsPage, "- hosts: localhost"))
+	s.sh("store", "cat >next-node.yml", s.recipe(scriptsPage, "Wait for a grant"))
 	s.sh("store", "cat >upgrade.yml", "[{hosts: all, tasks: [{apt: {upgrade: safe, update_cache: true}}, {reboot: {}}]}]")
 	const script, playbook = "bash maintain.sh", "ansible-playbook maintain.yml"
 	for i, j := range []job{
-		{name: "a kernel", commands: s.recipe("maintenance run --reboot -- ssh"), rebooted: s.nodes},
-		{name: "only if needed", commands: s.recipe("--no-reboot-code"), held: "mail-1", rebooted: []string{"mail-2"}},
+		{name: "a kernel", commands: s.recipe(maintenancePage, "maintenance run --reboot -- ssh"), rebooted: s.nodes},
+		{name: "only if needed", commands: s.recipe(maintenancePage, "--no-reboot-code"), held: "mail-1", rebooted: []string{"mail-2"}},
 		{name: "the playbook", commands: playbook, held: "mail-2", rebooted: []string{"mail-1"}},
-		{name: "a playbook as the command", commands: s.recipe("--limit {node}"), rebooted: s.nodes},
+		{name: "a playbook as the command", commands: s.recipe(scriptsPage, "--limit {node}"), rebooted: s.nodes},
 		{name: "the script, while its member is away", commands: `(
 			until roster maintenance status | grep -q returning; do sleep 0.3; done
 			systemctl stop roster-server; sleep 4; systemctl start roster-server
@@ -124,7 +125,7 @@ func (s *site) followMaintenance() {
 
 	// apt fails on the first node. No other node is taken.
 	s.sh("mail-1", "echo broken >/etc/apt/sources.list.d/broken.list", "")
-	for _, commands := range []string{script, playbook, s.recipe("--no-reboot-code")} {
+	for _, commands := range []string{script, playbook, s.recipe(maintenancePage, "--no-reboot-code")} {
 		if out, err := s.try("store", commands, ""); err == nil {
 			s.t.Fatalf("apt failed, and this succeeded:\n%s\n%s", commands, out)
 		}
