@@ -3,25 +3,19 @@ package main
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/cmd/internal/connect"
-	"roster/cmd/internal/exit"
 	"roster/cmd/internal/output"
 	"roster/cmd/internal/screen"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	"roster/internal/metric"
-	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
-
-// topInterval is the pause between two reads of the live table.
-const topInterval = 2 * time.Second
 
 // csvFormat is the output format that only `roster top` has.
 const csvFormat output.Format = "csv"
@@ -32,10 +26,11 @@ func newTop(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "top",
 		Short: "Show the load of services, pools and nodes",
-		Long: `Show the load of services, pools and nodes, with a chart of the last hour. A pool with
-"scale" has its target beside its load. Only ready services count, and "-" means unknown.
+		Long: `Show the load of services, pools and nodes, with a chart of up to an hour. Only ready
+services count, and "-" means unknown. For a pool with "scale", TARGET is the load that one
+node of capacity 100 should have, and PER NODE is the load that it has.
 
-On a terminal, the tables are updated until you press Ctrl-C. Otherwise they are printed once.
+On a terminal, the tables are updated until you press q. Otherwise they are printed once.
 
 With -o csv, the command prints the history of each service, as the total over all nodes.
 "roster simulate --load" reads that file. The leader keeps at most 24 hours, and a new leader
@@ -66,68 +61,52 @@ begins a new history. With -o json or yaml, --since adds the history.`,
 		if live := screen.New(sh.out); sh.format == output.Table && live.InPlace() {
 			return sh.watchLoad(ctx, link, live, chart)
 		}
-		request := &v1.ListLoadRequest{Nodes: sh.format != csvFormat}
-		switch {
-		case sh.format == output.Table:
-			request = chartRequest(chart)
-		case sh.format == csvFormat, cmd.Flags().Changed("since"):
-			request.HistoryDuration = durationpb.New(chart.Length)
+		if sh.format == output.Table {
+			load, err := sh.chartLoad(ctx, link, chart)
+			if err != nil {
+				return err
+			}
+			return sh.print(load, func(look view.Look) string { return view.Top(look, load, chart) })
 		}
-		load, err := sh.load(ctx, link, request)
-		if err != nil {
-			return err
-		}
-		if start := load.GetHistoryStartTime(); sh.format != output.Table && request.GetHistoryDuration() != nil &&
-			load.GetTime().AsTime().Sub(start.AsTime()) < chart.Length-time.Minute {
-			sh.printLine("The history is shorter than you asked for: it begins at %s. The leader keeps at most 24 hours, and only since its election.", word.Time(start))
-		}
-		if sh.format == csvFormat {
-			return view.LoadCSV(sh.out, load)
-		}
-		return sh.print(load, func(look view.Look) string { return view.Top(look, load, chart) })
+		return sh.exportLoad(ctx, link, chart.Length, cmd.Flags().Changed("since"))
 	})
 }
 
-// chartRequest asks for no more values than the charts need.
-func chartRequest(chart view.Chart) *v1.ListLoadRequest {
-	step := min(max(chart.Length/60, time.Second), time.Hour)
-	return &v1.ListLoadRequest{Nodes: true, HistoryDuration: durationpb.New(chart.Length), StepDuration: durationpb.New(step)}
+// exportLoad prints the load as CSV, JSON or YAML.
+func (sh *shell) exportLoad(ctx context.Context, link *connect.Link, length time.Duration, withHistory bool) error {
+	request := &v1.ListLoadRequest{Nodes: sh.format != csvFormat}
+	if sh.format == csvFormat || withHistory {
+		request.HistoryDuration = durationpb.New(length)
+	}
+	load, err := sh.load(ctx, link, request)
+	if err != nil {
+		return err
+	}
+	if start := load.GetHistoryStartTime(); request.GetHistoryDuration() != nil &&
+		load.GetTime().AsTime().Sub(start.AsTime()) < length-time.Minute {
+		sh.printLine("The history is shorter than you asked for: it begins at %s. The leader keeps at most 24 hours, and only since its election.", word.Time(start))
+	}
+	if sh.format == csvFormat {
+		return view.LoadCSV(sh.out, load)
+	}
+	return sh.printData(load)
+}
+
+// chartLoad reads no more values than the charts need. If the history is much shorter than the
+// chart, it reads again with finer steps.
+func (sh *shell) chartLoad(ctx context.Context, link *connect.Link, chart view.Chart) (*v1.Load, error) {
+	read := func(drawn view.Chart) (*v1.Load, error) {
+		step := min(max(drawn.Length/60, time.Second), time.Hour)
+		return sh.load(ctx, link, &v1.ListLoadRequest{Nodes: true, HistoryDuration: durationpb.New(chart.Length), StepDuration: durationpb.New(step)})
+	}
+	load, err := read(chart)
+	if fitted := chart.Fit(load); err == nil && fitted.Length < chart.Length/3 {
+		return read(fitted)
+	}
+	return load, err
 }
 
 func (sh *shell) load(ctx context.Context, link *connect.Link, request *v1.ListLoadRequest) (*v1.Load, error) {
 	response, err := list(ctx, sh, v1.NewLoadServiceClient(link).ListLoad, request)
 	return response.GetLoad(), explainUnsupported(err)
-}
-
-// watchLoad shows the load until ctx ends. After the first answer, an error is only shown, since
-// an election must not end the command.
-func (sh *shell) watchLoad(ctx context.Context, link *connect.Link, live *screen.Screen, chart view.Chart) error {
-	ctx, cancel := sh.connect.Long(ctx, 0)
-	defer cancel()
-	defer func() { _ = live.Close() }() // this only restores the cursor
-	var last *v1.Load
-	for wait := time.Duration(0); pause.For(ctx, wait); {
-		began := time.Now()
-		load, err := sh.load(ctx, link, chartRequest(chart))
-		look := lookOf(sh.out)
-		head := sh.clusterLine(look)
-		switch {
-		case ctx.Err() != nil:
-			return watchResult(ctx.Err())
-		case err == nil:
-			last = load
-		case last == nil:
-			return err
-		default:
-			head += look.Paint.Bad("These figures are old: "+strings.Join(strings.Fields(exit.Sentence(err)), " ")) + "\n"
-		}
-		if look.Lines > 0 {
-			look.Lines = max(1, look.Lines-strings.Count(head, "\n"))
-		}
-		if err := live.Show(head + view.Top(look, last, chart)); err != nil {
-			return err
-		}
-		wait = max(topInterval, 10*time.Since(began)) // the answer of a large cluster is expensive
-	}
-	return watchResult(ctx.Err())
 }

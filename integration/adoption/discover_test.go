@@ -12,16 +12,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"roster/integration/cluster"
 	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/stalwart/program"
+	"roster/internal/testpty"
 )
 
 // discovered is a daemon in the JSON of `agent discover`.
@@ -103,24 +101,6 @@ func onlyDaemon(t *testing.T, text string) discovered {
 	return config.Daemons[0]
 }
 
-// terminalWith returns a terminal on which this text has been typed.
-func terminalWith(t *testing.T, typed string) *os.File {
-	t.Helper()
-	keys, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = unix.IoctlSetPointerInt(int(keys.Fd()), unix.TIOCSPTLCK, 0) // the open fails without it
-	number, _ := unix.IoctlGetInt(int(keys.Fd()), unix.TIOCGPTN)
-	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|syscall.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _, _ = terminal.Close(), keys.Close() })
-	fmt.Fprint(keys, typed)
-	return terminal
-}
-
 func TestDiscoverAsksAndWritesOnlyANewFile(t *testing.T) {
 	if _, inside := netns.Enter(t); !inside {
 		return
@@ -132,7 +112,7 @@ func TestDiscoverAsksAndWritesOnlyANewFile(t *testing.T) {
 	}
 
 	cmd := exec.Command(cluster.Binary(t), append(write, "--admin", "admin")...)
-	cmd.Stdin, cmd.Stderr = terminalWith(t, "\npostgresql-1\n"+password+"\n"), t.Output() // an empty answer repeats the question
+	cmd.Stdin, cmd.Stderr = testpty.With(t, "\npostgresql-1\n"+password+"\n"), t.Output() // an empty answer repeats the question
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)

@@ -1,5 +1,5 @@
-// Package terminal finds out whether a stream is a terminal, and its size. It
-// draws nothing. All functions are safe for concurrent use.
+// Package terminal finds out whether a stream is a terminal, and its size, and reads the
+// key that quits. It draws nothing. All functions but UntilQuit are safe for concurrent use.
 package terminal
 
 import (

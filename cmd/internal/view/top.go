@@ -33,7 +33,7 @@ func Top(look Look, load *v1.Load, chart Chart) string {
 	if len(load.GetServices()) == 0 {
 		return "No node serves anything, so there is no load.\n"
 	}
-	t := top{look, load, chart, metric.Builtin()}
+	t := top{look, load, chart.Fit(load), metric.Builtin()}
 	for _, service := range load.GetServices() {
 		t.metrics = append(t.metrics, slice.Map(service.GetSeries(), (*v1.Series).GetMetric)...)
 	}
@@ -119,7 +119,7 @@ func valueText(s *v1.Series) string {
 	if s == nil || s.Value == nil {
 		return "-"
 	}
-	return english.Thousands(reasons.Decimal(s.GetValue()))
+	return figureText(s.GetValue())
 }
 
 // drawn returns the series for the chart of a row, or nil. Unless the operator chose a metric, it is
@@ -146,7 +146,7 @@ func (t top) services() *table.Table {
 }
 
 func (t top) pools() *table.Table {
-	rows := t.table("POOL", "NODES", ">LOAD", "METRIC", ">TARGET", ">USED", t.chartHead())
+	rows := t.table("POOL", "NODES", ">LOAD", "METRIC", ">PER NODE", ">TARGET", ">USED", t.chartHead())
 	for _, p := range t.load.GetPools() {
 		nodes, drawn := fmt.Sprint(p.GetReadyNodes()), t.drawn(p.GetSeries(), func(other *v1.PoolLoad) bool { return other == p })
 		if p.GetReadyNodes() != p.GetSize() {
@@ -154,18 +154,18 @@ func (t top) pools() *table.Table {
 		}
 		scale := p.GetScale()
 		if scale == nil {
-			rows.Row(p.GetPool(), nodes, valueText(drawn), drawn.GetMetric(), "", "", t.draw(drawn))
+			rows.Row(p.GetPool(), nodes, valueText(drawn), drawn.GetMetric(), "", "", "", t.draw(drawn))
 			continue
 		}
-		load, used := seriesOf(p.GetSeries(), scale.GetMetric()), table.Paint(nil, "-")
+		load, perNode, used := seriesOf(p.GetSeries(), scale.GetMetric()), "-", table.Paint(nil, "-")
 		if t.chart.Metric == "" {
 			drawn = load
 		}
 		if load != nil && load.Value != nil && p.GetTotalTarget() > 0 {
-			used = t.used(load.GetValue() / p.GetTotalTarget())
+			share := load.GetValue() / p.GetTotalTarget()
+			perNode, used = figureText(share*scale.GetTarget()), t.used(share)
 		}
-		target := english.Thousands(reasons.Decimal(p.GetTotalTarget()))
-		rows.Row(p.GetPool(), nodes, valueText(load), scale.GetMetric(), target, used, t.draw(drawn))
+		rows.Row(p.GetPool(), nodes, valueText(load), scale.GetMetric(), perNode, figureText(scale.GetTarget()), used, t.draw(drawn))
 	}
 	return rows
 }

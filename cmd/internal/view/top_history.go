@@ -19,6 +19,15 @@ type Chart struct {
 	Length time.Duration
 }
 
+// Fit returns a chart that is no longer than the history of a load, rounded up to a minute.
+func (c Chart) Fit(load *v1.Load) Chart {
+	if start := load.GetHistoryStartTime(); start != nil {
+		known := max(1, load.GetTime().AsTime().Sub(start.AsTime()))
+		c.Length = min(c.Length, (known + time.Minute - 1).Truncate(time.Minute))
+	}
+	return c
+}
+
 // bars are the heights of a chart, from 0 to the largest value.
 var bars = []rune("▁▂▃▄▅▆▇█")
 
