@@ -75,7 +75,7 @@ func (b *browser) isSound(what string) {
 	if faults := b.value(`{
 		const faults = [];
 		if (document.querySelector("img")) faults.push("markup: " + document.querySelector("img").src);
-		for (const e of [document.documentElement, ...document.querySelectorAll(".scroll:has(.matrix)")]) if (e.scrollWidth > e.clientWidth) faults.push("too wide: " + e.tagName);
+		for (const e of [document.documentElement, ...document.querySelectorAll(".scroll")]) if (e.scrollWidth > e.clientWidth) faults.push("too wide: " + e.tagName);
 		const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
 		while (texts.nextNode()) for (const name of texts.currentNode.data.matchAll(/mail-node-\d/g)) {
 			const range = new Range();

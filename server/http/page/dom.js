@@ -2,7 +2,7 @@
 
 const svgTags = new Set(["svg", "g", "path", "line", "rect", "circle", "text", "title"]);
 const proseTags = new Set(["p", "li", "span", "td", "th", "dd", "dt", "summary", "h1", "h2", "h3", "a", "b", "small", "button", "label", "code"]);
-const handlers = ["onclick", "onchange", "oninput", "onsubmit", "onkeydown", "ondragover", "ondragleave", "ondrop"];
+const handlers = ["onclick", "onchange", "oninput", "onsubmit", "onkeydown", "ondragover", "ondragleave", "ondrop", "onpointerdown", "onpointermove", "onpointerleave", "onblur"];
 
 // h returns a new element. Children are elements, texts or lists of them; null, false and
 // empty texts are left out.
@@ -14,8 +14,14 @@ export function h(tag, attributes, ...children) {
     else element.setAttribute(name, value === true ? "" : value);
   }
   const present = children.flat(Infinity).filter((child) => child !== null && child !== undefined && child !== false && child !== "");
-  element.append(...(proseTags.has(tag) ? present.flatMap(wholeNames) : present));
+  element.append(...(proseTags.has(tag) ? present.flatMap(withCommands).flatMap(wholeNames) : present));
   return element;
+}
+
+// withCommands marks the commands and keys in a sentence, which stand between backquotes.
+function withCommands(child) {
+  if (typeof child !== "string") return child;
+  return child.split(/`([^`]+)`/).map((part, i) => (i % 2 === 1 ? h("code", null, part) : part));
 }
 
 // wholeNames keeps names such as node-10 on one line. A very long one may still break.

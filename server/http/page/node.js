@@ -17,7 +17,7 @@ export function node(state, draw, id) {
   const events = polled("node events", id, () => call("EventService/ListEvents", { node: id, stale: true, page_size: mostEvents }), draw);
   const load = polled("node load", id, () => call("LoadService/ListLoad", { node: id }), draw);
   const n = record.value?.node;
-  const place = [row.region && `region ${row.region}`, row.zone && `zone ${row.zone}`, row.pools.length > 0 && `pool ${row.pools.join(", ")}`, n && `capacity ${n.capacity}`, userShare(row)];
+  const place = [row.region && `region ${row.region}`, row.zone && `zone ${row.zone}`, row.pools.length > 0 && `pool ${row.pools.join(", ")}`, n && `capacity\u00a0${n.capacity}`, userShare(row)];
   return [
     h("section", { class: "headline" },
       h("h1", null, id, " ", h("small", { class: row.state === "down" ? "bad" : notes(row).length > 0 ? "warn" : "good" }, notes(row).join(", ") || "up")),
@@ -27,25 +27,35 @@ export function node(state, draw, id) {
       actions(state, n, draw),
       h("div", { class: "columns even" },
         h("div", null,
-          part("errors", "Last errors", errors(n), "None."),
-          part("endpoints", "Services and endpoints", n.claims.services.map((claim) => service(n, claim)), "Its agent names no service."),
+          part("errors", "Last errors", errors(n)),
+          services(n),
           part("load", "Load", figures(load.value?.load.nodes[0]), load.problem || "No figures. Only ready services have them.")),
         h("div", null,
           part("queue", "Queue", queues(n, row), "Nothing waits only on this node."),
-          part("versions", "Versions", [["agent", n.agent_version || "unknown"], ...n.daemons.map(version)], ""),
-          part("certificates", "Certificates", n.daemons.flatMap((daemon) => daemon.certificates.map((one) => certificate(daemon, one))), "None is known."),
-          n.daemons.filter((daemon) => daemon.sender).map((daemon) => part("sender", "Sending", [sender(daemon)], "")),
-          part("labels", "Labels", Object.entries(n.labels), "None."))),
+          part("versions", "Versions", [["agent", n.agent_version || "unknown"], ...n.daemons.map(version)]),
+          part("certificates", "Certificates", n.daemons.flatMap((daemon) => daemon.certificates.map((one) => certificate(daemon, one)))),
+          n.daemons.filter((daemon) => daemon.sender).map((daemon) => part("sender", "Sending", [sender(daemon)])),
+          part("labels", "Labels", Object.entries(n.labels)))),
       h("section", { id: "events" }, h("h2", null, "Events"), log(events.value?.events ?? [])),
     ],
   ];
 }
 
-// part lists pairs of a name and its content, or says that there are none.
-function part(id, title, pairs, none) {
-  return h("section", { id }, h("h2", null, title), pairs.length === 0
-    ? h("p", { class: "dim" }, none)
-    : h("dl", { class: "pairs" }, pairs.map(([name, ...content]) => [h("dt", null, name), h("dd", null, content)])));
+// part lists pairs of a name and its content. Without pairs it says none, or is left out.
+function part(id, title, pairs, none, more) {
+  if (pairs.length === 0 && !none) return null;
+  return h("section", { id, "data-key": id }, h("h2", null, title), pairs.length === 0 ? h("p", { class: "dim" }, none) : list(pairs), more);
+}
+
+const list = (pairs) => h("dl", { class: "pairs" }, pairs.map(([name, ...content]) => [h("dt", null, name), h("dd", null, content)]));
+
+// services lists those that are assigned or run anyway. The others open with a click.
+function services(n) {
+  const inUse = ({ name }) => n.assignments.some((one) => one.service === name) || n.reports.some((one) => one.service === name && one.state === "serving");
+  const rows = (used) => n.claims.services.filter((claim) => inUse(claim) === used).map((claim) => service(n, claim));
+  const others = rows(false);
+  return part("endpoints", "Services and endpoints", rows(true), "No service is assigned.",
+    others.length > 0 && h("details", null, h("summary", { class: "dim" }, `${others.length} not assigned`), list(others)));
 }
 
 const line = (text, colour) => text && h("div", null, h("span", { class: colour }, text));
@@ -60,7 +70,7 @@ function service(n, claim) {
 }
 
 function stateOf(n, assignment, report) {
-  if (!assignment) return ["not assigned", "dim"];
+  if (!assignment) return [report?.state === "serving" && n.state !== "down" ? "runs, not assigned" : "not assigned", "dim"];
   if (n.state === "down") return ["down", "bad"];
   if (assignment.wanted === "draining") return ["draining", "warn"];
   if (report?.check_failed || report?.state === "failing") return ["failing", "bad"];

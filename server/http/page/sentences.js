@@ -3,12 +3,7 @@
 import { h } from "./dom.js";
 
 export function sentences(reasons, most) {
-  const list = (some) => h("ul", { class: "sentences" }, some.map((reason) => h("li", null, withCommands(reason.text))));
+  const list = (some) => h("ul", { class: "sentences" }, some.map((reason) => h("li", null, reason.text)));
   if (reasons.length <= most + 1) return reasons.length > 0 && list(reasons);
   return [list(reasons.slice(0, most)), h("details", null, h("summary", null, `${reasons.length - most} more`), list(reasons.slice(most)))];
-}
-
-// withCommands marks the commands in a sentence, which stand between backquotes.
-function withCommands(text) {
-  return text.split("`").map((part, i) => (i % 2 === 1 ? h("code", null, part) : part));
 }

@@ -1,10 +1,10 @@
-// Draws which nodes serve what: nodes on the left, grouped by role or region, and lines to
+// Draws which nodes serve what: nodes on the left, grouped by pool or region, and lines to
 // their services on the right.
 
 import { h } from "./dom.js";
 import { compare, count } from "./words.js";
 
-let by = "role";
+let by = "pool";
 
 // Sizes in units of the drawing.
 const width = 720;
@@ -21,8 +21,22 @@ export function topology({ status }, draw) {
   };
   return h("section", null,
     h("label", { class: "actions" }, "Group nodes by", h("select", { onchange: choose },
-      h("option", { value: "role" }, "role"), h("option", { value: "region" }, "region"))),
-    h("div", { class: "scroll" }, drawing(status)));
+      h("option", { value: "pool" }, "pool"), h("option", { value: "region" }, "region"))),
+    h("div", { class: "scroll" }, drawing(status)),
+    list(status));
+}
+
+// list has the content of the drawing as text. Phones show it instead.
+function list(status) {
+  const note = { standin: " (stand-in)", draining: " (draining)" };
+  const services = (node) => [...new Set([...node.services, ...node.draining])].map((name) => name + (note[kind(node, name)] ?? "")).join(", ");
+  return h("div", { class: "groups" }, groups(status.nodes).map(({ title, rows }) => [
+    h("h3", null, title),
+    h("dl", { class: "pairs" }, rows.map((nodes) => [
+      h("dt", null, services(nodes[0]) || "nothing"),
+      h("dd", { class: nodes[0].state === "down" && "bad" }, fold(nodes)),
+    ])),
+  ]));
 }
 
 function drawing(status) {
@@ -48,7 +62,7 @@ function drawing(status) {
       h("text", { x: (serviceX + width) / 2, y: y + 4, class: "service" }, name))));
 }
 
-// groups returns the nodes by role or region. Nodes that serve the same share a row.
+// groups returns the nodes by pool or region. Nodes that serve the same share a row.
 function groups(nodes) {
   const title = (node) => (by === "region" ? node.region && `region ${node.region}` : node.pools.join(" + ")) || `no ${by}`;
   const does = (node) => JSON.stringify([node.services, node.stand_ins, node.draining, node.state === "down"]);

@@ -57,7 +57,7 @@ function groups(moves) {
 function group(moves) {
   const { action, service, stand_in } = moves[0];
   const nodes = moves.map((move) => move.node).sort(compare);
-  return h("details", { "data-key": `${action} ${service} ${nodes}`, open: moves.length === 1 },
+  return h("details", { "data-key": `${action} ${service} ${nodes}` },
     h("summary", null, h("b", null, stand_in && action === "start" ? "stand in" : actions[action] ?? action), ` ${service} on `, nodes.length <= 4 ? nodes.join(", ") : count(nodes.length, "node")),
     h("ul", null, moves.map((move) => h("li", { class: "dim" }, moves.length > 1 && `${move.node}: `, move.reason?.text))));
 }

@@ -102,7 +102,7 @@ function effects({ answer, problem }, before) {
   return [
     h("h2", null, "Ready nodes"),
     h("table", { class: "plain numbers" },
-      h("thead", null, h("tr", null, ["", before, "at once", "after failover", "floor"].map((title) => h("th", { scope: "col" }, title)))),
+      h("thead", null, h("tr", null, ["", before, "until failover", "after failover", "floor"].map((title) => h("th", { scope: "col" }, title)))),
       h("tbody", null, loss.services.map((service) => h("tr", null,
         h("th", { scope: "row" }, service.service, service.part && ` in ${service.part}`),
         h("td", null, String(service.before)),

@@ -24,9 +24,10 @@ export function count(n, noun) {
 }
 
 // who returns the name of a caller without the cluster: `ann` for
-// `roster://example/user/ann`.
+// `roster://example/user/ann`. A cluster without certificates calls everybody `local`.
 export function who(actor) {
-  return actor.replace(/^roster:\/\/[^/]*\/[^/]*\//, "");
+  const name = actor.replace(/^roster:\/\/[^/]*\/[^/]*\//, "");
+  return name === "local" ? "anonymous" : name;
 }
 
 // compare sorts node-2 before node-10.
