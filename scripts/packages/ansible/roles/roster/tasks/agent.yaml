@@ -19,17 +19,24 @@
       command: roster agent join {{ roster_token.stdout_lines[0] }}
       no_log: true
 
-- name: Create the folder for changes of the agent's unit
-  file: {path: /etc/systemd/system/roster-agent.service.d, state: directory, mode: "0755"}
-  when: roster_agent_acts
-
 - name: Let the agent act
-  file: {src: /dev/null, dest: /etc/systemd/system/roster-agent.service.d/observe.conf, state: link}
-  when: roster_agent_acts
-  register: roster_agent_rights
+  when: roster_agent_acts | bool
+  block:
+    - name: Install nftables for the gate
+      package: {name: nftables}
+    - name: Ask whether the agent has its rights and its gate
+      shell: test -L /etc/systemd/system/roster-agent.service.d/observe.conf && systemctl is-enabled roster-gate
+      register: roster_agent_rights
+      check_mode: false
+      changed_when: false
+      failed_when: false
+    # The gate must start before the units in the config, so a new config needs this too.
+    - name: Give the agent its rights, and enable the gate
+      command: roster agent enable --act
+      when: roster_agent_rights.rc != 0 or roster_agent_config_copied is changed
 
 - name: Start the agent
-  systemd: {name: roster-agent, enabled: true, daemon_reload: true, state: "{{ 'restarted' if roster_agent_rights is changed else 'started' }}"}
+  systemd: {name: roster-agent, enabled: true, state: started}
 
 - name: Let the agent read its config again
   systemd: {name: roster-agent, state: reloaded}
