@@ -3,7 +3,6 @@ package packages
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,52 +13,70 @@ import (
 	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/systemd"
+	"roster/internal/manual"
 )
 
+// The inventory and the command are those of the manual. Without Ansible, the test fails.
 func TestTheAnsibleRoleMakesAClusterOnce(t *testing.T) {
 	require.Slow(t)
-	require.Debian(t)
+	require.Systemd(t)
 	if _, err := exec.LookPath("ansible-playbook"); err != nil {
-		t.Skip("ansible-playbook is not installed")
+		t.Fatal("ansible-playbook is not installed; fix: make setup")
 	}
 	deb := build(t, "1.0.0")
 	network, inside := netns.Enter(t)
 	if !inside {
 		return
 	}
-	on := network.Host()
-	files := map[string]string{
-		"/srv/roster_1.0.0_amd64.deb": read(t, deb),
-		"/srv/agent.yaml":             "node: mail-1\ndir: /var/lib/roster/agent\nmode: observe\n",
-		"/etc/roster/client.yaml": fmt.Sprintf("contexts: [{name: mail, members: [\"%s:7401\"], ca: %[2]s/ca.pem, cert: %[2]s/certificate.pem, key: %[2]s/certificate.pem}]\n",
-			on.Address, data+"/admin"),
-		"/srv/hosts.yaml": fmt.Sprintf(`all:
-  vars: {ansible_connection: local, roster_package: /srv/roster_1.0.0_amd64.deb, roster_agent_config: /srv/agent.yaml, roster_agent_acts: true, roster_address: %s}
-  children:
-    roster_members: {hosts: {m1: {}}}
-    roster_agents: {hosts: {m1: {}}}
-`, on.Address),
-	}
-	role := "../../scripts/packages/ansible"
-	err := fs.WalkDir(os.DirFS(role), ".", func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() {
-			files["/srv/ansible/"+path] = read(t, filepath.Join(role, path))
+	dir, blocks := t.TempDir(), manual.Read(t, "../..", "docs/start/ansible.md").Blocks
+	write := func(name, text string) {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700)); err != nil {
+			t.Fatal(err)
 		}
-		return err
-	})
-	if err != nil {
+	}
+	if err := os.CopyFS(dir+"/scripts/packages", os.DirFS("../../scripts/packages")); err != nil {
 		t.Fatal(err)
 	}
-	h := systemd.Boot(t, on, files)
-	play := func() string { return h.Run("ansible-playbook", "-i", "/srv/hosts.yaml", "/srv/ansible/site.yaml") }
-	play()
-	if again := play(); !strings.Contains(again, " changed=0 ") {
-		t.Errorf("the second run changed something:\n%s", again)
+	write("roster.deb", read(t, deb))
+	write("hosts.yaml", blocks[0].Text)
+	write("ansible.cfg", "[defaults]\nremote_user = root\n[ssh_connection]\npipelining = true\ntransfer_method = piped\n")
+	write("agent.yaml", "node: mail-3\ndir: /var/lib/roster/agent\nmode: observe\nzone: copied\n")
+	write("host_vars/mail-3/config.yaml", "roster_agent_config: "+dir+"/agent.yaml")
+	var hosts []*systemd.Host
+	for _, name := range []string{"mail-1", "mail-2", "mail-3"} {
+		on := network.Host()
+		h := systemd.Boot(t, on, map[string]string{"/etc/hosts": "127.0.0.1 localhost " + name + "\n"})
+		h.Run("hostname", name)
+		// This script replaces ssh. Its last argument is the command.
+		write(name, "#!/bin/bash\nexec "+h.Command("sh", "-c").String()+` "${@: -1}"`)
+		write("host_vars/"+name+"/host.yaml", fmt.Sprintf("{ansible_ssh_executable: %s/%s, roster_address: %s}", dir, name, on.Address))
+		hosts = append(hosts, h)
 	}
-	await.Within(t, bound, pace, "the node has joined", func() error {
-		if out, err := h.Command("roster", "node", "get", "mail-1").CombinedOutput(); err != nil {
-			return errors.New(string(out))
+
+	play := func(acts bool, want string) string {
+		t.Helper()
+		cmd := exec.Command("sh", "-c", fmt.Sprint(strings.TrimSpace(blocks[1].Text), " -e roster_agent_acts=", acts))
+		cmd.Dir = dir
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v\n%s", err, out)
 		}
-		return nil
+		for i, h := range hosts {
+			const facts = "echo $(systemctl is-enabled roster-gate; systemctl is-active roster-gate; stat -c %U /proc/$(systemctl show -P MainPID roster-agent))"
+			if got := h.Run("sh", "-c", facts); got != want {
+				t.Errorf("mail-%d: the gate and the agent's user are %q, want %q", i+1, got, want)
+			}
+		}
+		return string(out)
+	}
+	play(false, "disabled inactive roster-agent")
+	play(true, "enabled active root")
+	if again := play(true, "enabled active root"); strings.Count(again, " changed=0 ") != len(hosts) {
+		t.Errorf("the last run changed something:\n%s", again)
+	}
+	await.Within(t, bound, pace, "all have joined", func() error {
+		return hosts[0].Command("sh", "-ec", `test $(roster member list -o json | grep -c '"voter": true') = 3
+			roster node get mail-1; roster node get mail-2; roster node get mail-3 | grep copied`).Run()
 	})
 }

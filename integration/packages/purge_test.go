@@ -11,9 +11,11 @@ import (
 	"roster/integration/netns"
 	"roster/integration/require"
 	"roster/integration/systemd"
+	"roster/internal/manual"
 )
 
 // No command has a terminal, as over ssh. Roster closes Postfix's port and stops Dovecot.
+// The removal is that of the manual.
 func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 	require.Slow(t)
 	require.Debian(t)
@@ -64,6 +66,8 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 		t.Helper()
 		await.Within(t, bound/2, pace, "Postfix takes mail", send)
 		until("rm /var/mail/ann")
+		until("curl -sS --insecure --ssl-reqd --user bob:secret imap://127.0.0.1 | grep INBOX")
+		sh("! doveadm auth test -x no-penalty bob wrong", "auth failed")
 		conn, err := net.Dial("tcp", on.Address+":143")
 		if err != nil {
 			t.Fatal(err)
@@ -71,6 +75,9 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 		conn.Close()
 	}
 	sh(`hostname mail-1; useradd -m ann; systemctl enable postfix dovecot
+		useradd -m bob; echo "bob:{PLAIN}secret:$(id -u bob):$(id -g bob)::/home/bob" >/etc/dovecot/users
+		sed -i s/auth-system/auth-passwdfile/ /etc/dovecot/conf.d/10-auth.conf
+		echo 'mail_location = maildir:~/Maildir' >/etc/dovecot/local.conf; doveadm reload
 		postconf inet_interfaces=all mydestination=localhost smtpd_peername_lookup=no smtpd_sasl_type=dovecot; systemctl restart postfix@-
 		dpkg --install /srv/roster.deb
 		roster init --cluster mail --name m1 --data ` + data + " --address " + on.Address + ":7401 --raft-address " + on.Address + `:7400
@@ -81,7 +88,7 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 	sh("roster agent check; cat /etc/roster/agent.yaml", "- preset: postfix", "#   preset: dovecot")
 	sh("! roster agent join - --zone a1 </srv/token", "would have no effect")
 	sh(`rm /etc/roster/agent.yaml; postconf -X smtpd_sasl_type
-		roster agent discover --write --storage local --region north --zone a1 --label disk=fast
+		roster agent discover --write --storage nfs-1 --region north --zone a1 --label disk=fast
 		roster agent enable --act`)
 	until("roster node get mail-1")
 	sh("roster node get mail-1", "north", "a1", "disk=fast")
@@ -89,14 +96,21 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 	until("test $(roster node get mail-1 | grep -c ' serving ') -ge 4")
 	sh("roster topology import -f /srv/all.yaml; roster topology apply -f /srv/all.yaml --yes; roster node activate mail-1")
 	until("grep -r adopted /var/lib/roster/agent/daemons/dovecot")
+	until("test -s /var/lib/roster/agent/dovecot-users.conf")
+	sh(`sed -i -E '/^(passdb|userdb) /a result_success = continue-ok' /etc/dovecot/conf.d/auth-passwdfile.conf.ext
+		echo '!include /var/lib/roster/agent/dovecot-users.conf' >>/etc/dovecot/dovecot.conf; doveadm reload; doveconf -n`, "/run/roster-users")
 	sh("roster topology apply -f /srv/mail.yaml --yes --allow-stop")
 	until("roster node get mail-1; ! systemctl is-active dovecot && nft list ruleset | grep postfix && nft list ruleset | grep dovecot")
 	if send() == nil {
 		t.Fatal("port 25 is open")
 	}
 
-	sh("dpkg --purge roster", "started dovecot.service")
-	if left := h.Run("sh", "-c", "nft list tables; find /etc/systemd -name '*roster*'"); left != "" {
+	recipe := "apt() { command apt --yes \"$@\"; }\n"
+	for _, block := range manual.Read(t, "../..", "docs/start/uninstall.md").Blocks {
+		recipe += block.Text
+	}
+	sh(recipe, "started dovecot.service")
+	if left := h.Run("sh", "-c", "nft list tables; find /etc/systemd /etc/roster /var/lib/roster -name '*roster*' 2>/dev/null; ! grep -r roster /etc/dovecot"); left != "" {
 		t.Fatalf("the purge left:\n%s", left)
 	}
 	works()

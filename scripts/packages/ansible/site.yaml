@@ -1,8 +1,7 @@
 # Makes a cluster of the hosts in two groups: roster_members, three or five hosts, and
 # roster_agents, the mail nodes. A host can be in both. It can run again at any time; it
 # then adds new hosts and installs new versions.
-#
-#   ansible-playbook -i hosts.yaml scripts/packages/ansible/site.yaml -e roster_package=dist/roster_1.0.0_amd64.deb
+# See docs/start/ansible.md.
 - hosts: roster_members:roster_agents
   become: true
   tasks:
