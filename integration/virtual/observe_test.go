@@ -197,6 +197,7 @@ func (w *world) askStatus() {
 	said := statusOf(s)
 	said.Asked = asked
 	w.checkTexts(s.GetSentences()...)
+	w.checkFindings(s)
 	w.locked(func() {
 		if s.GetState() != w.said.GetState() || s.GetPlannedWork() != w.said.GetPlannedWork() {
 			w.log.say("status", "%s%s", enum.Word(s.GetState()), map[bool]string{true: ", planned work"}[s.GetPlannedWork()])

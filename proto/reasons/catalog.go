@@ -21,6 +21,7 @@ var catalogs = []map[string]string{
 	guardTexts,
 	maintenanceTexts,
 	statusTexts,
+	findingTexts,
 	noticeTexts,
 	dnsTexts,
 	rendererTexts,
@@ -187,6 +188,9 @@ func argumentText(r *v1.Reason, name string) string {
 	case "until":
 		return clock(value, r.GetArgs()["left"])
 	case "actor":
+		if value == "local" { // a cluster without certificates knows no names
+			return "an operator"
+		}
 		return value[strings.LastIndexByte(value, '/')+1:]
 	}
 	return value

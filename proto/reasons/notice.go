@@ -12,9 +12,9 @@ const (
 )
 
 var noticeTexts = map[string]string{
-	ObservationUnknown: `the {{.what}}{{with .services}} of {{list .}}{{end}}{{with .node}} on {{.}}{{end}} ` +
+	ObservationUnknown: `the {{.what}}{{with .services}} of {{list .}}{{end}}{{with or .node .nodes}} on {{list .}}{{end}} ` +
 		`{{if eq .what "sessions" "deliveries"}}are{{else}}is{{end}} unknown{{with .details}}: {{join . "; "}}{{end}}`,
-	AgentWarns: `warning{{with .node}} on {{.}}{{end}}{{with .since}} at {{.}}{{end}}{{with .details}}: {{join . "; "}}{{else}}{{with .warning}}: {{.}}{{end}}{{end}}`,
+	AgentWarns: `warning{{with or .node .nodes}} on {{list .}}{{end}}{{with .since}} at {{.}}{{end}}{{with .details}}: {{join . "; "}}{{else}}{{with .warning}}: {{.}}{{end}}{{end}}`,
 }
 
 // OfNotice returns a notice as a reason. node and services may be empty.

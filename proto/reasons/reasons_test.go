@@ -24,8 +24,10 @@ var update = flag.Bool("update", false, "write docs/reference/reasons.md")
 // page lists all codes with example texts, so that people can check the English.
 const page = "../../docs/reference/reasons.md"
 
-// samples has example values for arguments: for all codes, or for a single
-// code. All other arguments are `1`.
+// leftOut is the sample of an argument that does not go with the others.
+const leftOut = "-"
+
+// samples has example values for arguments: for all codes, for those with one first word, or for a single code.
 var samples = map[string]string{
 	"action": "drain", "actor": "anna", "changes": "7", "slowest": "400ms", "flags": "--profile relaxed", "by": "same_zone", "duration": "5m", "eligible": "2", "failures": "3", "floor": "2", "got": "1", "has": "no",
 	"keepers": "mail-1,mail-2", "key": "nodes", "label": "egress", "labels": "rack", "least": "true", "limit": "2", "member_of": "web", "members": "2",
@@ -45,7 +47,23 @@ var samples = map[string]string{
 	"QUEUE_MOVING to": "mail-1", "QUEUE_RELAY_REFUSED to": "mail-1", "QUEUE_MOVE_RUNS to": "mail-1", "EVENT_QUEUE_MOVE to": "mail-1", "EVENT_QUEUE_MOVED to": "mail-1",
 	"EVENT_QUEUE_MOVE_FAILED to": "mail-1", "EVENT_QUEUE_MOVE_CANCELLED to": "mail-1",
 
-	"granted": "mail-3",
+	"granted": "mail-3", "drained": "m2", "done": "2", "total": "5", "reason": "kernel", "run": "412", "assignments": "2", "capability": "3", "failing": "3", "sick": "2",
+	"addresses": "10.0.0.1:7401,10.0.0.2:7401", "MEMBERS_SILENT members": "m1,m2", "daemons": "dovecot", "command": "systemctl start roster-agent",
+	"capacity": "5000", "usual": "100", "counted": "400", "cause": "no_command", "HOST_NOT_OFF cause": "heard", "grouping": "by-name", "peer": "mail-1",
+	"delay": "5s", "drain_delay": "5s", "ttl": "30s", "error": "connection refused", "serial": "41", "ours": "42", "region": "eu", "why": "proxy",
+	"DNS_TOO_MANY_ADDRESSES addresses": "300", "published": "200", "DNS_DRAIN_DELAY needed": "35s", "QUEUE_STAYS why": "held", "ids": "4F2A1C",
+	"keys": "scale", "old": "mail-3", "unlisted": "mail-4", "unknown": "mail-4", "processes": "2", "shard": "1", "shards": "1", "PUSH_MISSING total": "2",
+	"tasks": "housekeeping", "value": "9", "warning": "CHECK_SLOW", "what": "queue",
+	"DNS name": "imap.cluster.example.org.", "DNS zone": "cluster.example.org", "DNS address": "192.0.2.53:53", "DNS names": "jmap.cluster.example.org.",
+	"RENDERER name": "lb-1", "RENDERER identity": "viewer/lb-1",
+	"ABOVE_TARGET place": leftOut, "POOL_HAS_SIZE weight": leftOut, "POOL_HAS_SIZE all": leftOut, "POOL_HAS_SIZE count": "3", "ROLLOUT_PAUSED canary": leftOut,
+	"STOP granted": leftOut, "STOP drained": leftOut, "STOP missing": leftOut, "HOST granted": leftOut, "HOST drained": leftOut, "HOST answering": "1",
+	"AGENT_REPORTS state": "failing", "DNS_SECONDARY_AHEAD serial": "43", "DNS_SPF_FIXED name": "_spf", "DNS_SPF_TOO_LONG name": "_spf.cluster.example.org",
+	"EVENT_FLOOR_RESTORED ready": "2", "EVENT_POOL_SHRINKS to": "4", "EVENT_RENDERER_FORGOTTEN name": "lb-1", "NO_SUCH_RENDERER name": "lb-1",
+	"FEW_NODES_SILENT registered": "40", "FIX_CHECK_NETWORK address": "10.0.0.1 7401", "MANY_CHECKS_FAIL silent": "1", "SAFE failing": "2", "SAFE silent": "2",
+	"NODE_DRAINING draining": "smtp-inbound", "POOL_EMPTY weights": "60", "POOL_WAITS needed": "5", "SERVICE_DRAINING task": leftOut, "SERVICE_QUEUED service": "smtp-inbound",
+	"STOP_KEEPS_FLOOR ready": "2", "STOP_UNDER_FLOOR floor": "4", "SICK_NODES_NEED_IT ready": "2",
+	"HOST members": "m1", "MEMBER members": "m1", "PLANNED members": "m1", "USER by": "mail-1", "EVENT by": "mail-1", "STAND missing": "mail-1",
 
 	"validity": "expired", "file": "/etc/ssl/mail.pem", "MAIL_CERTIFICATE_NAME names": "imap.cluster.example.org", "SENDER_FAULT check": "ptr",
 	"SENDER_FAULT address": "192.0.2.7", "SENDER_UNCHECKED service": "smtp-outbound", "fix": "create the record `7.2.0.192.in-addr.arpa. PTR mail-3.example.org.`",
@@ -59,7 +77,7 @@ var samples = map[string]string{
 	"answering": "2", "voters": "3", "needed": "2", "STOP_BREAKS_QUORUM answering": "1", "STOP_BREAKS_QUORUM members": "m1,m2", "STOP_KEEPS_QUORUM members": "m1", "QUORUM_LOST answering": "1",
 	"name": "mail-4", "ALREADY_INITIALISED name": "mail", "EVENT_CLUSTER_INITIALISED name": "mail", "EVENT_TOPOLOGY_APPLIED name": "paired", "EVENT_TOPOLOGY_ROLLED_BACK name": "paired",
 	"EVENT_MEMBER_ADDED name": "m2", "EVENT_MEMBER_AGREES name": "m2", "EVENT_MEMBER_CHANGED name": "m2", "EVENT_MEMBER_DIVERGED name": "m2", "EVENT_MEMBER_REMOVED name": "m2",
-	"id": "f-1a2b", "second": "10.0.0.2:7401", "other": "10.0.0.2:7401", "on": "mail-3", "kinds": "1200", "most": "1000", "regions": "eu,us", "zone": "1",
+	"id": "f-1a2b", "second": "10.0.0.2:7401", "other": "10.0.0.2:7401", "on": "mail-3", "kinds": "1200", "most": "1000", "regions": "eu,us", "zone": "a1",
 	"REQUEST_ID_AHEAD id": "0193…", "REQUEST_ID_INVALID id": "7", "REQUEST_ID_REUSED id": "0193…", "REQUEST_ID_TOO_OLD id": "0193…", "time": "2030-01-01T12:00:00Z",
 	"count": "4", "PROMISE_BROKEN count": "1", "PROMISE_MEMBERS_BROKEN count": "1", "PROMISE_MEMBERS_BROKEN answering": "1", "PROMISE_NOT_CHECKED count": "2", "PROMISE_WITHOUT_PLACES count": "1", "PROMISE_WITHOUT_PLACES label": "zone", "MEMBER_UNREACHED by": "m2,m3", "PAIRS_LEFT_OUT count": "1200", "moves": "4", "FULL count": "256", "FULL kind": "freezes", "field": "address", "automation": "auto", "SCHEMA members": "m2,m3", "joined": "2",
 	"version": "0.2.0", "names": "m1,m2", "SCHEMA_HELD current": "1", "SCHEMA_HELD members": "m2,m3",
@@ -102,14 +120,24 @@ func write(t *testing.T) string {
 		}
 		for _, name := range sometimes {
 			args = append(args, "("+name+")")
-			r.Args[name] = sample(code, name)
+			if value := sample(code, name); value != leftOut {
+				r.Args[name] = value
+			}
+		}
+		if code == AboveTarget { // it needs one of two arguments
+			bare.Args["place"] = samples["place"]
+		}
+		for name, value := range r.GetArgs() {
+			if value == "" {
+				t.Errorf("%s has no sample for %s", code, name)
+			}
 		}
 		texts := []string{Text(bare)}
 		if full := Text(r); full != texts[0] {
 			texts = append(texts, full)
 		}
 		for _, text := range texts {
-			if text == Key(r) || text == Key(bare) || Lacking(r) != nil || Lacking(bare) != nil || strings.HasSuffix(text, ".") {
+			if text == Key(r) || text == Key(bare) || Lacking(r) != nil || Lacking(bare) != nil || strings.HasSuffix(text, ".") || strings.Contains(text, " ,") {
 				t.Errorf("%s reads %q", code, text)
 			}
 		}
@@ -118,7 +146,14 @@ func write(t *testing.T) string {
 	return out.String()
 }
 
-func sample(code, name string) string { return cmp.Or(samples[code+" "+name], samples[name], "1") }
+// flags are the arguments that are either "true" or absent.
+var flags = strings.Fields("all busy canary certificate check claims down gone host keep_held largest late needs none own partial renewed renews " +
+	"running runs setting shared starting stuck task unconfirmed without_vote")
+
+func sample(code, name string) string {
+	family, _, _ := strings.Cut(code, "_")
+	return cmp.Or(samples[code+" "+name], samples[family+" "+name], samples[name], Flag(slices.Contains(flags, name)))
+}
 
 // arguments returns the arguments that a template needs, and those that are
 // optional.

@@ -12,7 +12,7 @@ const (
 const ifRendererIsGone = ", or run `roster endpoint forget {{.name}}` if that balancer is gone"
 
 var rendererTexts = map[string]string{
-	RendererFailing:   `the balancer {{.name}} has an old file`,
+	RendererFailing:   `the balancer {{.name}} does not run the current file`,
 	RendererSilent:    "the balancer {{.name}} may have an old file, because its renderer has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
 	RendererLockedOut: "the balancer {{.name}} gets no new file, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
 	RendererExists:    "{{.identity}} reports as the renderer {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",

@@ -133,7 +133,7 @@ var statusTexts = map[string]string{
 		`{{if .until}}at {{.until}}` + inLeft + `, if nothing fails{{else}}when nothing has failed{{with .duration}} for {{.}}{{end}}{{end}}`,
 	SlotAtStake: `at {{.until}}` + inLeft + `, {{if several .nodes}}other nodes {{if .details}}may {{end}}take their places{{else}}another node {{if .details}}may take{{else}}takes{{end}} its place{{end}} ` +
 		`in pool{{if several .pools}}s{{end}} {{list .pools}}{{with .details}}, but {{join . "; "}}{{end}}`,
-	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{.node}}, because they exist there only`,
+	MailboxesAway: `clients cannot read the mailboxes of {{list .services}} on {{nodes .}}, because they exist there only`,
 	NodeDraining: `{{.node}} has been draining since {{.since}}{{with .actor}}, as {{.}} asked{{end}}{{with .details}} ({{join . "; "}}){{end}}` +
 		`{{with .serving}}; it still serves {{list .}}{{end}}{{with .draining}}; {{list .}} must still end sessions or deliver messages{{end}}` +
 		`{{if .until}}; it {{if .late}}should have been empty at {{.until}}` + lateBecause + `{{else}}should be empty by {{.until}}` + inLeft + `{{end}}{{end}}`,
@@ -145,7 +145,7 @@ var statusTexts = map[string]string{
 	NodeRenamed:  `{{.node}} is called {{.name}} now`,
 
 	FixStartAgents:    `start the agent{{if several .nodes}}s there, or repair the hosts{{else}} there, or repair the host{{end}}`,
-	FixCheckNetwork:   "test whether the silent nodes reach the members: run `nc -vz {{.address}}` on one of them, then `journalctl -u roster-agent -n 5`; if it cannot connect, repair the network, and change nothing in Roster",
+	FixCheckNetwork:   "run `nc -vz {{.address}}` on a silent node; if it cannot connect, repair the network",
 	FixRemoveNode:     "only if {{.node}} never comes back, run `roster node remove --force {{.node}}`",
 	FixTwoAgents:      "stop the agent at {{or .second \"the other address\"}}; if its host is a copy, give that one a `node` of its own and an empty data folder; if it replaces {{.node}}, run `roster node replace {{.node}}`",
 	FixSameEndpoint:   "correct `endpoints` in the agent's config on the node that does not have this address",

@@ -41,11 +41,11 @@ var userTexts = map[string]string{
 	UsersRegroup: `the sessions of store {{.store}} end once; afterwards ` +
 		`{{if .on}}each user is on one node{{else}}every node opens every user, which corrupts mailboxes unless a proxy prevents it{{end}}`,
 	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, unlike the topology; fix: apply a new one with that key, or with `users: off`",
-	UsersStillOpen: "{{.node}} has not confirmed yet that it has closed them{{if .stuck}}; if that lasts, " + fenceByHand + "{{end}}",
+	UsersStillOpen: "{{.node}} has not confirmed yet that it has closed them{{if .stuck}}; fix: if that lasts, " + fenceByHand + "{{end}}",
 	UsersStranded:  `the users of {{list .nodes}} stay offline until an operator acts`,
 	UsersOnNode:    "{{.percent}} % of the users would be offline without {{.node}}; fix: run `roster node drain {{.node}} --wait` first",
 	UsersNotBegun:  `{{.service}} starts on {{.node}} once its Dovecot refuses the users of other nodes`,
-	UserHostLost: `{{.node}} does not answer{{with .details}}, and is not fenced because {{join . "; "}}{{end}}` +
+	UserHostLost: `{{.node}} {{if .details}}is lost and not fenced, because {{join .details "; "}}{{else}}does not answer{{end}}` +
 		`{{with .by}}; {{.}} is powering it off{{end}}{{if .details}}; fix: ` + fenceByHand + `{{end}}`,
 	UserHostSilent: `{{nodes . "keeps its" "keep their"}} users while no agent is heard there; fix: repair the agent, or ` + fenceByHand,
 	UserHostFails:  `Dovecot fails on {{.node}}`,

@@ -14,7 +14,8 @@ import (
 
 // acceptance has the findings about the certificates and the senders of the nodes that are not down.
 type acceptance struct {
-	sentences []*v1.Reason
+	// sentences has one list for each kind.
+	sentences [][]*v1.Reason
 	// fail is true if clients or receivers refuse a node, or a daemon could not load its certificate.
 	fail bool
 	// warned counts the nodes with a certificate that needs an operator.
@@ -43,9 +44,7 @@ func acceptanceOf(nodes []*v1.Node, rule *whatif.Traffic, lacking map[*v1.Daemon
 			unknown = append(unknown, reasons.With(reasons.New(reasons.SenderUnknown, "nodes", n.GetId()), reasons.Quote(record.Sender(n).GetUnknown())))
 		}
 	}
-	for _, kind := range [][]*v1.Reason{reasons.Merged(certificates), closed, senders, reasons.Merged(unknown), record.MixedUsers(nodes)} {
-		found.sentences = append(found.sentences, limitedReasons(kind, itself)...)
-	}
+	found.sentences = [][]*v1.Reason{reasons.Merged(certificates), closed, senders, reasons.Merged(unknown), record.MixedUsers(nodes)}
 	return found
 }
 

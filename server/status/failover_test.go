@@ -16,6 +16,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/planner"
 	"roster/fsm/rollout"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -40,6 +41,10 @@ func advance(t *testing.T, log *fixture.Log) {
 		wave := &storev1.MoveAssignments{TopologyRevision: state.Topology().GetRevision()}
 		for _, m := range step.Moves {
 			n := state.Node(m.GetNode())
+			if part := slice.Find(wave.GetNodes(), func(p *storev1.NodeMoves) string { return p.GetBasis().GetNode() }, n.GetId()); part != nil {
+				part.Moves = append(part.Moves, m)
+				continue
+			}
 			wave.Nodes = append(wave.Nodes, &storev1.NodeMoves{
 				Basis: &storev1.NodeBasis{Node: n.GetId(), Generation: n.GetGeneration(), State: n.GetState()}, Moves: []*v1.Move{m},
 			})

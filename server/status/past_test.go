@@ -66,6 +66,9 @@ func TestAPastStatusIsTheStatusOfThen(t *testing.T) {
 // pastOf returns the fields of a status that GetPastStatus has too.
 func pastOf(s *v1.Status) *v1.Status {
 	past := &v1.Status{Cluster: s.GetCluster(), Time: s.GetTime(), Topology: s.GetTopology(), Services: s.GetServices()}
+	for _, service := range past.GetServices() {
+		service.Slots = nil
+	}
 	for _, n := range s.GetNodes() {
 		past.Nodes = append(past.Nodes, &v1.NodeStatus{
 			Id: n.GetId(), Region: n.GetRegion(), Zone: n.GetZone(), State: n.GetState(), Services: n.GetServices(), Draining: n.GetDraining(), StandIns: n.GetStandIns(),

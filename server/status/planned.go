@@ -60,7 +60,7 @@ func awaySinceDrain(m *v1.StatusMember, n *v1.Node, now time.Time) bool {
 }
 
 // onlyPlanned reports whether planned work is in progress, and explains all that is missing.
-func onlyPlanned(s *v1.Status, in Input, f findings, at cachedPlacement) bool {
+func onlyPlanned(s *v1.Status, in Input, f facts, at cachedPlacement) bool {
 	m := s.GetMaintenance()
 	if m.GetState() == maintenance.Stopped || m == nil && !slices.ContainsFunc(f.nodes, isDrained) {
 		return false
@@ -140,7 +140,7 @@ func (t *sentenceWriter) addPlannedWork() {
 }
 
 // isLost reports whether a node is down, and not for planned work.
-func (f *findings) isLost(n *v1.Node) bool { return isDown(n) && !f.away[n.GetId()] }
+func (f *facts) isLost(n *v1.Node) bool { return isDown(n) && !f.away[n.GetId()] }
 
 // inMaintenance reports whether the maintenance will undrain a node.
 func (t *sentenceWriter) inMaintenance(n *v1.Node) bool {

@@ -49,7 +49,9 @@ func (t *sentenceWriter) addProblems() {
 	t.addRepairWait()
 	t.addTraffic()
 	addEach(t, slices.Concat(t.f.users.Faults, t.f.users.Notes), itself)
-	t.add(t.f.acceptance.sentences...)
+	for _, kind := range t.f.acceptance.sentences {
+		addEach(t, kind, itself)
+	}
 	addEach(t, t.f.notices, record.Notice.Reason)
 	addEach(t, t.f.push, itself)
 	addEach(t, t.f.renderers, itself)
@@ -148,7 +150,7 @@ func (t *sentenceWriter) addIdentityFixes() {
 	t.addFirstNode(reasons.FixForgetName, isRenamed)
 }
 
-func (f *findings) hasSecondAgent(n *v1.Node) bool { return fsm.SecondAgent(n, f.now) != nil }
+func (f *facts) hasSecondAgent(n *v1.Node) bool { return fsm.SecondAgent(n, f.now) != nil }
 
 // invalidValues names the stored values of nodes that today's rules refuse. They stay in
 // force, so they do not degrade the cluster.

@@ -112,6 +112,27 @@ func countServices(s *v1.Status, effective *v1.Topology, nodes []*v1.Node) {
 	countSharedOnce(s, nodes)
 }
 
+// countSlots fills in how many nodes the pools want for each service.
+func countSlots(s *v1.Status, top *v1.Topology, target *placement.Target) {
+	slots, filled, pools := map[string]uint32{}, map[string]uint32{}, servicesOfPools(top)
+	for _, services := range target.Wanted(top) {
+		for service := range services {
+			slots[service]++
+		}
+	}
+	for _, slot := range target.Slots {
+		filled[slot.GetPool()]++
+	}
+	for _, size := range target.Sizes {
+		for _, service := range pools[size.Pool] {
+			slots[service] += size.Wanted - min(size.Wanted, filled[size.Pool])
+		}
+	}
+	for name, row := range s.GetServices() {
+		row.Slots = new(slots[name])
+	}
+}
+
 // countSharedOnce corrects the ready counts of the services with a server that several nodes claim.
 func countSharedOnce(s *v1.Status, nodes []*v1.Node) {
 	if shared := floor.FindShared(nodes); len(shared) > 0 {

@@ -13,8 +13,10 @@ import (
 type sentenceWriter struct {
 	s         *v1.Status
 	in        Input
-	f         findings
+	f         facts
 	sentences []*v1.Reason
+	// similar has the sentences that addEach has left out.
+	similar []*v1.Reason
 }
 
 func (t *sentenceWriter) addNew(code string, args ...string) { t.add(reasons.New(code, args...)) }
@@ -28,6 +30,7 @@ const maxSimilar = 10
 // addEach adds one sentence for each element, at most maxSimilar.
 func addEach[T any](t *sentenceWriter, all []T, sentence func(T) *v1.Reason) {
 	t.add(limitedReasons(all, sentence)...)
+	t.similar = append(t.similar, slice.Map(all[min(len(all), maxSimilar):], sentence)...)
 }
 
 // limitedReasons returns a reason for each of the first maxSimilar elements. If there are

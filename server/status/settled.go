@@ -17,7 +17,7 @@ import (
 //
 // A cluster that has lost a node permanently can be settled although slots are empty. A
 // cluster with a drain in progress, or with a stand-in that will end, is not settled.
-func (f *findings) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
+func (f *facts) settled(s *v1.Status, in Input, waiting []*v1.Reason) bool {
 	if in.Leader == "" || len(f.moves)+len(f.users.Moves)+f.users.Offline > 0 || anyBelow(s, (*v1.ServiceStatus).GetFloorInForce) {
 		return false
 	}
@@ -66,12 +66,12 @@ func setPending(n *v1.Node) bool {
 }
 
 // slotAtStake reports whether a node that is down still has a slot, which it loses after replace_after.
-func (f *findings) slotAtStake(n *v1.Node) bool {
+func (f *facts) slotAtStake(n *v1.Node) bool {
 	return slices.ContainsFunc(f.slotsOf(n), func(pool string) bool { return !record.SlotGone(n, f.pools[pool], f.policy, f.now) })
 }
 
 // slotsOf returns the pools in which the record of a node has a slot.
-func (f *findings) slotsOf(n *v1.Node) (pools []string) {
+func (f *facts) slotsOf(n *v1.Node) (pools []string) {
 	for _, a := range n.GetAssignments() {
 		_, there := f.pools[a.GetPool()]
 		if there && !a.GetStandIn() && a.GetWanted() == v1.Wanted_WANTED_SERVING && !slices.Contains(pools, a.GetPool()) {

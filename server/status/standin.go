@@ -101,7 +101,7 @@ type losses struct {
 
 type poolService struct{ pool, service string }
 
-func (f *findings) findLosses() *losses {
+func (f *facts) findLosses() *losses {
 	if f.losses != nil {
 		return f.losses
 	}
@@ -124,19 +124,19 @@ func (f *findings) findLosses() *losses {
 	return f.losses
 }
 
-func (f *findings) cameBackLately(n *v1.Node) bool {
+func (f *facts) cameBackLately(n *v1.Node) bool {
 	return !isDown(n) && !record.StableAfterReturn(n, f.policy, f.now)
 }
 
 // standsIn reports whether n runs a stand-in that is still needed.
-func (f *findings) standsIn(n *v1.Node) bool {
+func (f *facts) standsIn(n *v1.Node) bool {
 	return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetStandIn() && f.standInNeeded(n, a) })
 }
 
 // standInNeeded reports whether a stand-in is needed now: its pool has too few nodes, its
 // service has too few slots for a floor, or another node has lost the service. It is
 // false for a stand-in that only stays until a returned node is stable.
-func (f *findings) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
+func (f *facts) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
 	if f.standIns[n.GetId()][a.GetService()] == "" {
 		return false
 	}
@@ -145,13 +145,13 @@ func (f *findings) standInNeeded(n *v1.Node, a *v1.Assignment) bool {
 }
 
 // kept reports whether a stand-in stays only until a returned node is stable.
-func (f *findings) kept(n *v1.Node, a *v1.Assignment) bool {
+func (f *facts) kept(n *v1.Node, a *v1.Assignment) bool {
 	return a.GetStandIn() && (f.standIns[n.GetId()][a.GetService()] != "" && !f.standInNeeded(n, a) || len(f.recentlyReturned(n, a.GetPool())) > 0)
 }
 
 // missing returns the other nodes that hold slots of a pool, but have lost some of its
 // services.
-func (f *findings) missing(beside *v1.Node, pool string, services []string) (ids []string) {
+func (f *facts) missing(beside *v1.Node, pool string, services []string) (ids []string) {
 	for _, service := range services {
 		for _, n := range f.findLosses().slots[poolService{pool, service}] {
 			if n != beside {
@@ -165,7 +165,7 @@ func (f *findings) missing(beside *v1.Node, pool string, services []string) (ids
 
 // recentlyReturned returns the nodes, among n and those of the pool, that have returned
 // but are not stable yet. n keeps its stand-ins for the pool until they are stable.
-func (f *findings) recentlyReturned(n *v1.Node, pool string) []*v1.Node {
+func (f *facts) recentlyReturned(n *v1.Node, pool string) []*v1.Node {
 	back := f.findLosses().back[pool]
 	if f.cameBackLately(n) && !slices.Contains(back, n) {
 		back = append(slices.Clone(back), n)

@@ -68,7 +68,7 @@ func TestAStandInNamesTheNodesThatItReplaces(t *testing.T) {
 		{"nothing is lost", []*v1.Node{handMade("node-5", "web", false, "webdav")}, nil, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := &sentenceWriter{s: &v1.Status{}, in: Input{Now: noon.Add(10 * time.Minute)}, f: findings{now: noon.Add(10 * time.Minute), nodes: c.nodes, standIns: c.standIns, policy: policy}}
+			w := &sentenceWriter{s: &v1.Status{}, in: Input{Now: noon.Add(10 * time.Minute)}, f: facts{now: noon.Add(10 * time.Minute), nodes: c.nodes, standIns: c.standIns, policy: policy}}
 			w.f.short = map[string]bool{"web": strings.HasPrefix(c.name, "a pool that is short")}
 			w.addActionsTaken()
 			if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != c.want {
@@ -84,7 +84,7 @@ func TestALossThatIsMadeUpForDegradesUntilItIsOnlyToBeGivenBack(t *testing.T) {
 		lost *v1.Node
 		want bool
 	}{{down(handMade("node-5", "web", false, "webdav")), true}, {handMade("node-5", "web", false, "webdav"), false}} {
-		f := findings{now: noon, nodes: []*v1.Node{n, c.lost}, standIns: map[string]map[string]string{"node-7": {"webdav": "web"}}}
+		f := facts{now: noon, nodes: []*v1.Node{n, c.lost}, standIns: map[string]map[string]string{"node-7": {"webdav": "web"}}}
 		if f.standsIn(n) != c.want {
 			t.Errorf("with node-5 %v: makes up for a loss: %v", c.lost.GetState(), !c.want)
 		}
@@ -102,7 +102,7 @@ func TestAStandInForAFlappingNodeShowsItsEnd(t *testing.T) {
 		back.ReturnTime, back.Flaps = minutes(3), flaps
 		now := minutes(3).AsTime().Add(30 * time.Second)
 		substitute := handMade("node-7", "web", true, "webdav")
-		w := &sentenceWriter{in: Input{Now: now}, f: findings{now: now, nodes: []*v1.Node{back, substitute}, policy: policy}}
+		w := &sentenceWriter{in: Input{Now: now}, f: facts{now: now, nodes: []*v1.Node{back, substitute}, policy: policy}}
 		if got := reasons.Key(w.keptFor(standIn{node: substitute, pool: "web"})); got != want {
 			t.Errorf("%d times: %q, not %q", flaps, got, want)
 		}
@@ -143,7 +143,7 @@ func TestABackoffIsReportedUntilItEnds(t *testing.T) {
 		4:  "SERVICE_IN_BACKOFF failures=2 left=6m node=node-3 service=imap until=2026-05-04T12:10:00Z (QUOTED text=no greeting)",
 		10: "",
 	} {
-		w := &sentenceWriter{s: &v1.Status{}, in: Input{Now: minutes(after).AsTime()}, f: findings{nodes: []*v1.Node{n}}}
+		w := &sentenceWriter{s: &v1.Status{}, in: Input{Now: minutes(after).AsTime()}, f: facts{nodes: []*v1.Node{n}}}
 		w.addWaits()
 		if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != want {
 			t.Errorf("after %d minutes: got\n%s\nnot\n%s", after, got, want)
@@ -160,7 +160,7 @@ func TestABackoffIsNotReportedWhereTheServiceIsNotWanted(t *testing.T) {
 		mailbox []string
 		want    int
 	}{{[]string{"imap", "webdav"}, 1}, {[]string{"imap"}, 0}} {
-		w := &sentenceWriter{in: Input{Now: minutes(1).AsTime()}, f: findings{nodes: []*v1.Node{n}, pools: map[string][]string{"mailbox": c.mailbox}}}
+		w := &sentenceWriter{in: Input{Now: minutes(1).AsTime()}, f: facts{nodes: []*v1.Node{n}, pools: map[string][]string{"mailbox": c.mailbox}}}
 		if got := len(w.backoffs()); got != c.want {
 			t.Errorf("the pool has %q: %d backoffs are reported, want %d", c.mailbox, got, c.want)
 		}
@@ -199,7 +199,7 @@ func TestANodeIsNotRecommendedForHandingOverWhereThatWouldStopWhatItServes(t *te
 			"FIX_ADD_TO_POOL node=node-3",
 		},
 	} {
-		w := &sentenceWriter{s: &v1.Status{Topology: &v1.StatusTopology{}}, f: findings{now: noon, nodes: []*v1.Node{n}, held: c.held}}
+		w := &sentenceWriter{s: &v1.Status{Topology: &v1.StatusTopology{}}, f: facts{now: noon, nodes: []*v1.Node{n}, held: c.held}}
 		w.addFixes()
 		if got := strings.Join(reasons.Keys(w.sentences), "\n"); got != c.want {
 			t.Errorf("got\n%s\nnot\n%s", got, c.want)

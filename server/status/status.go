@@ -13,6 +13,7 @@ import (
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/expiry"
+	"roster/server/internal/finding"
 )
 
 // Compute returns the status.
@@ -55,7 +56,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 		}
 	}
 	markOutages(s, in)
-	found := findings{
+	found := facts{
 		away: map[string]bool{},
 		now:  in.Now, nodes: nodes, failing: failing(nodes, in.effective().GetPolicy(), in.Now), policy: in.effective().GetPolicy(), pools: servicesOfPools(in.effective()),
 		claimedTwice: claimedTwice(nodes),
@@ -88,7 +89,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 
 // describe fills in s.Sentences, in this order: which users are offline, what prevents Roster from acting, planned
 // work, what is wrong, what Roster did, what Roster waits for, how far an upgrade is, and what the operator can do.
-func describe(s *v1.Status, in Input, f findings) {
+func describe(s *v1.Status, in Input, f facts) {
 	t := &sentenceWriter{s: s, in: in, f: f}
 	addEach(t, f.users.Outages, itself)
 	t.addRestraints()
@@ -102,10 +103,13 @@ func describe(s *v1.Status, in Input, f findings) {
 	t.addDaemonVersions()
 	t.addFixes()
 	s.Sentences = t.sentences
+	s.Findings = finding.Group(finding.Input{
+		Status: s, Sentences: slices.Concat(t.sentences, t.similar), Node: in.State.Node, GetsClients: f.traffic.GetsClients, HeldRepair: f.heldRepair(),
+	})
 }
 
 // worstState returns the worst state that applies.
-func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
+func worstState(s *v1.Status, in Input, f facts) v1.StatusState {
 	switch {
 	case in.Leader == "":
 		return v1.StatusState_STATUS_STATE_NO_QUORUM
@@ -124,14 +128,14 @@ func worstState(s *v1.Status, in Input, f findings) v1.StatusState {
 }
 
 // faulty reports whether the cluster is degraded by something that planned work does not excuse.
-func faulty(s *v1.Status, in Input, f findings) bool {
+func faulty(s *v1.Status, in Input, f facts) bool {
 	return f.impossible != nil || len(f.failing)+len(f.renderers)+len(f.users.Faults) > 0 || len(unreached(s)) > 0 || runsUnheard(s, in) || len(in.Conflicts) > 0 ||
 		len(membersIn(s, v1.MemberState_MEMBER_STATE_DIVERGED)) > 0 || CanaryFailed(s.GetRollout()) || len(f.claimedTwice) > 0 || f.acceptance.fail ||
 		len(f.withoutNode) > 0 || len(f.dnsFaults) > 0 || f.mixesSeries || f.pushFails || len(s.GetExpiringCertificates()) > 0 || slices.ContainsFunc(s.GetScaledPools(), lacksNodes)
 }
 
 // unwell reports whether a node or its agent makes the cluster degraded.
-func (f *findings) unwell(n *v1.Node) bool {
+func (f *facts) unwell(n *v1.Node) bool {
 	return n.GetState() != v1.NodeState_NODE_STATE_UP && !isRenamed(n) || f.hasSecondAgent(n) || ignoresSet(n) ||
 		!record.Observes(n) && slices.ContainsFunc(record.Notices(n), record.Notice.MayHideFailure)
 }

@@ -100,7 +100,7 @@ func (t *sentenceWriter) backoffs() (all []nodeBackoff) {
 
 // suits reports whether a node may get a service back after the backoff. This is true if
 // the node is in a pool that has the service, or is in no pool.
-func (f *findings) suits(n *v1.Node, service string) bool {
+func (f *facts) suits(n *v1.Node, service string) bool {
 	elsewhere := false
 	for _, a := range n.GetAssignments() {
 		if a.GetPool() == "" || a.GetStandIn() {

@@ -711,8 +711,10 @@ type ServiceStatus struct {
 	// Messages that wait on the nodes, as last reported. Not set if no node
 	// counts them.
 	QueuedMessages *uint32 `protobuf:"varint,8,opt,name=queued_messages,json=queuedMessages,proto3,oneof" json:"queued_messages,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The number of nodes that its pools want, without stand-ins. Not set in a past status.
+	Slots         *uint32 `protobuf:"varint,9,opt,name=slots,proto3,oneof" json:"slots,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ServiceStatus) Reset() {
@@ -797,6 +799,13 @@ func (x *ServiceStatus) GetSessions() uint32 {
 func (x *ServiceStatus) GetQueuedMessages() uint32 {
 	if x != nil && x.QueuedMessages != nil {
 		return *x.QueuedMessages
+	}
+	return 0
+}
+
+func (x *ServiceStatus) GetSlots() uint32 {
+	if x != nil && x.Slots != nil {
+		return *x.Slots
 	}
 	return 0
 }
@@ -1257,8 +1266,10 @@ type Status struct {
 	MailCertificateWarnings uint32 `protobuf:"varint,80,opt,name=mail_certificate_warnings,json=mailCertificateWarnings,proto3" json:"mail_certificate_warnings,omitempty"`
 	// The groups of users that cannot log in. Each store with `users` has 256.
 	OfflineUserGroups uint32 `protobuf:"varint,81,opt,name=offline_user_groups,json=offlineUserGroups,proto3" json:"offline_user_groups,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The sentences, grouped by their cause. Those that harm users most come first.
+	Findings      []*Finding `protobuf:"bytes,82,rep,name=findings,proto3" json:"findings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
@@ -1508,6 +1519,85 @@ func (x *Status) GetOfflineUserGroups() uint32 {
 	return 0
 }
 
+func (x *Status) GetFindings() []*Finding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+// One cause in a status, with what follows from it.
+type Finding struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What users notice. Without effects, the finding is only a note.
+	Effects []*Reason `protobuf:"bytes,1,rep,name=effects,proto3" json:"effects,omitempty"`
+	Cause   *Reason   `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	// What Roster has done about it, will do, or may not do.
+	Actions []*Reason `protobuf:"bytes,3,rep,name=actions,proto3" json:"actions,omitempty"`
+	// The operator's next step. Null in a note that needs none.
+	Fix           *Reason `protobuf:"bytes,4,opt,name=fix,proto3" json:"fix,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Finding) Reset() {
+	*x = Finding{}
+	mi := &file_roster_v1_cluster_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Finding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Finding) ProtoMessage() {}
+
+func (x *Finding) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_cluster_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Finding.ProtoReflect.Descriptor instead.
+func (*Finding) Descriptor() ([]byte, []int) {
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Finding) GetEffects() []*Reason {
+	if x != nil {
+		return x.Effects
+	}
+	return nil
+}
+
+func (x *Finding) GetCause() *Reason {
+	if x != nil {
+		return x.Cause
+	}
+	return nil
+}
+
+func (x *Finding) GetActions() []*Reason {
+	if x != nil {
+		return x.Actions
+	}
+	return nil
+}
+
+func (x *Finding) GetFix() *Reason {
+	if x != nil {
+		return x.Fix
+	}
+	return nil
+}
+
 // Requests the status of the cluster.
 type GetStatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1518,7 +1608,7 @@ type GetStatusRequest struct {
 
 func (x *GetStatusRequest) Reset() {
 	*x = GetStatusRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[10]
+	mi := &file_roster_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1620,7 @@ func (x *GetStatusRequest) String() string {
 func (*GetStatusRequest) ProtoMessage() {}
 
 func (x *GetStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[10]
+	mi := &file_roster_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1633,7 @@ func (x *GetStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetStatusRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetStatusRequest) GetStale() bool {
@@ -1566,7 +1656,7 @@ type GetStatusResponse struct {
 
 func (x *GetStatusResponse) Reset() {
 	*x = GetStatusResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[11]
+	mi := &file_roster_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1578,7 +1668,7 @@ func (x *GetStatusResponse) String() string {
 func (*GetStatusResponse) ProtoMessage() {}
 
 func (x *GetStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[11]
+	mi := &file_roster_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +1681,7 @@ func (x *GetStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetStatusResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetStatusResponse) GetStatus() *Status {
@@ -1622,7 +1712,7 @@ type GetPastStatusRequest struct {
 
 func (x *GetPastStatusRequest) Reset() {
 	*x = GetPastStatusRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[12]
+	mi := &file_roster_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1724,7 @@ func (x *GetPastStatusRequest) String() string {
 func (*GetPastStatusRequest) ProtoMessage() {}
 
 func (x *GetPastStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[12]
+	mi := &file_roster_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1737,7 @@ func (x *GetPastStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetPastStatusRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetPastStatusRequest) GetStale() bool {
@@ -1696,7 +1786,7 @@ type GetPastStatusResponse struct {
 
 func (x *GetPastStatusResponse) Reset() {
 	*x = GetPastStatusResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[13]
+	mi := &file_roster_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1798,7 @@ func (x *GetPastStatusResponse) String() string {
 func (*GetPastStatusResponse) ProtoMessage() {}
 
 func (x *GetPastStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[13]
+	mi := &file_roster_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1811,7 @@ func (x *GetPastStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetPastStatusResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetPastStatusResponse) GetStatus() *Status {
@@ -1781,7 +1871,7 @@ type ListMembersRequest struct {
 
 func (x *ListMembersRequest) Reset() {
 	*x = ListMembersRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[14]
+	mi := &file_roster_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1793,7 +1883,7 @@ func (x *ListMembersRequest) String() string {
 func (*ListMembersRequest) ProtoMessage() {}
 
 func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[14]
+	mi := &file_roster_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1806,7 +1896,7 @@ func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListMembersRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListMembersRequest) GetStale() bool {
@@ -1843,7 +1933,7 @@ type ListMembersResponse struct {
 
 func (x *ListMembersResponse) Reset() {
 	*x = ListMembersResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[15]
+	mi := &file_roster_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +1945,7 @@ func (x *ListMembersResponse) String() string {
 func (*ListMembersResponse) ProtoMessage() {}
 
 func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[15]
+	mi := &file_roster_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +1958,7 @@ func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListMembersResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListMembersResponse) GetMembers() []*Member {
@@ -1904,7 +1994,7 @@ type JoinMemberRequest struct {
 
 func (x *JoinMemberRequest) Reset() {
 	*x = JoinMemberRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[16]
+	mi := &file_roster_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1916,7 +2006,7 @@ func (x *JoinMemberRequest) String() string {
 func (*JoinMemberRequest) ProtoMessage() {}
 
 func (x *JoinMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[16]
+	mi := &file_roster_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1929,7 +2019,7 @@ func (x *JoinMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinMemberRequest.ProtoReflect.Descriptor instead.
 func (*JoinMemberRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *JoinMemberRequest) GetRequestId() string {
@@ -1957,7 +2047,7 @@ type JoinMemberResponse struct {
 
 func (x *JoinMemberResponse) Reset() {
 	*x = JoinMemberResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[17]
+	mi := &file_roster_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1969,7 +2059,7 @@ func (x *JoinMemberResponse) String() string {
 func (*JoinMemberResponse) ProtoMessage() {}
 
 func (x *JoinMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[17]
+	mi := &file_roster_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1982,7 +2072,7 @@ func (x *JoinMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinMemberResponse.ProtoReflect.Descriptor instead.
 func (*JoinMemberResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JoinMemberResponse) GetCluster() *Cluster {
@@ -2010,7 +2100,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[18]
+	mi := &file_roster_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2112,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[18]
+	mi := &file_roster_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2125,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RemoveMemberRequest) GetRequestId() string {
@@ -2062,7 +2152,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[19]
+	mi := &file_roster_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2074,7 +2164,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[19]
+	mi := &file_roster_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2087,7 +2177,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RemoveMemberResponse) GetIndex() uint64 {
@@ -2108,7 +2198,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[20]
+	mi := &file_roster_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2210,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[20]
+	mi := &file_roster_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2223,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TransferLeadershipRequest) GetId() string {
@@ -2154,7 +2244,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[21]
+	mi := &file_roster_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2166,7 +2256,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[21]
+	mi := &file_roster_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2179,7 +2269,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TransferLeadershipResponse) GetLeader() string {
@@ -2198,7 +2288,7 @@ type SnapshotMemberRequest struct {
 
 func (x *SnapshotMemberRequest) Reset() {
 	*x = SnapshotMemberRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[22]
+	mi := &file_roster_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2300,7 @@ func (x *SnapshotMemberRequest) String() string {
 func (*SnapshotMemberRequest) ProtoMessage() {}
 
 func (x *SnapshotMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[22]
+	mi := &file_roster_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2313,7 @@ func (x *SnapshotMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotMemberRequest.ProtoReflect.Descriptor instead.
 func (*SnapshotMemberRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 // The snapshot that was written.
@@ -2237,7 +2327,7 @@ type SnapshotMemberResponse struct {
 
 func (x *SnapshotMemberResponse) Reset() {
 	*x = SnapshotMemberResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[23]
+	mi := &file_roster_v1_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2339,7 @@ func (x *SnapshotMemberResponse) String() string {
 func (*SnapshotMemberResponse) ProtoMessage() {}
 
 func (x *SnapshotMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[23]
+	mi := &file_roster_v1_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2352,7 @@ func (x *SnapshotMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotMemberResponse.ProtoReflect.Descriptor instead.
 func (*SnapshotMemberResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SnapshotMemberResponse) GetIndex() uint64 {
@@ -2289,7 +2379,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[24]
+	mi := &file_roster_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2301,7 +2391,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[24]
+	mi := &file_roster_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2314,7 +2404,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -2336,7 +2426,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[25]
+	mi := &file_roster_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2438,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[25]
+	mi := &file_roster_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2361,7 +2451,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SaveSnapshotResponse) GetData() []byte {
@@ -2424,7 +2514,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\amembers\x18\x04 \x01(\rR\amembers\x12'\n" +
 	"\x05fatal\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\x05fatal\x12)\n" +
 	"\x06unkept\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\x06unkept\x12.\n" +
-	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\x9c\x02\n" +
+	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xc1\x02\n" +
 	"\rServiceStatus\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\rR\x05ready\x12\x14\n" +
 	"\x05floor\x18\x02 \x01(\rR\x05floor\x12\x14\n" +
@@ -2433,9 +2523,11 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x06wanted\x18\x05 \x01(\rR\x06wanted\x12\x1b\n" +
 	"\tstand_ins\x18\x06 \x03(\tR\bstandIns\x12\x1f\n" +
 	"\bsessions\x18\a \x01(\rH\x00R\bsessions\x88\x01\x01\x12,\n" +
-	"\x0fqueued_messages\x18\b \x01(\rH\x01R\x0equeuedMessages\x88\x01\x01B\v\n" +
+	"\x0fqueued_messages\x18\b \x01(\rH\x01R\x0equeuedMessages\x88\x01\x01\x12\x19\n" +
+	"\x05slots\x18\t \x01(\rH\x02R\x05slots\x88\x01\x01B\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\xe2\x04\n" +
+	"\x10_queued_messagesB\b\n" +
+	"\x06_slots\"\xe2\x04\n" +
 	"\n" +
 	"NodeStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -2477,7 +2569,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xba\v\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xea\v\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2513,11 +2605,17 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\vmaintenance\x18< \x01(\v2\x16.roster.v1.MaintenanceR\vmaintenance\x12!\n" +
 	"\fplanned_work\x18= \x01(\bR\vplannedWork\x12:\n" +
 	"\x19mail_certificate_warnings\x18P \x01(\rR\x17mailCertificateWarnings\x12.\n" +
-	"\x13offline_user_groups\x18Q \x01(\rR\x11offlineUserGroups\x1aU\n" +
+	"\x13offline_user_groups\x18Q \x01(\rR\x11offlineUserGroups\x12.\n" +
+	"\bfindings\x18R \x03(\v2\x12.roster.v1.FindingR\bfindings\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
 	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +
-	"\v_dns_serial\"(\n" +
+	"\v_dns_serial\"\xb1\x01\n" +
+	"\aFinding\x12+\n" +
+	"\aeffects\x18\x01 \x03(\v2\x11.roster.v1.ReasonR\aeffects\x12'\n" +
+	"\x05cause\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\x05cause\x12+\n" +
+	"\aactions\x18\x03 \x03(\v2\x11.roster.v1.ReasonR\aactions\x12#\n" +
+	"\x03fix\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x03fix\"(\n" +
 	"\x10GetStatusRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"c\n" +
 	"\x11GetStatusResponse\x12)\n" +
@@ -2615,7 +2713,7 @@ func file_roster_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_roster_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_roster_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_roster_v1_cluster_proto_goTypes = []any{
 	(TimingProfile)(0),                 // 0: roster.v1.TimingProfile
 	(MemberState)(0),                   // 1: roster.v1.MemberState
@@ -2630,106 +2728,112 @@ var file_roster_v1_cluster_proto_goTypes = []any{
 	(*EndpointCounts)(nil),             // 10: roster.v1.EndpointCounts
 	(*StatusMember)(nil),               // 11: roster.v1.StatusMember
 	(*Status)(nil),                     // 12: roster.v1.Status
-	(*GetStatusRequest)(nil),           // 13: roster.v1.GetStatusRequest
-	(*GetStatusResponse)(nil),          // 14: roster.v1.GetStatusResponse
-	(*GetPastStatusRequest)(nil),       // 15: roster.v1.GetPastStatusRequest
-	(*GetPastStatusResponse)(nil),      // 16: roster.v1.GetPastStatusResponse
-	(*ListMembersRequest)(nil),         // 17: roster.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),        // 18: roster.v1.ListMembersResponse
-	(*JoinMemberRequest)(nil),          // 19: roster.v1.JoinMemberRequest
-	(*JoinMemberResponse)(nil),         // 20: roster.v1.JoinMemberResponse
-	(*RemoveMemberRequest)(nil),        // 21: roster.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),       // 22: roster.v1.RemoveMemberResponse
-	(*TransferLeadershipRequest)(nil),  // 23: roster.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 24: roster.v1.TransferLeadershipResponse
-	(*SnapshotMemberRequest)(nil),      // 25: roster.v1.SnapshotMemberRequest
-	(*SnapshotMemberResponse)(nil),     // 26: roster.v1.SnapshotMemberResponse
-	(*SaveSnapshotRequest)(nil),        // 27: roster.v1.SaveSnapshotRequest
-	(*SaveSnapshotResponse)(nil),       // 28: roster.v1.SaveSnapshotResponse
-	nil,                                // 29: roster.v1.Status.ServicesEntry
-	(*timestamppb.Timestamp)(nil),      // 30: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 31: google.protobuf.Duration
-	(*Reason)(nil),                     // 32: roster.v1.Reason
-	(NodeState)(0),                     // 33: roster.v1.NodeState
-	(AgentMode)(0),                     // 34: roster.v1.AgentMode
-	(*Shortage)(nil),                   // 35: roster.v1.Shortage
-	(*SafeMode)(nil),                   // 36: roster.v1.SafeMode
-	(*Freeze)(nil),                     // 37: roster.v1.Freeze
-	(*ProposedPlan)(nil),               // 38: roster.v1.ProposedPlan
-	(*Rollout)(nil),                    // 39: roster.v1.Rollout
-	(*PoolSize)(nil),                   // 40: roster.v1.PoolSize
-	(*ExpiringCertificate)(nil),        // 41: roster.v1.ExpiringCertificate
-	(*Maintenance)(nil),                // 42: roster.v1.Maintenance
-	(*Event)(nil),                      // 43: roster.v1.Event
+	(*Finding)(nil),                    // 13: roster.v1.Finding
+	(*GetStatusRequest)(nil),           // 14: roster.v1.GetStatusRequest
+	(*GetStatusResponse)(nil),          // 15: roster.v1.GetStatusResponse
+	(*GetPastStatusRequest)(nil),       // 16: roster.v1.GetPastStatusRequest
+	(*GetPastStatusResponse)(nil),      // 17: roster.v1.GetPastStatusResponse
+	(*ListMembersRequest)(nil),         // 18: roster.v1.ListMembersRequest
+	(*ListMembersResponse)(nil),        // 19: roster.v1.ListMembersResponse
+	(*JoinMemberRequest)(nil),          // 20: roster.v1.JoinMemberRequest
+	(*JoinMemberResponse)(nil),         // 21: roster.v1.JoinMemberResponse
+	(*RemoveMemberRequest)(nil),        // 22: roster.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),       // 23: roster.v1.RemoveMemberResponse
+	(*TransferLeadershipRequest)(nil),  // 24: roster.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 25: roster.v1.TransferLeadershipResponse
+	(*SnapshotMemberRequest)(nil),      // 26: roster.v1.SnapshotMemberRequest
+	(*SnapshotMemberResponse)(nil),     // 27: roster.v1.SnapshotMemberResponse
+	(*SaveSnapshotRequest)(nil),        // 28: roster.v1.SaveSnapshotRequest
+	(*SaveSnapshotResponse)(nil),       // 29: roster.v1.SaveSnapshotResponse
+	nil,                                // 30: roster.v1.Status.ServicesEntry
+	(*timestamppb.Timestamp)(nil),      // 31: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 32: google.protobuf.Duration
+	(*Reason)(nil),                     // 33: roster.v1.Reason
+	(NodeState)(0),                     // 34: roster.v1.NodeState
+	(AgentMode)(0),                     // 35: roster.v1.AgentMode
+	(*Shortage)(nil),                   // 36: roster.v1.Shortage
+	(*SafeMode)(nil),                   // 37: roster.v1.SafeMode
+	(*Freeze)(nil),                     // 38: roster.v1.Freeze
+	(*ProposedPlan)(nil),               // 39: roster.v1.ProposedPlan
+	(*Rollout)(nil),                    // 40: roster.v1.Rollout
+	(*PoolSize)(nil),                   // 41: roster.v1.PoolSize
+	(*ExpiringCertificate)(nil),        // 42: roster.v1.ExpiringCertificate
+	(*Maintenance)(nil),                // 43: roster.v1.Maintenance
+	(*Event)(nil),                      // 44: roster.v1.Event
 }
 var file_roster_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Cluster.profile:type_name -> roster.v1.TimingProfile
-	30, // 1: roster.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	31, // 1: roster.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
 	1,  // 2: roster.v1.Member.state:type_name -> roster.v1.MemberState
-	31, // 3: roster.v1.Member.silent_duration:type_name -> google.protobuf.Duration
+	32, // 3: roster.v1.Member.silent_duration:type_name -> google.protobuf.Duration
 	5,  // 4: roster.v1.Member.unreached_by:type_name -> roster.v1.UnreachedBy
-	31, // 5: roster.v1.UnreachedBy.duration:type_name -> google.protobuf.Duration
-	32, // 6: roster.v1.Survival.fatal:type_name -> roster.v1.Reason
-	32, // 7: roster.v1.Survival.unkept:type_name -> roster.v1.Reason
-	30, // 8: roster.v1.Survival.time:type_name -> google.protobuf.Timestamp
-	33, // 9: roster.v1.NodeStatus.state:type_name -> roster.v1.NodeState
-	34, // 10: roster.v1.NodeStatus.mode:type_name -> roster.v1.AgentMode
+	32, // 5: roster.v1.UnreachedBy.duration:type_name -> google.protobuf.Duration
+	33, // 6: roster.v1.Survival.fatal:type_name -> roster.v1.Reason
+	33, // 7: roster.v1.Survival.unkept:type_name -> roster.v1.Reason
+	31, // 8: roster.v1.Survival.time:type_name -> google.protobuf.Timestamp
+	34, // 9: roster.v1.NodeStatus.state:type_name -> roster.v1.NodeState
+	35, // 10: roster.v1.NodeStatus.mode:type_name -> roster.v1.AgentMode
 	1,  // 11: roster.v1.StatusMember.state:type_name -> roster.v1.MemberState
-	31, // 12: roster.v1.StatusMember.silent_duration:type_name -> google.protobuf.Duration
+	32, // 12: roster.v1.StatusMember.silent_duration:type_name -> google.protobuf.Duration
 	5,  // 13: roster.v1.StatusMember.unreached_by:type_name -> roster.v1.UnreachedBy
 	2,  // 14: roster.v1.Status.state:type_name -> roster.v1.StatusState
 	6,  // 15: roster.v1.Status.topology:type_name -> roster.v1.StatusTopology
-	29, // 16: roster.v1.Status.services:type_name -> roster.v1.Status.ServicesEntry
+	30, // 16: roster.v1.Status.services:type_name -> roster.v1.Status.ServicesEntry
 	9,  // 17: roster.v1.Status.nodes:type_name -> roster.v1.NodeStatus
 	10, // 18: roster.v1.Status.endpoints:type_name -> roster.v1.EndpointCounts
 	11, // 19: roster.v1.Status.members:type_name -> roster.v1.StatusMember
-	32, // 20: roster.v1.Status.sentences:type_name -> roster.v1.Reason
-	35, // 21: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
+	33, // 20: roster.v1.Status.sentences:type_name -> roster.v1.Reason
+	36, // 21: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
 	0,  // 22: roster.v1.Status.profile:type_name -> roster.v1.TimingProfile
-	30, // 23: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
-	36, // 24: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
-	37, // 25: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
-	38, // 26: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
-	39, // 27: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
+	31, // 23: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
+	37, // 24: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
+	38, // 25: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
+	39, // 26: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
+	40, // 27: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
 	7,  // 28: roster.v1.Status.survival:type_name -> roster.v1.Survival
-	40, // 29: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
-	41, // 30: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
-	42, // 31: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
-	12, // 32: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	30, // 33: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	30, // 34: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 35: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	30, // 36: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	30, // 37: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	30, // 38: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	30, // 39: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	43, // 40: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 41: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 42: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 43: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 44: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 45: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	13, // 46: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	15, // 47: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	17, // 48: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	19, // 49: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	21, // 50: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	23, // 51: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	25, // 52: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	27, // 53: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	14, // 54: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	16, // 55: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	18, // 56: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	20, // 57: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	22, // 58: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	24, // 59: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	26, // 60: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	28, // 61: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	54, // [54:62] is the sub-list for method output_type
-	46, // [46:54] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	41, // 29: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
+	42, // 30: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
+	43, // 31: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
+	13, // 32: roster.v1.Status.findings:type_name -> roster.v1.Finding
+	33, // 33: roster.v1.Finding.effects:type_name -> roster.v1.Reason
+	33, // 34: roster.v1.Finding.cause:type_name -> roster.v1.Reason
+	33, // 35: roster.v1.Finding.actions:type_name -> roster.v1.Reason
+	33, // 36: roster.v1.Finding.fix:type_name -> roster.v1.Reason
+	12, // 37: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	31, // 38: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	31, // 39: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	12, // 40: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	31, // 41: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	31, // 42: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	31, // 43: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	31, // 44: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	44, // 45: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 46: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 47: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 48: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 49: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	8,  // 50: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	14, // 51: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	16, // 52: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	18, // 53: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	20, // 54: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	22, // 55: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	24, // 56: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	26, // 57: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	28, // 58: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	15, // 59: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	17, // 60: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	19, // 61: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	21, // 62: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	23, // 63: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	25, // 64: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	27, // 65: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	29, // 66: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	59, // [59:67] is the sub-list for method output_type
+	51, // [51:59] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }
@@ -2754,7 +2858,7 @@ func file_roster_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_cluster_proto_rawDesc), len(file_roster_v1_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -13,8 +13,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// findings are the facts from which the overall state and the sentences are derived.
-type findings struct {
+// facts has that from which the overall state and the sentences are derived.
+type facts struct {
 	now    time.Time
 	nodes  []*v1.Node // sorted so that mx-2 comes before mx-10
 	policy *v1.Policy
@@ -91,12 +91,13 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 }
 
 // addNextStep finds out what Roster would do next, and fills in everything that depends on it.
-func (f *findings) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
+func (f *facts) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 	if at.err != nil {
 		f.impossible = nothingPlaced(at.err)
 		s.Rollout = rolloutOf(in, nil, []*v1.Reason{f.impossible})
 		return
 	}
+	countSlots(s, in.effective(), at.target)
 	s.Shortages, s.Plans = at.target.Shortages, at.plans
 	f.short, f.floorShort = map[string]bool{}, map[string]*v1.Reason{}
 	for _, short := range s.GetShortages() {
@@ -116,6 +117,16 @@ func (f *findings) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 	s.Rollout = rolloutOf(in, at.target, waiting)
 }
 
+// heldRepair returns why the first repair that a restraint delays must wait, or nil.
+func (f *facts) heldRepair() *v1.Reason {
+	for _, h := range f.held {
+		if h.Move.GetCause() == v1.Cause_CAUSE_REPAIR {
+			return h.Why
+		}
+	}
+	return nil
+}
+
 // leftToOperator reports whether a move is not made because its node only observes.
 // Roster does not wait for such moves, since the operator has not let it manage the
 // node yet.
@@ -125,7 +136,7 @@ func leftToOperator(r *v1.Reason) bool {
 
 // alreadyReported reports whether r would repeat another sentence of the status: that a
 // service is not ready, a node is down, or the rollout is paused.
-func (f *findings) alreadyReported(r *v1.Reason) bool {
+func (f *facts) alreadyReported(r *v1.Reason) bool {
 	switch r.GetCode() {
 	case reasons.SenderFault:
 		return true

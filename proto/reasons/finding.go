@@ -1,0 +1,57 @@
+package reasons
+
+import (
+	"strings"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// The parts of a finding that are not sentences of the status: effects on users, and merged causes.
+const (
+	EffectNone       = "EFFECT_NONE"
+	EffectServed     = "EFFECT_SERVED"
+	EffectUnserved   = "EFFECT_UNSERVED"
+	EffectBelowFloor = "EFFECT_BELOW_FLOOR"
+	EffectMayFail    = "EFFECT_MAY_FAIL"
+	EffectMayBeSlow  = "EFFECT_MAY_BE_SLOW"
+	EffectUnknown    = "EFFECT_UNKNOWN"
+	EffectMailWaits  = "EFFECT_MAIL_WAITS"
+	EffectMailAtRisk = "EFFECT_MAIL_AT_RISK"
+
+	DaemonFails    = "DAEMON_FAILS"
+	MembersSilent  = "MEMBERS_SILENT"
+	NodesStandIn   = "NODES_STAND_IN"
+	RepairHeld     = "REPAIR_HELD"
+	FixRun         = "FIX_RUN"
+	FixSharedStore = "FIX_SHARED_STORE"
+)
+
+var findingTexts = map[string]string{
+	EffectNone:       `not affected by this so far`,
+	EffectServed:     `other nodes serve {{list .services}}`,
+	EffectUnserved:   `no node is ready for {{list .services}}{{with .stores}} of store {{either .}}{{end}}`,
+	EffectBelowFloor: `{{list .services}} {{if several .services}}are below their floors{{else}}is below its floor{{end}}, and may be slow`,
+	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail`,
+	EffectMayBeSlow:  `clients may be slow`,
+	EffectUnknown:    `unknown; nodes that have only lost the members keep serving`,
+	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} cannot be delivered{{else}}mail may not be delivered{{end}}`,
+	EffectMailAtRisk: `mailboxes may be damaged`,
+
+	DaemonFails:    `{{if .check}}the check of {{end}}{{list .daemons}} {{if .check}}fails{{else if several .daemons}}are not ready{{else}}is not ready{{end}} on {{list .nodes}}`,
+	MembersSilent:  `member{{if several .members}}s{{end}} {{list .members}} {{if several .members}}do{{else}}does{{end}} not answer{{with .addresses}} at {{list .}}{{end}}`,
+	NodesStandIn:   `{{if .none}}no further node can stand{{else if .starting}}{{nodes . "starts" "start"}} to stand{{else}}{{nodes . "stands" "stand"}}{{end}} in`,
+	FixSharedStore: `repair the store that these nodes share`,
+	RepairHeld:     `the repair waits`,
+	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",
+}
+
+// CutFix returns a copy of a reason whose text ends before its advice, and that advice. If it has
+// none, CutFix returns r and nil.
+func CutFix(r *v1.Reason) (cause, fix *v1.Reason) {
+	filled := Filled(r)
+	before, after, found := strings.Cut(filled.GetText(), "; fix: ")
+	if !found {
+		return r, nil
+	}
+	return &v1.Reason{Code: r.GetCode(), Args: r.GetArgs(), Details: filled.GetDetails(), Text: before}, Quote(after)
+}

@@ -1,0 +1,171 @@
+package finding
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+type mailboxes = record.Mailboxes
+
+// addEffects says what a loss means for users. If Dovecot's users wait for the operator, that is the next step.
+func (g *grouping) addEffects(l loss) {
+	offline := g.take(is(reasons.UsersOffline), has(l.named))
+	if len(offline) > 0 {
+		offline = append(offline, g.take(is(reasons.UsersOffline), has(is(reasons.UsersArrive, reasons.NoNodeForUsers)))...)
+	}
+	l.Effects = append(offlineShares(offline), g.serviceEffects(l)...)
+	if len(offline) > 0 {
+		l.Effects = slices.DeleteFunc(l.GetEffects(), is(reasons.EffectServed, reasons.EffectUnknown))
+		why, fix := reasons.CutFix(offline[0].GetDetails()[0])
+		if why.GetCode() != reasons.UserHostFails {
+			l.Actions = append(list(why), l.GetActions()...)
+		}
+		if why.GetArgs()["by"] != "" {
+			fix = cmp.Or(fix, run("roster status --watch"))
+		}
+		if g.Status.GetSafeMode() == nil { // otherwise the cause is probably not on this host
+			l.Fix = cmp.Or(fix, l.GetFix())
+		}
+	}
+	if stranded := g.take(is(reasons.MailStranded), l.named); len(stranded) > 0 {
+		l.Effects = append(l.Effects, reasons.New(reasons.EffectMailWaits, "messages", reasons.NumberOrEmpty(sum(stranded, "messages"))))
+	}
+	if len(l.GetEffects()) == 0 {
+		l.Effects = list(reasons.New(reasons.EffectNone))
+	}
+	slices.SortStableFunc(l.Effects, func(a, b *v1.Reason) int {
+		return slices.Index(harms, b.GetCode()) - slices.Index(harms, a.GetCode())
+	})
+}
+
+// offlineShares returns one reason for each store.
+func offlineShares(all []*v1.Reason) []*v1.Reason {
+	return slice.Map(values(all, "store"), func(store string) *v1.Reason {
+		percent := sum(slice.Filter(all, func(r *v1.Reason) bool { return r.GetArgs()["store"] == store }), "percent")
+		return reasons.New(reasons.UsersOffline, "store", store, "percent", reasons.Number(min(percent, 100)))
+	})
+}
+
+// sum adds the numbers in an argument.
+func sum(all []*v1.Reason, name string) (total int) {
+	for _, r := range all {
+		n, _ := strconv.Atoi(r.GetArgs()[name]) // an unknown number adds nothing
+		total += n
+	}
+	return total
+}
+
+// serviceEffects names each service of a loss once, with the worst effect on its users.
+func (g *grouping) serviceEffects(l loss) (all []*v1.Reason) {
+	worst := map[string]int{}
+	var stores, local []string
+	for id, services := range l.services {
+		for _, service := range services {
+			effect := g.effect(g.Node(id), service)
+			worst[service] = max(worst[service], slices.Index(harms, effect))
+			if effect == reasons.MailboxesAway {
+				local = append(local, id)
+			} else if effect == reasons.EffectUnserved && g.Status.GetServices()[service].GetReady() > 0 {
+				stores = append(stores, record.Store(g.Node(id), service))
+			}
+		}
+	}
+	services := map[string][]string{}
+	for service, i := range worst {
+		services[harms[i]] = append(services[harms[i]], service)
+	}
+	args := map[string][]string{reasons.EffectUnserved: {"stores", reasons.List(sorted(stores))}, reasons.MailboxesAway: {"nodes", reasons.List(sorted(local))}}
+	for _, effect := range slice.Filter(harms, func(effect string) bool { return services[effect] != nil }) {
+		all = append(all, reasons.New(effect, append(args[effect], "services", reasons.List(sorted(services[effect])))...))
+	}
+	return all
+}
+
+// effect returns the code for what users notice when a node does not serve a service.
+func (g *grouping) effect(n *v1.Node, service string) string {
+	row, up := g.Status.GetServices()[service], n.GetState() == v1.NodeState_NODE_STATE_UP
+	switch {
+	case !up && g.Status.GetSafeMode().GetSilentNodeCount() > 0:
+		return reasons.EffectUnknown
+	case record.HasMailboxes(n, service):
+		return reasons.MailboxesAway
+	case !g.hasNode(record.MailboxesOf(n, service)):
+		return reasons.EffectUnserved
+	case up && !record.Claim(n, service).GetTask() && g.GetsClients(n, service):
+		return reasons.EffectMayFail
+	case row.GetReady() < row.GetFloorInForce():
+		return reasons.EffectBelowFloor
+	}
+	return reasons.EffectServed
+}
+
+// hasNode reports whether a ready node may reach some mailboxes. Those of a local disk are empty here.
+func (g *grouping) hasNode(m mailboxes) bool {
+	if _, known := g.served[m]; !known {
+		g.served[m] = slices.ContainsFunc(g.Status.GetServices()[m.Service].GetNodes(), func(id string) bool { return m.Node != "" || m.MayBeOn(g.Node(id)) })
+	}
+	return g.served[m]
+}
+
+// offlineUsers returns the outages of users that no loss explains.
+func (g *grouping) offlineUsers() (all []*v1.Finding) {
+	for _, r := range g.take(is(reasons.UsersOffline)) {
+		cause, fix := reasons.CutFix(r.GetDetails()[0])
+		if same := slice.Find(all, func(f *v1.Finding) string { return reasons.Key(f.GetCause()) }, reasons.Key(cause)); same != nil {
+			same.Effects = append(same.Effects, bare(r))
+			continue
+		}
+		all = append(all, &v1.Finding{Effects: list(bare(r)), Cause: cause, Fix: advise(fix, run("roster node list"))})
+	}
+	return all
+}
+
+// shortages returns the pools and floors that lack nodes although none has failed.
+func (g *grouping) shortages() (all []*v1.Finding) {
+	if g.Status.GetPlannedWork() {
+		return nil
+	}
+	for _, r := range g.take(is(reasons.PoolShort)) {
+		all = append(all, &v1.Finding{Effects: list(reasons.New(reasons.EffectMayBeSlow)), Cause: r, Fix: g.moreNodes(r, run("roster explain "+r.GetArgs()["pool"]))})
+	}
+	floors := g.take(is(reasons.FloorBroken, reasons.FloorNotReached))
+	if len(floors) == 0 {
+		return all
+	}
+	if len(all) == 0 {
+		all = append(all, &v1.Finding{Cause: floors[0], Fix: g.moreNodes(floors[0], run("roster status --watch"))})
+	}
+	services := map[bool][]string{}
+	for _, service := range values(floors, "service") {
+		none := g.Status.GetServices()[service].GetReady() == 0
+		services[none] = append(services[none], service)
+	}
+	all[0].Effects = list(ofServices(reasons.EffectUnserved, services[true]), ofServices(reasons.EffectBelowFloor, services[false]))
+	g.take(is(reasons.FloorShort), explainedBy(all))
+	g.addRestraints(all[0])
+	return all
+}
+
+func ofServices(code string, services []string) *v1.Reason {
+	if len(services) == 0 {
+		return nil
+	}
+	return reasons.New(code, "services", reasons.List(services))
+}
+
+// moreNodes returns the command that frees a node which a shortage names, or else another one.
+func (g *grouping) moreNodes(shortage, otherwise *v1.Reason) *v1.Reason {
+	for _, kept := range [][2]string{{reasons.NodeCordoned, reasons.FixUncordonNode}, {reasons.NodeDrained, reasons.FixUndrainNode}, {reasons.ServiceInBackoff, reasons.FixRetryService}} {
+		if has(is(kept[0]))(shortage) {
+			g.take(is(reasons.NodeCordoned), is(kept[0]))
+			return cmp.Or(g.first(is(kept[1])), otherwise)
+		}
+	}
+	return otherwise
+}

@@ -1,0 +1,149 @@
+package finding
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"roster/fsm/record"
+	"roster/internal/slice"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// loss is a finding about nodes that do not serve.
+type loss struct {
+	*v1.Finding
+	// services has what each node has lost.
+	services map[string][]string
+}
+
+// named matches the reasons that name one of its nodes.
+func (l loss) named(r *v1.Reason) bool {
+	return slices.ContainsFunc(values(list(r), "node", "nodes", "missing"), func(id string) bool { _, lost := l.services[id]; return lost })
+}
+
+var (
+	// repeats are the sentences that add nothing to a loss of a node that they name.
+	repeats = is(reasons.GetsNoClients, reasons.ServiceStays, reasons.ChangesWaitForNode, reasons.StartsWaitForNode, reasons.NodeNotHeard, reasons.UsersWithoutNode,
+		reasons.ServiceInBackoff, reasons.FixRetryService)
+	// isLoss matches the details with which other sentences refer to a loss.
+	isLoss = is(reasons.NodeDown, reasons.NodeAway, reasons.SlotsStayOpen, reasons.ServiceNotReady, reasons.ServiceCheckFails, reasons.ServiceFails, reasons.ServiceInBackoff)
+)
+
+// losses returns the findings about nodes that are down, and daemons that fail.
+func (g *grouping) losses() (all []*v1.Finding) {
+	for _, l := range slices.Concat(g.downNodes(), g.failingDaemons()) {
+		if all = append(all, l.Finding); len(all) > 2*mostSimilar {
+			continue // limited drops it
+		}
+		l.Actions = append(g.standIns(l), l.GetActions()...)
+		g.addEffects(l)
+		g.addStoppedWork(l)
+		l.Actions = append(l.Actions, slice.Map(g.take(is(reasons.NoUserGuard, reasons.UserHostSilent), l.named), withoutFix)...)
+		g.take(repeats, has(l.named))
+		g.take(is(reasons.AgentWarns), l.named, func(r *v1.Reason) bool { return r.GetArgs()["warning"] == "CHECK_FLAPS" })
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(all, byHarm)
+	g.take(is(reasons.PoolShort, reasons.FloorShort), has(isLoss))
+	if g.first(is(reasons.FloorBroken), has(is(reasons.FloorShort)), explainedBy(all)) != nil {
+		all[0].Actions = append(all[0].Actions, reasons.New(reasons.NodesStandIn, "none", "true"))
+	}
+	g.take(is(reasons.FloorBroken, reasons.FloorNotReached), explainedBy(all))
+	g.addRestraints(all[0])
+	return all
+}
+
+// explainedBy matches the sentences about a service that one of the findings affects.
+func explainedBy(all []*v1.Finding) match {
+	services := values(slices.Concat(slice.Map(all, (*v1.Finding).GetEffects)...), "services")
+	return func(r *v1.Reason) bool { return slices.Contains(services, r.GetArgs()["service"]) }
+}
+
+func (g *grouping) downNodes() []loss {
+	down := g.first(is(reasons.NodeDown))
+	ids := nodesOf(down, g.first(is(reasons.SafeModeSilent)))
+	if len(ids) == 0 {
+		return nil
+	}
+	l := loss{&v1.Finding{Cause: bare(down), Fix: run("systemctl start roster-agent", "on", reasons.List(ids), "host", "true")}, map[string][]string{}}
+	for _, id := range ids {
+		l.services[id] = slice.Map(g.Node(id).GetAssignments(), (*v1.Assignment).GetService)
+	}
+	if network := g.first(is(reasons.FixCheckNetwork)); network != nil || down == nil {
+		l.Cause = reasons.New(reasons.SafeModeSilent, "silent", reasons.Number(len(ids)), "registered", reasons.Number(len(g.Status.GetNodes())), "nodes", reasons.List(ids))
+		l.Fix = cmp.Or(network, l.GetFix())
+		g.take(is(reasons.NodeSuspect), l.named)
+	}
+	l.Actions = slice.Filter(down.GetDetails(), func(r *v1.Reason) bool { // details say what prevents it
+		return is(reasons.SlotAtStake, reasons.SlotGivenAway)(r) && len(r.GetDetails()) == 0
+	})
+	return []loss{l}
+}
+
+// numbers matches what differs between the messages of nodes with one fault: addresses, ports and times.
+var numbers = regexp.MustCompile(`[0-9]+`)
+
+// failingDaemons returns one loss for the daemons that fail with the same message. The services of one
+// daemon count as failing for the same cause.
+func (g *grouping) failingDaemons() []loss {
+	var groups [][]*v1.Reason
+	byDaemon, byMessage := map[[3]string]int{}, map[[2]string]int{}
+	for _, r := range g.take(is(reasons.ServiceNotReady, reasons.ServiceCheckFails)) {
+		daemon := [3]string{r.GetCode(), r.GetArgs()["node"], g.daemonOf(r)}
+		message := [2]string{r.GetCode(), numbers.ReplaceAllString(strings.ReplaceAll(messageOf(r), r.GetArgs()["node"], ""), "")}
+		i, known := byDaemon[daemon]
+		if !known {
+			i, known = byMessage[message]
+		}
+		if !known {
+			i, groups = len(groups), append(groups, nil)
+		}
+		byDaemon[daemon], byMessage[message], groups[i] = i, i, append(groups[i], r)
+	}
+	return slice.Map(groups, g.failingDaemon)
+}
+
+func (g *grouping) failingDaemon(failures []*v1.Reason) loss {
+	first, nodes := failures[0], nodesOf(failures...)
+	cause, advice := reasons.CutFix(reasons.With(reasons.New(reasons.DaemonFails, "daemons", reasons.List(sorted(slice.Map(failures, g.daemonOf))),
+		"nodes", reasons.List(nodes), "check", reasons.Flag(first.GetCode() == reasons.ServiceCheckFails)), reasons.Quote(messageOf(first))))
+	if len(nodes) > 1 && g.Status.GetSafeMode().GetFailingNodeCount() > 0 {
+		advice = cmp.Or(advice, reasons.New(reasons.FixSharedStore))
+	}
+	l := loss{&v1.Finding{
+		Cause: cause, Actions: slice.Filter(first.GetDetails(), is(reasons.StartRetried)), Fix: advise(advice, run("roster agent check", "on", nodes[0])),
+	}, map[string][]string{}}
+	for _, r := range failures {
+		l.services[r.GetArgs()["node"]] = append(l.services[r.GetArgs()["node"]], r.GetArgs()["service"])
+	}
+	return l
+}
+
+func (g *grouping) daemonOf(failure *v1.Reason) string {
+	service := failure.GetArgs()["service"]
+	return cmp.Or(record.Claim(g.Node(failure.GetArgs()["node"]), service).GetDaemon(), service)
+}
+
+// wrapping matches what agents write before the message of a failed check.
+var wrapping = regexp.MustCompile(`^check: (the daemon does not work: )?(daemon \S+: )?`)
+
+// messageOf returns what the agent says about a failure.
+func messageOf(failure *v1.Reason) string {
+	return wrapping.ReplaceAllString(reasons.Text(slice.Find(failure.GetDetails(), (*v1.Reason).GetCode, reasons.Quoted)), "")
+}
+
+// standIns takes the sentences about the stand-ins for a loss, and returns at most one in their place.
+func (g *grouping) standIns(l loss) []*v1.Reason {
+	all := g.take(is(reasons.StandInServes), has(l.named))
+	nodes := slice.Filter(values(all, "node"), func(id string) bool { return l.services[id] == nil })
+	if len(nodes) == 0 {
+		return nil
+	}
+	g.take(is(reasons.ServiceStarting, reasons.ServiceStays), func(r *v1.Reason) bool { return slices.Contains(nodes, r.GetArgs()["node"]) })
+	return list(reasons.New(reasons.NodesStandIn, "nodes", reasons.List(nodes), "starting", reasons.List(values(all, "starting"))))
+}

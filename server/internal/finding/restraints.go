@@ -1,0 +1,45 @@
+package finding
+
+import (
+	"cmp"
+	"slices"
+
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+)
+
+// addRestraints says in the worst loss what keeps Roster from repairing. If users need that repair,
+// the next step is to allow it.
+func (g *grouping) addRestraints(worst *v1.Finding) {
+	worst.Actions = append(worst.Actions, list(g.first(is(reasons.SafeModeLimits, reasons.RepairWaits)))...)
+	g.take(is(reasons.SafeModeOn, reasons.SafeModeFailing, reasons.SafeModeEnds))
+	held := g.HeldRepair
+	if !is(reasons.Frozen, reasons.PolicyNeedsApproval, reasons.PolicyOff)(held) {
+		return
+	}
+	same := func(r *v1.Reason) bool {
+		return r.GetArgs()["scope"] == held.GetArgs()["scope"] && r.GetArgs()["policy"] == held.GetArgs()["policy"]
+	}
+	worst.Actions = append(worst.Actions, reasons.With(reasons.New(reasons.RepairHeld), cmp.Or(g.first(is(reasons.Frozen), same), held)))
+	if slices.ContainsFunc(worst.GetEffects(), is(reasons.UsersOffline)) {
+		return // another node does not help them
+	}
+	if plan := g.first(is(reasons.FixDecidePlan), same); plan != nil {
+		worst.Fix = run("roster plan approve " + plan.GetArgs()["plan"])
+	} else if slices.ContainsFunc(worst.GetEffects(), is(reasons.EffectBelowFloor, reasons.EffectUnserved)) {
+		worst.Fix = cmp.Or(g.first(is(reasons.FixUnfreeze, reasons.FixShowPlan), same), worst.GetFix())
+	}
+}
+
+// addStoppedWork adds to a loss the canary or the maintenance that it has stopped.
+func (g *grouping) addStoppedWork(l loss) {
+	if has(l.named)(g.Status.GetRollout().GetCanary().GetFailure()) {
+		l.Actions = append(l.Actions, list(bare(g.first(is(reasons.RolloutPaused))))...)
+		if g.first(is(reasons.FixResumeRollout), func(r *v1.Reason) bool { return r.GetArgs()["revision"] != "" }) != nil {
+			l.Fix = run("roster rollout abort")
+		}
+	}
+	if stopped := cmp.Or(g.first(is(reasons.MaintenanceStopped), has(l.named)), g.first(is(reasons.MaintenanceOverdue), l.named)); stopped != nil {
+		l.Actions = append(l.Actions, withoutFix(bare(stopped)))
+	}
+}
